@@ -21,8 +21,8 @@ import type { Wire } from './node/wire.ts';
 /** The content of a program in a simulated release. */
 export const simulatedBinary = (version: string) => `simulated etcd ${version}\n`;
 
-export function etcdProgram(around: Omit<EtcdModelOptions, 'version'>): Program {
-  const clusters: Cluster[] = [];
+/** @param clusters gets each new cluster */
+export function etcdProgram(around: Omit<EtcdModelOptions, 'version'>, clusters: Cluster[]): Program {
   /** The newest cluster by `--initial-cluster-token`. */
   const newest = new Map<string, Cluster>();
 

@@ -79,11 +79,14 @@ function dateOf(nowMs: () => number): DateConstructor {
   return SimulatedDate as unknown as DateConstructor;
 }
 
+/** Shared, because the signal of every request aborts in the end, and a stack trace is expensive. */
+const timedOut = new DOMException('The operation timed out', 'TimeoutError');
+
 function signalOf({ setTimeout }: ReturnType<typeof timersOf>): typeof AbortSignal {
   class SimulatedSignal extends AbortSignal {
     static override timeout(ms: number): AbortSignal {
       const controller = new AbortController();
-      setTimeout(() => controller.abort(new DOMException('The operation timed out', 'TimeoutError')), ms).unref();
+      setTimeout(() => controller.abort(timedOut), ms).unref();
       return controller.signal;
     }
     static override [Symbol.hasInstance](value: unknown): boolean {

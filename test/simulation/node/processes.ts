@@ -71,9 +71,8 @@ function procFile({ pid, args, env }: SimulatedProcess, file: string): string {
 
 /** Programs that are not Node's end themselves. */
 function isIdle({ args, timers, closings, wires, children, object }: SimulatedProcess): boolean {
-  if (args[0] !== 'node') return false;
-  const waits = timers.size + closings.size + children.size + object.listenerCount('message' as 'exit');
-  return waits === 0 && ![...wires].some(({ referenced }) => referenced);
+  if (args[0] !== 'node' || timers.size + closings.size + children.size > 0) return false;
+  return object.listenerCount('message' as 'exit') === 0 && ![...wires].some(({ referenced }) => referenced);
 }
 
 function createProcess(

@@ -1,0 +1,108 @@
+/** A machine in simulated time that can run the whole product: the local AWS, Lambda functions, agents and etcd. */
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buildableVersions } from '../../infra/local/etcd/build.ts';
+import { cachePath } from '../../infra/local/etcd/resolve.ts';
+import type { Cluster } from './etcdCluster.ts';
+import { etcdProgram, simulatedBinary } from './etcdServer.ts';
+import { chanceOf } from './node/chance.ts';
+import type { Machine, Program } from './node/machine.ts';
+import { createMachine } from './node/processes.ts';
+import { agent, lambda, real, runBundle, script } from './node/programs.ts';
+import { seeded } from './random.ts';
+import { createTimeline } from './timeline.ts';
+import { createWatch, type Watch } from './watch.ts';
+import { createWeather, type Weather } from './weather.ts';
+
+export interface Simulation {
+  readonly machine: Machine;
+  readonly watch: Watch;
+  readonly weather: Weather;
+  /** All clusters of the model of etcd, the newest last. */
+  readonly clusters: readonly Cluster[];
+  /** Called after each event. */
+  readonly checks: Set<() => void>;
+  /** Runs a bundle in a new simulated process. @returns what it exports */
+  load(bundle: string, env?: Readonly<Record<string, string>>): Readonly<Record<string, unknown>>;
+  /** Lets time pass until the work has ended. @throws Error after `longestMs` */
+  passTime<T>(work: T | Promise<T>): Promise<T>;
+}
+
+interface SimulationOptions {
+  readonly seed: number;
+  readonly keepTrace: boolean;
+  /** Packages that programs share with this process. */
+  readonly packages?: Machine['packages'];
+}
+
+const longestMs = 6 * 3_600_000;
+
+export function createSimulation({ seed, keepTrace, packages = {} }: SimulationOptions): Simulation {
+  const timeline = createTimeline({ threads: true });
+  const random = seeded(seed);
+  const watch = createWatch(timeline, keepTrace);
+  const weather = createWeather();
+  const clusters: Cluster[] = [];
+  const checks = new Set<() => void>();
+  const tests: Program = ({ args }) => args[0] === 'tests';
+  const etcd = etcdProgram({ timeline, random, watch, weather, inGroup: () => false }, clusters);
+  const programs = [...(keepTrace ? [narrated(watch)] : []), tests, lambda, agent, real, etcd, script];
+  const machine = createMachine({ timeline, chance: chanceOf(random), packages }, programs);
+  return {
+    ...{ machine, watch, weather, clusters, checks },
+    load(bundle, env) {
+      const all = { ...process.env, XDG_CACHE_HOME: simulatedReleases(), ...env } as Record<string, string>;
+      const owner = machine.start(['tests'], { env: all, cwd: process.cwd() });
+      owner.stderr.on('data', (chunk) => process.stderr.write(chunk));
+      return runBundle(owner, bundle);
+    },
+    async passTime(work) {
+      let done = false;
+      const end = () => {
+        done = true;
+      };
+      Promise.resolve(work).then(end, end);
+      await timeline.run(timeline.nowMs + longestMs, () => {
+        machine.endIdle();
+        for (const check of checks) check();
+        return done;
+      });
+      if (!done) throw new Error(`it did not end within ${longestMs / 3_600_000} simulated hours`);
+      return work;
+    },
+  };
+}
+
+/** Adds the logs of agents and tasks to the trace. */
+function narrated(watch: Watch): Program {
+  return ({ args, stdout }) => {
+    const who = /\/(i-[0-9a-f]+)\//.exec(args.join(' '))?.[1] ?? 'test';
+    stdout.on('data', (chunk: Buffer) => {
+      for (const line of String(chunk).trim().split('\n')) narrate(watch, who, line);
+    });
+    return false;
+  };
+}
+
+function narrate(watch: Watch, who: string, line: string): void {
+  if (!line.startsWith('{')) return;
+  const { time, level, event, execution, state, member, outcome, ...fields } = JSON.parse(line);
+  const machine = execution?.split(':').at(-2).split('-').at(-1);
+  if (machine !== undefined) return watch.say(machine, `"${state}"${member ? ` for ${member}` : ''}: ${outcome}`);
+  if (event !== undefined && event !== 'metrics') watch.say(who, event, fields);
+}
+
+let releases: string | undefined;
+
+/** Fills a cache with releases of the simulated etcd, from which the local AWS offers them. @returns its folder */
+function simulatedReleases(): string {
+  if (releases !== undefined) return releases;
+  releases = mkdtempSync(join(tmpdir(), 'releases-'));
+  process.env.XDG_CACHE_HOME = releases;
+  mkdirSync(join(releases, 'etcd-appliance', 'binaries'), { recursive: true });
+  for (const version of buildableVersions())
+    for (const program of ['etcd', 'etcdutl'] as const)
+      writeFileSync(cachePath(program, version), simulatedBinary(version), { mode: 0o755 });
+  return releases;
+}
