@@ -6,6 +6,7 @@ import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { type AgentSettings, agentSettings } from '#etcd/clusterSettings.ts';
 import type { BootstrapRecord, LockRecord } from '#etcd/record.ts';
 import { type ClusterRecord, createRecord } from '../../../../../agent/clients/aws/record.ts';
+import { createTable } from '../tables.ts';
 import { agentOf, describeTargets } from './target.ts';
 
 const TableName = 'records';
@@ -21,15 +22,7 @@ describeTargets('the cluster record', (target) => {
   beforeAll(async () => {
     const { endpoint, region, credentials } = target.client;
     database = new DynamoDB(target.client);
-    await database.createTable({
-      TableName,
-      BillingMode: 'PAY_PER_REQUEST',
-      KeySchema: [
-        { AttributeName: 'cluster', KeyType: 'HASH' },
-        { AttributeName: 'item', KeyType: 'RANGE' },
-      ],
-      AttributeDefinitions: ['cluster', 'item'].map((AttributeName) => ({ AttributeName, AttributeType: 'S' })),
-    });
+    await createTable(database, TableName, 'cluster', 'item');
     Object.assign(process.env, {
       AWS_ENDPOINT_URL: endpoint,
       AWS_REGION: region,

@@ -14,6 +14,7 @@ import { SSM } from '@aws-sdk/client-ssm';
 import { STS } from '@aws-sdk/client-sts';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { localAwsFor } from '../localAwsFor.ts';
+import { createTable } from '../tables.ts';
 
 const arn = 'arn:aws:sts::123456789012:assumed-role/task/function';
 const region = 'eu-west-1';
@@ -28,12 +29,7 @@ const allow = (Action: string, Resource = '*', Condition?: object) =>
 
 beforeAll(async () => {
   aws.localAws.services.s3.store.createBucket('kept');
-  await new DynamoDB(aws.client()).createTable({
-    TableName: 'record',
-    KeySchema: [{ AttributeName: 'cluster', KeyType: 'HASH' }],
-    AttributeDefinitions: [{ AttributeName: 'cluster', AttributeType: 'S' }],
-    BillingMode: 'PAY_PER_REQUEST',
-  });
+  await createTable(new DynamoDB(aws.client()), 'record', 'cluster');
 });
 afterEach(() => aws.localAws.services.roles.deleteRole('task'));
 

@@ -2,7 +2,7 @@
 import { DatabaseSync } from 'node:sqlite';
 import { Readable } from 'node:stream';
 import { AutoScaling } from '@aws-sdk/client-auto-scaling';
-import { CreateTableCommand, DynamoDB } from '@aws-sdk/client-dynamodb';
+import { DynamoDB } from '@aws-sdk/client-dynamodb';
 import { DescribeInstancesCommand, EC2 } from '@aws-sdk/client-ec2';
 import { Lambda } from '@aws-sdk/client-lambda';
 import { Route53 } from '@aws-sdk/client-route-53';
@@ -12,6 +12,7 @@ import { STS } from '@aws-sdk/client-sts';
 import { describe, expect, test } from 'vitest';
 import { chooseNetwork } from '../../../../../infra/local/aws/regions/network.ts';
 import { localAwsFor } from '../localAwsFor.ts';
+import { createTable } from '../tables.ts';
 import { errorOf } from '../testAws.ts';
 
 const [region1, region2] = ['eu-west-1', 'eu-central-1'] as const;
@@ -21,14 +22,6 @@ const client = (region: string) => aws.client(region);
 const ssm = (region: string) => new SSM(client(region));
 const put = (region: string, Value: string) => ssm(region).putParameter({ Name: 'place', Value, Type: 'String' });
 const place = async (region: string) => (await ssm(region).getParameter({ Name: 'place' })).Parameter;
-
-const createTable = () =>
-  new CreateTableCommand({
-    TableName: 'record',
-    KeySchema: [{ AttributeName: 'item', KeyType: 'HASH' }],
-    AttributeDefinitions: [{ AttributeName: 'item', AttributeType: 'S' }],
-    BillingMode: 'PAY_PER_REQUEST',
-  });
 
 describe('a region', () => {
   test('opens once, on first use, and only with a valid name', async () => {
@@ -52,7 +45,7 @@ describe('a region', () => {
       ARN: `arn:aws:ssm:${region2}:123456789012:parameter/place`,
     });
 
-    await new DynamoDB(client(region2)).send(createTable());
+    await createTable(new DynamoDB(client(region2)), 'record', 'item');
     expect((await new DynamoDB(client(region1)).listTables({})).TableNames).toEqual([]);
 
     const { AvailabilityZones } = await new EC2(client(region2)).describeAvailabilityZones({});
@@ -155,7 +148,7 @@ test('after a restart there are the same regions with their addresses and data',
   const { context } = await aws.localAws.region(region2);
   await put(region2, 'second');
   const dynamodb = () => new DynamoDB(client(region2));
-  await dynamodb().send(createTable());
+  await createTable(dynamodb(), 'record', 'item');
   await dynamodb().putItem({ TableName: 'record', Item: { item: { S: 'lock' }, token: { N: '7' } } });
   await aws.restart();
   expect(aws.localAws.regions().map(({ name }) => name)).toEqual([region1, region2]);

@@ -9,6 +9,7 @@ import { SSM } from '@aws-sdk/client-ssm';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { Disturbance } from '../../../../../infra/local/aws/wire/disturbanceRules.ts';
 import { groupName, openSmallAws, type SmallAws } from '../autoscaling/smallAws.ts';
+import { createTable } from '../tables.ts';
 import { errorOf, eventually } from '../testAws.ts';
 
 let small: SmallAws;
@@ -23,12 +24,7 @@ beforeAll(async () => {
   small = await openSmallAws(4);
   await eventually(() => small.localAws.services.ec2.instances().filter(({ booted }) => booted).length === 4);
   const TableName = 'record';
-  await new DynamoDB(client()).createTable({
-    TableName,
-    KeySchema: [{ AttributeName: 'item', KeyType: 'HASH' }],
-    AttributeDefinitions: [{ AttributeName: 'item', AttributeType: 'S' }],
-    BillingMode: 'PAY_PER_REQUEST',
-  });
+  await createTable(new DynamoDB(client()), TableName, 'item');
 });
 afterEach(() => small.localAws.services.disturbances.removeAll());
 afterAll(() => small.close());
