@@ -76,7 +76,7 @@ const onlyInAll: readonly string[] = [
   'test/infra/local/aws/autoscaling/killed',
   'test/agent/duties/dormancy',
   'test/infra/independent/',
-  'test/simulation/(migrationInterruptions|random|recoveryInterruptions|rotateAuthorityInterruptions)',
+  'test/simulation/(migrationInterruptions|recoveryInterruptions|rotateAuthorityInterruptions)',
   'test/simulation/(rotateFailures|simulation)',
   'test/simulation/(upgradeFaults|upgradeMinorFaults|upgradeReplacementFaults)',
 ];

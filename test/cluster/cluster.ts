@@ -9,7 +9,13 @@ import type { Description } from '../../agent/protocol.ts';
 import { followExecution } from '../../infra/cli/executions/follow.ts';
 import type { Instance } from '../../infra/local/aws/ec2/instance.ts';
 import { type LocalAws, openLocalAws } from '../../infra/local/aws/localAws.ts';
-import { deployCluster, localRegions, prepareCluster, setRoundTrip } from '../../infra/local/start/deploy.ts';
+import {
+  deployCluster,
+  localRegions,
+  type Prepared,
+  prepareCluster,
+  setRoundTrip,
+} from '../../infra/local/start/deploy.ts';
 import { clientIdentity } from './clientIdentity.ts';
 
 /** Factor on all time limits, because the limits were chosen on a fast machine. */
@@ -65,11 +71,16 @@ export interface TestClusterOptions {
   readonly opened?: (localAws: LocalAws) => unknown;
 }
 
-export async function openTestCluster(options: TestClusterOptions): Promise<TestCluster> {
-  const folder = mkdtempSync(join(tmpdir(), 'etcd-appliance-'));
+/** Returns the assembly and the release. Both are cached. */
+export function prepareTestCluster(options: TestClusterOptions): Promise<Prepared> {
   // A leaving member waits for the TTL of its DNS records.
   const settings = { recordTtlSeconds: 1, tls: options.tls ?? false, ...membersOf(options), ...options.settings };
-  const prepared = await prepareCluster({ etcd: options.etcd }, settings);
+  return prepareCluster({ etcd: options.etcd }, settings);
+}
+
+export async function openTestCluster(options: TestClusterOptions): Promise<TestCluster> {
+  const folder = mkdtempSync(join(tmpdir(), 'etcd-appliance-'));
+  const prepared = await prepareTestCluster(options);
   const { beforeBoot } = options;
   const localAws = await openLocalAws({
     folder,

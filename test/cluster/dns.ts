@@ -16,9 +16,9 @@ interface Resolved {
   readonly addresses: Readonly<Record<string, string>>;
 }
 
-export async function resolved(cluster: TestCluster): Promise<Resolved> {
+export async function resolved(cluster: TestCluster, tls = cluster.identity !== null): Promise<Resolved> {
   const { resolver, domain } = resolverOf(cluster);
-  const ssl = cluster.identity === null ? '' : '-ssl';
+  const ssl = tls ? '-ssl' : '';
   const names = async (service: string) =>
     (await resolver.resolveSrv(`${service}._tcp.${domain}`))
       .map(({ name }) => name.slice(0, -domain.length - 1))

@@ -7,6 +7,9 @@ import type { LocalAws } from '../../infra/local/aws/localAws.ts';
 import type { DisturbanceHandle } from '../../infra/local/aws/wire/disturbances.ts';
 import { newFolder } from '../folders.ts';
 
+/** The local AWS stands for its home region. */
+type Region = Pick<LocalAws, 'services'>;
+
 export interface LastingFault {
   /** Ends the fault. Idempotent. */
   end(): void;
@@ -22,21 +25,21 @@ const folders: Readonly<Record<Disks, readonly string[]>> = {
 };
 
 /** Kills all processes and deletes the disk. EC2 reports the instance as shutting-down, then as terminated. */
-export async function cutPower(localAws: LocalAws, instanceId: string): Promise<void> {
-  await localAws.services.ec2.lose(instanceId);
+export async function cutPower(region: Region, instanceId: string): Promise<void> {
+  await region.services.ec2.lose(instanceId);
 }
 
 /** Kills all processes. The agent restarts a second later, as with systemd. */
-export async function crash(localAws: LocalAws, instanceId: string): Promise<void> {
-  await killProcesses(machineOf(localAws, instanceId).root);
+export async function crash(region: Region, instanceId: string): Promise<void> {
+  await killProcesses(machineOf(region, instanceId).root);
 }
 
 /**
  * Stops agent and etcd with SIGSTOP. Their connections stay open, but nothing answers, and systemd does not restart
  * them.
  */
-export async function pause(localAws: LocalAws, instanceId: string): Promise<LastingFault> {
-  const { root } = machineOf(localAws, instanceId);
+export async function pause(region: Region, instanceId: string): Promise<LastingFault> {
+  const { root } = machineOf(region, instanceId);
   // A running process may start another one before it gets the signal.
   let stopped = processesOf(root);
   for (let before = -1; stopped.length !== before; stopped = processesOf(root)) {
@@ -48,25 +51,25 @@ export async function pause(localAws: LocalAws, instanceId: string): Promise<Las
 }
 
 /** Empties disks under the running processes and kills them. The agent restarts with an empty disk. */
-export async function wipe(localAws: LocalAws, instanceId: string, disks: Disks = 'data'): Promise<void> {
-  const { root } = machineOf(localAws, instanceId);
-  await pause(localAws, instanceId);
+export async function wipe(region: Region, instanceId: string, disks: Disks = 'data'): Promise<void> {
+  const { root } = machineOf(region, instanceId);
+  await pause(region, instanceId);
   for (const folder of folders[disks]) empty(join(root, folder));
-  await crash(localAws, instanceId);
+  await crash(region, instanceId);
 }
 
 /** Copies the disks of a running instance to another one and kills the processes there. Both then have one identity. */
-export async function copyDisk(localAws: LocalAws, from: string, to: string, disks: Disks = 'data'): Promise<void> {
-  await loadDisk(localAws, await savedDisk(localAws, from, disks), to, disks);
+export async function copyDisk(region: Region, from: string, to: string, disks: Disks = 'data'): Promise<void> {
+  await loadDisk(region, await savedDisk(region, from, disks), to, disks);
 }
 
 /** Returns a folder with a copy of the disks of a running instance. */
-export async function savedDisk(localAws: LocalAws, from: string, disks: Disks = 'data'): Promise<string> {
+export async function savedDisk(region: Region, from: string, disks: Disks = 'data'): Promise<string> {
   const copy = newFolder();
-  const paused = await pause(localAws, from);
+  const paused = await pause(region, from);
   try {
     for (const folder of folders[disks])
-      cpSync(join(machineOf(localAws, from).root, folder), join(copy, folder), { recursive: true });
+      cpSync(join(machineOf(region, from).root, folder), join(copy, folder), { recursive: true });
   } finally {
     paused.end();
   }
@@ -74,14 +77,14 @@ export async function savedDisk(localAws: LocalAws, from: string, disks: Disks =
 }
 
 /** Gives a running instance the disks from `savedDisk`, and kills its processes. */
-export async function loadDisk(localAws: LocalAws, saved: string, to: string, disks: Disks = 'data'): Promise<void> {
-  const { root } = machineOf(localAws, to);
-  await pause(localAws, to);
+export async function loadDisk(region: Region, saved: string, to: string, disks: Disks = 'data'): Promise<void> {
+  const { root } = machineOf(region, to);
+  await pause(region, to);
   for (const folder of folders[disks]) {
     empty(join(root, folder));
     cpSync(join(saved, folder), join(root, folder), { recursive: true });
   }
-  await crash(localAws, to);
+  await crash(region, to);
 }
 
 /** Delays each write of new instances to the cluster record, so that a test can act between two of them. */
@@ -91,8 +94,8 @@ export function delayNewMembers({ services }: LocalAws, delayMs: number): Distur
   return services.disturbances.add({ kind: 'delay', service: 'dynamodb', operation: 'PutItem', caller, delayMs });
 }
 
-function machineOf(localAws: LocalAws, instanceId: string): Machine {
-  const machine = localAws.services.ec2.machine(instanceId);
+function machineOf(region: Region, instanceId: string): Machine {
+  const machine = region.services.ec2.machine(instanceId);
   if (machine === null) throw new Error(`${instanceId} does not run`);
   return machine;
 }

@@ -29,7 +29,7 @@ describe('a cluster', () => {
     const registers = startRegisters({ cluster, etcd, everyMs: 20 });
 
     const random = operationsOf(cluster, seed);
-    for (const index of operations()) await random.run(index);
+    for (let index = 0; index < 12; index++) await random.run(index);
     await random.end();
     const story = [...random.done, ...(await concluded(cluster))].join('; ');
 
@@ -48,11 +48,6 @@ describe('a cluster', () => {
     expect({ story, missing: unaudited(watch.record, trail).slice(unknown.length) }).toEqual({ story, missing: [] });
   });
 });
-
-/** `OPERATIONS=0,5` runs only the first and the sixth of a seed. */
-function operations(): readonly number[] {
-  return process.env.OPERATIONS?.split(',').map(Number) ?? Array.from({ length: 12 }, (_, index) => index);
-}
 
 function seeds(): readonly number[] {
   const [first = '', last = first] = (process.env.SEEDS ?? '1-2').split('-');

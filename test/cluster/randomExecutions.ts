@@ -14,10 +14,7 @@ const requests = {
   RotateInstances: [{ reason: 'chance' }],
 } as const;
 type Machine = keyof typeof requests;
-/** `MACHINE=RollingUpgrade` chooses one of them. */
-const machines = (Object.keys(requests) as readonly Machine[]).filter(
-  (machine) => (process.env.MACHINE ?? machine) === machine,
-);
+const machines = Object.keys(requests) as readonly Machine[];
 
 /** Starts a state machine. It may refuse the request, since others run, or there is nothing to do. */
 export async function startExecution(cluster: TestCluster, random: Random): Promise<string> {

@@ -1,140 +1,119 @@
-/** `npm run simulate`: simulated clusters in virtual time. Prints each failed seed with the command that replays it. */
-import { availableParallelism } from 'node:os';
+/** `npm run simulate`: simulated clusters in virtual time. Prints each failure with the command that replays it. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
-import { simulateProduct, trace } from './product.ts';
-import { type SimulationResult, simulate } from './simulate.ts';
+import { faultNames } from './schedules/faults.ts';
+import { scenarioNames } from './schedules/scenarios.ts';
+import { atEachState, replayOf, scheduleOf, shrunk, stepsIn } from './schedules/schedule.ts';
+import { createWorker, type Job } from './worker.ts';
 
-interface Share {
-  readonly first: number;
-  readonly step: number;
-  readonly last: number;
-  readonly operations: number;
-}
+const usualSeeds = 26;
+const usage = `Usage: npm run simulate -- [OPTIONS]
 
-const machines = ['RollingUpgrade', 'RotateInstances', 'all'];
-const defaults = { seeds: 200, operations: 200, schedules: 10, scheduled: 12 };
+Runs the synthesized state machines, the functions and the agents in virtual time, with a model of etcd. Faults occur
+during an operation, and an operator completes it as the runbook describes. A schedule takes about 10 s.
 
-const usage = `Usage: npm run simulate -- --machine ${machines.join('|')} [--seeds N] [--from N]
-
-Runs the whole product in virtual time: the synthesized state machines, the functions and the agents, with a model of
-etcd. In each of N schedules (${defaults.schedules}), operators start, stop, resume and abandon executions while faults occur. A schedule
-takes about 15 s. Each that fails is printed with the smallest one that still fails.
-
-       npm run simulate -- --machine NAME --seed N [--only N,N,...] --trace
-
-Prints what happens in one schedule: the virtual time in seconds, the component, and the event.
-
-       npm run simulate -- [--seeds N] [--from N]    # or --seed N --trace
-
-Without a machine, only the agents' duties run, with ${defaults.operations} faults and changes for each of ${defaults.seeds} seeds. A seed takes less than a second.
-
-Other options: --operations N for each seed, and --workers N in parallel.
+  --seeds N        number of random schedules (${usualSeeds})
+  --from N         first seed (1)
+  --seed N         only this seed
+  --machine NAME   only this state machine, such as RollingUpgrade, or one scenario, such as RollingUpgrade/replace
+  --each-state     in place of random schedules: each fault at each state
+  --faults LIST    in place of random schedules: these faults, such as instanceIsLost@7,lambdaDiesAfter@each.
+                   The number counts the calls of tasks, from 0
+  --duties         only the agents' duties, with 200 faults for each seed. A seed takes less than a second
+  --trace          prints what happens: the virtual time in seconds, the component, and the event
+  --no-shrink      does not search for the smallest schedule that fails
+  --workers N      schedules in parallel (${availableParallelism()})
 `;
 
-async function main(): Promise<number> {
-  if (options.help) leave(usage, 0);
-  if (options.machine !== undefined) return wholeProduct(options.machine);
-  const operations = wholeNumber('operations', defaults.operations);
-  if (options.trace) return replay(wholeNumber('seed', 1), operations);
-  const seeds = seedsToRun(defaults.seeds);
-  const workers = Math.min(wholeNumber('workers', availableParallelism()), seeds.length);
-  const counts = new Map<string, number>();
-  let failed = 0;
-  let virtualMs = 0;
-  const tell = ({ seed, version, violations, counts: counted, ranMs }: SimulationResult) => {
-    for (const [what, count] of counted) counts.set(what, (counts.get(what) ?? 0) + count);
-    virtualMs += ranMs;
-    if (violations.length === 0) return;
-    failed++;
-    const command = `npm run simulate -- --seed ${seed} --trace`;
-    process.stdout.write(`seed ${seed} (etcd ${version}): ${violations.join('; ')}\n  ${command}\n`);
-  };
-  const [first = 1, last = first] = [seeds[0], seeds.at(-1)];
-  await Promise.all(
-    Array.from({ length: workers }, (_, index) =>
-      inWorker({ first: first + index, step: workers, last, operations }, tell),
-    ),
+const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
+const options = orUsage(
+  () =>
+    parseArgs({
+      options: {
+        ...{ seeds: text, from: text, seed: text, machine: text, faults: text, workers: text },
+        ...{ 'each-state': flag, 'no-shrink': flag, duties: flag, trace: flag, help: { ...flag, short: 'h' } },
+      },
+    }).values,
+);
+const print = (line: string) => process.stdout.write(`${line}\n`);
+
+if (options.help) print(usage);
+else
+  await main(
+    orUsage(chosenJobs),
+    orUsage(() => wholeNumber('workers', availableParallelism())),
   );
-  const summary = [...counts].sort(([a], [b]) => a.localeCompare(b)).map(([what, count]) => `  ${what}: ${count}`);
-  process.stdout.write(
-    `${summary.join('\n')}\n${Math.round(virtualMs / 3_600_000)} hours of virtual time\n${seeds.length - failed} passed, ${failed} failed\n`,
-  );
-  return failed === 0 ? 0 : 1;
+
+async function main(jobs: readonly Job[], workers: number): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), 'simulate-'));
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true })).once('SIGINT', () => process.exit(130));
+  const left = jobs.values();
+  const counted = new Set<string>();
+  let [done, failed, virtualMs] = [0, 0, 0];
+
+  async function work(): Promise<void> {
+    const run = createWorker(folder);
+    for (const job of left) {
+      const { violations, trace, counts, ranMs } = await run(job, options.trace);
+      for (const line of trace) print(line);
+      for (const what of counts.keys()) counted.add(what);
+      virtualMs += ranMs;
+      if (violations.length > 0) {
+        failed++;
+        print(`failed at ${violations[0]}\n  ${await smallestReplay(job, run)}`);
+      }
+      process.stderr.write(`${++done} of ${jobs.length} schedules, ${failed} failed\n`);
+    }
+  }
+
+  await Promise.all(Array.from({ length: workers }, work));
+  printCoverage([...counted]);
+  print(`${Math.round(virtualMs / 60_000)} minutes of virtual time in ${Math.round(process.uptime())} s`);
+  print(`${done - failed} passed, ${failed} failed`);
+  process.exitCode = failed === 0 ? 0 : 1;
 }
 
-function seedsToRun(usual: number): readonly number[] {
-  if (options.seed !== undefined) return [wholeNumber('seed', 1)];
-  const from = wholeNumber('from', 1);
-  return Array.from({ length: wholeNumber('seeds', usual) }, (_, index) => from + index);
+async function smallestReplay(job: Job, run: ReturnType<typeof createWorker>): Promise<string> {
+  if (!('steps' in job)) return `npm run simulate -- --duties --seed ${job.seed} --trace`;
+  if (options.trace || options['no-shrink']) return replayOf(job);
+  return replayOf(await shrunk(job, async (smaller) => (await run(smaller)).violations.length > 0));
 }
 
-async function wholeProduct(machine: string): Promise<number> {
-  if (!machines.includes(machine)) leave(`--machine is '${machine}'; allowed: ${machines.join(', ')}\n`, 2);
-  const operations = Array.from({ length: wholeNumber('operations', defaults.scheduled) }, (_, index) => index);
-  const seeds = seedsToRun(defaults.schedules);
-  if (options.trace) return trace({ machine, seed: seeds[0] ?? 1, operations: chosen() ?? operations });
-  const workers = wholeNumber('workers', availableParallelism());
-  const failed = await simulateProduct({ machine, seeds, operations: chosen() ?? operations, workers });
-  return failed === 0 ? 0 : 1;
-}
-
-function chosen(): readonly number[] | undefined {
-  const { only } = options;
-  if (only !== undefined && !/^\d+(,\d+)*$/.test(only))
-    leave(`--only is '${only}'; allowed: numbers of operations from 0, such as 0,4,7\n`, 2);
-  return only?.split(',').map(Number);
-}
-
-async function replay(seed: number, operations: number): Promise<number> {
-  const { trace: lines, violations } = await simulate({ seed, operations, keepTrace: true });
-  process.stdout.write(
-    `${lines.join('\n')}\n${violations.length === 0 ? 'nothing was violated' : violations.join('\n')}\n`,
-  );
-  return violations.length === 0 ? 0 : 1;
-}
-
-function inWorker(share: Share, tell: (result: SimulationResult) => void): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const worker = new Worker(new URL(import.meta.url), { workerData: share });
-    worker.on('message', tell);
-    worker.once('error', reject);
-    worker.once('exit', () => resolve());
-  });
-}
-
-async function work({ first, step, last, operations }: Share): Promise<void> {
-  for (let seed = first; seed <= last; seed += step)
-    parentPort?.postMessage({ ...(await simulate({ seed, operations })), trace: [] });
-}
-
-function wholeNumber(name: 'seeds' | 'from' | 'seed' | 'operations' | 'workers', fallback: number): number {
-  const text = options[name];
-  if (text === undefined) return fallback;
-  if (!/^[1-9]\d*$/.test(text)) leave(`--${name} is '${text}'; allowed: whole numbers from 1\n`, 2);
-  return Number(text);
-}
-
-function optionsOf(args: readonly string[]) {
-  const text = { type: 'string' } as const;
-  const flag = { type: 'boolean' } as const;
-  const numbers = { seeds: text, from: text, seed: text, operations: text, workers: text };
-  try {
-    return parseArgs({
-      args: [...args],
-      options: { ...numbers, only: text, machine: text, trace: flag, help: { ...flag, short: 'h' } },
-    }).values;
-  } catch (error) {
-    return leave(`${(error as Error).message}\n\n${usage}`, 2);
+/** @param counted `MACHINE: STATE: FAULT` for each fault that occurred, and other events */
+function printCoverage(counted: readonly string[]): void {
+  const rows = counted.map((what) => what.split(': ')).filter((row) => row.length === 3);
+  for (const [machine = '', own] of Map.groupBy(rows.sort(), ([name]) => name)) {
+    const [states, faults] = [1, 2].map((column) => new Set(own.map((row) => row[column])).size);
+    print(`${machine.padEnd(27)} states: ${states}, faults: ${faults}, combinations: ${own.length}`);
   }
 }
 
-function leave(text: string, code: number): never {
-  (code === 0 ? process.stdout : process.stderr).write(text);
-  process.exit(code);
+function chosenJobs(): readonly Job[] {
+  const { machine, faults } = options;
+  const names = scenarioNames.filter((name) => machine === undefined || `${name}/`.startsWith(`${machine}/`));
+  if (names.length === 0) throw new RangeError(`--machine is '${machine}'; allowed: ${scenarioNames.join(', ')}`);
+  const first = wholeNumber('seed', wholeNumber('from', 1));
+  const length = options.seed === undefined ? wholeNumber('seeds', faults === undefined ? usualSeeds : 1) : 1;
+  const seeds = Array.from({ length }, (_, index) => first + index);
+  if (options.duties) return seeds.map((seed) => ({ seed }));
+  if (options['each-state']) return faultNames.flatMap((fault) => names.map((name) => atEachState(name, fault)));
+  if (faults === undefined) return seeds.map((seed) => scheduleOf(seed, names));
+  return seeds.flatMap((seed) => names.map((scenario) => ({ scenario, seed, steps: stepsIn(faults) })));
 }
 
-const options = optionsOf(isMainThread ? process.argv.slice(2) : []);
+function wholeNumber(name: 'seeds' | 'from' | 'seed' | 'workers', fallback: number): number {
+  const given = options[name] ?? String(fallback);
+  if (/^[1-9]\d{0,5}$/.test(given)) return Number(given);
+  throw new RangeError(`--${name} is '${given}'; allowed: a whole number from 1 to 999999`);
+}
 
-if (isMainThread) process.exitCode = await main();
-else await work(workerData as Share);
+function orUsage<T>(parse: () => T): T {
+  try {
+    return parse();
+  } catch (error) {
+    process.stderr.write(`${(error as Error).message}\n\n${usage}`);
+    process.exit(2);
+  }
+}

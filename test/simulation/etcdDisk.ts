@@ -42,10 +42,12 @@ export const databaseOf = (keys: SavedKeys) => `${JSON.stringify(keys)}\n`;
 
 const hex = (number: number) => number.toString(16).padStart(16, '0');
 
+export const logFileIn = (dataDir: string) => join(dataDir, 'member', 'wal', `${hex(0)}-${hex(0)}.wal`);
+
 /** @param keys of the v3 API before the first entry of the log */
 export function createEtcdDisk(dataDir: string, node: EtcdNode, store: V2Store, keys = noKeys): EtcdDisk {
   const [log, snap] = ['wal', 'snap'].map((name) => join(dataDir, 'member', name)) as [string, string];
-  const file = join(log, `${hex(0)}-${hex(0)}.wal`);
+  const file = logFileIn(dataDir);
   const database = join(snap, 'db');
   const { begin, add } = logWriter(true);
   const append = (kind: number, ...fields: Parameters<typeof message>[0]) => add({ kind, data: message(fields) });

@@ -32,6 +32,8 @@ export interface EtcdNode {
   startedAtMs: number;
   starts: number;
   paused: boolean;
+  /** Whether a task or an agent has started it to restore data, at an address that clients do not know. */
+  isPrivate: boolean;
   /** The end of its output. */
   lastOutput: string;
   /** When it is in sync with the leader; infinite while it is not connected to the leader. */
@@ -51,6 +53,7 @@ export function createNode(instanceId: string, address: string): EtcdNode {
     startedAtMs: 0,
     starts: 0,
     paused: false,
+    isPrivate: false,
     lastOutput: '',
     syncedAtMs: Number.POSITIVE_INFINITY,
     connectedAtMs: Number.POSITIVE_INFINITY,

@@ -6,6 +6,7 @@ import { peerPort } from '#etcd/addresses.ts';
 import { factsOf } from '#etcd/minors.ts';
 import { compareVersions } from '#etcd/versions.ts';
 import { readLogState } from '../../agent/host/etcdLog.ts';
+import { addressesOf } from './conditions.ts';
 import { type Cluster, createCluster } from './etcdCluster.ts';
 import { createEtcdDisk, type EtcdDisk } from './etcdDisk.ts';
 import { clientServer } from './etcdHttp.ts';
@@ -14,6 +15,7 @@ import { createNode } from './etcdNode.ts';
 import { endEtcd, type Flag, startEtcd } from './etcdProcess.ts';
 import { databaseIn, restoredCluster, restoreSnapshot } from './etcdRestored.ts';
 import { dataFault, hasV2Keys, joinFault, replays, usualSnapshotCount } from './etcdUpgrades.ts';
+import { endChecks } from './node/http.ts';
 import type { Program, SimulatedProcess } from './node/machine.ts';
 import type { Secured } from './node/tls.ts';
 import type { Wire } from './node/wire.ts';
@@ -89,17 +91,20 @@ function serve(owner: SimulatedProcess, cluster: Cluster, version: string, flag:
   const disk = known !== undefined && existsSync(join(dataDir, 'member')) ? known : newDisk(cluster, flag);
   const { node } = disk;
   const leader = [...disks.values()].find((one) => one.node === world.etcd.leader);
-  const fault =
-    node.data === null
+  const fault = owner.machine.conditions.isFull(dataDir)
+    ? 'panic: write: no space left on device'
+    : node.data === null
       ? joinFault(version, requests.clusterVersion, leader)
       : dataFault(version, disk, requests.entries);
   if (fault !== null) {
     owner.stderr.write(`${fault}\n`);
     return void world.timeline.after(200, () => owner.end(1, null));
   }
+  if (node.data?.forgot) world.watch.violated(`${node.instanceId} starts etcd with a log that has lost entries`);
   const replaysEtcd2 = compareVersions(version, '3.5.0') >= 0 && replays(disk, requests.entries, '3.0.0');
   const snapshotCount = Number(flag('snapshot-count') || usualSnapshotCount(version));
   Object.assign(disk, { version, snapshotCount, replaysEtcd2 });
+  node.isPrivate = owner.args[0] === 'timeout';
   startEtcd(world, node, { binary: '', arguments: owner.args, dataDir });
   if (requests.entries.length === 0) requests.begin(world.etcd.members());
   disk.begin(requests.clusterId(), leader === disk ? 0 : (leader?.snapshotAt ?? 0));
@@ -128,11 +133,12 @@ function serve(owner: SimulatedProcess, cluster: Cluster, version: string, flag:
     const server = clientServer(owner, cluster, disk, servesV2);
     listen(
       owner,
+      node.address,
       place,
       Object.assign(server, { ...(secured && { secured }), ...(tls.v3Api !== 'none' && { grpc, paths: api.paths }) }),
     );
   }
-  listen(owner, `${new URL(urls[0] ?? '').hostname}:${peerPort}`, http.createServer());
+  listen(owner, node.address, `${new URL(urls[0] ?? '').hostname}:${peerPort}`, http.createServer());
 }
 
 /** @param reloads whether it reads its certificate again for each handshake */
@@ -155,11 +161,15 @@ function newDisk({ world, disks, v2Store, firstKeys }: Cluster, flag: Flag): Etc
   return disk;
 }
 
-function listen(owner: SimulatedProcess, place: string, server: http.Server): void {
+function listen(owner: SimulatedProcess, advertised: string, place: string, server: http.Server): void {
   const { network } = owner.machine;
   server.prependListener('connection', (wire: unknown) => owner.hold(wire as Wire));
-  network.listen(place, server);
   // Node prepares a server for connections then.
   server.emit('listening');
-  owner.closings.add(() => network.close(place));
+  const [host = '', port] = place.split(':');
+  for (const address of addressesOf(host, advertised)) {
+    network.listen(`${address}:${port}`, server);
+    owner.closings.add(() => network.close(`${address}:${port}`));
+  }
+  endChecks(server);
 }

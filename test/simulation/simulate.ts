@@ -12,7 +12,7 @@ import { type Operation, operate, resume } from './operations.ts';
 import { seeded } from './random.ts';
 import { cluster, createRecordStore } from './recordStore.ts';
 import { createTimeline } from './timeline.ts';
-import { createWatch } from './watch.ts';
+import { createWatch, type Outcome } from './watch.ts';
 import { clearUp, createWeather } from './weather.ts';
 import type { World } from './world.ts';
 
@@ -25,14 +25,8 @@ export interface SimulationOptions {
   readonly members?: number;
 }
 
-export interface SimulationResult {
-  readonly seed: number;
+interface SimulationResult extends Outcome {
   readonly version: string;
-  readonly violations: readonly string[];
-  readonly trace: readonly string[];
-  readonly counts: ReadonlyMap<string, number>;
-  /** Virtual time. */
-  readonly ranMs: number;
 }
 
 /** Versions with and without learners, and with and without the rejection of adds while a voter is down. */
@@ -179,7 +173,6 @@ export async function simulate({
   }
 
   return {
-    seed,
     version,
     violations: watch.violations,
     trace: watch.trace,

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildableVersions } from '../../infra/local/etcd/build.ts';
 import { cachePath } from '../../infra/local/etcd/resolve.ts';
+import { createConditions } from './conditions.ts';
 import type { Cluster } from './etcdCluster.ts';
 import { etcdProgram, simulatedBinary } from './etcdServer.ts';
 import { chanceOf } from './node/chance.ts';
@@ -47,8 +48,9 @@ export function createSimulation({ seed, keepTrace, packages = {} }: SimulationO
   const checks = new Set<() => void>();
   const tests: Program = ({ args }) => args[0] === 'tests';
   const etcd = etcdProgram({ timeline, random, watch, weather, inGroup: () => false }, clusters);
-  const programs = [...(keepTrace ? [narrated(watch)] : []), tests, lambda, agent, real, etcd, script];
-  const machine = createMachine({ timeline, chance: chanceOf(random), packages }, programs);
+  const [conditions, proxies] = createConditions(weather, clusters);
+  const programs = [...(keepTrace ? [narrated(watch)] : []), tests, proxies, lambda, agent, real, etcd, script];
+  const machine = createMachine({ timeline, chance: chanceOf(random), packages, conditions }, programs);
   return {
     ...{ machine, watch, weather, clusters, checks },
     load(bundle, env) {
@@ -96,7 +98,7 @@ function narrate(watch: Watch, who: string, line: string): void {
 let releases: string | undefined;
 
 /** Fills a cache with releases of the simulated etcd, from which the local AWS offers them. @returns its folder */
-function simulatedReleases(): string {
+export function simulatedReleases(): string {
   if (releases !== undefined) return releases;
   releases = mkdtempSync(join(tmpdir(), 'releases-'));
   process.env.XDG_CACHE_HOME = releases;

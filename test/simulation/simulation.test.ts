@@ -1,5 +1,5 @@
 /**
- * Simulated clusters, each with 200 operations from its seed. `npm run simulate` runs more of them and replays a seed.
+ * Simulated clusters, each with 200 operations from its seed. `npm run simulate -- --duties` runs more of them.
  */
 import { describe, expect, test } from 'vitest';
 import { putBackWhileOthersAreAway } from './oldDisks.ts';
@@ -32,7 +32,7 @@ describe('a simulated cluster through 200 random operations', () => {
     async (first) => {
       for (let seed = first; seed < first + perTest; seed++) {
         const { violations } = await simulate({ seed });
-        const replay = `npm run simulate -- --seed ${seed} --trace`;
+        const replay = `npm run simulate -- --duties --seed ${seed} --trace`;
         expect({ replay, violations }).toEqual({ replay, violations: [] });
       }
     },

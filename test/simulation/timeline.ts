@@ -81,7 +81,7 @@ function isBefore(a: Event, b: Event): boolean {
 }
 
 /** Handles that can be idle. All others are work that Node has not done. */
-const idle = /Wrap$|^Timeout$/;
+const idle = /Wrap$|^Timeout$|^MessagePort$/;
 
 /** Pending promise callbacks run before `setImmediate`. */
 async function allThatFollows(threads: boolean): Promise<void> {

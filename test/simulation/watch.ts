@@ -12,6 +12,12 @@ export interface Watch {
   count(what: string): void;
 }
 
+/** The result of a simulation. */
+export interface Outcome extends Pick<Watch, 'violations' | 'trace' | 'counts'> {
+  /** Virtual time. */
+  readonly ranMs: number;
+}
+
 export function createWatch(timeline: Timeline, keepTrace: boolean): Watch {
   const violations: string[] = [];
   const trace: string[] = [];

@@ -27,6 +27,8 @@ export interface Weather {
   mayDenyAtMs: number;
   /** How far an instance's clock is ahead in milliseconds, by instance id. */
   readonly clockAheadMs: Map<string, number>;
+  /** Folders of the volumes that have no space left. */
+  readonly fullVolumes: Set<string>;
   /** The next agent that changes the membership crashes at this point. */
   crash: 'beforeChange' | 'afterChange' | 'afterAnswer' | null;
   crashLife: (life: Life) => void;
@@ -48,6 +50,7 @@ export function createWeather(): Weather {
     denied: null,
     mayDenyAtMs: 0,
     clockAheadMs: new Map(),
+    fullVolumes: new Set(),
     crash: null,
     crashLife: () => {},
     slowness: 1,

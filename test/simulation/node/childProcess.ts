@@ -18,6 +18,7 @@ export function spawningOf(parent: SimulatedProcess) {
     const { env = parent.env, cwd = parent.cwd, stdio: [, log] = [] } = options;
     const started = machine.start([command, ...args], { env: { ...env } as Record<string, string>, cwd: String(cwd) });
     const { pid, stdout, stderr, stdin, events } = started;
+    const begun = once(events, 'begun');
     parent.children.add(pid);
     if (typeof log === 'number') {
       // The parent closes its descriptor.
@@ -25,9 +26,10 @@ export function spawningOf(parent: SimulatedProcess) {
       for (const output of [stdout, stderr]) output.on('data', (chunk) => appendFileSync(file, chunk));
     }
     const child = Object.assign(new EventEmitter(), {
-      ...{ pid, stdout, stderr, stdin, exitCode: null as number | null },
+      ...{ pid, stdout, stderr, stdin, exitCode: null as number | null, connected: true },
       kill: (signal: NodeJS.Signals = 'SIGTERM') => machine.signal(pid, signal),
-      send: (message: unknown) => process.nextTick(() => started.receive(message)),
+      send: (message: unknown) => void begun.then(() => started.receive(message)),
+      disconnect: () => started.end(0, null),
       ref: () => {},
       unref: () => void parent.children.delete(pid),
     });
@@ -53,7 +55,8 @@ export function spawningOf(parent: SimulatedProcess) {
 
   return {
     spawn,
-    fork: (module: string, args: readonly string[], options: Options) => spawn('fork', [module, ...args], options),
+    fork: (module: string | URL, args: readonly string[], options: Options) =>
+      spawn('fork', [String(module), ...args], options),
     execFile: Object.assign(() => {}, { [promisify.custom]: execute }),
   };
 }

@@ -2,6 +2,7 @@
 import { decode, encode, type RecordType, type SrvAnswer, type StringAnswer } from 'dns-packet';
 import { fault } from './fault.ts';
 import type { SimulatedProcess } from './machine.ts';
+import { routeTo } from './route.ts';
 
 export function dnsOf(owner: SimulatedProcess): object {
   class Resolver {
@@ -22,7 +23,7 @@ export function dnsOf(owner: SimulatedProcess): object {
       const length = Buffer.alloc(2);
       length.writeUInt16BE(query.length);
       return new Promise((resolve, reject) => {
-        const wire = owner.machine.network.connect(this.#server);
+        const wire = owner.machine.network.connect(routeTo(owner, this.#server), this.#server);
         owner.hold(wire);
         wire.once('error', reject);
         wire.once('data', (message: Buffer) => {

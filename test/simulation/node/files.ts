@@ -1,39 +1,87 @@
 /** `node:fs` of a simulated process: the real files, without threads, and its machine's `/proc`. */
 import fs from 'node:fs';
-import fsPromises from 'node:fs/promises';
 import { resolve } from 'node:path';
+import { fault } from './fault.ts';
 import type { SimulatedProcess } from './machine.ts';
 
-type Functions = Readonly<Record<string, unknown>>;
+type Any = (...args: unknown[]) => unknown;
 
 /** Functions with two paths. */
-const pairs = new Set(['renameSync', 'copyFileSync', 'cpSync', 'rename', 'copyFile']);
+const pairs = new Set(['renameSync', 'copyFileSync', 'cpSync']);
+const synchronous = Object.entries(fs).filter(([name]) => name.endsWith('Sync')) as [string, Any][];
 
 export function filesOf(owner: SimulatedProcess): { readonly fs: object; readonly promises: object } {
+  const { machine } = owner;
   const here = (path: unknown) => (typeof path === 'string' ? resolve(owner.cwd, path) : path);
-  const files = new Proxy(fs as unknown as Functions, {
-    get(_, name: string) {
-      if (name === 'promises') return promises;
-      const value = (fs as unknown as Functions)[name];
-      if (typeof value !== 'function' || /^[A-Z]/.test(name)) return value;
-      return (...args: unknown[]) => {
-        const shown = typeof args[0] === 'string' ? owner.machine.proc(name, args[0]) : undefined;
-        if (shown !== undefined) return shown;
-        args[0] = here(args[0]);
-        // Real processes delete cached files that seem old.
-        if (name === 'utimesSync') args.splice(1, 2, new Date(), new Date());
-        if (pairs.has(name)) args[1] = here(args[1]);
-        return Reflect.apply(value, fs, args);
-      };
-    },
-  });
-  const promises = new Proxy(fsPromises as unknown as Functions, {
-    get(_, name: string) {
-      const atOnce = files[`${name}Sync`];
-      // A FileHandle has no other form.
-      if (name === 'open' || typeof atOnce !== 'function') return (fsPromises as unknown as Functions)[name];
-      return async (...args: readonly unknown[]) => atOnce(...args);
-    },
-  });
-  return { fs: files, promises };
+
+  function call(name: string, real: Any, args: unknown[]): unknown {
+    const path = here(args[0]);
+    if (typeof path !== 'string') return real(...args);
+    const isFull = machine.conditions.isFull(path);
+    if (isFull && needsSpace(name, args[1])) throw fault('ENOSPC', name);
+    if (name === 'statfsSync') return { ...fs.statfsSync(path), bsize: 4_096, bavail: isFull ? 0 : 2 ** 22 };
+    // Real processes delete cached files that seem old.
+    if (name === 'utimesSync') return real(path, new Date(), new Date());
+    if (pairs.has(name)) args[1] = here(args[1]);
+    return machine.proc(name, path) ?? real(path, ...args.slice(1));
+  }
+
+  const own = synchronous.map(([name, real]) => [name, (...args: unknown[]) => call(name, real, args)] as const);
+  const promised = own.map(([name, run]) => [name.slice(0, -4), async (...args: unknown[]) => run(...args)]);
+  const files = { ...fs, ...Object.fromEntries(own), fsyncSync: () => {} };
+  const promises = {
+    ...fs.promises,
+    ...Object.fromEntries(promised),
+    open: async (path: string, flags = 'r', mode?: number) => handleOf(files.openSync(path, flags, mode)),
+  };
+  const createReadStream = (path: string, options?: object) => fs.createReadStream(path, { ...options, fs: atOnce });
+  const createWriteStream = (path: string, options?: object) => fs.createWriteStream(path, { ...options, fs: atOnce });
+  return { fs: { ...files, promises, createReadStream, createWriteStream }, promises };
 }
+
+function needsSpace(name: string, flags: unknown): boolean {
+  return name === 'writeFileSync' || name === 'appendFileSync' || (name === 'openSync' && flags === 'w');
+}
+
+/** What streams call. With threads, the order of two streams would differ between runs. */
+const atOnce = {
+  open: withCallback(fs.openSync as Any),
+  close: withCallback(fs.closeSync as Any),
+  read: withCallback(fs.readSync as Any),
+  write: withCallback(fs.writeSync as Any),
+};
+
+export function withCallback(run: Any): Any {
+  return (...args) => {
+    const done = args.pop() as Any;
+    try {
+      process.nextTick(done, null, run(...args), args[1]);
+    } catch (error) {
+      process.nextTick(done, error);
+    }
+  };
+}
+
+/** As much of a FileHandle as this project uses. */
+function handleOf(fd: number): object {
+  let isOpen = true;
+  return {
+    async read(first: Buffer | { buffer: Buffer }, ...rest: unknown[]) {
+      const buffer = Buffer.isBuffer(first) ? first : first.buffer;
+      return { buffer, bytesRead: (fs.readSync as Any)(fd, buffer, ...rest) };
+    },
+    write: async (...args: unknown[]) => ({ bytesWritten: (fs.writeSync as Any)(fd, ...args) }),
+    writeFile: async (content: Buffer) => fs.writeFileSync(fd, content),
+    stat: async () => fs.fstatSync(fd),
+    createReadStream: (options: object) => fs.createReadStream('', { ...options, fd, fs: { ...atOnce, close: keep } }),
+    sync: async () => {},
+    datasync: async () => {},
+    async close() {
+      if (isOpen) fs.closeSync(fd);
+      isOpen = false;
+    },
+  };
+}
+
+/** The handle closes its file, not the stream. */
+const keep = withCallback(() => {});

@@ -5,8 +5,10 @@ import { methodAt } from '../../../agent/clients/etcd/etcdMethods.ts';
 import { framed } from '../../../agent/clients/etcd/grpc.ts';
 import { decode, encode } from '../../../agent/clients/etcd/protobuf.ts';
 import { fault } from './fault.ts';
+import type { SimulatedProcess } from './machine.ts';
+import { routeTo } from './route.ts';
 import type { Presented } from './tls.ts';
-import type { Network } from './wire.ts';
+import type { Later } from './wire.ts';
 
 /** A server that also answers gRPC. @throws Error with the message for the client */
 export interface GrpcServer {
@@ -15,12 +17,15 @@ export interface GrpcServer {
   grpc(path: string, body: Readonly<Record<string, unknown>>): Promise<object>;
 }
 
-export function http2Of(network: Network): object {
+export function http2Of(owner: SimulatedProcess): object {
+  const { network } = owner.machine;
   return {
     connect(url: string, client: Presented | null = null) {
       const { hostname, port } = new URL(url);
       const place = `${hostname}:${port}`;
       const server = network.at(place) as Partial<GrpcServer> | undefined;
+      const route = routeTo(owner, place);
+      const later: Later = (work) => route(() => owner.guard(work));
       const streams = new Set<Readable>();
       const session = Object.assign(new EventEmitter(), {
         destroyed: false,
@@ -32,7 +37,7 @@ export function http2Of(network: Network): object {
           for (const stream of streams) stream.destroy();
         },
         request({ ':path': name }: Record<string, string>, { signal }: { signal?: AbortSignal }) {
-          const stream = requestTo(server as GrpcServer, name ?? '', signal);
+          const stream = requestTo(later, server as GrpcServer, name ?? '', signal);
           streams.add(stream);
           stream.once('close', () => streams.delete(stream));
           return stream;
@@ -48,7 +53,7 @@ export function http2Of(network: Network): object {
   };
 }
 
-function requestTo(server: GrpcServer, name: string, signal?: AbortSignal): Readable {
+function requestTo(later: Later, server: GrpcServer, name: string, signal?: AbortSignal): Readable {
   const stream = new Readable({ read: () => {} });
   let ended = false;
   const abort = () => {
@@ -63,16 +68,17 @@ function requestTo(server: GrpcServer, name: string, signal?: AbortSignal): Read
   const path = server.paths.find((one) => methodAt(one).name === name) ?? name;
   const { request, response } = methodAt(path);
   return Object.assign(stream, {
-    end(content: Buffer) {
-      server.grpc(path, decode(request, content.subarray(5))).then(
-        (answer) => {
-          if (stream.destroyed) return;
-          const known = Object.entries(answer).filter(([field]) => field in response);
-          stream.push(framed(encode(response, Object.fromEntries(known))));
-          end(0, '');
-        },
-        (error: Error) => end(9, error.message),
-      );
+    async end(content: Buffer) {
+      const travel = () => new Promise<void>(later);
+      await travel();
+      if (stream.destroyed) return;
+      const answer = await server.grpc(path, decode(request, content.subarray(5))).catch((error: Error) => error);
+      await travel();
+      if (stream.destroyed) return;
+      if (answer instanceof Error) return end(9, answer.message);
+      const known = Object.entries(answer).filter(([field]) => field in response);
+      stream.push(framed(encode(response, Object.fromEntries(known))));
+      end(0, '');
     },
   });
 }

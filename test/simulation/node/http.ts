@@ -7,6 +7,7 @@ import net from 'node:net';
 import { resolve } from 'node:path';
 import tls from 'node:tls';
 import type { SimulatedProcess } from './machine.ts';
+import { routeTo } from './route.ts';
 import type { Presented, Secured } from './tls.ts';
 import type { Wire } from './wire.ts';
 
@@ -17,7 +18,7 @@ export function networkingOf(owner: SimulatedProcess, dateOf: () => string) {
   const { network } = owner.machine;
 
   function connect(place: string, client: Presented | null = null): Wire {
-    const wire = network.connect(place, client);
+    const wire = network.connect(routeTo(owner, place), place, client);
     owner.hold(wire);
     return wire;
   }
@@ -45,6 +46,7 @@ export function networkingOf(owner: SimulatedProcess, dateOf: () => string) {
       // Its owner sets the mode of a socket.
       if (place.startsWith('/')) writeFileSync(place, '');
       server.emit('listening');
+      endChecks(server);
     };
     return Object.assign(server, {
       listen(...args: readonly unknown[]) {
@@ -132,6 +134,12 @@ export function networkingOf(owner: SimulatedProcess, dateOf: () => string) {
       createServer: (...args: readonly unknown[]) => listening((net.createServer as Any)(...args) as net.Server),
     },
   };
+}
+
+/** Ends the real timer with which Node checks the connections of a server. It would keep the simulation in memory. */
+export function endChecks(server: net.Server): void {
+  const key = Object.getOwnPropertySymbols(server).find((one) => /connectionsCheckingInterval/.test(String(one)));
+  if (key !== undefined) clearInterval(Reflect.get(server, key));
 }
 
 /** Returns a connection as `tls.connect` does. @param server as it listens at that place */

@@ -39,7 +39,17 @@ export interface SimulatedProcess {
 /** Starts in a new process, and returns false for the command of another program. */
 export type Program = (owner: SimulatedProcess) => boolean;
 
+/** What differs between the instances on a machine. */
+export interface Conditions {
+  /** Returns the delay of a connection in each direction, and whether it is cut. @param place `HOST:PORT` */
+  pace(from: SimulatedProcess, place: string): { readonly delayMs: number; readonly cut: boolean };
+  clockAheadMs(of: SimulatedProcess): number;
+  /** Returns whether the volume of this path has no space left. */
+  isFull(path: string): boolean;
+}
+
 export interface Machine {
+  readonly conditions: Conditions;
   readonly timeline: Timeline;
   readonly network: Network;
   /** Packages that programs share with this process. */

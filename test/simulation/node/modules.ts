@@ -11,7 +11,7 @@ import zlib from 'node:zlib';
 import { epochMs } from '../timeline.ts';
 import { spawningOf } from './childProcess.ts';
 import { dnsOf } from './dns.ts';
-import { filesOf } from './files.ts';
+import { filesOf, withCallback } from './files.ts';
 import { http2Of } from './grpc.ts';
 import { networkingOf } from './http.ts';
 import type { SimulatedProcess } from './machine.ts';
@@ -25,15 +25,15 @@ export interface Surroundings {
 }
 
 export function surroundingsOf(owner: SimulatedProcess): Surroundings {
-  const { timeline, network, packages } = owner.machine;
+  const { timeline, conditions, packages } = owner.machine;
   const timers = timersOf(owner);
-  const nowMs = () => Math.floor(epochMs + timeline.nowMs);
+  const nowMs = () => Math.floor(epochMs + timeline.nowMs + conditions.clockAheadMs(owner));
   const performance = { now: () => timeline.nowMs };
   const { request, ...networking } = networkingOf(owner, () => new Date(nowMs()).toUTCString());
   const files = filesOf(owner);
   const modules: Readonly<Record<string, unknown>> = {
     ...networking,
-    http2: http2Of(network),
+    http2: http2Of(owner),
     dgram: { createSocket: silentSocket },
     dns: dnsOf(owner),
     fs: files.fs,
@@ -113,6 +113,7 @@ function silentSocket(): EventEmitter {
 /** The timeline does not see the work of zlib's threads. */
 const unthreadedZlib = {
   ...zlib,
+  gzip: withCallback((content) => zlib.gzipSync(content as Buffer)),
   createGunzip: () => converting(zlib.gunzipSync),
   createGzip: (options?: zlib.ZlibOptions) => converting((content) => zlib.gzipSync(content, options)),
 };

@@ -7,13 +7,11 @@ import type { Machine, Program, SimulatedProcess } from './machine.ts';
 import { processObject } from './processObject.ts';
 import { createNetwork } from './wire.ts';
 
-/** One way, within a region. */
-const latencyMs = 0.5;
 /** Until a program runs its first line. */
 const startMs = 100;
 
 export function createMachine(
-  options: Pick<Machine, 'timeline' | 'packages' | 'chance'>,
+  options: Pick<Machine, 'timeline' | 'packages' | 'chance' | 'conditions'>,
   programs: readonly Program[],
 ): Machine {
   const processes = new Map<number, SimulatedProcess>();
@@ -21,19 +19,17 @@ export function createMachine(
 
   const machine: Machine = {
     ...options,
-    network: createNetwork(
-      (work) => options.timeline.after(latencyMs, work),
-      () => epochMs + options.timeline.nowMs,
-    ),
+    network: createNetwork(() => epochMs + options.timeline.nowMs),
     start(args, { env, cwd }) {
       const owner = createProcess(machine, ++lastPid, { args, env, cwd });
       processes.set(owner.pid, owner);
       owner.events.once('exit', () => processes.delete(owner.pid));
-      options.timeline.after(startMs, () => {
-        if (!owner.alive || programs.some((program) => program(owner))) return;
+      const begin = () => {
+        if (programs.some((program) => program(owner))) return void owner.events.emit('begun');
         owner.stderr.write(`${args[0]}: not found\n`);
         owner.end(127, null);
-      });
+      };
+      options.timeline.after(startMs, () => owner.guard(begin));
       return owner;
     },
     signal(pid, signal) {

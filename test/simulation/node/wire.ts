@@ -102,7 +102,7 @@ export interface Network {
   /** @param client null: plain HTTP @returns why a connection fails */
   refusal(place: string, client: Presented | null): Error | null;
   /** Emits `connect`, and then `secureConnect` with TLS. @param client default: plain HTTP */
-  connect(place: string, client?: Presented | null): Wire;
+  connect(later: Later, place: string, client?: Presented | null): Wire;
 }
 
 /** A server. Without `secured`, it accepts plain HTTP. */
@@ -111,7 +111,7 @@ export interface Listening extends EventEmitter {
 }
 
 /** @param nowMs epoch milliseconds */
-export function createNetwork(later: Later, nowMs: () => number): Network {
+export function createNetwork(nowMs: () => number): Network {
   const servers = new Map<string, Listening>();
   let lastPort = 40_000;
 
@@ -130,7 +130,7 @@ export function createNetwork(later: Later, nowMs: () => number): Network {
     },
     close: (place) => void servers.delete(place),
     at: (place) => servers.get(place),
-    connect(place, client = null) {
+    connect(later, place, client = null) {
       const [near, far] = Wire.pair(later);
       const colon = place.lastIndexOf(':');
       Object.assign(near, { remoteAddress: place.slice(0, colon), remotePort: Number(place.slice(colon + 1)) });

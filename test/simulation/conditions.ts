@@ -1,0 +1,61 @@
+/** The links, clocks and disks of simulated instances. */
+import {
+  hiddenAddress,
+  locationOfInstance,
+  proxiedPorts,
+  type ToProxies,
+} from '../../infra/local/links/configuration.ts';
+import { type Link, type Location, paceBetween, undisturbed } from '../../infra/local/links/rules.ts';
+import type { Cluster } from './etcdCluster.ts';
+import type { Conditions, Program } from './node/machine.ts';
+import type { Weather } from './weather.ts';
+
+/** @returns the conditions, and the program that gets the links of the local AWS in place of its proxies */
+export function createConditions(weather: Weather, clusters: readonly Cluster[]): [Conditions, Program] {
+  let links: readonly Link[] = [];
+  /** By address. */
+  let locations = new Map<string, Location>();
+
+  function pace(from = '', to = '') {
+    const [near, far] = [locations.get(from), locations.get(to)];
+    if (near === undefined || far === undefined) return undisturbed;
+    const there = paceBetween(links, near, far);
+    // A connection needs both directions.
+    return { ...there, cut: there.cut || paceBetween(links, far, near).cut };
+  }
+
+  function configure({ configuration }: ToProxies): void {
+    links = configuration.links;
+    locations = new Map(configuration.instances.map((one) => [one.address, locationOfInstance(one)]));
+    const addresses = [...locations.keys()];
+    const sideOf = (address: string) => addresses.findIndex((other) => !pace(address, other).cut);
+    for (const { world } of clusters) world.etcd.settle();
+    for (const address of addresses) weather.sides.set(address, sideOf(address));
+    for (const { world } of clusters) world.etcd.settle();
+  }
+
+  const proxies: Program = ({ args, object }) => {
+    if (!args[1]?.endsWith('/links/proxies.ts')) return false;
+    object.on('message', (message: unknown) => {
+      configure(message as ToProxies);
+      object.send?.({ kind: 'taken', number: (message as ToProxies).number, faults: {} });
+    });
+    return true;
+  };
+  const conditions: Conditions = {
+    pace({ env }, place) {
+      const [address, port] = place.split(':');
+      return proxiedPorts.includes(Number(port)) ? pace(env.ETCD_AGENT_STATUS_ADDRESS, address) : undisturbed;
+    },
+    clockAheadMs: ({ env }) => weather.clockAheadMs.get(env.ETCD_AGENT_ROOT?.slice(-instanceIdLength) ?? '') ?? 0,
+    isFull: (path) => [...weather.fullVolumes].some((volume) => `${path}/`.startsWith(`${volume}/`)),
+  };
+  return [conditions, proxies];
+}
+
+const instanceIdLength = 19;
+
+/** Returns the addresses at which a server is reached. An etcd behind a proxy also has the proxy's address. */
+export function addressesOf(listening: string, advertised: string): readonly string[] {
+  return listening === hiddenAddress(advertised) ? [listening, advertised] : [listening];
+}

@@ -1,0 +1,95 @@
+/** Faults of Lambda, Run Command and other services of AWS. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { InvokeResult } from '../../../infra/local/aws/lambda/index.ts';
+import type { Operation } from '../../../infra/local/aws/wire/service.ts';
+import { eventOf } from '../../cluster/lambdas.ts';
+import { type Call, disturb, type Fault, type Moment } from './fault.ts';
+
+const exited: InvokeResult = {
+  payload: { errorType: 'Runtime.ExitError', errorMessage: 'Runtime exited without providing a reason' },
+  functionError: 'Unhandled',
+};
+
+const ofLambda =
+  (instead: (invoke: Call['invoke'], moment: Moment) => Promise<InvokeResult>): Fault =>
+  (moment) => {
+    const { invoke } = moment.call;
+    moment.say();
+    moment.call.invoke = () => instead(invoke, moment);
+  };
+
+/** Changes the delivery of the first command that the task sends in the home region. */
+const ofCommand =
+  (instead: (deliver: () => unknown, moment: Moment) => unknown): Fault =>
+  (moment) => {
+    const { invoke } = moment.call;
+    const operations = moment.scene.cluster.localAws.services.ssm.operations as { SendCommand: Operation };
+    const { SendCommand } = operations;
+    let isDue = true;
+    operations.SendCommand = (...args) => {
+      if (!isDue) return SendCommand(...args);
+      isDue = false;
+      moment.say();
+      return instead(() => SendCommand(...args), moment);
+    };
+    moment.call.invoke = () =>
+      invoke().finally(() => {
+        isDue = false;
+      });
+  };
+
+/** The task never finds an invocation of this command. */
+const undelivered = { Command: { CommandId: '00000000-0000-4000-8000-000000000000' } };
+
+/** Its instance may be gone by then. */
+const deliverLater = (deliver: () => unknown, delayMs: number) =>
+  void sleep(delayMs)
+    .then(deliver)
+    .catch(() => {});
+
+const ofService =
+  (kind: 'throttle' | 'error' | 'drop' | 'delay' | 'stale' | 'partialPage', services: readonly string[]): Fault =>
+  (moment) => {
+    const { random, forMs, say } = moment;
+    const [service, probability] = [random.pick(services), random.pick([0.3, 0.7, 1])];
+    say(`${probability * 100} % of the calls to ${service}, for ${forMs} ms`);
+    return disturb(moment, { kind, service, probability, seed: random.below(1_000), delayMs: forMs });
+  };
+
+const describing = ['ec2', 'autoscaling'];
+const services = [...describing, 'dynamodb', 'dynamodb', 'route53', 's3', 'ssm'];
+
+export const awsFaults = {
+  lambdaDiesBefore: ofLambda(async () => exited),
+  lambdaDiesAfter: ofLambda((invoke) => invoke().then(() => exited)),
+  lambdaDiesHalfway: ofLambda((invoke, { scene, call, random }) => {
+    const { lambda } = scene.cluster.localAws.services;
+    const kill = () => lambda.busyPids(eventOf(call.event.task)).map((pid) => process.kill(pid, 'SIGKILL'));
+    // A call to AWS takes 1 to 3 ms.
+    const timer = setTimeout(kill, random.between(2, 16));
+    return invoke().finally(() => clearTimeout(timer));
+  }),
+  lambdaRunsTwice: ofLambda(async (invoke) => (await Promise.all([invoke(), invoke()]))[1]),
+  lambdaIsSlow: ofLambda((invoke, { forMs }) => sleep(forMs).then(invoke)),
+  commandIsLost: ofCommand(() => undelivered),
+  commandIsLate: ofCommand((deliver, { forMs }) => {
+    deliverLater(deliver, 2 * forMs);
+    return undelivered;
+  }),
+  commandRepeats: ofCommand((deliver, { forMs }) => {
+    deliverLater(deliver, forMs);
+    return deliver();
+  }),
+  callbackIsLost(moment) {
+    if (!Object.hasOwn(moment.call.event.input as object, 'taskToken')) return;
+    moment.say();
+    // Longer than the heartbeat timeout, since the agent retries.
+    return disturb({ ...moment, forMs: 62_000 }, { service: 'states', operation: /^SendTask/, kind: 'drop' });
+  },
+  awsThrottles: ofService('throttle', services),
+  awsFails: ofService('error', services),
+  awsDropsCalls: ofService('drop', services),
+  awsIsSlow: ofService('delay', services),
+  awsIsStale: ofService('stale', describing),
+  awsOmitsInstances: ofService('partialPage', describing),
+} satisfies Record<string, Fault>;

@@ -1,0 +1,65 @@
+/** A client that writes a new key every second. It calls the model directly, whatever the transport of the members. */
+import { text } from 'node:stream/consumers';
+import type { StoredObject } from '../../../infra/local/aws/s3/store.ts';
+import type { RestoredKeys } from '../../../tasks/operations.ts';
+import { restoreKeys } from '../../cluster/executions.ts';
+import { type Scene, serves } from './scene.ts';
+
+export interface Client {
+  /** Excuses the writes of the last milliseconds. */
+  mayLose(lastMs: number): void;
+  stop(): void;
+  /** Returns which acknowledged keys the cluster lacks; null if none. */
+  lostInCluster(): string | null;
+  /** Does the same for the archive, with RestoreKeys. */
+  lostInArchive(): Promise<string | null>;
+}
+
+export function startClient(scene: Scene): Client {
+  let acknowledged: { readonly key: Buffer; readonly atMs: number }[] = [];
+  let count = 0;
+  const timer = setInterval(() => {
+    const { serving } = scene;
+    const leader = [...(serving?.disks.values() ?? [])].find(({ node }) => node === serving?.world.etcd.leader);
+    if (serving === undefined || leader === undefined || !serves(serving)) return;
+    // The model does not restore keys of the v2 API, so they are only load.
+    if (!serving.requests.clusterVersion?.startsWith('3.')) return serving.requests.commit('v2');
+    const key = Buffer.from(`client/${++count}`);
+    serving.api.call(leader, '/kv/put', { key: key.toString('base64'), value: '' }).then(
+      () => acknowledged.push({ key, atMs: Date.now() }),
+      () => {},
+    );
+  }, 1_000);
+
+  function lostIn(place: string, keys: readonly string[], encoding: BufferEncoding): string | null {
+    const lost = acknowledged.filter(({ key }) => !keys.includes(key.toString(encoding)));
+    return lost.length === 0 ? null : `${place} lacks ${lost.length} acknowledged writes, from ${lost[0]?.key} on`;
+  }
+
+  return {
+    mayLose(lastMs) {
+      acknowledged = acknowledged.filter(({ atMs }) => atMs < Date.now() - lastMs);
+    },
+    stop: () => clearInterval(timer),
+    lostInCluster() {
+      const { keys = [] } = scene.serving?.keysAt(scene.serving.requests.entries.length) ?? {};
+      return lostIn(
+        'the cluster',
+        keys.map(([key]) => key),
+        'hex',
+      );
+    },
+    async lostInArchive() {
+      const { output, cause } = await restoreKeys(scene.cluster, { prefix: 'client/' });
+      if (output === undefined) return `the archive cannot be restored: ${cause}`;
+      const { store } = scene.cluster.localAws.services.s3;
+      const file = store.get(scene.cluster.outputs.BucketName ?? '', (JSON.parse(output) as RestoredKeys).object);
+      const { kvs } = JSON.parse(await text(store.read(file as StoredObject))) as { kvs: readonly { key: string }[] };
+      return lostIn(
+        'the archive',
+        kvs.map(({ key }) => key),
+        'base64',
+      );
+    },
+  };
+}

@@ -1,0 +1,55 @@
+/** All faults of a schedule. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { starterOf, stop } from '../../cluster/executions.ts';
+import { awsFaults } from './awsFaults.ts';
+import type { Fault, Moment } from './fault.ts';
+import { hostFaults } from './hostFaults.ts';
+import { running } from './operator.ts';
+
+/** The function of the state still runs, in half of the cases so late that another execution has begun. */
+async function stopExecution({ scene, call, random, forMs, say }: Moment): Promise<void> {
+  const { invoke } = call;
+  const delayMs = random.pick([50, forMs]);
+  call.invoke = () => sleep(delayMs).then(invoke);
+  say(`and its task starts after ${delayMs} ms`);
+  for (const arn of await running(scene)) await stop(scene.cluster, arn);
+}
+
+const stopAnd =
+  (action: 'rollBack' | 'abandon'): Fault =>
+  async (moment) => {
+    const { machine, actions = [] } = moment.scenario;
+    if (!actions.includes(action)) return;
+    await stopExecution(moment);
+    await starterOf(machine)(moment.scene.cluster, { action });
+  };
+
+export const faults = {
+  ...awsFaults,
+  ...hostFaults,
+  operatorStops: stopExecution,
+  operatorRollsBack: stopAnd('rollBack'),
+  operatorAbandons: stopAnd('abandon'),
+  operatorStartsAgain({ scene, scenario, say }) {
+    say();
+    return starterOf(scenario.machine)(scene.cluster, scenario.request);
+  },
+  operatorStartsAnother({ scene, say }) {
+    say('RotateInstances');
+    return starterOf('RotateInstances')(scene.cluster, { reason: 'simulation' });
+  },
+} satisfies Record<string, Fault>;
+
+export type FaultName = keyof typeof faults;
+export const faultNames = Object.keys(faults) as readonly FaultName[];
+
+/** An execution must succeed in spite of one of these, at any of its states. */
+export const tolerated: readonly FaultName[] = [
+  'lambdaDiesBefore',
+  'lambdaDiesAfter',
+  'lambdaDiesHalfway',
+  'lambdaRunsTwice',
+  'lambdaIsSlow',
+  'commandRepeats',
+  'callbackIsLost',
+];

@@ -1,0 +1,61 @@
+/**
+ * What must hold after each event of a schedule. The model of etcd checks more: each leader has all acknowledged
+ * writes, no member starts on an empty or older disk, and members join one at a time.
+ */
+import { quorum } from '#etcd/membership.ts';
+import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
+import { lockOf } from '../../cluster/record.ts';
+import { runs } from '../etcdNode.ts';
+import type { Scenario } from './scenarios.ts';
+import { type Scene, serves } from './scene.ts';
+
+/** An agent may act on a view of the cluster that is this old. */
+const staleViewMs = 3_000;
+
+/** Only one cluster serves clients. Only a recovery starts another one, and the old one never returns. */
+export function oneCluster(scene: Scene, { lost }: Scenario): () => void {
+  const { clusters, watch } = scene;
+  return () => {
+    const other = clusters.find((one) => one !== scene.serving && serves(one));
+    if (other === undefined) return;
+    const { serving } = scene;
+    if (serving !== undefined && (!lost || serves(serving) || clusters.indexOf(other) < clusters.indexOf(serving)))
+      watch.violated(`a second cluster serves clients: ${other.requests.clusterId()}`);
+    scene.serving = other;
+  };
+}
+
+/** The product never stops, adds or removes a member so that the running and connected voters are no quorum. */
+export function quorumKept(scene: Scene): () => void {
+  let hadQuorum = false;
+  return () => {
+    const etcd = scene.serving?.world.etcd;
+    if (etcd === undefined) return;
+    const voters = etcd.members().filter(({ learner }) => !learner);
+    const up = voters.flatMap(({ id }) => etcd.nodeOf(id) ?? []).filter(runs);
+    const reachedFrom = (address: string) => up.filter((other) => etcd.sameSide(address, other.address)).length;
+    const hasQuorum = up.some(({ address }) => reachedFrom(address) >= quorum(voters.length));
+    if (hadQuorum && !hasQuorum && Date.now() > scene.struckAtMs + staleViewMs)
+      scene.watch.violated(`the quorum was lost without a fault: ${up.length} of ${voters.length} voters run`);
+    hadQuorum = hasQuorum;
+  };
+}
+
+/** A task that starts without its lock changes no group and no instance. @returns what to call as each task starts */
+export function onlyHolderActs({ cluster, watch }: Scene): (event: TaskEvent) => Promise<void> {
+  const stale = new Map<string, string>();
+  const { disturbances } = cluster.localAws.services;
+  const { around } = disturbances;
+  disturbances.around = (call, input, work) => {
+    const changes = ['autoscaling', 'ec2'].includes(call.service) && !call.operation.startsWith('Describe');
+    if (changes && stale.has(call.event))
+      watch.violated(`"${stale.get(call.event)}" calls ${call.operation} without the lock`);
+    return around(call, input, work);
+  };
+  return async (event) => {
+    const { token } = event.input as { token?: number };
+    if (token === undefined) return;
+    const lock = await lockOf(cluster);
+    if (lock?.holder === undefined || lock.token !== token) stale.set(JSON.stringify(event), event.state);
+  };
+}

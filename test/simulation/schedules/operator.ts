@@ -1,0 +1,119 @@
+/** An operator who completes an operation with nothing but the steps of the runbook. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { DescribeExecutionCommand, ListExecutionsCommand } from '@aws-sdk/client-sfn';
+import type { Description } from '../../../agent/protocol.ts';
+import { starterOf } from '../../cluster/executions.ts';
+import { clearLock, lockOf } from '../../cluster/record.ts';
+import { type Scenario, scenarios } from './scenarios.ts';
+import { hostsOf, type Scene } from './scene.ts';
+
+/** The longest wait of the product is a lifecycle hook of 15 minutes. */
+const longestMs = 20 * 60_000;
+/** Attempts without a new fault, after which the runbook counts as insufficient. */
+const attempts = 3;
+
+/** Waits until `problem` returns null. @throws Error with the last problem after `longestMs` */
+export async function until(problem: () => Promise<string | null>): Promise<void> {
+  for (const beganAtMs = Date.now(); ; await sleep(1_000 + (Date.now() - beganAtMs) / 20)) {
+    const found = await problem();
+    if (found === null) return;
+    if (Date.now() > beganAtMs + longestMs) throw new Error(`after ${longestMs / 60_000} minutes, ${found}`);
+  }
+}
+
+/** Returns the ARNs of the running executions that operators have started. */
+export async function running({ cluster: { states, outputs } }: Scene): Promise<readonly string[]> {
+  const arns = new Set(Object.values(scenarios).flatMap(({ machine }) => outputs[`${machine}Arn`] ?? []));
+  const lists = await Promise.all(
+    [...arns].map((stateMachineArn) =>
+      states.send(new ListExecutionsCommand({ stateMachineArn, statusFilter: 'RUNNING' })),
+    ),
+  );
+  return lists.flatMap(({ executions = [] }) => executions.map(({ executionArn = '' }) => executionArn));
+}
+
+/** Waits for the end of an execution. @returns why it did not succeed; null if it did */
+export async function failureOf({ cluster, watch }: Scene, executionArn: string): Promise<string | null> {
+  for (;;) {
+    const {
+      status,
+      error = '',
+      cause = '',
+    } = await cluster.states.send(new DescribeExecutionCommand({ executionArn }));
+    if (status !== 'RUNNING') {
+      watch.say('OPERATOR', `sees ${status} ${error} ${cause}`);
+      return status === 'SUCCEEDED' ? null : `${status} ${error} ${cause}`;
+    }
+    await sleep(1_000);
+  }
+}
+
+/** Runs an execution. @returns as `failureOf` */
+export async function execute(scene: Scene, machine: string, input: object): Promise<string | null> {
+  scene.watch.say('OPERATOR', `starts ${machine}`, input);
+  return failureOf(scene, await starterOf(machine)(scene.cluster, input));
+}
+
+/** Waits until all faults and executions have ended. */
+export async function calm(scene: Scene): Promise<void> {
+  for (let arns = await running(scene); arns.length + scene.lasting.size > 0; arns = await running(scene))
+    await Promise.all([...scene.lasting, ...arns.map((arn) => failureOf(scene, arn))]);
+}
+
+/** Waits until every instance is a healthy voter that lists exactly the instances. */
+export async function converged(scene: Scene): Promise<readonly Description[]> {
+  let statuses: readonly Description[] = [];
+  await until(async () => {
+    const members = await scene.cluster.members();
+    statuses = members.flatMap(({ status }) => status ?? []);
+    const names = members
+      .map(({ instanceId }) => instanceId)
+      .sort()
+      .join();
+    const problems = members.flatMap(({ instanceId, status }) => {
+      const listed = status?.member?.members.map(({ name, isLearner }) => (isLearner ? 'a learner' : name)).sort();
+      if (status?.health.verdict === 'healthy') return listed?.join() === names ? [] : `${instanceId} lists ${listed}`;
+      return `${instanceId} is ${status?.phase} (${status?.reason ?? status?.health.reasons})`;
+    });
+    if (hostsOf(scene).some((host) => host.targetLifecycleState === 'Terminated')) problems.push('an instance leaves');
+    if (members.length < 3) problems.push(`there are ${members.length} instances`);
+    return problems.join('; ') || null;
+  });
+  return statuses;
+}
+
+/**
+ * Resumes or abandons what has halted, and starts the operation again until it has its result.
+ * @param failed as `failureOf`, for the first execution
+ * @param first ids of the first instances
+ * @throws Error if that does not help although no further fault occurs
+ */
+export async function complete(scene: Scene, scenario: Scenario, failed: string | null, first: readonly string[]) {
+  const { machine, request, reached, lost } = scenario;
+  for (let [failure, left, faults] = [failed, attempts, 0]; ; left--) {
+    await calm(scene);
+    if (faults !== scene.faults) [left, faults] = [attempts, scene.faults];
+    const { holder, purpose } = (await lockOf(scene.cluster)) ?? {};
+    const isRecovered = lost !== undefined && scene.serving !== scene.clusters[0];
+    const exists = lost === undefined ? machine !== 'ClusterBootstrap' || failure === null : isRecovered;
+    if (holder === undefined && exists) {
+      const members = await converged(scene);
+      if (reached?.(members, first, scene.cluster) ?? (failure === null || isRecovered)) return;
+    }
+    if (left < 0) throw new Error(`the runbook does not complete the operation: ${failure ?? 'it has no result'}`);
+    await sleep((attempts - left) * 15_000);
+    const halted = purpose === machine ? scenario : scenarios['RotateInstances/3.5'];
+    failure = await (holder === undefined ? execute(scene, machine, request) : unhalt(scene, halted, left > 1));
+    // Only a later execution with the request shows the result.
+    if (holder !== undefined) failure ??= 'it had halted';
+  }
+}
+
+/** docs/runbook.md#lock-held @param resumes false: abandons the operation */
+async function unhalt(scene: Scene, { machine, request, actions, lost }: Scenario, resumes: boolean) {
+  if (resumes || lost) return execute(scene, machine, actions?.includes('resume') ? { action: 'resume' } : request);
+  if (actions !== undefined) return execute(scene, machine, { action: 'abandon' });
+  scene.watch.say('OPERATOR', 'frees the lock');
+  await clearLock(scene.cluster);
+  return null;
+}

@@ -1,0 +1,48 @@
+/** Runs schedules in this thread, one at a time, each on a new simulated machine. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import * as vitest from 'vitest';
+import { releaseArchive } from '../../../infra/local/etcd/archive.ts';
+import { buildableVersions } from '../../../infra/local/etcd/build.ts';
+import { prepareTestCluster } from '../../cluster/cluster.ts';
+import { bundled } from '../node/bundle.ts';
+import { createSimulation, simulatedReleases } from '../simulatedMachine.ts';
+import type { Outcome } from '../watch.ts';
+import type { play } from './play.ts';
+import { scenarios } from './scenarios.ts';
+import type { Schedule } from './schedule.ts';
+
+let bundle: Promise<string> | undefined;
+
+/** Runs a schedule until its end or its first violation. */
+export async function runSchedule(schedule: Schedule, keepTrace = false): Promise<Outcome> {
+  bundle ??= prepare();
+  const file = await bundle;
+  // Work that only the first run does would change its timing.
+  const { cluster, redeployed } = scenarios[schedule.scenario];
+  for (const options of [cluster, redeployed]) if (options) await prepareTestCluster(options);
+
+  const simulation = createSimulation({ seed: schedule.seed, keepTrace, packages: { vitest } });
+  const { watch, checks, machine } = simulation;
+  const violated = new Promise<void>((resolve) => checks.add(() => watch.violations.length > 0 && resolve()));
+  const unhandled = (error: Error) => watch.violated(`a program did not handle ${error.stack}`);
+  const folder = mkdtempSync(join(tmpdir(), 'schedule-'));
+  process.on('uncaughtException', unhandled).on('unhandledRejection', unhandled);
+  try {
+    const played = (simulation.load(file, { TMPDIR: folder }).play as typeof play)(simulation, schedule);
+    await simulation.passTime(Promise.race([played, violated]));
+  } catch (error) {
+    watch.violated((error as Error).message);
+  } finally {
+    process.off('uncaughtException', unhandled).off('unhandledRejection', unhandled);
+    rmSync(folder, { recursive: true, force: true });
+  }
+  return { violations: watch.violations, trace: watch.trace, counts: watch.counts, ranMs: machine.timeline.nowMs };
+}
+
+async function prepare(): Promise<string> {
+  simulatedReleases();
+  for (const version of buildableVersions()) await releaseArchive(version);
+  return bundled(join(import.meta.dirname, 'play.ts'));
+}

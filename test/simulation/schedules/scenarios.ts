@@ -1,0 +1,75 @@
+/** The operations that schedules run. Together they start every state machine. */
+import type { Description } from '../../../agent/protocol.ts';
+import type { MachineName } from '../../../infra/operations/machines.ts';
+import { authorityName, pemsIn } from '../../cluster/authority.ts';
+import type { TestCluster, TestClusterOptions } from '../../cluster/cluster.ts';
+import { agentIdentity } from '../../cluster/instanceFiles.ts';
+import { spread } from '../../cluster/regionMembers.ts';
+
+export interface Scenario {
+  readonly machine: MachineName;
+  readonly cluster: TestClusterOptions;
+  /** A second deployment, before the operation. */
+  readonly redeployed?: TestClusterOptions;
+  /** Number of members that are lost before the operation. */
+  readonly lost?: number;
+  readonly request: object;
+  /** Values of `action` that the machine accepts. */
+  readonly actions?: readonly string[];
+  /** Approximate number of task calls without faults. */
+  readonly calls: number;
+  /** Whether the members show the result of the operation. @param first ids of the first instances */
+  reached?(members: readonly Description[], first: readonly string[], cluster: TestCluster): boolean;
+}
+
+const settings = { memberHealthyTimeoutSeconds: 90 };
+const cluster = { members: 3, etcd: '3.5.36', links: true, settings };
+const withoutLearners = { ...cluster, etcd: '2.3.8' };
+const actions = ['resume', 'rollBack', 'abandon'];
+
+const upgrade = (to: string, strategy = 'inPlace'): Scenario => ({
+  ...{ machine: 'RollingUpgrade', cluster, request: { to, strategy }, actions },
+  calls: strategy === 'inPlace' ? 25 : 45,
+  reached: (members) => members.every(({ etcd }) => etcd.version === to),
+});
+
+const rotation: Scenario = {
+  ...{ machine: 'RotateInstances', cluster, request: { reason: 'simulation' }, calls: 28 },
+  reached: (members, first) => members.every(({ instanceId }) => !first.includes(instanceId)),
+};
+
+const table = {
+  ClusterBootstrap: { machine: 'ClusterBootstrap', cluster, request: { cluster: 'etcd' }, calls: 10 },
+  'RollingUpgrade/inPlace': upgrade('3.6.17'),
+  'RollingUpgrade/replace': upgrade('3.6.17', 'replace'),
+  'RollingUpgrade/2.3': { ...upgrade('3.0.17'), cluster: withoutLearners },
+  'RotateInstances/3.5': rotation,
+  'RotateInstances/2.3': { ...rotation, cluster: withoutLearners },
+  MigrateToTls: {
+    ...{ machine: 'MigrateToTls', cluster, request: { to: 'tls' }, actions: ['abandon'], calls: 23 },
+    reached: (members) => members.every(({ transport }) => transport === 'tls'),
+  },
+  RotateCertificateAuthority: {
+    machine: 'RotateCertificateAuthority',
+    cluster: { ...cluster, settings: { ...settings, tls: true } },
+    redeployed: { ...cluster, settings: { ...settings, tls: true, certificateAuthorityGeneration: 2 } },
+    ...{ request: { sign: 'now', drop: 'now' }, actions: ['rollBack', 'abandon'], calls: 29 },
+    reached: (members, _, deployed) =>
+      members
+        .flatMap(({ instanceId }) => pemsIn(agentIdentity(deployed, instanceId).authorities))
+        .every(({ subject }) => subject === authorityName(2)),
+  },
+  MultiregionMigration: {
+    ...{ machine: 'MultiregionMigration', request: spread(2, 1), actions, calls: 24 },
+    cluster: { ...cluster, members: [3, 0], roundTripMs: 25 },
+    reached: (members) => members.filter(({ zone }) => zone.startsWith('eu-central-1')).length === 1,
+  },
+  'RecoverCluster/quorum': { machine: 'RecoverCluster', cluster, lost: 2, request: {}, calls: 14 },
+  'RecoverCluster/all': { machine: 'RecoverCluster', cluster, lost: 3, request: {}, calls: 12 },
+  RestoreKeys: { machine: 'RestoreKeys', cluster, request: { prefix: 'client/', put: true }, calls: 3 },
+  TestRestore: { machine: 'TestRestore', cluster, request: {}, calls: 2 },
+} satisfies Record<string, Scenario>;
+
+export type ScenarioName = keyof typeof table;
+export const scenarios: Readonly<Record<ScenarioName, Scenario>> = table;
+export const scenarioNames = Object.keys(table) as readonly ScenarioName[];

@@ -1,0 +1,60 @@
+/** The simulated cluster of a schedule, as faults and invariants see it. */
+import { quorum } from '#etcd/membership.ts';
+import type { Instance } from '../../../infra/local/aws/ec2/instance.ts';
+import type { Machine } from '../../../infra/local/aws/ec2/machine.ts';
+import type { LocalRegion } from '../../../infra/local/aws/localAws.ts';
+import type { TestCluster } from '../../cluster/cluster.ts';
+import type { Cluster } from '../etcdCluster.ts';
+import type { Simulation } from '../simulatedMachine.ts';
+
+export interface Scene extends Simulation {
+  readonly cluster: TestCluster;
+  /** The cluster of the model that served clients last. */
+  serving: Cluster | undefined;
+  /** Number of faults so far. */
+  faults: number;
+  /** When a fault last stopped a member, in epoch milliseconds. */
+  struckAtMs: number;
+  /** Faults and tasks that have not ended. */
+  readonly lasting: Set<Promise<unknown>>;
+  /** Ids of the members whose data a fault has destroyed, or is about to destroy. */
+  readonly doomed: Set<string>;
+}
+
+export interface Host extends Instance {
+  readonly region: LocalRegion;
+  readonly machine: Machine;
+}
+
+/** Returns the running instances of all regions. */
+export function hostsOf({ cluster }: Scene): readonly Host[] {
+  return cluster.localAws.regions().flatMap((region) =>
+    region.services.ec2.instances().flatMap((instance) => {
+      const machine = region.services.ec2.machine(instance.instanceId);
+      return machine !== null && instance.state === 'running' ? [{ ...instance, region, machine }] : [];
+    }),
+  );
+}
+
+/** Whether a cluster accepts writes from clients. */
+export function serves({ world: { etcd } }: Cluster): boolean {
+  return etcd.leader?.isPrivate === false && etcd.commits();
+}
+
+export function diskOf({ serving }: Scene, { instanceId }: Host) {
+  return [...(serving?.disks.values() ?? [])].find(({ node }) => node.instanceId === instanceId);
+}
+
+/**
+ * Marks the data of these instances as lost, unless the other voters would not be a quorum: only RecoverCluster helps
+ * then. A voter that is leaving does not count. @returns whether they were marked
+ */
+export function doom(scene: Scene, lost: readonly Host[]): boolean {
+  const idsOf = (hosts: readonly Host[]) => hosts.flatMap((host) => diskOf(scene, host)?.node.data?.memberId ?? []);
+  const staying = idsOf(hostsOf(scene).filter((host) => host.targetLifecycleState !== 'Terminated'));
+  const voters = scene.serving?.world.etcd.members().filter(({ learner }) => !learner) ?? [];
+  const left = voters.filter(({ id }) => staying.includes(id) && !scene.doomed.has(id) && !idsOf(lost).includes(id));
+  if (left.length < quorum(voters.length)) return false;
+  for (const id of idsOf(lost)) scene.doomed.add(id);
+  return true;
+}

@@ -1,0 +1,56 @@
+/** A schedule is an operation, and the faults that occur during it. It repeats exactly. */
+import { seeded } from '../random.ts';
+import { type FaultName, faultNames } from './faults.ts';
+import { type ScenarioName, scenarios } from './scenarios.ts';
+
+export interface Step {
+  readonly fault: FaultName;
+  /** Number of the task call at which it occurs, from 0. `each`: the first call of each state. */
+  readonly at: number | 'each';
+}
+
+export interface Schedule {
+  readonly scenario: ScenarioName;
+  /** Chooses latencies, leaders, and the instance and duration of each fault. */
+  readonly seed: number;
+  readonly steps: readonly Step[];
+}
+
+/** Returns the random schedule of a seed. @param names scenarios, which take turns */
+export function scheduleOf(seed: number, names: readonly ScenarioName[]): Schedule {
+  const scenario = names[seed % names.length] as ScenarioName;
+  const random = seeded(seed);
+  const step = () => ({ fault: random.pick(faultNames), at: random.below(scenarios[scenario].calls) });
+  return { scenario, seed, steps: Array.from({ length: 3 + random.below(6) }, step).sort((a, b) => a.at - b.at) };
+}
+
+export function atEachState(scenario: ScenarioName, fault: FaultName): Schedule {
+  return { scenario, seed: 1, steps: [{ fault, at: 'each' }] };
+}
+
+/** Returns the command that prints the trace of a schedule. */
+export function replayOf({ scenario, seed, steps }: Schedule): string {
+  const faults = steps.map(({ fault, at }) => `${fault}@${at}`).join() || 'none';
+  return `npm run simulate -- --machine ${scenario} --seed ${seed} --faults ${faults} --trace`;
+}
+
+/** Parses the value of `--faults`. @throws RangeError with what is allowed */
+export function stepsIn(text: string): readonly Step[] {
+  if (text === 'none') return [];
+  return text.split(',').map((one) => {
+    const [, name, at] = /^(\w+)@(\d+|each)$/.exec(one) ?? [];
+    const fault = faultNames.find((known) => known === name);
+    if (fault !== undefined) return { fault, at: at === 'each' ? at : Number(at) };
+    throw new RangeError(`--faults has '${one}'; allowed: FAULT@NUMBER or FAULT@each, with ${faultNames.join(', ')}`);
+  });
+}
+
+/** Removes one fault after the other, as long as the schedule still fails. */
+export async function shrunk(schedule: Schedule, fails: (schedule: Schedule) => Promise<boolean>): Promise<Schedule> {
+  let smallest = schedule;
+  for (const step of schedule.steps.toReversed()) {
+    const smaller = { ...smallest, steps: smallest.steps.filter((other) => other !== step) };
+    if (smaller.steps.length > 0 && (await fails(smaller))) smallest = smaller;
+  }
+  return smallest;
+}

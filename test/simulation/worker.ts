@@ -1,0 +1,35 @@
+/** A thread that runs simulations, one at a time. */
+import { once } from 'node:events';
+import { parentPort, Worker } from 'node:worker_threads';
+import { runSchedule } from './schedules/runSchedule.ts';
+import type { Schedule } from './schedules/schedule.ts';
+import { simulate } from './simulate.ts';
+import type { Outcome } from './watch.ts';
+
+/** A schedule of the whole product, or a seed for the agents' duties. */
+export type Job = Schedule | { readonly seed: number };
+
+/** Killed simulated processes leave files open, which only the end of the thread closes. */
+const jobsOfThread = 40;
+
+/** @param folder for temporary files */
+export function createWorker(folder: string): (job: Job, keepTrace?: boolean) => Promise<Outcome> {
+  let worker: Worker | undefined;
+  let count = 0;
+  return async (job, keepTrace = false) => {
+    if (count++ % jobsOfThread === 0 || worker === undefined) {
+      await worker?.terminate();
+      const env = { ...process.env, TMPDIR: folder };
+      worker = new Worker(new URL(import.meta.url), { env, execArgv: ['--no-deprecation'] });
+    }
+    worker.ref();
+    worker.postMessage({ job, keepTrace });
+    const [outcome] = await once(worker, 'message');
+    worker.unref();
+    return outcome;
+  };
+}
+
+parentPort?.on('message', async ({ job, keepTrace }: { job: Job; keepTrace: boolean }) => {
+  parentPort?.postMessage(await ('steps' in job ? runSchedule(job, keepTrace) : simulate({ ...job, keepTrace })));
+});
