@@ -83,7 +83,7 @@ describe('MultiregionMigration of three members', () => {
   }
 
   test('returns the plan of a dry run, refuses invalid requests, and changes nothing', async () => {
-    const dry = await changeRegions(cluster, { ...spread(2, 1), dryRun: true });
+    const dry = await succeeds(changeRegions(cluster, { ...spread(2, 1), dryRun: true }));
     expect(JSON.parse(dry.output ?? '{}')).toMatchObject({ from: { home: 3, second: 0 }, to: { home: 2, second: 1 } });
     for (const [input, error, cause] of [
       [spread(2, 3), 'InvalidInput', 'would take the quorum from the home region'],

@@ -135,6 +135,8 @@ export function createNetwork(nowMs: () => number): Network {
       const colon = place.lastIndexOf(':');
       Object.assign(near, { remoteAddress: place.slice(0, colon), remotePort: Number(place.slice(colon + 1)) });
       near.connecting = true;
+      // The client can give up before a server has accepted the connection.
+      far.on('error', () => {});
       later(() => {
         near.connecting = false;
         if (near.destroyed) return;
