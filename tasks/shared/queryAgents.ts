@@ -78,48 +78,37 @@ export function settledFacts<Facts>(
 }
 
 interface Answer<Result> {
-  readonly instanceId: string;
   /** Null if the agent did not answer. */
   readonly result: Result | null;
   /** Why it did not answer. */
   readonly problem: string;
-  /** Epoch milliseconds. */
-  readonly answeredAtMs: number;
 }
 
 type Question = 'describe' | 'survey';
 
-function queryEach<Name extends Question>(
-  instanceIds: readonly string[],
-  execution: string,
-  command: Name,
-): Promise<readonly Answer<Commands[Name]['result']>[]> {
+function queryEach<Name extends Question>(instanceIds: readonly string[], execution: string, command: Name) {
   return Promise.all(
-    instanceIds.map((instanceId) =>
-      queryAgent(instanceId, execution, command).catch((error: Error) => ({
-        instanceId,
+    instanceIds.map(async (instanceId) => {
+      const askedAtMs = Date.now();
+      // The id contains the time: for a repeated id, the agent would return the result of the first query.
+      const id = `${execution.split(':').at(-1)}/${command}/${instanceId}/${askedAtMs}`;
+      const answer = await queryAgent(instanceId, id, command).catch((error: Error) => ({
         result: null,
         problem: error.message,
-        answeredAtMs: Date.now(),
-      })),
-    ),
+      }));
+      return { instanceId, ...answer, askedAtMs, answeredAtMs: Date.now() };
+    }),
   );
 }
 
 async function queryAgent<Name extends Question>(
   instanceId: string,
-  execution: string,
+  id: string,
   command: Name,
 ): Promise<Answer<Commands[Name]['result']>> {
-  // The id contains the time: for a repeated id, the agent would return the result of the first query.
-  const id = `${execution.split(':').at(-1)}/${command}/${instanceId}/${Date.now()}`;
-  const { entry } = await sendToAgent(instanceId, { command, id, input: {} });
-  const answer = { instanceId, answeredAtMs: Date.now() };
-  const { outcome } = entry;
-  if (outcome.status === 'succeeded')
-    return { ...answer, result: outcome.result as Commands[Name]['result'], problem: '' };
-  const problem = outcome.status === 'failed' ? outcome.cause : timeoutProblems[command];
-  return { ...answer, result: null, problem };
+  const { outcome } = (await sendToAgent(instanceId, { command, id, input: {} })).entry;
+  if (outcome.status === 'succeeded') return { result: outcome.result as Commands[Name]['result'], problem: '' };
+  return { result: null, problem: outcome.status === 'failed' ? outcome.cause : timeoutProblems[command] };
 }
 
 const timeoutProblems: Readonly<Record<Question, string>> = {

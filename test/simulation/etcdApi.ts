@@ -60,7 +60,6 @@ export function createEtcdApi({ etcd }: World, requests: EtcdRequests, store: V3
     '/kv/deleterange': (disk, { key }) => write(disk, v3Requests.remove(key)),
     '/kv/compaction': (disk, { revision }) => write(disk, v3Requests.compact(Number(revision))),
     '/cluster/member/list': async (disk) => {
-      if (etcd.memberOf(disk.node)?.learner) throw new Refused('etcdserver: rpc not supported for learner');
       await quorum(disk.node);
       return { members: membersOf(disk) };
     },
@@ -103,6 +102,9 @@ export function createEtcdApi({ etcd }: World, requests: EtcdRequests, store: V3
       if (requests.clusterVersion?.startsWith('2.') || disk.replaysEtcd2) throw new Refused('etcdserver: not capable');
       const method = compareVersions(disk.version, since[path] ?? '3.0.0') < 0 ? undefined : methods[path];
       if (method === undefined) throw new Refused(`the model of etcd has no method ${path}`);
+      // etcd: isRPCSupportedForLearner
+      if (etcd.memberOf(disk.node)?.learner && path !== '/maintenance/status' && !body.serializable)
+        throw new Refused('etcdserver: rpc not supported for learner');
       const answer = await method(disk, body);
       const header = {
         cluster_id: decimal(requests.clusterId()),

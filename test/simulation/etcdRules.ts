@@ -51,12 +51,14 @@ function addRefusal({ peerUrl, learner }: { peerUrl: string; learner: boolean },
     return 'etcdserver: re-configuration failed due to not enough started members';
   if (compareVersions(version, '3.1.0') < 0) return null;
   const connected = voters.filter(facts.connectedFor5s).length;
-  const enough = refusesWhileOneIsDown(version) ? voters.length : quorum(voters.length);
+  // Later releases count the new member as a voter that is down, also a learner
+  // (isConnectedToQuorumAfterAddingNewMemberSince).
+  const enough = needsAllVoters(version) || voters.length === 1 ? voters.length : quorum(voters.length + 1);
   return connected < enough ? 'etcdserver: unhealthy cluster' : null;
 }
 
 /** etcd #21640: some releases reject adds of any kind while a voter is not connected. */
-function refusesWhileOneIsDown(version: string): boolean {
+function needsAllVoters(version: string): boolean {
   if (compareVersions(version, '3.6.0') >= 0) return compareVersions(version, '3.6.11') < 0;
   return compareVersions(version, '3.5.30') < 0;
 }
@@ -72,7 +74,7 @@ function removeRefusal(id: string, facts: RuleFacts): string | null {
     return 'etcdserver: re-configuration failed due to not enough started members';
   if (compareVersions(version, '3.1.0') < 0 || !facts.connected(member)) return null;
   const active = members.filter((one) => !one.learner && facts.connectedFor5s(one)).length;
-  return active - 1 < 1 + Math.floor((left.length - 1) / 2) ? 'etcdserver: unhealthy cluster' : null;
+  return active - 1 < quorum(left.length) ? 'etcdserver: unhealthy cluster' : null;
 }
 
 function updateRefusal({ id, peerUrl }: { id: string; peerUrl: string }, { members }: RuleFacts): string | null {

@@ -11,7 +11,8 @@ export interface MemberSurvey {
   readonly survey: Survey | null;
   /** Why the agent did not answer. */
   readonly problem: string;
-  /** Time of the answer on the task's clock, in epoch milliseconds. */
+  /** Times of the query and of its answer on the task's clock, in epoch milliseconds. */
+  readonly askedAtMs: number;
   readonly answeredAtMs: number;
 }
 

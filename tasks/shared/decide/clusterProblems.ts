@@ -19,7 +19,7 @@ export interface Problems {
   readonly passing: readonly string[];
 }
 
-/** Allowed difference between the clocks of an instance and of the task in milliseconds, including the round trip. */
+/** Allowed difference between the clocks of an instance and of the task in milliseconds. */
 const clockToleranceMs = 10_000;
 /**
  * Raft entries by which a member may lag behind. etcd keeps 5,000 for members that catch up (numberOfCatchUpEntries).
@@ -115,9 +115,11 @@ function authProblems(surveys: readonly MemberSurvey[], problems: readonly strin
   ];
 }
 
-export function clockProblems({ instanceId, survey, answeredAtMs }: MemberSurvey): string[] {
+/** Returns a problem if the clock of the member is wrong. */
+export function clockProblems({ instanceId, survey, askedAtMs, answeredAtMs }: MemberSurvey): string[] {
   if (survey === null) return [];
-  const apartMs = Math.abs(survey.clockMs - answeredAtMs);
+  // The agent has read its clock at some time during the query, which can take longer than the tolerance.
+  const apartMs = Math.max(askedAtMs - survey.clockMs, survey.clockMs - answeredAtMs);
   if (apartMs <= clockToleranceMs) return [];
   return [
     `the clock of ${instanceId} is ${Math.round(apartMs / 1000)} s off: check its time synchronization (chronyd)`,

@@ -28,11 +28,11 @@ export function surveyOf(name: string, seen: Seen = {}, changes: Partial<Survey>
     v2Problem: '',
     ...changes,
   };
-  return { instanceId: name, survey, problem: '', answeredAtMs: 1_000_500 };
+  return { instanceId: name, survey, problem: '', askedAtMs: 999_500, answeredAtMs: 1_000_500 };
 }
 
 export const silentSurvey = (name: string): MemberSurvey => ({
-  ...{ instanceId: name, survey: null, problem: 'no answer', answeredAtMs: 0 },
+  ...{ instanceId: name, survey: null, problem: 'no answer', askedAtMs: 0, answeredAtMs: 0 },
 });
 
 export const factsOf = (surveys: readonly MemberSurvey[], changes: Partial<UpgradeFacts> = {}): UpgradeFacts => ({
