@@ -4,7 +4,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { faultNames } from './schedules/faults.ts';
-import { scenarioNames } from './schedules/scenarios.ts';
+import { operationNames, safetyNames } from './schedules/scenarios.ts';
 import { atEachState, replayOf, scheduleOf, shrunk, stepsIn } from './schedules/schedule.ts';
 import { createWorker, type Job } from './worker.ts';
 
@@ -17,7 +17,8 @@ during an operation, and an operator completes it as the runbook describes. A sc
   --seeds N        number of random schedules (${usualSeeds})
   --from N         first seed (1)
   --seed N         only this seed
-  --machine NAME   only this state machine, such as RollingUpgrade, or one scenario, such as RollingUpgrade/replace
+  --machine NAME   only this state machine, such as RollingUpgrade, or one scenario, such as RollingUpgrade/replace.
+                   \`safety\` runs the sequences that break an obvious way to heal a cluster
   --each-state     in place of random schedules: each fault at each state
   --faults LIST    in place of random schedules: these faults, such as instanceIsLost@7,lambdaDiesAfter@each.
                    The number counts the calls of tasks, from 0
@@ -92,8 +93,9 @@ function printCoverage(counted: readonly string[]): void {
 
 function chosenJobs(): readonly Job[] {
   const { machine, faults } = options;
-  const names = scenarioNames.filter((name) => machine === undefined || `${name}/`.startsWith(`${machine}/`));
-  if (names.length === 0) throw new RangeError(`--machine is '${machine}'; allowed: ${scenarioNames.join(', ')}`);
+  const all = [...operationNames, ...safetyNames];
+  const names = machine === undefined ? operationNames : all.filter((name) => `${name}/`.startsWith(`${machine}/`));
+  if (names.length === 0) throw new RangeError(`--machine is '${machine}'; allowed: ${all.join(', ')}`);
   const first = wholeNumber('seed', wholeNumber('from', 1));
   const length = options.seed === undefined ? wholeNumber('seeds', faults === undefined ? usualSeeds : 1) : 1;
   const seeds = Array.from({ length }, (_, index) => first + index);

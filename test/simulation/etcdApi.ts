@@ -91,7 +91,10 @@ export function createEtcdApi({ etcd }: World, requests: EtcdRequests, store: V3
     },
     '/maintenance/alarm': async () => ({ alarms: [] }),
     '/maintenance/defragment': async () => ({}),
-    '/maintenance/hashkv': async () => ({ hash: 4711, compact_revision: String(store.compacted) }),
+    '/maintenance/hashkv': async ({ node }) => ({
+      hash: 4711 + (node.data?.difference ?? 0),
+      compact_revision: String(store.compacted),
+    }),
   };
 
   return {

@@ -11,6 +11,7 @@ import type { V2Answer } from './etcdV2.ts';
 import type { SavedKeys } from './etcdV3Store.ts';
 import type { SimulatedProcess } from './node/machine.ts';
 import { epochMs } from './timeline.ts';
+import { slowSyncMs } from './weather.ts';
 
 /** Gateways that these minors also serve under the path of the minor before. */
 const olderGateways = { '3.3': '/v3alpha', '3.4': '/v3beta' } as const;
@@ -26,11 +27,22 @@ export function clientServer(
   const secondsAt = (virtualMs: number) => Math.floor((epochMs + virtualMs) / 1000);
   const prefixes = [gatewayPrefix(version), olderGateways[minorOf(version) as keyof typeof olderGateways]];
 
+  const syncs = { fast: 0, all: 0 };
+
+  /** Counts one fsync for each request. */
+  function metrics(): string {
+    syncs.all++;
+    if (!world.weather.slowDisks.has(node.instanceId)) syncs.fast++;
+    const buckets = Object.entries({ 0.002: syncs.fast, [slowSyncMs / 1000]: syncs.all, '+Inf': syncs.all });
+    const lines = buckets.map(([le, count]) => `etcd_disk_wal_fsync_duration_seconds_bucket{le="${le}"} ${count}\n`);
+    return `process_start_time_seconds ${secondsAt(node.startedAtMs)}\n${lines.join('')}`;
+  }
+
   async function answer(method: string, url: URL, body: string): Promise<V2Answer | string> {
     await requests.pause();
     const path = url.pathname;
     if (path === '/version') return versionBody(version, requests.clusterVersion);
-    if (path === '/metrics') return `process_start_time_seconds ${secondsAt(node.startedAtMs)}\n`;
+    if (path === '/metrics') return metrics();
     if (path.startsWith('/v2/') && servesV2) return v2(disk, { method, url, body });
     const prefix = prefixes.find((one) => one && path.startsWith(`${one}/`));
     if (!prefix) return { status: 404 };

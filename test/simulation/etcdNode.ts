@@ -22,6 +22,8 @@ export interface MemberData {
   corrupt: boolean;
   /** Its disk was rolled back, so that it lacks entries that it had acknowledged. */
   forgot: boolean;
+  /** Added to the hash of its keys, if they differ from those that clients wrote. A new member copies the leader's. */
+  difference: number;
 }
 
 export interface EtcdNode {

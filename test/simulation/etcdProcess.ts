@@ -146,5 +146,6 @@ function write({ etcd, watch }: World, node: EtcdNode, memberId: string, wholeUn
     wholeUntilMs,
     corrupt: false,
     forgot: false,
+    difference: etcd.leader?.data?.difference ?? 0,
   };
 }

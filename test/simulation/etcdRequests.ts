@@ -7,6 +7,7 @@ import type { EtcdDisk } from './etcdDisk.ts';
 import { type Entry, type EtcdNode, runs, type Store } from './etcdNode.ts';
 import type { Change, ConfigMember } from './etcdRules.ts';
 import type { Life } from './life.ts';
+import { slowSyncMs } from './weather.ts';
 import type { World } from './world.ts';
 
 /** Returns the content of a log entry: raftpb.ConfChange, 2 type, 3 member, 4 context. */
@@ -59,7 +60,7 @@ export function createRequests(
   disks: ReadonlyMap<string, EtcdDisk>,
   restored: { readonly clusterId: string | null; readonly entries: readonly Entry[] },
 ): EtcdRequests {
-  const { etcd, timeline, random } = world;
+  const { etcd, timeline, random, weather } = world;
   const entries: Entry[] = [...restored.entries];
   let clusterVersion: string | null = null;
   let deciding = false;
@@ -98,6 +99,7 @@ export function createRequests(
     pause: () => wait(random.between(0.3, 2)),
     async quorum(node) {
       const untilMs = timeline.nowMs + longestMs;
+      if ([node, etcd.leader].some((one) => weather.slowDisks.has(one?.instanceId ?? ''))) await wait(slowSyncMs);
       while (!(etcd.inSync(node) && etcd.commits())) {
         if (!runs(node) || timeline.nowMs > untilMs) throw new Refused('etcdserver: request timed out');
         await wait(20);

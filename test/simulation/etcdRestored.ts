@@ -45,7 +45,15 @@ export function restoredCluster(around: Omit<EtcdModelOptions, 'version'>, versi
   etcd.history.push(membersIn(log));
   etcd.ran.add(memberId);
   const node = createNode(flag('name'), new URL(flag('initial-advertise-peer-urls')).hostname);
-  node.data = { memberId, clusterId, applied: 1, wholeUntilMs: timeline.nowMs, corrupt: false, forgot: false };
+  node.data = {
+    memberId,
+    clusterId,
+    applied: 1,
+    wholeUntilMs: timeline.nowMs,
+    corrupt: false,
+    forgot: false,
+    difference: 0,
+  };
   etcd.nodes.push(node);
   rmSync(folder, { recursive: true });
   const disk = createEtcdDisk(dataDir, node, cluster.v2Store);

@@ -91,11 +91,11 @@ function serve(owner: SimulatedProcess, cluster: Cluster, version: string, flag:
   const disk = known !== undefined && existsSync(join(dataDir, 'member')) ? known : newDisk(cluster, flag);
   const { node } = disk;
   const leader = [...disks.values()].find((one) => one.node === world.etcd.leader);
-  const fault = owner.machine.conditions.isFull(dataDir)
-    ? 'panic: write: no space left on device'
-    : node.data === null
+  const fault =
+    hostFault(owner, cluster, flag) ??
+    (node.data === null
       ? joinFault(version, requests.clusterVersion, leader)
-      : dataFault(version, disk, requests.entries);
+      : dataFault(version, disk, requests.entries));
   if (fault !== null) {
     owner.stderr.write(`${fault}\n`);
     return void world.timeline.after(200, () => owner.end(1, null));
@@ -139,6 +139,11 @@ function serve(owner: SimulatedProcess, cluster: Cluster, version: string, flag:
     );
   }
   listen(owner, node.address, `${new URL(urls[0] ?? '').hostname}:${peerPort}`, http.createServer());
+}
+
+function hostFault({ machine }: SimulatedProcess, { world }: Cluster, flag: Flag): string | null {
+  if (machine.conditions.isFull(flag('data-dir'))) return 'panic: write: no space left on device';
+  return world.weather.failingStarts.has(flag('name')) ? 'tls: failed to find any PEM data in key input' : null;
 }
 
 /** @param reloads whether it reads its certificate again for each handshake */

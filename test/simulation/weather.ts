@@ -29,6 +29,10 @@ export interface Weather {
   readonly clockAheadMs: Map<string, number>;
   /** Folders of the volumes that have no space left. */
   readonly fullVolumes: Set<string>;
+  /** Ids of the instances whose data volume is slow. */
+  readonly slowDisks: Set<string>;
+  /** Ids of the instances on which etcd fails at each start, whatever its data. */
+  readonly failingStarts: Set<string>;
   /** The next agent that changes the membership crashes at this point. */
   crash: 'beforeChange' | 'afterChange' | 'afterAnswer' | null;
   crashLife: (life: Life) => void;
@@ -37,6 +41,8 @@ export interface Weather {
 }
 
 export const staleMs = 8_000;
+/** Duration of an fsync on a slow disk. */
+export const slowSyncMs = 512;
 
 export function clear(): ServiceWeather {
   return { error: 0, throttle: 0, drop: 0, lose: 0, stale: 0, partial: 0 };
@@ -51,6 +57,8 @@ export function createWeather(): Weather {
     mayDenyAtMs: 0,
     clockAheadMs: new Map(),
     fullVolumes: new Set(),
+    slowDisks: new Set(),
+    failingStarts: new Set(),
     crash: null,
     crashLife: () => {},
     slowness: 1,

@@ -14,10 +14,9 @@ export interface Call {
   invoke(): Promise<InvokeResult>;
 }
 
-export interface Moment {
+/** The circumstances of a fault that needs no call of a task. */
+export interface Occasion {
   readonly scene: Scene;
-  readonly scenario: Scenario;
-  readonly call: Call;
   readonly random: Random;
   /** Duration of a fault that lasts. */
   readonly forMs: number;
@@ -25,11 +24,16 @@ export interface Moment {
   say(details?: string): void;
 }
 
+export interface Moment extends Occasion {
+  readonly scenario: Scenario;
+  readonly call: Call;
+}
+
 /** Causes a fault, and resolves once it has ended. */
 export type Fault = (moment: Moment) => unknown;
 
 /** Applies rules to the calls of agents and tasks. The operator's calls are not disturbed. */
-export async function disturb({ scene, forMs }: Moment, ...rules: readonly Disturbance[]): Promise<void> {
+export async function disturb({ scene, forMs }: Occasion, ...rules: readonly Disturbance[]): Promise<void> {
   const { disturbances } = scene.cluster.localAws.services;
   const handles = rules.map((rule) => disturbances.add({ caller: /:assumed-role\//, ...rule }));
   await sleep(forMs);

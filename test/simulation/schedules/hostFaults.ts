@@ -8,12 +8,14 @@ import { processOf } from '../../../agent/host/processes.ts';
 import { signalProcesses } from '../../../infra/local/aws/ec2/processes.ts';
 import { crash, pause, wipe } from '../../cluster/instanceFaults.ts';
 import { logFileIn } from '../etcdDisk.ts';
-import { disturb, type Fault, type Moment } from './fault.ts';
-import { diskOf, doom, type Host, hostsOf } from './scene.ts';
+import { disturb, type Fault, type Occasion } from './fault.ts';
+import { diskOf, doom, type Host, hostsOf, type Scene } from './scene.ts';
+
+type HostFault = (host: Host, occasion: Occasion) => unknown;
 
 /** Chooses an instance, a moment after the call. In half of the cases it is one that the task's input names. */
 const onHost =
-  (cause: (host: Host, moment: Moment) => unknown): Fault =>
+  (cause: HostFault): Fault =>
   async (moment) => {
     const { scene, call, random } = moment;
     await sleep(random.pick([1, 300, 3_000]) * random.next());
@@ -25,7 +27,7 @@ const onHost =
   };
 
 /** Notes that the fault stops a member, so that a lost quorum does not count as the product's doing. */
-function strike({ scene, say }: Moment, details?: string): void {
+function strike({ scene, say }: Occasion, details?: string): void {
   scene.struckAtMs = Date.now();
   say(details);
 }
@@ -39,104 +41,125 @@ const services = ['dynamodb', 'ec2', 'autoscaling', 'route53', 's3', 'ssm', 'sta
 const dropped = (which: { caller: RegExp } | { region: string }) =>
   services.map((service) => ({ service, kind: 'drop', ...which }) as const);
 
-/** Cuts the links from an instance or a region to all other places. */
-async function cutOff(from: string, { scene, forMs }: Moment): Promise<void> {
-  const { links } = scene.cluster.localAws;
-  const set = async (cut: boolean) => {
-    // The local AWS forgets the links of a terminated instance.
-    for (const to of links.regions())
-      if (to !== from && links.refusal({ from, to, cut }) === null) await links.set({ from, to, cut });
-  };
-  await set(true);
-  await sleep(forMs);
-  await set(false);
+/** Cuts or restores the links from an instance or a region to all other places. */
+export async function setCut({ cluster }: Scene, from: string, cut: boolean): Promise<void> {
+  const { links } = cluster.localAws;
+  // The local AWS forgets the links of a terminated instance.
+  for (const to of links.regions())
+    if (to !== from && links.refusal({ from, to, cut }) === null) await links.set({ from, to, cut });
 }
 
-async function lose(hosts: readonly Host[], moment: Moment): Promise<void> {
-  if (!doom(moment.scene, hosts)) return;
-  strike(moment);
+async function cutOff(from: string, { scene, forMs }: Occasion): Promise<void> {
+  await setCut(scene, from, true);
+  await sleep(forMs);
+  await setCut(scene, from, false);
+}
+
+async function lose(hosts: readonly Host[], occasion: Occasion): Promise<void> {
+  if (!doom(occasion.scene, hosts)) return;
+  strike(occasion);
   await Promise.all(hosts.map(({ region, instanceId }) => region.services.ec2.lose(instanceId)));
 }
 
-export const hostFaults = {
-  agentCrashes: onHost((host, { say }) => {
+/** The faults of one instance. */
+export const ofHost = {
+  agentCrashes(host, { say }) {
     say();
     signal(host, 'agent', 'SIGKILL');
-  }),
-  agentHangs: onHost(async (host, { say, forMs }) => {
+  },
+  async agentHangs(host, { say, forMs }) {
     say(`for ${forMs} ms`);
     signal(host, 'agent', 'SIGSTOP');
     await sleep(forMs);
     signal(host, 'agent', 'SIGCONT');
-  }),
-  agentLosesAws: onHost(({ instanceId }, moment) => {
-    moment.say(`for ${moment.forMs} ms`);
-    return disturb(moment, ...dropped({ caller: new RegExp(instanceId) }));
-  }),
-  etcdCrashes: onHost((host, moment) => {
-    strike(moment);
-    signal(host, 'etcd', 'SIGKILL');
-  }),
-  instanceCrashes: onHost(({ region, instanceId }, moment) => {
-    strike(moment);
-    return crash(region, instanceId);
-  }),
-  instanceHangs: onHost(async ({ region, instanceId }, moment) => {
-    strike(moment, `for ${moment.forMs} ms`);
-    const paused = await pause(region, instanceId);
-    await sleep(moment.forMs);
-    paused.end();
-  }),
-  instanceIsCutOff: onHost(({ instanceId }, moment) => {
-    strike(moment, `for ${moment.forMs} ms`);
-    return cutOff(instanceId, moment);
-  }),
-  instanceIsLost: onHost((host, moment) => lose([host], moment)),
-  zoneIsLost: onHost(({ zone }, moment) =>
-    lose(
-      hostsOf(moment.scene).filter((host) => host.zone === zone),
-      moment,
-    ),
-  ),
-  async regionIsCutOff(moment) {
-    const [, second] = moment.scene.cluster.localAws.regions();
-    if (second === undefined) return;
-    strike(moment, `${second.name} for ${moment.forMs} ms`);
-    await Promise.all([cutOff(second.name, moment), disturb(moment, ...dropped({ region: second.name }))]);
   },
-  diskIsLost: onHost(async (host, moment) => {
-    if (!doom(moment.scene, [host])) return;
-    strike(moment);
+  agentLosesAws({ instanceId }, occasion) {
+    occasion.say(`for ${occasion.forMs} ms`);
+    return disturb(occasion, ...dropped({ caller: new RegExp(instanceId) }));
+  },
+  etcdCrashes(host, occasion) {
+    strike(occasion);
+    signal(host, 'etcd', 'SIGKILL');
+  },
+  instanceCrashes({ region, instanceId }, occasion) {
+    strike(occasion);
+    return crash(region, instanceId);
+  },
+  async instanceHangs({ region, instanceId }, occasion) {
+    strike(occasion, `for ${occasion.forMs} ms`);
+    const paused = await pause(region, instanceId);
+    await sleep(occasion.forMs);
+    paused.end();
+  },
+  instanceIsCutOff({ instanceId }, occasion) {
+    strike(occasion, `for ${occasion.forMs} ms`);
+    return cutOff(instanceId, occasion);
+  },
+  instanceIsLost: (host, occasion) => lose([host], occasion),
+  zoneIsLost: ({ zone }, occasion) =>
+    lose(
+      hostsOf(occasion.scene).filter((host) => host.zone === zone),
+      occasion,
+    ),
+  async diskIsLost(host, occasion) {
+    if (!doom(occasion.scene, [host])) return;
+    strike(occasion);
     await wipe(host.region, host.instanceId);
-  }),
-  diskIsFull: onHost(async (host, moment) => {
-    const { fullVolumes } = moment.scene.weather;
+  },
+  async diskIsFull(host, occasion) {
+    const { fullVolumes } = occasion.scene.weather;
     const { dataVolume } = layoutBelow(host.machine.root);
-    strike(moment, `for ${moment.forMs} ms`);
+    strike(occasion, `for ${occasion.forMs} ms`);
     fullVolumes.add(dataVolume);
     signal(host, 'etcd', 'SIGKILL');
-    await sleep(moment.forMs);
+    await sleep(occasion.forMs);
     fullVolumes.delete(dataVolume);
-  }),
-  diskGoesBack: onHost(async (host, moment) => {
+  },
+  async diskIsSlow({ instanceId }, { scene, say, forMs }) {
+    say(`for ${forMs} ms`);
+    scene.weather.slowDisks.add(instanceId);
+    await sleep(forMs);
+    scene.weather.slowDisks.delete(instanceId);
+  },
+  async etcdFailsAtStart(host, occasion) {
+    const { failingStarts } = occasion.scene.weather;
+    strike(occasion, `for ${occasion.forMs} ms`);
+    failingStarts.add(host.instanceId);
+    signal(host, 'etcd', 'SIGKILL');
+    await sleep(occasion.forMs);
+    failingStarts.delete(host.instanceId);
+  },
+  async diskGoesBack(host, occasion) {
     const { dataDir, state } = layoutBelow(host.machine.root);
-    const [disk, file] = [diskOf(moment.scene, host), logFileIn(dataDir)];
+    const [disk, file] = [diskOf(occasion.scene, host), logFileIn(dataDir)];
     if (!disk?.node.data || !existsSync(file)) return;
     const [data, { last }, log] = [disk.node.data, disk, readFileSync(file)];
     await sleep(5_000);
     // The agent only detects the loss of entries that it has noted.
     const noted = existsSync(file) ? createMemberNotes(state).progress() : null;
-    if (noted?.memberId !== data.memberId || noted.commit <= last || !doom(moment.scene, [host])) return;
-    strike(moment);
+    if (noted?.memberId !== data.memberId || noted.commit <= last || !doom(occasion.scene, [host])) return;
+    strike(occasion);
     data.forgot = true;
     writeFileSync(file, log);
     await crash(host.region, host.instanceId);
-  }),
-  clockIsWrong: onHost(async ({ instanceId }, { scene, random, say, forMs }) => {
+  },
+  async clockIsWrong({ instanceId }, { scene, random, say, forMs }) {
     const aheadMs = random.pick([-1, 1]) * random.pick([4_000, 50_000, 600_000, 7_200_000]);
     say(`by ${aheadMs} ms, for ${forMs} ms`);
     scene.weather.clockAheadMs.set(instanceId, aheadMs);
     await sleep(forMs);
     scene.weather.clockAheadMs.delete(instanceId);
-  }),
+  },
+} satisfies Record<string, HostFault>;
+
+const onAnyHost = Object.fromEntries(Object.entries(ofHost).map(([name, cause]) => [name, onHost(cause)]));
+
+export const hostFaults = {
+  ...(onAnyHost as Record<keyof typeof ofHost, Fault>),
+  async regionIsCutOff(occasion) {
+    const [, second] = occasion.scene.cluster.localAws.regions();
+    if (second === undefined) return;
+    strike(occasion, `${second.name} for ${occasion.forMs} ms`);
+    await Promise.all([cutOff(second.name, occasion), disturb(occasion, ...dropped({ region: second.name }))]);
+  },
 } satisfies Record<string, Fault>;

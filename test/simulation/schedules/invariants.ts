@@ -6,20 +6,22 @@ import { quorum } from '#etcd/membership.ts';
 import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
 import { lockOf } from '../../cluster/record.ts';
 import { runs } from '../etcdNode.ts';
-import type { Scenario } from './scenarios.ts';
 import { type Scene, serves } from './scene.ts';
 
 /** An agent may act on a view of the cluster that is this old. */
 const staleViewMs = 3_000;
 
-/** Only one cluster serves clients. Only a recovery starts another one, and the old one never returns. */
-export function oneCluster(scene: Scene, { lost }: Scenario): () => void {
+/** Only one cluster serves clients. Only an operator's request starts another one, and the old one never returns. */
+export function oneCluster(scene: Scene): () => void {
   const { clusters, watch } = scene;
   return () => {
     const other = clusters.find((one) => one !== scene.serving && serves(one));
     if (other === undefined) return;
     const { serving } = scene;
-    if (serving !== undefined && (!lost || serves(serving) || clusters.indexOf(other) < clusters.indexOf(serving)))
+    if (
+      serving !== undefined &&
+      (!scene.mayRestart || serves(serving) || clusters.indexOf(other) < clusters.indexOf(serving))
+    )
       watch.violated(`a second cluster serves clients: ${other.requests.clusterId()}`);
     scene.serving = other;
   };

@@ -89,13 +89,14 @@ export async function converged(scene: Scene): Promise<readonly Description[]> {
  * @throws Error if that does not help although no further fault occurs
  */
 export async function complete(scene: Scene, scenario: Scenario, failed: string | null, first: readonly string[]) {
-  const { machine, request, reached, lost } = scenario;
+  const { machine, request, reached } = scenario;
+  const recovers = machine === 'RecoverCluster';
   for (let [failure, left, faults] = [failed, attempts, 0]; ; left--) {
     await calm(scene);
     if (faults !== scene.faults) [left, faults] = [attempts, scene.faults];
     const { holder, purpose } = (await lockOf(scene.cluster)) ?? {};
-    const isRecovered = lost !== undefined && scene.serving !== scene.clusters[0];
-    const exists = lost === undefined ? machine !== 'ClusterBootstrap' || failure === null : isRecovered;
+    const isRecovered = recovers && scene.serving !== scene.clusters[0];
+    const exists = recovers ? isRecovered : machine !== 'ClusterBootstrap' || failure === null;
     if (holder === undefined && exists) {
       const members = await converged(scene);
       if (reached?.(members, first, scene.cluster) ?? (failure === null || isRecovered)) return;
@@ -110,8 +111,9 @@ export async function complete(scene: Scene, scenario: Scenario, failed: string 
 }
 
 /** docs/runbook.md#lock-held @param resumes false: abandons the operation */
-async function unhalt(scene: Scene, { machine, request, actions, lost }: Scenario, resumes: boolean) {
-  if (resumes || lost) return execute(scene, machine, actions?.includes('resume') ? { action: 'resume' } : request);
+async function unhalt(scene: Scene, { machine, request, actions }: Scenario, resumes: boolean) {
+  if (resumes || machine === 'RecoverCluster')
+    return execute(scene, machine, actions?.includes('resume') ? { action: 'resume' } : request);
   if (actions !== undefined) return execute(scene, machine, { action: 'abandon' });
   scene.watch.say('OPERATOR', 'frees the lock');
   await clearLock(scene.cluster);

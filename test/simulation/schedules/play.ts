@@ -8,7 +8,7 @@ import { resolved } from '../../cluster/dns.ts';
 import { itemOf } from '../../cluster/record.ts';
 import { seeded } from '../random.ts';
 import type { Simulation } from '../simulatedMachine.ts';
-import { type Client, startClient } from './client.ts';
+import { startClient } from './client.ts';
 import type { Call } from './fault.ts';
 import { faultNames, faults, tolerated } from './faults.ts';
 import { oneCluster, onlyHolderActs, quorumKept } from './invariants.ts';
@@ -22,13 +22,14 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   const scenario = scenarios[schedule.scenario];
   const cluster = await openTestCluster(scenario.cluster);
   const scene: Scene = {
-    ...{ ...simulation, cluster, serving: undefined },
+    ...{ ...simulation, cluster, serving: undefined, mayRestart: false },
     ...{ faults: 0, struckAtMs: 0, lasting: new Set(), doomed: new Set() },
   };
-  scene.checks.add(oneCluster(scene, scenario)).add(quorumKept(scene));
+  scene.checks.add(oneCluster(scene)).add(quorumKept(scene));
   const client = startClient(scene);
   const creates = scenario.machine === 'ClusterBootstrap';
-  if (!creates) await prepare(scene, scenario, client);
+  if (!creates) await prepare(scene, scenario);
+  await scenario.story?.({ scene, client, random: seeded(schedule.seed) });
   const first = hostsOf(scene).map(({ instanceId }) => instanceId);
 
   const endFaults = injectFaults(scene, schedule);
@@ -46,20 +47,12 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   if (scenario.cluster.etcd.startsWith('3.')) await until(() => sleep(5_000).then(client.lostInArchive));
 }
 
-/** Waits for a cluster with an archive, and causes the loss that the scenario begins with. */
-async function prepare(scene: Scene, { redeployed, lost }: Scenario, client: Client): Promise<void> {
+/** Waits for a cluster with an archive. */
+async function prepare(scene: Scene, { redeployed }: Scenario): Promise<void> {
   const { cluster } = scene;
   await succeeds(cluster.ended(cluster.firstExecution));
   if (redeployed) await deployCluster(cluster.localAws, await prepareTestCluster(redeployed));
   await until(async () => ((await itemOf<BackupRecord>(cluster, 'backup'))?.last ? null : 'there is no backup'));
-  if (lost === undefined) return;
-  await sleep(10_000);
-  scene.struckAtMs = Date.now();
-  const hosts = hostsOf(scene);
-  if (lost === hosts.length) client.mayLose(5_000);
-  scene.watch.say('FAULT', `${lost} of ${hosts.length} members are lost`);
-  await Promise.all(hosts.slice(0, lost).map(({ instanceId }) => cluster.localAws.services.ec2.lose(instanceId)));
-  await sleep(10_000);
 }
 
 /** Causes the faults of the schedule as states call their tasks. @returns a function that ends this */

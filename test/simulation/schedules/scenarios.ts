@@ -5,14 +5,15 @@ import { authorityName, pemsIn } from '../../cluster/authority.ts';
 import type { TestCluster, TestClusterOptions } from '../../cluster/cluster.ts';
 import { agentIdentity } from '../../cluster/instanceFiles.ts';
 import { spread } from '../../cluster/regionMembers.ts';
+import * as stories from './stories.ts';
 
 export interface Scenario {
   readonly machine: MachineName;
   readonly cluster: TestClusterOptions;
   /** A second deployment, before the operation. */
   readonly redeployed?: TestClusterOptions;
-  /** Number of members that are lost before the operation. */
-  readonly lost?: number;
+  /** What happens before the operation. */
+  readonly story?: stories.Story;
   readonly request: object;
   /** Values of `action` that the machine accepts. */
   readonly actions?: readonly string[];
@@ -38,7 +39,11 @@ const rotation: Scenario = {
   reached: (members, first) => members.every(({ instanceId }) => !first.includes(instanceId)),
 };
 
-const table = {
+const recovery: Scenario = { machine: 'RecoverCluster', cluster, request: {}, calls: 14 };
+const restoreTest: Scenario = { machine: 'TestRestore', cluster, request: {}, calls: 2 };
+const comparing = { ...restoreTest, cluster: { ...cluster, settings: { ...settings, compareDataSeconds: 10 } } };
+
+const operations = {
   ClusterBootstrap: { machine: 'ClusterBootstrap', cluster, request: { cluster: 'etcd' }, calls: 10 },
   'RollingUpgrade/inPlace': upgrade('3.6.17'),
   'RollingUpgrade/replace': upgrade('3.6.17', 'replace'),
@@ -64,12 +69,27 @@ const table = {
     cluster: { ...cluster, members: [3, 0], roundTripMs: 25 },
     reached: (members) => members.filter(({ zone }) => zone.startsWith('eu-central-1')).length === 1,
   },
-  'RecoverCluster/quorum': { machine: 'RecoverCluster', cluster, lost: 2, request: {}, calls: 14 },
-  'RecoverCluster/all': { machine: 'RecoverCluster', cluster, lost: 3, request: {}, calls: 12 },
+  'RecoverCluster/quorum': { ...recovery, story: stories.membersAreLost(2) },
+  'RecoverCluster/all': { ...recovery, story: stories.membersAreLost(3), calls: 12 },
   RestoreKeys: { machine: 'RestoreKeys', cluster, request: { prefix: 'client/', put: true }, calls: 3 },
-  TestRestore: { machine: 'TestRestore', cluster, request: {}, calls: 2 },
+  TestRestore: restoreTest,
 } satisfies Record<string, Scenario>;
 
-export type ScenarioName = keyof typeof table;
-export const scenarios: Readonly<Record<ScenarioName, Scenario>> = table;
-export const scenarioNames = Object.keys(table) as readonly ScenarioName[];
+/** Sequences that lose data or stop a cluster if it heals in the obvious way. */
+const safety = {
+  'safety/oldDisk': { ...restoreTest, story: stories.oldDisk },
+  'safety/oneFailsAtStart': { ...restoreTest, story: stories.oneFailsAtStart },
+  'safety/allFailAtStart': { ...restoreTest, story: stories.allFailAtStart },
+  'safety/leaderDiffers': { ...comparing, story: stories.leaderDiffers },
+  'safety/allDiffer': { ...comparing, story: stories.allDiffer },
+  'safety/capacityReturns': { ...restoreTest, story: stories.capacityReturns },
+  'safety/shorterLog': { ...recovery, story: stories.shorterLog },
+  'safety/silentMajority': { ...restoreTest, story: stories.silentMajority },
+  'safety/restoreUndone': { ...restoreTest, story: stories.restoreUndone },
+  'safety/slowLeader': { ...restoreTest, story: stories.slowLeader },
+} satisfies Record<string, Scenario>;
+
+export type ScenarioName = keyof typeof operations | keyof typeof safety;
+export const scenarios: Readonly<Record<ScenarioName, Scenario>> = { ...operations, ...safety };
+export const operationNames = Object.keys(operations) as readonly ScenarioName[];
+export const safetyNames = Object.keys(safety) as readonly ScenarioName[];

@@ -11,6 +11,8 @@ export interface Scene extends Simulation {
   readonly cluster: TestCluster;
   /** The cluster of the model that served clients last. */
   serving: Cluster | undefined;
+  /** Whether the operator has asked for a new cluster in place of that one. */
+  mayRestart: boolean;
   /** Number of faults so far. */
   faults: number;
   /** When a fault last stopped a member, in epoch milliseconds. */

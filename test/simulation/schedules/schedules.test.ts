@@ -1,10 +1,13 @@
-/** One random schedule for each scenario. `npm run simulate` runs more of them. */
+/** One random schedule for each operation, and the safety scenarios. `npm run simulate` runs more of them. */
 import { expect, test } from 'vitest';
 import { runSchedule } from './runSchedule.ts';
-import { scenarioNames } from './scenarios.ts';
-import { replayOf, scheduleOf } from './schedule.ts';
+import { operationNames, safetyNames } from './scenarios.ts';
+import { replayOf, type Schedule, scheduleOf } from './schedule.ts';
 
-const schedules = scenarioNames.map((_, index) => scheduleOf(14 + index, scenarioNames));
+const schedules: readonly Schedule[] = [
+  ...operationNames.map((_, index) => scheduleOf(14 + index, operationNames)),
+  ...safetyNames.map((scenario) => ({ scenario, seed: 1, steps: [] })),
+];
 
 test.each(schedules)('$scenario keeps all guarantees, seed $seed', async (schedule) => {
   const { violations } = await runSchedule(schedule);
