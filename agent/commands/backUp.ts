@@ -19,12 +19,25 @@ export async function backUp(input: BackUpInput, context: CommandContext): Promi
   const seen = await knownState(context);
   const { result } = await compareData(seen);
   const differing = result.verdict === 'unknown' ? [] : 'odd' in result ? result.odd : result.between;
-  if (differing.length === 0) return backedUp(context, makeBase(context, input.timeoutMs));
+  if (differing.length === 0) return backedUp(context, recordedBase(context, input.timeoutMs));
   const names = seen.members.filter(({ id }) => differing.includes(id)).map(called);
   throw new Fault(
     'BackupFailed',
     `${context.identity.instanceId} was not backed up: ${names.join(' and ')} hold different data than other members (docs/runbook.md#members-hold-different-data)`,
   );
+}
+
+/** Makes a base and records it as the last backup, unless another member makes one at the same time. */
+async function recordedBase(context: CommandContext, timeoutMs: number): Promise<BackupFile> {
+  const { record, nowMs, log } = context;
+  const known = await record.readBackup();
+  const last = await makeBase(context, timeoutMs);
+  if ((known?.busyUntilMs ?? 0) > nowMs()) return last;
+  // A recovery finds the base in the bucket, so the operation can continue without the record.
+  await record
+    .replaceBackup(known, { last, busyUntilMs: 0 })
+    .catch((error: Error) => log('backup not recorded', { error: error.message }, 'warn'));
+  return last;
 }
 
 /** The state can be unknown for a moment, for example while a member restarts. */

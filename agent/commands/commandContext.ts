@@ -35,7 +35,15 @@ export interface CommandContext
   >;
   readonly record: Pick<
     ClusterRecord,
-    'audit' | 'readArchive' | 'readBootstrap' | 'readDormant' | 'readLock' | 'readSettings' | 'writeCopy'
+    | 'audit'
+    | 'readArchive'
+    | 'readBackup'
+    | 'readBootstrap'
+    | 'readDormant'
+    | 'readLock'
+    | 'readSettings'
+    | 'replaceBackup'
+    | 'writeCopy'
   >;
   readonly describe: () => Promise<Description>;
   /** Installs a release if it is missing. @returns path of the binary @throws Fault `ReleaseUnavailable` */

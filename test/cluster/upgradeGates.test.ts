@@ -98,6 +98,7 @@ test('an upgrade from 3.4 fails with authentication enabled before it restarts a
 test('an upgrade stores a backup for each minor with its version', async () => {
   cluster = await createdWith('2.3.8', 1);
   await succeeds(upgrade(cluster, { to: '3.1.20' }));
+  const next = await succeeds(upgrade(cluster, { to: '3.2.32', dryRun: true }));
   const { store } = cluster.localAws.services.s3;
   const kept = store
     .list(cluster.outputs.BucketName ?? '', 'base/', '', 100)
@@ -107,7 +108,7 @@ test('an upgrade stores a backup for each minor with its version', async () => {
     expect(metadata['cluster-id']).toMatch(/^[0-9a-f]+$/);
     expect(Number(metadata['raft-index'])).toBeGreaterThan(0);
   }
-  const next = await upgrade(cluster, { to: '3.2.32', dryRun: true });
   const { lastBackup } = JSON.parse(next.output ?? '{}') as { lastBackup: { key: string } };
-  expect(kept.map(({ key }) => key)).toContain(lastBackup.key);
+  // The agent makes the next one a few seconds after the upgrade.
+  expect(['3.0.17', '3.1.20']).toContain(kept.find(({ key }) => key === lastBackup.key)?.metadata['etcd-version']);
 });
