@@ -91,7 +91,8 @@ async function prepare(all: boolean): Promise<void> {
 async function vitest(args: readonly string[]): Promise<Count> {
   const folder = mkdtempSync(join(tmpdir(), 'tests-'));
   // Tests of clusters wait for etcd a part of the time, so two cores run three at a time.
-  const options = ['run', '--maxWorkers=3', '--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
+  const reporters = ['default', 'json', './test/failureReporter.ts'].map((name) => `--reporter=${name}`);
+  const options = ['run', '--maxWorkers=3', ...reporters, `--outputFile.json=${report}`];
   const code = await run([join('node_modules', 'vitest', 'vitest.mjs'), ...options, ...args], {
     ...process.env,
     TMPDIR: folder,

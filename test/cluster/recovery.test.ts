@@ -268,6 +268,8 @@ testInAll('after a total loss, users log in with their passwords', async () => {
   await before('auth', 'enable');
   const [{ address = '' } = {}] = await cluster.members();
   const { commit } = await progressOf(address, etcd);
+  // That entry can be a health check, which waits for the next write of a client.
+  await before('--user=root:secret', 'put', 'marker', 'v');
   await eventually('the archive', async () => {
     const { last } = (await itemOf<ArchiveRecord>(cluster, 'archive')) ?? {};
     return last !== undefined && last.index >= commit;
