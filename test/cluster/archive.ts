@@ -1,14 +1,16 @@
 /** Writes to a cluster with an archive, and losses of its members and of archived objects. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
+import { buffer, text } from 'node:stream/consumers';
 import { EC2Client, TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import type { ArchiveRecord } from '#etcd/archive.ts';
 import type { BackupRecord } from '#etcd/backups.ts';
 import type { StoredObject } from '../../infra/local/aws/s3/store.ts';
 import { readFolder, write } from '../../infra/local/rehearse/kv.ts';
+import type { RestoredKeys } from '../../tasks/operations.ts';
 import { newestBase, partsIn, stateSince } from '../../tasks/recovery/decide/archivedState.ts';
-import { eventually, sdkOptions, statusOf, type TestCluster } from './cluster.ts';
+import { eventually, sdkOptions, statusOf, succeeds, type TestCluster } from './cluster.ts';
+import { restoreKeys } from './executions.ts';
 import { gone, type Member, settled } from './group.ts';
 import { itemOf } from './record.ts';
 
@@ -48,6 +50,16 @@ export async function archived(cluster: TestCluster): Promise<string> {
     return state && state.parts.length > 0 && state.atMs > Math.max(state.base.atMs, since + 2_000) && state.atMs;
   });
   return new Date(atMs).toISOString();
+}
+
+/** Runs RestoreKeys, and returns the values by key. @throws Error with the cause if it fails */
+export async function restoredKeys(cluster: TestCluster, request: object): Promise<Map<string, string>> {
+  const { output = '' } = await succeeds(restoreKeys(cluster, request));
+  const { store } = cluster.localAws.services.s3;
+  const file = store.get(cluster.outputs.BucketName ?? '', (JSON.parse(output) as RestoredKeys).object) as StoredObject;
+  const { kvs } = JSON.parse(await text(store.read(file))) as { kvs: readonly { key: string; value?: string }[] };
+  const plain = (encoded = '') => Buffer.from(encoded, 'base64').toString();
+  return new Map(kvs.map(({ key, value }) => [plain(key), plain(value)]));
 }
 
 export function flipByte(file: string): void {

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { buffer, text } from 'node:stream/consumers';
+import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type ArchiveRecord, archivedBaseKey, archiveTime, logPartKey } from '#etcd/archive.ts';
 import { commonNames } from '#etcd/certificates.ts';
@@ -10,9 +10,7 @@ import type { RecoveringRecord } from '#etcd/recoveryRecord.ts';
 import { progressOf } from '../../agent/clients/etcd/etcdProgress.ts';
 import type { TlsIdentity } from '../../agent/clients/http.ts';
 import type { BucketPolicy } from '../../infra/local/aws/iam/bucketPolicy.ts';
-import type { StoredObject } from '../../infra/local/aws/s3/store.ts';
 import { read, readFolder } from '../../infra/local/rehearse/kv.ts';
-import type { RestoredKeys } from '../../tasks/operations.ts';
 import { newestBase } from '../../tasks/recovery/decide/archivedState.ts';
 import { newFolder } from '../folders.ts';
 import { isAll, testInAll } from '../inAll.ts';
@@ -26,13 +24,14 @@ import {
   flipByte,
   loseQuorum,
   partDeleted,
+  restoredKeys,
   terminateThroughEc2,
   writeAll,
 } from './archive.ts';
 import { createdCluster, eventually, openTestCluster, succeeds, type TestCluster } from './cluster.ts';
 import { keepEndpoints, startCli } from './commands.ts';
 import { etcdctlAs } from './etcdctl.ts';
-import { bootstrap, recover, recovered, restoreKeys, startRecovery, stopAt, testRestore } from './executions.ts';
+import { bootstrap, recover, recovered, startRecovery, stopAt, testRestore } from './executions.ts';
 import { type Member, settled } from './group.ts';
 import { startLoadBalancer } from './loadBalancer.ts';
 import { itemOf, setInRecord } from './record.ts';
@@ -73,8 +72,6 @@ async function anyMember(): ReturnType<typeof etcdctlAs> {
 /** The archive notes the time once a second. */
 const toleranceMs = 2_500;
 
-const plain = (encoded: string) => Buffer.from(encoded, 'base64').toString();
-
 /** Expects that a dry run says how many writes are left out. */
 async function leavesOut(request: object, writes: number): Promise<void> {
   const { output } = await recover(cluster, { ...request, dryRun: true });
@@ -104,15 +101,7 @@ test('keys are read from the archive as they were at any time and revision, and 
   const [{ address = '' } = {}] = await cluster.members();
   const states = await recordWrites(address, etcd, 'random', 300);
   await archived(cluster);
-  const restored = async (to: unknown) => {
-    const { status, output, cause } = await restoreKeys(cluster, { prefix: 'random/', to });
-    expect([status, cause]).toEqual(['SUCCEEDED', undefined]);
-    const { object } = JSON.parse(output ?? '') as RestoredKeys;
-    const { store } = cluster.localAws.services.s3;
-    const file = store.get(cluster.outputs.BucketName ?? '', object) as StoredObject;
-    const { kvs } = JSON.parse(await text(store.read(file))) as { kvs: readonly { key: string; value: string }[] };
-    return new Map(kvs.map(({ key, value }) => [plain(key), plain(value)]));
-  };
+  const restored = (to: unknown) => restoredKeys(cluster, { prefix: 'random/', to });
   const [first] = states as readonly [RecordedState];
   for (let times = isAll ? 10 : 1; times > 0; times--) {
     const { revision, keys } = states[Math.floor(Math.random() * states.length)] ?? first;

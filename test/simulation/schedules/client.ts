@@ -1,8 +1,5 @@
 /** A client that writes a new key every second. It calls the model directly, whatever the transport of the members. */
-import { text } from 'node:stream/consumers';
-import type { StoredObject } from '../../../infra/local/aws/s3/store.ts';
-import type { RestoredKeys } from '../../../tasks/operations.ts';
-import { restoreKeys } from '../../cluster/executions.ts';
+import { restoredKeys } from '../../cluster/archive.ts';
 import { type Scene, serves } from './scene.ts';
 
 export interface Client {
@@ -49,17 +46,10 @@ export function startClient(scene: Scene): Client {
         'hex',
       );
     },
-    async lostInArchive() {
-      const { output, cause } = await restoreKeys(scene.cluster, { prefix: 'client/' });
-      if (output === undefined) return `the archive cannot be restored: ${cause}`;
-      const { store } = scene.cluster.localAws.services.s3;
-      const file = store.get(scene.cluster.outputs.BucketName ?? '', (JSON.parse(output) as RestoredKeys).object);
-      const { kvs } = JSON.parse(await text(store.read(file as StoredObject))) as { kvs: readonly { key: string }[] };
-      return lostIn(
-        'the archive',
-        kvs.map(({ key }) => key),
-        'base64',
-      );
-    },
+    lostInArchive: () =>
+      restoredKeys(scene.cluster, { prefix: 'client/' }).then(
+        (keys) => lostIn('the archive', [...keys.keys()], 'utf8'),
+        (error: Error) => `the archive cannot be restored: ${error.message}`,
+      ),
   };
 }
