@@ -34,11 +34,15 @@ export const oldDisk: Story = async (stage) => {
   await expectReplaced(stage.scene, [host]);
 };
 
-/** If the cause is not the data, new data does not help: the member is replaced only once. */
+/** If the cause is not the data, new data does not help: the member is replaced only once a day. */
 export const oneFailsAtStart: Story = async (stage) => {
   const host = stage.random.pick(hostsOf(stage.scene));
-  await ofHost.etcdFailsAtStart(host, occasion(stage, 'etcdFailsAtStart', 240_000));
-  await expectReplaced(stage.scene, [host]);
+  // The pause ends the back-off of the first failures.
+  for (const pauseMs of [0, 60_000]) {
+    await sleep(pauseMs);
+    await ofHost.etcdFailsAtStart(host, occasion(stage, 'etcdFailsAtStart', 90_000));
+    await expectReplaced(stage.scene, [host]);
+  }
 };
 
 /** Without a quorum of other members, each one keeps its data. */
