@@ -5,7 +5,7 @@ export default class FailureReporter implements Reporter {
   onTestCaseResult(test: TestCase): void {
     const { state, errors } = test.result();
     if (state !== 'failed') return;
-    const reasons = errors.map(({ stack, message }) => stack ?? message).join('\n');
+    const reasons = errors.flatMap(({ stack, message, diff }) => [stack ?? message, diff ?? []].flat()).join('\n');
     process.stderr.write(`FAILED ${test.module.relativeModuleId} > ${test.fullName}\n${reasons}\n`);
   }
 }

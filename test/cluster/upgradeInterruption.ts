@@ -178,7 +178,7 @@ export async function lost(cluster: TestCluster, input: unknown, state: UpgradeS
   const before = (await cluster.localAws.instances()).map(({ instanceId }) => instanceId);
   const end = await interrupted(cluster, input, [state], 'an instance disappears');
   const held = (await lockOf(cluster))?.holder !== undefined;
-  expect([state.name, held]).toEqual([state.name, state.begun]);
+  expect([state.name, held], `${end.status} ${end.cause}`).toEqual([state.name, state.begun]);
   if (state.begun) expect(end.status).toBe('FAILED');
   if (held) await succeeds(upgrade(cluster, { action: 'abandon' }));
   const now = (await groupOf(cluster)).instances;

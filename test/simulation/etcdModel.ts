@@ -5,7 +5,7 @@
 import { quorum } from '#etcd/membership.ts';
 import { checkCommit } from './commitChecks.ts';
 import { type EtcdNode, runs } from './etcdNode.ts';
-import { type Change, type ConfigMember, refusal } from './etcdRules.ts';
+import { type Change, type ConfigMember, noticesSilence, refusal } from './etcdRules.ts';
 import type { Life } from './life.ts';
 import type { Random } from './random.ts';
 import type { Timeline } from './timeline.ts';
@@ -241,9 +241,16 @@ export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
     settle();
   }
 
+  /** Whether a member has not noticed that its connection to another one is silent. */
+  function isMissedBy(member: EtcdNode, silent: EtcdNode): boolean {
+    if (noticesSilence(options.version) || silent.pid === null) return false;
+    if (runs(silent) && model.sameSide(member.address, silent.address)) return false;
+    return (lastWellMs.get(silent.data?.memberId ?? '') ?? -1) > Math.max(member.startedAtMs, silent.startedAtMs);
+  }
+
   function propose(through: EtcdNode, change: Change, by: Life): string | Proposal {
     const connectedSince = (node: EtcdNode | undefined, ms: number) =>
-      node !== undefined && runs(node) && timeline.nowMs - node.connectedAtMs >= ms;
+      node !== undefined && ((runs(node) && timeline.nowMs - node.connectedAtMs >= ms) || isMissedBy(through, node));
     const refused = refusal(change, {
       version: options.version,
       members: history[Math.min(through.data?.applied ?? 0, history.length) - 1] ?? [],

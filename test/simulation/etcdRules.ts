@@ -40,6 +40,14 @@ export function refusal(change: Change, facts: RuleFacts): string | null {
   }
 }
 
+/**
+ * Returns whether a member closes the connection to a peer that has been silent for 5 s. From 3.5 on, it waits until TCP
+ * gives up: `NewTimeoutTransport` sets `Dial`, which Go ignores beside `DialContext` (measured with 3.5.36).
+ */
+export function noticesSilence(version: string): boolean {
+  return compareVersions(version, '3.5.0') < 0;
+}
+
 function addRefusal({ peerUrl, learner }: { peerUrl: string; learner: boolean }, facts: RuleFacts): string | null {
   const { members, version } = facts;
   if (members.some((member) => member.peerUrl === peerUrl)) return 'etcdserver: Peer URLs already exists';
