@@ -173,16 +173,19 @@ export async function inputToContinue(cluster: TestCluster, input: unknown, { be
 
 /**
  * Runs an upgrade that loses a follower at this state, abandons it if it holds the lock, and waits for a replacement.
+ * @returns whether it succeeded: the lost follower can be the instance that the upgrade is replacing
  */
-export async function lost(cluster: TestCluster, input: unknown, state: UpgradeState): Promise<void> {
+export async function lost(cluster: TestCluster, input: unknown, state: UpgradeState): Promise<boolean> {
   const before = (await cluster.localAws.instances()).map(({ instanceId }) => instanceId);
   const end = await interrupted(cluster, input, [state], 'an instance disappears');
+  if (state.path === 'replace' && end.status === 'SUCCEEDED') return true;
   const held = (await lockOf(cluster))?.holder !== undefined;
   expect([state.name, held], `${end.status} ${end.cause}`).toEqual([state.name, state.begun]);
   if (state.begun) expect(end.status).toBe('FAILED');
   if (held) await succeeds(upgrade(cluster, { action: 'abandon' }));
   const now = (await groupOf(cluster)).instances;
   await threeHealthy(cluster, before.find((id) => !now.includes(id)) ?? '');
+  return false;
 }
 
 /** Returns a follower whose instance is not terminating already. */

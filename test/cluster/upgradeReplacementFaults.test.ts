@@ -29,9 +29,10 @@ const replacing = async () => ({ to: await otherRelease(cluster), strategy: 'rep
 const states = (name: string) => upgradeStates.filter((state) => state.name === name);
 const launched = () => cluster.localAws.services.ec2.instances().map(({ instanceId }) => instanceId);
 
-/** Expects a successful upgrade of three members, and the group as before. */
-async function endsWell(end: Promise<Ended>, to: string): Promise<void> {
-  await succeeds(end);
+const endsWell = (end: Promise<Ended>, to: string) => succeeds(end).then(() => expectEnded(to));
+
+/** Expects three upgraded members, and the group as before. */
+async function expectEnded(to: string): Promise<void> {
   await eventually('the old instances are terminated', async () => (await cluster.members()).length === 3);
   await expectUpgraded(cluster, to, 3);
   expect(await groupOf(cluster)).toMatchObject({ desired: 3, suspended: [] });
@@ -89,8 +90,12 @@ describe('RollingUpgrade that replaces instances', () => {
   });
 
   test('succeeds after the loss of an instance at each of its states', async () => {
-    const request = await replacing();
-    for (const state of statesWith('an instance disappears', 'replace')) await lost(cluster, request, state);
+    let request = await replacing();
+    for (const state of statesWith('an instance disappears', 'replace')) {
+      if (!(await lost(cluster, request, state))) continue;
+      await expectEnded(request.to);
+      request = await replacing();
+    }
     await endsWell(upgrade(cluster, request), request.to);
   });
 });
