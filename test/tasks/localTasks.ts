@@ -8,6 +8,7 @@ import { marshall } from '@aws-sdk/util-dynamodb';
 import { vi } from 'vitest';
 import { type LocalAws, type LocalRegion, openLocalAws } from '../../infra/local/aws/localAws.ts';
 import type { CustomResourceEvent } from '../../tasks/deploy/respond.ts';
+import { savedEnvironment } from '../environment.ts';
 import { newFolder } from '../folders.ts';
 import { assemblyOf } from '../infra/local/aws/regions/assembly.ts';
 
@@ -20,7 +21,7 @@ export interface TasksAws {
 export async function openTasksAws(environment: Readonly<Record<string, string>> = {}): Promise<TasksAws> {
   const folder = newFolder();
   const localAws = await openLocalAws({ folder: join(folder, 'home'), resume: false });
-  const kept = { ...process.env };
+  const restoreEnvironment = savedEnvironment();
   Object.assign(process.env, {
     AWS_ENDPOINT_URL: localAws.endpoint,
     AWS_REGION: localAws.context.region,
@@ -35,7 +36,7 @@ export async function openTasksAws(environment: Readonly<Record<string, string>>
   return {
     localAws,
     async close() {
-      process.env = kept;
+      restoreEnvironment();
       await localAws.close();
     },
   };

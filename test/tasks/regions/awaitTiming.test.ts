@@ -3,9 +3,10 @@ import { createServer, type Server } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { Handler } from '../../../tasks/operations.ts';
+import { savedEnvironment } from '../../environment.ts';
 import { ownAddress } from '../../loopback.ts';
 
-const kept = { ...process.env };
+const restoreEnvironment = savedEnvironment();
 const port = 4579;
 let server: Server;
 let sent: { readonly id: string; readonly input: { readonly timing: object; readonly timeoutMs: number } } | undefined;
@@ -41,7 +42,7 @@ beforeAll(async () => {
   ({ handler } = await import('../../../tasks/regions/awaitTiming.ts'));
 });
 afterAll(() => {
-  process.env = kept;
+  restoreEnvironment();
   server.close();
   server.closeAllConnections();
 });

@@ -12,17 +12,18 @@ import { type IdentityProof, identityRequest, proofIn } from '#etcd/callerIdenti
 import { type LocalAws, openLocalAws } from '../../../../infra/local/aws/localAws.ts';
 import { callerOf } from '../../../../tasks/shared/aws/callerIdentity.ts';
 import { awsAs } from '../../../cluster/certificateSigner.ts';
+import { savedEnvironment } from '../../../environment.ts';
 import { newFolder } from '../../../folders.ts';
 
 const instance = 'arn:aws:sts::123456789012:assumed-role/etcd-etcd-members-eu-west-1/i-0123456789abcdef0';
 const [keysHash, otherHash] = ['a'.repeat(64), 'b'.repeat(64)];
-const environment = { ...process.env };
+const restoreEnvironment = savedEnvironment();
 let localAws: LocalAws;
 beforeAll(async () => {
   localAws = await openLocalAws({ folder: newFolder(), resume: false });
 });
 afterAll(async () => {
-  process.env = environment;
+  restoreEnvironment();
   await localAws.close();
 });
 beforeEach(() => {

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { type AgentSettings, agentSettings } from '#etcd/clusterSettings.ts';
 import type { BootstrapRecord, LockRecord } from '#etcd/record.ts';
 import { type ClusterRecord, createRecord } from '../../../../../agent/clients/aws/record.ts';
+import { savedEnvironment } from '../../../../environment.ts';
 import { createTable } from '../tables.ts';
 import { agentOf, describeTargets } from './target.ts';
 
@@ -17,7 +18,7 @@ describeTargets('the cluster record', (target) => {
   let tasks: typeof import('../../../../../tasks/shared/aws/record.ts');
   let agent: ClusterRecord;
   let cluster: string;
-  const before = { ...process.env };
+  const restoreEnvironment = savedEnvironment();
 
   beforeAll(async () => {
     const { endpoint, region, credentials } = target.client;
@@ -34,10 +35,7 @@ describeTargets('the cluster record', (target) => {
     vi.resetModules();
     tasks = await import('../../../../../tasks/shared/aws/record.ts');
   });
-  afterAll(() => {
-    for (const name of Object.keys(process.env)) if (!(name in before)) delete process.env[name];
-    Object.assign(process.env, before);
-  });
+  afterAll(restoreEnvironment);
 
   beforeEach(() => {
     cluster = `cluster-${++clusters}`;
