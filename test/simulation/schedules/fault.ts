@@ -4,7 +4,7 @@ import type { InvokeResult } from '../../../infra/local/aws/lambda/index.ts';
 import type { Disturbance } from '../../../infra/local/aws/wire/disturbanceRules.ts';
 import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
 import type { Random } from '../random.ts';
-import type { Scenario } from './scenarios.ts';
+import type { Scenario } from './scenario.ts';
 import type { Scene } from './scene.ts';
 
 /** A state is about to call its task. */

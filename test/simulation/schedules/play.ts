@@ -12,10 +12,12 @@ import { startClient } from './client.ts';
 import type { Call } from './fault.ts';
 import { faultNames, faults, tolerated } from './faults.ts';
 import { oneCluster, onlyHolderActs, quorumKept } from './invariants.ts';
-import { complete, converged, execute, failureOf, until } from './operator.ts';
-import { type Scenario, scenarios } from './scenarios.ts';
+import { complete } from './operator.ts';
+import type { Scenario } from './scenario.ts';
+import { scenarios } from './scenarios.ts';
 import { hostsOf, type Scene } from './scene.ts';
 import type { Schedule, Step } from './schedule.ts';
+import { converged, execute, failureOf, until } from './waits.ts';
 
 /** @throws Error if the operation cannot be completed, or the cluster does not converge afterwards */
 export async function play(simulation: Simulation, schedule: Schedule): Promise<void> {

@@ -1,27 +1,9 @@
 /** The operations that schedules run. Together they start every state machine. */
-import type { Description } from '../../../agent/protocol.ts';
-import type { MachineName } from '../../../infra/operations/machines.ts';
 import { authorityName, pemsIn } from '../../cluster/authority.ts';
-import type { TestCluster, TestClusterOptions } from '../../cluster/cluster.ts';
 import { agentIdentity } from '../../cluster/instanceFiles.ts';
 import { spread } from '../../cluster/regionMembers.ts';
+import type { Scenario } from './scenario.ts';
 import * as stories from './stories.ts';
-
-export interface Scenario {
-  readonly machine: MachineName;
-  readonly cluster: TestClusterOptions;
-  /** A second deployment, before the operation. */
-  readonly redeployed?: TestClusterOptions;
-  /** What happens before the operation. */
-  readonly story?: stories.Story;
-  readonly request: object;
-  /** Values of `action` that the machine accepts. */
-  readonly actions?: readonly string[];
-  /** Approximate number of task calls without faults. */
-  readonly calls: number;
-  /** Whether the members show the result of the operation. @param first ids of the first instances */
-  reached?(members: readonly Description[], first: readonly string[], cluster: TestCluster): boolean;
-}
 
 const settings = { memberHealthyTimeoutSeconds: 90 };
 const cluster = { members: 3, etcd: '3.5.36', links: true, settings };

@@ -4,20 +4,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { updateGroup } from '../../cluster/group.ts';
-import type { Random } from '../random.ts';
-import type { Client } from './client.ts';
 import { disturb, type Occasion } from './fault.ts';
 import { ofHost, setCut } from './hostFaults.ts';
-import { converged, execute, until } from './operator.ts';
+import type { Stage, Story } from './scenario.ts';
 import { diskOf, type Host, hostsOf, type Scene } from './scene.ts';
-
-interface Stage {
-  readonly scene: Scene;
-  readonly client: Client;
-  readonly random: Random;
-}
-
-export type Story = (stage: Stage) => Promise<void>;
+import { converged, execute, until } from './waits.ts';
 
 export const membersAreLost =
   (count: number): Story =>

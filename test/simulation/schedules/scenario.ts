@@ -1,0 +1,31 @@
+/** A scenario is a cluster, what happens to it first, and the operation that an operator then starts. */
+import type { Description } from '../../../agent/protocol.ts';
+import type { MachineName } from '../../../infra/operations/machines.ts';
+import type { TestCluster, TestClusterOptions } from '../../cluster/cluster.ts';
+import type { Random } from '../random.ts';
+import type { Client } from './client.ts';
+import type { Scene } from './scene.ts';
+
+export interface Scenario {
+  readonly machine: MachineName;
+  readonly cluster: TestClusterOptions;
+  /** A second deployment, before the operation. */
+  readonly redeployed?: TestClusterOptions;
+  /** What happens before the operation. */
+  readonly story?: Story;
+  readonly request: object;
+  /** Values of `action` that the machine accepts. */
+  readonly actions?: readonly string[];
+  /** Approximate number of task calls without faults. */
+  readonly calls: number;
+  /** Whether the members show the result of the operation. @param first ids of the first instances */
+  reached?(members: readonly Description[], first: readonly string[], cluster: TestCluster): boolean;
+}
+
+export interface Stage {
+  readonly scene: Scene;
+  readonly client: Client;
+  readonly random: Random;
+}
+
+export type Story = (stage: Stage) => Promise<void>;
