@@ -6,7 +6,7 @@ import { startUpgrade, stop, timeOutsOf, upgrade } from './executions.ts';
 import { groupOf } from './group.ts';
 import { cutPower } from './instanceFaults.ts';
 import { eventOf, holdLambdaOf, killLambdaOf } from './lambdas.ts';
-import { lockOf } from './record.ts';
+import { lockOf, rotationOf } from './record.ts';
 import { threeHealthy } from './upgrade.ts';
 import { firstCall, type UpgradeFault, type UpgradeState, type UpgradeTask } from './upgradeFaultTable.ts';
 
@@ -91,6 +91,9 @@ async function holdUp(cluster: TestCluster, task: UpgradeTask, operation?: strin
   };
 }
 
+/** Whether the instance that disappeared last was the one that the upgrade was replacing. */
+let lostWhileReplaced = false;
+
 const injections: Readonly<Record<Exclude<Interruption, 'DynamoDB throttles it'>, Injection>> = {
   async 'its Lambda dies'({ localAws }, { task }) {
     await killLambdaOf(localAws, task);
@@ -110,7 +113,9 @@ const injections: Readonly<Record<Exclude<Interruption, 'DynamoDB throttles it'>
     return always;
   },
   async 'an instance disappears'(cluster) {
-    await cutPower(cluster.localAws, await aFollower(cluster));
+    const follower = await aFollower(cluster);
+    lostWhileReplaced = (await rotationOf(cluster))?.current?.old === follower;
+    await cutPower(cluster.localAws, follower);
     return always;
   },
   async 'Run Command returns no status for a while'({ localAws }, { task }) {
@@ -178,7 +183,7 @@ export async function inputToContinue(cluster: TestCluster, input: unknown, { be
 export async function lost(cluster: TestCluster, input: unknown, state: UpgradeState): Promise<boolean> {
   const before = (await cluster.localAws.instances()).map(({ instanceId }) => instanceId);
   const end = await interrupted(cluster, input, [state], 'an instance disappears');
-  if (state.path === 'replace' && end.status === 'SUCCEEDED') return true;
+  if (end.status === 'SUCCEEDED' && lostWhileReplaced) return true;
   const held = (await lockOf(cluster))?.holder !== undefined;
   expect([state.name, held], `${end.status} ${end.cause}`).toEqual([state.name, state.begun]);
   if (state.begun) expect(end.status).toBe('FAILED');

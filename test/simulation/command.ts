@@ -70,7 +70,11 @@ async function main(jobs: readonly Job[], workers: number): Promise<void> {
   }
 
   await Promise.all(Array.from({ length: workers }, work));
-  printCoverage([...counted]);
+  if (counted.size > 0 && !options.duties && !options.trace) {
+    // It loads the CDK, which takes seconds.
+    const { coverageOf } = await import('./schedules/coverage.ts');
+    for (const line of coverageOf([...counted], options['each-state'])) print(line);
+  }
   print(`${Math.round(virtualMs / 60_000)} minutes of virtual time in ${Math.round(process.uptime())} s`);
   print(`${done - failed} passed, ${failed} failed`);
   process.exitCode = failed === 0 ? 0 : 1;
@@ -80,15 +84,6 @@ async function smallestReplay(job: Job, run: ReturnType<typeof createWorker>): P
   if (!('steps' in job)) return `npm run simulate -- --duties --seed ${job.seed} --trace`;
   if (options.trace || options['no-shrink']) return replayOf(job);
   return replayOf(await shrunk(job, async (smaller) => (await run(smaller)).violations.length > 0));
-}
-
-/** @param counted `MACHINE: STATE: FAULT` for each fault that occurred, and other events */
-function printCoverage(counted: readonly string[]): void {
-  const rows = counted.map((what) => what.split(': ')).filter((row) => row.length === 3);
-  for (const [machine = '', own] of Map.groupBy(rows.sort(), ([name]) => name)) {
-    const [states, faults] = [1, 2].map((column) => new Set(own.map((row) => row[column])).size);
-    print(`${machine.padEnd(27)} states: ${states}, faults: ${faults}, combinations: ${own.length}`);
-  }
 }
 
 function chosenJobs(): readonly Job[] {

@@ -1,6 +1,7 @@
 /** The client port of a simulated etcd: what each release answers over HTTP. */
 import { createHash } from 'node:crypto';
-import http from 'node:http';
+import type { EventEmitter } from 'node:events';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { gatewayPrefix } from '#etcd/minors.ts';
 import { minorOf } from '#etcd/versions.ts';
@@ -10,6 +11,7 @@ import { Refused } from './etcdRequests.ts';
 import type { V2Answer } from './etcdV2.ts';
 import type { SavedKeys } from './etcdV3Store.ts';
 import type { SimulatedProcess } from './node/machine.ts';
+import { httpServer } from './node/messages.ts';
 import { epochMs } from './timeline.ts';
 import { slowSyncMs } from './weather.ts';
 
@@ -21,7 +23,7 @@ export function clientServer(
   cluster: Cluster,
   disk: EtcdDisk,
   servesV2: boolean,
-): http.Server {
+): EventEmitter {
   const { world, requests, api, v2 } = cluster;
   const { version, node } = disk;
   const secondsAt = (virtualMs: number) => Math.floor((epochMs + virtualMs) / 1000);
@@ -51,7 +53,7 @@ export function clientServer(
     return JSON.stringify(await api.call(disk, called, JSON.parse(body || '{}')));
   }
 
-  return http.createServer(async (request, response) => {
+  return httpServer(async (request: IncomingMessage, response: ServerResponse) => {
     response.setHeader('date', new Date(secondsAt(world.timeline.nowMs) * 1000).toUTCString());
     const url = new URL(request.url ?? '', 'http://etcd');
     try {

@@ -1,6 +1,7 @@
 /** etcd as simulated processes run it: its command line, data directory and ports, around the model of a cluster. */
+
+import type { EventEmitter } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
-import http from 'node:http';
 import { join } from 'node:path';
 import { peerPort } from '#etcd/addresses.ts';
 import { factsOf } from '#etcd/minors.ts';
@@ -15,8 +16,8 @@ import { createNode } from './etcdNode.ts';
 import { endEtcd, type Flag, startEtcd } from './etcdProcess.ts';
 import { databaseIn, restoredCluster, restoreSnapshot } from './etcdRestored.ts';
 import { dataFault, hasV2Keys, joinFault, replays, usualSnapshotCount } from './etcdUpgrades.ts';
-import { endChecks } from './node/http.ts';
 import type { Program, SimulatedProcess } from './node/machine.ts';
+import { httpServer } from './node/messages.ts';
 import type { Secured } from './node/tls.ts';
 import type { Wire } from './node/wire.ts';
 
@@ -138,7 +139,7 @@ function serve(owner: SimulatedProcess, cluster: Cluster, version: string, flag:
       Object.assign(server, { ...(secured && { secured }), ...(tls.v3Api !== 'none' && { grpc, paths: api.paths }) }),
     );
   }
-  listen(owner, node.address, `${new URL(urls[0] ?? '').hostname}:${peerPort}`, http.createServer());
+  listen(owner, node.address, `${new URL(urls[0] ?? '').hostname}:${peerPort}`, httpServer());
 }
 
 function hostFault({ machine }: SimulatedProcess, { world }: Cluster, flag: Flag): string | null {
@@ -166,15 +167,12 @@ function newDisk({ world, disks, v2Store, firstKeys }: Cluster, flag: Flag): Etc
   return disk;
 }
 
-function listen(owner: SimulatedProcess, advertised: string, place: string, server: http.Server): void {
+function listen(owner: SimulatedProcess, advertised: string, place: string, server: EventEmitter): void {
   const { network } = owner.machine;
   server.prependListener('connection', (wire: unknown) => owner.hold(wire as Wire));
-  // Node prepares a server for connections then.
-  server.emit('listening');
   const [host = '', port] = place.split(':');
   for (const address of addressesOf(host, advertised)) {
     network.listen(`${address}:${port}`, server);
     owner.closings.add(() => network.close(`${address}:${port}`));
   }
-  endChecks(server);
 }

@@ -11,6 +11,8 @@ export type Job = Schedule | { readonly seed: number };
 
 /** Killed simulated processes leave files open, which only the end of the thread closes. */
 const jobsOfThread = 40;
+/** Most objects of a simulation live only for a request. */
+const resourceLimits = { maxYoungGenerationSizeMb: 192 };
 
 /** @param folder for temporary files */
 export function createWorker(folder: string): (job: Job, keepTrace?: boolean) => Promise<Outcome> {
@@ -20,7 +22,7 @@ export function createWorker(folder: string): (job: Job, keepTrace?: boolean) =>
     if (count++ % jobsOfThread === 0 || worker === undefined) {
       await worker?.terminate();
       const env = { ...process.env, TMPDIR: folder };
-      worker = new Worker(new URL(import.meta.url), { env, execArgv: ['--no-deprecation'] });
+      worker = new Worker(new URL(import.meta.url), { env, execArgv: ['--no-deprecation'], resourceLimits });
     }
     worker.ref();
     worker.postMessage({ job, keepTrace });

@@ -1,12 +1,15 @@
-/** `node:http` and `node:net` of a simulated process: Node's own, on connections inside this process. */
+/** `node:http` and `node:net` of a simulated process, on connections inside this process. */
 import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
 import net from 'node:net';
 import { resolve } from 'node:path';
+import type { Writable } from 'node:stream';
 import tls from 'node:tls';
+import { urlToHttpOptions } from 'node:url';
 import type { SimulatedProcess } from './machine.ts';
+import { clientRequest, httpServer } from './messages.ts';
 import { routeTo } from './route.ts';
 import type { Presented, Secured } from './tls.ts';
 import type { Wire } from './wire.ts';
@@ -46,7 +49,6 @@ export function networkingOf(owner: SimulatedProcess, dateOf: () => string) {
       // Its owner sets the mode of a socket.
       if (place.startsWith('/')) writeFileSync(place, '');
       server.emit('listening');
-      endChecks(server);
     };
     return Object.assign(server, {
       listen(...args: readonly unknown[]) {
@@ -80,30 +82,44 @@ export function networkingOf(owner: SimulatedProcess, dateOf: () => string) {
     });
   }
 
-  class Agent extends http.Agent {
-    override createConnection({ host = 'localhost', port = 80, socketPath }: http.ClientRequestArgs): Wire {
-      return connect(socketPath ?? `${host}:${port}`);
+  /** Keeps idle connections, as Node's does with `keepAlive`. */
+  class Agent {
+    readonly options: http.AgentOptions;
+    readonly idle = new Map<string, Wire[]>();
+
+    constructor(options: http.AgentOptions = {}) {
+      this.options = options;
+    }
+    destroy(): void {
+      for (const wire of [...this.idle.values()].flat()) wire.destroy();
     }
   }
-  const globalAgent = new Agent({ keepAlive: true });
 
-  class SecureAgent extends http.Agent {
-    readonly protocol = 'https:';
-    override createConnection({ host = 'localhost', port = 443, ...options }: http.ClientRequestArgs): Wire {
-      return connect(`${host}:${port}`, options as Presented);
-    }
+  function send(given: http.RequestOptions, fallback: Agent, isSecure: boolean): Writable {
+    const { method = 'GET', path, signal, socketPath } = given;
+    const host = `${given.hostname ?? given.host}:${given.port ?? (isSecure ? 443 : 80)}`;
+    const place = socketPath ?? host;
+    const { options, idle } = (given.agent as unknown as Agent | undefined) || fallback;
+    const kept = (idle.get(place) ?? []).filter(({ destroyed }) => !destroyed);
+    idle.set(place, kept);
+    const client = isSecure ? ({ ...given, ...options } as Presented) : null;
+    const wire = kept.pop()?.ref() ?? connect(place, client).on('error', () => {});
+    const release = () => (options.keepAlive ? idle.get(place)?.push(wire.unref()) : wire.destroy());
+    return clientRequest(wire, { method, path: path ?? '/', headers: { host, ...given.headers }, signal }, release);
   }
 
-  const requestBy =
-    (agent: http.Agent) =>
-    (...args: readonly unknown[]): http.ClientRequest => {
-      const at = typeof args[0] === 'string' || args[0] instanceof URL ? 1 : 0;
-      const hasOptions = typeof args[at] === 'object';
-      const options = { agent, ...(hasOptions && (args[at] as object)) };
-      const rest = args.slice(hasOptions ? at + 1 : at);
-      return (http.request as Any)(...args.slice(0, at), options, ...rest) as http.ClientRequest;
+  function requestBy(isSecure: boolean) {
+    const fallback = new Agent({ keepAlive: true });
+    return (...args: readonly unknown[]) => {
+      const [first] = args;
+      const url = typeof first === 'string' || first instanceof URL ? urlToHttpOptions(new URL(first)) : null;
+      const given = args.find((one, index) => typeof one === 'object' && (index > 0 || url === null));
+      const request = send({ ...url, ...(given as object) }, fallback, isSecure);
+      const onResponse = args.find((one) => typeof one === 'function');
+      return (onResponse ? request.once('response', onResponse as Any) : request) as http.ClientRequest;
     };
-  const request = requestBy(globalAgent);
+  }
+  const request = requestBy(false);
 
   function connectSecurely(
     { host = '127.0.0.1', port, ...client }: Presented & { host?: string; port: number },
@@ -116,7 +132,7 @@ export function networkingOf(owner: SimulatedProcess, dateOf: () => string) {
   }
 
   function createHttpServer(...args: readonly unknown[]): http.Server {
-    const server = (http.createServer as Any)(...args) as http.Server;
+    const server = httpServer(args.find((one) => typeof one === 'function') as Any) as http.Server;
     server.prependListener('request', (_, response) => response.setHeader('date', dateOf()));
     return listening(server);
   }
@@ -124,8 +140,8 @@ export function networkingOf(owner: SimulatedProcess, dateOf: () => string) {
   const connecting = (...args: readonly unknown[]) => connect(placeOf(args));
   return {
     request,
-    http: { ...http, Agent, globalAgent, request, createServer: createHttpServer },
-    https: { ...https, Agent: SecureAgent, request: requestBy(new SecureAgent()) },
+    http: { ...http, Agent, request, createServer: createHttpServer },
+    https: { ...https, Agent, request: requestBy(true) },
     tls: { ...tls, connect: connectSecurely },
     net: {
       ...net,
@@ -134,12 +150,6 @@ export function networkingOf(owner: SimulatedProcess, dateOf: () => string) {
       createServer: (...args: readonly unknown[]) => listening((net.createServer as Any)(...args) as net.Server),
     },
   };
-}
-
-/** Ends the real timer with which Node checks the connections of a server. It would keep the simulation in memory. */
-export function endChecks(server: net.Server): void {
-  const key = Object.getOwnPropertySymbols(server).find((one) => /connectionsCheckingInterval/.test(String(one)));
-  if (key !== undefined) clearInterval(Reflect.get(server, key));
 }
 
 /** Returns a connection as `tls.connect` does. @param server as it listens at that place */

@@ -7,7 +7,7 @@ import { handshakeFault, type Presented, type Secured } from './tls.ts';
 /** Runs the work after the latency of the network, in the order of the calls. */
 export type Later = (work: () => void) => void;
 
-/** One end of a connection: as much of net.Socket as Node's HTTP and this project use. */
+/** One end of a connection: as much of net.Socket as this project uses. */
 export class Wire extends Duplex {
   remoteAddress = '127.0.0.1';
   remotePort = 1;
@@ -41,6 +41,12 @@ export class Wire extends Duplex {
   override _final(done: () => void): void {
     this.#send(null);
     done();
+  }
+
+  /** Sends an object, which the other end emits as `message`. */
+  post(message: object): void {
+    const peer = this.#peer;
+    this.#later(() => peer?.gate(() => peer.destroyed || peer.emit('message', message)));
   }
 
   #send(chunk: Buffer | null): void {

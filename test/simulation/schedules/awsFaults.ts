@@ -18,6 +18,9 @@ const ofLambda =
     moment.call.invoke = () => instead(invoke, moment);
   };
 
+/** Only one fault at a time waits for a command. */
+const waiting = new WeakSet<Operation>();
+
 /** Changes the delivery of the first command that the task sends in the home region. */
 const ofCommand =
   (instead: (deliver: () => unknown, moment: Moment) => unknown): Fault =>
@@ -25,17 +28,16 @@ const ofCommand =
     const { invoke } = moment.call;
     const operations = moment.scene.cluster.localAws.services.ssm.operations as { SendCommand: Operation };
     const { SendCommand } = operations;
-    let isDue = true;
-    operations.SendCommand = (...args) => {
-      if (!isDue) return SendCommand(...args);
-      isDue = false;
+    if (waiting.has(SendCommand)) return;
+    const disturbed: Operation = (...args) => {
+      restore();
       moment.say();
       return instead(() => SendCommand(...args), moment);
     };
-    moment.call.invoke = () =>
-      invoke().finally(() => {
-        isDue = false;
-      });
+    const restore = () => operations.SendCommand === disturbed && Object.assign(operations, { SendCommand });
+    waiting.add(disturbed);
+    operations.SendCommand = disturbed;
+    moment.call.invoke = () => invoke().finally(restore);
   };
 
 /** The task never finds an invocation of this command. */

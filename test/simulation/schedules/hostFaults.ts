@@ -61,6 +61,15 @@ async function lose(hosts: readonly Host[], occasion: Occasion): Promise<void> {
   await Promise.all(hosts.map(({ region, instanceId }) => region.services.ec2.lose(instanceId)));
 }
 
+/** Kills etcd, which then fails at each start while the entry is in this set of the weather. */
+async function failsWhileIn(set: Set<string>, entry: string, host: Host, occasion: Occasion): Promise<void> {
+  strike(occasion, `for ${occasion.forMs} ms`);
+  set.add(entry);
+  signal(host, 'etcd', 'SIGKILL');
+  await sleep(occasion.forMs);
+  set.delete(entry);
+}
+
 /** The faults of one instance. */
 export const ofHost = {
   agentCrashes(host, { say }) {
@@ -106,29 +115,16 @@ export const ofHost = {
     strike(occasion);
     await wipe(host.region, host.instanceId);
   },
-  async diskIsFull(host, occasion) {
-    const { fullVolumes } = occasion.scene.weather;
-    const { dataVolume } = layoutBelow(host.machine.root);
-    strike(occasion, `for ${occasion.forMs} ms`);
-    fullVolumes.add(dataVolume);
-    signal(host, 'etcd', 'SIGKILL');
-    await sleep(occasion.forMs);
-    fullVolumes.delete(dataVolume);
-  },
+  diskIsFull: (host, occasion) =>
+    failsWhileIn(occasion.scene.weather.fullVolumes, layoutBelow(host.machine.root).dataVolume, host, occasion),
   async diskIsSlow({ instanceId }, { scene, say, forMs }) {
     say(`for ${forMs} ms`);
     scene.weather.slowDisks.add(instanceId);
     await sleep(forMs);
     scene.weather.slowDisks.delete(instanceId);
   },
-  async etcdFailsAtStart(host, occasion) {
-    const { failingStarts } = occasion.scene.weather;
-    strike(occasion, `for ${occasion.forMs} ms`);
-    failingStarts.add(host.instanceId);
-    signal(host, 'etcd', 'SIGKILL');
-    await sleep(occasion.forMs);
-    failingStarts.delete(host.instanceId);
-  },
+  etcdFailsAtStart: (host, occasion) =>
+    failsWhileIn(occasion.scene.weather.failingStarts, host.instanceId, host, occasion),
   async diskGoesBack(host, occasion) {
     const { dataDir, state } = layoutBelow(host.machine.root);
     const [disk, file] = [diskOf(occasion.scene, host), logFileIn(dataDir)];
@@ -161,5 +157,12 @@ export const hostFaults = {
     if (second === undefined) return;
     strike(occasion, `${second.name} for ${occasion.forMs} ms`);
     await Promise.all([cutOff(second.name, occasion), disturb(occasion, ...dropped({ region: second.name }))]);
+  },
+  /** Its instances and their disks never return. Its APIs do. */
+  async regionIsLost(occasion) {
+    const [, second] = occasion.scene.cluster.localAws.regions();
+    const hosts = hostsOf(occasion.scene).filter(({ region }) => region === second);
+    if (second === undefined || hosts.length === 0) return;
+    await Promise.all([lose(hosts, occasion), disturb(occasion, ...dropped({ region: second.name }))]);
   },
 } satisfies Record<string, Fault>;

@@ -2,21 +2,20 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupRecord } from '#etcd/backups.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
-import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
 import { openTestCluster, prepareTestCluster, succeeds } from '../../cluster/cluster.ts';
 import { resolved } from '../../cluster/dns.ts';
 import { itemOf } from '../../cluster/record.ts';
 import { seeded } from '../random.ts';
 import type { Simulation } from '../simulatedMachine.ts';
 import { startClient } from './client.ts';
-import type { Call } from './fault.ts';
-import { faultNames, faults, tolerated } from './faults.ts';
-import { oneCluster, onlyHolderActs, quorumKept } from './invariants.ts';
+import { tolerated } from './faults.ts';
+import { injectFaults } from './injectFaults.ts';
+import { oneCluster, quorumKept } from './invariants.ts';
 import { complete } from './operator.ts';
 import type { Scenario } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
 import { hostsOf, type Scene } from './scene.ts';
-import type { Schedule, Step } from './schedule.ts';
+import type { Schedule } from './schedule.ts';
 import { converged, execute, failureOf, until } from './waits.ts';
 
 /** @throws Error if the operation cannot be completed, or the cluster does not converge afterwards */
@@ -55,46 +54,6 @@ async function prepare(scene: Scene, { redeployed }: Scenario): Promise<void> {
   await succeeds(cluster.ended(cluster.firstExecution));
   if (redeployed) await deployCluster(cluster.localAws, await prepareTestCluster(redeployed));
   await until(async () => ((await itemOf<BackupRecord>(cluster, 'backup'))?.last ? null : 'there is no backup'));
-}
-
-/** Causes the faults of the schedule as states call their tasks. @returns a function that ends this */
-function injectFaults(scene: Scene, { scenario, seed, steps }: Schedule): () => void {
-  const { lambda } = scene.cluster.localAws.services;
-  const { invoke } = lambda;
-  const starts = onlyHolderActs(scene);
-  const entered = new Set<string>();
-  let calls = 0;
-
-  function cause({ fault, at }: Step, call: Call, state: string): void {
-    // Independent of the other steps, so that a schedule can be shrunk.
-    const random = seeded((seed * 1_000 + calls) * faultNames.length + faultNames.indexOf(fault));
-    const forMs = Math.round(random.between(1_000, at === 'each' ? 8_000 : 40_000));
-    const say = (details = '') => {
-      scene.faults++;
-      scene.watch.count(`${state}: ${fault}`);
-      scene.watch.say('FAULT', `${fault} at "${call.event.state}" ${details}`);
-    };
-    const ended = Promise.resolve(faults[fault]({ scene, scenario: scenarios[scenario], call, random, forMs, say }));
-    scene.lasting.add(ended);
-    void ended.then(() => scene.lasting.delete(ended));
-  }
-
-  lambda.invoke = (name, given) => {
-    const event = given as TaskEvent;
-    // Agents call the certificate signer.
-    if (event.state === undefined) return invoke(name, given);
-    const call: Call = { event, invoke: () => starts(event).then(() => invoke(name, event)) };
-    const state = `${event.execution.split(':').at(-2)?.split('-').at(-1)}: ${event.state}`;
-    for (const step of steps)
-      if (step.at === 'each' ? !entered.has(state) : step.at === calls) cause(step, call, state);
-    entered.add(state);
-    calls++;
-    const result = call.invoke();
-    // The function of a stopped execution can still act.
-    scene.lasting.add(result);
-    return result.finally(() => scene.lasting.delete(result));
-  };
-  return () => void Object.assign(lambda, { invoke });
 }
 
 /** The groups have their settings back. */

@@ -65,9 +65,12 @@ const safety = {
   'safety/leaderDiffers': { ...comparing, story: stories.leaderDiffers },
   'safety/allDiffer': { ...comparing, story: stories.allDiffer },
   'safety/capacityReturns': { ...restoreTest, story: stories.capacityReturns },
+  'safety/deletionFailed': { ...restoreTest, story: stories.deletionFailed },
+  'safety/creationFails': { ...restoreTest, story: stories.creationFails },
   'safety/shorterLog': { ...recovery, story: stories.shorterLog },
   'safety/silentMajority': { ...restoreTest, story: stories.silentMajority },
   'safety/restoreUndone': { ...restoreTest, story: stories.restoreUndone },
+  'safety/foreignVotersAreDown': { ...restoreTest, story: stories.foreignVotersAreDown },
   'safety/slowLeader': { ...restoreTest, story: stories.slowLeader },
 } satisfies Record<string, Scenario>;
 

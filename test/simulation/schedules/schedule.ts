@@ -5,7 +5,7 @@ import { type ScenarioName, scenarios } from './scenarios.ts';
 
 export interface Step {
   readonly fault: FaultName;
-  /** Number of the task call at which it occurs, from 0. `each`: the first call of each state. */
+  /** Number of the task call at which it occurs, from 0. `each`: once at each state. */
   readonly at: number | 'each';
 }
 

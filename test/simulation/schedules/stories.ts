@@ -3,12 +3,28 @@
  * acknowledged write may be missing after the operation. A story throws if the agents break its own rule.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { updateGroup } from '../../cluster/group.ts';
-import { disturb, type Occasion } from './fault.ts';
+import { saveStack } from '../../../infra/local/aws/cloudformation/stacks.ts';
+import { deployCluster } from '../../../infra/local/start/deploy.ts';
+import { prepareTestCluster } from '../../cluster/cluster.ts';
+import { terminate } from '../../cluster/group.ts';
+import { disturb } from './fault.ts';
 import { ofHost, setCut } from './hostFaults.ts';
-import type { Stage, Story } from './scenario.ts';
-import { diskOf, type Host, hostsOf, type Scene } from './scene.ts';
+import type { Story } from './scenario.ts';
+import { diskOf, type Host, hostsOf } from './scene.ts';
+import {
+  expectReplaced,
+  leaderFirst,
+  loseQuorum,
+  occasion,
+  restarting,
+  setCapacity,
+  setDifference,
+  setMembers,
+} from './storySteps.ts';
 import { converged, execute, until } from './waits.ts';
+
+const stack = 'etcd-etcd';
+const returning = { members: 3, etcd: '3.5.36', settings: { restoreFrom: { cluster: 'etcd' } } };
 
 export const membersAreLost =
   (count: number): Story =>
@@ -61,13 +77,62 @@ export const allDiffer: Story = async ({ scene }) => {
 };
 
 /** The capacity is raised while the members still leave, or while the last one stores its data. */
-export const capacityReturns: Story = async ({ scene, random }) => {
-  permitRestart(scene);
-  for (const size of [0, 3]) {
-    scene.watch.say('OPERATOR', `sets the capacity to ${size}`);
-    await updateGroup(scene.cluster, { MinSize: size, DesiredCapacity: size });
-    await sleep(random.between(1_000, 30_000));
+export const capacityReturns: Story = ({ scene, random }) =>
+  restarting(scene, async () => {
+    for (const size of [0, 3]) {
+      await setCapacity(scene, size);
+      await sleep(random.between(1_000, 30_000));
+    }
+  });
+
+/** After a failed deletion of the stack, members still keep the quorum, and the last one still stores the data. */
+export const deletionFailed: Story = async (stage) => {
+  const { scene } = stage;
+  for (const status of ['DELETE_IN_PROGRESS', 'DELETE_FAILED'] as const) {
+    scene.watch.say('FAULT', `the stack is ${status}`);
+    saveStack(scene.cluster.localAws.context, stack, { status });
+    await sleep(10_000);
   }
+  const [, hanging, leaving] = leaderFirst(scene);
+  const hangs = ofHost.instanceHangs(hanging, occasion(stage, 'instanceHangs', 30_000));
+  await Promise.all([hangs, sleep(5_000).then(() => terminate(scene.cluster, leaving.instanceId))]);
+  await converged(scene);
+  await restarting(scene, async () => {
+    await setCapacity(scene, 0);
+    await until(async () => (hostsOf(scene).length > 0 ? 'instances run' : null));
+    await setCapacity(scene, 3);
+  });
+};
+
+/** The rollback of a failed creation deletes nothing that an earlier cluster of this name has left in the bucket. */
+export const creationFails: Story = async ({ scene, client }) => {
+  const { localAws, outputs } = scene.cluster;
+  const { account } = localAws.services;
+  const prepared = await prepareTestCluster(returning);
+  client.stop();
+  await restarting(scene, async () => {
+    await localAws.destroyStack(stack);
+    scene.watch.say('FAULT', 'other instances use up the quota during the next deployment');
+    const failing = { importExisting: true, bucketReady: async () => account.change({ vCpus: 1 }) };
+    if (await localAws.deploy(prepared.assembly, failing).catch(() => null)) throw new Error('it had to fail');
+    account.change({ vCpus: 64 });
+    Object.assign(outputs, await deployCluster(localAws, prepared, { importExisting: true }));
+  });
+};
+
+/** Two foreign voters are down, so the quorum needs all three members, and none of them may leave. */
+export const foreignVotersAreDown: Story = async ({ scene }) => {
+  const foreign = [1, 2].map((n) => ({
+    id: `e${n}`,
+    name: `old-${n}`,
+    peerUrl: `http://127.0.0.${n}:2380`,
+    learner: false,
+  }));
+  setMembers(scene, 'adds two voters, which then stop', (members) => [...members, ...foreign]);
+  await sleep(5_000);
+  await terminate(scene.cluster, leaderFirst(scene)[1].instanceId);
+  await sleep(60_000);
+  setMembers(scene, 'removes the two voters', (members) => members.filter(({ name }) => !name.startsWith('old-')));
   await converged(scene);
 };
 
@@ -101,11 +166,11 @@ export const silentMajority: Story = async (stage) => {
 export const restoreUndone: Story = async ({ scene, client }) => {
   await sleep(30_000);
   client.stop();
-  permitRestart(scene);
   for (const request of [{ to: new Date(Date.now() - 15_000).toISOString() }, { action: 'undo' }]) {
-    const failure = await execute(scene, 'RecoverCluster', { ...request, confirm: 'etcd' });
-    if (failure !== null) throw new Error(failure);
-    await converged(scene);
+    await restarting(scene, async () => {
+      const failure = await execute(scene, 'RecoverCluster', { ...request, confirm: 'etcd' });
+      if (failure !== null) throw new Error(failure);
+    });
     if ('to' in request && client.lostInCluster() === null) throw new Error('the restore has kept later writes');
   }
 };
@@ -119,41 +184,3 @@ export const slowLeader: Story = async (stage) => {
     if (leaderFirst(stage.scene)[0].instanceId === slow.instanceId) throw new Error(`${slow.instanceId} leads`);
   }
 };
-
-function occasion({ scene, random }: Stage, fault: string, forMs: number): Occasion {
-  return { scene, random, forMs, say: (details = '') => scene.watch.say('FAULT', `${fault} ${details}`) };
-}
-
-function leaderFirst(scene: Scene): [Host, Host, Host] {
-  const leads = (host: Host) => Number(diskOf(scene, host)?.node === scene.serving?.world.etcd.leader);
-  return hostsOf(scene).toSorted((a, b) => leads(b) - leads(a)) as [Host, Host, Host];
-}
-
-function setDifference(scene: Scene, host: Host, difference: number): void {
-  scene.watch.say('FAULT', `the hash of ${host.instanceId} differs by ${difference}`);
-  Object.assign(diskOf(scene, host)?.node.data ?? {}, { difference });
-}
-
-/** The operator stops the cluster on purpose. */
-function permitRestart(scene: Scene): void {
-  Object.assign(scene, { mayRestart: true, struckAtMs: Number.POSITIVE_INFINITY });
-}
-
-async function loseQuorum(scene: Scene, lost: readonly Host[]): Promise<void> {
-  Object.assign(scene, { mayRestart: true, struckAtMs: Date.now() });
-  scene.watch.say('FAULT', `${lost.length} of 3 members are lost`);
-  await Promise.all(lost.map(({ region, instanceId }) => region.services.ec2.lose(instanceId)));
-  await sleep(10_000);
-}
-
-/** Waits for a healthy cluster. @throws Error unless exactly these instances have joined again, each once */
-async function expectReplaced(scene: Scene, hosts: readonly Host[]): Promise<void> {
-  // A status can be older than the last fault.
-  await sleep(5_000);
-  await converged(scene);
-  const [first = [], ...later] = scene.serving?.world.etcd.history ?? [];
-  const added = new Map(later.flat().map(({ id, peerUrl }) => [id, new URL(peerUrl).hostname]));
-  for (const { id } of first) added.delete(id);
-  const [found, expected] = [[...added.values()], hosts.map(({ address }) => address)].map(String);
-  if (found !== expected) throw new Error(`new members have joined at [${found}], not at [${expected}]`);
-}

@@ -7,11 +7,12 @@
  * dynalite accepts every key and answers web pages of any origin. It therefore listens on a socket in a folder of this
  * user, not on a port.
  */
+
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { request as httpRequest, type Server } from 'node:http';
+import { request as httpRequest, type IncomingMessage, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import dynalite from 'dynalite';
 import { readBody } from '../wire/request.ts';
 import type { Authorize, LocalContext, RawService } from '../wire/service.ts';
@@ -55,15 +56,9 @@ export async function createDynamoDb(context: LocalContext, authorize: Authorize
         path: request.url,
         headers: request.headers,
       });
-      const answered = new Promise<void>((resolve, reject) => {
-        forward.once('error', reject);
-        forward.once('response', (answer) => {
-          response.writeHead(answer.statusCode ?? 502, answer.headers);
-          pipeline(answer, response).then(resolve, reject);
-        });
-      });
-      forward.end(body);
-      await answered;
+      const [answered] = (await once(forward.end(body), 'response')) as [IncomingMessage];
+      const content = await readBody(answered);
+      response.writeHead(answered.statusCode ?? 502, answered.headers).end(content);
     },
     close: () =>
       new Promise((resolve) => {

@@ -1,0 +1,25 @@
+/** Which faults have occurred at which states. */
+import { calledTasks, machineNames } from '../../workflows/definitions.ts';
+
+/** Returns the states with a task at which no fault has occurred. @param counted as for `coverageOf` */
+export function missedStates(counted: readonly string[]): readonly string[] {
+  return machineNames
+    .flatMap((machine) => calledTasks(machine).map(({ name }) => `${machine}: ${name}`))
+    .filter((state) => !counted.some((what) => what.startsWith(`${state}: `)));
+}
+
+/**
+ * Returns a table with a line for each machine.
+ * @param counted `MACHINE: STATE: FAULT` for each fault that occurred, and other events
+ */
+export function coverageOf(counted: readonly string[], namesMissed = false): readonly string[] {
+  const line = (machine: string, ...cells: readonly unknown[]) =>
+    machine.padEnd(27) + cells.map((cell) => String(cell).padStart(14)).join('');
+  const lines = machineNames.flatMap((machine) => {
+    const own = counted.map((what) => what.split(': ')).filter(([name]) => name === machine);
+    const [states, faults] = [1, 2].map((column) => new Set(own.map((row) => row[column])).size);
+    return own.length === 0 ? [] : line(machine, `${states} of ${calledTasks(machine).length}`, faults, own.length);
+  });
+  const missed = namesMissed ? missedStates(counted).map((state) => `no fault at ${state}`) : [];
+  return [line('machine', 'states', 'faults', 'combinations'), ...lines, ...missed];
+}
