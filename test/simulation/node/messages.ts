@@ -59,7 +59,9 @@ class Outgoing extends Writable {
     done();
   }
   override _final(done: () => void): void {
-    this.#send({ statusCode: this.statusCode, headers: this.#headers, body: Buffer.concat(this.#chunks) });
+    const body = Buffer.concat(this.#chunks);
+    this.#headers['content-length'] ??= String(body.length);
+    this.#send({ statusCode: this.statusCode, headers: this.#headers, body });
     done();
   }
 }

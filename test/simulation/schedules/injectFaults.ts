@@ -4,17 +4,24 @@ import { seeded } from '../random.ts';
 import type { Call } from './fault.ts';
 import { faultNames, faults } from './faults.ts';
 import { onlyHolderActs } from './invariants.ts';
+import type { Detour } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
 import type { Scene } from './scene.ts';
 import type { Schedule, Step } from './schedule.ts';
 
-/** @returns a function that ends the faults */
-export function injectFaults(scene: Scene, { scenario, seed, steps }: Schedule): () => void {
+export interface Injection {
+  /** Its tasks fail until the next detour is set. */
+  detour: Detour;
+  end(): void;
+}
+
+export function injectFaults(scene: Scene, { scenario, seed, steps }: Schedule): Injection {
   const { lambda } = scene.cluster.localAws.services;
   const { invoke } = lambda;
   const starts = onlyHolderActs(scene);
   /** States at which a fault has occurred. */
   const struck = new Set<string>();
+  const injection: Injection = { detour: {}, end: () => void Object.assign(lambda, { invoke }) };
   let calls = 0;
   let lastFault: Promise<unknown> = Promise.resolve();
 
@@ -39,6 +46,9 @@ export function injectFaults(scene: Scene, { scenario, seed, steps }: Schedule):
   }
 
   async function disturbed(name: string, event: TaskEvent, number: number) {
+    const { failsAt, error: errorType = 'Detour' } = injection.detour;
+    if (failsAt?.includes(event.state))
+      return { payload: { errorType, errorMessage: 'a detour' }, functionError: 'Unhandled' } as const;
     const call: Call = { event, invoke: () => starts(event).then(() => invoke(name, event)) };
     const state = `${event.execution.split(':').at(-2)?.split('-').at(-1)}: ${event.state}`;
     for (const step of steps) {
@@ -54,5 +64,5 @@ export function injectFaults(scene: Scene, { scenario, seed, steps }: Schedule):
     // Agents call the certificate signer. The function of a stopped execution can still act, so it lasts.
     return event.state === undefined ? invoke(name, given) : lasts(disturbed(name, event, calls++));
   };
-  return () => void Object.assign(lambda, { invoke });
+  return injection;
 }

@@ -4,12 +4,12 @@ import type { BackupRecord } from '#etcd/backups.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { openTestCluster, prepareTestCluster, succeeds } from '../../cluster/cluster.ts';
 import { resolved } from '../../cluster/dns.ts';
-import { itemOf } from '../../cluster/record.ts';
+import { itemOf, lockOf } from '../../cluster/record.ts';
 import { seeded } from '../random.ts';
 import type { Simulation } from '../simulatedMachine.ts';
 import { startClient } from './client.ts';
 import { tolerated } from './faults.ts';
-import { injectFaults } from './injectFaults.ts';
+import { type Injection, injectFaults } from './injectFaults.ts';
 import { oneCluster, quorumKept } from './invariants.ts';
 import { complete } from './operator.ts';
 import type { Scenario } from './scenario.ts';
@@ -28,24 +28,41 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   };
   scene.checks.add(oneCluster(scene)).add(quorumKept(scene));
   const client = startClient(scene);
-  const creates = scenario.machine === 'ClusterBootstrap';
-  if (!creates) await prepare(scene, scenario);
+  if (scenario.machine !== 'ClusterBootstrap') await prepare(scene, scenario);
   await scenario.story?.({ scene, client, random: seeded(schedule.seed) });
   const first = hostsOf(scene).map(({ instanceId }) => instanceId);
 
-  const endFaults = injectFaults(scene, schedule);
-  const { machine, request } = scenario;
-  const failure = await (creates ? failureOf(scene, cluster.firstExecution) : execute(scene, machine, request));
-  if (failure !== null && schedule.steps.length < 2 && schedule.steps.every(({ fault }) => tolerated.includes(fault)))
-    throw new Error(`the execution had to succeed: ${failure}`);
-  await complete(scene, scenario, failure, first);
-  endFaults();
+  const injection = injectFaults(scene, schedule);
+  await complete(scene, scenario, await operate(scene, schedule, injection), first);
+  injection.end();
 
   client.stop();
   await until(async () => groupProblem(scene) ?? (await dnsProblem(scene)));
   const lost = client.lostInCluster();
   if (lost !== null) throw new Error(lost);
   if (scenario.cluster.etcd.startsWith('3.')) await until(() => sleep(5_000).then(client.lostInArchive));
+}
+
+/** Runs the executions of a scenario. @returns as `failureOf`, for the last one */
+async function operate(scene: Scene, { scenario, steps }: Schedule, injection: Injection): Promise<string | null> {
+  const { machine, detours = [], request, actions } = scenarios[scenario];
+  const isTolerated = steps.length < 2 && steps.every(({ fault }) => tolerated.includes(fault));
+  function expected(failure: string | null): string | null {
+    const { failsAt } = injection.detour;
+    if (isTolerated && failsAt === undefined && failure !== null)
+      throw new Error(`the execution had to succeed: ${failure}`);
+    if (isTolerated && failsAt !== undefined && !failure?.includes('docs/runbook.md#'))
+      throw new Error(`the execution had to fail at "${failsAt}" and name a section of the runbook: ${failure}`);
+    return failure;
+  }
+  if (machine === 'ClusterBootstrap') expected(await failureOf(scene, scene.cluster.firstExecution));
+  for (const detour of detours) {
+    injection.detour = detour;
+    expected(await execute(scene, machine, detour.input ?? request));
+  }
+  injection.detour = {};
+  const resumes = actions?.includes('resume') && (await lockOf(scene.cluster))?.holder !== undefined;
+  return expected(await execute(scene, machine, resumes ? { action: 'resume' } : request));
 }
 
 /** Waits for a cluster with an archive. */

@@ -13,6 +13,8 @@ export interface Scenario {
   readonly redeployed?: TestClusterOptions;
   /** What happens before the operation. */
   readonly story?: Story;
+  /** Executions before that of the request, which enter the states for failures. */
+  readonly detours?: readonly Detour[];
   readonly request: object;
   /** Values of `action` that the machine accepts. */
   readonly actions?: readonly string[];
@@ -20,6 +22,15 @@ export interface Scenario {
   readonly calls: number;
   /** Whether the members show the result of the operation. @param first ids of the first instances */
   reached?(members: readonly Description[], first: readonly string[], cluster: TestCluster): boolean;
+}
+
+export interface Detour {
+  /** Default: the request. */
+  readonly input?: object;
+  /** The tasks of these states fail. Absent: the execution succeeds. */
+  readonly failsAt?: readonly string[];
+  /** Name of that failure. Default: one that no state retries. */
+  readonly error?: string;
 }
 
 export interface Stage {

@@ -1,19 +1,25 @@
 /** The operations that schedules run. Together they start every state machine. */
 import { authorityName, pemsIn } from '../../cluster/authority.ts';
+import { clientIdentity } from '../../cluster/clientIdentity.ts';
 import { agentIdentity } from '../../cluster/instanceFiles.ts';
-import { spread } from '../../cluster/regionMembers.ts';
-import type { Scenario } from './scenario.ts';
+import { gatheredAtHome, spread } from '../../cluster/regionMembers.ts';
+import type { Detour, Scenario } from './scenario.ts';
 import * as stories from './stories.ts';
 
 const settings = { memberHealthyTimeoutSeconds: 90 };
 const cluster = { members: 3, etcd: '3.5.36', links: true, settings };
-const withoutLearners = { ...cluster, etcd: '2.3.8' };
 const actions = ['resume', 'rollBack', 'abandon'];
 
-const upgrade = (to: string, strategy = 'inPlace'): Scenario => ({
-  ...{ machine: 'RollingUpgrade', cluster, request: { to, strategy }, actions },
-  calls: strategy === 'inPlace' ? 25 : 45,
-  reached: (members) => members.every(({ etcd }) => etcd.version === to),
+const refused = { failsAt: ['Check the request'] };
+const abandoned = (state: string): readonly Detour[] => [
+  refused,
+  { failsAt: [state] },
+  { input: { action: 'abandon' } },
+];
+
+const upgrade = (etcd: string, request: { to: string } & Record<string, string>, calls: number): Scenario => ({
+  ...{ machine: 'RollingUpgrade', cluster: { ...cluster, etcd }, request, actions, calls },
+  reached: (members) => members.every(({ etcd }) => etcd.version === request.to),
 });
 
 const rotation: Scenario = {
@@ -21,40 +27,84 @@ const rotation: Scenario = {
   reached: (members, first) => members.every(({ instanceId }) => !first.includes(instanceId)),
 };
 
+const regionChange = (members: readonly [number, number], request: object, moved: number): Scenario => ({
+  ...{
+    machine: 'MultiregionMigration',
+    cluster: { ...cluster, members, roundTripMs: 25 },
+    request,
+    actions,
+    calls: 24,
+  },
+  reached: (found) => found.filter(({ zone }) => zone.startsWith('eu-central-1')).length === moved,
+});
+
+const bootstrap: Scenario = { machine: 'ClusterBootstrap', cluster, request: { cluster: 'etcd' }, calls: 10 };
 const recovery: Scenario = { machine: 'RecoverCluster', cluster, request: {}, calls: 14 };
 const restoreTest: Scenario = { machine: 'TestRestore', cluster, request: {}, calls: 2 };
 const comparing = { ...restoreTest, cluster: { ...cluster, settings: { ...settings, compareDataSeconds: 10 } } };
 
 const operations = {
-  ClusterBootstrap: { machine: 'ClusterBootstrap', cluster, request: { cluster: 'etcd' }, calls: 10 },
-  'RollingUpgrade/inPlace': upgrade('3.6.17'),
-  'RollingUpgrade/replace': upgrade('3.6.17', 'replace'),
-  'RollingUpgrade/2.3': { ...upgrade('3.0.17'), cluster: withoutLearners },
-  'RotateInstances/3.5': rotation,
-  'RotateInstances/2.3': { ...rotation, cluster: withoutLearners },
+  'ClusterBootstrap/oneRegion': {
+    ...bootstrap,
+    detours: [{ failsAt: ['Wait until the member is healthy'], error: 'States.Timeout' }, refused],
+  },
+  'ClusterBootstrap/twoRegions': { ...bootstrap, cluster: { ...cluster, members: [2, 1], roundTripMs: 25 }, calls: 14 },
+  'RollingUpgrade/inPlace': {
+    ...upgrade('3.4.15', { to: '3.6.17', v2Keys: 'delete' }, 70),
+    detours: abandoned('Back up the member'),
+  },
+  'RollingUpgrade/replace': {
+    ...upgrade('3.5.36', { to: '3.6.17', strategy: 'replace' }, 70),
+    detours: [
+      { failsAt: ['Choose the next instance'] },
+      {
+        input: { action: 'resume' },
+        failsAt: ['Choose the next instance', 'Restore the scaling group after the failure'],
+      },
+    ],
+  },
+  'RollingUpgrade/2.3': upgrade('2.3.8', { to: '3.0.17' }, 25),
+  'RotateInstances/3.5': { ...rotation, detours: [refused, { failsAt: ['Add an instance'] }], calls: 38 },
+  'RotateInstances/2.3': { ...rotation, cluster: { ...cluster, etcd: '2.3.8' } },
   MigrateToTls: {
-    ...{ machine: 'MigrateToTls', cluster, request: { to: 'tls' }, actions: ['abandon'], calls: 23 },
+    ...{ machine: 'MigrateToTls', cluster, request: { to: 'tls' }, actions: ['abandon'], calls: 38 },
+    detours: abandoned('Choose the next member'),
     reached: (members) => members.every(({ transport }) => transport === 'tls'),
   },
   RotateCertificateAuthority: {
     machine: 'RotateCertificateAuthority',
     cluster: { ...cluster, settings: { ...settings, tls: true } },
     redeployed: { ...cluster, settings: { ...settings, tls: true, certificateAuthorityGeneration: 2 } },
-    ...{ request: { sign: 'now', drop: 'now' }, actions: ['rollBack', 'abandon'], calls: 29 },
+    ...{ request: { sign: 'now', drop: 'now' }, actions: ['rollBack', 'abandon'], calls: 50 },
+    detours: [...abandoned('Trust both authorities'), { input: {} }],
+    story: ({ scene }) => clientIdentity(scene.cluster).then(() => {}),
     reached: (members, _, deployed) =>
       members
         .flatMap(({ instanceId }) => pemsIn(agentIdentity(deployed, instanceId).authorities))
         .every(({ subject }) => subject === authorityName(2)),
   },
-  MultiregionMigration: {
-    ...{ machine: 'MultiregionMigration', request: spread(2, 1), actions, calls: 24 },
-    cluster: { ...cluster, members: [3, 0], roundTripMs: 25 },
-    reached: (members) => members.filter(({ zone }) => zone.startsWith('eu-central-1')).length === 1,
+  'MultiregionMigration/spread': {
+    ...regionChange([3, 0], spread(2, 1), 1),
+    detours: [{ failsAt: ['Set the timing for two regions'], error: 'RegionsTooFar' }],
+    calls: 36,
   },
-  'RecoverCluster/quorum': { ...recovery, story: stories.membersAreLost(2) },
+  'MultiregionMigration/leave': {
+    ...regionChange([2, 1], gatheredAtHome(3), 0),
+    detours: abandoned('Choose the next move'),
+  },
+  'RecoverCluster/quorum': {
+    ...{ ...recovery, story: stories.membersAreLost(2), calls: 24 },
+    detours: [refused, { failsAt: ['Begin the recovery'], error: 'PreflightFailed' }, { failsAt: ['Choose the data'] }],
+  },
   'RecoverCluster/all': { ...recovery, story: stories.membersAreLost(3), calls: 12 },
-  RestoreKeys: { machine: 'RestoreKeys', cluster, request: { prefix: 'client/', put: true }, calls: 3 },
-  TestRestore: restoreTest,
+  RestoreKeys: {
+    machine: 'RestoreKeys',
+    cluster,
+    request: { prefix: 'client/', put: true },
+    detours: [refused],
+    calls: 4,
+  },
+  TestRestore: { ...restoreTest, detours: [{ failsAt: ['Restore the newest state'] }], calls: 3 },
 } satisfies Record<string, Scenario>;
 
 /** Sequences that lose data or stop a cluster if it heals in the obvious way. */
