@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { orUsage, wholeNumber } from '../options.ts';
 import { faultNames } from './schedules/faults.ts';
 import { operationNames, safetyNames } from './schedules/scenarios.ts';
 import { atEachState, replayOf, scheduleOf, shrunk, stepsIn } from './schedules/schedule.ts';
@@ -30,6 +31,7 @@ during an operation, and an operator completes it as the runbook describes. A sc
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
 const options = orUsage(
+  usage,
   () =>
     parseArgs({
       options: {
@@ -43,8 +45,8 @@ const print = (line: string) => process.stdout.write(`${line}\n`);
 if (options.help) print(usage);
 else
   await main(
-    orUsage(chosenJobs),
-    orUsage(() => wholeNumber('workers', availableParallelism())),
+    orUsage(usage, chosenJobs),
+    orUsage(usage, () => wholeNumber(options, 'workers', availableParallelism())),
   );
 
 async function main(jobs: readonly Job[], workers: number): Promise<void> {
@@ -91,26 +93,11 @@ function chosenJobs(): readonly Job[] {
   const all = [...operationNames, ...safetyNames];
   const names = machine === undefined ? operationNames : all.filter((name) => `${name}/`.startsWith(`${machine}/`));
   if (names.length === 0) throw new RangeError(`--machine is '${machine}'; allowed: ${all.join(', ')}`);
-  const first = wholeNumber('seed', wholeNumber('from', 1));
-  const length = options.seed === undefined ? wholeNumber('seeds', faults === undefined ? usualSeeds : 1) : 1;
+  const first = wholeNumber(options, 'seed', wholeNumber(options, 'from', 1));
+  const length = options.seed === undefined ? wholeNumber(options, 'seeds', faults === undefined ? usualSeeds : 1) : 1;
   const seeds = Array.from({ length }, (_, index) => first + index);
   if (options.duties) return seeds.map((seed) => ({ seed }));
   if (options['each-state']) return faultNames.flatMap((fault) => names.map((name) => atEachState(name, fault)));
   if (faults === undefined) return seeds.map((seed) => scheduleOf(seed, names));
   return seeds.flatMap((seed) => names.map((scenario) => ({ scenario, seed, steps: stepsIn(faults) })));
-}
-
-function wholeNumber(name: 'seeds' | 'from' | 'seed' | 'workers', fallback: number): number {
-  const given = options[name] ?? String(fallback);
-  if (/^[1-9]\d{0,5}$/.test(given)) return Number(given);
-  throw new RangeError(`--${name} is '${given}'; allowed: a whole number from 1 to 999999`);
-}
-
-function orUsage<T>(parse: () => T): T {
-  try {
-    return parse();
-  } catch (error) {
-    process.stderr.write(`${(error as Error).message}\n\n${usage}`);
-    process.exit(2);
-  }
 }

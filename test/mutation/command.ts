@@ -1,0 +1,97 @@
+/** `npm run mutate`: puts small faults into the code, one at a time, and prints those that no test notices. */
+import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { orUsage, wholeNumber } from '../options.ts';
+import { seeded } from '../simulation/random.ts';
+import { filesOf } from '../suites.ts';
+import { type Fault, faultsIn } from './faults.ts';
+import { copyProject, failedTrials, type Planned, plannedTrials } from './trials.ts';
+
+const usage = `Usage: npm run mutate -- [FILE ...] [OPTIONS]
+
+Puts small faults into the code, one at a time: a condition that is always true or false, a boundary, a number, an
+omitted statement. Prints those that the tests of \`npm test\` do not notice. It runs no clusters of real etcd.
+Without a FILE, it uses the folders in which a fault can cost data. A FILE can be a pattern.
+
+  --faults N       number of faults, chosen at random (100; with a FILE, all)
+  --seed N         chooses other faults (1)
+  --tests PATTERN  only the test files whose path matches this regular expression
+  --reach          only prints the faults that no test reaches, which takes one run of the tests
+  --workers N      tests in parallel (${availableParallelism()})
+`;
+const risky = ['agent/{commands,duties,etcd,host}/**/*.ts', 'tasks/**/*.ts', 'workflows/*.ts'];
+/** They run the code in other processes, read it as text, or do not use it. */
+const unsuitable = /^test\/(cluster|infra|bench|mutation|linearizability)\/|^test\/architecture/;
+
+const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
+const { values, positionals } = orUsage(usage, () =>
+  parseArgs({
+    allowPositionals: true,
+    options: { faults: text, seed: text, tests: text, workers: text, reach: flag, help: { ...flag, short: 'h' } },
+  }),
+);
+const print = (line: string) => process.stdout.write(`${line}\n`);
+const progress = (line: string) => process.stderr.write(`${line}\n`);
+
+if (values.help) print(usage);
+else
+  main(
+    ...orUsage(
+      usage,
+      () => [chosenFaults(), chosenTests(), wholeNumber(values, 'workers', availableParallelism())] as const,
+    ),
+  );
+
+function main(faults: readonly Fault[], tests: readonly string[], workers: number): void {
+  const copy = mkdtempSync(join(tmpdir(), 'mutate-'));
+  process.once('exit', () => rmSync(copy, { recursive: true, force: true })).once('SIGINT', () => process.exit(130));
+  copyProject(copy, faults);
+  progress(`${faults.length} faults. Running ${tests.length} test files to see which of them reach each fault`);
+  const planned = plannedTrials(copy, tests, workers);
+  const found = values.reach ? new Set(planned.keys()) : foundFaults(copy, planned, workers);
+  for (const [id, { file, line, what }] of faults.entries())
+    if (!found.has(id)) print(`${file}:${line} ${planned.has(id) ? 'not noticed' : 'not reached'}: ${what}`);
+  const byFolder = Map.groupBy(faults.keys(), (id) => folderOf(faults[id]?.file ?? ''));
+  for (const [folder, ids] of [...byFolder, ['all', [...faults.keys()]] as const]) {
+    const count = ids.filter((id) => found.has(id)).length;
+    print(
+      `${folder.padEnd(16)} ${count} of ${ids.length} ${values.reach ? 'reached' : 'found'} (${Math.round((100 * count) / ids.length)} %)`,
+    );
+  }
+}
+
+/** Most faults fail their shortest trial. Each round runs twice as many trials of the others. */
+function foundFaults(copy: string, planned: ReadonlyMap<number, readonly Planned[]>, workers: number): Set<number> {
+  const found = new Set<number>();
+  for (let size = 1; ; size *= 2) {
+    const trials = [...planned].flatMap(([id, all]) => (found.has(id) ? [] : all.slice(size - 1, 2 * size - 1)));
+    if (trials.length === 0) return found;
+    progress(`${found.size} found. Running ${trials.length} trials`);
+    for (const { fault } of failedTrials(copy, trials, workers)) found.add(fault);
+  }
+}
+
+function folderOf(file: string): string {
+  if (file.startsWith('tasks/')) return file.includes('/decide/') ? 'tasks, decisions' : 'tasks, handlers';
+  return file.split('/').slice(0, -1).slice(0, 2).join('/');
+}
+
+function chosenFaults(): readonly Fault[] {
+  const files = globSync(positionals.length > 0 ? positionals : risky).sort();
+  const all = files.flatMap((file) => faultsIn(file, readFileSync(file, 'utf8')));
+  if (all.length === 0) throw new RangeError(`FILE is '${positionals.join(' ')}'; allowed: TypeScript files with code`);
+  const random = seeded(wholeNumber(values, 'seed', 1));
+  const count = Math.min(all.length, wholeNumber(values, 'faults', positionals.length > 0 ? all.length : 100));
+  const chosen = new Set<Fault>();
+  while (chosen.size < count) chosen.add(random.pick(all));
+  return all.filter((fault) => chosen.has(fault));
+}
+
+function chosenTests(): readonly string[] {
+  const pattern = new RegExp(values.tests ?? '');
+  const tests = filesOf('usual').filter((file) => !unsuitable.test(file) && pattern.test(file));
+  if (tests.length === 0) throw new RangeError(`--tests is '${values.tests}'; allowed: a pattern of files of npm test`);
+  return tests;
+}

@@ -1,0 +1,62 @@
+/** Runs a test file in a worker of Vitest: to see which tests reach which faults, or with one fault on. */
+import { writeFileSync } from 'node:fs';
+import { afterAll, afterEach, beforeEach, expect, vi } from 'vitest';
+import type { IsOn } from './switches.ts';
+
+/** By the name of the test. The empty name stands for the import of the file, and for its hooks. */
+export type Reached = Record<string, { readonly faults: readonly number[]; readonly ms: number }>;
+
+/** More calls mean an endless loop, which no timeout of Vitest can end. */
+const mostCalls = 3_000_000;
+
+const setSwitch = (faultIsOn?: IsOn) => Object.assign(globalThis, { faultIsOn });
+const testName = () => expect.getState().currentTestName ?? '';
+
+/** @param report path for a JSON file with `Reached` */
+export async function noteReached(report: string, load: () => Promise<unknown>): Promise<void> {
+  const reached: Reached = {};
+  const outside = new Set<number>();
+  let [faults, beganMs] = [outside, 0];
+  // Tests may replace the other clocks.
+  const nowMs = process.uptime;
+  setSwitch((id) => !faults.add(id));
+  beforeEach(() => {
+    [faults, beganMs] = [new Set(), nowMs() * 1_000];
+  });
+  afterEach(({ task }) => {
+    // A test that fails without a fault shows nothing.
+    if (task.result?.state === 'fail') process.stderr.write(`fails without a fault: ${testName()}\n`);
+    else reached[testName()] = { faults: [...faults], ms: nowMs() * 1_000 - beganMs };
+    faults = outside;
+  });
+  afterAll(() => writeFileSync(report, JSON.stringify({ ...reached, '': { faults: [...outside], ms: 0 } })));
+  await load();
+}
+
+export interface Trial {
+  readonly fault: number;
+  /** Names of the tests to run. */
+  readonly tests: readonly string[];
+  /** Whether modules reach the fault while they are imported. Others are shared between trials. */
+  readonly atImport: boolean;
+}
+
+/** Runs tests with a fault until one fails. */
+export async function withFault({ fault, tests, atImport }: Trial, load: () => Promise<unknown>): Promise<void> {
+  let [calls, failed] = [0, false];
+  setSwitch((id) => {
+    if (id === fault && ++calls > mostCalls) throw new Error('the fault causes an endless loop');
+    return id === fault;
+  });
+  beforeEach(({ skip }) => skip(failed || !tests.includes(testName())));
+  afterEach(({ task }) => {
+    failed ||= task.result?.state === 'fail';
+  });
+  afterAll(() => void vi.useRealTimers());
+  if (atImport) vi.resetModules();
+  try {
+    await load();
+  } finally {
+    if (atImport) vi.resetModules();
+  }
+}

@@ -1,0 +1,100 @@
+/** Runs Vitest in a copy of the project whose code has the faults. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { type Fault, withFaults } from './faults.ts';
+import type { Reached, Trial } from './inWorker.ts';
+
+const project = join(import.meta.dirname, '..', '..');
+
+/** A trial of a test file, and its expected duration. */
+export interface Planned extends Trial {
+  readonly file: string;
+  readonly ms: number;
+}
+
+export function copyProject(copy: string, faults: readonly Fault[]): void {
+  const listed = execFileSync('git', ['ls-files', '-co', '--exclude-standard'], { cwd: project, encoding: 'utf8' });
+  for (const file of listed
+    .trim()
+    .split('\n')
+    .filter((one) => one !== 'node_modules' && existsSync(join(project, one))))
+    cpSync(join(project, file), join(copy, file));
+  symlinkSync(join(project, 'node_modules'), join(copy, 'node_modules'));
+  const switches = join(copy, 'test', 'mutation', 'switches.ts');
+  for (const [file, own] of Map.groupBy(faults.entries(), ([, fault]) => fault.file))
+    writeFileSync(join(copy, file), withFaults(readFileSync(join(project, file), 'utf8'), own, switches));
+}
+
+/** Runs the test files once. @returns by fault, the trials that can notice it, the shortest first */
+export function plannedTrials(copy: string, files: readonly string[], workers: number): Map<number, Planned[]> {
+  const reportOf = (index: number) => join(copy, `reached-${index}.json`);
+  const calls = files.map((file, index) => ({ file, call: 'noteReached', given: reportOf(index) }));
+  // Only a new worker imports all modules again.
+  vitest(copy, calls, { isolate: true, maxWorkers: workers, testTimeout: 300_000 });
+  const trials = files.flatMap((file, index) => {
+    if (existsSync(reportOf(index))) return trialsOf(copy, file, JSON.parse(readFileSync(reportOf(index), 'utf8')));
+    throw new Error(`${file} cannot be loaded: run it with npm test`);
+  });
+  return Map.groupBy(
+    trials.sort((a, b) => a.ms - b.ms),
+    ({ fault }) => fault,
+  );
+}
+
+function trialsOf(copy: string, file: string, { '': outside, ...tests }: Reached): Planned[] {
+  const names = Object.keys(tests);
+  // A test of such a file may need the tests before it.
+  const sharesState = /beforeAll\(/.test(readFileSync(join(copy, file), 'utf8'));
+  const hits = names.flatMap((name) => tests[name]?.faults.map((fault) => ({ fault, name })) ?? []);
+  const byFault = Map.groupBy(hits, ({ fault }) => fault);
+  return [...new Set([...(outside?.faults ?? []), ...byFault.keys()])].map((fault) => {
+    const atImport = outside?.faults.includes(fault) === true;
+    const reaching = atImport ? names : (byFault.get(fault) ?? []).map(({ name }) => name);
+    const chosen = sharesState ? names.slice(0, names.indexOf(reaching.at(-1) ?? '') + 1) : reaching;
+    const ms = chosen.reduce((sum, name) => sum + (tests[name]?.ms ?? 0), sharesState || atImport ? 200 : 0);
+    return { file, fault, tests: chosen, atImport, ms };
+  });
+}
+
+/** @returns the trials in which a test has failed */
+export function failedTrials(copy: string, trials: readonly Planned[], workers: number): readonly Planned[] {
+  // Simulations change the environment of their worker.
+  const groups = Map.groupBy(trials, ({ file }) => file.startsWith('test/simulation/'));
+  return [...groups].flatMap(([simulates, group]) => {
+    const calls = group.map(({ file, ...given }) => ({ file, call: 'withFault', given }));
+    const testTimeout = simulates ? 60_000 : 2_000 + 4 * Math.max(...group.map(({ ms }) => ms));
+    const failed = vitest(copy, calls, { isolate: false, maxWorkers: workers, testTimeout });
+    return group.filter((_, index) => failed.has(index));
+  });
+}
+
+/** Runs each call of inWorker.ts as a test file. @returns the indexes of those that failed */
+function vitest(copy: string, calls: readonly { file: string; call: string; given: unknown }[], options: object) {
+  const [folder, report] = [join(copy, 'test', 'trials'), join(copy, 'report.json')];
+  for (const path of [folder, report]) rmSync(path, { recursive: true, force: true });
+  mkdirSync(folder);
+  for (const [index, { file, call, given }] of calls.entries()) {
+    // With the query, a worker runs the file again, but not the modules that it imports.
+    const load = `() => import(${JSON.stringify(`../../${file}?trial=${index}`)})`;
+    const text = `import { ${call} } from '../mutation/inWorker.ts';\nawait ${call}(${JSON.stringify(given)}, ${load});\n`;
+    writeFileSync(join(folder, `${index}.test.ts`), text);
+  }
+  const test = {
+    include: ['test/trials/*.test.ts'],
+    reporters: ['json'],
+    outputFile: report,
+    silent: true,
+    ...options,
+  };
+  writeFileSync(join(copy, 'vitest.config.ts'), `export default ${JSON.stringify({ test })};\n`);
+  mkdirSync(join(copy, 'tmp'), { recursive: true });
+  spawnSync(process.execPath, [join('node_modules', 'vitest', 'vitest.mjs'), 'run'], {
+    ...{ cwd: copy, stdio: 'ignore' },
+    env: { ...process.env, TMPDIR: join(copy, 'tmp') },
+  });
+  const results: readonly { name: string; status: string }[] = JSON.parse(readFileSync(report, 'utf8')).testResults;
+  return new Set(
+    results.flatMap(({ name, status }) => (status === 'failed' ? Number.parseInt(basename(name), 10) : [])),
+  );
+}

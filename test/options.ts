@@ -1,0 +1,18 @@
+/** Options of `npm run simulate` and `npm run mutate`. */
+
+/** Returns the result of `parse`. If that throws, prints the error and the usage, and exits with 2. */
+export function orUsage<T>(usage: string, parse: () => T): T {
+  try {
+    return parse();
+  } catch (error) {
+    process.stderr.write(`${(error as Error).message}\n\n${usage}`);
+    process.exit(2);
+  }
+}
+
+/** @throws RangeError with what is allowed */
+export function wholeNumber<Options>(options: Options, name: keyof Options & string, fallback: number): number {
+  const given = String(options[name] ?? fallback);
+  if (/^[1-9]\d{0,5}$/.test(given)) return Number(given);
+  throw new RangeError(`--${name} is '${given}'; allowed: a whole number from 1 to 999999`);
+}
