@@ -11,8 +11,13 @@ export function orUsage<T>(usage: string, parse: () => T): T {
 }
 
 /** @throws RangeError with what is allowed */
-export function wholeNumber<Options>(options: Options, name: keyof Options & string, fallback: number): number {
+export function wholeNumber<Options>(
+  options: Options,
+  name: keyof Options & string,
+  fallback: number,
+  least = 1,
+): number {
   const given = String(options[name] ?? fallback);
-  if (/^[1-9]\d{0,5}$/.test(given)) return Number(given);
-  throw new RangeError(`--${name} is '${given}'; allowed: a whole number from 1 to 999999`);
+  if (/^\d{1,6}$/.test(given) && Number(given) >= least) return Number(given);
+  throw new RangeError(`--${name} is '${given}'; allowed: a whole number from ${least} to 999999`);
 }

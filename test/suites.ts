@@ -77,7 +77,7 @@ const onlyInAll: readonly string[] = [
   'test/agent/duties/dormancy',
   'test/infra/independent/',
   'test/simulation/(migrationInterruptions|recoveryInterruptions|rotateAuthorityInterruptions)',
-  'test/simulation/(conformance|rotateFailures|schedules|simulation)',
+  'test/simulation/(conformance|rotateFailures|schedules/eachState|upgradeInterruptions)',
   'test/simulation/(upgradeFaults|upgradeMinorFaults|upgradeReplacementFaults)',
 ];
 

@@ -160,9 +160,11 @@ export function lastBackupStep({ record, nowMs, sinceMs, member }: LastBackupFac
   const { revision, isCurrent, isLearner, differs } = member;
   if (isLearner || differs) return 'leave';
   const last = record?.last;
-  const isDone = last !== undefined && Date.parse(last.at) >= sinceMs - noticedWithinMs;
+  const lastMs = last === undefined ? Number.NEGATIVE_INFINITY : Date.parse(last.at);
+  const isDone = lastMs >= sinceMs - noticedWithinMs;
   const isNewer = revision === null ? !isDone : revision !== undefined && revision > (last?.revision ?? 0);
-  if (isDone && (isCurrent || !isNewer)) return 'leave';
+  // A daily backup from just before the deletion can lack writes. Clients may also write after the last backup.
+  if (isDone && (!isNewer || (isCurrent && lastMs >= sinceMs))) return 'leave';
   if ((record?.busyUntilMs ?? 0) > nowMs) return 'wait';
   if (isCurrent) return 'make';
   if (nowMs - sinceMs < noticedWithinMs) return 'wait';

@@ -49,7 +49,7 @@ function main(faults: readonly Fault[], tests: readonly string[], workers: numbe
   process.once('exit', () => rmSync(copy, { recursive: true, force: true })).once('SIGINT', () => process.exit(130));
   copyProject(copy, faults);
   progress(`${faults.length} faults. Running ${tests.length} test files to see which of them reach each fault`);
-  const planned = plannedTrials(copy, tests, workers);
+  const planned = plannedTrials(copy, faults, tests, workers);
   const found = values.reach ? new Set(planned.keys()) : foundFaults(copy, planned, workers);
   for (const [id, { file, line, what }] of faults.entries())
     if (!found.has(id)) print(`${file}:${line} ${planned.has(id) ? 'not noticed' : 'not reached'}: ${what}`);

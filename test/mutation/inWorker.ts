@@ -25,8 +25,7 @@ export async function noteReached(report: string, load: () => Promise<unknown>):
   });
   afterEach(({ task }) => {
     // A test that fails without a fault shows nothing.
-    if (task.result?.state === 'fail') process.stderr.write(`fails without a fault: ${testName()}\n`);
-    else reached[testName()] = { faults: [...faults], ms: nowMs() * 1_000 - beganMs };
+    if (task.result?.state !== 'fail') reached[testName()] = { faults: [...faults], ms: nowMs() * 1_000 - beganMs };
     faults = outside;
   });
   afterAll(() => writeFileSync(report, JSON.stringify({ ...reached, '': { faults: [...outside], ms: 0 } })));
@@ -39,15 +38,19 @@ export interface Trial {
   readonly tests: readonly string[];
   /** Whether modules reach the fault while they are imported. Others are shared between trials. */
   readonly atImport: boolean;
+  /** Duration of these tests without the fault. */
+  readonly ms: number;
 }
 
 /** Runs tests with a fault until one fails. */
-export async function withFault({ fault, tests, atImport }: Trial, load: () => Promise<unknown>): Promise<void> {
+export async function withFault({ fault, tests, atImport, ms }: Trial, load: () => Promise<unknown>): Promise<void> {
   let [calls, failed] = [0, false];
   setSwitch((id) => {
     if (id === fault && ++calls > mostCalls) throw new Error('the fault causes an endless loop');
     return id === fault;
   });
+  // Many faults let a test wait for ever.
+  vi.setConfig({ testTimeout: 1_500 + 3 * ms });
   beforeEach(({ skip }) => skip(failed || !tests.includes(testName())));
   afterEach(({ task }) => {
     failed ||= task.result?.state === 'fail';

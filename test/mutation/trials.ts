@@ -7,10 +7,8 @@ import type { Reached, Trial } from './inWorker.ts';
 
 const project = join(import.meta.dirname, '..', '..');
 
-/** A trial of a test file, and its expected duration. */
 export interface Planned extends Trial {
   readonly file: string;
-  readonly ms: number;
 }
 
 export function copyProject(copy: string, faults: readonly Fault[]): void {
@@ -27,17 +25,28 @@ export function copyProject(copy: string, faults: readonly Fault[]): void {
 }
 
 /** Runs the test files once. @returns by fault, the trials that can notice it, the shortest first */
-export function plannedTrials(copy: string, files: readonly string[], workers: number): Map<number, Planned[]> {
+export function plannedTrials(
+  copy: string,
+  faults: readonly Fault[],
+  files: readonly string[],
+  workers: number,
+): Map<number, Planned[]> {
   const reportOf = (index: number) => join(copy, `reached-${index}.json`);
   const calls = files.map((file, index) => ({ file, call: 'noteReached', given: reportOf(index) }));
   // Only a new worker imports all modules again.
-  vitest(copy, calls, { isolate: true, maxWorkers: workers, testTimeout: 300_000 });
+  for (const index of vitest(copy, calls, { isolate: true, maxWorkers: workers, testTimeout: 300_000 }))
+    process.stderr.write(`${files[index]} has a test that fails without a fault. It does not count\n`);
   const trials = files.flatMap((file, index) => {
     if (existsSync(reportOf(index))) return trialsOf(copy, file, JSON.parse(readFileSync(reportOf(index), 'utf8')));
     throw new Error(`${file} cannot be loaded: run it with npm test`);
   });
+  // Most tests import a constant only through other modules, and cannot notice its value.
+  const textOf = new Map(files.map((file) => [file, readFileSync(join(copy, file), 'utf8')]));
+  const isNear = ({ file, fault }: Planned) =>
+    /^test\/(simulation|workflows)/.test(file) ||
+    textOf.get(file)?.includes(`/${basename(faults[fault]?.file ?? '')}'`);
   return Map.groupBy(
-    trials.sort((a, b) => a.ms - b.ms),
+    trials.filter((trial) => !trial.atImport || isNear(trial)).sort((a, b) => a.ms - b.ms),
     ({ fault }) => fault,
   );
 }
@@ -61,10 +70,9 @@ function trialsOf(copy: string, file: string, { '': outside, ...tests }: Reached
 export function failedTrials(copy: string, trials: readonly Planned[], workers: number): readonly Planned[] {
   // Simulations change the environment of their worker.
   const groups = Map.groupBy(trials, ({ file }) => file.startsWith('test/simulation/'));
-  return [...groups].flatMap(([simulates, group]) => {
+  return [...groups].flatMap(([, group]) => {
     const calls = group.map(({ file, ...given }) => ({ file, call: 'withFault', given }));
-    const testTimeout = simulates ? 60_000 : 2_000 + 4 * Math.max(...group.map(({ ms }) => ms));
-    const failed = vitest(copy, calls, { isolate: false, maxWorkers: workers, testTimeout });
+    const failed = vitest(copy, calls, { isolate: false, maxWorkers: workers });
     return group.filter((_, index) => failed.has(index));
   });
 }

@@ -4,6 +4,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { orUsage, wholeNumber } from '../options.ts';
+import { steadySeed } from './random.ts';
 import { faultNames } from './schedules/faults.ts';
 import { operationNames, safetyNames } from './schedules/scenarios.ts';
 import { atEachState, replayOf, scheduleOf, shrunk, stepsIn } from './schedules/schedule.ts';
@@ -17,7 +18,7 @@ during an operation, and an operator completes it as the runbook describes. A sc
 
   --seeds N        number of random schedules (${usualSeeds})
   --from N         first seed (1)
-  --seed N         only this seed
+  --seed N         only this seed. With 0, every latency and choice is the middle one
   --machine NAME   only this state machine, such as RollingUpgrade, or one scenario, such as RollingUpgrade/replace.
                    \`safety\` runs the sequences that break an obvious way to heal a cluster
   --each-state     in place of random schedules: each fault at each state
@@ -93,7 +94,7 @@ function chosenJobs(): readonly Job[] {
   const all = [...operationNames, ...safetyNames];
   const names = machine === undefined ? operationNames : all.filter((name) => `${name}/`.startsWith(`${machine}/`));
   if (names.length === 0) throw new RangeError(`--machine is '${machine}'; allowed: ${all.join(', ')}`);
-  const first = wholeNumber(options, 'seed', wholeNumber(options, 'from', 1));
+  const first = wholeNumber(options, 'seed', wholeNumber(options, 'from', 1), steadySeed);
   const length = options.seed === undefined ? wholeNumber(options, 'seeds', faults === undefined ? usualSeeds : 1) : 1;
   const seeds = Array.from({ length }, (_, index) => first + index);
   if (options.duties) return seeds.map((seed) => ({ seed }));

@@ -11,10 +11,14 @@ export interface Random {
   pick<T>(list: readonly T[]): T;
 }
 
+/** Always gives the middle of a range, so that a run does not depend on how many numbers it draws. */
+export const steadySeed = 0;
+
 /** Mulberry32 with 32 bits of state, which is enough for some thousand million seeds. */
 export function seeded(seed: number): Random {
   let state = (seed * 0x9e3779b1) >>> 0;
   function next(): number {
+    if (seed === steadySeed) return 0.5;
     state = (state + 0x6d2b79f5) >>> 0;
     let mixed = Math.imul(state ^ (state >>> 15), state | 1);
     mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);

@@ -11,7 +11,7 @@ import { chanceOf } from './node/chance.ts';
 import type { Machine, Program } from './node/machine.ts';
 import { createMachine } from './node/processes.ts';
 import { agent, lambda, real, runBundle, script } from './node/programs.ts';
-import { seeded } from './random.ts';
+import { seeded, steadySeed } from './random.ts';
 import { createTimeline } from './timeline.ts';
 import { createWatch, type Watch } from './watch.ts';
 import { createWeather, type Weather } from './weather.ts';
@@ -50,7 +50,10 @@ export function createSimulation({ seed, keepTrace, packages = {} }: SimulationO
   const etcd = etcdProgram({ timeline, random, watch, weather, inGroup: () => false }, clusters);
   const [conditions, proxies] = createConditions(weather, clusters);
   const programs = [...(keepTrace ? [narrated(watch)] : []), tests, proxies, lambda, agent, real, etcd, script];
-  const machine = createMachine({ timeline, chance: chanceOf(random), packages, conditions }, programs);
+  const machine = createMachine(
+    { timeline, chance: chanceOf(random, seed === steadySeed), packages, conditions },
+    programs,
+  );
   return {
     ...{ machine, watch, weather, clusters, checks },
     load(bundle, env) {

@@ -112,6 +112,12 @@ describe('before a deleted cluster stops', () => {
     expect(step(current, lastBefore(0), 60 * second)).toBe('leave');
   });
 
+  test('a backup from just before the deletion is the last one only if it has all writes', () => {
+    const tenSeconds = 10 / 3_600;
+    expect(step({ ...current, revision: 9 }, lastWith(8, tenSeconds))).toBe('make');
+    expect(step({ ...current, revision: 9 }, lastWith(9, tenSeconds))).toBe('leave');
+  });
+
   test('a learner, a member with other data and one without etcd make none', () => {
     expect(step({ ...current, isLearner: true })).toBe('leave');
     expect(step({ ...current, differs: true })).toBe('leave');

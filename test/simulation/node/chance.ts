@@ -7,8 +7,14 @@ export interface Chance {
   readonly crypto: object;
 }
 
-export function chanceOf(random: Random): Chance {
-  const randomBytes = (size: number) => Buffer.from(Array.from({ length: size }, () => random.below(256)));
+/** @param isSteady whether `random` always gives the same number. Bytes then begin with a counter, so that ids ascend */
+export function chanceOf(random: Random, isSteady: boolean): Chance {
+  let count = 0x800000;
+  function randomBytes(size: number): Buffer {
+    const bytes = Buffer.from(Array.from({ length: size }, () => random.below(256)));
+    if (isSteady) bytes.writeUIntBE(++count, 0, 3);
+    return bytes;
+  }
   return {
     Math: Object.create(Math, { random: { value: () => random.next() } }),
     crypto: {

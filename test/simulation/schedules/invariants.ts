@@ -50,6 +50,7 @@ export function onlyHolderActs({ cluster, watch }: Scene): (event: TaskEvent) =>
   const { around } = disturbances;
   disturbances.around = (call, input, work) => {
     const changes = ['autoscaling', 'ec2'].includes(call.service) && !call.operation.startsWith('Describe');
+    if (changes) watch.say('AWS', call.operation, input as object);
     if (changes && stale.has(call.event))
       watch.violated(`"${stale.get(call.event)}" calls ${call.operation} without the lock`);
     return around(call, input, work);

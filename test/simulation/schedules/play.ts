@@ -4,7 +4,7 @@ import type { BackupRecord } from '#etcd/backups.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { openTestCluster, prepareTestCluster, succeeds } from '../../cluster/cluster.ts';
 import { resolved } from '../../cluster/dns.ts';
-import { itemOf, lockOf } from '../../cluster/record.ts';
+import { itemOf, itemsOf, lockOf } from '../../cluster/record.ts';
 import { seeded } from '../random.ts';
 import type { Simulation } from '../simulatedMachine.ts';
 import { startClient } from './client.ts';
@@ -28,7 +28,7 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   };
   scene.checks.add(oneCluster(scene)).add(quorumKept(scene));
   const client = startClient(scene);
-  if (scenario.machine !== 'ClusterBootstrap') await prepare(scene, scenario);
+  const before = scenario.machine === 'ClusterBootstrap' ? '' : await prepare(scene, scenario);
   await scenario.story?.({ scene, client, random: seeded(schedule.seed) });
   const first = hostsOf(scene).map(({ instanceId }) => instanceId);
 
@@ -40,6 +40,7 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   await until(async () => groupProblem(scene) ?? (await dnsProblem(scene)));
   const lost = client.lostInCluster();
   if (lost !== null) throw new Error(lost);
+  await narrateEnd(scene, before);
   if (scenario.cluster.etcd.startsWith('3.')) await until(() => sleep(5_000).then(client.lostInArchive));
 }
 
@@ -65,12 +66,25 @@ async function operate(scene: Scene, { scenario, steps }: Schedule, injection: I
   return expected(await execute(scene, machine, resumes ? { action: 'resume' } : request));
 }
 
-/** Waits for a cluster with an archive. */
-async function prepare(scene: Scene, { redeployed }: Scenario): Promise<void> {
+/** Adds the changes of the record and the agents' problems to the trace. @param before as JSON */
+async function narrateEnd({ cluster, watch }: Scene, before: string): Promise<void> {
+  for (const found of (await itemsOf(cluster, '')).filter((one) => !before.includes(JSON.stringify(one)))) {
+    const { item, cluster: _, ...fields } = found;
+    if (String(item).startsWith('audit#')) watch.say('AUDIT', `${fields.what}: ${fields.why}`);
+    else watch.say('RECORD', String(item), fields);
+  }
+  for (const { instanceId, status } of await cluster.members())
+    for (const { text } of status?.problems ?? []) watch.say(instanceId, `reports: ${text}`);
+}
+
+/** Waits for a cluster with an archive. @returns its record as JSON */
+async function prepare(scene: Scene, { redeployed }: Scenario): Promise<string> {
   const { cluster } = scene;
   await succeeds(cluster.ended(cluster.firstExecution));
   if (redeployed) await deployCluster(cluster.localAws, await prepareTestCluster(redeployed));
   await until(async () => ((await itemOf<BackupRecord>(cluster, 'backup'))?.last ? null : 'there is no backup'));
+  scene.watch.say('OPERATOR', 'has a cluster');
+  return JSON.stringify(await itemsOf(cluster, ''));
 }
 
 /** The groups have their settings back. */

@@ -15,8 +15,8 @@ import type { Schedule } from './schedule.ts';
 
 let bundle: Promise<string> | undefined;
 
-/** Runs a schedule until its end or its first violation. */
-export async function runSchedule(schedule: Schedule, keepTrace = false): Promise<Outcome> {
+/** Runs a schedule until its end, its first violation or the signal. */
+export async function runSchedule(schedule: Schedule, keepTrace = false, signal?: AbortSignal): Promise<Outcome> {
   bundle ??= prepare();
   const file = await bundle;
   // Work that only the first run does would change its timing.
@@ -25,7 +25,9 @@ export async function runSchedule(schedule: Schedule, keepTrace = false): Promis
 
   const simulation = createSimulation({ seed: schedule.seed, keepTrace, packages: { vitest } });
   const { watch, checks, machine } = simulation;
-  const violated = new Promise<void>((resolve) => checks.add(() => watch.violations.length > 0 && resolve()));
+  const violated = new Promise<void>((resolve) =>
+    checks.add(() => (watch.violations.length > 0 || signal?.aborted) && resolve()),
+  );
   const unhandled = (error: Error) => watch.violated(`a program did not handle ${error.stack}`);
   const folder = mkdtempSync(join(tmpdir(), 'schedule-'));
   process.on('uncaughtException', unhandled).on('unhandledRejection', unhandled);

@@ -24,9 +24,10 @@ export async function failureOf({ cluster, watch }: Scene, executionArn: string)
       status,
       error = '',
       cause = '',
+      output = '',
     } = await cluster.states.send(new DescribeExecutionCommand({ executionArn }));
     if (status !== 'RUNNING') {
-      watch.say('OPERATOR', `sees ${status} ${error} ${cause}`);
+      watch.say('OPERATOR', `sees ${status} ${output || `${error}: ${cause}`}`);
       return status === 'SUCCEEDED' ? null : `${status} ${error} ${cause}`;
     }
     await sleep(1_000);
