@@ -51,17 +51,16 @@ const journeys = [
 
 /**
  * They run in simulated time (test/simulation), since they do not depend on etcd itself. With real processes they take
- * an hour and a half.
+ * an hour.
  */
 const simulated = [
+  'answers',
+  'deletions',
   'migrationInterruptions',
   'recoveryInterruptions',
   'rotateAuthorityInterruptions',
   'rotateFailures',
   'upgradeFaults',
-  'upgradeInterruptions',
-  'upgradeMinorFaults',
-  'upgradeReplacementFaults',
 ];
 
 /**
@@ -76,9 +75,7 @@ const onlyInAll: readonly string[] = [
   'test/infra/local/aws/autoscaling/killed',
   'test/agent/duties/dormancy',
   'test/infra/independent/',
-  'test/simulation/(migrationInterruptions|recoveryInterruptions|rotateAuthorityInterruptions)',
-  'test/simulation/(conformance|rotateFailures|schedules/eachState|upgradeInterruptions)',
-  'test/simulation/(upgradeFaults|upgradeMinorFaults|upgradeReplacementFaults)',
+  `test/simulation/(${simulated.join('|')}|conformance|schedules/eachState)`,
 ];
 
 const notReal = [`test/cluster/(${simulated.join('|')})`];

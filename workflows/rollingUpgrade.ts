@@ -2,11 +2,9 @@
  * RollingUpgrade moves the cluster to another etcd release, one minor release at a time and one member at a time.
  *
  *   Receive the request -> Check the request -> Plan the upgrade -> Dry run only?  yes -> Nothing changed
- *   no -> Take the operation lock -> Begin the upgrade -> Upgrade or abandon?
- *     abandon -> Restore the scaling group -> End the abandoned upgrade -> Release the lock of the abandoned upgrade
- *                -> Upgrade abandoned
- *     upgrade -> (after a halted replacement of instances: Restore the scaling group before resuming)
- *             -> Choose the next hop -> Another hop?
+ *   no -> Take the operation lock -> Begin the upgrade -> Restore the scaling group if needed -> Upgrade or abandon?
+ *     abandon -> End the abandoned upgrade -> Release the lock of the abandoned upgrade -> Upgrade abandoned
+ *     upgrade -> Choose the next hop -> Another hop?
  *                  yes -> Upgrade by one hop (UpgradeHop) -> Hops remaining?
  *                           no -> End the upgrade; yes -> Choose the next hop, or Upgrade paused with the lock held
  *                  no  -> End the upgrade -> Release the lock -> Cluster upgraded
@@ -55,8 +53,8 @@ export function rollingUpgrade(machine: MachineScope, props: RollingUpgradeProps
   const plan = step(machine, 'Plan the upgrade', 'planUpgrade', { execution, request: '$.request' }, '$.plan');
   const begin = step(machine, 'Begin the upgrade', 'beginUpgrade', { ...held, request: '$.request', plan: '$.plan' });
   const onward = new Choice(scope, 'Upgrade or abandon?');
-  const restoreFirst = step(machine, 'Restore the scaling group before resuming', 'restoreGroup', held);
-  const restoreAbandoned = step(machine, 'Restore the scaling group', 'restoreGroup', held);
+  // The plan cannot decide this: a task of a stopped execution can change the group until the lock is taken.
+  const restore = step(machine, 'Restore the scaling group if needed', 'restoreGroup', held);
   const choose = step(machine, 'Choose the next hop', 'chooseHop', { ...held, request: '$.request' }, '$.next');
   const another = new Choice(scope, 'Another hop?');
   const runHop = nestedStep(machine, 'Upgrade by one hop', {
@@ -90,13 +88,8 @@ export function rollingUpgrade(machine: MachineScope, props: RollingUpgradeProps
   const releaseAbandoned = releaseLock(machine, 'Release the lock of the abandoned upgrade');
   const abandoned = new Succeed(scope, 'Upgrade abandoned', { outputPath: '$.report' });
 
-  begin.next(
-    onward
-      .when(Condition.stringEquals('$.request.action', 'abandon'), restoreAbandoned)
-      .when(Condition.booleanEquals('$.plan.mustRestoreGroup', true), restoreFirst)
-      .otherwise(choose),
-  );
-  restoreFirst.next(choose);
+  begin.next(restore).next(onward);
+  onward.when(Condition.stringEquals('$.request.action', 'abandon'), endAbandoned).otherwise(choose);
   choose.next(another.when(Condition.stringEquals('$.next.step', 'hop'), runHop).otherwise(end));
   runHop.next(
     after
@@ -105,7 +98,7 @@ export function rollingUpgrade(machine: MachineScope, props: RollingUpgradeProps
       .otherwise(choose),
   );
   end.next(release).next(upgraded);
-  restoreAbandoned.next(endAbandoned).next(releaseAbandoned).next(abandoned);
+  endAbandoned.next(releaseAbandoned).next(abandoned);
 
   const advice = 'start RollingUpgrade with action resume, rollBack or abandon';
   return underLock(machine, {

@@ -13,13 +13,13 @@ import { type Restoration, restorationOf } from './decide/rotationRecord.ts';
 export const handler: Handler<'restoreGroup'> = async (input) => {
   const { execution, token } = input;
   await renewLease(input);
-  const [record, groups] = await Promise.all([readRotation(), readGroups()]);
+  const record = await readRotation();
   const at = new Date().toISOString();
   const cluster = environment('CLUSTER');
   if (record === null) return { cluster, reason: '', beganAt: at, endedAt: at, replaced: [] };
   const { cluster: _, reason, beganAt, replaced } = record;
   if (record.restoredAt === undefined) {
-    const restoration = await restoreGroup(record, rotatedGroup(record, groups));
+    const restoration = await restoreGroup(record, rotatedGroup(record, await readGroups()));
     await writeOwnRecord({ ...record, token, restoredAt: at });
     const what = 'Auto Scaling group restored after a rotation';
     await audit({ at, who: execution, what, why: reason, after: restoration }, `restored-${token}`);

@@ -94,8 +94,6 @@ export interface UpgradePlan {
   readonly steps: readonly string[];
   /** Start of the resumed upgrade in ISO 8601. Null for a new one. */
   readonly resumedFrom: string | null;
-  /** Whether a halted replacement of instances has not restored the group. */
-  readonly mustRestoreGroup: boolean;
 }
 
 export interface HopMember {

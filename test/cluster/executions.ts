@@ -69,11 +69,6 @@ export async function stopAt(cluster: TestCluster, executionArn: string, state: 
   return cluster.ended(executionArn);
 }
 
-/** Counts the tasks that timed out in the execution and in those that it started. */
-export async function timeOutsOf(cluster: TestCluster, executionArn: string): Promise<number> {
-  return (await eventsOf(cluster, executionArn)).filter(({ type }) => type === 'TaskTimedOut').length;
-}
-
 /** Returns the history of the execution, followed by those of the executions that it started. */
 async function eventsOf(cluster: TestCluster, executionArn: string): Promise<readonly HistoryEvent[]> {
   const events = await historyOf(cluster.states, executionArn);

@@ -23,7 +23,7 @@ during an operation, and an operator completes it as the runbook describes. A sc
                    \`safety\` runs the sequences that break an obvious way to heal a cluster
   --each-state     in place of random schedules: each fault at each state
   --faults LIST    in place of random schedules: these faults, such as instanceIsLost@7,lambdaDiesAfter@each.
-                   The number counts the calls of tasks, from 0
+                   The number counts the calls of tasks, from 0. The name of a state also works
   --duties         only the agents' duties, with 200 faults for each seed. A seed takes less than a second
   --trace          prints what happens: the virtual time in seconds, the component, and the event
   --no-shrink      does not search for the smallest schedule that fails

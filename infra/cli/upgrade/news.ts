@@ -7,7 +7,6 @@ import { describeHop } from './way.ts';
 
 /** States whose name is reported when they are entered. */
 export const shown: ReadonlySet<string> = new Set([
-  'Restore the scaling group before resuming',
   'Store the release',
   'Install the release on every member',
   'Delete the keys of the v2 store',

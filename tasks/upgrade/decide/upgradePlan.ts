@@ -56,7 +56,6 @@ export function planUpgrade(
       estimatedSeconds: hops.length * (order.length * perMember + versionChangeSeconds),
       steps: hops.length === 0 ? [`every member already runs ${to}`] : stepsOf(hops, order, to),
       resumedFrom: request.action === 'upgrade' || facts.upgrade === null ? null : facts.upgrade.beganAt,
-      mustRestoreGroup: facts.rotation !== null && facts.rotation.restoredAt === undefined,
     },
   };
 }
@@ -82,7 +81,6 @@ export function planAbandonment({ lock, upgrade }: Pick<UpgradeFacts, 'lock' | '
     estimatedSeconds: 0,
     steps: ['release the lock and leave the members as they are'],
     resumedFrom: begun?.beganAt ?? null,
-    mustRestoreGroup: false,
   };
   return { verdict: 'planned', plan };
 }

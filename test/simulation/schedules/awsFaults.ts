@@ -73,6 +73,11 @@ export const awsFaults = {
   }),
   lambdaRunsTwice: ofLambda(async (invoke) => (await Promise.all([invoke(), invoke()]))[1]),
   lambdaIsSlow: ofLambda((invoke, { forMs }) => sleep(forMs).then(invoke)),
+  /** For all attempts of the SDK, so that the state must retry. */
+  lambdaIsThrottled: ofLambda((invoke, { scene, call }) => {
+    const rule = { service: 'dynamodb', event: eventOf(call.event.task), kind: 'throttle' } as const;
+    return invoke().finally(scene.cluster.localAws.services.disturbances.add(rule).remove);
+  }),
   commandIsLost: ofCommand(() => undelivered),
   commandIsLate: ofCommand((deliver, { forMs }) => {
     deliverLater(deliver, 2 * forMs);

@@ -43,13 +43,15 @@ export const faults = {
 export type FaultName = keyof typeof faults;
 export const faultNames = Object.keys(faults) as readonly FaultName[];
 
-/** An execution must succeed in spite of one of these, at any of its states. */
+/** An execution must succeed in spite of these: one of them at each of its states, or each of them once. */
 export const tolerated: readonly FaultName[] = [
   'lambdaDiesBefore',
   'lambdaDiesAfter',
   'lambdaDiesHalfway',
   'lambdaRunsTwice',
   'lambdaIsSlow',
+  'lambdaIsThrottled',
+  'agentCrashes',
   'commandRepeats',
   'callbackIsLost',
 ];

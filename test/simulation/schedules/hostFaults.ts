@@ -55,10 +55,12 @@ async function cutOff(from: string, { scene, forMs }: Occasion): Promise<void> {
   await setCut(scene, from, false);
 }
 
-async function lose(hosts: readonly Host[], occasion: Occasion): Promise<void> {
-  if (!doom(occasion.scene, hosts)) return;
+/** @returns false if the cluster would not survive it */
+async function lose(hosts: readonly Host[], occasion: Occasion): Promise<boolean> {
+  if (!doom(occasion.scene, hosts)) return false;
   strike(occasion);
   await Promise.all(hosts.map(({ region, instanceId }) => region.services.ec2.lose(instanceId)));
+  return true;
 }
 
 /** Kills etcd, which then fails at each start while the entry is in this set of the weather. */
@@ -163,6 +165,6 @@ export const hostFaults = {
     const [, second] = occasion.scene.cluster.localAws.regions();
     const hosts = hostsOf(occasion.scene).filter(({ region }) => region === second);
     if (second === undefined || hosts.length === 0) return;
-    await Promise.all([lose(hosts, occasion), disturb(occasion, ...dropped({ region: second.name }))]);
+    if (await lose(hosts, occasion)) await disturb(occasion, ...dropped({ region: second.name }));
   },
 } satisfies Record<string, Fault>;

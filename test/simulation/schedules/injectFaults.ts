@@ -54,7 +54,8 @@ export function injectFaults(scene: Scene, { scenario, seed, steps }: Schedule):
     for (const step of steps) {
       // Most states take milliseconds. Without this wait, one fault would hide those at the next states.
       if (step.at === 'each' && !struck.has(state)) await lastFault;
-      if (step.at === 'each' ? !struck.has(state) : step.at === number) cause(step, call, state, number);
+      const isDue = step.at === 'each' || step.at === event.state ? !struck.has(state) : step.at === number;
+      if (isDue) cause(step, call, state, number);
     }
     return call.invoke();
   }

@@ -7,6 +7,7 @@ import { resolved } from '../../cluster/dns.ts';
 import { itemOf, itemsOf, lockOf } from '../../cluster/record.ts';
 import { seeded } from '../random.ts';
 import type { Simulation } from '../simulatedMachine.ts';
+import { epochMs } from '../timeline.ts';
 import { startClient } from './client.ts';
 import { tolerated } from './faults.ts';
 import { type Injection, injectFaults } from './injectFaults.ts';
@@ -32,9 +33,14 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   await scenario.story?.({ scene, client, random: seeded(schedule.seed) });
   const first = hostsOf(scene).map(({ instanceId }) => instanceId);
 
+  const startsBefore = startsOf(scene);
   const injection = injectFaults(scene, schedule);
   await complete(scene, scenario, await operate(scene, schedule, injection), first);
   injection.end();
+  const starts = startsOf(scene) - startsBefore;
+  const isGentle = schedule.steps.every(({ fault }) => tolerated.includes(fault) || fault === 'operatorStops');
+  if (isGentle && starts !== (scenario.starts ?? starts))
+    throw new Error(`members have started etcd ${starts} times, not ${scenario.starts} times`);
 
   client.stop();
   await until(async () => groupProblem(scene) ?? (await dnsProblem(scene)));
@@ -47,7 +53,8 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
 /** Runs the executions of a scenario. @returns as `failureOf`, for the last one */
 async function operate(scene: Scene, { scenario, steps }: Schedule, injection: Injection): Promise<string | null> {
   const { machine, detours = [], request, actions } = scenarios[scenario];
-  const isTolerated = steps.length < 2 && steps.every(({ fault }) => tolerated.includes(fault));
+  const kinds = new Set(steps.map(({ fault }) => fault));
+  const isTolerated = kinds.size === steps.length && kinds.isSubsetOf(new Set(tolerated));
   function expected(failure: string | null): string | null {
     const { failsAt } = injection.detour;
     if (isTolerated && failsAt === undefined && failure !== null)
@@ -66,10 +73,20 @@ async function operate(scene: Scene, { scenario, steps }: Schedule, injection: I
   return expected(await execute(scene, machine, resumes ? { action: 'resume' } : request));
 }
 
+function startsOf({ serving }: Scene): number {
+  return serving?.world.etcd.nodes.reduce((sum, { starts }) => sum + starts, 0) ?? 0;
+}
+
 /** Adds the changes of the record and the agents' problems to the trace. @param before as JSON */
 async function narrateEnd({ cluster, watch }: Scene, before: string): Promise<void> {
   for (const found of (await itemsOf(cluster, '')).filter((one) => !before.includes(JSON.stringify(one)))) {
     const { item, cluster: _, ...fields } = found;
+    // The clock of an instance can be wrong by hours.
+    if (
+      typeof fields.at === 'string' &&
+      !(Date.parse(fields.at) >= epochMs - 60_000 && Date.parse(fields.at) <= Date.now() + 60_000)
+    )
+      throw new Error(`the item ${item} has the time ${fields.at}`);
     if (String(item).startsWith('audit#')) watch.say('AUDIT', `${fields.what}: ${fields.why}`);
     else watch.say('RECORD', String(item), fields);
   }

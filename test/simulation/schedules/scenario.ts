@@ -20,6 +20,8 @@ export interface Scenario {
   readonly actions?: readonly string[];
   /** Approximate number of task calls without faults. */
   readonly calls: number;
+  /** How often members start etcd for it, also if it is stopped or a tolerated fault occurs. */
+  readonly starts?: number;
   /** Whether the members show the result of the operation. @param first ids of the first instances */
   reached?(members: readonly Description[], first: readonly string[], cluster: TestCluster): boolean;
 }

@@ -18,12 +18,12 @@ const abandoned = (state: string): readonly Detour[] => [
 ];
 
 const upgrade = (etcd: string, request: { to: string } & Record<string, string>, calls: number): Scenario => ({
-  ...{ machine: 'RollingUpgrade', cluster: { ...cluster, etcd }, request, actions, calls },
+  ...{ machine: 'RollingUpgrade', cluster: { ...cluster, etcd }, request, actions, calls, starts: 3 },
   reached: (members) => members.every(({ etcd }) => etcd.version === request.to),
 });
 
 const rotation: Scenario = {
-  ...{ machine: 'RotateInstances', cluster, request: { reason: 'simulation' }, calls: 28 },
+  ...{ machine: 'RotateInstances', cluster, request: { reason: 'simulation' }, calls: 28, starts: 3 },
   reached: (members, first) => members.every(({ instanceId }) => !first.includes(instanceId)),
 };
 
@@ -52,22 +52,17 @@ const operations = {
   'RollingUpgrade/inPlace': {
     ...upgrade('3.4.15', { to: '3.6.17', v2Keys: 'delete' }, 70),
     detours: abandoned('Back up the member'),
+    starts: 12,
   },
   'RollingUpgrade/replace': {
     ...upgrade('3.5.36', { to: '3.6.17', strategy: 'replace' }, 70),
-    detours: [
-      { failsAt: ['Choose the next instance'] },
-      {
-        input: { action: 'resume' },
-        failsAt: ['Choose the next instance', 'Restore the scaling group after the failure'],
-      },
-    ],
+    detours: [{ failsAt: ['Choose the next instance'] }],
   },
   'RollingUpgrade/2.3': upgrade('2.3.8', { to: '3.0.17' }, 25),
   'RotateInstances/3.5': { ...rotation, detours: [refused, { failsAt: ['Add an instance'] }], calls: 38 },
   'RotateInstances/2.3': { ...rotation, cluster: { ...cluster, etcd: '2.3.8' } },
   MigrateToTls: {
-    ...{ machine: 'MigrateToTls', cluster, request: { to: 'tls' }, actions: ['abandon'], calls: 38 },
+    ...{ machine: 'MigrateToTls', cluster, request: { to: 'tls' }, actions: ['abandon'], calls: 38, starts: 6 },
     detours: abandoned('Choose the next member'),
     reached: (members) => members.every(({ transport }) => transport === 'tls'),
   },
@@ -75,7 +70,7 @@ const operations = {
     machine: 'RotateCertificateAuthority',
     cluster: { ...cluster, settings: { ...settings, tls: true } },
     redeployed: { ...cluster, settings: { ...settings, tls: true, certificateAuthorityGeneration: 2 } },
-    ...{ request: { sign: 'now', drop: 'now' }, actions: ['rollBack', 'abandon'], calls: 50 },
+    ...{ request: { sign: 'now', drop: 'now' }, actions: ['rollBack', 'abandon'], calls: 50, starts: 6 },
     detours: [...abandoned('Trust both authorities'), { input: {} }],
     story: ({ scene }) => clientIdentity(scene.cluster).then(() => {}),
     reached: (members, _, deployed) =>

@@ -1,12 +1,12 @@
 /** A schedule is an operation, and the faults that occur during it. It repeats exactly. */
 import { seeded } from '../random.ts';
-import { type FaultName, faultNames } from './faults.ts';
+import { type FaultName, faultNames, tolerated } from './faults.ts';
 import { type ScenarioName, scenarios } from './scenarios.ts';
 
 export interface Step {
   readonly fault: FaultName;
-  /** Number of the task call at which it occurs, from 0. `each`: once at each state. */
-  readonly at: number | 'each';
+  /** Number of the task call at which it occurs, from 0, or the name of a state. `each`: once at each state. */
+  readonly at: number | string;
 }
 
 export interface Schedule {
@@ -20,8 +20,11 @@ export interface Schedule {
 export function scheduleOf(seed: number, names: readonly ScenarioName[]): Schedule {
   const scenario = names[seed % names.length] as ScenarioName;
   const random = seeded(seed);
-  const step = () => ({ fault: random.pick(faultNames), at: random.below(scenarios[scenario].calls) });
-  return { scenario, seed, steps: Array.from({ length: 3 + random.below(6) }, step).sort((a, b) => a.at - b.at) };
+  // Every fourth schedule has only faults in spite of which the execution must succeed.
+  const chosen =
+    seed % 4 === 0 ? tolerated : Array.from({ length: 3 + random.below(6) }, () => random.pick(faultNames));
+  const steps = chosen.map((fault) => ({ fault, at: random.below(scenarios[scenario].calls) }));
+  return { scenario, seed, steps: steps.sort((a, b) => a.at - b.at) };
 }
 
 export function atEachState(scenario: ScenarioName, fault: FaultName): Schedule {
@@ -31,17 +34,19 @@ export function atEachState(scenario: ScenarioName, fault: FaultName): Schedule 
 /** Returns the command that prints the trace of a schedule. */
 export function replayOf({ scenario, seed, steps }: Schedule): string {
   const faults = steps.map(({ fault, at }) => `${fault}@${at}`).join() || 'none';
-  return `npm run simulate -- --machine ${scenario} --seed ${seed} --faults ${faults} --trace`;
+  return `npm run simulate -- --machine ${scenario} --seed ${seed} --faults '${faults}' --trace`;
 }
 
 /** Parses the value of `--faults`. @throws RangeError with what is allowed */
 export function stepsIn(text: string): readonly Step[] {
   if (text === 'none') return [];
   return text.split(',').map((one) => {
-    const [, name, at] = /^(\w+)@(\d+|each)$/.exec(one) ?? [];
+    const [, name, at = ''] = /^(\w+)@(\d+|each|[A-Z].*)$/.exec(one) ?? [];
     const fault = faultNames.find((known) => known === name);
-    if (fault !== undefined) return { fault, at: at === 'each' ? at : Number(at) };
-    throw new RangeError(`--faults has '${one}'; allowed: FAULT@NUMBER or FAULT@each, with ${faultNames.join(', ')}`);
+    if (fault !== undefined) return { fault, at: /^\d/.test(at) ? Number(at) : at };
+    throw new RangeError(
+      `--faults has '${one}'; allowed: FAULT@NUMBER, FAULT@STATE or FAULT@each, with ${faultNames.join(', ')}`,
+    );
   });
 }
 

@@ -41,7 +41,6 @@ export const plan: UpgradePlan = {
   estimatedSeconds: 40,
   steps: [],
   resumedFrom: null,
-  mustRestoreGroup: false,
 };
 
 export class SimulatedUpgrade {

@@ -283,12 +283,6 @@ describe('the plan', () => {
     expect(planned({ upgrade: ended, lock: heldLock }, { action: 'resume' })).toMatchObject({ plan: { hops: [] } });
   });
 
-  test('restores the group first if a rotation has not restored it', () => {
-    expect(planned({}, { to: '3.6.17' })).toMatchObject({ plan: { mustRestoreGroup: false } });
-    const rotation = { reason: 'r' } as UpgradeFacts['rotation'];
-    expect(planned({ rotation }, { to: '3.6.17' })).toMatchObject({ plan: { mustRestoreGroup: true } });
-  });
-
   test('of an abandoned upgrade leaves the members as they are', () => {
     expect(planAbandonment({ upgrade: halted, lock: heldLock }, 'etcd')).toMatchObject({
       plan: { hops: [], resumedFrom: halted.beganAt },

@@ -1,0 +1,26 @@
+/** Every fault at every state of every machine, in simulated time. `npm run simulate -- --each-state` does the same. */
+import { tmpdir } from 'node:os';
+import { expect, test } from 'vitest';
+import { createWorker } from '../worker.ts';
+import { missedStates } from './coverage.ts';
+import { faultNames } from './faults.ts';
+import { operationNames } from './scenarios.ts';
+import { atEachState, replayOf } from './schedule.ts';
+
+const workers = [createWorker(tmpdir()), createWorker(tmpdir())];
+const counted: string[] = [];
+
+test.each(operationNames)('%s keeps all guarantees with each fault at each of its states', async (scenario) => {
+  const left = faultNames.map((fault) => atEachState(scenario, fault)).values();
+  await Promise.all(
+    workers.map(async (run) => {
+      for (const schedule of left) {
+        const { violations, counts } = await run(schedule);
+        expect.soft(violations, replayOf(schedule)).toEqual([]);
+        counted.push(...counts.keys());
+      }
+    }),
+  );
+});
+
+test('the scenarios enter every state that calls a task', () => expect(missedStates(counted)).toEqual([]));
