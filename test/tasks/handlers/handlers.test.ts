@@ -1,0 +1,22 @@
+/** The tasks of the operations, against one local AWS: opening it takes longer than the tests of an operation. */
+import { describe } from 'vitest';
+import { awsTests } from './aws.ts';
+import { commandTests } from './commands.ts';
+import { fencingTests } from './fencing.ts';
+import { useLocalCluster } from './localCluster.ts';
+import { planTests } from './plans.ts';
+import { regionTests } from './regions.ts';
+import { rotationTests } from './rotation.ts';
+import { tlsTests } from './tls.ts';
+import { upgradeTests } from './upgrade.ts';
+
+useLocalCluster();
+
+describe('fencing', fencingTests);
+describe('commands', commandTests);
+describe('plans', planTests);
+describe('rotation', rotationTests);
+describe('regions', regionTests);
+describe('upgrade', upgradeTests);
+describe('TLS', tlsTests);
+describe('AWS', awsTests);

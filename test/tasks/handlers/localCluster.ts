@@ -1,0 +1,182 @@
+/** A cluster without processes in the local AWS: its record and groups, and the changes that tasks make to them. */
+import { syncBuiltinESMExports } from 'node:module';
+import { BatchWriteItemCommand, GetItemCommand } from '@aws-sdk/client-dynamodb';
+import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, vi } from 'vitest';
+import type { FaultName } from '#etcd/faults.ts';
+import type { GroupMember, ScalingProcess } from '../../../infra/local/aws/autoscaling/group.ts';
+import type { LocalAws, LocalRegion } from '../../../infra/local/aws/localAws.ts';
+import { type Documents, documents } from '../../../infra/local/aws/wire/documents.ts';
+import { operations, type TaskName, type Tasks } from '../../../tasks/operations.ts';
+import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
+import { createGroup, openTasksAws, type TasksAws } from '../localTasks.ts';
+import { commands, runCommand, setAgents, setGitHub } from './agents.ts';
+import { pass, stopClock } from './clock.ts';
+
+export const [home, second] = ['eu-west-1', 'eu-north-1'];
+export const three = ['i-1', 'i-2', 'i-3'];
+/** Returns the ARN of an execution. Step Functions reports its name as its status. */
+export const executionThat = (is: string) => `arn:aws:states:${home}:123456789012:execution:etcd-Operation:${is}`;
+export const held = { execution: executionThat('own'), token: 3, leaseSeconds: 60 };
+/** Requests that change something, in their order, since the start of the last task. */
+export const changes: string[] = [];
+/** What the functions have logged. */
+export const logged: string[] = [];
+export let localAws: LocalAws;
+
+const functions = new Map<keyof typeof operations, (event: TaskEvent) => Promise<unknown>>();
+const regions = new Map<string, LocalRegion>();
+const races: { readonly operation: string; left: number; readonly work: () => unknown }[] = [];
+const regionOf = (name: string) => regions.get(name) as LocalRegion;
+const instanceTables = new Map<string, Documents<GroupMember>>();
+const instancesIn = (region: string) => instanceTables.get(region) as Documents<GroupMember>;
+
+export function useLocalCluster(): void {
+  let aws: TasksAws;
+  let clusters = 0;
+  beforeAll(async () => {
+    const names = { TABLE: 'records', GROUP: 'etcd-etcd', DOCUMENT: 'agent', BUCKET: 'etcd-test' };
+    aws = await openTasksAws({ ...names, MEMBER_HEALTHY_TIMEOUT_SECONDS: '900', AWS_MAX_ATTEMPTS: '1' });
+    ({ localAws } = aws);
+    localAws.services.s3.store.createBucket('etcd-test');
+    for (const name of [home, second]) prepare(await localAws.region(name));
+    functions.set('rotation', (await import('../../../tasks/rotation/index.ts')).handler);
+    functions.set('regions', (await import('../../../tasks/regions/index.ts')).handler);
+    functions.set('upgrade', (await import('../../../tasks/upgrade/index.ts')).handler);
+    functions.set('tls', (await import('../../../tasks/tls/index.ts')).handler);
+  });
+  afterAll(() => aws.close());
+  beforeEach(() => {
+    Object.assign(process.env, { CLUSTER: `c${++clusters}`, REGIONS: home });
+    for (const list of [changes, commands, logged, races]) list.length = 0;
+    stopClock();
+    setGroup(three);
+    setAgents();
+    setGitHub(() => 302);
+    vi.spyOn(process.stdout, 'write').mockImplementation((line) => logged.push(String(line)) > 0);
+  });
+  afterEach(() => {
+    localAws.services.disturbances.removeAll();
+    vi.restoreAllMocks();
+    vi.useRealTimers();
+    syncBuiltinESMExports();
+  });
+}
+
+function prepare(region: LocalRegion): void {
+  const { autoscaling, dynamodb, ssm, states } = region.services;
+  regions.set(region.name, region);
+  instanceTables.set(region.name, documents(region.context.database, 'autoscaling_instances'));
+  createGroup(region, 0);
+  const LifecycleTransition = 'autoscaling:EC2_INSTANCE_TERMINATING';
+  autoscaling.putHook('etcd-etcd', { LifecycleHookName: 'leave', LifecycleTransition });
+  Object.assign(
+    ssm.operations,
+    runCommand((id) => instancesIn(region.name).get(id) !== null),
+  );
+  const DescribeExecution = ({ executionArn = '' }) => ({ status: executionArn.split(':').at(-1) });
+  Object.assign(states.operations, { DescribeExecution });
+  for (const [name, operation] of Object.entries(autoscaling.operations)) {
+    const observed: typeof operation = async (input, caller) => {
+      await race(name);
+      const what = input.InstanceId ?? input.DesiredCapacity ?? region.name;
+      if (!name.startsWith('Describe')) changes.push(`${name.replace('InAutoScalingGroup', '')} ${what}`);
+      return operation(input, caller);
+    };
+    Object.assign(autoscaling.operations, { [name]: observed });
+  }
+  const { handle } = dynamodb;
+  dynamodb.handle = async (request, ...more) => {
+    await race(String(request.headers['x-amz-target']).replace(/.*\./, ''));
+    const body: Buffer[] = [];
+    request
+      .on('data', (part) => body.push(part))
+      .on('end', () => {
+        const { Item, Key, ConsistentRead, UpdateExpression } = JSON.parse(Buffer.concat(body).toString());
+        if (Item) changes.push(Item.what ? `audit: ${Item.what.S}` : `write ${Item.item.S}`);
+        // Fails every test of the changes.
+        if (Key && !UpdateExpression && !ConsistentRead) changes.push(`stale read of ${Key.item.S}`);
+      });
+    return handle(request, ...more);
+  };
+}
+
+/** Runs `work` just before AWS handles the nth request of an operation. */
+export function before(operation: string, nth: number, work: () => unknown): void {
+  races.push({ operation, left: nth, work });
+}
+
+async function race(operation: string): Promise<void> {
+  for (const one of races) if (one.operation === operation && --one.left === 0) await one.work();
+}
+
+/** Writes items of the record. Unless `lock` is given, the execution of `held` has it. */
+export async function given(items: Readonly<Record<string, object | null>> = {}): Promise<void> {
+  const records = Object.entries({ lock: { holder: held.execution, token: 3 }, ...items })
+    .filter(([, value]) => value !== null)
+    .map(([item, value]) => marshall({ ...value, cluster: process.env.CLUSTER, item }, { removeUndefinedValues: true }))
+    .map((Item) => ({ PutRequest: { Item } }));
+  await localAws.services.dynamodbClient.send(new BatchWriteItemCommand({ RequestItems: { records } }));
+}
+
+export async function stored(item: string): Promise<Record<string, unknown> | null> {
+  const Key = marshall({ cluster: process.env.CLUSTER, item });
+  const get = new GetItemCommand({ TableName: 'records', Key, ConsistentRead: true });
+  const { Item } = await localAws.services.dynamodbClient.send(get);
+  return Item === undefined ? null : unmarshall(Item);
+}
+
+export interface GroupSettings {
+  readonly region?: string;
+  /** Default: the number of instances. */
+  readonly desired?: number;
+  readonly maxSize?: number;
+  readonly suspended?: readonly ScalingProcess[];
+}
+
+/** Sets a group. @param instances ids, followed by the lifecycle state unless that is `InService` */
+export function setGroup(instances: readonly string[], settings: GroupSettings = {}): void {
+  const { region = home, desired: desiredCapacity = instances.length, maxSize = 6, suspended = [] } = settings;
+  if (region === second) process.env.REGIONS = `${home},${second}`;
+  const suspendedProcesses = suspended.map((name) => ({ name, reason: '' }));
+  regionOf(region).services.autoscaling.updateGroup('etcd-etcd', { desiredCapacity, maxSize, suspendedProcesses });
+  const table = instancesIn(region);
+  for (const { instanceId } of table.all()) table.delete(instanceId);
+  for (const [instanceId = '', lifecycleState = 'InService'] of instances.map((one) => one.split(' '))) {
+    const instance = { instanceId, group: 'etcd-etcd', zone: `${region}a`, health: 'Healthy', launchTemplate: {} };
+    table.put(instanceId, { ...instance, lifecycleState } as GroupMember);
+  }
+}
+
+export function groupIn(region = home) {
+  const group = regionOf(region).services.autoscaling.group('etcd-etcd');
+  return { desired: group?.desiredCapacity, suspended: group?.suspendedProcesses?.map(({ name }) => name) };
+}
+
+/** Lets a request fail with an error that the SDK does not retry. */
+export function refuse(service: string, operation: string, code = 'Refused', region?: string) {
+  const error = { kind: 'error', code, statusCode: 400, message: 'refused by AWS' } as const;
+  return localAws.services.disturbances.add({ ...error, service, operation, ...(region && { region }) });
+}
+
+/** Runs a task in the function of its operation, as the holder of the lock. The input only needs what it uses. */
+export function run<Name extends TaskName>(task: Name, input: object = {}): Promise<Tasks[Name]['output']> {
+  const [, handler] = [...functions].find(([name]) => task in operations[name]) ?? [...functions][0] ?? [];
+  changes.length = 0;
+  const event = { task, input: { ...held, ...input }, state: 'State', execution: held.execution };
+  return handler?.(event) as Promise<Tasks[Name]['output']>;
+}
+
+/** Runs a task, and again a second later: it must return the same, and only renew the lease. */
+export async function runTwice<Name extends TaskName>(task: Name, input: object = {}, again = ['write lock']) {
+  const output = await run(task, input);
+  const first = [...changes];
+  pass(1_000);
+  expect(await run(task, input)).toEqual(output);
+  expect(changes).toEqual(again);
+  return { output, changes: first };
+}
+
+export function fails(task: Promise<unknown>, name: FaultName | 'Error' | 'Refused', message = '') {
+  return expect(task).rejects.toMatchObject({ name, message: expect.stringContaining(message) });
+}

@@ -1,0 +1,190 @@
+/** The tasks of a region change. */
+import { expect, test } from 'vitest';
+import { changeRecord } from '../regions/decide/regionFacts.ts';
+import { setAgents } from './agents.ts';
+import { now, pass } from './clock.ts';
+import {
+  before,
+  changes,
+  fails,
+  given,
+  groupIn,
+  home,
+  refuse,
+  run,
+  runTwice,
+  second,
+  setGroup,
+  stored,
+  three,
+} from './localCluster.ts';
+
+const record = changeRecord({ token: 3, home, second, from: { home: 3, second: 0 }, to: { home: 2, second: 1 } });
+/** Sets the second region's group, and records a change that moves one of three members there. */
+function changing(instances: readonly string[], desired = instances.length, more: object = {}) {
+  setGroup(instances, { region: second, desired });
+  return given({ regions: { ...record, ...more } });
+}
+const measuredAt = (ms: number | null) => [{ member: 'i-1', roundTrips: [{ address: '10.1.0.1', ms }] }];
+const slow = { heartbeatIntervalMs: 500, electionTimeoutMs: 5_000 };
+const ended = (how: string) => ['write regions', `audit: region change ${how}: ${home} 2, ${second} 1`];
+
+export function regionTests(): void {
+  test('the start and the end of a change are recorded once', async () => {
+    await given({ regions: { ...record, token: 2, endedAt: 'then' } });
+    const plan = { ...record, cluster: process.env.CLUSTER, action: 'add' };
+    const beganAt = now();
+    const started = await runTwice('beginRegionChange', { plan });
+    expect(started).toEqual({ output: { beganAt }, changes: ['write lock', ...ended('started')] });
+    const report = { beganAt, endedAt: now(), abandoned: false, done: ['step'], next: [expect.any(String)] };
+    const finished = await runTwice('finishRegionChange', { steps: ['step'] });
+    expect(finished).toMatchObject({ output: report, changes: ['write lock', ...ended('ended')] });
+  });
+
+  test.each([
+    [0, 1, ['SetDesiredCapacity 1']],
+    [2, 2, []],
+  ])('enableRegion changes a capacity of %d to %d, once', async (desired, desiredCapacity, calls) => {
+    await changing([], desired);
+    expect(await runTwice('enableRegion')).toEqual({ output: { desiredCapacity }, changes: ['write lock', ...calls] });
+    expect(groupIn(second).desired).toBe(desiredCapacity);
+  });
+
+  test('members may restart for a new timing until instances may join', async () => {
+    await changing(['i-8']);
+    const timing = await run('changeTiming', { measured: measuredAt(200), maxRoundTripMs: 200 });
+    const { heartbeatIntervalMs, electionTimeoutMs } = timing;
+    expect(timing).toMatchObject({ roundTripMs: 200, members: three });
+    expect(heartbeatIntervalMs).toBeGreaterThan(300);
+    expect(changes).toEqual(['write lock', 'write timing', expect.stringMatching(/^audit: heartbeat of/)]);
+    expect(await stored('timing')).toMatchObject({ heartbeatIntervalMs, electionTimeoutMs, roundTripMs: 200 });
+    expect(await stored('lock')).toMatchObject({ allowsRestarts: true });
+    await run('allowJoining');
+    const { allowsJoining, allowsRestarts } = (await stored('lock')) ?? {};
+    expect([allowsJoining, allowsRestarts]).toEqual([true, undefined]);
+  });
+
+  test.each([
+    ['3.5.36', 1_000, 'all members are in one region'],
+    ['3.4.45', 5_000, 'etcd before 3.5 cannot get a shorter election timeout safely'],
+  ])('back in one region, etcd %s gets an election timeout of %d ms', async (version, electionTimeoutMs, why) => {
+    await given({ timing: slow });
+    setAgents({ version });
+    expect(await run('changeTiming', { measured: [], maxRoundTripMs: 200 })).toMatchObject({ electionTimeoutMs });
+    expect(await stored(`audit#${now()}#timing-3`)).toMatchObject({ why });
+  });
+
+  test('a round trip that is too long or fails changes nothing', async () => {
+    await given();
+    await fails(run('changeTiming', { measured: measuredAt(201), maxRoundTripMs: 200 }), 'RegionsTooFar', '201 ms');
+    expect(changes).toEqual([]);
+    await fails(run('recordTiming', { measured: measuredAt(null) }), 'PreflightFailed', 'cannot reach 10.1.0.1');
+    expect(changes).toEqual([]);
+  });
+
+  test.each([
+    ['has not started', { timing: slow }, 5_000, ['write timing']],
+    ['has no timing', { bootstrap: {} }, 5_000, ['write timing']],
+    ['has started', { bootstrap: {}, timing: { ...slow, roundTripMs: 7 } }, 7, []],
+  ])('the first timing is only written before the start: a cluster that %s', async (_, items, roundTripMs, calls) => {
+    await given(items);
+    expect(await run('recordTiming', { measured: measuredAt(5_000) })).toMatchObject({ roundTripMs, members: [] });
+    expect(changes).toEqual(calls);
+  });
+
+  test('a move is chosen after a transient problem, but not while a member is unhealthy', async () => {
+    await changing([]);
+    setAgents({}, { 'i-2': { unwell: 'i-2 lags', forMs: 70_000 } });
+    await fails(run('chooseMove'), 'MemberNotHealthy', 'before the next member: i-2 lags');
+    const label = expect.stringMatching(/^add-[0-9a-f]{16}$/);
+    expect(await run('chooseMove')).toMatchObject({ step: 'add', region: second, known: three, label });
+  });
+
+  test('unused capacity is lowered at the end, but an instance that starts meanwhile is removed by name', async () => {
+    await changing([], 1, { to: record.from });
+    expect(await run('chooseMove')).toMatchObject({ step: 'done' });
+    expect(changes).toEqual(['write lock', 'SetDesiredCapacity 0']);
+    setGroup([], { region: second, desired: 1 });
+    before('DescribeAutoScalingGroups', 3, () => setGroup(['i-8'], { region: second }));
+    expect(await run('chooseMove')).toMatchObject({ step: 'remove', old: 'i-8' });
+    expect(groupIn(second).desired).toBe(1);
+  });
+
+  test.each([
+    [['i-8'], 1, 2, ['SetDesiredCapacity 2']],
+    [['i-8', 'i-9'], 2, 2, []],
+    [['i-8'], 3, 3, []],
+  ])('addMember for the member i-8 in %j changes a capacity of %d to %d', async (ids, desired, wanted, calls) => {
+    setGroup(ids, { region: second, desired, maxSize: wanted });
+    await given();
+    const added = await runTwice('addMember', { move: { region: second, known: [...three, 'i-8'] } });
+    expect(added).toEqual({ output: { desiredCapacity: wanted }, changes: ['write lock', ...calls] });
+  });
+
+  test('addMember fails at the max size', async () => {
+    setGroup(three, { maxSize: 3 });
+    await given();
+    await fails(run('addMember', { move: { region: home, known: three } }), 'PreflightFailed', 'its max size is 3');
+  });
+
+  test.each([3, 2])('removeMember terminates once, and leaves the target capacity 2 of %d', async (desired) => {
+    setGroup(three, { desired });
+    await changing(['i-8']);
+    const { changes } = await runTwice('removeMember', { move: { region: home, old: 'i-1' } });
+    expect(changes).toEqual(['write lock', 'TerminateInstance i-1', `audit: terminated instance i-1 in ${home}`]);
+    expect(groupIn().desired).toBe(2);
+  });
+
+  test('disableRegion terminates only the instance of the second region that has not joined', async () => {
+    setGroup([...three, 'i-4']);
+    await changing(['i-8']);
+    const output = { members: { home: 3, second: 0 } };
+    expect(await runTwice('disableRegion')).toEqual({ output, changes: ['write lock', 'TerminateInstance i-8'] });
+    expect(groupIn(second).desired).toBe(0);
+  });
+
+  test.each([
+    [{ lists: [...three, 'i-8'] }, 'RegionsTooFar', `${second} has 1 instead of 0`],
+    [{ lists: ['i-1', 'i-2'] }, 'RegionsTooFar', `${home} has 2 instead of 3`],
+    [{ silent: true }, 'Error', 'no member returned the member list'],
+  ] as const)('disableRegion terminates nothing if the agents report %j', async (agents, fault, message) => {
+    await changing(['i-8']);
+    setAgents(agents);
+    await fails(run('disableRegion'), fault, message);
+    expect(changes).toEqual(['write lock']);
+  });
+
+  test.each([
+    [['i-8'], 'TerminateInstance i-8'],
+    [[], 'SetDesiredCapacity 0'],
+  ])('a change with %j in the second region is abandoned with %s', async (instances, call) => {
+    await changing(instances, 1);
+    const output = { abandoned: true, done: [], next: [] };
+    const changes = ['write lock', call, ...ended('abandoned')];
+    expect(await runTwice('abandonRegionChange')).toMatchObject({ output, changes });
+  });
+
+  test.each([
+    ['refused by AWS', () => refuse('autoscaling', 'DescribeAutoScalingGroups', 'Refused', second)],
+    ['no member returned the member list', () => setAgents({ silent: true })],
+    ['is still above 0', () => before('DescribeAutoScalingGroups', 3, () => setGroup(['i-8'], { region: second }))],
+    // The request never ends.
+    ['within 60 s', () => before('DescribeAutoScalingGroups', 1, () => new Promise(() => pass(60_000)))],
+  ])('a change is abandoned without changing a group, with the advice "%s"', async (advice, prepare) => {
+    await changing([], 1);
+    prepare();
+    expect(await run('abandonRegionChange')).toMatchObject({ next: [expect.stringContaining(advice)] });
+    expect(changes).toEqual(['write lock', ...ended('abandoned')]);
+  });
+
+  test('facts that are too old change no group', async () => {
+    const { terminateUnjoined } = await import('../../../tasks/regions/terminateUnjoined.ts');
+    setGroup(['i-8'], { region: second, desired: 2 });
+    const late = () => true;
+    const [terminate, lower] = [[{ region: second, instanceId: 'i-8' }], [{ region: second, capacity: 1 }]];
+    await fails(terminateUnjoined({ terminate, lower: [] }, late), 'Error', 'was not terminated');
+    await fails(terminateUnjoined({ terminate: [], lower }, late), 'Error', 'is still above 1');
+    await terminateUnjoined({ terminate: [], lower: [{ region: second, capacity: 3 }] });
+    expect(changes).toEqual([]);
+  });
+}

@@ -1,0 +1,133 @@
+/** The tasks of an upgrade. */
+import { expect, test } from 'vitest';
+import { setAgents, setGitHub } from './agents.ts';
+import { now, skipTimers } from './clock.ts';
+import { changes, fails, given, run, runTwice, stored, three } from './localCluster.ts';
+
+const [from, to] = ['3.5.35', '3.5.36'];
+const record = { token: 3, from, to, strategy: 'inPlace', v2Keys: 'keep', beganAt: 'then', done: [] };
+const upgrading = (more: object = {}) => given({ upgrade: { ...record, ...more } });
+const request = { action: 'upgrade', to, strategy: 'inPlace', v2Keys: 'keep' };
+const hop = { kind: 'patch', from, to, snapshotCount: 0, v2Api: false };
+const plan = { from, to, hops: [hop] };
+
+export function upgradeTests(): void {
+  test('the start, each hop and the end of an upgrade are recorded once', async () => {
+    await upgrading({ token: 2, endedAt: 'then' });
+    const recorded = (what: string) => ['write lock', 'write upgrade', `audit: ${what}`];
+    const beganAt = now();
+    const started = await runTwice('beginUpgrade', { request, plan });
+    expect(started).toEqual({ output: { beganAt }, changes: recorded('upgrade to 3.5.36 started') });
+    setAgents({ version: from });
+    const next = { step: 'hop', hop, strategy: 'inPlace', done: 0, remaining: 1, members: three, backups: [] };
+    expect(await run('chooseHop', { request })).toMatchObject(next);
+    const hops = [{ to, endedAt: now() }];
+    const hopped = await runTwice('recordHop', { hop, reported: [] });
+    expect(hopped).toEqual({ output: { done: 1 }, changes: recorded('every member runs etcd 3.5.36') });
+    setAgents({ version: to });
+    expect(await run('chooseHop', { request })).toMatchObject({ step: 'done', done: 1, remaining: 0 });
+    const output = { from, to, beganAt, endedAt: now(), abandoned: false, hops };
+    const finished = await runTwice('finishUpgrade', { abandoned: false });
+    expect(finished).toMatchObject({ output, changes: recorded('upgrade to 3.5.36 ended') });
+  });
+
+  test('a halted upgrade is abandoned', async () => {
+    await upgrading({ token: 2 });
+    expect(await run('beginUpgrade', { request: { action: 'abandon' }, plan })).toEqual({ beganAt: 'then' });
+    expect(changes).toContain('audit: abandon of the upgrade to 3.5.36 started');
+    expect(await run('finishUpgrade', { abandoned: true })).toMatchObject({ to, abandoned: true });
+    expect(changes).toContain('audit: upgrade to 3.5.36 abandoned');
+  });
+
+  test.each([
+    ['no upgrade', null],
+    ['an upgrade that has ended', { ...record, token: 2, endedAt: 'then' }],
+  ])('abandoning records nothing if there is %s', async (_, upgrade) => {
+    await given({ upgrade });
+    await run('beginUpgrade', { request: { action: 'abandon' }, plan });
+    expect(changes).toEqual(['write lock']);
+    expect(await run('finishUpgrade', { abandoned: true })).toMatchObject({ to: '', abandoned: true, hops: [] });
+    expect(changes).toEqual(['write lock']);
+  });
+
+  test('a member is backed up before a minor hop', async () => {
+    await upgrading({ to: '3.6.17' });
+    const next = await run('chooseHop', { request: { ...request, to: '3.6.17' } });
+    expect(next).toMatchObject({ step: 'hop', hop: { kind: 'minor' }, backups: ['i-1'] });
+  });
+
+  test.each([
+    [{ silent: true }, 'i-2 does not report its etcd release'],
+    [{ v2Problem: 'timeout' }, 'the v2 store of i-2 could not be listed: timeout'],
+  ])('a hop is chosen after a transient problem, but not while a member reports %j', async (agent, message) => {
+    await upgrading();
+    setAgents({ version: from }, { 'i-2': { ...agent, forMs: 70_000 } });
+    await fails(run('chooseHop', { request }), 'MemberNotHealthy', message);
+    expect(changes).toEqual(['write lock']);
+    expect(await run('chooseHop', { request })).toMatchObject({ step: 'hop' });
+  });
+
+  test('no hop is chosen to a release that is not available', async () => {
+    await upgrading();
+    setAgents({ version: from, releases: [] });
+    setGitHub(() => 404);
+    await fails(run('chooseHop', { request }), 'UpgradeNotPossible', 'etcd 3.5.36 is not available');
+  });
+
+  test.each([
+    [{ current: { from, to, back: true } }, { step: 'hop', hop: { kind: 'rollBack', to: from } }],
+    [{}, { step: 'done' }],
+  ])('a rollback with %j continues with %j', async (more, next) => {
+    await upgrading({ to: from, ...more });
+    setAgents({ version: from });
+    expect(await run('chooseHop', { request: { ...request, action: 'rollBack', to: '' } })).toMatchObject(next);
+  });
+
+  test('a member is chosen after a transient problem, but not while two are unhealthy', async () => {
+    await given();
+    const unwell = { unwell: 'no leader', forMs: 70_000 };
+    setAgents({ version: from }, { 'i-1': { ...unwell, version: to }, 'i-2': unwell });
+    const choose = (previous: string) => run('chooseMember', { hop, previous });
+    await fails(choose(''), 'MemberNotHealthy', 'the upgrade stopped before the next member: no leader');
+    expect(await choose('')).toMatchObject({ step: 'upgrade', member: 'i-1', remaining: 3 });
+    await fails(choose('i-1'), 'MemberNotHealthy', 'i-1 is still not in the expected state');
+  });
+
+  test('instances join with the release of the hop, until joining is stopped', async () => {
+    await given({ upgrade: record, rotation: { reason: 'upgrade of then to etcd 3.5.36', beganAt: 'earlier' } });
+    expect(await run('allowJoiningAs', { hop })).toMatchObject({ token: 3, plan: { resumedFrom: 'earlier' } });
+    expect(await stored('lock')).toMatchObject({ allowsJoining: true, joinAs: { version: to } });
+    await run('stopJoining');
+    const keys = Object.keys((await stored('lock')) ?? {});
+    expect(keys.sort()).toEqual(['cluster', 'holder', 'item', 'leaseUntilMs', 'token']);
+  });
+
+  test('GitHub is asked for the 3.x releases that the bucket lacks, or has too old or without a checksum', async () => {
+    const { obtainableReleases } = await import('../../../tasks/upgrade/obtainableReleases.ts');
+    const { putObject, deleteObjects } = await import('../../../tasks/shared/aws/objects.ts');
+    const keyOf = (version: string) => `releases/etcd-v${version}-linux-amd64.tar.gz`;
+    const complete = ['3.4.1', '3.5.31', '3.6.11'];
+    const keys = [keyOf('3.3.1'), ...complete.map(keyOf).flatMap((key) => [key, `${key}.sha256`])];
+    await Promise.all(keys.map((key) => putObject(key, 'content')));
+    const releases = await obtainableReleases(['3.4.1', '3.4.2', '3.0.0', '2.3.1', '9.9.9']);
+    await deleteObjects(keys);
+    const versionsFrom = (source: string) => releases.filter((one) => one.from === source).map((one) => one.version);
+    expect(versionsFrom('bucket')).toEqual(complete);
+    const official = versionsFrom('official').map((version) => version.replace(/\.\d\d+$|(?<=3\.7)\.\d$/, '.x'));
+    expect(official).toEqual(['3.0.x', '3.1.x', '3.2.x', '3.3.x', '3.5.x', '3.7.x', '3.4.2', '3.0.0']);
+  });
+
+  test.each([
+    [[200], true],
+    [[404], false],
+    [['error', 'timeout', 302], true],
+    [[500, 429, 503], false],
+  ] as const)('after the responses %j, a release is published: %s', async (responses, published) => {
+    const { officialReleases } = await import('../../../tasks/shared/aws/officialReleases.ts');
+    const left = [...responses];
+    skipTimers(500, 1_000);
+    setGitHub(() => left.shift() ?? 200);
+    expect(await officialReleases([to])).toEqual(published ? [to] : []);
+    expect(left).toEqual([]);
+  });
+}
