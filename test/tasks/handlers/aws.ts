@@ -168,6 +168,14 @@ export function awsTests(): void {
     expect(allowed).toEqual([true, true, false, true]);
   });
 
+  test('a public key is cached, but an error is not', async () => {
+    const { publicKeyOf } = await calls();
+    const asked = vi.spyOn(localAws.services.kms.operations, 'GetPublicKey').mockReturnValueOnce({});
+    await fails(publicKeyOf('key'), 'Error', 'lacks the public key');
+    asked.mockReturnValueOnce({ PublicKey: Uint8Array.of(7) });
+    for (const _ of [1, 2]) expect([...(await publicKeyOf('key'))]).toEqual([7]);
+  });
+
   test('a bucket is emptied only if all its keys have one of the prefixes', async () => {
     const { putObject, emptyBucket, listKeys } = await calls();
     await Promise.all(['agent/1', 'backups/1'].map((key) => putObject(key, 'content')));

@@ -74,6 +74,12 @@ export function commandTests(): void {
     expect(asked).toHaveBeenCalledOnce();
   });
 
+  test('no command is sent with an empty timeout', async () => {
+    await given();
+    vi.stubEnv('MEMBER_HEALTHY_TIMEOUT_SECONDS', '');
+    await fails(run('upgradeMember', input).finally(vi.unstubAllEnvs), 'Error', 'TIMEOUT_SECONDS is not set');
+  });
+
   test('a task waits for an invocation that does not exist yet', async () => {
     skipTimers(50);
     const code = 'InvocationDoesNotExist';

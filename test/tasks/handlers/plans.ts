@@ -107,6 +107,7 @@ export function planTests(): void {
     [{ silent: true }, { action: 'resume' }, 'UpgradeNotPossible', 'no halted upgrade to resume'],
   ] as const)('an impossible upgrade with a member that is %j and %j is %s', async (agent, more, fault, message) => {
     await created();
+    setGroup(['i-1', 'i-2']);
     setMember(agent);
     await fails(plan('planUpgrade', { to: '3.4.45', ...more }), fault, message);
   });

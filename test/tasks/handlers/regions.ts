@@ -93,11 +93,12 @@ export function regionTests(): void {
   });
 
   test('a move is chosen after a transient problem, but not while a member is unhealthy', async () => {
-    await changing([]);
+    await changing([], 1, { to: { home: 4, second: 0 } });
     setAgents({}, { 'i-2': { unwell: 'i-2 lags', forMs: 70_000 } });
     await fails(run('chooseMove'), 'MemberNotHealthy', 'before the next member: i-2 lags');
     const label = expect.stringMatching(/^add-[0-9a-f]{16}$/);
-    expect(await run('chooseMove')).toMatchObject({ step: 'add', region: second, known: three, label });
+    expect(await run('chooseMove')).toMatchObject({ step: 'add', region: home, known: three, label });
+    expect(changes).toEqual(['write lock']);
   });
 
   test('unused capacity is lowered at the end, but an instance that starts meanwhile is removed by name', async () => {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Transport } from '#etcd/start.ts';
 import { setAgents } from './agents.ts';
 import { now } from './clock.ts';
-import { changes, fails, given, run, runTwice, stored } from './localCluster.ts';
+import { changes, fails, given, run, runTwice, setGroup, stored } from './localCluster.ts';
 
 const record = { token: 3, settled: 'plain', moving: 'tls', beganAt: 'then' };
 const input = { request: { action: 'migrate', to: 'tls' }, plan: { from: 'plain', to: 'tls' } };
@@ -41,6 +41,7 @@ export function tlsTests(): void {
     'members with %s and %s: %s with %s, while clients use %s',
     async (all, one, step, transport, settled) => {
       await given({ transport: record });
+      setGroup(['i-1', 'i-2']);
       setAgents(serving(all), { 'i-1': serving(one) });
       expect(await run('chooseTransport', input)).toEqual({ step, wanted: { transport, trusted: [], issuer: '' } });
       expect(await stored('transport')).toMatchObject({ settled });
@@ -49,6 +50,7 @@ export function tlsTests(): void {
 
   test('a transport is chosen after a transient problem, but not while a member does not answer', async () => {
     await given({ transport: record });
+    setGroup(['i-2']);
     setAgents(serving('both'), { 'i-2': { silent: true, forMs: 30_000 } });
     await fails(run('chooseTransport', input), 'MemberNotHealthy', 'step: i-2 does not report its transport');
     expect(changes).toEqual(['write lock']);

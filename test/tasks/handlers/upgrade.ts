@@ -1,8 +1,8 @@
 /** The tasks of an upgrade. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { setAgents, setGitHub } from './agents.ts';
 import { now, skipTimers } from './clock.ts';
-import { changes, fails, given, run, runTwice, stored, three } from './localCluster.ts';
+import { changes, fails, given, run, runTwice, setGroup, stored, three } from './localCluster.ts';
 
 const [from, to] = ['3.5.35', '3.5.36'];
 const record = { token: 3, from, to, strategy: 'inPlace', v2Keys: 'keep', beganAt: 'then', done: [] };
@@ -61,6 +61,7 @@ export function upgradeTests(): void {
     [{ v2Problem: 'timeout' }, 'the v2 store of i-2 could not be listed: timeout'],
   ])('a hop is chosen after a transient problem, but not while a member reports %j', async (agent, message) => {
     await upgrading();
+    setGroup(['i-2']);
     setAgents({ version: from }, { 'i-2': { ...agent, forMs: 70_000 } });
     await fails(run('chooseHop', { request }), 'MemberNotHealthy', message);
     expect(changes).toEqual(['write lock']);
@@ -69,6 +70,7 @@ export function upgradeTests(): void {
 
   test('no hop is chosen to a release that is not available', async () => {
     await upgrading();
+    setGroup(['i-2']);
     setAgents({ version: from, releases: [] });
     setGitHub(() => 404);
     await fails(run('chooseHop', { request }), 'UpgradeNotPossible', 'etcd 3.5.36 is not available');
@@ -79,6 +81,7 @@ export function upgradeTests(): void {
     [{}, { step: 'done' }],
   ])('a rollback with %j continues with %j', async (more, next) => {
     await upgrading({ to: from, ...more });
+    setGroup(['i-2']);
     setAgents({ version: from });
     expect(await run('chooseHop', { request: { ...request, action: 'rollBack', to: '' } })).toMatchObject(next);
   });
@@ -129,5 +132,16 @@ export function upgradeTests(): void {
     setGitHub(() => left.shift() ?? 200);
     expect(await officialReleases([to])).toEqual(published ? [to] : []);
     expect(left).toEqual([]);
+  });
+
+  test.each([
+    [404, 'Error', 1],
+    [503, 'ReleaseNotReachable', 3],
+  ] as const)('a download with the response %d fails with %s after %d attempts', async (status, fault, attempts) => {
+    const { download } = await import('../../../tasks/shared/aws/officialReleases.ts');
+    skipTimers(500, 1_000);
+    const fetch = vi.spyOn(globalThis, 'fetch').mockImplementation(async () => new Response('', { status }));
+    await fails(download('https://example.com', new AbortController().signal), fault, `HTTP ${status}`);
+    expect(fetch).toHaveBeenCalledTimes(attempts);
   });
 }
