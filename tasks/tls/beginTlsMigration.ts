@@ -16,10 +16,10 @@ export const handler: Handler<'beginTlsMigration'> = async (input) => {
   if (before?.token === token) return { beganAt: before.beganAt };
   const now = new Date().toISOString();
   const { from, to } = plan;
-  const record =
-    request.action === 'abandon' && before !== null
-      ? { ...before, token, execution }
-      : begunMigration(before, { cluster: environment('CLUSTER'), execution, token, now, from, to });
+  const begun = begunMigration(before, { cluster: environment('CLUSTER'), execution, token, now, from, to });
+  // Without a migration to abandon, the agents must not take the cluster for one that is moving.
+  const { moving: _, ...unmoved } = begun;
+  const record = request.action === 'abandon' ? { ...(before ?? unmoved), token, execution } : begun;
   await writeOwnRecord(record);
   const what =
     request.action === 'abandon' ? `migration to ${to} abandoned` : `migration from ${from} to ${to} started`;

@@ -1,7 +1,8 @@
 import { Fault } from '#etcd/faults.ts';
+import { clusterTransport } from '#etcd/transport.ts';
 import type { Handler, MigrationPlan } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
-import { readLock, readTransport } from '../shared/aws/record.ts';
+import { readBootstrap, readLock, readTransport } from '../shared/aws/record.ts';
 import { lockProblems } from '../shared/decide/lock.ts';
 import { endedHolder } from '../shared/lockHolder.ts';
 import { settledFacts } from '../shared/queryAgents.ts';
@@ -29,10 +30,10 @@ export const handler: Handler<'planTlsMigration'> = async ({ execution, request 
 
 /** Plans to abandon a halted migration. It needs no answer from members, so that it works in every state of them. */
 async function abandonment(execution: string, cluster: string): Promise<MigrationPlan> {
-  const [lock, record] = await Promise.all([readLock(), readTransport()]);
+  const [lock, record, bootstrap] = await Promise.all([readLock(), readTransport(), readBootstrap()]);
   const held = lockProblems({ lock, holderEnded: await endedHolder(lock, execution) });
   if (held.length > 0) throw new Fault('PreflightFailed', held.join('; '));
-  const from = record?.settled ?? 'plain';
+  const from = clusterTransport(bootstrap, record).settled;
   const steps = ['The members stay as they are, and the lock is released.'];
   return { cluster, from, to: record?.moving ?? from, transports: [], order: [], steps };
 }

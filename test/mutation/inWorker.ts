@@ -1,13 +1,24 @@
 /** Runs a test file in a worker of Vitest: to see which tests reach which faults, or with one fault on. */
 import { writeFileSync } from 'node:fs';
+import { Worker } from 'node:worker_threads';
 import { afterAll, afterEach, beforeEach, expect, vi } from 'vitest';
 import type { IsOn } from './switches.ts';
 
 /** By the name of the test. The empty name stands for the import of the file, and for its hooks. */
 export type Reached = Record<string, { readonly faults: readonly number[]; readonly ms: number }>;
 
-/** More calls mean an endless loop, which no timeout of Vitest can end. */
-const mostCalls = 3_000_000;
+/** A thread that kills its process after the milliseconds of its last message: no timeout ends an endless loop. */
+const watchdog = `let timer;
+require('node:worker_threads').parentPort.on('message', (ms) => {
+  clearTimeout(timer);
+  timer = setTimeout(() => process.kill(process.pid, 'SIGKILL'), ms);
+});`;
+
+function killAfter(ms: number): void {
+  const shared = globalThis as { watchdog?: Worker };
+  shared.watchdog ??= new Worker(watchdog, { eval: true, execArgv: [] });
+  shared.watchdog.postMessage(ms);
+}
 
 const setSwitch = (faultIsOn?: IsOn) => Object.assign(globalThis, { faultIsOn });
 const testName = () => expect.getState().currentTestName ?? '';
@@ -44,11 +55,9 @@ export interface Trial {
 
 /** Runs tests with a fault until one fails. */
 export async function withFault({ fault, tests, atImport, ms }: Trial, load: () => Promise<unknown>): Promise<void> {
-  let [calls, failed] = [0, false];
-  setSwitch((id) => {
-    if (id === fault && ++calls > mostCalls) throw new Error('the fault causes an endless loop');
-    return id === fault;
-  });
+  let failed = false;
+  setSwitch((id) => id === fault);
+  killAfter(15_000 + 6 * ms);
   // Many faults let a test wait for ever.
   vi.setConfig({ testTimeout: 1_500 + 3 * ms });
   beforeEach(({ skip }) => skip(failed || !tests.includes(testName())));

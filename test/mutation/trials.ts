@@ -43,7 +43,7 @@ export function plannedTrials(
   // Most tests import a constant only through other modules, and cannot notice its value.
   const textOf = new Map(files.map((file) => [file, readFileSync(join(copy, file), 'utf8')]));
   const isNear = ({ file, fault }: Planned) =>
-    /^test\/(simulation|workflows)/.test(file) ||
+    /^test\/(simulation|workflows|tasks\/handlers)/.test(file) ||
     textOf.get(file)?.includes(`/${basename(faults[fault]?.file ?? '')}'`);
   return Map.groupBy(
     trials.filter((trial) => !trial.atImport || isNear(trial)).sort((a, b) => a.ms - b.ms),
@@ -101,8 +101,20 @@ function vitest(copy: string, calls: readonly { file: string; call: string; give
     ...{ cwd: copy, stdio: 'ignore' },
     env: { ...process.env, TMPDIR: join(copy, 'tmp') },
   });
-  const results: readonly { name: string; status: string }[] = JSON.parse(readFileSync(report, 'utf8')).testResults;
-  return new Set(
-    results.flatMap(({ name, status }) => (status === 'failed' ? Number.parseInt(basename(name), 10) : [])),
-  );
+  const results: readonly Result[] = JSON.parse(readFileSync(report, 'utf8')).testResults;
+  // A killed worker leaves no result, or tests that have not ended.
+  const passed = results
+    .filter(
+      ({ status, assertionResults }) =>
+        status === 'passed' && assertionResults.every((one) => /passed|skipped/.test(one.status)),
+    )
+    .filter(({ assertionResults }) => assertionResults.length > 0)
+    .map(({ name }) => Number.parseInt(basename(name), 10));
+  return new Set(calls.keys()).difference(new Set(passed));
+}
+
+interface Result {
+  readonly name: string;
+  readonly status: string;
+  readonly assertionResults: readonly { readonly status: string }[];
 }

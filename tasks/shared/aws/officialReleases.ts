@@ -50,7 +50,7 @@ async function downloadOnce(url: string, deadline: AbortSignal): Promise<Buffer>
   }
 }
 
-/** Returns whether a release exists. Only HTTP 404 means that it does not; other errors are retried. */
+/** Returns whether a release can be downloaded. Errors other than HTTP 404 are retried twice. */
 async function isPublished(version: string): Promise<boolean> {
   for (let attempt = 1; ; attempt++) {
     const status = await statusOf(version);

@@ -183,7 +183,7 @@ export function replaceDormant(before: DormantRecord | null, data: DormantRecord
   return put(after, { text: '#token = :token', names: { '#token': 'token' }, values: { ':token': before.token } });
 }
 
-/** Appends to the audit trail. The key depends only on the event, so a repeated task writes one entry. */
+/** Appends to the audit trail. A repeated task writes a second entry, unless it passes the same time. */
 export async function audit(entry: Omit<AuditRecord, 'cluster' | 'item'>, id: string): Promise<void> {
   await put({ ...entry, cluster: environment('CLUSTER'), item: `audit#${entry.at}#${id}` });
 }

@@ -32,6 +32,16 @@ export function tlsTests(): void {
     expect(await stored('transport')).toMatchObject({ ...record, endedAt: now() });
   });
 
+  test('a cluster that was created with TLS keeps it if a migration that never began is abandoned', async () => {
+    await given({ bootstrap: { members: [{ peerUrl: 'https://127.0.0.1:2380' }] }, lock: null });
+    const request = { action: 'abandon' };
+    const plan = await run('planTlsMigration', { request });
+    await given();
+    for (const task of ['beginTlsMigration', 'finishTlsMigration'] as const) await run(task, { request, plan });
+    const after = await stored('transport');
+    expect([after?.settled, after?.moving]).toEqual(['tls', undefined]);
+  });
+
   test.each([
     ['plain', 'plain', 'reconfigure', 'both', 'plain'],
     ['plain', 'both', 'reconfigure', 'both', 'plain'],
