@@ -1,73 +1,156 @@
-/** Times of the archive that can be restored, with objects in the S3 of the local AWS. */
+/** Times and revisions of the archive that can be restored, with objects in the S3 of the local AWS. */
 import { gzipSync } from 'node:zlib';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { archivedBaseKey, encodePart, logPartKey } from '#etcd/archive.ts';
-import { openTasksAws, type TasksAws } from '../localTasks.ts';
+import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { recordKinds } from '#etcd/wal.ts';
+import { message } from '#etcd/walFile.ts';
+import type { ArchivedState } from '../../../tasks/recovery/decide/archivedState.ts';
+import { at, deny, execution, fault, ms, record } from '../localCluster.ts';
+import { backup, bucket, part, put, remove, shortArchive, useLocalArchive } from './localArchive.ts';
 
-const bucket = 'etcd-test';
-const archive = '20261217T100000Z-i-1';
-const begunMs = Date.parse('2026-12-17T10:00:00Z');
-const dayMs = 86_400_000;
-const time = (atMs: number) => new Date(atMs).toISOString();
-const at = (seconds: number) => time(begunMs + seconds * 1_000);
-
-let aws: TasksAws;
-let stateAt: typeof import('../../../tasks/recovery/archive.ts').stateAt;
+useLocalArchive();
+let archive: typeof import('../../../tasks/recovery/archive.ts');
+let points: typeof import('../../../tasks/recovery/restorePoints.ts');
+let leftOut: typeof import('../../../tasks/recovery/leftOut.ts');
+let keys: typeof import('../../../tasks/recovery/keys.ts');
 beforeAll(async () => {
-  aws = await openTasksAws({ BUCKET: bucket });
-  aws.localAws.services.s3.store.createBucket(bucket);
-  const { putObject } = await import('../../../tasks/shared/aws/objects.ts');
-  ({ stateAt } = await import('../../../tasks/recovery/archive.ts'));
-  for (const [from, beganMs] of [
-    [2, begunMs - dayMs],
-    [10, begunMs],
-  ] as const) {
-    const base = { archive, from, upTo: from + 2, beganMs, atMs: beganMs + 1_000 };
-    await putObject(archivedBaseKey('etcd', base), Buffer.from(JSON.stringify({ key: 'data/base' })));
-  }
-  await putObject('data/base', Buffer.from('x'));
-  // The entries 21 to 30 are missing.
-  for (const [first, last, seconds] of [
-    [11, 20, 10],
-    [31, 40, 60],
-  ] as const) {
-    const atMs = begunMs + seconds * 1_000;
-    // The agent hung after the first mark.
-    const marks = [
-      { index: first + 2, atMs: atMs - 7_000 },
-      { index: last, atMs },
-    ];
-    const about = { cluster: 'etcd', clusterId: 'c', etcdVersion: '3.5.36', writes: 0 };
-    await putObject(
-      logPartKey('etcd', { archive, first, last, term: 2, atMs }),
-      gzipSync(encodePart({ ...about, marks, entries: [] })),
+  archive = await import('../../../tasks/recovery/archive.ts');
+  points = await import('../../../tasks/recovery/restorePoints.ts');
+  leftOut = await import('../../../tasks/recovery/leftOut.ts');
+  keys = await import('../../../tasks/recovery/keys.ts');
+});
+
+const stateAt = (to: string | null) => archive.stateAt(to, bucket) as Promise<ArchivedState>;
+const day = 86_400;
+const entry = (index: number, data: Buffer) => ({ kind: recordKinds.entry, data: message([1, 2, index, data]) });
+
+describe('with a gap in the log', () => {
+  beforeEach(async () => {
+    await backup(2, 1 - day);
+    await backup(10, 1);
+    // The entries 21 to 30 are missing.
+    await part(11, 20, 10);
+    await part(31, 40, 60);
+  });
+
+  test('the state of a time names the last time that the agent noted before', async () => {
+    expect(await stateAt(at(8))).toMatchObject({ atMs: ms(5), parts: [{ last: 20 }] });
+    expect(await stateAt(at(10))).toMatchObject({ atMs: ms(10), parts: [{ last: 20 }] });
+  });
+
+  test('a time in a gap or after it is refused with the last time before it', async () => {
+    for (const seconds of [11, 30, 61])
+      await expect(stateAt(at(seconds))).rejects.toThrow(
+        `the archive has no state of ${at(seconds)}. The nearest earlier one is from ${at(10)}`,
+      );
+  });
+
+  test('a daily backup can be restored after its log has expired', async () => {
+    for (const later of [0, 0.999])
+      expect(await stateAt(at(1 - day + later))).toMatchObject({ base: { from: 2 }, parts: [] });
+    await expect(stateAt(at(2 - day))).rejects.toThrow(
+      `The nearest earlier one is from ${at(1 - day)}, and the next one from ${at(1)}`,
     );
-  }
-});
-afterAll(() => aws.close());
+  });
 
-test('the state of a time names the last time that the agent noted before', async () => {
-  expect(await stateAt(at(8), bucket)).toMatchObject({ atMs: begunMs + 3_000, parts: [{ last: 20 }] });
-  expect(await stateAt(at(10), bucket)).toMatchObject({ atMs: begunMs + 10_000, parts: [{ last: 20 }] });
-});
-
-test('a time in a gap or after it is refused with the last time before it', async () => {
-  for (const seconds of [11, 30, 61])
-    await expect(stateAt(at(seconds), bucket)).rejects.toThrow(
-      `the archive has no state of ${at(seconds)}. The nearest earlier one is from ${at(10)}`,
-    );
+  test('there is no state before the first backup, and none of the future', async () => {
+    expect(await stateAt(at(-day))).toBeNull();
+    await expect(stateAt(at(3_601))).rejects.toThrow('is in the future');
+  });
 });
 
-test('a daily backup can be restored after its log has expired', async () => {
-  const complete = begunMs - dayMs + 1_000;
-  for (const later of [0, 999])
-    expect(await stateAt(time(complete + later), bucket)).toMatchObject({ base: { from: 2 }, parts: [] });
-  await expect(stateAt(time(complete + 1_000), bucket)).rejects.toThrow(
-    `The nearest earlier one is from ${time(complete)}, and the next one from ${at(1)}`,
-  );
+test('a quiet archive has the state of 12 minutes after its end, unless another archive has begun', async () => {
+  await shortArchive();
+  expect(await stateAt(at(740))).toMatchObject({ atMs: ms(20) });
+  await expect(stateAt(at(741))).rejects.toThrow('has no state');
+  await backup(1, 100, { archive: '20261217T100030Z-i-2' });
+  await expect(stateAt(at(30))).rejects.toThrow('has no state');
 });
 
-test('there is no state before the first backup, and none of the future', async () => {
-  expect(await stateAt(time(begunMs - dayMs), bucket)).toBeNull();
-  await expect(stateAt('2999-01-01T00:00:00Z', bucket)).rejects.toThrow('is in the future');
+test('a cluster reads only the archive of its own token', async () => {
+  await shortArchive();
+  await record({ bootstrap: { clusterToken: 'another' } });
+  expect(await points.findState(null)).toBeNull();
+});
+
+test('a restore ends at the last mark before its time, but not within the backup', async () => {
+  await shortArchive();
+  const ends = async (seconds: number) => archive.endAt(await stateAt(at(seconds)), ms(seconds));
+  expect(await ends(4)).toEqual({ index: 12, atMs: ms(0) });
+  expect(await ends(14)).toEqual({ index: 20, atMs: ms(10) });
+  expect(await points.lastEntryOf(await stateAt(at(15)), at(15))).toBe(25);
+  expect(await points.lastEntryAt({ ...(await stateAt(at(1))), parts: [] }, at(1))).toBeNull();
+  expect(await points.lastEntryOf(await stateAt(null), null)).toBeNull();
+});
+
+test('an earlier backup replaces a damaged one, but only within the same archive', async () => {
+  const { data } = await shortArchive();
+  await put((await backup(20, 11)).key, 'no JSON');
+  await backup(1, -day, { archive: '20261216T100000Z-i-1' });
+  expect(await stateAt(null)).toMatchObject({ base: { from: 10 }, atMs: ms(20) });
+  remove(data);
+  await expect(points.findState(null)).rejects.toMatchObject(fault('PreflightFailed', 'is missing or damaged'));
+  expect(await points.findState(null, true)).toBeNull();
+});
+
+test('a backup with another SHA-256 is reported only if the state ends earlier without it', async () => {
+  const { data, last } = await shortArchive();
+  const newest = await backup(30, 21);
+  await put(newest.data, 'DATA');
+  const state = await stateAt(null);
+  expect(await points.intactState(state)).toEqual({ state: expect.objectContaining({ atMs: ms(20) }) });
+  remove(last);
+  expect(await points.intactState(state)).toMatchObject({ state: { atMs: ms(10) }, damagedObject: newest.key });
+  await put(data, 'DATA');
+  expect(await points.intactState(state, true)).toEqual({ state: null, damagedObject: newest.key });
+});
+
+test.each([/\.json$/, /\d\.gz$/])('an error of S3 for %s does not count as damage', async (objects) => {
+  await shortArchive();
+  deny('s3', objects);
+  await expect(points.intactState(null, true)).rejects.toMatchObject({ name: 'AccessDenied' });
+});
+
+test('a part that is empty, or deleted after the listing, is not merged', async () => {
+  const { first } = await shortArchive();
+  const { parts } = await stateAt(null);
+  expect(await archive.mergeLog([], 'log-')).toEqual([]);
+  await put(first, gzipSync(''));
+  await expect(archive.mergeLog(parts, 'log-')).rejects.toThrow(`${first}: it is empty`);
+  remove(first);
+  await expect(archive.mergeLog(parts, 'log-')).rejects.toMatchObject({ name: 'DamagedLog', part: { key: first } });
+});
+
+test('the state of a revision has the last backup before it, and one part more than the revision needs', async () => {
+  await shortArchive();
+  await part(31, 40, 30);
+  await backup(30, 21);
+  const found = async (revision: number) => {
+    const state = await points.findState({ revision });
+    return state && [state.base.from, state.parts.map(({ last }) => last), state.atMs];
+  };
+  expect(await Promise.all([9, 20, 21, 30, 41].map(found))).toEqual([
+    null,
+    [10, [20, 30], ms(10)],
+    [10, [20, 30, 40], ms(20)],
+    [30, [40], ms(30)],
+    null,
+  ]);
+  await part(31, 40, 30, { marks: [{ index: 40, atMs: ms(30) }] });
+  expect(await found(35)).toBeNull();
+});
+
+test('the writes that a restore omits are those of clients after the last restored mark', async () => {
+  await shortArchive();
+  const entries = [entry(25, Buffer.from('a')), entry(26, Buffer.from('a')), entry(27, Buffer.alloc(0))];
+  await part(21, 30, 20, { entries });
+  const state = await stateAt(at(15));
+  const ends = [at(14), at(15), { revision: 24 }, { revision: 25 }];
+  expect(await Promise.all(ends.map((to) => leftOut.laterWrites(400, state, to)))).toEqual([102, 101, 102, 101]);
+  expect(await leftOut.laterWrites(400, { ...state, parts: [] }, at(1))).toBe(350);
+  expect(leftOut.newestUntilMs({ to: at(15) }, state, null)).toBe(ms(15));
+});
+
+test('keys are not read from a state that the archive does not have', async () => {
+  const read = keys.readKeys({ execution, request: { key: 'a', to: at(5), put: false } });
+  await expect(read).rejects.toMatchObject(fault('PreflightFailed', `no state from ${at(5)} or before`));
 });

@@ -1,0 +1,108 @@
+/** The tasks of ClusterBootstrap that read and write the record, against the local AWS. */
+import { beforeAll, expect, test } from 'vitest';
+import {
+  at,
+  deny,
+  fault,
+  inGroup,
+  instance,
+  item,
+  items,
+  now,
+  one,
+  record,
+  three,
+  two,
+  useLocalCluster,
+} from '../localCluster.ts';
+
+useLocalCluster({ TLS: 'true', REGION_MEMBERS: '2' });
+const load = async () => ({
+  find: (await import('../../../tasks/bootstrap/findInstances.ts')).handler,
+  read: (await import('../../../tasks/bootstrap/readClusterRecord.ts')).handler,
+  write: (await import('../../../tasks/bootstrap/writeBootstrapRecord.ts')).handler,
+  mark: (await import('../../../tasks/bootstrap/markCreated.ts')).handler,
+  confirm: (await import('../../../tasks/bootstrap/memberHealth.ts')).confirmMembership,
+});
+let tasks: Awaited<ReturnType<typeof load>>;
+beforeAll(async () => {
+  tasks = await load();
+});
+
+const found = [{ instanceId: one, zone: 'a', address: '10.0.0.1' }];
+const write = (execution: string, isRestored = false) =>
+  tasks.write({ execution, found, isRestored, etcdVersion: '3.5.36' });
+const membership = { clusterId: 'c', etcdVersion: '3.5.36', members: [one], leader: one };
+const mark = (execution: string) => tasks.mark({ execution, membership });
+
+test('the search waits until the deadline for the group, and for the address of each instance', async () => {
+  const waiting = { verdict: 'waiting', instances: [] };
+  instance(one);
+  inGroup(one);
+  expect(await tasks.find({ deadline: at(3_601) })).toMatchObject(waiting);
+  await expect(tasks.find({ deadline: now })).rejects.toMatchObject(fault('InstancesNotInService', '1 of 2'));
+  inGroup(two);
+  expect(await tasks.find({ deadline: at(3_601) })).toMatchObject(waiting);
+  instance(two);
+  expect(await tasks.find({ deadline: now })).toMatchObject({ verdict: 'ready', instances: [...found, {}] });
+  deny('autoscaling');
+  expect(await tasks.find({ deadline: at(3_601) })).toEqual({ ...waiting, reason: 'denied' });
+});
+
+test.each([
+  [[two, three], `Terminate ${two}, ${three} as well`],
+  [[], 'EC2 has not terminated all of its instances yet'],
+])('with %j left in the group, the message is: %s', async (staying, text) => {
+  instance(one, 'shutting-down');
+  inGroup(...staying);
+  await record({ bootstrap: { members: [one, two, three].map((instanceId) => ({ instanceId })) } });
+  await expect(tasks.read({})).rejects.toMatchObject(fault('BootstrapMemberMissing', text));
+});
+
+test('the first execution writes the record and one audit entry, and later ones use that record', async () => {
+  instance(one);
+  inGroup(one);
+  expect(await tasks.read({})).toMatchObject({ state: 'absent' });
+  for (const execution of ['first', 'first', 'second']) await write(execution);
+  expect(await tasks.read({})).toMatchObject({ state: 'written', names: [one] });
+  expect(await item('bootstrap')).toMatchObject({
+    writtenBy: 'first',
+    members: [{ peerUrl: 'https://10.0.0.1:2380' }],
+  });
+  expect(await items('audit#')).toMatchObject([{ who: 'first', after: [one] }]);
+});
+
+test('restored data counts as a created cluster, so that no member forms an empty one', async () => {
+  expect(await write('first', true)).toMatchObject({ state: 'created', names: [one] });
+});
+
+test('a missing record, or one without members, is a conflict', async () => {
+  await expect(mark('first')).rejects.toMatchObject(fault('RecordConflict', 'does not exist'));
+  await record({ bootstrap: { createdAt: at(0), members: [] } });
+  await expect(write('first')).rejects.toMatchObject(fault('RecordConflict', 'has no members'));
+});
+
+test('a cluster is marked as created once', async () => {
+  await record({ bootstrap: {} });
+  for (const execution of ['first', 'second']) expect(await mark(execution)).toEqual({ createdAt: now });
+  expect([await items('audit#'), await items('deletion')]).toMatchObject([[{ who: 'first' }], []]);
+});
+
+test('a cluster that returns after the deletion of its stack no longer counts as deleted', async () => {
+  await record({ bootstrap: { createdAt: at(0) }, dormant: { token: 3 }, deletion: { dormantToken: 3 } });
+  expect(await mark('first')).toEqual({ createdAt: at(0) });
+  expect(await item('deletion')).toMatchObject({ dormantToken: 3, returnedAt: now });
+});
+
+test('members are confirmed only if they report the same cluster', async () => {
+  const report = (member: string) => ({
+    ...membership,
+    member,
+    clusterId: member,
+    ...{ isLeader: false, memberId: 'a', clusterVersion: '3.5.0', waitedMs: 0 },
+    members: [one, two],
+  });
+  const confirmed = tasks.confirm({ members: [report(one), report(two)] });
+  await expect(confirmed).rejects.toMatchObject(fault('MembersDisagree', 'different cluster ids'));
+  expect(await tasks.confirm({ members: [{ ...report(one), members: [one] }] })).toMatchObject({ clusterId: one });
+});

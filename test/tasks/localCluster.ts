@@ -1,0 +1,134 @@
+/** The record, instances and agents of the cluster `etcd` in the local AWS. Each test begins without them. */
+import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
+import { BatchWriteItemCommand, ScanCommand, type WriteRequest } from '@aws-sdk/client-dynamodb';
+import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, vi } from 'vitest';
+import type { CommandEnvelope } from '../../agent/protocol.ts';
+import type { LocalAws } from '../../infra/local/aws/localAws.ts';
+import { documents } from '../../infra/local/aws/wire/documents.ts';
+import { AwsError } from '../../infra/local/aws/wire/service.ts';
+import { quietAgent } from '../agent/description.ts';
+import { createGroup, openTasksAws, type TasksAws } from './localTasks.ts';
+
+export const ms = (seconds: number) => Date.parse('2026-12-17T10:00:00Z') + seconds * 1_000;
+export const at = (seconds: number) => new Date(ms(seconds)).toISOString();
+/** The clock stands still at this time. */
+export const now = at(3_600);
+export const [one, two, three] = ['i-00000001', 'i-00000002', 'i-00000003'] as const;
+export const execution = 'arn:aws:states:eu-west-1:123456789012:execution:etcd-etcd-RecoverCluster:second';
+export const held = { execution, token: 5, leaseSeconds: 60 };
+export const lock = { holder: execution, token: 5, purpose: 'RecoverCluster', takenAt: at(0) };
+
+export let localAws: LocalAws;
+/** What the agents have received, and the instances that EC2 has to terminate. */
+export let sent: { readonly commands: (CommandEnvelope & { instanceId: string })[]; readonly terminated: string[] };
+const clusterTag = { 'etcd-appliance:cluster': 'etcd' };
+const agents = new Map<string, object>();
+const table = (name: string) => documents<object>(localAws.context.database, name);
+
+/** Registers the hooks of a test file. Import the tasks in a later `beforeAll`. */
+export function useLocalCluster(environment: Readonly<Record<string, string>> = {}): void {
+  let aws: TasksAws;
+  beforeAll(async () => {
+    const names = { CLUSTER: 'etcd', TABLE: 'etcd-etcd', GROUP: 'etcd-etcd', REGIONS: 'eu-west-1', DOCUMENT: 'agent' };
+    aws = await openTasksAws({ ...names, ...environment });
+    ({ localAws } = aws);
+    localAws.services.wire.server.prependListener('request', (_, response) => withoutDate(response));
+    localAws.services.autoscaling.updateGroup(createGroup(localAws, 0).name, { tags: clusterTag });
+    answerCommands();
+  });
+  afterAll(() => aws.close());
+  beforeEach(async () => {
+    vi.useFakeTimers({ toFake: ['Date'], now: Date.parse(now) });
+    sent = { commands: [], terminated: [] };
+    agents.clear();
+    localAws.context.database.exec('DELETE FROM ec2_instances; DELETE FROM autoscaling_instances');
+    await write((await items()).map(({ cluster, item }) => ({ DeleteRequest: { Key: marshall({ cluster, item }) } })));
+  });
+  afterEach(() => {
+    localAws.services.disturbances.removeAll();
+    vi.useRealTimers();
+    vi.unstubAllEnvs();
+    vi.restoreAllMocks();
+  });
+}
+
+/** The SDK would correct its clock with the real time in this header. */
+function withoutDate(response: ServerResponse): void {
+  const writeHead = response.writeHead.bind(response);
+  Object.assign(response, {
+    sendDate: false,
+    writeHead: (status: number, { date: _, ...headers }: OutgoingHttpHeaders = {}) => writeHead(status, headers),
+  });
+}
+
+/** The instances have no processes. */
+function answerCommands(): void {
+  Object.assign(localAws.services.ssm.operations, {
+    SendCommand(input: { InstanceIds: [string]; Parameters: { payload: [string] } }) {
+      const [instanceId] = input.InstanceIds;
+      sent.commands.push({ instanceId, ...JSON.parse(atob(input.Parameters.payload[0])) });
+      if (agents.has(instanceId)) return { Command: { CommandId: 'command' } };
+      // Ends the time in which a task repeats its query.
+      vi.setSystemTime(Date.now() + 46_000);
+      throw new AwsError('InvalidInstanceId', 'not registered');
+    },
+    GetCommandInvocation({ InstanceId }: { InstanceId: string }) {
+      const entry = { outcome: { status: 'succeeded', result: agents.get(InstanceId) } };
+      return { Status: 'Success', StandardOutputContent: JSON.stringify({ accepted: true, entry }) };
+    },
+  });
+  Object.assign(localAws.services.ec2.operations, {
+    TerminateInstances: ({ InstanceIds }: { InstanceIds: string[] }) => void sent.terminated.push(...InstanceIds),
+  });
+}
+
+/** Adds an instance whose agent does not answer. */
+export function instance(instanceId: string, state = 'running', more: object = {}): void {
+  const tags = { ...clusterTag, 'aws:autoscaling:groupName': 'etcd-etcd' };
+  const about = { instanceType: 'm7g.medium', launchedAt: now, securityGroupIds: [], tags };
+  table('ec2_instances').put(instanceId, {
+    instanceId,
+    state,
+    address: `10.0.0.${instanceId.at(-1)}`,
+    ...about,
+    ...more,
+  });
+}
+
+/** Adds an instance whose agent answers. By default, it has data and no quorum. */
+export function member(instanceId: string, description: object = {}, more: object = {}): void {
+  instance(instanceId, 'running', more);
+  agents.set(instanceId, { ...quietAgent, answersReads: false, member: null, ...description });
+}
+
+export function inGroup(...instanceIds: readonly string[]): void {
+  const about = { group: 'etcd-etcd', lifecycleState: 'InService', health: 'Healthy', zone: 'a', launchTemplate: {} };
+  for (const instanceId of instanceIds) table('autoscaling_instances').put(instanceId, { instanceId, ...about });
+}
+
+/** Writes items of the record, by their names. */
+export function record(named: Readonly<Record<string, object>>): Promise<void> {
+  const all = Object.entries(named).map(([item, more]) => ({ cluster: 'etcd', item, ...more }));
+  return write(all.map((item) => ({ PutRequest: { Item: marshall(item, { removeUndefinedValues: true }) } })));
+}
+
+async function write(requests: WriteRequest[]): Promise<void> {
+  if (requests.length === 0) return;
+  await localAws.services.dynamodbClient.send(new BatchWriteItemCommand({ RequestItems: { 'etcd-etcd': requests } }));
+}
+
+/** Returns the items of the record whose names have this prefix. */
+export async function items(prefix = '') {
+  const { Items = [] } = await localAws.services.dynamodbClient.send(new ScanCommand({ TableName: 'etcd-etcd' }));
+  return Items.map((item) => unmarshall(item)).filter(({ item }) => item.startsWith(prefix));
+}
+
+export const item = async (name: string) => (await items(name))[0];
+
+/** Lets calls fail with an error that the SDK does not retry. */
+export function deny(service: string, operation: string | RegExp = /./, code = 'AccessDenied'): void {
+  localAws.services.disturbances.add({ kind: 'error', service, operation, code, statusCode: 403, message: 'denied' });
+}
+
+export const fault = (name: string, text: string) => ({ name, message: expect.stringContaining(text) });

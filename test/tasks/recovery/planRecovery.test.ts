@@ -1,0 +1,188 @@
+/** What RecoverCluster finds out before it takes the lock, and when it refuses to change the cluster. */
+import { beforeAll, beforeEach, expect, test } from 'vitest';
+import { testInAll } from '../../inAll.ts';
+import { at, deny, execution, fault, instance, lock, member, now, one, record, three, two } from '../localCluster.ts';
+import {
+  archived,
+  backup,
+  copyOf,
+  folder,
+  part,
+  put,
+  recovering,
+  remove,
+  shortArchive,
+  storeCopies,
+  storedData,
+  useLocalArchive,
+} from './localArchive.ts';
+
+useLocalArchive();
+let handler: typeof import('../../../tasks/recovery/planRecovery.ts').handler;
+let objects: Awaited<ReturnType<typeof shortArchive>>;
+beforeAll(async () => {
+  ({ handler } = await import('../../../tasks/recovery/planRecovery.ts'));
+});
+beforeEach(async () => {
+  objects = await shortArchive();
+});
+
+const plan = (more: object = {}) =>
+  handler({ execution, request: { action: 'recover', to: null, confirm: null, stopped: [], dryRun: false, ...more } });
+const refuses = (text: string, more: object = {}) =>
+  expect(plan(more)).rejects.toMatchObject(
+    fault(text.startsWith('etcd ') ? 'ReleaseUnavailable' : 'PreflightFailed', text),
+  );
+const confirm = 'etcd';
+const undo = { action: 'undo', confirm };
+const stopped = { etcd: { pid: null, version: '3.5.36' } };
+const haltedLock = { ...lock, holder: execution.replace('second', 'first') };
+const halted = { ...recovering, to: at(15), until: 25, number: 3, writes: 7, laterWrites: 9, newestUntil: at(15) };
+
+testInAll('without members, the plan restores the whole archive and estimates the lost writes', async () => {
+  await record({ archive: archived, recovering: { ...recovering, number: 2, endedAt: at(0) } });
+  expect(await plan()).toEqual({
+    ...{ cluster: 'etcd', to: null, until: null, from: null, folder: null, members: [] },
+    ...{ archived: { at: at(20), base: objects.key }, number: 3, writes: 300, laterWrites: 0, newestUntil: now },
+    steps: [
+      'Wait until you restore the capacity of the Auto Scaling group.',
+      expect.stringContaining('(entry 30 of the log)'),
+      `Writes after ${at(20)} are lost: usually those of less than 5 seconds, about 50.`,
+    ],
+  });
+});
+
+const outside = { clusterId: 'c', names: ['old'] };
+test.each<[string, () => unknown]>([
+  ['the instances cannot be listed, so members may still run', () => deny('autoscaling')],
+  ['operator has held the operation lock', () => record({ lock: { ...lock, holder: 'operator' } })],
+  [
+    `${one} may hold newer data, and it is stopped`,
+    () => record({ [`started#${one}`]: {} }).then(() => instance(one, 'stopped')),
+  ],
+  ['it has no members, and the next instance', () => record({ dormant: { token: 1, data: storedData() } })],
+  ['lacks the entry 31', () => record({ archive: { ...archived, last: { index: 31 } } })],
+  [`the writes until ${at(50)} would be lost`, () => record({ archive: { ...archived, id: 'later', at: at(50) } })],
+  ['.gz in the bucket is damaged', () => put(objects.last, 'damaged')],
+  ['is missing or damaged in the bucket', () => remove(objects.data)],
+  ['old is a member, but no instance', () => member(one, { member: { members: [{ name: '' }, { name: 'old' }] } })],
+  ['changed: old is a member', () => record({ archive: archived, membership: { outside } })],
+  ['etcd 3.4.99 for', () => member(one, { etcd: { pid: 7, version: '3.4.99' } })],
+  ['etcd 3.3.99 for', () => Promise.all([member(one), backup(10, 1, { etcdVersion: '3.3.99' }), put(objects.last)])],
+  ['etcd 3.6.99 for', () => part(31, 40, 30, { etcdVersion: '3.6.99' })],
+])('a recovery is refused: %s', async (text, prepare) => {
+  await prepare();
+  await refuses(text);
+});
+
+testInAll('the archive and the foreign members of another cluster id do not stop a recovery', async () => {
+  await record({ archive: { ...archived, id: 'later', clusterId: 'd' }, membership: { outside } });
+  expect(await plan()).toMatchObject({ archived: { at: at(20) } });
+});
+
+testInAll('with a confirmation, a damaged archive is restored until the damaged part', async () => {
+  await put(objects.last, 'damaged');
+  expect(await plan({ confirm })).toMatchObject({ archived: { at: at(10) } });
+});
+
+testInAll('a damaged archive from before the last start does not stop a recovery', async () => {
+  await put(objects.last, 'damaged');
+  await record({ dormant: { token: 1, data: storedData(), resumedAt: at(21) } });
+  expect(await plan()).toMatchObject({ members: [] });
+});
+
+testInAll('a dry run does not store releases', async () => {
+  member(one, { etcd: { pid: 7, version: '3.4.99' } });
+  expect(await plan({ dryRun: true })).toMatchObject({ members: [one] });
+});
+
+test.each<[string, () => unknown]>([
+  ['a member', () => member(one)],
+  [
+    'an unfinished recovery',
+    () => storeCopies([copyOf(one)]).then(() => record({ recovering: { ...recovering, members: [one] } })),
+  ],
+])('the data of %s is enough if the backup is lost', async (_what, prepare) => {
+  remove(objects.data);
+  await prepare();
+  expect(await plan()).toMatchObject({ archived: null });
+});
+
+testInAll("a member's note of its log counts for a minute", async () => {
+  for (const name of [one, two]) member(name);
+  const note = (age: number, voter: string) => ({ lastIndex: 33, voters: [one, voter], readAt: at(3_600 - age) });
+  await record({ [`log#${one}`]: note(59, 'new'), [`log#${two}`]: note(60, 'old'), [`started#${one}`]: {} });
+  const { steps } = await plan({ dryRun: true });
+  expect(steps.filter((step) => step.includes('is a member'))).toEqual([expect.stringContaining(': new is')]);
+  expect(steps.join()).toContain(`(${one} to entry 33)`);
+});
+
+test.each([
+  [3_590, `the archive lacks the writes since ${at(3_590)}`],
+  [3_589, 'the archive has no state of'],
+  [3_601, 'is in the future'],
+])('while the archive is 10 s behind, second %i is refused: %s', async (seconds, text) => {
+  member(one, { archiveBehindMs: 10_000 });
+  await refuses(text, { to: at(seconds), confirm });
+});
+
+test('an earlier state is restored as a test before any member stops', async () => {
+  await refuses(`state of ${at(15)} cannot be restored from the backup ${objects.key}`, { to: at(15), confirm });
+});
+
+test('a halted restore continues with its own time and numbers, without another confirmation', async () => {
+  member(one, stopped);
+  await record({ lock: haltedLock, recovering: halted, archive: { ...archived, at: at(300) } });
+  const kept = { to: at(15), until: 25, number: 3, writes: 7, newestUntil: at(15), folder };
+  expect(await plan()).toMatchObject({ ...kept, members: [one] });
+});
+
+test.each<[string, () => unknown, object]>([
+  ['etcd runs again', () => member(one), {}],
+  ['the archive has later writes', () => record({ archive: { ...archived, at: at(301) } }), {}],
+  ['the request has another time', () => {}, { to: at(16) }],
+])('a halted restore needs another confirmation if %s', async (_what, prepare, more) => {
+  await record({ lock: haltedLock, recovering: halted });
+  await prepare();
+  await refuses('Confirm that with', more);
+});
+
+const dormant = { token: 1, data: storedData(`${folder}data.tar.gz`), resumedAt: at(15) };
+
+test('a halted recovery whose new cluster serves only waits for it', async () => {
+  member(one, { answersReads: true, etcd: { pid: 7, version: '3.4.99' } });
+  await record({ lock: haltedLock, recovering: halted, dormant });
+  expect(await plan({ to: at(15) })).toMatchObject({ folder, members: [], laterWrites: 9 });
+});
+
+test.each<[string, Record<string, object>]>([
+  ['its lock was freed', { lock: { token: 5 } }],
+  ['it has ended', { recovering: { ...halted, endedAt: at(16) } }],
+  ['its cluster has started and was lost again', { dormant }],
+])('a recovery is not continued if %s', async (_what, items) => {
+  await record({ lock: haltedLock, recovering: halted, ...items });
+  expect(await plan()).toMatchObject({ to: null, folder: null, number: 4 });
+});
+
+const ended = { ...halted, members: [one, two, three], chosenAt: at(16), endedAt: at(17) };
+
+testInAll.each<[string, object, string[]]>([
+  ['omits data that differed or was not loaded', { differing: [one], notLoaded: [two] }, [three]],
+  ['uses data that differed if there is no other', { differing: [one, two, three] }, [one, two, three]],
+])('an undo %s', async (_what, more, names) => {
+  member('i-00000004', { answersReads: true, etcd: { pid: 7, version: '3.4.99' } });
+  await storeCopies([one, two, three].map((name) => copyOf(name)));
+  await record({ recovering: { ...ended, ...more }, archive: archived });
+  const from = names.map((name) => copyOf(name));
+  expect(await plan(undo)).toMatchObject({ from, laterWrites: 293, newestUntil: at(17), number: 4 });
+});
+
+testInAll.each<[string, object, string]>([
+  ['the last recovery halted before it replaced data', { chosenAt: undefined }, 'there is nothing to undo'],
+  ['the release of the data is unavailable', {}, 'etcd 3.4.99 for'],
+])('an undo is refused if %s', async (_what, more, text) => {
+  member(two, { answersReads: true });
+  await storeCopies([copyOf(one, 30, { etcdVersion: '3.4.99' })]);
+  await record({ recovering: { ...ended, ...more } });
+  await refuses(text, undo);
+});

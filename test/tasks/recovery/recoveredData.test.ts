@@ -1,0 +1,184 @@
+/** The data with which a cluster starts after a recovery, or with the setting `restoreFrom`. */
+import { beforeAll, expect, test, vi } from 'vitest';
+import { testInAll } from '../../inAll.ts';
+import { at, deny, fault, held, item, lock, now, one, record, two } from '../localCluster.ts';
+import {
+  backup,
+  copyOf,
+  exists,
+  folder,
+  part,
+  put,
+  recovering,
+  remove,
+  request,
+  shortArchive,
+  storeCopies,
+  storedData,
+  useLocalArchive,
+} from './localArchive.ts';
+
+useLocalArchive();
+let store: typeof import('../../../tasks/recovery/storeRecoveredData.ts').handler;
+let restoreClone: typeof import('../../../tasks/recovery/restoreClone.ts').handler;
+let storeRecovered: typeof import('../../../tasks/recovery/recoveredData.ts').storeRecovered;
+beforeAll(async () => {
+  ({ handler: store } = await import('../../../tasks/recovery/storeRecoveredData.ts'));
+  ({ handler: restoreClone } = await import('../../../tasks/recovery/restoreClone.ts'));
+  ({ storeRecovered } = await import('../../../tasks/recovery/recoveredData.ts'));
+});
+
+type Objects = Awaited<ReturnType<typeof shortArchive>>;
+const key = `${folder}data.tar.gz`;
+const dormantData = async () => (await item('dormant'))?.data;
+
+/** The log of the first member ends after the archive, and that of the second one before. */
+async function prepare(more: object, items: Record<string, object> = {}): Promise<Objects> {
+  await storeCopies([copyOf(one, 31), copyOf(two, 25)]);
+  await put(storedData().key);
+  await record({ lock, recovering: { ...recovering, members: [one, two], ...more }, ...items });
+  return shortArchive();
+}
+
+const onlySecond = { members: [two] };
+const fromArchive = { member: 'archive', storedAt: at(20), log: [`${folder}log-000000.gz`] };
+const damagedObject = expect.stringMatching(/^log\//);
+test.each<[string, object, object, ((objects: Objects) => unknown)?]>([
+  ['a member if the backup is lost', onlySecond, { member: two }, ({ data }) => remove(data)],
+  ['a member if the archive is damaged', onlySecond, { member: two, damagedObject }, ({ last }) => put(last)],
+  ['the intact part of the archive', { members: [] }, { storedAt: at(10), damagedObject }, ({ last }) => put(last)],
+  ['the archive if the better copy is deleted', {}, fromArchive, () => remove(copyOf(one).key)],
+  [
+    'the archive if the copies are from before the last start',
+    { dormantToken: 1, resumedAt: at(20), startedWith: storedData() },
+    fromArchive,
+  ],
+  ['the archive until a time', { to: at(15), until: 20 }, { member: 'archive', until: 25 }],
+  ['the archive until the entry of a revision', { to: { revision: 22 }, until: 23 }, { member: 'archive', until: 23 }],
+  [
+    'the data of the last start if the archive is older',
+    { members: [], resumedAt: at(21), startedWith: storedData() },
+    { member: 'i-last' },
+  ],
+])('the cluster continues from %s', async (_what, more, expected, change) => {
+  const objects = await prepare(more);
+  await change?.(objects);
+  const report = await store(held);
+  const data = await dormantData();
+  expect([data, exists(key)]).toMatchObject([{ ...expected, key }, true]);
+  expect([report.source, report.to, report.damagedObject]).toEqual([data.member, data.storedAt, data.damagedObject]);
+});
+
+test.each<[object, string]>([
+  [{ members: [] }, 'i-last'],
+  [{}, one],
+  [{ members: [], notLoaded: ['i-last'] }, 'archive'],
+  [{ members: [], to: at(15) }, 'archive'],
+])('with stored data of the last member, the recovery %j chooses %s', async (more, source) => {
+  await prepare(more, { dormant: { token: 1, data: storedData() } });
+  expect(await store(held)).toMatchObject({ source });
+});
+
+test.each<[string, object, Record<string, object>?]>([
+  [`etcd could not load any data (${one}, ${two}, archive)`, { notLoaded: [one, two, 'archive'] }],
+  ['there is no data to restore', { to: at(0) }],
+  [`release that wrote the data of ${one} is unknown`, { from: [copyOf(one, 31, { etcdVersion: null })] }],
+  ['lost the operation lock', {}, { lock: { token: 6 } }],
+])('no data is chosen: %s', async (text, more, items) => {
+  await prepare(more, items);
+  await expect(store(held)).rejects.toThrow(text);
+  expect(await item('dormant')).toBeUndefined();
+});
+
+test.each([
+  ['keeps the chosen data', 1, { source: two }, 1],
+  ['chooses again if etcd has failed twice to load the data', 2, { source: one }, 2],
+])('a repeated task %s', async (_what, notLoaded, report, token) => {
+  await prepare({}, { dormant: { token: 1, notLoaded, data: storedData(key, two) } });
+  expect(await store(held)).toMatchObject({ ...report, stored: [{ member: one }, { member: two }] });
+  expect([(await item('dormant'))?.token, (await item('recovering'))?.chosenAt]).toEqual([token, now]);
+});
+
+async function stored(data: object, more: object = {}) {
+  await put(storedData().key);
+  const about = { ...request, folder, number: 2, laterWrites: 7, newestUntil: at(3_500), who: 'test', why: 'test' };
+  return storeRecovered({ ...about, data: { ...storedData(), ...data }, before: null, ...more });
+}
+
+const before = (resumedAt: string) => ({ token: 1, resumedAt, data: { passesRevisions: 500 } });
+const old = { etcdVersion: '3.1.20', passesRevisions: 30 };
+test.each<[string, object, object, (number | undefined)[]]>([
+  ['3.5', { passesRevisions: 30 }, {}, [2e12, undefined]],
+  ['3.6 whose release cannot be downloaded', { etcdVersion: '3.6.99' }, {}, [2e12, undefined]],
+  ['3.5 with the v2 API', { v2Api: true }, {}, [2e12, 40_007]],
+  ['2.3, whose health checks are writes', { etcdVersion: '2.3.8' }, {}, [undefined, 40_207]],
+  ['3.1 from after the last start', old, { before: before(at(3_499)) }, [undefined, 40_037]],
+  ['3.1 from before the last start', old, { before: before(at(3_501)) }, [undefined, 40_507]],
+  ['3.1 after an undo', old, { before: before(at(3_499)), from: [] }, [undefined, 40_507]],
+])('revisions continue above all that clients have seen: %s', async (_what, data, more, expected) => {
+  if ('before' in more) await record({ dormant: { token: 1 } });
+  const { raisesRevisionsTo, passesRevisions } = await stored(data, more);
+  expect([raisesRevisionsTo, passesRevisions]).toEqual(expected);
+});
+
+test('a changed item `dormant` is accepted only if it has the same data', async () => {
+  for (const data of [storedData(), storedData(key, two)]) {
+    await record({ dormant: { token: 1, data } });
+    await expect(stored({})).rejects.toThrow('changed concurrently');
+  }
+  await record({ dormant: { token: 1, data: storedData(key) } });
+  await stored({});
+  expect(await item('audit#')).toMatchObject({ what: `the cluster continues from the data of i-last until ${at(30)}` });
+});
+
+function clone(source: object) {
+  vi.stubEnv('RESTORE_FROM', JSON.stringify(source));
+  return restoreClone(held);
+}
+const [other, into] = [{ bucket: 'other' }, { into: 'other' }];
+const deleted = { bootstrap: { clusterToken: 'etcd', etcdVersion: '3.4.0' }, deletion: { dormantToken: 0 } };
+
+test.each<[string, Record<string, object>, string, boolean]>([
+  ['the cluster exists', { bootstrap: deleted.bootstrap }, '3.4.0', false],
+  ['foreign members have continued it', { ...deleted, membership: { outside: {} } }, '3.4.0', false],
+  ['it has stored data', { ...deleted, dormant: { token: 1, data: storedData() } }, '3.5.36', true],
+])('restoreFrom changes nothing if %s', async (_what, items, etcdVersion, isRestored) => {
+  await record(items);
+  expect(await clone({})).toEqual({ etcdVersion, isRestored });
+});
+
+test("a clone gets the state of its time, the log's release, and revisions above those of its source", async () => {
+  await backup(10, 1, { ...into, revision: 3e12 + 1, v2Api: true });
+  await part(11, 20, 10, { ...into, etcdVersion: '3.6.99' });
+  expect(await clone({ ...other, to: at(5) })).toEqual({ etcdVersion: '3.6.99', isRestored: true });
+  const data = { key: 'data/restored/4/data.tar.gz', until: 15, raisesRevisionsTo: 4e12, v2Api: false };
+  expect(await dormantData()).toMatchObject(data);
+  expect(await item('recovering')).toMatchObject({ number: 4, token: 0, dormantToken: 0, writes: 0, endedAt: now });
+});
+
+testInAll('a deleted cluster returns with its whole archive, which counts as another recovery', async () => {
+  await record({ ...deleted, lock, recovering: { ...recovering, number: 2 } });
+  await shortArchive();
+  await clone({});
+  const data = await dormantData();
+  expect([data.storedAt, data.until, data.raisesRevisionsTo]).toEqual([at(20), undefined, 3e12]);
+});
+
+test.each<[string, object, () => unknown]>([
+  ['the bucket other in the setting restoreFrom has no backup yet', other, () => {}],
+  [`the archive has no state of ${at(900)}`, { to: at(900) }, () => {}],
+  [`has no backup from ${at(0)} or before`, { to: at(0) }, () => {}],
+  ['denied. If another account owns the bucket', other, () => deny('s3')],
+  [`until ${at(21)}, but lacks a part of the log after ${at(20)}`, {}, () => part(41, 50, 21)],
+  [`set "to": "${at(20)}"`, other, () => shortArchive(into).then(() => part(41, 50, 921, into))],
+])('restoreFrom is refused: %s', async (text, source, change) => {
+  await shortArchive();
+  await change();
+  await expect(clone(source)).rejects.toMatchObject(fault('PreflightFailed', text));
+});
+
+testInAll('a gap in the last 15 minutes of a copy is accepted, since S3 copies in any order', async () => {
+  await shortArchive(into);
+  await part(41, 50, 920, into);
+  expect(await clone(other)).toMatchObject({ isRestored: true });
+});

@@ -1,0 +1,122 @@
+/** TestRestore: what it reports before etcd starts, and what it deletes afterwards. */
+import { mkdirSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, expect, test, vi } from 'vitest';
+import { at, deny, fault, item, localAws, lock, record } from '../localCluster.ts';
+import {
+  archived,
+  backup,
+  exists,
+  folder,
+  part,
+  put,
+  recovering,
+  remove,
+  shortArchive,
+  storedData,
+  useLocalArchive,
+} from './localArchive.ts';
+
+const temporary = useLocalArchive({ RESTORE_DAYS: '2', BACKUP_DAYS: '5' });
+let testRestore: typeof import('../../../tasks/recovery/testRestore.ts').handler;
+let removeExpired: typeof import('../../../tasks/recovery/removeExpired.ts').handler;
+beforeAll(async () => {
+  ({ handler: testRestore } = await import('../../../tasks/recovery/testRestore.ts'));
+  ({ handler: removeExpired } = await import('../../../tasks/recovery/removeExpired.ts'));
+});
+
+/** The test has passed all checks of the archive. */
+const restores = `with the log until ${at(20)} failed`;
+const compared = (seconds: number) => ({ ...archived, checkpoint: { index: 25, at: at(seconds) } });
+test.each<[string, object, string, ((objects: Awaited<ReturnType<typeof shortArchive>>) => unknown)?]>([
+  ['no writes for more than an hour', { ...archived, at: at(-1) }, `has no writes since ${at(-1)}`],
+  ['no writes for an hour', { ...archived, at: at(0) }, restores],
+  ['no members', { ...archived, at: at(-1) }, restores, () => record({ dormant: { token: 1, data: storedData() } })],
+  ['no backup', archived, 'has no backup yet', ({ key }) => remove(key)],
+  [
+    'a newest backup without data',
+    archived,
+    'is missing in the bucket',
+    async () => remove((await backup(20, 11)).data),
+  ],
+  ['a gap in the log', archived, 'lacks the entry 21', ({ last }) => remove(last)],
+  ['a log that has begun again', { ...archived, id: 'later', last: { index: 99 } }, restores],
+  ['a damaged log at the comparison', compared(15), '.gz: incorrect header check', ({ last }) => put(last)],
+  ['a comparison before the first backup', compared(21 - 8 * 3_600), 'has no backup yet'],
+  ['a comparison that is eight hours old', compared(20 - 8 * 3_600), restores],
+])('the restore test of an archive with %s', async (_what, archive, text, change) => {
+  const objects = await shortArchive();
+  await change?.(objects);
+  await record({ archive });
+  await expect(testRestore({})).rejects.toMatchObject(fault('RestoreTestFailed', text));
+  expect(await item('restore-test')).toBeUndefined();
+});
+
+test('a failed restore deletes its folder, and that of an attempt that timed out', async () => {
+  mkdirSync(join(temporary, 'restored-earlier'));
+  await shortArchive();
+  await expect(testRestore({})).rejects.toThrow(restores);
+  expect(readdirSync(temporary).filter((name) => /^(restored|etcd)-/.test(name))).toEqual(['etcd-releases']);
+});
+
+const daysAgo = (days: number) => 3_600 - days * 86_400;
+
+/** The backup from three days ago is the first that the last two days need. */
+async function oldArchive() {
+  const [expired, daily, first] = [
+    await backup(10, daysAgo(6)),
+    await backup(20, daysAgo(4)),
+    await backup(30, daysAgo(3)),
+  ];
+  const [before, after] = [await part(21, 30, daysAgo(3)), await part(31, 40, daysAgo(2.5))];
+  return { expired, before, kept: [daily.key, daily.data, first.key, first.data, after] };
+}
+
+test('expired backups are deleted with their data, and the log before the first needed backup', async () => {
+  const { expired, before, kept } = await oldArchive();
+  expect(await removeExpired({})).toEqual({ backups: 1, parts: 1 });
+  expect([expired.key, expired.data, before, ...kept].filter(exists)).toEqual(kept);
+});
+
+test('the description of a backup stays until its data is deleted', async () => {
+  const { expired } = await oldArchive();
+  deny('s3', /^DELETE .*tar\.gz$/);
+  await expect(removeExpired({})).rejects.toThrow('denied');
+  expect(exists(expired.key)).toBe(true);
+});
+
+test('nothing is deleted during a recovery', async () => {
+  const { expired, before } = await oldArchive();
+  const all = [expired.data, before, await put(`${folder}data.tar.gz`)];
+  await record({ lock });
+  expect([await removeExpired({}), all.filter(exists)]).toEqual([{ backups: 0, parts: 0 }, all]);
+});
+
+test('the deletion stops when a recovery takes the lock', async () => {
+  const { expired, before } = await oldArchive();
+  const { s3 } = localAws.services;
+  const { handle } = s3;
+  vi.spyOn(s3, 'handle').mockImplementationOnce((...call) => record({ lock }).then(() => handle(...call)));
+  await removeExpired({});
+  expect([expired.data, before].map(exists)).toEqual([true, true]);
+});
+
+test.each([
+  [5, 7],
+  [9, 9],
+])('with backups for %i days, the data of replaced members stays for %i days', async (backupDays, days) => {
+  vi.stubEnv('BACKUP_DAYS', String(backupDays));
+  const copy = (seconds: number) => put(`backups/etcd/${at(seconds).replace(/:|\.\d+/g, '')}-recover-i-1.tar.gz`);
+  const copies = [await copy(daysAgo(days) - 1), await copy(daysAgo(days))];
+  expect([await removeExpired({}), copies.map(exists)]).toEqual([{ backups: 0, parts: 0 }, [false, true]]);
+});
+
+test('restored data is deleted unless the record refers to its folder', async () => {
+  const [data, log] = ['data/restored/2/data.tar.gz', 'data/etcd/recovered-3/log-000000.gz'];
+  const kept = [data, 'data/restored/2/log-000000.gz', log, `${folder}data.tar.gz`, storedData().key];
+  const all = [...kept, 'data/restored/1/data.tar.gz', 'data/etcd/recovered-4/data.tar.gz'];
+  for (const key of all) await put(key);
+  await record({ recovering, dormant: { token: 1, data: { ...storedData(data), log: [log] } } });
+  await removeExpired({});
+  expect(all.filter(exists)).toEqual(kept);
+});
