@@ -18,20 +18,21 @@ export const handler: Handler<'removeExpired'> = async () => {
   const bases = await listKeys(`base/${token}/`);
   const first = firstNeeded(bases, nowMs, retention);
   if (first === null) return { backups: 0, parts: 0 };
-  const expired = expiredBases(bases, first, nowMs, retention);
-  for (const { key } of expired) {
+  let backups = 0;
+  for (const { key } of expiredBases(bases, first, nowMs, retention)) {
     if (await isRecovering()) break;
     const { key: data } = await readBase(key);
     // The description goes last, since it names the data.
     await deleteObjects([data]);
     await deleteObjects([key]);
+    backups++;
   }
   // Archives and their parts are listed in the order of time.
   const parts = (await isRecovering())
     ? []
     : await listKeys(`log/${token}/`, { until: (key) => !isExpired(key, first) });
   await deleteObjects(parts);
-  return { backups: expired.length, parts: parts.length };
+  return { backups, parts: parts.length };
 };
 
 /** RecoverCluster may restore the earliest second. */

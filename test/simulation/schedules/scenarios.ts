@@ -1,4 +1,5 @@
 /** The operations that schedules run. Together they start every state machine. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { authorityName, pemsIn } from '../../cluster/authority.ts';
 import { clientIdentity } from '../../cluster/clientIdentity.ts';
 import { agentIdentity } from '../../cluster/instanceFiles.ts';
@@ -96,8 +97,9 @@ const operations = {
     machine: 'RestoreKeys',
     cluster,
     request: { prefix: 'client/', put: true },
-    detours: [refused],
-    calls: 4,
+    story: () => sleep(10_000),
+ detours: [refused, { input: { key: 'client/11', to: { revision: 13 } } }],
+    calls: 6,
   },
   TestRestore: { ...restoreTest, detours: [{ failsAt: ['Restore the newest state'] }], calls: 3 },
 } satisfies Record<string, Scenario>;
@@ -109,6 +111,7 @@ const safety = {
   'safety/allFailAtStart': { ...restoreTest, story: stories.allFailAtStart },
   'safety/leaderDiffers': { ...comparing, story: stories.leaderDiffers },
   'safety/allDiffer': { ...comparing, story: stories.allDiffer },
+  'safety/archiveDiffers': { ...comparing, story: stories.archiveDiffers },
   'safety/capacityReturns': { ...restoreTest, story: stories.capacityReturns },
   'safety/deletionFailed': { ...restoreTest, story: stories.deletionFailed },
   'safety/creationFails': { ...restoreTest, story: stories.creationFails },

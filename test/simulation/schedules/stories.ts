@@ -76,6 +76,16 @@ export const allDiffer: Story = async ({ scene }) => {
   await expectReplaced(scene, []);
 };
 
+/** The members agree with each other, but not with what the archive restores. */
+export const archiveDiffers: Story = async ({ scene }) => {
+  for (const difference of [1, 0]) {
+    for (const host of hostsOf(scene)) setDifference(scene, host, difference);
+    await sleep(30_000);
+    const failure = await execute(scene, 'TestRestore', {});
+    if (difference === 1 && !failure?.includes('its hash')) throw new Error(`TestRestore had to fail: ${failure}`);
+  }
+};
+
 /** The capacity is raised while the members still leave, or while the last one stores its data. */
 export const capacityReturns: Story = ({ scene, random }) =>
   restarting(scene, async () => {

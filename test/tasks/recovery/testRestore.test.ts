@@ -97,7 +97,7 @@ test('the deletion stops when a recovery takes the lock', async () => {
   const { s3 } = localAws.services;
   const { handle } = s3;
   vi.spyOn(s3, 'handle').mockImplementationOnce((...call) => record({ lock }).then(() => handle(...call)));
-  await removeExpired({});
+  expect(await removeExpired({})).toEqual({ backups: 0, parts: 0 });
   expect([expired.data, before].map(exists)).toEqual([true, true]);
 });
 
