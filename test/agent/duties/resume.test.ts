@@ -1,0 +1,151 @@
+/** The instance with the claim puts the stored data in place, and later records that the cluster runs. */
+import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, expect, test, vi } from 'vitest';
+import type { DormantRecord } from '#etcd/dormant.ts';
+import { createDisk } from '../../../agent/duties/disk.ts';
+import { createReports } from '../../../agent/duties/reports.ts';
+import { createResumption, endResumption, type ResumeOptions } from '../../../agent/duties/resume.ts';
+import { layoutBelow } from '../../../agent/host/layout.ts';
+import { NotLoaded } from '../../../agent/host/runAlone.ts';
+import { newFolder } from '../../folders.ts';
+
+afterEach(() => void vi.useRealTimers());
+
+const stored = { key: 'k', member: 'i-old', etcdVersion: '3.5.36' };
+const claim = { instanceId: 'i-1', zone: 'eu-west-1a' };
+
+function instance({ data = {}, dormant = {}, region = 'eu-west-1', wanted = 3, lifecycle = 'InService' } = {}) {
+  const layout = layoutBelow(newFolder());
+  const [disk, reports, noteVoters] = [createDisk(layout), createReports(), vi.fn()];
+  const world = { dormant: { token: 1, data: { ...stored, ...data }, claim, ...dormant } as DormantRecord };
+  const record = {
+    ...{ claimStart: vi.fn(), audit: vi.fn(), readSettings: async () => null },
+    readDormant: async () => world.dormant,
+    readRecovering: vi.fn().mockResolvedValue(null),
+    readLock: async () => ({ token: 1, holder: 'arn:recover' }),
+    replaceDormant: vi.fn(async ({ token }, next) => {
+      if (token === world.dormant.token) world.dormant = { ...next, token: token + 1 };
+      return world.dormant.token === token + 1;
+    }),
+  };
+  const restore = vi.fn(async (_: unknown, { dataDir }: { dataDir: string }) => {
+    mkdirSync(join(dataDir, 'member/wal'), { recursive: true });
+    writeFileSync(join(dataDir, 'member/wal/0.wal'), '');
+  });
+  const instancesIn = vi.fn(() => ({ group: async () => ({ desiredCapacity: wanted }), byId: async () => null }));
+  let nowMs = 0;
+  const options = {
+    ...{ layout, disk, reports, record, restore, instancesIn, notes: { noteVoters }, log: () => {} },
+    identity: { ...claim, address: '10.0.0.1', region, homeRegion: 'eu-west-1' },
+    metadata: { targetLifecycleState: async () => lifecycle },
+    clock: { monotonicMs: () => (nowMs += 5_000), epochMs: () => 0 },
+  } as unknown as ResumeOptions;
+  const resumption = createResumption(options);
+  // This etcd exits at once.
+  const first = { prepareTransport: () => 'plain', clusterToken: 't', firstVersion: '3.4.45', install: () => 'false' };
+  return {
+    ...{ layout, disk, reports, world, record, restore, noteVoters, instancesIn },
+    step: () => resumption.step(first as never),
+    end: (serves = true) => endResumption(options, async () => serves, Number),
+  };
+}
+type Instance = ReturnType<typeof instance>;
+
+test.each([true, undefined])('the stored data becomes that of the only member, with v2Api %s', async (v2Api) => {
+  const { step, layout, disk, record, noteVoters, reports } = instance({ data: { v2Api } });
+  mkdirSync(join(layout.dataDir, 'leftover'), { recursive: true });
+  const spec = (await step())?.spec;
+  const members = [{ name: 'i-1', peerUrl: 'http://10.0.0.1:2380' }];
+  expect([spec, spec?.v2Api]).toMatchObject([{ version: '3.5.36', clusterState: 'existing', members }, v2Api]);
+  expect([disk.member(), disk.owner(), disk.hasMember(), reports.all()]).toEqual([spec, 'i-1', true, []]);
+  expect(record.claimStart).toHaveBeenCalledWith('i-1', disk.claim(), 'eu-west-1a');
+  expect(noteVoters).toHaveBeenCalledWith(['i-1']);
+  expect([readdirSync(layout.dataDir), existsSync(join(layout.dataVolume, 'restore'))]).toEqual([['member'], false]);
+});
+
+test.each<[string, (one: Instance) => unknown]>([
+  ['has stored other data', ({ world }) => (world.dormant = { ...world.dormant, token: 9 })],
+  ['begins to choose other data', ({ record }) => record.readRecovering.mockResolvedValue({ token: 1, folder: 'x/' })],
+])('the data is not used if RecoverCluster %s during the download', async (_, happen) => {
+  const one = instance();
+  one.restore.mockImplementation(async () => void happen(one));
+  expect(await one.step()).toEqual({ spec: null, reason: expect.stringContaining('has chosen other data') });
+  expect([one.record.claimStart.mock.calls, readdirSync(one.layout.dataVolume)]).toEqual([[], []]);
+});
+
+test.each([
+  [new NotLoaded('wal: crc mismatch'), 2],
+  [new NotLoaded('no space left on device'), 1],
+  [new Error('SlowDown'), 1],
+])('only an exit of etcd with enough space counts against the data: %s', async (error, notLoaded) => {
+  const { step, restore, world } = instance({ dormant: { notLoaded: 1 } });
+  restore.mockRejectedValue(error);
+  await step();
+  expect(world.dormant).toEqual({ token: 2, data: stored, notLoaded });
+  for (let count = 0; count < 6; count++) await step();
+  expect(world.dormant).toMatchObject({ token: 3, claim, notLoaded });
+});
+
+test('data that etcd does not load while its revisions are raised is not started', async () => {
+  const { step, world, disk } = instance({ data: { passesRevisions: 5 } });
+  expect(await step()).toEqual({ spec: null, reason: expect.stringContaining('did not load the restored data') });
+  expect([world.dormant.notLoaded, disk.hasMember()]).toEqual([1, false]);
+});
+
+test('if the revisions cannot be raised, the data is restored again, and that is reported for a day', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  const { step, restore, reports, layout } = instance({ data: { raisesRevisionsTo: 900 } });
+  restore.mockImplementationOnce(async (_, { dataDir }) => {
+    mkdirSync(join(dataDir, 'member/wal'), { recursive: true });
+    symlinkSync('missing', join(dataDir, 'member/wal/unreadable.wal'));
+  });
+  await step();
+  expect(readdirSync(join(layout.dataDir, 'member/wal'))).toEqual(['0.wal']);
+  vi.advanceTimersByTime(86_399_999);
+  expect(reports.all()).toMatchObject([{ heading: 'revisions-not-raised' }]);
+  vi.advanceTimersByTime(1);
+  expect(reports.all()).toEqual([]);
+});
+
+test.each([
+  ['is being terminated', { lifecycle: 'Terminated' }, undefined],
+  ['is in another region, while the home region wants a member', { region: 'us-east-1', wanted: 1 }, undefined],
+  ['is in another region, while the home region wants none', { region: 'us-east-1', wanted: 0 }, 0],
+])('the claim of an instance that %s', async (_, given, notLoaded) => {
+  const { step, world } = instance({ ...given, dormant: { claim: undefined } });
+  await step();
+  expect([world.dormant.claim !== undefined, world.dormant.notLoaded]).toEqual([notLoaded === 0, notLoaded]);
+});
+
+test('a claim is taken over from an instance that its own region does not know', async () => {
+  const { step, world, instancesIn } = instance({ dormant: { claim: { instanceId: 'i-2', zone: 'us-east-1a' } } });
+  for (const _ of [1, 2]) await step();
+  expect(world.dormant.claim).toMatchObject(claim);
+  expect(instancesIn).toHaveBeenCalledWith('us-east-1');
+});
+
+test('the cluster counts as resumed once the member with the data serves, also after a lost write', async () => {
+  const { step, end, world, record, layout } = instance();
+  await end();
+  await step();
+  await end(false);
+  record.replaceDormant.mockResolvedValueOnce(false);
+  await end();
+  expect([world.dormant.resumedAt, record.audit.mock.calls]).toEqual([undefined, []]);
+  await end();
+  expect(world.dormant).toEqual({ token: 2, data: stored, claim, resumedAt: '1970-01-01T00:00:00.000Z' });
+  expect([record.audit.mock.calls.length, existsSync(join(layout.dataVolume, 'resuming.json'))]).toEqual([1, false]);
+  expect(await step()).toBeNull();
+});
+
+test.each([{ claim: { instanceId: 'i-2' } }, { resumedAt: 'Monday' }])(
+  'a record with %o is not changed',
+  async (now) => {
+    const { step, end, world, record } = instance();
+    await step();
+    Object.assign(world.dormant, now);
+    await end();
+    expect(record.replaceDormant).not.toHaveBeenCalled();
+  },
+);
