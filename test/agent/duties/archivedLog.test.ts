@@ -1,5 +1,6 @@
 import { mkdirSync, renameSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import type { LeaderProgress } from '../../../agent/duties/archiver.ts';
 import { iso, leader, old, probe, put } from './archivingLeader.ts';
 
 test('a write is stored 2 s after the last round that did not have it, and the record follows', async () => {
@@ -18,7 +19,7 @@ test('a write is stored 2 s after the last round that did not have it, and the r
   await after(10_000);
   await after(1_000, [put(), put()]);
   expect(state()).toEqual([1_000]);
-  await after(500, [probe], { revision: null });
+  await after(500, [probe], { revision: null } satisfies Partial<LeaderProgress>);
   await after(500);
   expect([ranges(), state(), world.archive?.writes]).toEqual([['3-3', '4-6'], [0], 3]);
   expect(parts[1]?.marks).toEqual([
