@@ -1,7 +1,7 @@
 /**
  * Certificates of an instance: requested, renewed at half of their lifetime, and kept if the signer does not respond.
  */
-import { hash } from 'node:crypto';
+import { hash, X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -18,6 +18,8 @@ import { newFolder } from '../../folders.ts';
 import { forAll } from '../../forAll.ts';
 import { createTestAuthority, type TestAuthority } from '../../tasks/certificates/testAuthority.ts';
 
+type Answer = { certificates: Record<string, unknown>; trusted: string[] };
+
 const dayMs = 86_400_000;
 let folder: string;
 let authority: TestAuthority;
@@ -26,6 +28,8 @@ let requests: CertificateRequest[];
 let refuses: CertificateRefusal | null;
 /** Setting of the signer. */
 let domain: string;
+/** Changes the signer's answer. */
+let changed: (answer: Answer) => object;
 
 beforeEach(async () => {
   folder = newFolder();
@@ -33,6 +37,7 @@ beforeEach(async () => {
   nowMs = Date.now();
   requests = [];
   refuses = null;
+  changed = (answer) => answer;
   domain = 'etcd.etcd.internal';
 });
 
@@ -64,7 +69,7 @@ async function answerTo({ keys }: CertificateRequest): Promise<object> {
       return [use, { certificate, serial: use, notBefore: '', notAfter: '' }] as const;
     }),
   );
-  return { certificates: Object.fromEntries(issued), trusted: [authority.certificate] };
+  return changed({ certificates: Object.fromEntries(issued), trusted: [authority.certificate] });
 }
 
 test('certificates are renewed when the hosted zone changes, and only once', async () => {
@@ -161,6 +166,35 @@ test('an agent requests certificates again after an interrupted write', async ()
   await certificates().ensure();
   rmSync(join(folder, 'tls', 'peer.crt'));
   expect(await certificates().ensure()).toBe(true);
+});
+
+test('an incomplete answer is an error, and leaves certificates of two issuers that are both trusted', async () => {
+  const own = certificates();
+  expect(() => own.serverSerial()).toThrow('no server certificate');
+  await own.ensure();
+  const previous = authority.certificate;
+  const print = (pem: string) => hash('sha256', new X509Certificate(pem).raw);
+  expect(own.onDisk()).toMatchObject({ issuer: print(previous), serials: { 0: own.serverSerial(), length: 3 } });
+  const endsAtMs = own.endsAtMs() ?? 0;
+  authority = await createTestAuthority();
+  nowMs += dayMs;
+  changed = ({ certificates: { server }, trusted }) => ({ certificates: { server }, trusted: [...trusted, previous] });
+  await expect(own.renew()).rejects.toThrow('returned no certificate for peer');
+  expect(own.onDisk()).toMatchObject({ issuer: '', trusted: [previous, authority.certificate].map(print).sort() });
+  // The certificate that ends first decides.
+  expect(own.endsAtMs()).toBe(endsAtMs);
+  nowMs = endsAtMs - 1;
+  refuses = { refused: 'failed', why: 'the key is disabled' };
+  expect(await own.ensure()).toBe(false);
+  nowMs = endsAtMs;
+  await expect(own.ensure()).rejects.toThrow('the key is disabled');
+});
+
+test.each(['client.crt', 'client.key', 'trusted.crt'])('the agent has no identity without %s', async (name) => {
+  const own = certificates();
+  await own.ensure();
+  rmSync(join(folder, 'tls', name));
+  expect(() => own.identity()).toThrow('no client certificate');
 });
 
 test('renewal is due from exactly half of the lifetime on', () => {

@@ -145,9 +145,11 @@ describe('the records', () => {
     await dns.reconcile(facts(true, true, true));
     await dns.reconcile(facts(true, true, true));
     calls = [];
+    now += 9_999;
     await dns.reconcile(facts(true, true, true));
     expect(calls).toEqual([]);
     expect((await dns.reconcile(facts(true, false, true))).verdict).toBe('changed');
+    expect(audited[1]?.after).not.toHaveProperty(['i-00000000.etcd.etcd.internal. A']);
     expect(storedRecords()['_etcd-client._tcp SRV']).toHaveLength(2);
     expect(storedRecords()['_etcd-server._tcp SRV']).toHaveLength(3);
   });
@@ -317,6 +319,24 @@ describe('records stay unchanged', () => {
       expect((await dns.reconcile(facts(true))).verdict).toBe('changed');
     },
   );
+
+  test('after other errors for 2 s, then twice as long up to a minute, and for 2 s again after a success', async () => {
+    const retryIn = async (isBroken: boolean) => {
+      broken = () => (isBroken ? error('AccessDenied', 403) : null);
+      const { reason } = await dns.reconcile(facts(true));
+      const seconds = Number(/Route 53 failed .*next retry in (\d+) s$/.exec(reason)?.[1] ?? 0);
+      now += seconds * 1_000;
+      return seconds;
+    };
+    const seconds: number[] = [];
+    for (let round = 0; round < 8; round++) seconds.push(await retryIn(round !== 6));
+    expect(seconds).toEqual([2, 4, 8, 16, 32, 60, 0, 2]);
+  });
+
+  test('without members, which is logged once', async () => {
+    for (const _ of [1, 2]) expect((await dns.reconcile(facts())).verdict).toBe('unknown');
+    expect([calls, logged]).toEqual([[], ['dns unknown']]);
+  });
 
   test('if the batch is rejected, and the next round reads again', async () => {
     broken = (method) => (method === 'POST' ? { status: 400, body: refusal } : null);

@@ -14,6 +14,8 @@ let isAwsDown: boolean;
 let lastAt: string | null;
 let changes: Partial<Record<string, Partial<KnownMember>>>;
 let done: string[];
+let audited: string[];
+let version: string;
 let rounds: Map<string, () => Promise<void>>;
 
 const members = () =>
@@ -25,14 +27,14 @@ const readClusterView = async (): Promise<ClusterView> =>
         seen: {
           members: members(),
           leaderId: `id-${leader}`,
-          peers: names.map((address) => ({ address, version: '3.5.36', healthy: true })),
+          peers: names.map((address) => ({ address, version, healthy: true })),
         } as never,
       };
 
 function watchOf(instanceId: string): () => Promise<void> {
   const membership = ({ address }: { address: string }) => ({
     async moveLeader(id: string) {
-      if (address !== leader) throw new Error('etcdserver: not leader');
+      if (address !== leader || id === 'unreachable') throw new Error('etcdserver: not leader');
       done.push(`${address} to ${id}`);
       leader = id.replace('id-', '');
     },
@@ -42,7 +44,7 @@ function watchOf(instanceId: string): () => Promise<void> {
     record: {
       readDuties: async () => lastAt && { at: lastAt },
       relieve: async (name: string) => void done.push(`${name} relieved`),
-      audit: async () => undefined,
+      audit: async ({ what, why }: Record<string, string>) => void audited.push(`${what}: ${why}`),
     },
     readClusterView,
     log: () => undefined,
@@ -54,6 +56,7 @@ function watchOf(instanceId: string): () => Promise<void> {
 
 beforeEach(() => {
   [nowMs, leader, working, isAwsDown, lastAt, changes, done] = [0, 'i-a', [...names], false, null, {}, []];
+  [audited, version] = [[], '3.3.0'];
   rounds = new Map(names.map((name) => [name, watchOf(name)]));
 });
 
@@ -71,8 +74,11 @@ test('one other member takes over after 3 minutes, and keeps the leadership', as
   working = ['i-b', 'i-c'];
   await pass(2.5);
   expect(done).toEqual([]);
+  await pass(0.5);
+  expect(done).toHaveLength(2);
   await pass(60);
   expect(done).toEqual(['i-a relieved', 'i-a to id-i-b']);
+  expect(audited).toEqual([expect.stringMatching(/^leadership moved to i-b: the agent of i-a .* for 3 minutes/)]);
 });
 
 test('a leader whose agent hangs since the creation of the cluster is replaced, too', async () => {
@@ -86,6 +92,35 @@ test('a leader that this cluster did not start is replaced, since it has no agen
   working = ['i-b', 'i-c'];
   await pass(5);
   expect(done).toEqual(['i-a relieved', 'i-a to id-i-b']);
+  expect(audited).toEqual([expect.stringContaining('i-a leads, but has no agent')]);
+});
+
+test('a takeover that etcd rejects is not audited, and is tried again after another 3 minutes', async () => {
+  changes = { 'i-b': { id: 'unreachable' } };
+  working = ['i-b'];
+  await pass(8);
+  expect([done, audited]).toEqual([['i-a relieved', 'i-a relieved'], []]);
+});
+
+test.each<[string, () => unknown]>([
+  ['before 3.3', () => (version = '3.2.32')],
+  ['that does not answer', () => (changes = { 'i-a': { peerUrls: [] } })],
+  ['that is not listed', () => (leader = 'i-z')],
+  ['by an instance that is no member', () => (changes = { 'i-b': { name: '' } })],
+])('the leadership is not taken from a leader %s', async (_, change) => {
+  change();
+  working = ['i-b'];
+  await pass(10);
+  expect(done).toEqual([]);
+});
+
+test('the 3 minutes start again after AWS did not answer', async () => {
+  working = ['i-b'];
+  for (const down of [false, true, false]) {
+    isAwsDown = down;
+    await pass(2);
+  }
+  expect(done).toEqual([]);
 });
 
 test('no member takes over because AWS did not answer any agent', async () => {

@@ -1,12 +1,12 @@
 /**
  * A leader with a slow disk: the agents measure it, move the leadership and report it, and no other rule moves it back.
  */
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Latencies } from '#etcd/latency.ts';
 import { relievedForMs } from '#etcd/leadership.ts';
 import type { ClusterView } from '../../../agent/duties/clusterView.ts';
 import { createDiskWatch, type DiskWatch } from '../../../agent/duties/diskWatch.ts';
-import { createLeadership, type Leadership } from '../../../agent/duties/leadership.ts';
+import { createLeadership, type Leadership, type LeadershipOptions } from '../../../agent/duties/leadership.ts';
 import type { Observation } from '../../../agent/duties/observe.ts';
 import { createReports, type Reports } from '../../../agent/duties/reports.ts';
 
@@ -24,6 +24,9 @@ let disks: Record<Name, number | null>;
 /** Cumulative histogram, as etcd reports it. */
 let synced: Record<Name, Map<number, number>>;
 let unhealthy: Name[];
+/** Members that etcd does not move the leadership to. */
+let unreachable: string[];
+let audited: string[];
 let agents: Record<Name, { watch: DiskWatch; leadership: Leadership; reports: Reports }>;
 
 const listed = (name: Name) => ({ id: name, name: `i-${name}`, peerUrls: [`http://${name}:2380`], isLearner: false });
@@ -57,7 +60,7 @@ function sync(name: Name): void {
     if (takenMs <= bound) synced[name].set(bound, (synced[name].get(bound) ?? 0) + 5);
 }
 
-function agentOf(name: Name) {
+function agentOf(name: Name, more: Partial<LeadershipOptions> = {}) {
   const clock = { monotonicMs: () => nowMs, epochMs: () => nowMs, sleep: async () => undefined };
   const reports = createReports();
   const latencies = async (address: string) =>
@@ -70,16 +73,21 @@ function agentOf(name: Name) {
   });
   const moveLeader = async (to: string) => {
     moves.push(`${leader} to ${to}`);
+    if (unreachable.includes(to)) throw new Error('etcdserver: request timed out');
     leader = to as Name;
   };
   const leadership = createLeadership({
     identity: { address: name, instanceId: `i-${name}` },
-    record: { audit: async () => undefined, relieve: async () => void Object.assign(relievedAtMs, { [name]: nowMs }) },
+    record: {
+      audit: async ({ what }) => void audited.push(what),
+      relieve: async () => void Object.assign(relievedAtMs, { [name]: nowMs }),
+    },
     readClusterView,
     log: () => undefined,
     reports,
     etcd: { membership: () => ({ moveLeader }) } as never,
     clock,
+    ...more,
   });
   return { watch, leadership, reports };
 }
@@ -91,12 +99,12 @@ beforeEach(() => {
   relievedAtMs = {};
   disks = { a: 4, b: 4, c: 4 };
   synced = { a: new Map(), b: new Map(), c: new Map() };
-  unhealthy = [];
+  [unhealthy, unreachable, audited] = [[], [], []];
   agents = { a: agentOf('a'), b: agentOf('b'), c: agentOf('c') };
 });
 
 /** Each agent runs a round every five seconds. */
-async function pass(seconds: number): Promise<void> {
+async function pass(seconds: number, isKnown = true): Promise<void> {
   for (const endMs = nowMs + seconds * 1_000; nowMs < endMs; ) {
     nowMs += 5_000;
     for (const name of names) sync(name);
@@ -105,7 +113,7 @@ async function pass(seconds: number): Promise<void> {
       await agents[name].leadership.round({
         observation: observationOf(name),
         disk,
-        known: (await readClusterView()).seen,
+        known: isKnown ? (await readClusterView()).seen : null,
       });
     }
   }
@@ -147,6 +155,30 @@ describe('a leader whose disk takes 700 ms', () => {
     expect(moves).toEqual(['a to b', 'b to a']);
   });
 
+  test('tries each member in its own list, 15 s apart, if neither the cluster nor the record answers', async () => {
+    const audit = async ({ what }: { what: string }) => void audited.push(what);
+    const record = { audit, relieve: () => Promise.reject(new Error('throttled')) };
+    agents.a = agentOf('a', { record, readClusterView: async () => ({ seen: null, reason: 'no answer' }) });
+    unreachable = ['b'];
+    await pass(30, false);
+    expect([moves, audited]).toEqual([['a to b'], []]);
+    expect(reportsOf('a')).toEqual([expect.stringContaining('it is the leader')]);
+    await pass(5, false);
+    expect([moves, audited]).toEqual([['a to b', 'a to c'], ['leadership moved to i-c']]);
+  });
+
+  test('reads the cluster only while it is slow, or knows of two regions', async () => {
+    const read = vi.fn(readClusterView);
+    agents.a = agentOf('a', { readClusterView: read });
+    unreachable = ['c'];
+    await pass(15, false);
+    expect(read).toHaveBeenCalledTimes(0);
+    await pass(5, false);
+    disks.a = 4;
+    await pass(5, false);
+    expect([moves, read.mock.calls.length]).toEqual([['a to c'], 2]);
+  });
+
   test('stays the leader if all disks are equally slow', async () => {
     disks = { a: 700, b: 700, c: 700 };
     await pass(120);
@@ -167,4 +199,18 @@ test('a follower with a slow disk is reported, and the leader stays', async () =
   await pass(30);
   expect(moves).toEqual([]);
   expect(reportsOf('b')).toEqual([expect.stringContaining('the disk of i-b is slow')]);
+});
+
+test('a leader outside the region of the quorum moves after 30 s in a row, and is not relieved', async () => {
+  for (const [name, seconds] of [
+    ['b', 25],
+    ['a', 5],
+    ['b', 30],
+  ] as const) {
+    leader = name;
+    await pass(seconds);
+  }
+  expect(moves).toEqual([]);
+  await pass(5);
+  expect([moves, relievedAtMs]).toEqual([['b to a'], {}]);
 });

@@ -1,11 +1,15 @@
-import { beforeEach, expect, test } from 'vitest';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, expect, test, vi } from 'vitest';
 import type { Aws } from '../../../agent/clients/aws/aws.ts';
 import { AwsCallError } from '../../../agent/clients/aws/awsErrors.ts';
-import { createMetrics, type Metrics } from '../../../agent/duties/metrics.ts';
+import { createMetrics, keepPublishing, type Metrics } from '../../../agent/duties/metrics.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { newFolder } from '../../folders.ts';
 import { quietAgent } from '../description.ts';
+import { knownMember } from '../etcd/members.ts';
+import { useTimersWithSleep } from '../timersWithSleep.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -43,9 +47,9 @@ beforeEach(() => {
   };
 });
 
-function start(): Metrics {
+function start(more: object = {}): Metrics {
   const aws = {
-    nowMs: Date.now,
+    nowMs: () => 600_000,
     async call(_service: string, target: string, input: Fields) {
       called.push({ target: target.split('.').at(-1) ?? '', input });
       const answer = answers.shift() ?? null;
@@ -64,6 +68,7 @@ function start(): Metrics {
     },
     log: (event, fields = {}) => void (event === 'metrics' && records.push(fields)),
     describe: async () => description,
+    ...more,
   });
 }
 
@@ -149,4 +154,51 @@ test('an agent that has left publishes nothing', async () => {
   description = { ...description, phase: 'left' };
   await start().publish();
   expect(records).toEqual([]);
+});
+
+test('the lifetime of the certificates is reported in seconds, also if the disk is full', async () => {
+  mkdirSync(join(layoutBelow(root).state, 'starts.json.new'), { recursive: true });
+  description = { ...description, member: null, tls: { endsAt: '1970-01-01T00:11:00Z' } };
+  await start().publish();
+  expect(last()).toMatchObject({ CertificateLifeLeft: 60, IsLeader: 0 });
+});
+
+const fails = () => Promise.reject(new Error('throttled'));
+const findings = [{ kind: 'deadMember', text: 'i-2 is dead' }];
+test.each<[string, object, object, Fields]>([
+  [
+    'what its duties have found',
+    { housekeeping: { paused: null, findings }, dns: { verdict: 'notOurs' }, data: { odd: [1], split: [2, 3] } },
+    {},
+    { MembersWanted: 3, DeadMembers: 1, DnsNotOurs: 1, DifferingMembers: 3, LockHeld: 0, RestoreUntestedFor: 600 },
+  ],
+  [
+    'the last restore test and a held lock',
+    { restoreTestedAt: '1970-01-01T00:09:00Z' },
+    { readLock: async () => ({ holder: 'upgrade-1' }) },
+    { RestoreUntestedFor: 60, LockHeld: 1 },
+  ],
+  [
+    'no value that is unknown',
+    { housekeeping: { paused: 'the lock is held', findings } },
+    { readLock: fails, readBootstrap: fails },
+    { Voters: 1, DeadMembers: undefined, LockHeld: undefined, RestoreUntestedFor: undefined, NoSpaceAlarms: undefined },
+  ],
+])('the leader publishes %s for the cluster', async (_, described, reads, expected) => {
+  description = { ...description, member: { isLeader: true }, ...described } as Description;
+  const seen = { members: [knownMember('i-1')], regions: [{ wanted: 3 }], peers: [] };
+  const readBootstrap = async () => ({ createdAt: '1970-01-01T00:00:00Z' });
+  const record = { readSettings: async () => null, readLock: async () => null, readBootstrap, ...reads };
+  const readClusterView = async () => ({ seen });
+  await start({ identity: { ...identity, address: '127.0.0.1:1' }, record, readClusterView }).publish();
+  expect(records.map(({ Member }) => Member)).toEqual(['i-00000001', undefined]);
+  expect(Object.fromEntries(Object.keys(expected).map((name) => [name, last()[name]]))).toEqual(expected);
+});
+
+test('the agent publishes after 5 s and then in the middle of each minute, also after failures', async () => {
+  useTimersWithSleep();
+  const atMs: number[] = [];
+  keepPublishing({ saw: () => {}, publish: fails }, () => atMs.push(Date.now()));
+  await vi.advanceTimersByTimeAsync(100_000);
+  expect(atMs).toEqual([5_000, 30_000, 90_000]);
 });

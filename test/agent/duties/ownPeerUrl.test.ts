@@ -1,5 +1,5 @@
 /** Repairs a member's peer URL after its agent stopped in the middle of a transport change. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { type OwnPeerUrlOptions, peerUrlFits } from '../../../agent/duties/ownPeerUrl.ts';
 import { freeTurns } from './freeTurns.ts';
 
@@ -8,9 +8,11 @@ interface World {
   readonly tls?: boolean;
   readonly lock?: string;
   readonly silent?: boolean;
+  readonly healthy?: boolean;
+  readonly more?: object;
 }
 
-function agent({ listed = 'http://10.0.0.1:2380', tls = false, lock, silent = false }: World) {
+function agent({ listed = 'http://10.0.0.1:2380', tls = false, lock, silent = false, healthy = true, more }: World) {
   const updates: unknown[] = [];
   const spec = { version: '3.5.36', address: '10.0.0.1', ...(tls && { tls: {} }) };
   const seen = {
@@ -18,7 +20,7 @@ function agent({ listed = 'http://10.0.0.1:2380', tls = false, lock, silent = fa
       { id: 'a', peerUrls: [listed] },
       { id: 'b', peerUrls: ['http://10.0.0.2:2380'] },
     ],
-    peers: [{ address: '10.0.0.2', version: '3.5.36', healthy: true }],
+    peers: [{ address: '10.0.0.2', version: '3.5.36', healthy }],
   };
   const options = {
     identity: { instanceId: 'i-1', address: '10.0.0.1' },
@@ -32,6 +34,7 @@ function agent({ listed = 'http://10.0.0.1:2380', tls = false, lock, silent = fa
         update: async (id: string, url: string) => void updates.push([address, id, url]),
       }),
     },
+    ...more,
   } as unknown as OwnPeerUrlOptions;
   return { options, updates };
 }
@@ -48,13 +51,27 @@ describe('the peer URL of a member', () => {
 
   test('that changed before the member restarted is restored through another member', async () => {
     const { options, updates } = agent({ listed: 'https://10.0.0.1:2380' });
+    const audit = vi.spyOn(options.record, 'audit');
     expect(await peerUrlFits(options)).toBe(true);
     expect(updates).toEqual([['10.0.0.2', 'a', 'http://10.0.0.1:2380']]);
+    expect(audit.mock.calls).toMatchObject([[{ what: 'peer URL of i-1 corrected', after: 'http://10.0.0.1:2380' }]]);
+  });
+
+  test('stays unchanged after the turn has expired', async () => {
+    const turns = freeTurns({ check: () => expect.fail('the turn has expired') });
+    const { options, updates } = agent({ listed: 'https://10.0.0.1:2380', more: { turns } });
+    await expect(peerUrlFits(options)).rejects.toThrow('the turn has expired');
+    expect(updates).toEqual([]);
   });
 
   test.each<[string, World]>([
     ['while an operation, which will complete it, holds the lock', { lock: 'an execution' }],
     ['while no member responds', { silent: true }],
+    ['while no member is healthy', { healthy: false }],
+    ['while the member is not listed', { listed: 'http://10.0.0.9:2380' }],
+    ['while the disk has no member', { more: { disk: { member: () => null } } }],
+    ['while the lock cannot be read', { more: { record: { readLock: () => Promise.reject(new Error('throttled')) } } }],
+    ['while another agent has the turn', { more: { turns: { take: async () => ({ busy: 'i-2 has the turn' }) } } }],
   ])('stays unchanged %s, and is checked again', async (_what, world) => {
     const { options, updates } = agent({ listed: 'https://10.0.0.1:2380', ...world });
     expect(await peerUrlFits(options)).toBe(false);

@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { MemberSpec } from '#etcd/arguments.ts';
+import type { KnownMember } from '#etcd/knownMembers.ts';
 import type { ClusterView } from '../../../agent/duties/clusterView.ts';
 import {
   nextStep,
@@ -9,6 +10,7 @@ import {
 import type { Tuning } from '../../../agent/duties/tuning.ts';
 import type { EtcdCommand } from '../../../agent/host/etcdProcess.ts';
 import { knownMember } from '../etcd/members.ts';
+import { resultAfter, useTimersWithSleep } from '../timersWithSleep.ts';
 import { freeTurns } from './freeTurns.ts';
 
 const viewOf = (size: number): ClusterView => {
@@ -24,6 +26,77 @@ test('a changed setting stops no second member while one is down', () => {
 test('with the alarm NOSPACE, a higher quota is applied although a member is down, if the others are a quorum', () => {
   expect(step(5, 'NOSPACE')).toEqual({ action: 'restart' });
   expect(step(3, 'NOSPACE')).toEqual({ action: 'wait', reason: 'the other members are no quorum' });
+});
+
+const [down, learner, foreign] = [{ healthy: false }, { isLearner: true }, { foreign: true }];
+test.each<[string, Partial<KnownMember>[], object, object?]>([
+  ['a leader hands over to the healthy voters', [{}, {}, {}, learner], { to: [{ name: 'i-1' }, { name: 'i-2' }] }],
+  ['a leader hands over from 3.3.0 on', [{}, {}, {}], { action: 'handOver' }, { version: '3.3.0' }],
+  ['a leader before 3.3 restarts', [{}, {}, {}], { action: 'restart' }, { version: '3.2.32' }],
+  ['a follower restarts', [{}, {}, {}], { action: 'restart' }, { leaderId: 'id-i-1' }],
+  ['the only voter restarts although a learner is down', [{}, { ...learner, ...down }], { action: 'restart' }],
+  ['an unhealthy member does not wait for itself', [down, {}, {}], { action: 'handOver' }],
+  ['a foreign voter that is down is not waited for', [{}, {}, {}, {}, { ...foreign, ...down }], { action: 'handOver' }],
+  ['one of two voters waits', [{}, {}], { reason: 'the other members are no quorum' }],
+  ['a voter that has not started is waited for', [{}, {}, { name: '', ...down }], { reason: 'id-i-2 is not healthy' }],
+  ['an instance without a member waits', [{ name: 'i-9' }], { reason: 'this instance is not a member yet' }],
+])('%s', (_, changes, expected, more = {}) => {
+  const members = changes.map((change, index) => knownMember(`i-${index}`, change));
+  const view = { seen: { members, leaderId: 'id-i-0', version: '3.5.36', ...more } } as unknown as ClusterView;
+  expect(nextStep(view, 'i-0', false, [])).toMatchObject(expected);
+});
+
+describe('a member of three', () => {
+  const members = ['i-0', 'i-1', 'i-2'].map((name) => knownMember(name));
+  const seen = { members, leaderId: 'id-i-0', version: '3.5.36' };
+  const usual = {
+    view: { seen } as object,
+    ...{ pid: 7 as number | null, stale: false, elections: false, lockedFromMs: 1e9, healthyFromMs: 0 },
+  };
+
+  /** @returns what happened at which second, and why there was no restart */
+  async function restart(changes: Partial<typeof usual>): Promise<(string | null)[]> {
+    useTimersWithSleep();
+    const { view, pid, stale, elections, lockedFromMs, healthyFromMs } = { ...usual, ...changes };
+    const done: string[] = [];
+    const note = (what: string) => async () => void done.push(`${what} ${Date.now() / 1_000}`);
+    const readLock = async () => (Date.now() >= lockedFromMs ? { holder: 'upgrade-1', purpose: 'Upgrade' } : null);
+    const options = {
+      identity: { instanceId: 'i-0' },
+      disk: { member: () => null },
+      record: { readLock, audit: async () => {} },
+      aws: { nowMs: () => 0 },
+      turns: freeTurns(),
+      log: () => {},
+      readClusterView: async () => view,
+      observe: async () => ({ seen: { alarms: [], readAndWrite: { ok: Date.now() >= healthyFromMs } } }),
+      supervisor: { pid, restart: note('restart') },
+      drain: () => note('drain')().then(() => 2_000),
+      undrain: note('undrain'),
+      membership: () => ({ moveLeader: note('hand over') }),
+      uptimeSeconds: async () => 60,
+      isStale: () => stale,
+    } as unknown as RestartForSettingsOptions;
+    let isRead = false;
+    const tuning = { refresh: async () => (isRead = true), isPending: () => isRead, changesElections: () => elections };
+    const reason = await resultAfter(400_000, restartForSettings(tuning as unknown as Tuning, options));
+    return [...done, reason];
+  }
+
+  const restarted = ['drain 0', 'hand over 2', 'restart 2'];
+  const locked = 'upgrade-1 holds the lock (Upgrade)';
+  const view = { seen: null, reason: 'no leader', leaderless: true };
+  test.each<[string, Partial<typeof usual>, (string | null)[]]>([
+    ['returns to DNS once it is healthy', { healthyFromMs: 60_000 }, [...restarted, 'undrain 60', null]],
+    ['waits 10 s and 5 minutes for its health', { healthyFromMs: 1e9 }, [...restarted, 'undrain 312', null]],
+    ['is not drained under the lock', { lockedFromMs: 0 }, [locked]],
+    ['does not stop if the lock is taken while it is drained', { lockedFromMs: 1 }, ['drain 0', 'undrain 2', locked]],
+    ['restarts without a leader for another election timeout', { view, elections: true }, ['restart 0', null]],
+    ['restarts without a leader for certificates', { view, stale: true }, ['restart 0', null]],
+    ['does not restart without a leader for other settings', { view }, ['no leader']],
+    ['does not restart without a leader if etcd is down', { view, stale: true, pid: null }, ['no leader']],
+    ['does not restart while the leader is only unknown', { view: { seen: null, reason: '?' }, stale: true }, ['?']],
+  ])('%s', async (_, changes, expected) => expect(await restart(changes)).toEqual(expected));
 });
 
 describe('an only member', () => {

@@ -1,7 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Observation } from '../../../agent/duties/observe.ts';
 import { shareObservations } from '../../../agent/duties/shareObservations.ts';
+import { resultAfter, useTimersWithSleep } from '../timersWithSleep.ts';
+
+beforeEach(useTimersWithSleep);
 
 const seenOf = (pid: number | null) => ({ pid }) as Observation;
 
@@ -30,7 +33,7 @@ describe('an observation', () => {
     pid = null;
     expect(await shared.within(0)).toEqual(seenOf(null));
     pid = 2;
-    expect(await shared.within(0)).toEqual(seenOf(2));
+    expect(await resultAfter(50, shared.within(0))).toEqual(seenOf(2));
   });
 
   test('that takes long leaves the last one to callers that cannot wait', async () => {
@@ -43,9 +46,24 @@ describe('an observation', () => {
       () => 1,
     );
     await shared.fresh();
-    await sleep(1_100);
-    expect(await shared.within(0)).toEqual(seenOf(1));
+    vi.advanceTimersByTime(1_100);
+    expect(await resultAfter(0, shared.within(0))).toEqual(seenOf(1));
     expect(looks).toBe(2);
+  });
+
+  test.each([
+    ['duties', 'fresh', 500],
+    ['the status', 'within', 1_000],
+  ] as const)('serves %s (%s) for %i ms', async (_, how, ms) => {
+    const observe = vi.fn(async () => seenOf(1));
+    const shared = shareObservations(observe, () => 1);
+    const counts: number[] = [];
+    for (const waitMs of [7_000, ms, 1]) {
+      vi.advanceTimersByTime(waitMs);
+      await shared[how](10);
+      counts.push(observe.mock.calls.length);
+    }
+    expect(counts).toEqual([1, 1, 2]);
   });
 
   test('expires by the monotonic clock, not by the machine’s date', async () => {
@@ -77,7 +95,7 @@ describe('an observation', () => {
       () => 1,
     );
     await expect(shared.fresh()).rejects.toThrow('etcd is gone');
-    await sleep(600);
+    vi.advanceTimersByTime(600);
     expect(await shared.fresh()).toEqual(seenOf(1));
   });
 });

@@ -3,7 +3,7 @@ import type { Server } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import fc from 'fast-check';
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import { startStatus } from '../../../agent/duties/status.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { ownAddress } from '../../loopback.ts';
@@ -35,6 +35,22 @@ describe('the status endpoint', () => {
     expect(await answered(address, 'GET /status HTTP/1.1', `Host: ${address}:2378`)).toBe(200);
     expect(await answered(address, 'GET /health HTTP/1.1', `Host: ${address}:2378`)).toBe(200);
     expect(await answered(address, 'GET /other HTTP/1.1', `Host: ${address}:2378`)).toBe(404);
+  });
+
+  test('reports an unhealthy member with 503 only at /health, and a failure with 500', async () => {
+    const health = { verdict: 'unhealthy' };
+    const describeAgent = vi.fn(async () => ({ health }) as Description);
+    server = await startStatus(address, describeAgent);
+    const get = async (path: string, method = 'GET') => {
+      const response = await fetch(`http://${address}:2378${path}`, { method });
+      return [response.status, (await response.text()).trim()];
+    };
+    expect(await get('/health')).toEqual([503, JSON.stringify(health)]);
+    expect(await get('/status')).toEqual([200, JSON.stringify({ health })]);
+    expect(await get('/status', 'POST')).toEqual([404, 'GET /status or GET /health']);
+    describeAgent.mockRejectedValue(new Error('no metadata'));
+    expect(await get('/health')).toEqual([500, 'no metadata']);
+    await expect(startStatus(address, describeAgent)).rejects.toThrow('EADDRINUSE');
   });
 
   test('rejects every other Host header', async () => {

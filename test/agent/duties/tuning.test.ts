@@ -1,9 +1,9 @@
-/** A lower quota than the size of the database. */
+/** The settings that etcd starts with, above all a lower quota than the size of the database. */
 import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { createReports } from '../../../agent/duties/reports.ts';
 import { createTuning, type Tuning, type TuningOptions } from '../../../agent/duties/tuning.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
@@ -25,6 +25,7 @@ let answers: boolean;
 let isDown: boolean;
 let layout: ReturnType<typeof layoutBelow>;
 let tuning: Tuning;
+let options: TuningOptions;
 const reports = createReports();
 beforeEach(() => {
   [quotaMiB, answers, databaseMiB] = [4096, true, 1900];
@@ -34,14 +35,15 @@ beforeEach(() => {
   const peers = () => [
     { address: `127.0.0.1:${(etcd.address() as AddressInfo).port}`, version: '3.5.36', healthy: true },
   ];
-  tuning = createTuning({
+  options = {
     layout,
     record: { readSettings: async () => ({ quotaMiB, compactionHours: 0, regions: [] }), readTiming: async () => null },
     readClusterView: async () => ({ seen: answers ? { peers: peers(), members: [{ healthy: !isDown }] } : null }),
     reports,
     log: () => {},
     versionOf: () => '3.5.36',
-  } as unknown as TuningOptions);
+  } as unknown as TuningOptions;
+  tuning = createTuning(options);
 });
 
 const start = () => tuning.applied({ binary: 'etcd', arguments: [], dataDir: '/data' }).arguments;
@@ -90,4 +92,61 @@ test('the first member uses the configured quota', async () => {
   await tuning.refresh();
   expect(start()).toEqual([flag(4096)]);
   expect(reports.all()).toEqual([]);
+});
+
+/** Starts another agent on the same disk. */
+function nextAgent(record: object, more: object = {}): void {
+  tuning = createTuning({ ...options, record: { ...options.record, ...record }, ...more });
+}
+
+test('a quota that is not lower needs no answer of the members, and a lower one needs the size of each', async () => {
+  await tuning.refresh();
+  start();
+  const peers = [{ address: '127.0.0.1:1', version: '3.5.36', healthy: true }];
+  const readClusterView = vi.fn(async () => ({ seen: { peers, members: [{ healthy: true }] } }));
+  nextAgent({}, { readClusterView });
+  await tuning.refresh();
+  expect(readClusterView).not.toHaveBeenCalled();
+  for (const [wanted, used] of [
+    [2048, 4096],
+    [8192, 8192],
+  ] as const) {
+    quotaMiB = wanted;
+    await tuning.refresh();
+    expect(start()).toEqual([flag(used)]);
+  }
+});
+
+test.each([
+  ['does not answer', () => Promise.reject(new Error('throttled'))],
+  ['has no settings', async () => null],
+])('the next agent keeps the last settings if the record %s', async (_, readSettings) => {
+  expect([start(), tuning.isPending(), tuning.changesElections()]).toEqual([[], false, false]);
+  await tuning.refresh();
+  nextAgent({ readSettings });
+  await tuning.refresh();
+  expect([tuning.isPending(), tuning.current()?.quotaMiB, start()]).toEqual([true, 4096, [flag(4096)]]);
+});
+
+test('no restart is pending before the first start, or after a start on a full disk', async () => {
+  await tuning.refresh();
+  expect([tuning.isPending(), tuning.changesElections()]).toEqual([false, false]);
+  for (const name of ['started-with', 'tuning']) mkdirSync(join(layout.state, `${name}.json.new`));
+  expect([start(), tuning.isPending()]).toEqual([[flag(4096)], false]);
+  await tuning.refresh();
+});
+
+test.each([
+  ['3.5.36', 2, true],
+  ['3.5.36', 1, false],
+  ['3.4.15', 1, true],
+])('etcd %s in %i regions gets the recorded timing: %s', async (version, count, gets) => {
+  await tuning.refresh();
+  start();
+  const readSettings = async () => ({ quotaMiB: 8192, compactionHours: 0, regions: Array(count).fill({}) });
+  const readTiming = async () => ({ heartbeatIntervalMs: 150, electionTimeoutMs: 1_500 });
+  nextAgent({ readSettings, readTiming }, { versionOf: () => version });
+  await tuning.refresh();
+  expect([tuning.changesElections(), start().includes('--election-timeout=1500')]).toEqual([gets, gets]);
+  expect(tuning.changesElections()).toBe(false);
 });

@@ -101,6 +101,31 @@ test('entries that a snapshot of the leader has replaced do not return', async (
   expect(entries()).toEqual({ 4: '1 a2', 5: '2 a1' });
 });
 
+test.each([
+  ['is not committed', [snapshot(3, 1), hardState(1, 2)]],
+  ['has no record in the log', [hardState(1, 3)]],
+])('a snapshot that %s is not used', async (_, records) => {
+  log(name(0, 0), ...begin, write(1, 3, 'x'), ...records);
+  snapFile(1, 3, 0xa1);
+  await prepare();
+  expect(entries()).toEqual({ 1: '0 a1', 2: '0 a2', 3: 'x', 4: '1 a2', 5: '2 a1' });
+});
+
+test('entries after a snapshot of the member itself are kept, also if a new leader replaced earlier ones', async () => {
+  const replaced = [write(1, 3, 'lost'), write(2, 4, 'lost'), write(3, 3, 'x'), write(3, 4, 'y'), write(4, 5, 'z')];
+  log(name(0, 0), ...begin, ...replaced, snapshot(4, 3), hardState(4, 4));
+  snapFile(3, 4, 0xa1, 0xa2);
+  await prepare();
+  expect(entries()).toEqual({ 5: 'z', 6: '1 a2', 7: '2 a1' });
+});
+
+test('a membership change that a snapshot of the leader has replaced does not count', async () => {
+  log(name(0, 0), ...begin, write(1, 3, 'x'), addMember(4, 0xa3), snapshot(3, 2), hardState(2, 3));
+  snapFile(2, 3, 0xa1, 0xa2);
+  await prepare();
+  expect(entries()).toEqual({ 4: '1 a2', 5: '2 a1' });
+});
+
 test('a log with a gap is rejected and stays unchanged', async () => {
   log(name(3, 9), metadata, write(1, 9, 'x'), hardState(1, 9));
   await expect(prepare()).rejects.toThrow('the log lacks the entry 1');

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { type Aws, createAws } from '../../../agent/clients/aws/aws.ts';
 import { createMetadata, type Metadata } from '../../../agent/clients/aws/metadata.ts';
-import { createReleases, removeReleasesBut } from '../../../agent/host/releases.ts';
+import { createReleases, installedVersions, removeReleasesBut } from '../../../agent/host/releases.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
 import type { Instance } from '../../../infra/local/aws/ec2/instance.ts';
 import { metadataPort, startMetadata } from '../../../infra/local/aws/ec2/metadata.ts';
@@ -52,11 +52,11 @@ beforeEach(() => {
 });
 
 /** Publishes an archive with the layout of the etcd project, whose programs are small scripts. */
-function publish(sha256?: string): void {
+function publish(sha256?: string, programs = ['etcd', 'etcdutl']): void {
   const work = newFolder();
   const name = `etcd-v${version}-linux-${arch}`;
   mkdirSync(join(work, name));
-  for (const program of ['etcd', 'etcdutl'])
+  for (const program of programs)
     writeFileSync(join(work, name, program), `#!/bin/sh\necho ${program}\n`, { mode: 0o755 });
   execFileSync('tar', ['-czf', join(work, 'archive'), '-C', work, name]);
   const archive = readFileSync(join(work, 'archive'));
@@ -113,6 +113,7 @@ describe('a release', () => {
 
   test.each([
     ['a wrong SHA-256', () => publish('0'.repeat(64)), 'expected 0000'],
+    ['no etcd in its archive', () => publish(undefined, ['etcdutl']), 'contains no etcd'],
     ['no archive', () => {}, 'not there'],
     ['an invalid archive', () => publishBytes(), 'tar'],
   ])('with %s is not installed', async (_what, prepare, message) => {
@@ -121,7 +122,16 @@ describe('a release', () => {
       name: 'ReleaseUnavailable',
       message: expect.stringContaining(message),
     });
-    expect(releases().installed(version)).toBeNull();
+    expect(readdirSync(folder)).toEqual([]);
+  });
+
+  test('counts as installed only with its binary, and replaces a folder without one', async () => {
+    for (const name of [version, '.3.6.0.1']) mkdirSync(join(folder, name, 'Documentation'), { recursive: true });
+    writeFileSync(join(folder, '.3.6.0.1', 'etcd'), '');
+    expect(installedVersions(folder)).toEqual([]);
+    publish();
+    await releases().install(version);
+    expect(installedVersions(folder)).toEqual([version]);
   });
 
   test('is deleted when it is no longer needed, with what an interrupted installation left', () => {

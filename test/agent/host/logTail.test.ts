@@ -1,0 +1,75 @@
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, expect, test } from 'vitest';
+import { entryPlace, type LogRecord, recordKinds } from '#etcd/wal.ts';
+import { message } from '#etcd/walFile.ts';
+import { createLogTail, LogGap, type LogTail } from '../../../agent/host/logTail.ts';
+import { newFolder } from '../../folders.ts';
+import { logFile } from '../logFile.ts';
+
+let dataDir: string;
+beforeEach(() => {
+  dataDir = newFolder();
+  mkdirSync(join(dataDir, 'member/wal'), { recursive: true });
+});
+
+const entry = (index: number, term = 1, bytes = 1) => ({
+  kind: recordKinds.entry,
+  data: message([0, term, index, Buffer.alloc(bytes, 1)]),
+});
+const commit = (index: number) => ({ kind: recordKinds.hardState, data: message([1, 0, index]) });
+/** Of the file that begins with this index. */
+const pathOf = (index: number) => {
+  const hex = index.toString(16).padStart(16, '0');
+  return join(dataDir, 'member/wal', `${hex}-${hex}.wal`);
+};
+const write = (index: number, ...records: LogRecord[]) => writeFileSync(pathOf(index), logFile(records, true));
+/** Returns the entries as `index.term`. */
+const read = async (tail: LogTail, upTo: number) =>
+  (await tail.read(upTo)).map(entryPlace).map(({ index, term }) => `${index}.${term}`);
+
+test('each committed entry is returned once, across files, and never one that a new leader has replaced', async () => {
+  write(0, entry(1), entry(2), entry(3), entry(4));
+  const tail = createLogTail(dataDir, 2);
+  expect([await read(tail, 0), await read(tail, 2), tail.next]).toEqual([[], ['2.1'], 3]);
+  write(0, entry(1), entry(2), entry(3), entry(4), entry(3, 2));
+  expect(await read(tail, 9)).toEqual(['3.2']);
+  write(4, commit(3), entry(4, 2));
+  write(5, entry(5, 2));
+  expect([await read(tail, 9), await read(tail, 9), tail.next]).toEqual([['4.2', '5.2'], [], 6]);
+});
+
+test('a record that is half written is returned once it is complete', async () => {
+  writeFileSync(pathOf(0), logFile([entry(1), entry(2)], true).subarray(0, -4));
+  const tail = createLogTail(dataDir, 1);
+  expect(await read(tail, 2)).toEqual(['1.1']);
+  write(0, entry(1), entry(2));
+  expect(await read(tail, 2)).toEqual(['2.1']);
+});
+
+test.each([
+  ['at the first entry of a file', 5],
+  ['in the middle of a long file', 590],
+])('reading begins %s', async (_, first) => {
+  write(5, ...Array.from({ length: 600 }, (_, at) => entry(5 + at)));
+  expect(await read(createLogTail(dataDir, first), first + 1)).toEqual([`${first}.1`, `${first + 1}.1`]);
+});
+
+test('entries that are not in the log are a gap', async () => {
+  write(5, entry(5));
+  const [tail, behind] = [createLogTail(dataDir, 5), createLogTail(dataDir, 5)];
+  await expect(createLogTail(dataDir, 4).read(9)).rejects.toEqual(new LogGap('the log lacks the entry 4'));
+  await behind.read(4);
+  write(5, entry(5), entry(7));
+  await expect(tail.read(9)).rejects.toEqual(new LogGap('the log lacks the entry 6'));
+  rmSync(pathOf(5));
+  await expect(behind.read(9)).rejects.toEqual(new LogGap('the log lacks the entry 6'));
+});
+
+test('a call stops after about 8 MiB, and then returns only entries that the rest cannot replace', async () => {
+  const large = [1, 2, 3, 4, 5, 6, 7, 8].map((index) => entry(index, 1, 1_100_000));
+  write(0, ...large.slice(0, 7), commit(6), commit(0), ...large.slice(7), entry(7, 2));
+  const tail = createLogTail(dataDir, 1);
+  expect(await read(tail, 7)).toEqual(['1.1', '2.1', '3.1', '4.1', '5.1', '6.1']);
+  expect(await read(tail, 7)).toEqual(['7.2']);
+});
