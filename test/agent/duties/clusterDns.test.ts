@@ -18,7 +18,7 @@ function cluster(more: object = {}, recordTtlSeconds = 10, verdict = 'changed') 
   return { seen, dns, facts, served };
 }
 
-test('the records have the zone of the settings, the addresses of the instances and the port of the release', async () => {
+test('the records have the configured zone, the addresses of the instances and the port of the release', async () => {
   const { dns, seen, facts } = cluster();
   await reconcileDns(dns, seen);
   const members = [1, 2].map((host) => ({ address: `10.0.0.${host}`, healthy: true }));

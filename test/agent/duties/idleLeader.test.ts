@@ -103,11 +103,11 @@ test('a takeover that etcd rejects is not audited, and is tried again after anot
 });
 
 test.each<[string, () => unknown]>([
-  ['before 3.3', () => (version = '3.2.32')],
-  ['that does not answer', () => (changes = { 'i-a': { peerUrls: [] } })],
-  ['that is not listed', () => (leader = 'i-z')],
+  ['from a leader before 3.3', () => (version = '3.2.32')],
+  ['from a leader that does not answer', () => (changes = { 'i-a': { peerUrls: [] } })],
+  ['from a leader that is not listed', () => (leader = 'i-z')],
   ['by an instance that is no member', () => (changes = { 'i-b': { name: '' } })],
-])('the leadership is not taken from a leader %s', async (_, change) => {
+])('the leadership is not taken %s', async (_, change) => {
   change();
   working = ['i-b'];
   await pass(10);

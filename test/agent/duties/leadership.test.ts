@@ -214,3 +214,13 @@ test('a leader outside the region of the quorum moves after 30 s in a row, and i
   await pass(5);
   expect([moves, relievedAtMs]).toEqual([['b to a'], {}]);
 });
+
+test('the 30 s begin only when a better member can lead, and each reason is logged once', async () => {
+  const log = vi.fn();
+  agents.b = agentOf('b', { log });
+  [leader, unhealthy] = ['b', ['a', 'c']];
+  await pass(60);
+  unhealthy = [];
+  await pass(30);
+  expect([moves, log.mock.calls.length]).toEqual([[], 2]);
+});

@@ -138,6 +138,13 @@ test('restarts and crashes are reported once, including those of agents that exi
   crashed(3);
   await start().publish();
   expect(last()).toMatchObject({ AgentRestarts: 1, EtcdCrashes: 1 });
+  const next = start();
+  for (const crashes of [3, 3, 4, 4, 0]) {
+    crashed(crashes);
+    await next.publish();
+  }
+  const counts = records.slice(-5).map(({ AgentRestarts, EtcdCrashes }) => `${AgentRestarts} ${EtcdCrashes}`);
+  expect(counts).toEqual(['1 0', '0 0', '0 1', '0 0', '0 0']);
 });
 
 test('only the leader reads the cluster view; without one, its record omits the cluster’s metrics', async () => {

@@ -33,7 +33,7 @@ const [own, other] = [
 test('an observation has the versions, the members, the leader, the database, and each alarm once', async () => {
   const errors = ['memberID:10 alarm:NOSPACE', 'memberID:11 alarm:NOSPACE'];
   const status = { leader: '10', dbSize: '5', errors };
-  const observation = await observed({ version, list: listOf(other, own), status });
+  const observation = await observed({ version, list: listOf(other, own), status, range: {}, deleterange: {} });
   expect(observation).toMatchObject({
     seen: {
       ...{ processRunning: true, serverVersion: '3.5.36', clusterVersion: '3.5.0', leaderId: 'a', learner: false },
@@ -52,6 +52,11 @@ test.each([
   ['a learner is known by the list', { list: listOf({ ...own, isLearner: true }) }, { seen: { learner: true } }],
   ['calls that fail leave values unknown', {}, { seen: { serverVersion: null, members: null, learner: false } }],
 ])('%s', async (_, answers, expected) => expect(await observed(answers)).toMatchObject(expected));
+
+test('a member of 2.3 is probed with a write and a read', async () => {
+  const { seen } = await observed({ 'i-1': {}, 'i-1?quorum=true': { node: { value: 'x' } } }, { version: '2.3.8' });
+  expect(seen.readAndWrite).toEqual({ ok: true });
+});
 
 test('a check of TLS that fails counts as a refusal', async () => {
   const { seen } = await observed({}, {}, () => Promise.reject(new Error('no certificate')));

@@ -30,8 +30,8 @@ function agent({ listed = 'http://10.0.0.1:2380', tls = false, lock, silent = fa
     readClusterView: async () => (silent ? { seen: null, reason: 'no member answers' } : { seen }),
     log: () => undefined,
     etcd: {
-      membership: ({ address }: { address: string }) => ({
-        update: async (id: string, url: string) => void updates.push([address, id, url]),
+      membership: ({ address, timeoutMs }: { address: string; timeoutMs: number }) => ({
+        update: async (id: string, url: string) => void updates.push([address, id, url, timeoutMs]),
       }),
     },
     ...more,
@@ -53,7 +53,7 @@ describe('the peer URL of a member', () => {
     const { options, updates } = agent({ listed: 'https://10.0.0.1:2380' });
     const audit = vi.spyOn(options.record, 'audit');
     expect(await peerUrlFits(options)).toBe(true);
-    expect(updates).toEqual([['10.0.0.2', 'a', 'http://10.0.0.1:2380']]);
+    expect(updates).toEqual([['10.0.0.2', 'a', 'http://10.0.0.1:2380', 7_000]]);
     expect(audit.mock.calls).toMatchObject([[{ what: 'peer URL of i-1 corrected', after: 'http://10.0.0.1:2380' }]]);
   });
 

@@ -46,6 +46,15 @@ test.each<[string, Partial<KnownMember>[], object, object?]>([
   expect(nextStep(view, 'i-0', false, [])).toMatchObject(expected);
 });
 
+test('a leader restarts if etcd has rejected the handover', () => {
+  const seen = {
+    members: ['i-0', 'i-1', 'i-2'].map((name) => knownMember(name)),
+    leaderId: 'id-i-0',
+    version: '3.5.36',
+  };
+  expect(nextStep({ seen } as unknown as ClusterView, 'i-0', true, [])).toEqual({ action: 'restart' });
+});
+
 describe('a member of three', () => {
   const members = ['i-0', 'i-1', 'i-2'].map((name) => knownMember(name));
   const seen = { members, leaderId: 'id-i-0', version: '3.5.36' };
@@ -112,7 +121,7 @@ describe('an only member', () => {
   });
 
   /** @returns why it was restarted, or why not; null if no restart was necessary */
-  async function restart(lock: object, isStale: boolean, isPending: boolean): Promise<string | null> {
+  async function restart(lock: object, isStale: boolean, isPending: boolean, more = {}): Promise<string | null> {
     let restartedFor: string | null = null;
     const options = {
       identity: { instanceId: 'i-0' },
@@ -138,6 +147,7 @@ describe('an only member', () => {
         },
       },
       isStale: () => isStale,
+      ...more,
     } as unknown as RestartForSettingsOptions;
     const tuning = { refresh: async () => {}, isPending: () => isPending } as Tuning;
     return (await restartForSettings(tuning, options)) ?? restartedFor;
@@ -149,14 +159,21 @@ describe('an only member', () => {
     expect([started, member.tuning]).toEqual([command, spec.tuning]);
   });
 
-  test('does not restart for settings under that lock', async () => {
-    expect(await restart(halted, false, true)).toBe('upgrade-1 holds the lock (RollingUpgrade)');
+  test('takes no turn for settings under that lock', async () => {
+    expect(await restart(halted, false, true, { turns: null })).toBe('upgrade-1 holds the lock (RollingUpgrade)');
   });
 
   test('restarts without the small snapshot count of an upgrade that was abandoned', async () => {
     expect(await restart({}, false, false)).toContain('an abandoned upgrade');
     expect(started?.arguments).toContain('--name=i-0');
     expect(started?.arguments.join()).not.toContain('--snapshot-count');
-    expect(await restart({}, false, false)).toBeNull();
+    started = null;
+    expect([await restart({}, false, false), started]).toEqual([null, null]);
+  });
+
+  test('keeps running if its disk is too full for the new snapshot count', async () => {
+    const disk = { member: () => member, keepMember: () => expect.fail('no space left') };
+    await expect(restart({}, false, false, { disk })).rejects.toThrow('no space left');
+    expect(started).toBeNull();
   });
 });

@@ -1,62 +1,14 @@
 /** The supervisor with a fake process and fake timers. supervise.test.ts runs real etcd. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test, vi } from 'vitest';
-import { createSupervisor, type SuperviseOptions } from '../../../agent/duties/supervise.ts';
-import type { EtcdCommand, EtcdExitReport } from '../../../agent/host/etcdProcess.ts';
+import { describe, expect, test } from 'vitest';
+import type { EtcdCommand } from '../../../agent/host/etcdProcess.ts';
 import { newFolder } from '../../folders.ts';
-import { resultAfter, useTimersWithSleep } from '../timersWithSleep.ts';
+import { resultAfter } from '../timersWithSleep.ts';
+import { old, pass, running, supervised } from './supervised.ts';
 
-const [old, fresh] = ['old', 'new'].map((binary) => ({ binary, arguments: [], dataDir: '/data' })) as [
-  EtcdCommand,
-  EtcdCommand,
-];
-const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms);
+const fresh = { ...old, binary: 'new' };
 const slowly = <T>(value: T) => new Promise<T>((resolve) => setTimeout(resolve, 100, value));
-
-function supervised(state: string | null = null, pid: number | null = null) {
-  if (!vi.isFakeTimers()) useTimersWithSleep();
-  const done: string[] = [];
-  let startedAtMs = 0;
-  let listener = (_: EtcdExitReport) => {};
-  const exit = (how: string, reportedAfterMs = 0) => {
-    pid = null;
-    setTimeout(listener, reportedAfterMs, { startedAtMs, exitedAtMs: performance.now(), how });
-  };
-  const etcd = {
-    pid: () => pid,
-    adopt: async () => pid !== null,
-    start: vi.fn(async ({ binary }: EtcdCommand) => {
-      [pid, startedAtMs] = [7, performance.now()];
-      done.push(`start ${binary}`);
-    }),
-    stop: vi.fn(async (graceMs: number) => {
-      done.push(`stop ${graceMs}`);
-      exit('SIGTERM', 10);
-    }),
-    lastOutput: vi.fn(async () => 'panic: bad page'),
-    onExit: (given: typeof listener) => (listener = given),
-  };
-  const decide = vi.fn<SuperviseOptions['beforeStart']>(async (command) => command);
-  const log = vi.fn();
-  const supervisor = createSupervisor({ etcd, state, log, versionOf: ({ binary }) => binary, beforeStart: decide });
-  /** Ends etcd after each wait, and leaves 1 ms for a restart without back-off. */
-  async function crash(afterMs = [0], how = 'exit 1'): Promise<void> {
-    for (const ms of afterMs) {
-      await pass(ms);
-      exit(how);
-      await pass(1);
-    }
-  }
-  return { supervisor, etcd, decide, log, done, crash };
-}
-
-async function running(state: string | null = null) {
-  const world = supervised(state);
-  const { givenUp } = await world.supervisor.keepRunning(old);
-  world.done.length = 0;
-  return { ...world, givenUp };
-}
 const fiveTimes = [0, 5_000, 5_000, 5_000, 5_000];
 
 describe('after an exit', () => {
@@ -210,4 +162,12 @@ test('etcd is not started if the agent leaves while the guard decides', async ()
   decide.mockImplementation((command) => Promise.resolve(supervisor.leave()).then(() => command));
   await supervisor.keepRunning(old);
   expect(done).toEqual([]);
+});
+
+test('the guard is not called if the agent leaves during the back-off', async () => {
+  const { supervisor, decide, crash } = await running();
+  await crash([0, 0]);
+  supervisor.leave();
+  await pass(60_000);
+  expect(decide).toHaveBeenCalledTimes(2);
 });

@@ -78,7 +78,7 @@ describe('the release of the last deployment', () => {
 
   function agent(running = 'old', folder = join(newFolder(), 'releases')) {
     const record = {
-      readSettings: async () => ({ agentSha256: wanted }),
+      readSettings: vi.fn(async () => ({ agentSha256: wanted })),
       readLock: vi.fn(async (): Promise<object | null> => null),
       readAgentRelease: vi.fn(async (): Promise<object | null> => null),
       replaceAgentRelease: vi.fn(async (_before: unknown, _next: unknown) => true),
@@ -141,11 +141,14 @@ describe('the release of the last deployment', () => {
     expect(written()).toMatchObject([failed, failed, { taker: 'i-1' }]);
   });
 
-  test('is recorded as working by an agent that runs it, which then stops reading the record', async () => {
-    const { round, record, written } = agent(wanted);
+  test('is recorded as working by an agent that runs it, which then reads the record only for the next', async () => {
+    const { round, record, download, written } = agent(wanted);
     record.readAgentRelease.mockResolvedValueOnce({ sha256: wanted, taker: 'i-2' });
     for (const _ of [1, 2, 3]) await round(false);
     expect(written()).toEqual([{ sha256: wanted, working: wanted }]);
     expect(record.readAgentRelease).toHaveBeenCalledTimes(2);
+    record.readSettings.mockResolvedValue({ agentSha256: 'ab' });
+    await expect(round(false)).rejects.toThrow('expected ab');
+    expect(download.mock.calls).toEqual([['agent/etcd-agent-ab.cjs', 60_000]]);
   });
 });

@@ -38,7 +38,9 @@ beforeEach(() => {
   options = {
     layout,
     record: { readSettings: async () => ({ quotaMiB, compactionHours: 0, regions: [] }), readTiming: async () => null },
-    readClusterView: async () => ({ seen: answers ? { peers: peers(), members: [{ healthy: !isDown }] } : null }),
+    readClusterView: async () => ({
+      seen: answers ? { peers: peers(), members: [{ healthy: true }, { healthy: !isDown }] } : null,
+    }),
     reports,
     log: () => {},
     versionOf: () => '3.5.36',
@@ -48,6 +50,13 @@ beforeEach(() => {
 
 const start = () => tuning.applied({ binary: 'etcd', arguments: [], dataDir: '/data' }).arguments;
 const flag = (size: number) => `--quota-backend-bytes=${size * mebibyte}`;
+
+function storeDatabase(sizeMiB: number): void {
+  const folder = join(layout.dataDir, 'member', 'snap');
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, 'db'), '');
+  truncateSync(join(folder, 'db'), sizeMiB * mebibyte);
+}
 
 test('a running member gets a lower quota only once every database has room in it', async () => {
   await tuning.refresh();
@@ -66,6 +75,8 @@ test('a running member gets a lower quota only once every database has room in i
   await tuning.refresh();
   expect(tuning.isPending()).toBe(false);
   isDown = false;
+  // The file is larger than the database.
+  storeDatabase(2000);
   await tuning.refresh();
   expect(tuning.isPending()).toBe(true);
   expect(reports.all()).toEqual([]);
@@ -79,10 +90,7 @@ test('a new member has room for the data of the others', async () => {
 
 test('the first member has room for the data from which the cluster starts again', async () => {
   [quotaMiB, answers] = [2048, false];
-  const folder = join(layout.dataDir, 'member', 'snap');
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, 'db'), '');
-  truncateSync(join(folder, 'db'), 2000 * mebibyte);
+  storeDatabase(2000);
   await tuning.refresh();
   expect(start()).toEqual([flag(4000)]);
 });

@@ -1,6 +1,7 @@
-import { mkdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import fs, { mkdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { dataSize, logSize, newestSnapshot, newestSnapshotIndex } from '../../../agent/host/etcdFiles.ts';
 import {
   freeBytes,
@@ -21,6 +22,43 @@ test('a file is replaced as a whole or not at all, and only its owner can read i
   mkdirSync(`${path}.new`);
   expect(() => writeDurably(path, '[4]')).toThrow('EISDIR');
   expect(readJson(path)).toEqual([3]);
+});
+
+/** Replaces a function of `node:fs` until the test ends. */
+function replace(name: 'fsyncSync' | 'writeFileSync', by: (file: never) => void): void {
+  const spy = vi.spyOn(fs, name).mockImplementation(by as never);
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  });
+}
+
+test('the content is synced before the rename, and the folder after it', () => {
+  const folder = newFolder();
+  const synced: unknown[] = [];
+  const files: number[] = [];
+  replace('fsyncSync', (file) => {
+    files.push(file);
+    synced.push([fs.fstatSync(file).isFile() ? fs.fstatSync(file).size : 'folder', ...namesIn(folder)]);
+  });
+  writeDurably(join(folder, 'note'), 'abc');
+  expect(synced).toEqual([
+    [3, 'note.new'],
+    ['folder', 'note'],
+  ]);
+  for (const file of files) expect(() => fs.fstatSync(file)).toThrow('EBADF');
+});
+
+test.each([
+  ['EROFS', expect.stringContaining('cannot be written (EROFS): terminate the instance')],
+  ['EIO', expect.stringContaining('(EIO)')],
+  ['ENOSPC', null],
+])('the problem of a volume with %s is reported unless space would fix it', (code, expected) => {
+  replace('writeFileSync', () => {
+    throw Object.assign(new Error(code), { code });
+  });
+  expect(writeProblem('/volume')).toEqual(expected);
 });
 
 test('a path that is missing counts as empty, and one that cannot be read is an error', () => {
@@ -51,6 +89,7 @@ test('the data of a member is its database, one that it receives, and the newest
   const sizes = { 'snap/db': 1, 'snap/tmp7': 2, [snap('1f')]: 4, [snap('a')]: 8, [`${snap('ff')}.broken`]: 16 };
   for (const [name, bytes] of Object.entries({ ...sizes, 'wal/0.wal': 32, 'wal/1.wal': 64 }))
     writeDurably(join(dataDir, 'member', name), 'x'.repeat(bytes));
+  expect(sizeOf(dataDir)).toBe(127);
   expect(measured()).toEqual([7, 96, 31, join(dataDir, 'member', snap('1f'))]);
 });
 

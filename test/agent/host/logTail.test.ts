@@ -35,7 +35,7 @@ test('each committed entry is returned once, across files, and never one that a 
   write(0, entry(1), entry(2), entry(3), entry(4), entry(3, 2));
   expect(await read(tail, 9)).toEqual(['3.2']);
   write(4, commit(3), entry(4, 2));
-  write(5, entry(5, 2));
+  write(5, commit(4), entry(5, 2));
   expect([await read(tail, 9), await read(tail, 9), tail.next]).toEqual([['4.2', '5.2'], [], 6]);
 });
 
@@ -72,4 +72,11 @@ test('a call stops after about 8 MiB, and then returns only entries that the res
   const tail = createLogTail(dataDir, 1);
   expect(await read(tail, 7)).toEqual(['1.1', '2.1', '3.1', '4.1', '5.1', '6.1']);
   expect(await read(tail, 7)).toEqual(['7.2']);
+});
+
+test('a record is returned whose length lies across two reads of 1 MiB', async () => {
+  const overhead = logFile([entry(1, 1, 100_000)], false).length - 100_000;
+  // The length of the checksum varies by a byte or two.
+  writeFileSync(pathOf(0), logFile([entry(1, 1, 1_048_572 - overhead), entry(2)], false));
+  expect(await read(createLogTail(dataDir, 1), 2)).toEqual(['1.1', '2.1']);
 });

@@ -103,7 +103,7 @@ test('entries that a snapshot of the leader has replaced do not return', async (
 
 test.each([
   ['is not committed', [snapshot(3, 1), hardState(1, 2)]],
-  ['has no record in the log', [hardState(1, 3)]],
+  ['has no record in the log', [snapshot(2, 1), hardState(1, 3)]],
 ])('a snapshot that %s is not used', async (_, records) => {
   log(name(0, 0), ...begin, write(1, 3, 'x'), ...records);
   snapFile(1, 3, 0xa1);
@@ -113,10 +113,18 @@ test.each([
 
 test('entries after a snapshot of the member itself are kept, also if a new leader replaced earlier ones', async () => {
   const replaced = [write(1, 3, 'lost'), write(2, 4, 'lost'), write(3, 3, 'x'), write(3, 4, 'y'), write(4, 5, 'z')];
-  log(name(0, 0), ...begin, ...replaced, snapshot(4, 3), hardState(4, 4));
-  snapFile(3, 4, 0xa1, 0xa2);
+  log(name(0, 0), ...begin, ...replaced, snapshot(3, 3), hardState(4, 4));
+  snapFile(3, 3, 0xa1, 0xa2);
   await prepare();
-  expect(entries()).toEqual({ 5: 'z', 6: '1 a2', 7: '2 a1' });
+  expect(entries()).toEqual({ 4: 'y', 5: 'z', 6: '1 a2', 7: '2 a1' });
+});
+
+test('a long log keeps each entry once', async () => {
+  const writes = Array.from({ length: 1_100 }, (_, at) => write(1, 3 + at, 'x'));
+  log(name(0, 0), ...begin, hardState(1, 2), ...writes);
+  await prepare();
+  const records = [...recordsIn(readFileSync(join(dataDir, 'member/wal', name(1, 0))), true)];
+  expect(records.filter(({ kind }) => kind === recordKinds.entry)).toHaveLength(1_104);
 });
 
 test('a membership change that a snapshot of the leader has replaced does not count', async () => {

@@ -23,12 +23,12 @@ test('a backup without an archived log has no entries and no end', async () => {
 
 test('the entries come from all parts of all objects, in order', async () => {
   const { entries = [], until } = await opened({ log: ['first', 'second'], until: 7 });
-  const batches = await Array.fromAsync(entries);
+  const batches = await Readable.from(entries).toArray();
   expect([batches.flat().map(({ data }) => `${data}`), until]).toEqual([['a', 'b', 'c'], 7]);
 });
 
 test('a missing object is an error with a code, so that the data does not count as damaged', async () => {
   const error = { code: 'NotReadable', message: 'lost cannot be read from the bucket' };
   await expect(opened({ key: 'lost' })).rejects.toMatchObject(error);
-  await expect(Array.fromAsync((await opened({ log: ['lost'] })).entries ?? [])).rejects.toMatchObject(error);
+  await expect(Readable.from((await opened({ log: ['lost'] })).entries ?? []).toArray()).rejects.toMatchObject(error);
 });
