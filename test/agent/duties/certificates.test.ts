@@ -50,7 +50,8 @@ function certificates(address = instance.address): Certificates {
     aws: {
       nowMs: () => nowMs,
       proveIdentity: async (signature) => ({ accessKeyId: '', sessionToken: '', date: '', signature }),
-      async invoke(_arn, payload) {
+      async invoke(_arn, payload, timeoutMs) {
+        expect(timeoutMs).toBe(15_000);
         requests.push(payload as CertificateRequest);
         return { ...(refuses ?? (await answerTo(payload as CertificateRequest))) };
       },
@@ -183,6 +184,9 @@ test('an incomplete answer is an error, and leaves certificates of two issuers t
   expect(own.onDisk()).toMatchObject({ issuer: '', trusted: [previous, authority.certificate].map(print).sort() });
   // The certificate that ends first decides.
   expect(own.endsAtMs()).toBe(endsAtMs);
+  nowMs += 3 * dayMs;
+  await own.ensure();
+  expect(requests).toHaveLength(3);
   nowMs = endsAtMs - 1;
   refuses = { refused: 'failed', why: 'the key is disabled' };
   expect(await own.ensure()).toBe(false);
@@ -195,6 +199,13 @@ test.each(['client.crt', 'client.key', 'trusted.crt'])('the agent has no identit
   await own.ensure();
   rmSync(join(folder, 'tls', name));
   expect(() => own.identity()).toThrow('no client certificate');
+});
+
+test('a certificate that does not match its key is replaced', async () => {
+  const own = certificates();
+  await own.ensure();
+  writeFileSync(own.files.peer.key, readFileSync(own.files.server.key));
+  expect(await own.ensure()).toBe(true);
 });
 
 test('renewal is due from exactly half of the lifetime on', () => {
