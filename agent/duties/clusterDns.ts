@@ -6,10 +6,7 @@ import type { ClusterState } from './clusterView.ts';
 import type { Dns, DnsState, ReconcileFacts } from './dns.ts';
 
 export interface Exceptions {
-  /**
-   * Instance id of a member that leaves. All of its records are removed, also if its group still reports it as in
-   * service.
-   */
+  /** Instance id of a member that leaves. Clients no longer get it, also if its group still reports it as in service. */
   readonly leaving?: string;
   /** Name of a member that restarts. It is removed from the client records only, so that peers still find it. */
   readonly drained?: string;

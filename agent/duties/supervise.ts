@@ -106,6 +106,8 @@ export function createSupervisor(options: SuperviseOptions): Supervisor {
   let run = 0;
   /** Set while an exit is expected, which does not count as a crash. */
   let expectedExit: (() => void) | null = null;
+  /** The last start. With systemd, etcd has no pid until it has ended. */
+  let starting: Promise<unknown> = Promise.resolve();
   let giveUp: (why: string) => void = () => {};
 
   function keep(changes: Partial<Supervision>): void {
@@ -132,7 +134,8 @@ export function createSupervisor(options: SuperviseOptions): Supervisor {
         void clock.sleep(heldMs).then(() => (isCurrent() ? start(command, cause) : undefined));
         return;
       }
-      await etcd.start(decision);
+      starting = etcd.start(decision);
+      await starting;
       keep({ starts: kept.starts + 1 });
       log('etcd started', { pid: etcd.pid(), version });
     } catch (error) {
@@ -204,6 +207,7 @@ export function createSupervisor(options: SuperviseOptions): Supervisor {
   }
 
   async function end(): Promise<void> {
+    await starting.catch(() => {});
     if (etcd.pid() === null) return;
     const exited = deferred();
     expectedExit = exited.resolve;

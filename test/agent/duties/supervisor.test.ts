@@ -73,6 +73,15 @@ describe('after an exit', () => {
   });
 });
 
+test('a swap waits for a start in progress, and stops that etcd first', async () => {
+  const { supervisor, etcd, done, crash } = await running();
+  const start = etcd.start.getMockImplementation();
+  etcd.start.mockImplementationOnce((command) => slowly(command).then(start));
+  await crash();
+  await resultAfter(200, supervisor.restart(() => fresh));
+  expect(done).toEqual(['start old', 'stop 20000', 'start new']);
+});
+
 test('the next agent adopts a running etcd, and continues the counts', async () => {
   const state = newFolder();
   await (await running(state)).crash();
