@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { AwsCallError } from '../../../agent/clients/aws/awsErrors.ts';
-import type { Ec2Instance, Group } from '../../../agent/clients/aws/group.ts';
+import { type Ec2Instance, type Group, NoSuchGroup } from '../../../agent/clients/aws/group.ts';
 import type { ListedMember } from '../../../agent/clients/etcd/etcdClient.ts';
-import { createClusterView } from '../../../agent/duties/clusterView.ts';
+import { createClusterView, isAlone } from '../../../agent/duties/clusterView.ts';
 import type { Peer } from '../../../agent/duties/peers.ts';
+import { inOrder } from './trace.ts';
 
 const region = 'eu-west-1';
 const ids = ['i-00000001', 'i-00000002', 'i-00000003'];
@@ -29,6 +30,10 @@ interface Facts {
   readonly members?: readonly ListedMember[];
   /** Lists by address, instead of the members' own. */
   readonly lists?: Record<string, { clusterId?: string; members?: readonly ListedMember[]; leaderId?: string }>;
+  /** Differences from a healthy answer, by address. */
+  readonly answers?: Record<string, Partial<Peer>>;
+  readonly record?: object;
+  readonly group?: () => Promise<Partial<Group>>;
   readonly silent?: readonly string[];
   readonly instances?: readonly Ec2Instance[];
   readonly claims?: readonly string[];
@@ -61,6 +66,7 @@ function surroundings(facts: Facts) {
     leaderId: lists[address]?.leaderId ?? 'id-i-00000001',
     healthy: true,
     list: { clusterId: lists[address]?.clusterId ?? 'c', members: lists[address]?.members ?? members },
+    ...facts.answers?.[address],
   });
   const group: Group = {
     ...{ name: 'group', desiredCapacity: 3, suspendedProcesses: [], deleting: false },
@@ -68,16 +74,17 @@ function surroundings(facts: Facts) {
   };
   const requested: string[] = [];
   const readClusterView = createClusterView({
-    identity: { region, cluster: 'etcd' } as never,
+    identity: { region, cluster: 'etcd', instanceId: 'i-00000001' } as never,
     record: {
       readSettings: async () => ({ groupName: 'group', regions: [] }),
       relievedMembers: async () => [],
       readData: async () => null,
       readStarted: async (name: string) => (claims.includes(name) ? { claim: 'x', zone: `${region}a` } : null),
+      ...facts.record,
     } as never,
     instancesIn: () =>
       ({
-        group: async () => group,
+        group: async () => ({ ...group, ...(await facts.group?.()) }),
         withTag: async () => instances,
         async byId(id: string) {
           requested.push(id);
@@ -225,11 +232,13 @@ describe('inconsistent responses', () => {
   test('an instance in another cluster does not invalidate the cluster that was seen for a minute', async () => {
     const lists: NonNullable<Facts['lists']> = {};
     const cluster = surroundings({ lists });
+    cluster.after(100_000);
     await cluster.seen();
     cluster.after(59_900);
+    await cluster.seen();
     lists['10.0.0.3'] = { clusterId: 'other' };
     expect((await cluster.readClusterView()).seen).toBeNull();
-    cluster.after(200);
+    cluster.after(100);
     const { members, clusterId, odd } = await cluster.seen();
     expect([clusterId, odd.map(({ address }) => address)]).toEqual(['c', ['10.0.0.3']]);
     expect(statesOf(members)).toEqual({ ...allWell, 'i-00000003': ['live', false, false] });
@@ -262,6 +271,86 @@ describe('inconsistent responses', () => {
     for (const ms of [0, 6_000, 6_000]) {
       cluster.after(ms);
       expect((await cluster.readClusterView()).seen).toBeNull();
+    }
+  });
+});
+
+test.each<[string, Facts]>([
+  ['has not written the settings', { record: { readSettings: inOrder(null) } }],
+  ['eu-west-1 has no group', { group: inOrder<Group>(new NoSuchGroup()) }],
+  ['throttled', { record: { readData: inOrder(new Error('throttled')) } }],
+])('an unknown view names its reason, and claims nothing else: %s', async (reason, facts) => {
+  expect(await surroundings(facts).readClusterView()).toEqual({ seen: null, reason: expect.stringContaining(reason) });
+});
+
+test('the view marks relieved members and those whose data differs', async () => {
+  const findings = [{ memberId: 'id-i-00000003' }, { memberId: 'removed' }];
+  const record = { relievedMembers: inOrder(['i-00000002']), readData: inOrder({ findings }) };
+  const { members } = await surroundings({ record }).seen();
+  expect(members.map(({ relieved = false, differs = false }) => `${relieved} ${differs}`)).toEqual([
+    'false false',
+    'true false',
+    'false true',
+  ]);
+});
+
+test('the version is the lowest of this cluster’s healthy members, which come first', async () => {
+  const answers = {
+    '10.0.0.1': { version: '3.4.0', healthy: false },
+    '10.0.0.3': { version: '3.5.9' },
+    '10.0.9.1': { version: '3.4.37' },
+  };
+  const outside = { clusterId: 'another', addresses: [] };
+  const { version, peers } = await surroundings({ members: [...ours, old], answers, outside }).seen();
+  expect([version, peers.at(-1)?.address]).toEqual(['3.5.9', '10.0.0.1']);
+});
+
+test('a member is alone if the cluster lists no other', async () => {
+  const views = [ours.slice(0, 1), ours.slice(0, 2)].map((members) => surroundings({ members }).readClusterView());
+  expect((await Promise.all(views)).map(isAlone)).toEqual([true, false]);
+});
+
+describe('without a healthy member', () => {
+  test.each<[number, string, boolean, boolean, boolean]>([
+    [1, 'terminated', true, false, true],
+    [1, 'running', false, false, false],
+    [1, 'stopped', true, false, false],
+    [0, 'shutting-down', false, true, true],
+    [3, 'terminated', false, false, true],
+  ])(
+    'at capacity %i with another instance %s: alone %s, unwanted %s, last %s',
+    async (desiredCapacity, state, alone, unwanted, last) => {
+      const instances = running.slice(0, 2).map((one, index) => (index === 0 ? one : { ...one, state }));
+      const view = await surroundings({
+        members: [],
+        instances,
+        group: inOrder({ desiredCapacity }),
+      }).readClusterView();
+      expect([view, isAlone(view)]).toMatchObject([{ seen: null, unwanted, last }, alone]);
+    },
+  );
+
+  const lost = { healthy: false, leaderId: null };
+
+  test.each<[string, Partial<Peer>, boolean]>([
+    ['no member reports a leader', lost, true],
+    ['a member follows a leader', { healthy: false }, false],
+    ['only etcd 3.3 reports a leader, which it may have lost', { healthy: false, version: '3.3.27' }, true],
+  ])('%s: leaderless after a minute', async (_, first, leaderless) => {
+    const cluster = surroundings({ answers: { '10.0.0.1': first, '10.0.0.2': lost, '10.0.0.3': lost } });
+    for (const ms of [0, 30_000, 29_999, 1]) {
+      cluster.after(ms);
+      expect(await cluster.readClusterView()).toMatchObject({ leaderless: leaderless && ms === 1 });
+    }
+  });
+
+  test('a healthy answer restarts that minute', async () => {
+    const answers = { '10.0.0.1': lost as Partial<Peer> };
+    const cluster = surroundings({ members: ours.slice(0, 1), answers });
+    for (const answer of [lost, lost, {}, lost]) {
+      answers['10.0.0.1'] = answer;
+      cluster.after(20_000);
+      expect(await cluster.readClusterView()).not.toMatchObject({ leaderless: true });
     }
   });
 });

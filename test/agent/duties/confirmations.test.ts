@@ -36,3 +36,7 @@ test('a contradiction restarts the debounce time', () => {
 test('two claims far apart, without a check between them, confirm nothing', () => {
   expect([at(0, true), at(forgottenMs + 1, true), at(forgottenMs + 1 + confirmMs, true)]).toEqual([false, false, true]);
 });
+
+test('two claims 30 s apart still confirm each other', () => {
+  expect([at(0, true), at(30_000, true)]).toEqual([false, true]);
+});

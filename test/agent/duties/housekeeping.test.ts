@@ -2,11 +2,12 @@
  * The leader's agent removes the member of a terminated instance, unless an operation holds the lock by then. It always
  * completes its lifecycle hook.
  */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { LockRecord } from '#etcd/record.ts';
 import { createHousekeeping, type HousekeepingOptions } from '../../../agent/duties/housekeeping.ts';
 import { knownMember } from '../etcd/members.ts';
 import { freeTurns } from './freeTurns.ts';
+import { busyTurns, createTrace, inOrder, noView, viewOf } from './trace.ts';
 
 const held = { cluster: 'etcd', item: 'lock', token: 4, holder: 'an upgrade', purpose: 'RollingUpgrade' } as LockRecord;
 
@@ -63,4 +64,79 @@ test.each<[string, readonly (LockRecord | null | Error)[], readonly string[]]>([
   ['stays if the lock cannot be read in the turn', [null, new Error('no answer')], ['i-3 in r']],
 ])('a dead member %s', async (_, locks, ids) => {
   expect(await removed(...locks)).toEqual(ids);
+});
+
+const two = [knownMember('i-1'), knownMember('i-2')];
+const withDead = (name: string, more = {}) =>
+  viewOf([...two, knownMember(name, { healthy: false, instance: 'gone', ...more })]);
+
+/** The agent of the leader. `roundAt` runs one round at a time in milliseconds. */
+function leader(views: readonly unknown[], lock: object | null = null, more: object = {}) {
+  const { done, call, turns } = createTrace();
+  let nowMs = 0;
+  const record = { readLock: inOrder(lock), noteDuties: vi.fn(), audit: vi.fn() };
+  const { round } = createHousekeeping({
+    ...{ record, turns, readClusterView: inOrder(...views), instancesIn: () => {}, log: () => {} },
+    etcd: { membership: () => ({ remove: call('remove') }) },
+    clock: { monotonicMs: () => nowMs },
+    ...more,
+  } as unknown as HousekeepingOptions);
+  const roundAt = (ms: number) => {
+    nowMs = ms;
+    return round();
+  };
+  return { done, record, roundAt };
+}
+
+test.each<[string, object, readonly string[]]>([
+  ['the member is still dead', withDead('i-3'), ['check', 'remove id-i-3', 'changed']],
+  ['it answers again', withDead('i-3', { healthy: true }), ['unchanged']],
+  ['another member is dead instead', withDead('i-4'), ['unchanged']],
+  ['no member answers', noView, ['unchanged']],
+  ['no member is healthy', { seen: { ...withDead('i-3').seen, peers: [] } }, ['unchanged']],
+])('the second look, in the turn, decides on a removal: %s', async (_, second, calls) => {
+  const { done, record, roundAt } = leader([withDead('i-3'), second]);
+  expect((await roundAt(0)).round).toMatchObject({ paused: null, findings: [{ kind: 'deadMember' }, {}] });
+  expect(done).toEqual(['turn: remove id-i-3', ...calls]);
+  expect(record.audit.mock.calls).toMatchObject(calls.includes('changed') ? [[{ what: 'member id-i-3 removed' }]] : []);
+});
+
+test('a dead learner is removed once the leader has seen it for two minutes without a break', async () => {
+  const learner = withDead('i-3', { isLearner: true });
+  const { done, roundAt } = leader([learner, viewOf(two), learner]);
+  for (const ms of [0, 1_000, 2_000, 121_999]) await roundAt(ms);
+  expect(done).toEqual([]);
+  await roundAt(122_000);
+  expect(done).toContain('remove id-i-3');
+});
+
+test('the leader notes once a minute that it runs the duties, but only with a view of the cluster', async () => {
+  const { record, roundAt } = leader([noView, viewOf(two)]);
+  const notes = [];
+  for (const ms of [0, 1_000, 60_999, 61_000])
+    notes.push(await roundAt(ms).then(() => record.noteDuties.mock.calls.length));
+  expect(notes).toEqual([0, 1, 1, 2]);
+});
+
+test.each<[string, object, object | null, string | null, boolean]>([
+  ['run without a lock, also if the turn is taken', withDead('i-3'), null, null, true],
+  ['pause without a view', noView, null, 'no member answers', false],
+  ['pause under the lock', viewOf(two), held, 'an upgrade holds the lock (RollingUpgrade)', false],
+  ['run under a lock that allows joins', viewOf(two), { ...held, allowsJoining: true }, expect.any(String), true],
+])('the duties that follow %s', async (_, view, lock, paused, run) => {
+  const { round, seen } = await leader([view], lock, { turns: busyTurns }).roundAt(0);
+  expect([round.paused, seen !== null]).toEqual([paused, run]);
+});
+
+test('foreign voters are noted also under the lock, which does not count as a change of the membership', async () => {
+  const { done, roundAt } = leader([viewOf([...two, knownMember('old', { foreign: true })])], held);
+  await roundAt(0);
+  expect(done).toEqual(['turn: note foreign voters', 'unchanged']);
+});
+
+test('a result is logged when it changes, as a warning if the round paused or has findings', async () => {
+  const [log, well] = [vi.fn(), viewOf([...two, knownMember('i-3')])];
+  const { roundAt } = leader([well, well, viewOf(two), noView], null, { log });
+  for (const ms of [0, 1, 2, 3]) await roundAt(ms);
+  expect(log.mock.calls.map(([, , level]) => level)).toEqual(['info', 'warn', 'warn']);
 });

@@ -14,6 +14,8 @@ interface There {
   /** State by id, as a request by id returns it. */
   readonly byId?: Readonly<Record<string, string>>;
   readonly silent?: boolean;
+  /** Whether only requests by id fail. */
+  readonly throttled?: boolean;
 }
 
 const instance = (region: string, instanceId: string, state: string): Ec2Instance => ({
@@ -41,7 +43,7 @@ function seen(there: Readonly<Record<string, There>>, claims: Readonly<Record<st
   const instancesIn = (region: string) =>
     ({
       byId: async (id: string) => {
-        if (there[region]?.silent) throw new Error(`${region} does not answer`);
+        if (there[region]?.silent || there[region]?.throttled) throw new Error(`${region} does not answer`);
         const state = there[region]?.byId?.[id];
         return state === undefined ? null : instance(region, id, state);
       },
@@ -69,6 +71,9 @@ describe('in one region', () => {
   test.each([
     ['that EC2 does not know', {}, true],
     ['that EC2 knows as running', { byId: { 'i-1': 'running' } }, false],
+    ['that EC2 knows as terminated', { byId: { 'i-1': 'terminated' } }, true],
+    ['whose request fails', { throttled: true }, false],
+    ['that its group lists as terminated', { group: { 'i-1': 'Terminated' } }, true],
     ['that is terminated', { listed: { 'i-1': 'terminated' } }, true],
     ['that is shutting down', { listed: { 'i-1': 'shutting-down' } }, false],
     ['that its group still lists', { group: waits }, false],
@@ -138,4 +143,22 @@ describe('in two regions', () => {
     const elsewhere = { 'i-1': 'us-east-1a' };
     expect(await seen({ [home]: {}, [away]: {} }, elsewhere)).toMatchObject({ region: 'us-east-1', gone: false });
   });
+});
+
+test('an instance keeps the zone that EC2 or its claim has reported once', async () => {
+  const refuse = () => Promise.reject(new Error('no answer'));
+  const instancesIn = () => ({ byId: async () => null }) as unknown as Instances;
+  for (const listed of [{ 'i-1': 'running' }, {}]) {
+    let readStarted = async () => ({ zone: `${away}a` }) as never;
+    const place = createMemberPlaces({ readStarted: () => readStarted() }, home);
+    await place('i-1', [view(away, { listed })], instancesIn);
+    readStarted = refuse;
+    expect(await place('i-1', [view(home, {})], instancesIn)).toMatchObject({ region: away, gone: false });
+  }
+});
+
+test('an instance of unknown region is not gone while a region has no group', async () => {
+  const place = createMemberPlaces({ readStarted: async () => ({}) as never }, home);
+  const regions = [view(home, {}), view(away, { silent: true })];
+  expect(await place('i-1', regions, () => ({ byId: async () => null }) as never)).toMatchObject({ gone: false });
 });

@@ -116,7 +116,47 @@ describe('a turn', () => {
   });
 });
 
+test('of two agents that find the turn free, only one runs its work', async () => {
+  for (const token of [1, 2]) {
+    const taken = await Promise.all(['i-a', 'i-b'].map((name) => turnsOf(name).take('join', changes)));
+    expect([taken.map(({ busy }) => busy), turn?.token]).toEqual([[null, 'another agent took the turn first'], token]);
+  }
+});
+
+test('a change may begin only while 10 s of the turn are left', async () => {
+  await turnsOf('i-a').take('join', async ({ check }) => {
+    expect(turn?.untilMs).toBe(nowMs + 30_000);
+    expect((await turnsOf('i-b').state()).drained).toBeNull();
+    nowMs += 20_000;
+    check();
+    nowMs += 1;
+    expect(check).toThrow('has expired (9999 ms are left)');
+    return changes();
+  });
+});
+
+test('the age of a change is the time that the agent has watched it, until its time stamp is a minute old', async () => {
+  await turnsOf('i-a').take('join', changes);
+  const [b, ages] = [turnsOf('i-b'), [] as number[]];
+  for (const ms of [10_000, 50_000, 1]) {
+    nowMs += ms;
+    await turnsOf('i-a').take('restart', changesNothing);
+    ages.push((await b.state()).sinceChangeMs);
+  }
+  expect(ages).toEqual([0, 50_000, 60_001]);
+  await expect(turnsOf('i-a').take('leave', () => Promise.reject(new Error('no answer')))).rejects.toThrow();
+  expect([turn?.changedAtMs, (await b.state()).sinceChangeMs]).toEqual([nowMs, 0]);
+});
+
 describe('a turn that restarts a member', () => {
+  test('no longer drains it once the turn has expired', async () => {
+    turn = { cluster: 'c', item: 'membership', token: 1, holder: 'i-a', drains: true };
+    const b = turnsOf('i-b');
+    expect((await b.state()).drained).toBe('i-a');
+    nowMs += 30_000;
+    expect((await b.state()).drained).toBeNull();
+  });
+
   test('is renewed while it waits, and shows which member is drained', async () => {
     const [a, b] = [turnsOf('i-a'), turnsOf('i-b')];
     await a.take(

@@ -22,14 +22,15 @@ function othersOf(states: Readonly<Record<string, string>>, claimed: readonly st
     withTag: async () => instances,
     byId: async () => null,
   };
+  const silent: Partial<Instances> = { ...there, withTag: () => Promise.reject(new Error('timed out')) };
   return createOtherMembers({
     identity,
     record: {
-      readSettings: async () => ({ groupName: 'members', regions: [] }) as never,
+      readSettings: async () => ({ groupName: 'members', regions: [{ region: 'far' }] }) as never,
       readStarted: async (member) => (claimed.includes(member) ? ({ zone: 'eu-west-1a' } as StartedRecord) : null),
       readLog: async () => null,
     },
-    instancesIn: () => there as Instances,
+    instancesIn: (region) => (region === 'far' ? silent : there) as Instances,
     clock: { monotonicMs: () => 0 },
   });
 }
@@ -54,4 +55,8 @@ test('an instance that EC2 no longer knows is gone; a member without an instance
     'i-2': 'null true',
     'old-member': 'null false',
   });
+});
+
+test('a region that does not answer is reported, since it may have other members', async () => {
+  expect(await othersOf({}, [], [])([])).toEqual({ others: [], silentRegions: ['far'] });
 });

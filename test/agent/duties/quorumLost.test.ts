@@ -100,3 +100,21 @@ test('a member whose etcd does not run reports a lost quorum only if its last li
   await watch(down);
   expect(reports.all()).toMatchObject([{ heading: 'quorum-permanently-lost' }]);
 });
+
+test('each loss of the quorum reads the log again, from its second observation on', async () => {
+  const layout = { dataDir };
+  const calls: string[] = [];
+  const watch = createQuorumLost({
+    identity: { instanceId: 'i-1' },
+    layout,
+    record: { writeLog: async () => void calls.push('log') },
+    notes: { voters: () => null, noteVoters: () => void calls.push('voters') },
+    others: async () => ({ others: [], silentRegions: [] }),
+    reports: createReports(),
+  });
+  for (const ok of [false, false]) await watch(readClusterView(ok));
+  layout.dataDir = join(dataDir, 'empty');
+  // This member is not a voter in that list, so it notes no voters.
+  for (const ok of [true, false, false]) await watch(readClusterView(ok));
+  expect(calls).toEqual(['log']);
+});

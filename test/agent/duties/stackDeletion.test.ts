@@ -14,7 +14,7 @@ interface Facts {
   readonly stackId?: string;
 }
 
-function isDeleted({ groups, status, ...settings }: Facts): Promise<boolean> {
+function detection({ groups, status, ...settings }: Facts, more: object = {}): () => Promise<boolean> {
   const regions = Object.keys(groups).map((region) => ({ region, members: 3 }));
   const options = {
     identity: { region: 'eu-west-1', homeRegion: 'eu-west-1' },
@@ -35,12 +35,16 @@ function isDeleted({ groups, status, ...settings }: Facts): Promise<boolean> {
       },
     },
     log: () => {},
+    ...more,
   };
-  return createStackDeletion(options as unknown as StackDeletionOptions)();
+  return createStackDeletion(options as unknown as StackDeletionOptions);
 }
 
 test.each<[string, Facts, boolean]>([
   ['while the stack is being deleted', { groups: { 'eu-west-1': 0 }, status: 'DELETE_IN_PROGRESS' }, true],
+  ['after the stack was deleted', { groups: { 'eu-west-1': null }, status: 'DELETE_COMPLETE' }, true],
+  ['while its creation is rolled back', { groups: { 'eu-west-1': 0 }, status: 'ROLLBACK_IN_PROGRESS' }, true],
+  ['not while an update is rolled back', { groups: { 'eu-west-1': 0 }, status: 'UPDATE_ROLLBACK_IN_PROGRESS' }, false],
   ['not if only the capacity is 0', { groups: { 'eu-west-1': 0 }, status: 'UPDATE_COMPLETE' }, false],
   ['not after a failed deletion', { groups: { 'eu-west-1': 0 }, status: 'DELETE_FAILED' }, false],
   ['not while the group wants members', { groups: { 'eu-west-1': 1 }, status: 'DELETE_IN_PROGRESS' }, false],
@@ -55,4 +59,19 @@ test.each<[string, Facts, boolean]>([
     true,
   ],
   ['not if CloudFormation does not respond', { groups: { 'eu-west-1': 0 }, status: new Error('no answer') }, false],
-])('%s', async (_what, facts, expected) => expect(await isDeleted(facts)).toBe(expected));
+])('%s', async (_what, facts, expected) => expect(await detection(facts)()).toBe(expected));
+
+test('not without settings', async () => {
+  const record = { readSettings: async () => null };
+  expect(await detection({ groups: {}, status: 'DELETE_IN_PROGRESS' }, { record })()).toBe(false);
+});
+
+test('an answer is valid for 3 s', async () => {
+  let nowMs = 0;
+  const groups = { 'eu-west-1': 0 };
+  const isDeleted = detection({ groups, status: 'DELETE_IN_PROGRESS' }, { clock: { monotonicMs: () => nowMs } });
+  const answers = [await isDeleted()];
+  groups['eu-west-1'] = 3;
+  for (nowMs of [2_999, 3_000]) answers.push(await isDeleted());
+  expect(answers).toEqual([true, true, false]);
+});

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { createRecord } from '../../../../agent/clients/aws/record.ts';
+import { AwsCallError } from '../../../../agent/clients/aws/awsErrors.ts';
+import { type ClusterRecord, createRecord } from '../../../../agent/clients/aws/record.ts';
 
 test('the agent reads the lock with a consistent read, since a stale copy could report it as free', async () => {
   const asked: unknown[] = [];
@@ -34,4 +35,77 @@ test('the record lists a relieved member for ten minutes, next to other ones', a
   expect(await record.relievedMembers()).toEqual(['i-a', 'i-b']);
   nowMs = 600_000;
   expect(await record.relievedMembers()).toEqual(['i-b']);
+});
+
+interface Request {
+  readonly Key?: { item: { S: string } };
+  readonly Item?: { item: { S: string } };
+  readonly ConditionExpression?: string;
+  readonly ExpressionAttributeValues?: Record<string, object>;
+}
+
+/** The record of i-1 in a table that evaluates no conditions. It notes them with their values, as text. */
+function inMemory(failure?: string) {
+  const [items, conditions, clock] = [new Map<string, object>(), [] as string[], { nowMs: 0 }];
+  async function call(_service: string, _target: string, { Key, Item, ...condition }: Request) {
+    if (failure !== undefined) throw new AwsCallError(failure, 'rejected');
+    if (Item === undefined) return { Item: items.get(Key?.item.S ?? '') };
+    items.set(Item.item.S, Item);
+    const value = (name: string) => Object.values(condition.ExpressionAttributeValues?.[name] ?? {}).join();
+    conditions.push(condition.ConditionExpression?.replace(/:\w+/g, value) ?? '');
+    return {};
+  }
+  const aws = { nowMs: () => clock.nowMs, call };
+  return {
+    record: createRecord(aws as never, { cluster: 'etcd', instanceId: 'i-1' } as never),
+    items,
+    conditions,
+    clock,
+  };
+}
+
+test('the notes about the end of a log and about leaving count for a minute', async () => {
+  const { record, clock } = inMemory();
+  const noted = async () => [(await record.readLog('i-1')) !== null, await record.isLeaving('i-1')];
+  expect(await noted()).toEqual([false, false]);
+  clock.nowMs = 1_000;
+  await Promise.all([record.writeLog({} as never), record.noteLeaving()]);
+  clock.nowMs = 60_999;
+  expect(await noted()).toEqual([true, true]);
+  clock.nowMs = 61_000;
+  expect(await noted()).toEqual([false, false]);
+});
+
+const absent = 'attribute_not_exists(#item)';
+const [read, next] = [{ token: 4 } as never, {} as never];
+
+test.each<[string, (record: ClusterRecord) => Promise<boolean>]>([
+  [absent, (record) => record.replaceDormant(null, next)],
+  ['#token = 4', (record) => record.replaceBackup(read, next)],
+  [absent, (record) => record.replaceTurn(null, next)],
+  ['#token = 4 AND attribute_not_exists(#holder)', (record) => record.replaceTurn(read, next)],
+  ['#token = 4 AND #holder = i-2', (record) => record.replaceTurn({ token: 4, holder: 'i-2' } as never, next)],
+  [`${absent} OR #claim = mine`, (record) => record.claimStart('i-1', 'mine', 'z')],
+  [`${absent} OR #memberId = a1 OR #at < 1969-12-31T00:00:00.000Z`, (record) => record.claimDataReplacement('a1')],
+])('a write returns whether its condition held, and throws other errors: %s (%#)', async (condition, write) => {
+  const { record, conditions } = inMemory();
+  expect([await write(record), conditions]).toEqual([true, [condition]]);
+  expect(await write(inMemory('ConditionalCheckFailedException').record)).toBe(false);
+  await expect(write(inMemory('ThrottlingException').record)).rejects.toThrow('ThrottlingException');
+});
+
+test('each replacement of an item increases its token', async () => {
+  const { record } = inMemory();
+  for (const token of [1, 2]) {
+    await record.replaceDormant(await record.readDormant(), next);
+    expect((await record.readDormant())?.token).toBe(token);
+  }
+});
+
+test('each note has its own item, also two audit entries of the same millisecond', async () => {
+  const { record, items } = inMemory();
+  await Promise.all([record.writeRevisions(next), record.noteDuties(), record.writeCopy(next)]);
+  await Promise.all([record.writeArchive(next), record.writeData(next), record.audit(next), record.audit(next)]);
+  const audit = expect.stringMatching(/^audit#1970-01-01T00:00:00.000Z#\w{8}$/);
+  expect([...items.keys()]).toEqual(['revisions', 'duties', 'copy#i-1', 'archive', 'data', audit, audit]);
 });

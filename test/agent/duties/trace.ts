@@ -1,0 +1,45 @@
+/** Parts of an agent that record their calls in order. */
+import type { MembershipTurns } from '../../../agent/duties/membershipTurns.ts';
+
+export function createTrace() {
+  const done: string[] = [];
+  /** Returns a function that records its call with the arguments that are text. It throws a result that is an Error. */
+  const call =
+    (name: string, result?: unknown) =>
+    async (...input: readonly unknown[]) => {
+      done.push([name, ...input.filter((one) => typeof one === 'string')].join(' '));
+      if (result instanceof Error) throw result;
+      return result;
+    };
+  const turns: Pick<MembershipTurns, 'take'> = {
+    async take(purpose, work, notes) {
+      done.push(notes?.newMember ? `turn: ${purpose} ${Object.values(notes.newMember).join(' ')}` : `turn: ${purpose}`);
+      const { changed, result } = await work({ check: () => void done.push('check'), renew: async () => {} });
+      done.push(changed ? 'changed' : 'unchanged');
+      return { busy: null, result };
+    },
+  };
+  return { done, call, turns };
+}
+
+/** Returns a function that resolves to the answers in order, and then repeats the last one. It throws an Error. */
+export function inOrder<Answer>(...answers: readonly (Answer | Error)[]): () => Promise<Answer> {
+  const rest = [...answers];
+  return async () => {
+    const next = rest.length > 1 ? rest.shift() : rest[0];
+    if (next instanceof Error) throw next;
+    return next as Answer;
+  };
+}
+
+/** Returns a view of the cluster in which these members run 3.5 at the address of their name, and `i-1` leads. */
+export function viewOf(members: readonly { readonly name: string; readonly healthy: boolean }[], more: object = {}) {
+  const peers = members.map(({ name, healthy }) => ({ address: name, healthy }));
+  const group = { desiredCapacity: 3 };
+  const regions = [{ region: 'r', wanted: 3, group: null }];
+  const facts = { leaderId: 'id-i-1', version: '3.5.36', sinceChangeMs: 60_000, instances: [], odd: [], outside: null };
+  return { seen: { members, peers, group, regions, ...facts, ...more } };
+}
+
+export const noView = { seen: null, reason: 'no member answers' };
+export const busyTurns = { take: async () => ({ busy: 'i-9 has the turn' }), settled: async () => {} };
