@@ -7,7 +7,7 @@ import type { LockRecord } from '#etcd/record.ts';
 import { createHousekeeping, type HousekeepingOptions } from '../../../agent/duties/housekeeping.ts';
 import { knownMember } from '../etcd/members.ts';
 import { freeTurns } from './freeTurns.ts';
-import { busyTurns, createTrace, inOrder, noView, viewOf } from './trace.ts';
+import { busyTurns, createTrace, inOrder, membershipOf, noView, viewOf } from './trace.ts';
 
 const held = { cluster: 'etcd', item: 'lock', token: 4, holder: 'an upgrade', purpose: 'RollingUpgrade' } as LockRecord;
 
@@ -77,7 +77,7 @@ function leader(views: readonly unknown[], lock: object | null = null, more: obj
   const record = { readLock: inOrder(lock), noteDuties: vi.fn(), audit: vi.fn() };
   const { round } = createHousekeeping({
     ...{ record, turns, readClusterView: inOrder(...views), instancesIn: () => {}, log: () => {} },
-    etcd: { membership: () => ({ remove: call('remove') }) },
+    etcd: { membership: membershipOf(() => ({ remove: call('remove') })) },
     clock: { monotonicMs: () => nowMs },
     ...more,
   } as unknown as HousekeepingOptions);

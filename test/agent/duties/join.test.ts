@@ -10,6 +10,7 @@ import type { RegionView } from '../../../agent/duties/regionViews.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { knownMember } from '../etcd/members.ts';
 import { freeTurns } from './freeTurns.ts';
+import { boundedEnter } from './trace.ts';
 
 const [home, away] = ['eu-west-1', 'eu-central-1'];
 
@@ -68,7 +69,7 @@ async function joined(joining: Joining = {}) {
     readClusterView: async () => ({ seen }),
     install: async () => {},
     log: () => {},
-    enter: (_: string, reason: string) => void done.push(reason),
+    enter: boundedEnter((_, reason) => done.push(reason)),
     etcd: {
       servesV2: async () => false,
       peers: async () => [{ list: { members } }],

@@ -5,7 +5,7 @@ import { type JoinOptions, join } from '../../../agent/duties/join.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';
 import { knownMember } from '../etcd/members.ts';
-import { busyTurns, createTrace, inOrder, noView, viewOf } from './trace.ts';
+import { boundedEnter, busyTurns, createTrace, inOrder, membershipOf, noView, viewOf } from './trace.ts';
 import { volumeWithRoom } from './volumeWithRoom.ts';
 
 const two = [knownMember('i-1'), knownMember('i-2')];
@@ -32,13 +32,19 @@ async function step(
     etcd: {
       servesV2: inOrder(false),
       peers: inOrder([]),
-      membership: ({ address }: { address: string }) => ({
+      membership: membershipOf((address) => ({
         add: (url: string, learner: boolean) => call(`${address} adds`, 'new')(url, learner ? 'learner' : 'voter'),
         remove: call(`${address} removes`),
-      }),
+      })),
       ...(etcd as object),
     },
-    ...{ turns, enter, readClusterView: inOrder(...views), install: call('install'), log: () => {} },
+    ...{
+      turns,
+      enter: boundedEnter(enter),
+      readClusterView: inOrder(...views),
+      install: call('install'),
+      log: () => {},
+    },
     ...{ transport: 'plain', clock: { sleep: inOrder(new Error('it waits')) }, ...more },
   } as unknown as JoinOptions).catch(() => enter.mock.lastCall?.[1]);
   return { done, end, audited: audit.mock.lastCall?.[0], registered: register.mock.lastCall?.[0] };

@@ -65,7 +65,7 @@ test.each<[string, object, object, boolean]>([
   ['are one of three voters, beside an instance of this cluster', {}, { state: 'running' }, false],
   ['are one of three voters, beside an instance that is gone', {}, { gone: true }, false],
   ['are a voter and a learner', { isLearner: true }, {}, false],
-])('foreign members that %s: they continue alone: %j %j %s', async (_, listed, third, continues) => {
+])('whether foreign members continue alone if they %s', async (_, listed, third, continues) => {
   const members = [{ name: 'i-2' }, { name: 'a' }, { name: 'b', ...listed }];
   const others = inOrder(found([other('a', { state: null }), other('b', { state: null, ...third })]));
   expect(await othersContinue(parts({ observe: inOrder({ member: { members } }), others }))).toBe(continues);

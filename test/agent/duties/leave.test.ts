@@ -7,6 +7,7 @@ import { noteSetAside } from '../../../agent/duties/setAsideNote.ts';
 import { newFolder } from '../../folders.ts';
 import { knownMember } from '../etcd/members.ts';
 import { freeTurns } from './freeTurns.ts';
+import { boundedEnter } from './trace.ts';
 
 const noLeader = { leaderId: null, readAndWrite: { ok: false, error: 'timed out' } };
 
@@ -70,8 +71,12 @@ async function leave(more: object, done: string[] = []): Promise<readonly string
     etcd: { membership: () => ({ remove: note('remove') }) },
     reports: { set: () => {} },
     log: () => {},
-    enter: () => {},
-    clock: { sleep: () => new Promise((resolve) => setImmediate(resolve)), monotonicMs: () => 0 },
+    enter: boundedEnter(),
+    // The heartbeat of the lifecycle hook never wakes.
+    clock: {
+      sleep: (ms: number) => new Promise((resolve) => ms < 60_000 && setImmediate(resolve)),
+      monotonicMs: () => 0,
+    },
     ...more,
   } as unknown as LeaveOptions;
   await leaveWhenTerminated(options);

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { leaveWhenTerminated } from '../../../agent/duties/leave.ts';
 import type { LeaveOptions } from '../../../agent/duties/leaveOptions.ts';
 import { knownMember } from '../etcd/members.ts';
-import { busyTurns, createTrace, inOrder, noView, viewOf } from './trace.ts';
+import { boundedEnter, busyTurns, createTrace, inOrder, membershipOf, noView, viewOf } from './trace.ts';
 
 beforeEach(() => void vi.useFakeTimers({ now: 0 }));
 afterEach(() => void vi.useRealTimers());
@@ -30,14 +30,14 @@ async function leaving(views: readonly unknown[], more: Record<string, object | 
     makeLastBackup: call('back up'),
     dormancy: { isStored: () => false, store: call('store', 'stored') },
     etcd: {
-      membership: ({ address }: { address: string }) => ({
+      membership: membershipOf((address) => ({
         remove: call(`${address} removes`),
         moveLeader: call(`${address} hands over to`),
-      }),
+      })),
     },
     reports: { set: vi.fn() },
     log: () => {},
-    enter: (phase: string, reason: string) => void reasons.push(`${phase}: ${reason}`),
+    enter: boundedEnter((phase, reason) => reasons.push(`${phase}: ${reason}`)),
     clock: { sleep: (ms: number) => new Promise((wake) => setTimeout(wake, ms)), monotonicMs: () => Date.now() },
     ...more,
     turns: { ...turns, settled: inOrder(undefined), ...more.turns },
@@ -47,7 +47,7 @@ async function leaving(views: readonly unknown[], more: Record<string, object | 
       ...{ audit: vi.fn(), noteLeaving: vi.fn(inOrder(new Error('throttled'))), ...more.record },
     },
   };
-  void leaveWhenTerminated(options as unknown as LeaveOptions);
+  leaveWhenTerminated(options as unknown as LeaveOptions).catch((error: Error) => done.push(error.message));
   await vi.advanceTimersByTimeAsync(forMs);
   return { done, reasons, ...options };
 }

@@ -5,7 +5,7 @@ import { createPromotion, type PromoteOptions } from '../../../agent/duties/prom
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { knownMember } from '../etcd/members.ts';
 import { freeTurns } from './freeTurns.ts';
-import { busyTurns, createTrace, inOrder, noView, viewOf } from './trace.ts';
+import { busyTurns, createTrace, inOrder, membershipOf, noView, viewOf } from './trace.ts';
 import { volumeWithRoom } from './volumeWithRoom.ts';
 
 const leaderAddress = '127.0.0.2';
@@ -77,7 +77,7 @@ async function secondRound(views: readonly unknown[], more: Record<string, unkno
     layout: layoutBelow('/nowhere'),
     ...{ turns, observe: inOrder(follows), readClusterView: inOrder(learning, ...views), log: () => {} },
     record: { audit: call('audit') },
-    etcd: { membership: () => ({ promote: call('promote', more.answer) }) },
+    etcd: { membership: membershipOf(() => ({ promote: call('promote', more.answer) })) },
     ...more,
   } as unknown as PromoteOptions);
   await round();
@@ -112,7 +112,7 @@ test.each<[string, object, Record<string, unknown>]>([
   [
     'its etcd has not followed the leader for long enough',
     learning,
-    { observe: inOrder(follows, { pid: 7, seen: { leaderId: null } }) },
+    { observe: inOrder<object>(follows, { pid: 7, seen: { leaderId: null } }) },
   ],
   ['i-9 has the turn', learning, { turns: busyTurns }],
 ])('a learner takes no turn if %s', async (reason, view, more) => {

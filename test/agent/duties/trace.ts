@@ -1,4 +1,5 @@
 /** Parts of an agent that record their calls in order. */
+import { expect } from 'vitest';
 import type { MembershipTurns } from '../../../agent/duties/membershipTurns.ts';
 
 export function createTrace() {
@@ -43,3 +44,20 @@ export function viewOf(members: readonly { readonly name: string; readonly healt
 
 export const noView = { seen: null, reason: 'no member answers' };
 export const busyTurns = { take: async () => ({ busy: 'i-9 has the turn' }), settled: async () => {} };
+
+/** Returns an `enter` that passes on its input, and ends a loop that would run for ever. */
+export function boundedEnter(note: (phase: string, reason: string) => unknown = () => {}) {
+  let calls = 0;
+  return (phase: string, reason: string): void => {
+    if (++calls > 500) throw new Error('the loop does not end');
+    note(phase, reason);
+  };
+}
+
+/** Returns a membership client with these calls, which must wait 7 s for the commit of a change. */
+export function membershipOf(callsAt: (address: string) => object) {
+  return ({ address, timeoutMs }: { readonly address: string; readonly timeoutMs: number }) => {
+    expect(timeoutMs).toBe(7_000);
+    return callsAt(address);
+  };
+}
