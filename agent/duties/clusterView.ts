@@ -162,7 +162,7 @@ export function createClusterView(options: ClusterViewOptions): () => Promise<Cl
           zone,
           region,
           healthy: healthy.some(({ address }) => answersAt(member, address)),
-          instance: live ? 'live' : confirmations.confirmed(id, gone) ? 'gone' : 'unknown',
+          instance: confirmations.confirmed(id, gone && !live) ? 'gone' : live ? 'live' : 'unknown',
           ...(foreign && { foreign }),
           ...(relieved.includes(name) && { relieved: true }),
           ...(data?.findings.some(({ memberId }) => memberId === id) && { differs: true }),

@@ -169,6 +169,9 @@ async function change(
     return { changed: false, result: 'this instance is being terminated' };
   const view = await readClusterView();
   if (view.seen === null) return { changed: false, result: view.reason };
+  // An operation can have begun while the release was downloaded.
+  const paused = pauseReason('join', await record.readLock());
+  if (paused !== null) return { changed: false, result: paused };
   const { seen } = view;
   const decision = decide(options, seen, restarted);
   if (decision.action !== expected.action || decision.action === 'wait' || decision.action === 'start')

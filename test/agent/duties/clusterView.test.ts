@@ -167,6 +167,17 @@ describe('a member of this cluster', () => {
     expect(statesOf((await cluster.seen()).members)['i-00000003']).toEqual(['gone', false, false]);
   });
 
+  test('is not gone if EC2 has returned its instance between two denials', async () => {
+    const instances = [...two];
+    const cluster = surroundings({ instances, silent: ['10.0.0.3'] });
+    await cluster.seen();
+    instances.push(running[2] as Ec2Instance);
+    await cluster.seen();
+    instances.pop();
+    cluster.after(6_000);
+    expect(statesOf((await cluster.seen()).members)['i-00000003']).toEqual(['unknown', false, false]);
+  });
+
   test('that has not started is known by the new member’s note or by its address', async () => {
     const added = { ...listed('', '10.0.0.3'), id: 'id-new' };
     const members = [...ours.slice(0, 2), added];

@@ -87,6 +87,12 @@ test.each<[string, object, string]>([
   expect([done.slice(2), end]).toEqual([['unchanged'], expect.stringContaining(reason)]);
 });
 
+test('nothing changes if an operation takes the lock while the release is installed', async () => {
+  const record = { readLock: inOrder(null, { holder: 'upgrade', purpose: 'RollingUpgrade', token: 1 }) };
+  const { done, end } = await step([viewOf(two)], { record });
+  expect([done.slice(2), end]).toEqual([['unchanged'], expect.stringContaining('holds the lock')]);
+});
+
 test.each<[string, object, Record<string, unknown>, string | null]>([
   ['the cluster is dormant', viewOf(two), { record: { readDormant: inOrder({}) } }, null],
   ['the lock cannot be read', viewOf(two), { record: { readLock: inOrder(new Error('throttled')) } }, 'throttled'],

@@ -78,7 +78,10 @@ test('a swap waits for a start in progress, and stops that etcd first', async ()
   const start = etcd.start.getMockImplementation();
   etcd.start.mockImplementationOnce((command) => slowly(command).then(start));
   await crash();
-  await resultAfter(200, supervisor.restart(() => fresh));
+  await resultAfter(
+    200,
+    supervisor.restart(() => fresh),
+  );
   expect(done).toEqual(['start old', 'stop 20000', 'start new']);
 });
 

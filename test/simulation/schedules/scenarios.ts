@@ -98,7 +98,7 @@ const operations = {
     cluster,
     request: { prefix: 'client/', put: true },
     story: () => sleep(10_000),
- detours: [refused, { input: { key: 'client/11', to: { revision: 13 } } }],
+    detours: [refused, { input: { key: 'client/11', to: { revision: 13 } } }],
     calls: 6,
   },
   TestRestore: { ...restoreTest, detours: [{ failsAt: ['Restore the newest state'] }], calls: 3 },
