@@ -110,7 +110,7 @@ function vitest(copy: string, calls: readonly { file: string; call: string; give
     )
     .filter(({ assertionResults }) => assertionResults.length > 0)
     .map(({ name }) => Number.parseInt(basename(name), 10));
-  return new Set(calls.keys()).difference(new Set(passed));
+  return new Set([...calls.keys()].filter((index) => !passed.includes(index)));
 }
 
 interface Result {

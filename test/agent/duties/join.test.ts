@@ -55,7 +55,7 @@ async function joined(joining: Joining = {}) {
       own: () => {},
     },
     record: {
-      readLock: async () => locks[steps++] ?? null,
+      readLock: async () => locks[steps] ?? null,
       readDormant: async () => null,
       readBootstrap: async () => ({ etcdVersion: '2.3.8', clusterToken: 'token' }),
       audit: async () => {},
@@ -77,7 +77,7 @@ async function joined(joining: Joining = {}) {
     },
     clock: {
       sleep: async () => {
-        if (steps >= locks.length) throw new Error('enough');
+        if (++steps >= locks.length) throw new Error('enough');
       },
     },
   } as unknown as JoinOptions;

@@ -3,12 +3,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupRecord } from '#etcd/backups.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { openTestCluster, prepareTestCluster, succeeds } from '../../cluster/cluster.ts';
-import { resolved } from '../../cluster/dns.ts';
 import { itemOf, itemsOf, lockOf } from '../../cluster/record.ts';
 import { seeded } from '../random.ts';
 import type { Simulation } from '../simulatedMachine.ts';
-import { epochMs } from '../timeline.ts';
 import { startClient } from './client.ts';
+import { checkEnd } from './ending.ts';
 import { tolerated } from './faults.ts';
 import { type Injection, injectFaults } from './injectFaults.ts';
 import { oneCluster, quorumKept } from './invariants.ts';
@@ -17,7 +16,7 @@ import type { Scenario } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
 import { hostsOf, type Scene } from './scene.ts';
 import type { Schedule } from './schedule.ts';
-import { converged, execute, failureOf, until } from './waits.ts';
+import { execute, failureOf, until } from './waits.ts';
 
 /** @throws Error if the operation cannot be completed, or the cluster does not converge afterwards */
 export async function play(simulation: Simulation, schedule: Schedule): Promise<void> {
@@ -41,12 +40,7 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   const isGentle = schedule.steps.every(({ fault }) => tolerated.includes(fault) || fault === 'operatorStops');
   if (isGentle && starts !== (scenario.starts ?? starts))
     throw new Error(`members have started etcd ${starts} times, not ${scenario.starts} times`);
-
-  client.stop();
-  await until(async () => groupProblem(scene) ?? (await dnsProblem(scene)));
-  const lost = client.lostInCluster();
-  if (lost !== null) throw new Error(lost);
-  await narrateEnd(scene, before);
+  await checkEnd(scene, client, before);
   if (scenario.cluster.etcd.startsWith('3.')) await until(() => sleep(5_000).then(client.lostInArchive));
 }
 
@@ -57,7 +51,7 @@ const planning = /Upgrade|Rotate|Migrat|Recover/;
 async function operate(scene: Scene, { scenario, steps }: Schedule, injection: Injection): Promise<string | null> {
   const { machine, detours = [], request, actions } = scenarios[scenario];
   const kinds = new Set(steps.map(({ fault }) => fault));
-  const isTolerated = kinds.size === steps.length && kinds.isSubsetOf(new Set(tolerated));
+  const isTolerated = kinds.size === steps.length && steps.every(({ fault }) => tolerated.includes(fault));
   function expected(failure: string | null): string | null {
     const { failsAt } = injection.detour;
     if (isTolerated && failsAt === undefined && failure !== null)
@@ -82,23 +76,6 @@ function startsOf({ serving }: Scene): number {
   return serving?.world.etcd.nodes.reduce((sum, { starts }) => sum + starts, 0) ?? 0;
 }
 
-/** Adds the changes of the record and the agents' problems to the trace. @param before as JSON */
-async function narrateEnd({ cluster, watch }: Scene, before: string): Promise<void> {
-  for (const found of (await itemsOf(cluster, '')).filter((one) => !before.includes(JSON.stringify(one)))) {
-    const { item, cluster: _, ...fields } = found;
-    // The clock of an instance can be wrong by hours.
-    if (
-      typeof fields.at === 'string' &&
-      !(Date.parse(fields.at) >= epochMs - 60_000 && Date.parse(fields.at) <= Date.now() + 60_000)
-    )
-      throw new Error(`the item ${item} has the time ${fields.at}`);
-    if (String(item).startsWith('audit#')) watch.say('AUDIT', `${fields.what}: ${fields.why}`);
-    else watch.say('RECORD', String(item), fields);
-  }
-  for (const { instanceId, status } of await cluster.members())
-    for (const { text } of status?.problems ?? []) watch.say(instanceId, `reports: ${text}`);
-}
-
 /** Waits for a cluster with an archive. @returns its record as JSON */
 async function prepare(scene: Scene, { redeployed }: Scenario): Promise<string> {
   const { cluster } = scene;
@@ -107,25 +84,4 @@ async function prepare(scene: Scene, { redeployed }: Scenario): Promise<string> 
   await until(async () => ((await itemOf<BackupRecord>(cluster, 'backup'))?.last ? null : 'there is no backup'));
   scene.watch.say('OPERATOR', 'has a cluster');
   return JSON.stringify(await itemsOf(cluster, ''));
-}
-
-/** The groups have their settings back. */
-function groupProblem(scene: Scene): string | null {
-  const groups = scene.cluster.localAws.regions().flatMap((region) => {
-    const { instanceId = '' } = hostsOf(scene).find((host) => host.region === region) ?? {};
-    return region.services.autoscaling.group(region.services.autoscaling.groupOf(instanceId) ?? '') ?? [];
-  });
-  const suspended = groups.flatMap(({ suspendedProcesses = [] }) => suspendedProcesses);
-  if (suspended.length > 0) return `processes of the group are suspended: ${JSON.stringify(suspended)}`;
-  const desired = groups.reduce((sum, { desiredCapacity }) => sum + desiredCapacity, 0);
-  return desired === 3 ? null : `the desired capacity is ${desired}`;
-}
-
-/** DNS has exactly the members. */
-async function dnsProblem(scene: Scene): Promise<string | null> {
-  const members = await converged(scene);
-  const names = members.map(({ instanceId }) => instanceId).sort();
-  const found = await resolved(scene.cluster, members[0]?.transport === 'tls').catch(() => null);
-  const agrees = [found?.server, found?.client].every((listed) => listed?.join() === names.join());
-  return agrees ? null : `DNS has ${JSON.stringify(found)}, but the members are ${names}`;
 }

@@ -6,10 +6,10 @@ import { starterOf } from '../../cluster/executions.ts';
 import { hostsOf, type Scene } from './scene.ts';
 
 /** The longest wait of the product is a lifecycle hook of 15 minutes. */
-const longestMs = 20 * 60_000;
+const usualMs = 20 * 60_000;
 
 /** Waits until `problem` returns null. @throws Error with the last problem after `longestMs` */
-export async function until(problem: () => Promise<string | null>): Promise<void> {
+export async function until(problem: () => Promise<string | null>, longestMs = usualMs): Promise<void> {
   for (const beganAtMs = Date.now(); ; await sleep(1_000 + (Date.now() - beganAtMs) / 20)) {
     const found = await problem();
     if (found === null) return;
