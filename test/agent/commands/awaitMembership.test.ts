@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { awaitMemberGone, awaitNewMember } from '../../../agent/commands/awaitMembership.ts';
 import type { Observation } from '../../../agent/duties/observe.ts';
 import { healthyMember } from '../etcd/members.ts';
+import { inFakeTime, startMs } from './fakeTime.ts';
 
 interface View {
   readonly lists: readonly { readonly name: string; readonly isLearner?: boolean }[] | null;
@@ -16,8 +17,8 @@ function seeing(...views: readonly View[]) {
   let index = 0;
   const context = {
     name: 'i-1',
-    receivedAtMs: performance.now(),
-    withDataMs: (timeoutMs: number) => timeoutMs,
+    receivedAtMs: startMs,
+    withDataMs: (timeoutMs: number) => timeoutMs + 1_000,
     async observe(): Promise<Observation> {
       const { lists, unhealthy = false } = views[Math.min(index++, views.length - 1)] as View;
       const readAndWrite = unhealthy ? { ok: false, error: 'no leader' } : { ok: true };
@@ -30,12 +31,12 @@ function seeing(...views: readonly View[]) {
   return { context, reads: () => index };
 }
 
-const long = 60_000;
+const timeoutMs = 2_000;
 
 describe('a new member', () => {
-  const wait = (views: readonly View[], timeoutMs = long) => {
+  const wait = (views: readonly View[]) => {
     const { context, reads } = seeing(...views);
-    return awaitNewMember({ knownMembers: ['i-1', 'i-2'], timeoutMs }, context).then((found) => ({
+    return inFakeTime(() => awaitNewMember({ knownMembers: ['i-1', 'i-2'], timeoutMs }, context)).then((found) => ({
       ...found,
       reads: reads(),
     }));
@@ -51,23 +52,27 @@ describe('a new member', () => {
       { lists: voter, unhealthy: true },
       { lists: voter },
     ]);
-    expect(found).toMatchObject({ name: 'i-3', instanceId: 'i-3', reads: 6 });
+    expect(found).toMatchObject({ name: 'i-3', instanceId: 'i-3', reads: 6, waitedMs: 1_000 });
   });
 
-  test('that does not join causes a fault at the deadline, which describes what the cluster lists', async () => {
-    await expect(wait([{ lists: known }], 0)).rejects.toMatchObject({
-      name: 'NoNewMember',
-      message: expect.stringContaining('i-1 lists no new member'),
-    });
-    await expect(wait([{ lists: [...known, member('i-3', true)] }], 0)).rejects.toThrow('i-3, still a learner');
-    await expect(wait([{ lists: [...known, member('')] }], 0)).rejects.toThrow('id-, which has not started');
+  test.each<[View, string]>([
+    [{ lists: known }, 'no new member'],
+    [{ lists: [...known, member('i-3', true)] }, 'i-3, still a learner'],
+    [{ lists: [...known, member('')] }, 'the member id-, which has not started'],
+    [{ lists: [...known, member('i-3')], unhealthy: true }, 'i-3'],
+  ])('that does not join causes a fault at the deadline, with what the cluster lists: %j', async (view, listed) => {
+    const message = `no new member joined within 3 s; i-1 lists ${listed}`;
+    expect(await wait([view])).toMatchObject({ fault: 'NoNewMember', message, ms: 3_000 });
   });
 });
 
 describe('a member that leaves', () => {
-  const wait = (views: readonly View[], timeoutMs = long) => {
+  const wait = (views: readonly View[]) => {
     const { context, reads } = seeing(...views);
-    return awaitMemberGone({ name: 'i-2', timeoutMs }, context).then((gone) => ({ ...gone, reads: reads() }));
+    return inFakeTime(() => awaitMemberGone({ name: 'i-2', timeoutMs }, context)).then((gone) => ({
+      ...gone,
+      reads: reads(),
+    }));
   };
 
   test('has left once a healthy member no longer lists it; an unreadable list proves nothing', async () => {
@@ -76,11 +81,11 @@ describe('a member that leaves', () => {
     expect(gone).toMatchObject({ gone: 'i-2', reads: 4 });
   });
 
-  test('that stays causes a fault at the deadline', async () => {
-    await expect(wait([{ lists: known }], 0)).rejects.toMatchObject({
-      name: 'MemberNotGone',
-      message: expect.stringContaining('i-1 still lists it'),
-    });
-    await expect(wait([{ lists: null }], 0)).rejects.toThrow('i-1 is not healthy itself');
+  test.each([
+    [known, 'still lists it'],
+    [null, 'is not healthy itself'],
+  ])('that stays causes a fault at the deadline: %j', async (lists, why) => {
+    const message = `the member i-2 did not leave within 2 s: i-1 ${why}`;
+    expect(await wait([{ lists }])).toMatchObject({ fault: 'MemberNotGone', message, ms: 2_000 });
   });
 });

@@ -1,55 +1,42 @@
 /** How long the agent waits for a member with new timing: the other members restart first, and each reads its data. */
 import { expect, test } from 'vitest';
-import { stepTimeoutMs } from '#etcd/upgradeStep.ts';
 import { type AwaitTimingContext, awaitTiming } from '../../../agent/commands/awaitTiming.ts';
-import type { Observation } from '../../../agent/duties/observe.ts';
 import { healthyMember } from '../etcd/members.ts';
+import { elapsedMs, inFakeTime, startMs } from './fakeTime.ts';
 
 const timing = { heartbeatIntervalMs: 150, electionTimeoutMs: 1_500 };
-const dataMs = 400;
 
-/** A member that lists `members` members and restarts with the new timing `restartMs` after the command. */
-function restartedAfter(
-  restartMs: number,
-  members: number,
-  during: 'lists' | 'listsNone' = 'lists',
-): AwaitTimingContext {
-  const receivedAtMs = performance.now();
-  const reads = { count: 0 };
-  const listed = Array.from({ length: members }, (_, index) => ({
-    id: `${index}`,
-    name: `i-${index}`,
-    isLearner: false,
-  }));
-  return {
+/** The timeout is 3 s, and the data takes 0.6 s. The member lists `members` only at first: then its etcd restarts. */
+function waited({ restartMs = 60_000, members = 0, known = timing, seen = {} }) {
+  const context = {
     identity: { instanceId: 'i-1' },
-    receivedAtMs,
-    withDataMs: (timeoutMs: number) => stepTimeoutMs(timeoutMs, dataMs * 5_000),
-    observe: async () => {
-      const listsNone = during === 'listsNone' && reads.count++ > 0;
-      return { pid: 7, seen: healthyMember, member: listsNone ? null : { members: listed } } as unknown as Observation;
-    },
-    tuning: { current: () => ({ timing }), isPending: () => performance.now() - receivedAtMs < restartMs },
+    receivedAtMs: startMs,
+    withDataMs: (timeoutMs: number) => timeoutMs + 600,
+    observe: async () => ({
+      seen: { ...healthyMember, ...seen },
+      member: elapsedMs() > 0 ? null : { members: Array(members).fill({}) },
+    }),
+    tuning: { current: () => ({ timing: known }), isPending: () => elapsedMs() < restartMs },
   } as unknown as AwaitTimingContext;
+  return inFakeTime(() => awaitTiming({ timing, timeoutMs: 3_000 }, context));
 }
 
+test('the wait ends once the member has restarted and is healthy', async () => {
+  expect(await waited({ restartMs: 900 })).toEqual({ member: 'i-1', waitedMs: 900, ms: 900 });
+});
+
 test.each([
-  ['as long as its data takes, if it is the only member', 350, 1],
-  ['for the data of each of five members that restart in order', 1_700, 5],
-])('the timeout is extended %s', async (_, restartMs, members) => {
-  const timed = await awaitTiming({ timing, timeoutMs: 50 }, restartedAfter(restartMs, members));
-  expect(timed).toMatchObject({ member: 'i-1' });
-  expect(timed.waitedMs).toBeGreaterThanOrEqual(restartMs);
+  [0, 3_600],
+  [1, 3_600],
+  [5, 6_000],
+])('the timeout is extended for the data of each of %i listed members, to %i ms', async (members, ms) => {
+  expect(await waited({ members })).toMatchObject({ fault: 'MemberNotHealthy', ms });
 });
 
-test('the timeout counts all members although the restarting etcd lists none', async () => {
-  const timed = await awaitTiming({ timing, timeoutMs: 50 }, restartedAfter(1_000, 5, 'listsNone'));
-  expect(timed.waitedMs).toBeGreaterThanOrEqual(1_000);
-});
-
-test('after the timeout the fault names what is missing', async () => {
-  await expect(awaitTiming({ timing, timeoutMs: 50 }, restartedAfter(60_000, 2))).rejects.toMatchObject({
-    name: 'MemberNotHealthy',
-    message: expect.stringContaining('has not restarted with the heartbeat interval'),
-  });
+test.each([
+  [{ restartMs: 0, known: { ...timing, heartbeatIntervalMs: 100 } }, 'i-1 has not read the heartbeat interval of 150'],
+  [{ seen: { leaderId: null } }, 'i-1 has not restarted with the heartbeat interval of 150 ms'],
+  [{ restartMs: 0, seen: { leaderId: null } }, '150 ms and is not healthy: i-1 sees no leader'],
+])('after the timeout the fault names what is missing: %j', async (given, text) => {
+  expect(await waited(given)).toMatchObject({ fault: 'MemberNotHealthy', message: expect.stringContaining(text) });
 });

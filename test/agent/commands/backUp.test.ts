@@ -1,29 +1,82 @@
-import { afterEach, expect, test, vi } from 'vitest';
-import { knownState } from '../../../agent/commands/backUp.ts';
-import type { ClusterView } from '../../../agent/duties/clusterView.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { backUp, knownState, storeStopped, uploadReplaced } from '../../../agent/commands/backUp.ts';
+import * as comparison from '../../../agent/duties/compareData.ts';
+import { knownMember } from '../etcd/members.ts';
+import { contextWith, failing, fakeEtcd, versionOf } from './fakeMember.ts';
+import { elapsedMs, inFakeTime } from './fakeTime.ts';
+import { fault } from './upgradeWorld.ts';
 
-afterEach(() => void vi.useRealTimers());
+const seen = { members: ['i-1', 'i-2', 'i-3'].map((name) => knownMember(name)), peers: [] };
+const unknown = { seen: null, reason: 'Auto Scaling does not answer' };
 
-const contextOf = (readClusterView: () => Promise<ClusterView>) =>
-  ({ identity: { instanceId: 'i-1' }, readClusterView }) as never;
+async function member({ record = {}, ...parts }: Record<string, object> = {}) {
+  const uploads: [key: string, timeoutMs: number][] = [];
+  const recorded: unknown[] = [];
+  const nothing = async () => null;
+  const context = contextWith({
+    address: (await fakeEtcd(versionOf('2.3.8', '2.3.0'))).address,
+    readClusterView: async () => ({ seen }),
+    record: {
+      ...{ readArchive: nothing, readSettings: nothing, readBackup: nothing },
+      readBootstrap: async () => ({ clusterToken: 'c' }),
+      replaceBackup: async (...both: unknown[]) => recorded.push(...both),
+      ...record,
+    },
+    upload: async (key: string, ...more: number[]) => uploads.push([key, more[2] ?? 0]) && { bytes: 9, sha256: 'ab' },
+    nowMs: () => 5_000,
+    ...parts,
+  });
+  const run = () => inFakeTime(() => backUp({ operation: 'upgrade', timeoutMs: 1_000 }, context));
+  return { context, uploads, recorded, run };
+}
 
-test('a backup before an upgrade fails if the members cannot be compared for a minute', async () => {
-  vi.useFakeTimers();
-  const state = knownState(contextOf(async () => ({ seen: null, reason: 'Auto Scaling does not answer' })));
-  const failed = expect(state).rejects.toThrow(
-    "i-1 was not backed up, because the members' data could not be compared: Auto Scaling does not answer",
-  );
-  await vi.advanceTimersByTimeAsync(61_000);
-  await failed;
+const base = { member: 'i-1', key: expect.stringMatching(/^base\/c\//), bytes: 9, sha256: 'ab' };
+
+test.each([
+  ['is recorded as the first one', null, true],
+  ['is recorded once the time of another member is over', { busyUntilMs: 5_000 }, true],
+  ['is not recorded while another member makes one', { busyUntilMs: 5_001 }, false],
+])('a backup %s', async (_, known, isRecorded) => {
+  const { run, recorded } = await member({ record: { readBackup: async () => known } });
+  expect(await run()).toEqual({ ...base, ms: 0 });
+  expect(recorded).toMatchObject(isRecorded ? [known, { last: base, busyUntilMs: 0 }] : []);
 });
 
-test('a backup before an upgrade waits until the state of the members is known', async () => {
-  vi.useFakeTimers();
-  let isKnown = false;
-  const seen = { members: [] } as never;
-  const state = knownState(contextOf(async () => (isKnown ? { seen } : { seen: null, reason: 'a member restarts' })));
-  await vi.advanceTimersByTimeAsync(5_000);
-  isKnown = true;
-  await vi.advanceTimersByTimeAsync(1_000);
-  expect(await state).toBe(seen);
+test.each<[string, Record<string, object>, object]>([
+  ['succeeds without the record', { record: { replaceBackup: failing('throttled') } }, base],
+  ['fails without the upload', { upload: failing('denied') }, fault('BackupFailed', 'i-1 was not backed up: denied')],
+])('a backup before an upgrade %s', async (_, parts, outcome) => {
+  expect(await (await member(parts)).run()).toMatchObject(outcome);
+});
+
+test.each([
+  [5_000, { ...seen, ms: 5_000 }],
+  [61_000, { ...fault('BackupFailed', 'could not be compared: Auto Scaling does not answer'), ms: 60_000 }],
+])('a backup waits a minute for the state of the members: it is known after %i ms', async (ms, outcome) => {
+  const context = contextWith({ readClusterView: async () => (elapsedMs() < ms ? unknown : { seen }) });
+  expect(await inFakeTime(() => knownState(context))).toEqual(outcome);
+});
+
+test.each([
+  [{ verdict: 'majority', odd: ['id-i-3'] }, 'i-3'],
+  [{ verdict: 'split', between: ['id-i-1', 'id-i-2'] }, 'i-1 and i-2'],
+])('nothing is backed up while members hold different data: %j', async (result, names) => {
+  const compare = vi.spyOn(comparison, 'compareData').mockResolvedValue({ result } as never);
+  onTestFinished(() => compare.mockRestore());
+  const { run, uploads } = await member();
+  expect(await run()).toMatchObject(fault('BackupFailed', `not backed up: ${names} hold different data`));
+  expect(uploads).toEqual([]);
+});
+
+test('a member that is replaced has an hour to upload its data', async () => {
+  const { context, uploads } = await member();
+  await uploadReplaced(context);
+  expect(uploads).toEqual([[expect.stringMatching(/^backups\/c\/.*-replaced-i-1/), 3_600_000]]);
+});
+
+test('a member that has left uploads its data while etcd is stopped, and does not start again', async () => {
+  const swap = async (next: () => Promise<unknown>) => expect([uploads.length, await next()]).toEqual([0, null]);
+  const { context, uploads } = await member({ supervisor: { swap } });
+  const key = await storeStopped(context);
+  expect([key, uploads]).toEqual([expect.stringMatching(/-left-i-1/), [[key, 3_600_000]]]);
 });

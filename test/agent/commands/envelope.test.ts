@@ -89,6 +89,10 @@ describe('a command', () => {
       'the command has an unknown field input.all',
     ],
     ['a list', encode([1, 2, 3]), 'command'],
+    ['a list as input', encode({ ...describeCommand, input: [] }), 'input is a list; allowed: an object'],
+    ['a number as input', encode({ ...describeCommand, input: 1 }), 'input is 1; allowed: an object'],
+    ['a long task token', encode({ ...awaiting, taskToken: 'a'.repeat(2_049) }), `is "${'a'.repeat(99)}; allowed: up`],
+    ['keys outside data/', encode({ command: 'putKeys', id: 'a', input: { object: 'tls/a' } }), 'begins with data/'],
     ['no input', encode({ ...awaiting, input: undefined }), 'the command lacks the field input'],
     [
       'an unknown version',
@@ -130,6 +134,36 @@ describe('a command', () => {
   ])('with %s is rejected', (_what, payload, message) => {
     expect(() => parseEnvelope(String(payload))).toThrow(expect.objectContaining({ name: 'InvalidInput' }));
     expect(() => parseEnvelope(String(payload))).toThrow(message);
+  });
+
+  const timeoutMs = 1;
+  const addresses = (count: number) => ({ addresses: Array(count).fill('10.0.0.1'), timeoutMs });
+  const timing = (heartbeatIntervalMs: number, electionTimeoutMs: number) => ({
+    timing: { heartbeatIntervalMs, electionTimeoutMs },
+    timeoutMs,
+  });
+
+  test.each<[string, (value: number) => object, number, number]>([
+    ['awaitNewMember', (count) => ({ knownMembers: Array(count).fill('i-1'), timeoutMs }), 15, 16],
+    ['upgradeMember', (snapshotCount) => ({ ...upgrading.input, snapshotCount }), 1_000_000, 1_000_001],
+    ['reconfigureMember', (count) => ({ ...reconfiguring.input, trusted: Array(count).fill('a'.repeat(64)) }), 4, 5],
+    ['measureRoundTrips', addresses, 15, 16],
+    ['measureRoundTrips', (ms) => ({ ...addresses(1), timeoutMs: ms }), 60_000, 60_001],
+    ['awaitTiming', (ms) => timing(ms, 1_000), 10, 9],
+    ['awaitTiming', (ms) => timing(ms, 1_000), 10_000, 10_001],
+    ['awaitTiming', (ms) => timing(10, ms), 50, 49],
+    ['awaitTiming', (ms) => timing(10, ms), 50_000, 50_001],
+  ])('%s is accepted up to its limit (%#)', (command, inputWith, limit, beyond) => {
+    const parsed = (value: number) => outcomeOf(encode({ ...awaiting, command, input: inputWith(value) }));
+    expect([parsed(limit), parsed(beyond)]).toMatchObject([{ command }, { name: 'InvalidInput' }]);
+  });
+
+  test.each([
+    ['upgradeMember', upgrading.input],
+    ['deleteV2Keys', {}],
+    ['storeMemberData', { timeoutMs }],
+  ])('%s needs a fencing token', (command, input) => {
+    expect(() => parseEnvelope(encode({ command, id: 'a', input }))).toThrow('lacks the field fencingToken');
   });
 
   test('of random bytes is rejected as invalid input', () => {

@@ -1,262 +1,141 @@
 import { join } from 'node:path';
-import { beforeEach, describe, expect, test } from 'vitest';
-import type { MemberSpec } from '#etcd/arguments.ts';
-import type { CommandContext } from '../../../agent/commands/commandContext.ts';
-import { upgradeMember } from '../../../agent/commands/upgradeMember.ts';
-import type { ClusterState } from '../../../agent/duties/clusterView.ts';
-import { createDisk } from '../../../agent/duties/disk.ts';
-import type { Observation } from '../../../agent/duties/observe.ts';
-import { layoutBelow } from '../../../agent/host/layout.ts';
-import { newFolder } from '../../folders.ts';
+import { expect, test, vi } from 'vitest';
 import { freeTurns } from '../duties/freeTurns.ts';
-import { healthyMember, knownMember } from '../etcd/members.ts';
+import { failing, put } from './fakeMember.ts';
+import { elapsedMs } from './fakeTime.ts';
+import { fault, newer, older, running, type World } from './upgradeWorld.ts';
 
-let older: string;
-let newer: string;
-const wanted = { version: '3.5.36', snapshotCount: 0, v2Api: false, timeoutMs: 300 };
-
-let root: string;
-let world: {
-  /** Versions as which this member is healthy. */
-  healthyAs: readonly string[];
-  others: readonly boolean[];
-  clusterVersions: readonly string[];
-  exits: readonly string[];
-  /** A version whose v3 API does not work over TLS, because of how it was built. */
-  lacksHttp2: string;
-  words: string;
-  alone: boolean;
-  viewFails: boolean;
-  token: number;
-  dns: string[];
-  starts: string[];
-};
-
-beforeEach(() => {
-  root = newFolder();
-  [older, newer] = ['3.4.45', '3.5.36'];
-  world = {
-    healthyAs: [older, newer],
-    others: [true, true],
-    clusterVersions: ['3.4.0'],
-    exits: [],
-    lacksHttp2: '',
-    words: 'panic: it is broken',
-    alone: false,
-    viewFails: false,
-    token: 7,
-    dns: [],
-    starts: [],
-  };
+test('a step drains the member, swaps the release, undrains it, and records the change', async () => {
+  const { upgrade, events, audited, context } = running(older);
+  const result = { member: 'i-1', version: newer, handedOver: false, downMs: 800, waitedMs: 800 };
+  expect(await upgrade()).toMatchObject(result);
+  expect(events).toEqual(['drain', newer, 'undrain']);
+  expect(context.disk.member()).toMatchObject({ version: newer, clusterState: 'existing' });
+  expect(context.disk.previousMember()).toMatchObject({ version: older });
+  const what = 'etcd on i-1 changed from 3.4.45 to 3.5.36';
+  expect(audited).toMatchObject([{ what, why: 'a step of an upgrade', before: { version: older } }]);
 });
 
-const member = (id: string, healthy: boolean) => knownMember(`i-${id}`, { id, healthy });
+test('a leader hands over once before it stops', async () => {
+  const { upgrade, events } = running(older, { leaderId: '1' });
+  expect(await upgrade()).toMatchObject({ handedOver: true });
+  expect(events).toEqual(['drain', 'handOver', newer, 'undrain']);
+});
 
-function agent(fencingToken = world.token): CommandContext {
-  const layout = layoutBelow(root);
-  const disk = createDisk(layout);
-  const runs = () => disk.member()?.version ?? '';
-  const own = () => world.healthyAs.includes(runs());
-  const swap = async (next: () => Promise<unknown>) => {
-    await next();
-    world.starts.push(runs());
-  };
-  const observation = () => ({
-    seen: {
-      ...healthyMember,
-      clusterVersion: null,
-      crashLooping: world.exits.includes(runs()),
-      serverVersion: runs(),
-      readAndWrite: own() ? { ok: true } : { ok: false, error: 'it hangs' },
-      members: ['i-1', 'i-2', 'i-3'],
-      offersHttp2: runs() === world.lacksHttp2 ? false : null,
-    },
+test('a member that already runs as requested is only undrained', async () => {
+  const { upgrade, events } = running(newer);
+  expect(await upgrade()).toMatchObject({ version: newer, downMs: 0 });
+  expect(events).toEqual(['undrain']);
+});
+
+test('the downtime ends when this member is healthy, although the step waits for the others', async () => {
+  const { upgrade, context, world } = running(older, {}, { [newer]: { others: [true, false] } });
+  const { readClusterView } = context;
+  vi.spyOn(context, 'readClusterView').mockImplementation(() => {
+    if (elapsedMs() > 3_000) world.others = [true, true];
+    return readClusterView();
   });
-  const readClusterView = async () => {
-    if (world.viewFails) return { seen: null, reason: 'no member answers a linearizable read', alone: world.alone };
-    const members = [member('1', own()), ...world.others.map((well, index) => member(String(index + 2), well))];
-    const peers = world.clusterVersions.map((clusterVersion) => ({ clusterVersion }));
-    return { seen: { members, leaderId: '2', peers } as unknown as ClusterState };
-  };
-  return {
-    identity: { instanceId: 'i-1' },
-    layout,
-    disk,
-    supervisor: {
-      get crashLooping() {
-        return world.exits.includes(runs());
-      },
-      pid: 1,
-      swap,
-      lastOutput: async () => world.words,
-    },
-    record: { audit: async () => undefined, readLock: async () => ({ holder: 'upgrade', token: world.token }) },
-    turns: freeTurns(),
-    log: () => undefined,
-    readClusterView,
-    observe: async () => observation() as unknown as Observation,
-    install: async (version: string) => `/releases/${version}/etcd`,
-    drain: async () => {
-      world.dns.push('out');
-      return 0;
-    },
-    undrain: async () => void world.dns.push('in'),
-    transport: { files: {}, read: () => ({ started: '', onDisk: '' }) },
-    receivedAtMs: performance.now(),
-    fencingToken,
-    isSuperseded: () => fencingToken !== world.token,
-  } as unknown as CommandContext;
-}
+  expect(await upgrade()).toMatchObject({ downMs: 800, waitedMs: 3_300 });
+});
 
-/** Writes the spec of the member; `newer` also has the old release as its previous one. */
-function runs(version: string): void {
-  const disk = createDisk(layoutBelow(root));
-  const spec = { name: 'i-1', version: older, dataDir: join(root, 'data'), address: '127.0.0.1', members: [] };
-  disk.keepMember({ ...spec, version, clusterToken: 'c', clusterState: 'existing' } as MemberSpec);
-  if (version !== older)
-    disk.keepPreviousMember({ ...spec, clusterToken: 'c', clusterState: 'existing' } as MemberSpec);
-}
+const unsafe = (why: string) => fault('UnsafeToStop', `i-1 was not stopped: ${why}`);
+const stale = fault('StaleToken', 'current token 8');
+const tooFar = fault('UpgradeNotPossible', 'the cluster version is 3.');
 
-async function expectFault(
-  message: string | RegExp,
-  name = 'MemberNotUpgraded',
-  upgrade: Promise<unknown> = upgradeMember(wanted, agent()),
-): Promise<void> {
-  const expected = typeof message === 'string' ? expect.stringContaining(message) : expect.stringMatching(message);
-  await expect(upgrade).rejects.toMatchObject({ name, message: expected });
-}
+test.each<[string, Partial<World>, object, number, string[]]>([
+  ['another member is unhealthy', { others: [true, false] }, unsafe('not healthy: i-3'), 5_500, ['undrain']],
+  ['the cluster is unknown', { viewFails: true }, unsafe('no member answers'), 5_500, []],
+  ['it is down, and others may exist', { viewFails: true, exits: [older], pid: null }, unsafe('no member'), 5_500, []],
+  ['it is alone and runs, but does not answer', { viewFails: true, alone: true }, unsafe('no member'), 5_500, []],
+  ['the others report an old cluster version', { clusterVersions: ['3.3.0'] }, tooFar, 0, ['undrain']],
+  ['it reports a newer cluster version itself', { ownClusterVersion: '3.6.0' }, tooFar, 0, ['undrain']],
+  ['the operation has lost the lock', { token: 8 }, stale, 0, ['undrain']],
+  ['a newer operation has sent a command', { token: 8, newestToken: 8, others: [true, false] }, stale, 0, []],
+])('the member is not stopped if %s', async (_, world, outcome, ms, expected) => {
+  const { upgrade, events } = running(older, world);
+  expect(await upgrade({ timeoutMs: 5_000 })).toEqual({ ...outcome, ms });
+  expect(events).toEqual(expected);
+});
 
-describe('the upgrade step of a member', () => {
-  test('drains it, swaps the release, and undrains it', async () => {
-    runs(older);
-    expect(await upgradeMember(wanted, agent())).toMatchObject({ member: 'i-1', version: newer });
-    expect(world).toMatchObject({ starts: [newer], dns: ['out', 'in'] });
-  });
+test.each<[string, Partial<World>, object, string[]]>([
+  ['another member fails', { others: [true, false] }, unsafe('not healthy: i-3'), ['drain', 'undrain']],
+  ['the cluster becomes unknown', { viewFails: true }, unsafe('no member answers'), ['drain']],
+  ['the cluster version changes', { clusterVersions: ['3.6.0'] }, tooFar, ['drain', 'undrain']],
+  ['the operation loses the lock', { token: 8 }, stale, ['drain', 'undrain']],
+])('the member is not stopped if %s while it is drained', async (_, drain, outcome, expected) => {
+  const { upgrade, events } = running(older, {}, { drain });
+  expect(await upgrade()).toMatchObject(outcome);
+  expect(events).toEqual(expected);
+});
 
-  test('stops nothing while another member is unhealthy, and undrains the member when it gives up', async () => {
-    runs(older);
-    const context = agent();
-    const { drain } = context;
-    // i-3 fails once this member is drained.
-    Object.assign(context, {
-      drain: async (seen: ClusterState) => {
-        world.others = [true, false];
-        return drain(seen);
-      },
-    });
-    await expectFault('not healthy: i-3', 'UnsafeToStop', upgradeMember({ ...wanted, timeoutMs: 2000 }, context));
-    expect(world).toMatchObject({ starts: [], dns: ['out', 'in'] });
-  });
+test.each<[string, object, object]>([
+  ['the lock cannot be read', { record: { readLock: failing('throttled') } }, unsafe('')],
+  ['another agent has the turn', { turns: { take: async () => ({ busy: 'i-2 has the turn' }) } }, unsafe('')],
+  ['its turn has expired', { turns: freeTurns({ check: () => expect.unreachable() }) }, unsafe('')],
+  [
+    'the others do not list it',
+    { identity: { instanceId: 'i-9' } },
+    fault('UnsafeToStop', 'no healthy member lists i-9'),
+  ],
+])('the step retries until its timeout while %s', async (_, parts, outcome) => {
+  const { upgrade, events, context } = running(older);
+  Object.assign(context, parts);
+  expect(await upgrade()).toEqual({ ...outcome, ms: 5_000 });
+  expect(events).not.toContain(newer);
+});
 
-  test('leaves a healthy member alone if another one is unhealthy', async () => {
-    runs(newer);
-    world.others = [true, false];
-    await expectFault(/i-1 runs etcd 3\.5\.36 and is healthy.*not healthy: i-3/, 'MemberNotHealthy');
-    expect(world.starts).toEqual([]);
-  });
+test('an instance without a member is not upgraded', async () => {
+  const { upgrade, context } = running(older);
+  context.disk.member = () => null;
+  expect(await upgrade()).toMatchObject(fault('CommandFailed', 'i-1 is not a member'));
+});
 
-  test('rolls back if the new release is unhealthy and the other members are a quorum', async () => {
-    runs(newer);
-    world.healthyAs = [older];
-    await expectFault(/it runs 3\.4\.45 again and is healthy.*panic: it is broken/);
-    expect(world.starts).toEqual([older]);
-  });
+test('the timeout is a second longer for each 5 MB of data, and a reason for waiting is logged once', async () => {
+  const { upgrade, context } = running(newer, { others: [true, false] });
+  const log = vi.spyOn(context, 'log');
+  put(join(context.layout.dataDir, 'member/snap/db'), Buffer.alloc(2_500_000));
+  expect(await upgrade()).toMatchObject({ ms: 5_500 });
+  expect(log.mock.calls).toEqual([['restart waits', { reason: 'not healthy: i-3' }]]);
+});
 
-  test('rolls back at once if the new release was built without HTTP/2 over TLS', async () => {
-    runs(older);
-    // The new release still serves the v2 API. The agent does not wait for the timeout.
-    world.lacksHttp2 = newer;
-    await expectFault(
-      /it runs 3\.4\.45 again and is healthy.*issue 6455.*official release/,
-      'MemberNotUpgraded',
-      upgradeMember({ ...wanted, timeoutMs: 3_600_000 }, agent()),
-    );
-    expect(world.starts).toEqual([newer, older]);
-  });
+test('the timeout begins again when the member stops', async () => {
+  const { upgrade, context } = running(older, {}, { [newer]: { others: [true, false] } });
+  Object.assign(context, { drain: async () => 4_000 });
+  expect(await upgrade()).toMatchObject({ fault: 'MemberNotHealthy', ms: 9_300 });
+});
 
-  test('does not roll back an unhealthy 3.0, since 2.3 cannot read its log', async () => {
-    [older, newer] = ['2.3.8', '3.0.17'];
-    world.clusterVersions = ['2.3.0'];
-    world.healthyAs = [older];
-    runs(newer);
-    await expectFault(
-      /not rolled back, since etcd 2\.3 panics.*a new member joins with 2\.3\.8/,
-      'MemberNotUpgraded',
-      upgradeMember({ ...wanted, version: newer }, agent()),
-    );
-    expect(world.starts).toEqual([]);
-  });
+test.each<[string, Partial<World>, string]>([
+  ['another one is unhealthy', { others: [true, false] }, 'not healthy: i-3'],
+  ['the others do not reach it', { reached: false }, 'the timeout was reached first'],
+  ['the cluster is unknown', { viewFails: true }, 'no member answers'],
+])('a healthy member keeps the new release, but the step fails if %s', async (_, world, why) => {
+  const { upgrade, events } = running(newer, { previous: older, ...world });
+  const message = `i-1 runs etcd 3.5.36 and is healthy, but the operation cannot continue: ${why}`;
+  expect(await upgrade()).toMatchObject({ fault: 'MemberNotHealthy', message });
+  expect(events).not.toContain(older);
+});
 
-  test('does not roll back once any member reports the new cluster version', async () => {
-    runs(newer);
-    world.healthyAs = [older];
-    world.clusterVersions = ['3.4.0', '3.5.0'];
-    await expectFault('the cluster version is 3.5.0, so etcd 3.4.45 can no longer start');
-    expect(world.starts).toEqual([]);
-  });
+test.each<[string, Partial<World>]>([
+  ['exits repeatedly', { exits: [older] }],
+  ['does not run', { pid: null }],
+])('the only member is swapped while its etcd %s, since no other member can report on it', async (_, down) => {
+  const world = { alone: true, viewFails: true, ...down };
+  const { upgrade, events } = running(older, world, { [newer]: { viewFails: false } });
+  expect(await upgrade()).toMatchObject({ version: newer });
+  expect(events).toEqual([newer, 'undrain']);
+});
 
-  test('does not repeat the upgrade after a rollback, except for a new operation', async () => {
-    runs(newer);
-    world.healthyAs = [older];
-    await expect(upgradeMember(wanted, agent())).rejects.toThrow('panic: it is broken');
-    await expectFault(/it runs 3\.4\.45 again.*panic: it is broken/);
-    expect(world.starts).toEqual([older]);
-    Object.assign(world, { token: 8, healthyAs: [older, newer] });
-    expect(await upgradeMember(wanted, agent())).toMatchObject({ version: newer });
-    expect(world.starts).toEqual([older, newer]);
-  });
+test('the step gives up after three failed swaps, with the old release running', async () => {
+  const { upgrade, context } = running(older);
+  let tries = 0;
+  context.supervisor.swap = () => Promise.reject(new Error(`try ${++tries}`));
+  expect(await upgrade()).toMatchObject(
+    fault('CommandFailed', 'not restarted as requested, and runs as before: try 3'),
+  );
+});
 
-  test('returns to the new release if the only member finds that the cluster version has changed', async () => {
-    runs(newer);
-    Object.assign(world, { alone: true, viewFails: true, exits: [older, newer], healthyAs: [] });
-    world.words = 'invalid downgrade; server version is lower than determined cluster version';
-    await expectFault('3.4.45 can no longer start: the member runs 3.5.36');
-    expect(world.starts).toEqual([older, newer]);
-  });
-
-  test('swaps the only member while its etcd is down, since no other member can report on it', async () => {
-    runs(older);
-    Object.assign(world, { alone: true, viewFails: true, exits: [older] });
-    const context = agent();
-    Object.assign(context.supervisor, {
-      swap: async (next: () => Promise<unknown>) => {
-        await next();
-        world.viewFails = false;
-        world.starts.push(newer);
-      },
-    });
-    expect(await upgradeMember(wanted, context)).toMatchObject({ version: newer });
-    expect(world.starts).toEqual([newer]);
-  });
-
-  test('gives up after three failed swaps, with the old release running', async () => {
-    runs(older);
-    const context = agent();
-    let tries = 0;
-    Object.assign(context.supervisor, { swap: async () => Promise.reject(new Error(`try ${++tries}`)) });
-    await expectFault(
-      'was not restarted as requested, and runs as before: try 3',
-      'CommandFailed',
-      upgradeMember({ ...wanted, timeoutMs: 60_000 }, context),
-    );
-  });
-
-  test('retries if the record does not respond during the rollback', async () => {
-    runs(newer);
-    world.healthyAs = [older];
-    const context = agent();
-    const { readLock } = context.record;
-    let asked = 0;
-    Object.assign(context.record, {
-      readLock: () => (asked++ === 0 ? Promise.reject(new Error('throttled')) : readLock()),
-    });
-    await expect(upgradeMember(wanted, context)).rejects.toThrow('it runs 3.4.45 again and is healthy');
-    expect(asked).toBe(2);
-  });
-
-  test('stops once another operation holds the lock', async () => {
-    runs(older);
-    await expect(upgradeMember(wanted, agent(6))).rejects.toMatchObject({ name: 'StaleToken' });
-    expect(world.starts).toEqual([]);
-  });
+test('the step succeeds although DNS and the audit trail cannot be written', async () => {
+  const { upgrade, context } = running(older);
+  Object.assign(context, { undrain: failing('throttled'), record: { ...context.record, audit: failing('throttled') } });
+  expect(await upgrade()).toMatchObject({ version: newer, waitedMs: 800 });
 });

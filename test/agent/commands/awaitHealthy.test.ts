@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import { type AwaitHealthyContext, awaitHealthy } from '../../../agent/commands/awaitHealthy.ts';
+import { healthyMember } from '../etcd/members.ts';
+import { inFakeTime, startMs } from './fakeTime.ts';
+
+const own = { id: 'a', clusterId: 'c', isLeader: true };
+
+/** The command was received 1 s ago, and the data adds 2 s to its timeout. */
+function waited(seen: object, member: object | null = own, phase = 'running') {
+  const context = {
+    name: 'i-1',
+    observe: async () => ({ seen: { ...healthyMember, members: ['i-2', 'i-1'], ...seen }, member }),
+    phase: () => ({ phase, reason: 'no leader answers' }),
+    receivedAtMs: startMs - 1_000,
+    withDataMs: (timeoutMs: number) => timeoutMs + 2_000,
+  } as unknown as AwaitHealthyContext;
+  return inFakeTime(() => awaitHealthy({ members: ['i-1', 'i-2'], etcdVersion: '3.5.36', timeoutMs: 3_000 }, context));
+}
+
+test('a healthy member reports its ids, versions and members', async () => {
+  const versions = { etcdVersion: '3.5.36', clusterVersion: '3.5.0' };
+  const ids = { member: 'i-1', memberId: 'a', clusterId: 'c', isLeader: true };
+  expect(await waited({})).toEqual({ ...ids, ...versions, members: ['i-1', 'i-2'], waitedMs: 1_000, ms: 0 });
+});
+
+test.each<[string, Parameters<typeof waited>, RegExp]>([
+  ['runs another release', [{ serverVersion: '3.4.45' }], /within 5 s: i-1 runs etcd 3\.4\.45, not 3\.5\.36$/],
+  ['lacks a member', [{ members: ['i-1'] }], /does not list the member i-2$/],
+  ['has no id', [{}, { ...own, id: null }], /within 5 s: $/],
+  ['is still joining', [{}, null, 'joining'], /; the agent is .*: no leader answers$/],
+])('a member that %s is not healthy at the deadline', async (_, given, text) => {
+  expect(await waited(...given)).toEqual({
+    fault: 'MemberNotHealthy',
+    message: expect.stringMatching(text),
+    ms: 4_000,
+  });
+});
+
+test('a crash loop ends the wait at once', async () => {
+  expect(await waited({ crashLooping: true })).toMatchObject({ fault: 'MemberCrashLooping', ms: 0 });
+});

@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+import { awaitClusterVersion, takeRaftSnapshot } from '../../../agent/commands/clusterVersion.ts';
+import { type Answers, contextWith, fakeEtcd, putSnapshot, versionOf } from './fakeMember.ts';
+import { inFakeTime, startMs } from './fakeTime.ts';
+
+const serving = (prefix: string) => ({
+  [`POST ${prefix}/kv/put`]: {},
+  [`POST ${prefix}/kv/range`]: { kvs: [{ value: 'dg==' }] },
+  [`POST ${prefix}/maintenance/status`]: { raftIndex: '40' },
+});
+
+/** The command was received 1 s ago, and has 200 ms left. */
+async function member(more: Answers = {}) {
+  const { address, requests } = await fakeEtcd({ ...versionOf('3.5.36'), ...serving('/v3'), ...more });
+  return { requests, context: contextWith({ address, receivedAtMs: startMs - 1_000 }) };
+}
+const timeoutMs = 1_200;
+
+test.each(['3.5.0', ''])(
+  'a member has reached the cluster version "%s" once it has written',
+  async (clusterVersion) => {
+    const { context, requests } = await member();
+    const reported = await inFakeTime(() => awaitClusterVersion({ clusterVersion, timeoutMs }, context));
+    expect(reported).toEqual({ member: 'i-1', clusterVersion: '3.5.0', raftIndex: 40, ms: 0 });
+    expect(requests).toContain('POST /v3/kv/put');
+  },
+);
+
+test('the agent deletes the v2 keys of health checks, and continues if that fails', async () => {
+  const deletion = 'DELETE /v2/keys/_etcd-appliance?recursive=true';
+  const { context, requests } = await member({
+    ...versionOf('3.3.27', '3.3.0'),
+    ...serving('/v3beta'),
+    [deletion]: 500,
+  });
+  const reported = await inFakeTime(() => awaitClusterVersion({ clusterVersion: '3.3.0', timeoutMs }, context));
+  expect([reported, requests]).toMatchObject([{ raftIndex: 40 }, expect.arrayContaining([deletion])]);
+});
+
+test.each<[string, Answers, RegExp]>([
+  ['reports an older one', versionOf('3.5.36', '3.4.0'), /version 3\.5\.0 within 1\.2 s: it reports 3\.4\.0/],
+  ['reports it but rejects writes', { 'POST /v3/kv/put': 503 }, /within 1\.2 s: .*503/],
+])('a member that %s has not reached the cluster version', async (_, answers, text) => {
+  const { context } = await member(answers);
+  const ended = await inFakeTime(() => awaitClusterVersion({ clusterVersion: '3.5.0', timeoutMs }, context));
+  expect(ended).toEqual({ fault: 'ClusterVersionNotReached', message: expect.stringMatching(text), ms: 400 });
+});
+
+test('the agent writes until a raft snapshot covers the entries that were present at the start', async () => {
+  let index = 40;
+  const { context } = await member({
+    'POST /v3/maintenance/status': () => ({ raftIndex: index }),
+    'POST /v3/kv/put': () => {
+      if (++index % 8 === 0) putSnapshot(context, index === 48 ? 39 : 40);
+      return index > 56 ? 503 : {};
+    },
+  });
+  const taken = await inFakeTime(() => takeRaftSnapshot({ timeoutMs }, context));
+  expect(taken).toEqual({ member: 'i-1', snapshotIndex: 40, ms: 0 });
+});
+
+test('without a raft snapshot, the fault has the last error', async () => {
+  const { context } = await member({ 'POST /v3/maintenance/status': 503 });
+  const message = expect.stringMatching(/i-1 took no raft snapshot within 1\.2 s: .*503/);
+  const ended = await inFakeTime(() => takeRaftSnapshot({ timeoutMs }, context));
+  expect(ended).toEqual({ fault: 'RaftSnapshotNotTaken', message, ms: 400 });
+});

@@ -1,0 +1,63 @@
+/** A member on a temporary disk, with an etcd that returns prepared answers. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { onTestFinished } from 'vitest';
+import { message } from '#etcd/walFile.ts';
+import type { CommandContext } from '../../../agent/commands/commandContext.ts';
+import { layoutBelow } from '../../../agent/host/layout.ts';
+import { newFolder } from '../../folders.ts';
+import { startMs } from './fakeTime.ts';
+
+/** By method and path: the body of the response, or its status alone. */
+export type Answers = Record<string, object | number | ((body: string) => object | number)>;
+
+export const versionOf = (etcdserver: string, etcdcluster = '3.5.0') => ({
+  'GET /version': { etcdserver, etcdcluster },
+});
+
+/** Starts an etcd that ends with the test. It returns 404 for other requests. */
+export async function fakeEtcd(answers: Answers): Promise<{ address: string; requests: string[] }> {
+  const requests: string[] = [];
+  const server = createServer(async (request, response) => {
+    const name = `${request.method} ${request.url}`;
+    requests.push(name);
+    const [known = 404, body] = [answers[name], await text(request)];
+    const answer = typeof known === 'function' ? known(body) : known;
+    response.writeHead(typeof answer === 'number' ? answer : 200).end(JSON.stringify(answer));
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  onTestFinished(() => server.close().closeAllConnections());
+  return { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, requests };
+}
+
+/** Returns the context of i-1, whose operation holds the lock with the token 7. */
+export function contextWith({ address = '127.0.0.1', record = {}, ...parts }: Record<string, unknown>): CommandContext {
+  return {
+    identity: { instanceId: 'i-1', cluster: 'main', address },
+    layout: layoutBelow(newFolder()),
+    record: { readLock: async () => ({ holder: 'an execution', token: 7 }), ...(record as object) },
+    log: () => {},
+    receivedAtMs: startMs,
+    fencingToken: 7,
+    isSuperseded: () => false,
+    ...parts,
+  } as unknown as CommandContext;
+}
+
+export const failing = (why: string) => () => Promise.reject(new Error(why));
+
+export function put(path: string, content: string | Buffer = '', mode = 0o600): void {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, content, { mode });
+}
+
+/** Writes a raft snapshot whose v2 store has these keys. */
+export function putSnapshot({ layout }: CommandContext, index: number, keys: readonly string[] = []): void {
+  const Children = Object.fromEntries(keys.map((key) => [key, { Path: `/1${key}` }]));
+  const store = Buffer.from(JSON.stringify({ Root: { Children: { 1: { Path: '/1', Children } } } }));
+  const name = `0000000000000001-${index.toString(16).padStart(16, '0')}.snap`;
+  put(join(layout.dataDir, 'member/snap', name), message([7, message([store])]));
+}

@@ -1,0 +1,52 @@
+import { readdirSync, utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, expect, test, vi } from 'vitest';
+import { openLedger } from '../../../agent/commands/ledger.ts';
+import { newFolder } from '../../folders.ts';
+
+afterEach(() => void vi.useRealTimers());
+
+const command = (id: string, taskToken?: string) =>
+  ({ command: 'survey', id, input: {}, ...(taskToken && { taskToken }) }) as const;
+const done = { status: 'succeeded', result: null } as const;
+const dayMs = 86_400_000;
+
+test('a command keeps its outcome, and collects each task token once', () => {
+  const ledger = openLedger(newFolder());
+  ledger.receive(command('a'));
+  ledger.finish('a', done);
+  for (const token of ['one', undefined, 'one', 'two']) ledger.receive(command('a', token));
+  expect(ledger.find('a')).toMatchObject({ entry: { outcome: done }, taskTokens: ['one', 'two'] });
+  expect(() => ledger.finish('b', done)).toThrow('the ledger has no command b');
+  ledger.deliver('b', 'one');
+});
+
+test('a command is unfinished until it has ended and each task has its outcome', () => {
+  const folder = newFolder();
+  const ledger = openLedger(folder);
+  writeFileSync(join(folder, 'interrupted.json.new'), JSON.stringify(ledger.receive(command('a'))));
+  const counts = [
+    () => {},
+    () => ledger.finish('a', done),
+    () => ['one', 'two'].map((token) => ledger.receive(command('a', token))),
+    () => ledger.deliver('a', 'one'),
+    () => ledger.deliver('a', 'two'),
+  ].map((step) => void step() ?? ledger.unfinished().length);
+  expect(counts).toEqual([1, 0, 1, 1, 0]);
+});
+
+test('entries are deleted after 30 days: at the start, and then once a day', () => {
+  vi.useFakeTimers({ toFake: ['Date'], now: 31 * dayMs });
+  const folder = newFolder();
+  for (const day of [0, 1, 2]) {
+    writeFileSync(join(folder, `day${day}`), '');
+    utimesSync(join(folder, `day${day}`), day * 86_400, day * 86_400);
+  }
+  const ledger = openLedger(folder);
+  const keptAt = (nowMs: number) => {
+    vi.setSystemTime(nowMs);
+    ledger.receive(command('a'));
+    return readdirSync(folder).filter((name) => name.startsWith('day')).length;
+  };
+  expect([32 * dayMs, 32 * dayMs + 1].map(keptAt)).toEqual([2, 0]);
+});

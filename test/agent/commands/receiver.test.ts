@@ -1,0 +1,80 @@
+/** Heartbeats, timeouts and failures of the receiver of commands. */
+import { mkdirSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { type CommandsOptions, createCommands } from '../../../agent/commands/index.ts';
+import { encodeCommand } from '../../../agent/protocol.ts';
+import { newFolder } from '../../folders.ts';
+import { healthyMember } from '../etcd/members.ts';
+import { contextWith } from './fakeMember.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+/** Its commands wait until `end` is called. */
+function agent(state = newFolder()) {
+  const { promise, resolve: end, reject: fail } = Promise.withResolvers<object>();
+  const work = vi.fn(() => promise);
+  const tokens = { heartbeat: vi.fn(), finish: vi.fn(async (_token: string, _outcome: object) => {}) };
+  const upgrade = contextWith({ record: { readLock: work }, disk: { hasMember: () => false } });
+  const options = { state, tokens, log: () => {}, current: work, health: { observe: work }, upgrade };
+  const { receive, resume } = createCommands(options as unknown as CommandsOptions);
+  const send = (more: object) => receive(encodeCommand({ command: 'describe', id: 'a', input: {}, ...more }));
+  const outcome = () => vi.advanceTimersByTimeAsync(0).then(() => tokens.finish.mock.lastCall?.[1]);
+  return { send, resume, end, fail, work, tokens, outcome, state };
+}
+
+test.each([
+  [{}, 10_000],
+  [{ heartbeatSeconds: 3 }, 3_000],
+])('a command runs once, and sends heartbeats to all its tasks until it ends: %j', async (more, everyMs) => {
+  const { send, end, work, tokens } = agent();
+  for (const taskToken of ['one', 'two']) await send({ taskToken, ...more });
+  await vi.advanceTimersByTimeAsync(2 * everyMs - 1);
+  end({});
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect([work.mock.calls.length, tokens.heartbeat.mock.calls]).toEqual([1, [['one'], ['two']]]);
+});
+
+test('without a task token, the agent replies after 8 s that the command still runs', async () => {
+  const replied = vi.fn();
+  void agent().send({}).then(replied);
+  await vi.advanceTimersByTimeAsync(7_999);
+  expect(replied).not.toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(1);
+  expect(replied.mock.lastCall).toMatchObject([{ accepted: true, entry: { outcome: { status: 'running' } } }]);
+});
+
+test('an unexpected error is delivered as a fault, also if the ledger cannot be written', async () => {
+  const { send, fail, outcome, state } = agent();
+  await send({ taskToken: 'one' });
+  for (const name of readdirSync(join(state, 'ledger'))) mkdirSync(join(state, 'ledger', `${name}.new`));
+  fail(new Error('no memory'));
+  expect(await outcome()).toEqual({ status: 'failed', fault: 'CommandFailed', cause: 'the agent failed: no memory' });
+});
+
+test.each([
+  [{}, { status: 'succeeded' }],
+  [{ fencingToken: 7 }, { status: 'succeeded' }],
+  [{ fencingToken: 8 }, { fault: 'StaleToken' }],
+])('a running command is superseded only by a newer fencing token: %j', async (more, expected) => {
+  const { send, end, tokens, outcome } = agent();
+  await send({ command: 'storeMemberData', input: { timeoutMs: 1 }, taskToken: 'one', fencingToken: 7 });
+  expect(await send({ id: 'b', taskToken: 'two', ...more })).toMatchObject({ accepted: true });
+  end({ holder: 'an execution', token: 7 });
+  await outcome();
+  expect(Object.fromEntries(tokens.finish.mock.calls).one).toMatchObject(expected);
+});
+
+test.each([
+  [4_000, 4_000],
+  [-4_000, 0],
+])('a command that is resumed %i ms later has waited %i ms', async (laterMs, waitedMs) => {
+  const first = agent();
+  await first.send({ command: 'awaitMemberGone', input: { name: 'i-2', timeoutMs: 1 }, taskToken: 'one' });
+  vi.setSystemTime(Date.now() + laterMs);
+  const { resume, end, outcome } = agent(first.state);
+  resume();
+  end({ seen: healthyMember, member: { members: [] } });
+  expect(await outcome()).toEqual({ status: 'succeeded', result: { gone: 'i-2', waitedMs } });
+});

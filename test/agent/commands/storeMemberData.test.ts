@@ -1,0 +1,87 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { logWriter, message } from '#etcd/walFile.ts';
+import { storeMemberData } from '../../../agent/commands/storeMemberData.ts';
+import { setAsideData } from '../../../agent/duties/setAsideNote.ts';
+import { contextWith, failing, put } from './fakeMember.ts';
+
+function member({ record = {}, ...parts }: Record<string, object> = {}) {
+  const events: unknown[] = [];
+  const context = contextWith({
+    disk: { hasMember: () => true, member: () => ({ version: '3.4.45', v2Api: true }) },
+    supervisor: {
+      version: '3.5.36',
+      pid: null,
+      swap: async (next: () => Promise<unknown>) => events.push('stop') && events.push({ starts: await next() }),
+    },
+    record: {
+      readBootstrap: async () => null,
+      readDormant: async () => ({ token: 3 }),
+      writeCopy: async (copy: object) => events.push(copy),
+      ...record,
+    },
+    upload: async () => events.push('upload') && { bytes: 9, sha256: 'ab' },
+    nowMs: () => 0,
+    ...parts,
+  });
+  return { context, events, store: () => storeMemberData({ timeoutMs: 1_000 }, context) };
+}
+
+test('the agent stops etcd permanently, uploads its data, and records the copy', async () => {
+  const { store, events, context } = member();
+  const data = await store();
+  const key = expect.stringMatching(/^backups\/main\/.*-recover-cluster-i-1/);
+  expect(data).toEqual({ member: 'i-1', key, bytes: 9, sha256: 'ab', etcdVersion: '3.5.36', v2Api: true, log: null });
+  expect(events).toEqual(['stop', 'upload', { dormantToken: 3, data }, { starts: null }]);
+  expect(setAsideData(context)).toEqual(data);
+});
+
+test('a later operation gets the same copy, and takes over the note that keeps etcd stopped', async () => {
+  const { store, events, context } = member();
+  const data = await store();
+  Object.assign(context, { fencingToken: 8, record: { readLock: async () => ({ holder: 'later', token: 8 }) } });
+  expect([await store(), events.length]).toEqual([data, 4]);
+  expect(JSON.parse(readFileSync(join(context.layout.state, 'set-aside'), 'utf8')).token).toBe(8);
+});
+
+test('the data of an etcd that was stopped before is stored as well', async () => {
+  const { store, events } = member({
+    supervisor: { pid: null, swap: async () => {} },
+    disk: { hasMember: () => true, member: () => ({ version: '3.4.45' }) },
+    record: { readDormant: async () => null },
+  });
+  await store();
+  expect(events).toMatchObject(['upload', { dormantToken: 0, data: { etcdVersion: '3.4.45', v2Api: false } }]);
+});
+
+test('an instance without data stops nothing', async () => {
+  const { store, events } = member({ disk: { hasMember: () => false } });
+  expect([await store(), events]).toEqual([null, []]);
+});
+
+test.each<[string, Record<string, object>, string, string[]]>([
+  ['the lock is free', { record: { readLock: async () => ({ token: 7 }) } }, 'current token 7, lock free', []],
+  ['etcd still runs', { supervisor: { pid: 5, swap: async () => {} } }, 'no longer supervises etcd', []],
+  ['the upload fails', { upload: failing('denied') }, 'the data of i-1 was not copied: denied', ['stop']],
+  ['the copy is not recorded', { record: { writeCopy: failing('throttled') } }, 'throttled', ['stop', 'upload']],
+])('the data is not set aside if %s', async (_, parts, text, expected) => {
+  const { store, events, context } = member(parts);
+  await expect(store()).rejects.toThrow(text);
+  expect([events, setAsideData(context)]).toEqual([expected, null]);
+});
+
+function logWith(...indexes: number[]): Buffer {
+  const { begin, add } = logWriter(true);
+  return Buffer.concat([begin, ...indexes.map((index) => add({ kind: 2, data: message([0, 4, index]) }))]);
+}
+
+test.each([
+  ['the last entry of its log', logWith(1), { lastTerm: 4, lastIndex: 1 }],
+  ['no position for an empty log', logWith(), null],
+  ['no position for a damaged log', logWith(1, 2, 3).fill(0x55, 26, 32), null],
+])('a copy has %s', async (_, content, log) => {
+  const { store, context } = member();
+  put(join(context.layout.dataDir, 'member/wal/0000000000000000-0000000000000000.wal'), content);
+  expect((await store())?.log).toEqual(log);
+});

@@ -1,0 +1,57 @@
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { survey } from '../../../agent/commands/survey.ts';
+import { type Answers, contextWith, fakeEtcd, put, putSnapshot, versionOf } from './fakeMember.ts';
+
+async function surveyed(spec: object | null, answers: Answers = {}) {
+  const context = contextWith({
+    address: (await fakeEtcd(answers)).address,
+    describe: async () => ({ instanceId: 'i-1' }),
+    disk: { member: () => spec },
+    transport: {
+      startedWith: () => ({ trusted: ['old'], issuer: 'old' }),
+      onDisk: () => ({ trusted: ['old', 'new'], issuer: 'new' }),
+      state: () => ({ endsAt: 'tomorrow' }),
+    },
+  });
+  put(join(context.layout.releases, '3.5.36/etcd'));
+  putSnapshot(context, 30);
+  return survey(context);
+}
+
+const plain = { transport: 'plain', trusted: [], issuer: '', endsAt: null };
+const silent = { raftIndex: null, authEnabled: false, v2Keys: null };
+
+test('an instance without a member reports its disk', async () => {
+  const member = { security: plain, snapshotCount: 0, v2Api: false, ...silent, v2Problem: '' };
+  const arch = { x64: 'amd64', arm64: 'arm64' }[process.arch as string];
+  const found = await surveyed(null);
+  expect(found).toMatchObject({ ...member, snapshotIndex: 30, releases: ['3.5.36'], arch });
+  expect(Math.min(found.freeBytes, found.releasesFreeBytes, found.dataBytes)).toBeGreaterThan(0);
+});
+
+test('a member reports how it runs, and 50 keys of the v2 API with 200 characters each', async () => {
+  const found = await surveyed(
+    { version: '3.5.36', v2Api: true, tuning: { snapshotCount: 100 } },
+    {
+      ...versionOf('3.5.36'),
+      'POST /v3/maintenance/status': { raftIndex: '40' },
+      'GET /v2/keys/': { node: { nodes: Array(51).fill({ key: `/${'k'.repeat(200)}` }) } },
+    },
+  );
+  expect(found).toMatchObject({ security: plain, snapshotCount: 100, v2Api: true, raftIndex: 40 });
+  expect(found.v2Keys).toEqual(Array(50).fill(`/${'k'.repeat(199)}`));
+});
+
+test('a member whose calls fail reports why its v2 keys are unknown', async () => {
+  const found = await surveyed({ version: '3.5.36' }, { ...versionOf('3.5.36'), 'GET /v2/keys/': 503 });
+  expect(found).toMatchObject({ ...silent, v2Problem: expect.stringMatching(/^listing.*503/) });
+});
+
+test.each([
+  ['3.1.20', 'old'],
+  ['3.2.32', 'new'],
+])('etcd %s trusts the authorities of its start, and serves the %s certificate', async (version, issuer) => {
+  const { security } = await surveyed({ version, tls: {} });
+  expect(security).toEqual({ transport: 'tls', trusted: ['old'], issuer, endsAt: 'tomorrow' });
+});

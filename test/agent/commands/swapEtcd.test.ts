@@ -1,0 +1,84 @@
+import { expect, test } from 'vitest';
+import type { MemberSpec } from '#etcd/arguments.ts';
+import { swapEtcd } from '../../../agent/commands/swapEtcd.ts';
+import { knownMember } from '../etcd/members.ts';
+import { contextWith } from './fakeMember.ts';
+import { elapsedMs, inFakeTime } from './fakeTime.ts';
+import { newer, older, specOf } from './upgradeWorld.ts';
+
+const [http, https] = ['http://10.0.0.1:2380', 'https://10.0.0.1:2380'];
+const plain = specOf(newer);
+const secure = { ...plain, tls: { server: {}, peer: {} } } as MemberSpec;
+const other = knownMember('i-2');
+const peer = { address: 'i-2', healthy: true, clusterVersion: '3.4.0' };
+const own = (...peerUrls: string[]) => knownMember('i-1', { peerUrls });
+const view = (members = [other, own(http)], peers = [peer]) => ({ seen: { members, peers, leaderId: null } });
+const unknown = { seen: null, reason: 'no leader' };
+
+/** Swaps from plain HTTP and the new release. */
+async function swapped(to: MemberSpec, readView: () => object, refusal = '') {
+  const events: string[] = [];
+  const context = contextWith({
+    address: '10.0.0.1',
+    record: { audit: async () => {} },
+    readClusterView: async () => readView(),
+    supervisor: {
+      async swap(next: () => Promise<unknown>) {
+        events.push('stop');
+        await next();
+        events.push('start');
+      },
+    },
+    membership: ({ address }: { address: string }) => ({
+      async update(id: string, url: string) {
+        if (refusal !== '') throw new Error(refusal);
+        events.push(`${id} ${url} through ${address}`);
+      },
+    }),
+  });
+  const note = () => void events.push('note');
+  const how = { from: plain, to, binary: 'etcd', what: 'changed', why: '', note } as const;
+  return { ...(await inFakeTime(() => swapEtcd(how, context))), events };
+}
+
+const moved = `id-i-1 ${https} through i-2`;
+
+test.each<[string, () => object, string[]]>([
+  ['changes while the member is stopped', view, ['stop', moved]],
+  ['changes before the only member stops', () => view([own(http)]), [moved, 'stop']],
+  ['changes once the others have a leader', () => (elapsedMs() < 9_000 ? unknown : view()), ['stop', moved]],
+  ['replaces a list of URLs', () => view([other, own(https, http)]), ['stop', moved]],
+  ['is not changed twice', () => view([other, own(https)]), ['stop']],
+])('the peer URL %s', async (_, readView, before) => {
+  expect(await swapped(secure, readView)).toMatchObject({ events: [...before, 'note', 'start'] });
+});
+
+test.each<[string, object, string?]>([
+  ['no leader', unknown],
+  ['no healthy member lists it', view([other, knownMember('i-3')])],
+  ['no member answers a linearizable read', view(undefined, [{ ...peer, healthy: false }])],
+  ['etcdserver: timeout', view(), 'etcdserver: timeout'],
+])('etcd does not start with a new scheme if the peer URL stays for 10 s: %s', async (why, seen, refusal) => {
+  const message = `the peer URL of i-1 was not changed: ${why}`;
+  expect(await swapped(secure, () => seen, refusal)).toMatchObject({ message, ms: 10_500, events: ['stop'] });
+});
+
+test.each<[string, string, () => object]>([
+  ['a newer minor', '3.6.5', () => unknown],
+  ['an older patch', '3.5.30', () => unknown],
+  ['an older minor on the only member', older, () => ({ ...unknown, alone: true })],
+  ['an older minor once the others report its version', older, () => (elapsedMs() < 9_000 ? unknown : view())],
+])('etcd starts with %s', async (_, version, readView) => {
+  expect(await swapped(specOf(version), readView)).toMatchObject({ events: ['stop', 'note', 'start'] });
+});
+
+test.each<[string, object, number]>([
+  ['no other member reports the cluster version', unknown, 11_000],
+  [
+    'the cluster version is 3.5.0, so etcd 3.4.45 can no longer start',
+    view([], [{ ...peer, clusterVersion: '3.5.0' }]),
+    0,
+  ],
+])('an older minor is refused after the stop if %s', async (message, seen, ms) => {
+  expect(await swapped(specOf(older), () => seen)).toMatchObject({ message, ms, events: ['stop'] });
+});
