@@ -38,7 +38,7 @@ test('a command is unfinished until it has ended and each task has its outcome',
 test('entries are deleted after 30 days: at the start, and then once a day', () => {
   vi.useFakeTimers({ toFake: ['Date'], now: 31 * dayMs });
   const folder = newFolder();
-  for (const day of [0, 1, 2]) {
+  for (const day of [0, 1, 2, 3]) {
     writeFileSync(join(folder, `day${day}`), '');
     utimesSync(join(folder, `day${day}`), day * 86_400, day * 86_400);
   }
@@ -48,5 +48,5 @@ test('entries are deleted after 30 days: at the start, and then once a day', () 
     ledger.receive(command('a'));
     return readdirSync(folder).filter((name) => name.startsWith('day')).length;
   };
-  expect([32 * dayMs, 32 * dayMs + 1].map(keptAt)).toEqual([2, 0]);
+  expect([32 * dayMs, 32 * dayMs + 1, 33 * dayMs + 1].map(keptAt)).toEqual([3, 1, 1]);
 });

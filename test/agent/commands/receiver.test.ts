@@ -30,7 +30,9 @@ test.each([
 ])('a command runs once, and sends heartbeats to all its tasks until it ends: %j', async (more, everyMs) => {
   const { send, end, work, tokens } = agent();
   for (const taskToken of ['one', 'two']) await send({ taskToken, ...more });
-  await vi.advanceTimersByTimeAsync(2 * everyMs - 1);
+  await vi.advanceTimersByTimeAsync(everyMs - 1);
+  expect(tokens.heartbeat).not.toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(1);
   end({});
   await vi.advanceTimersByTimeAsync(60_000);
   expect([work.mock.calls.length, tokens.heartbeat.mock.calls]).toEqual([1, [['one'], ['two']]]);

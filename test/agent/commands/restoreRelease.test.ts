@@ -114,3 +114,15 @@ test.each([
   Object.assign(context, { fencingToken: token });
   expect(await upgrade({ version })).toMatchObject({ version });
 });
+
+test('a new operation reports its own cause, not that of an earlier rollback', async () => {
+  const { upgrade, world, context } = broken();
+  await upgrade();
+  Object.assign(world, { token: 8, words: 'panic: another cause' });
+  Object.assign(context, { fencingToken: 8 });
+  expect(await upgrade()).toMatchObject(notUpgraded('panic: another cause'));
+});
+
+test('a resumed step rolls back a release without HTTP/2 before it waits', async () => {
+  expect(await broken({ lacksHttp2: newer }).upgrade()).toEqual({ ...notUpgraded('issue 6455'), ms: 700 });
+});

@@ -125,6 +125,11 @@ test.each<[string, Partial<World>]>([
   expect(events).toEqual([newer, 'undrain']);
 });
 
+test('the only member is not restarted again while its new release is down', async () => {
+  const { upgrade, events } = running(newer, { alone: true, viewFails: true, pid: null, healthyAs: [] });
+  expect([await upgrade(), events]).toMatchObject([{ fault: 'MemberNotUpgraded' }, []]);
+});
+
 test('the step gives up after three failed swaps, with the old release running', async () => {
   const { upgrade, context } = running(older);
   let tries = 0;

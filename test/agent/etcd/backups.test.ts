@@ -3,6 +3,7 @@ import {
   type BackupFacts,
   type BackupRecord,
   backupIsDue,
+  backupIsUrgent,
   backupProblems,
   type LastBackup,
   type LastBackupFacts,
@@ -65,12 +66,23 @@ test.each<[string, Partial<BackupFacts>, boolean]>([
   ['not because a foreign leader archives no log', { record: lastBefore(1), archive: null }, false],
   ['not before the creation', { record: null, createdAtMs: null }, false],
   ['not while another member makes one', { record: lastBefore(24, now + 1) }, false],
+  ['once the time of another member is over', { record: lastBefore(24, now) }, true],
+  ['not for an unknown cluster version', { record: lastBefore(1), clusterVersion: null }, false],
   ['by a follower, not by the leader', { member: { ...follower, isLeader: true } }, false],
   ['by the leader if it is the only member', { member: { ...follower, isLeader: true }, voters: 1 }, true],
   ['not by a learner', { member: { ...follower, isLearner: true } }, false],
   ['not by an unhealthy member', { member: { ...follower, healthy: false } }, false],
   ['not by a member with other data', { member: { ...follower, differs: true } }, false],
 ])('a backup is made %s', (_what, facts, expected) => expect(due(facts)).toBe(expected));
+
+test.each([
+  ['without an archive', null, false],
+  ['for another archive', { id: 'b', bytes: 5 }, true],
+  ['for 512 MiB of log', { id: 'a', bytes: 5 + 512 * 1024 ** 2 }, false],
+  ['for more log', { id: 'a', bytes: 6 + 512 * 1024 ** 2 }, true],
+])('whether a backup is made although an operation holds the lock, %s', (_what, archive, expected) =>
+  expect(backupIsUrgent(lastBefore(1).last, archive)).toBe(expected),
+);
 
 test('a backup that is more than two days old is a problem, and so is none two days after the creation', () => {
   const problems = (record: BackupRecord | null, createdAtMs: number | null) =>
@@ -134,6 +146,14 @@ describe('before a deleted cluster stops', () => {
   test('of several members without a quorum, the one with the newest data makes the remaining backup', () => {
     expect(step(cutOff, lastWith(8, 0), 20 * second)).toBe('make');
     expect(step(cutOff, lastWith(10, 0), 20 * second)).toBe('leave');
+  });
+
+  test('the limits of time include their ends', () => {
+    expect(step(current, lastBefore(20, now))).toBe('make');
+    expect(step(current, lastWith(8, 0))).toBe('leave');
+    expect(step(current, lastWith(9, 15 / 3_600))).toBe('leave');
+    expect(step(current, lastWith(9, 16 / 3_600))).toBe('make');
+    expect(step(cutOff, lastWith(8), 15 * second)).toBe('make');
   });
 
   test('data of the v2 API has no revision: one backup is enough', () => {

@@ -9,6 +9,7 @@ import {
   preferredSuccessors,
   quorumRegion,
   slowAllowedMs,
+  takeoverAfterMs,
 } from '#etcd/leadership.ts';
 import { quorum } from '#etcd/membership.ts';
 import { forAll } from '../../forAll.ts';
@@ -160,4 +161,35 @@ describe('a member that was relieved', () => {
     expect(led({ sinceMoveMs: 119_999 })).toMatchObject({ action: 'stay', away: true });
     expect(led({ members: relieved('a', 'b', 'c', 'd', 'e') })).toMatchObject({ action: 'stay', away: false });
   });
+});
+
+test.each<[string, Partial<KnownMember>, number | null]>([
+  ['a preferred member', {}, 180_000],
+  ['a relieved member', { relieved: true }, 360_000],
+  ['an unhealthy member', { healthy: false }, null],
+  ['a learner', { isLearner: true }, null],
+  ['a member with other data', { differs: true }, null],
+  ['the leader itself', { id: 'd' }, null],
+])('when %s takes over from a leader whose agent is idle', (_what, changes, ms) => {
+  const own = member('a', 'home', changes);
+  expect(takeoverAfterMs(own.id, 'd', [own, ...split.slice(1)])).toBe(ms);
+});
+
+test.each<[string, Partial<LeadershipFacts>]>([
+  ['with etcd 3.3.0', { version: '3.3.0' }],
+  ['two minutes after the last move', { sinceMoveMs: 120_000 }],
+  ['from a slow disk with etcd 3.3.0', { version: '3.3.0', slowForMs: 15_000, fast: ['a'] }],
+])('the leadership moves %s', (_what, changes) => expect(leadershipDecision(facts(changes)).action).toBe('move'));
+
+test.each<[string, Partial<LeadershipFacts>]>([
+  ['from a slow disk', { slowForMs: 15_000, fast: ['a', 'b', 'c'] }],
+  ['into the region of the quorum', {}],
+])('the leadership never moves %s to a member with other data', (_what, changes) => {
+  const members = split.map((one) => ({ ...one, differs: one.region === 'home' }));
+  expect(leadershipDecision(facts({ members, ...changes })).action).toBe('stay');
+});
+
+test('an unhealthy member in the region of the quorum is not preferred', () => {
+  const candidates = [member('a', 'home', { healthy: false }), member('e', 'away', { relieved: true })];
+  expect(preferredSuccessors(candidates, split)).toEqual(candidates);
 });

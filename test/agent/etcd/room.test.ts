@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { leastVolume, roomToJoin, roomToRun } from '#etcd/room.ts';
+import { inMebibytes, leastVolume, roomToJoin, roomToRun } from '#etcd/room.ts';
 
 const mib = 1024 ** 2;
 
@@ -8,3 +8,6 @@ test('a join needs two log files of 64 MiB and twice the database, a running mem
   expect(roomToRun(100 * mib) / mib).toBe(164);
   expect(leastVolume(2048 * mib) / mib).toBe(6656);
 });
+
+test('sizes are rounded up to 16 MiB, and from 1 GiB on to 256 MiB', () =>
+  expect([1, 1_000, 1_024.5].map((size) => inMebibytes(size * mib))).toEqual(['16 MiB', '1008 MiB', '1280 MiB']));

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type ArchiveRecord, archivedBaseKey, type LogPartKey, logPartKey } from '#etcd/archive.ts';
 import type { DormantRecord, StoredData } from '#etcd/dormant.ts';
+import type { DataRecord } from '#etcd/memberData.ts';
 import type { LockRecord } from '#etcd/record.ts';
 import { isReplaced, recoveryUnderLock } from '#etcd/recovery.ts';
 import type { RecoveringRecord, StoredMemberData } from '#etcd/recoveryRecord.ts';
@@ -19,7 +20,9 @@ import { checkKeysInput } from '../../../../tasks/recovery/decide/keysRequest.ts
 import {
   bestCopy,
   changesSince,
+  differingIn,
   hasResumed,
+  isOlder,
   lastStart,
   oldMembers,
   type RecoveryFacts,
@@ -110,6 +113,7 @@ describe('the cluster continues from', () => {
   const archived = archivedState(keys, null);
   test.each([
     ['the last term, then the last index', [copy('x', 3, 71), copy('y', 4, 65), copy('z', 4, 64)], 'y'],
+    ['no member with a damaged log', [{ member: 'x', log: null } as StoredMemberData], undefined],
     ['the archive if no log reaches as far', [copy('x', 2, 69)], undefined],
     ['a member whose log ends like the archive', [copy('x', 2, 70)], 'x'],
   ])('%s', (_what, copies, member) => expect(bestCopy(null, copies, archived)?.member).toBe(member));
@@ -121,11 +125,17 @@ describe('the cluster continues from', () => {
     const archive = { id: 'a', last: { index: 9, term: 6 } } as ArchiveRecord;
     expect(bestCopy(null, [copy('x', 5, 99)], alone, { archive })).toBeNull();
     expect(bestCopy(null, [copy('x', 6, 11)], alone, { archive })?.member).toBe('x');
+    const chosen = (id: string, index: number) =>
+      bestCopy(null, [copy('x', 5, 99)], alone, { archive: { id, last: { index, term: 6 } } as ArchiveRecord })?.member;
+    // The term only counts if it is from the same archive, and not from after the base.
+    expect([chosen('a', 10), chosen('a', 11), chosen('b', 9)]).toEqual([undefined, 'x', 'x']);
   });
   test('a member whose cluster has started after the archive ended', () => {
     const resumedAt = new Date(3_101).toISOString();
     expect(bestCopy(null, [copy('x', 1, 3)], archived)).toBeNull();
     expect(bestCopy(null, [copy('x', 1, 3)], archived, { resumedAt })?.member).toBe('x');
+    expect(isOlder(archived, { resumedAt: new Date(3_100).toISOString() })).toBe(false);
+    expect(isOlder(null, { resumedAt })).toBe(true);
   });
   test('a member whose data differs, only if there is no other data', () => {
     const differing = ['x'];
@@ -221,6 +231,40 @@ describe('a recovery', () => {
     const request = { ...facts.request, stopped: ['old-1'] };
     expect(recoveryRefusals({ ...facts, request, foreign: ['old-1'] })).toEqual([]);
   });
+  const confirmed = { ...earlier, confirm: 'orders' };
+  const serving = [report('i-1', true, true)];
+  const copies = [{ member: 'i-1' } as StoredMemberData];
+  test.each<[string, Partial<RecoveryFacts>]>([
+    ['once its data is chosen', { isChosen: true, reports: serving }],
+    ['to an earlier state of a cluster that serves', { request: confirmed, reports: serving }],
+    ['to an earlier state of a dormant cluster', { request: confirmed, dormant: {} }],
+    ['if it is continued for a dormant cluster', { isContinued: true, dormant: {} }],
+    ['from stored copies alone', { archived: null, copies }],
+    ['from the data of the last start alone', { archived: null, hasStart: true }],
+    ['as an undo without an archive', { archived: null, from: copies, request: { ...confirmed, to: null } }],
+    ['as a dry run with a gap', { incompleteUntil: '2026', request: { ...facts.request, dryRun: true } }],
+  ])('is possible %s', (_what, more) => expect(recoveryRefusals({ ...facts, ...more })).toEqual([]));
+  test('to a revision names it', () => {
+    const request = { ...confirmed, to: { revision: 7 } };
+    expect(recoveryRefusals({ ...facts, request, archived: null }).join()).toContain('does not contain revision 7');
+    expect(recoverySteps({ ...facts, request }).join()).toContain('the data of the archive until revision 7.');
+  });
+  const member = { reports: [report('i-1', true)] };
+  const stop = ['Stop etcd on i-1', 'Terminate i-1. The Auto Scaling group launches'];
+  test.each<[string, Partial<RecoveryFacts>, string[]]>([
+    ['chosen data', { isChosen: true, isUnwanted: true }, ['restore the capacity', 'Wait for the new cluster']],
+    ['stored copies', { copies }, ['the archive until']],
+    ['no archive', { archived: null }, ['the member whose log reaches furthest. The other']],
+    ['a member and no archive', { ...member, archived: null, newestAt: null }, [...stop, 'reaches furthest. The']],
+    ['an earlier state', { ...member, request: confirmed }, [...stop, 'with the data of the archive until']],
+    [
+      'an undo',
+      { ...member, from: copies, laterWrites: 2 },
+      ['Stop etcd on i-1', '2 newer writes. They stay', 'Terminate i-1', 'data of i-1, whose log reaches furthest'],
+    ],
+  ])('has the steps for %s', (_what, more, steps) =>
+    expect(recoverySteps({ ...facts, ...more })).toEqual(steps.map((step) => expect.stringContaining(step))),
+  );
   test('can be planned before it is possible', () => {
     const request = { ...earlier, confirm: null, dryRun: true };
     const planned = { ...facts, request, reports: [report('i-1', null)], foreign: ['old-1'] };
@@ -239,6 +283,7 @@ describe('a recovery', () => {
     expect(changesSince(plan, { before, reports })).toEqual([
       'the cluster answers reads and writes again, so it was not recovered',
     ]);
+    expect(changesSince({ ...plan, from: copies }, { before: null, reports })).toEqual([]);
     expect(changesSince({ ...plan, to: '2026' }, { before, reports })).toEqual([]);
     expect(changesSince(plan, { before: { ...before, number: 2 }, reports }).join()).toContain('another recovery');
   });
@@ -273,6 +318,10 @@ describe('a recovery', () => {
 test.each([
   [{ to: '2026-12-17' }, 'to must be a time with its time zone'],
   [{ to: 'yesterday' }, 'to must be a time'],
+  [{ to: '2026-13-45T14:02Z' }, 'to must be a time'],
+  [{ to: { revision: 7, term: 1 } }, 'to must be a time'],
+  [{ stopped: 'old-1' }, 'stopped must be a list of member names'],
+  [{ stopped: ['old-1', 2] }, 'stopped must be a list of member names'],
   [{ to: 5 }, 'to must be a time'],
   [{ action: 'undo', to: '2026-12-17T14:02Z' }, 'to must be omitted with the action "undo"'],
   [{ action: 'redo' }, 'action must be "recover" or "undo"'],
@@ -280,6 +329,14 @@ test.each([
   [{ dryRun: 'yes' }, 'dryRun must be true or false'],
   [{ force: true }, 'force is an unknown field'],
 ])('the request %j is refused', (request, reason) => expect(() => checkRecoveryInput(request)).toThrow(reason));
+test.each([{}, { to: { revision: 1 }, confirm: 'orders', stopped: ['old-1'] }])('the request %j is accepted', (input) => {
+  const defaults = { action: 'recover', to: null, confirm: null, stopped: [], dryRun: false };
+  expect(checkRecoveryInput(input)).toEqual({ ...defaults, ...input });
+});
+test('the data of a member certainly differs after three comparisons', () => {
+  const findings = [2, 3].map((times) => ({ name: `i-${times}`, times }));
+  expect(differingIn({ findings } as unknown as DataRecord)).toEqual(['i-3']);
+});
 test('times are converted to UTC', () =>
   expect(checkRecoveryInput({ to: '2026-12-17T15:02+01:00' }).to).toBe('2026-12-17T14:02:00.000Z'));
 
@@ -287,6 +344,8 @@ test('a halted recovery is continued while it holds the lock', () => {
   const recovering = { token: 3, to: null } as RecoveringRecord;
   const lock = { token: 3, holder: 'execution' } as LockRecord;
   expect(recoveryUnderLock(recovering, lock)).toBe(recovering);
+  expect(recoveryUnderLock(null, lock)).toBeNull();
+  expect(recoveryUnderLock(recovering, { ...lock, token: 2 })).toBeNull();
   expect(recoveryUnderLock(recovering, { ...lock, token: 4 })).toBeNull();
   // The execution with the token 4 took over the lock, and failed before it wrote a record.
   expect(recoveryUnderLock(recovering, { ...lock, token: 5, since: 3 })).toBe(recovering);
@@ -299,6 +358,8 @@ test('no instance starts stored data that a recovery replaces', () => {
   const stored = (key: string) => ({ data: { key } as StoredData });
   expect(isReplaced(stored('data/old/x'), recovering, lock)).toBe(true);
   expect(isReplaced(stored('data/new/x'), recovering, lock)).toBe(false);
+  const failed = (notLoaded: number) => isReplaced({ ...stored('data/new/x'), notLoaded }, recovering, lock);
+  expect([failed(1), failed(2)]).toEqual([false, true]);
   const notLoaded = { ...recovering, notLoaded: ['i-1'] };
   expect(isReplaced({ data: { key: 'data/new/x', member: 'i-1' } as StoredData }, notLoaded, lock)).toBe(true);
   expect(isReplaced(stored('data/old/x'), recovering, { ...lock, token: 4 })).toBe(false);
@@ -312,6 +373,7 @@ test('the data of old members counts until their cluster has started from stored
   const dormant = { token: 7, data: { key: 'data/x/recovered-3/data' } } as DormantRecord;
   expect(lastStart(null, null).dormantToken).toBe(0);
   expect(lastStart(before, dormant)).toEqual({ dormantToken: 4, resumedAt: '2026' });
+  expect(lastStart(null, dormant).dormantToken).toBe(7);
   const { data: startedWith } = dormant;
   const resumed = { dormantToken: 7, resumedAt: '2027', startedWith };
   expect(lastStart(before, { ...dormant, resumedAt: '2027' })).toEqual(resumed);
@@ -322,6 +384,7 @@ test('a halted recovery is over if its cluster has started, also if that has sto
   const dormant = (key: string, resumedAt?: string) =>
     ({ data: { key }, ...(resumedAt && { resumedAt }) }) as DormantRecord;
   const chosen = { folder: 'data/new/', chosenAt: '2026' };
+  expect(hasResumed(chosen, null)).toBe(false);
   expect(hasResumed(chosen, dormant('data/new/x'))).toBe(false);
   expect(hasResumed(chosen, dormant('data/new/x', '2026'))).toBe(true);
   expect(hasResumed(chosen, dormant('data/later/x'))).toBe(true);

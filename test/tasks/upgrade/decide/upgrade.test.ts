@@ -143,6 +143,26 @@ describe('the preflight', () => {
     expect(upgradeProblems(facts({ lock: { ...heldLock, takenAt: 'now' } }), back).lasting).toHaveLength(1);
   });
 
+  const rotation = (more: object) => ({ reason: 'r', beganAt: 'then', ...more }) as UpgradeFacts['rotation'];
+  const ofUpgrade = rotation({ reason: 'upgrade of 2026-01-01T00:00:00Z to etcd 3.6.17' });
+  test.each<[string, Partial<UpgradeFacts>, number]>([
+    ['has restored its group', { rotation: rotation({ restoredAt: 'now' }) }, 0],
+    ['belongs to the halted upgrade', { rotation: ofUpgrade, upgrade: halted }, 0],
+    ['belongs to an ended upgrade', { rotation: ofUpgrade, upgrade: { ...halted, endedAt: 'now' } }, 1],
+    ['has another reason', { rotation: rotation({}), upgrade: halted }, 1],
+    ['has no upgrade', { rotation: ofUpgrade }, 1],
+  ])('reports an unfinished rotation of another operation: it %s', (_what, changes, count) =>
+    expect(problems(changes)).toEqual(Array(count).fill(expect.stringContaining('has not restored the Auto Scaling'))),
+  );
+
+  test.each([
+    [0, 0],
+    [1, 2],
+  ])('needs 64 MiB more than the data, and 400 MiB for releases: %i bytes less', (less, count) => {
+    const room = { freeBytes: 64 * 1024 ** 2 + 1_000_000 - less, releasesFreeBytes: 400 * 1024 ** 2 - less };
+    expect(problems({ surveys: names.map((name) => surveyOf(name, {}, room)) })).toHaveLength(3 * count);
+  });
+
   test('requires room in the group if instances are replaced', () => {
     const full = groupOf(whole.instances, { maxSize: 3 });
     expect(
@@ -166,7 +186,7 @@ describe('the plan', () => {
     expect(plan.order.at(-1)).toMatchObject({ leads: true });
     expect(plan.releases).toEqual([{ version: '3.6.17', from: 'bucket' }]);
     expect(plan.steps).toHaveLength(3);
-    expect(plan.estimatedSeconds).toBeGreaterThan(0);
+    expect(plan.estimatedSeconds).toBe(62);
   });
 
   test('uses releases for the members’ architecture, and releases that all members have installed', () => {
@@ -283,10 +303,28 @@ describe('the plan', () => {
     expect(planned({ upgrade: ended, lock: heldLock }, { action: 'resume' })).toMatchObject({ plan: { hops: [] } });
   });
 
+  const { current: _, ...betweenHops } = halted;
+  test.each<[string, Partial<UpgradeFacts>, string]>([
+    ['resume', { lock: heldLock }, 'no halted upgrade to resume'],
+    ['rollBack', { upgrade: halted }, 'no halted upgrade to roll back'],
+    ['rollBack', { upgrade: betweenHops, lock: heldLock }, 'has no unfinished hop'],
+  ])('refuses the action %s if there is nothing to do (%#)', (action, changes, reason) =>
+    expect(planned(changes, { action })).toEqual({ verdict: 'refused', reasons: [expect.stringContaining(reason)] }),
+  );
+
+  test('confirms an unfinished hop without a raft snapshot if the members have the default snapshot count', () => {
+    const surveys = names.map((name) => surveyOf(name, { version: '3.6.17' }));
+    expect(planned({ upgrade: halted, lock: heldLock, surveys }, { action: 'resume' })).toMatchObject({
+      plan: { hops: [{ kind: 'finish', snapshotCount: 0, raftSnapshot: false }] },
+    });
+  });
+
   test('restores the group first if a rotation has not restored it', () => {
     expect(planned({}, { to: '3.6.17' })).toMatchObject({ plan: { mustRestoreGroup: false } });
     const rotation = { reason: 'r' } as UpgradeFacts['rotation'];
     expect(planned({ rotation }, { to: '3.6.17' })).toMatchObject({ plan: { mustRestoreGroup: true } });
+    const restored = { restoredAt: 'now' } as UpgradeFacts['rotation'];
+    expect(planned({ rotation: restored }, { to: '3.6.17' })).toMatchObject({ plan: { mustRestoreGroup: false } });
   });
 
   test('of an abandoned upgrade leaves the members as they are', () => {
@@ -294,6 +332,8 @@ describe('the plan', () => {
       plan: { hops: [], resumedFrom: halted.beganAt },
     });
     expect(planAbandonment({ upgrade: null, lock: heldLock }, 'etcd')).toMatchObject({ plan: { resumedFrom: null } });
+    const ended = { upgrade: { ...halted, endedAt: 'then' }, lock: heldLock };
+    expect(planAbandonment(ended, 'etcd')).toMatchObject({ plan: { resumedFrom: null } });
     expect(planAbandonment({ upgrade: halted, lock: null }, 'etcd')).toMatchObject({
       reasons: [expect.stringContaining('no halted upgrade to abandon')],
     });
@@ -321,6 +361,7 @@ test('one member is backed up before a hop that cannot be rolled back', () => {
 describe('new members', () => {
   test('start with the hop’s release, but with the old one during the hop to 3.0', () => {
     expect(joinAs(hop({ snapshotCount: 100 }))).toEqual({ version: '3.6.17', snapshotCount: 100, v2Api: false });
+    expect(joinAs(hop({ kind: 'patch', from: '3.0.16', to: '3.0.17' })).version).toBe('3.0.17');
     expect(joinAs(hop({ from: '2.3.8', to: '3.0.17', snapshotCount: 100 }))).toEqual({
       version: '2.3.8',
       snapshotCount: 0,
@@ -370,6 +411,19 @@ describe('the record', () => {
     });
     const ended = begunUpgrade({ ...halted, endedAt: 'then' }, beginning({ to: '3.6.17' }));
     expect(ended.current).toBeUndefined();
+  });
+
+  test('of a halted rollback keeps its direction and its original hop, unless a new upgrade begins', () => {
+    const back = begunUpgrade(halted, beginning({ action: 'rollBack' }));
+    const { plan } = beginning({ action: 'rollBack' });
+    expect(begunUpgrade(back, { ...beginning({ action: 'resume' }), plan })).toEqual(back);
+    expect(withHop(back, hop({ kind: 'rollBack', from: '3.6.17', to: '3.5.36' }))).toEqual(back);
+    expect(begunUpgrade(back, beginning({ to: '3.6.17' })).current).toBeUndefined();
+  });
+
+  test('has that the v2 keys are deleted, and no change of a cluster version that no member reports', () => {
+    const noted = withFinishedHop(halted, hop({ deletesV2Keys: true }), [], 'then');
+    expect([noted.v2Keys, noted.versionChange]).toEqual(['deleted', undefined]);
   });
 
   test('has the current hop, the completed ones, and the change of the cluster version', () => {

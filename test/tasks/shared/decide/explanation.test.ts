@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest';
+import { explain } from '../../../../tasks/shared/decide/explanation.ts';
+
+const general = '(runbook: docs/runbook.md#unexpected-errors)';
+const none = `the state machine stopped and reported no cause ${general}`;
+
+test.each([
+  [{ Error: 'Throttled', Cause: `slow down ${general}` }, 'Throttled', `slow down ${general}`],
+  [{ Error: 'Throttled' }, 'Throttled', none],
+  [{ Status: 'ABORTED' }, 'States.TaskFailed', `the execution inner ended with status ABORTED ${general}`],
+])('a nested execution is explained by its own error: %j', (nested, error, cause) => {
+  const Cause = JSON.stringify({ ExecutionArn: 'inner', ...nested });
+  expect(explain({ Error: 'States.TaskFailed', Cause })).toEqual({ error, cause });
+});
+
+test('a cause is truncated to 4,000 characters', () =>
+  expect(explain({ Error: 'States.TaskFailed', Cause: 'x'.repeat(4_001) }).cause).toBe(`${'x'.repeat(4_000)} ${general}`));
