@@ -31,7 +31,10 @@ test('a command is unfinished until it has ended and each task has its outcome',
     () => ['one', 'two'].map((token) => ledger.receive(command('a', token))),
     () => ledger.deliver('a', 'one'),
     () => ledger.deliver('a', 'two'),
-  ].map((step) => void step() ?? ledger.unfinished().length);
+  ].map((step) => {
+    step();
+    return ledger.unfinished().length;
+  });
   expect(counts).toEqual([1, 0, 1, 1, 0]);
 });
 

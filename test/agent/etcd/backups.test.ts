@@ -33,6 +33,7 @@ const lastBefore = (hours: number, busyUntilMs = 0): BackupRecord => ({
     ...{ clusterVersion: '3.6.0', archive: 'a', archivedBytes: 5, copyRegion: 'none' },
   },
 });
+const copied = { ...lastBefore(1), last: { ...lastBefore(1).last, copyRegion: 'eu-central-1' } as LastBackup };
 const follower = { healthy: true, isLeader: false, isLearner: false, differs: false };
 const due = (more: Partial<BackupFacts>) =>
   backupIsDue({
@@ -52,6 +53,9 @@ test.each<[string, Partial<BackupFacts>, boolean]>([
   ['a minute after the creation in any case', { record: null, createdAtMs: now - 60_000, archive: null }, true],
   ['if the archive began again', { record: lastBefore(1), archive: { id: 'b', bytes: 0 } }, true],
   ['if the archive gets a copy', { record: lastBefore(1), copyRegion: 'eu-central-1' }, true],
+  ['not if the last one has its copy', { record: copied, copyRegion: 'eu-central-1' }, false],
+  ['not if the archive no longer gets a copy', { record: copied }, false],
+  ['not by the leader of two', { member: { ...follower, isLeader: true }, voters: 2 }, false],
   ['after a new minor', { record: lastBefore(1), clusterVersion: '3.7.0' }, true],
   ['not for 64 MiB of log', { record: lastBefore(1), archive: { id: 'a', bytes: 5 + 64 * 1024 ** 2 } }, false],
   ['for more log than data', { record: lastBefore(1), archive: { id: 'a', bytes: 6 + 64 * 1024 ** 2 } }, true],

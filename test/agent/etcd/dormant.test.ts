@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type DormantRecord, isDormant, type ResumeFacts, resumeDecision } from '#etcd/dormant.ts';
+import { type DormantRecord, isDormant, isSuperseded, type ResumeFacts, resumeDecision } from '#etcd/dormant.ts';
 
 const data: DormantRecord['data'] = {
   key: 'data/t/member-1.tar.gz',
@@ -24,6 +24,11 @@ test('a cluster is dormant from the storage of its data until its first member h
     true,
     false,
   ]);
+});
+
+test('stored data supersedes that of all members but its source and the claimant, until the cluster has started', () => {
+  expect(['i-1', 'i-old', 'i-other'].filter((name) => isSuperseded(claimed.record, name))).toEqual(['i-1']);
+  expect(isSuperseded({ ...record, resumedAt: 'then' }, 'i-1')).toBe(false);
 });
 
 describe('a new instance', () => {

@@ -1,7 +1,15 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { bootDecision } from '#etcd/bootstrap.ts';
-import { type HealthExpectation, healthVerdict, type MemberObservation, noHttp2 } from '#etcd/health.ts';
+import {
+  alarmIn,
+  alarmReason,
+  answersReads,
+  type HealthExpectation,
+  healthVerdict,
+  type MemberObservation,
+  noHttp2,
+} from '#etcd/health.ts';
 import { forAll, forMany } from '../../forAll.ts';
 import { healthyMember } from './members.ts';
 
@@ -129,4 +137,10 @@ describe('an agent that boots', () => {
     };
     expect(bootDecision(facts)).toEqual({ action, reason: expect.stringContaining(reason) });
   });
+});
+
+test('a member answers reads if it has a leader and its probe succeeds, also under an alarm', () => {
+  const changes = [{ alarms: ['NOSPACE'] }, { leaderId: null }, { readAndWrite: { ok: false, error: 'timeout' } }];
+  expect(changes.map((change) => answersReads({ ...well, ...change }))).toEqual([true, false, false]);
+  expect([alarmReason('NOSPACE'), 'a sees no leader'].map(alarmIn)).toEqual(['NOSPACE', null]);
 });

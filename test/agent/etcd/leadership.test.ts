@@ -193,3 +193,23 @@ test('an unhealthy member in the region of the quorum is not preferred', () => {
   const candidates = [member('a', 'home', { healthy: false }), member('e', 'away', { relieved: true })];
   expect(preferredSuccessors(candidates, split)).toEqual(candidates);
 });
+
+test.each<[string, number, string]>([
+  ['with exactly a quorum of healthy voters', 2, 'move'],
+  ['not without a quorum of healthy voters', 3, 'stay'],
+])('the leadership returns to the region of the quorum %s', (_what, count, action) => {
+  const down = ['b', 'c', 'e'].slice(0, count);
+  const members = split.map((one) => ({ ...one, healthy: !down.includes(one.id) }));
+  expect(leadershipDecision(facts({ members })).action).toBe(action);
+});
+
+test.each([
+  [{ differs: true }, 'differs from that of the majority'],
+  [{ relieved: true }, 'leads again'],
+])('a leader with %j also hands over if no region has the quorum', (flaw, reason) => {
+  const members = [member('d', 'away', flaw), member('a', 'home'), member('b', 'third')];
+  expect(leadershipDecision(facts({ members }))).toMatchObject({
+    action: 'move',
+    reason: expect.stringContaining(reason),
+  });
+});

@@ -22,9 +22,17 @@ test.each<[string, MemberView[], object]>([
   ['learners do not count for it', [view('1'), view('2', 'abcD'), view('3', 'abcD')], chosen('2', ['1', false])],
   ['fewer members do not overrule it', [view('1'), view('2', 'abcd'), view('3', 'abcd')], differs],
   ['a list with another leader is not overruled', [view('1', 'a', { leaderId: 'b' }), view('2'), view('3')], differs],
-  ['a listed etcd of another cluster is ignored', [view('1', 'x', { ...other, own: false }), view('2')], chosen('2', ['1', true])],
+  [
+    'a listed etcd of another cluster is ignored',
+    [view('1', 'x', { ...other, own: false }), view('2')],
+    chosen('2', ['1', true]),
+  ],
   ['members that are only listed count as well', [view('1', 'abc', { own: false })], chosen('1')],
-  ['two clusters on own instances block', [view('1'), view('2', 'x', other)], none('two clusters: 1 is in ours, 2 in other')],
+  [
+    'two clusters on own instances block',
+    [view('1'), view('2', 'x', other)],
+    none('two clusters: 1 is in ours, 2 in other'),
+  ],
 ])('%s', (_what, views, expected) =>
   expect(memberViewOf(views, null, (_address, isOdd) => isOdd)).toMatchObject(expected),
 );

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { noWayBack } from '#etcd/hops.ts';
+import { knownBad, ladderSnapshotCount, noWayBack } from '#etcd/hops.ts';
 import { dataApiOf, needsV2Flag, servesTls, servesV2Api } from '#etcd/minors.ts';
 import { canShorten, sameTiming, timingArguments } from '#etcd/timing.ts';
 
@@ -32,3 +32,9 @@ test.each([
   expect(sameTiming(timing)).toBe(false);
   expect(timingArguments('3.5.36', timing)).toContain(`--election-timeout=${timing.electionTimeoutMs}`);
 });
+
+test('releases before 2.0.3 and 3.5.3 are known to be bad', () =>
+  expect(['2.0.2', '2.0.3', '3.5.2', '3.5.3'].filter(knownBad)).toEqual(['2.0.2', '3.5.2']));
+
+test('an upgrade takes fewer raft snapshots from 16 MiB and from 128 MiB of data on', () =>
+  expect([15, 16, 127, 128].map((mib) => ladderSnapshotCount(mib * 1024 ** 2))).toEqual([100, 1_000, 1_000, 5_000]));

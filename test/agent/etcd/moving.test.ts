@@ -129,6 +129,11 @@ describe('a new member', () => {
       'wait',
       'the quorum would be lost',
     ],
+    ['two dead members', { members: [a, b, d, { ...gone('e'), zone: 'y' }, gone('c')] }, 'remove', 'c is removed'],
+    ['a dead learner, at once', { members: [a, b, { ...gone('c'), isLearner: true }], ...early }, 'remove', 'c is'],
+    ['its name at another address', { members: [a, b, { ...down('c'), name: 'new' }] }, 'remove', 'new member id'],
+    ['one silent voter from stored data', { ...old, members: [down('a')], restartedBy: 'a' }, 'wait', 'not safe now'],
+    ['stored data and a silent voter', { ...old, members: [a, down('b')], restartedBy: 'a' }, 'wait', 'not safe now'],
     ['one voter from 3.4 on', { members: [a] }, 'add', 'added as a learner'],
     ['a recent change', early, 'wait', 'has to settle'],
     [
@@ -199,6 +204,15 @@ describe('a member that leaves', () => {
       'wait',
       'leaving would lose the quorum: 2 of 2 voters are needed and 1 would be healthy; not healthy: c',
     ],
+    ['as the leader with 3.3.0', { leaderId: 'id-a', version: '3.3.0' }, 'handOver', 'b takes over'],
+    ['not if only a learner would replace it', { members: [a, b, learner('c')], hasPlace: true }, 'wait', 'only 1 of'],
+    ['last beside a foreign learner', { wanted: 0, members: [a, { ...learner('b'), foreign: true }] }, 'store', 'last'],
+    [
+      'before a foreign voter with capacity 0',
+      { wanted: 0, members: [a, { ...b, foreign: true }] },
+      'remove',
+      'leaves',
+    ],
     ['as the last one', { members: [a] }, 'wait', 'no voter would be left'],
     ['one by one with capacity 0', { wanted: 0 }, 'remove', 'a leaves'],
     ['not without the quorum with capacity 0', { wanted: 0, members: [a, down('b')] }, 'wait', 'would lose the quorum'],
@@ -224,6 +238,12 @@ describe('a member that leaves', () => {
     expect(decision.action).toBe(action);
     expect(decision.reason).toContain(reason);
   });
+
+  test('advises to remove only foreign voters that are down', () => {
+    const foreign = [d, down('e'), { ...down('f'), isLearner: true }].map((one) => ({ ...one, foreign: true }));
+    const { reason } = leaveDecision(leaving({ members: [a, b, down('c'), ...foreign] }));
+    expect(reason.match(/member remove id-\w/g)).toEqual(['member remove id-e']);
+  });
 });
 
 describe('housekeeping', () => {
@@ -248,6 +268,9 @@ describe('housekeeping', () => {
     ['an unreachable member', [a, b, { ...down('c'), instance: 'unknown' }], newMemberDeadlineMs, null, ''],
     ['a late learner', [a, b, learner('c')], newMemberDeadlineMs, null, 'c was added over 120 s ago'],
     ['a dead new member before its time', [a, b, { ...gone('c'), name: '' }], 0, null, '2 of 3 members'],
+    ['a dead new member at its time', [a, b, { ...gone('c'), name: '' }], 120_000, 'id-c', 'is gone'],
+    ['that a dead member is missing', [a, b, gone('c')], 0, 'id-c', '2 of 3 members'],
+    ['a foreign member without an instance', [a, b, c, { ...gone('d'), foreign: true }], 0, null, ''],
     ['one too many', [a, b, c, d], 0, null, '4 members, but the desired capacity is 3'],
     ['a dead member that the quorum needs', [a, down('b'), gone('c')], 0, null, 'c cannot be removed'],
   ])('finds %s', (_what, members, ms, removed, finding) => {
@@ -259,6 +282,13 @@ describe('housekeeping', () => {
   test('leaves a dead member until the last change has settled for 5 s', () => {
     const removedAt = (sinceChangeMs: number) => decide([a, b, gone('c')], 3, 0, sinceChangeMs).remove?.memberId;
     expect([removedAt(4_999), removedAt(5_000)]).toEqual([undefined, 'id-c']);
+  });
+
+  test('reports no learner before its time, and no size if the capacity is 0 or unknown', () => {
+    expect(decide([a, b, c, learner('d')], 3, 119_999).findings).toEqual([]);
+    expect(decide([], 0, 0).findings).toEqual([]);
+    const unknown = { members: three, wanted: null, sinceChangeMs: 0, seenForMs: new Map() };
+    expect(housekeepingDecision(unknown).findings).toEqual([]);
   });
 
   test('warns of an even size', () => {

@@ -35,6 +35,8 @@ describe('the note', () => {
     ['starts with the first reading', null, { ...ids, term: 1, commit: 5 }, { ...ids, term: 1, commit: 5 }],
     ['is not rewritten without a change', noted, noted, null],
     ['does not go back after a restart', noted, { ...ids, term: 3, commit: 400 }, null],
+    ['follows the commit index', noted, { ...noted, commit: 421 }, { ...noted, commit: 421 }],
+    ['starts again for another cluster', noted, { ...noted, clusterId: 'c2' }, { ...noted, clusterId: 'c2' }],
     ['keeps the higher of each', noted, { ...ids, term: 4, commit: 400 }, { ...ids, term: 4, commit: 420 }],
     [
       'starts again for another member',

@@ -20,6 +20,7 @@ describe('a quorum is permanently lost', () => {
       text: 'the quorum is permanently lost: i-2, i-3 are terminated. Start the state machine RecoverCluster, first with {"dryRun": true}',
       heading: 'quorum-permanently-lost',
     });
+    expect(lostForGood(['i-1', 'i-2', 'i-3', 'i-9'], [gone('i-2'), gone('i-3'), silent])).not.toBeNull();
     expect(lostForGood(['i-1', 'i-2', 'i-9'], [gone('i-2'), silent])).toBeNull();
   });
 

@@ -28,7 +28,9 @@ describe('data of an etcd that fails at each start', () => {
     ['is kept after 7', { failures: 7 }, /not failed often enough/],
     ['is replaced at once if etcd reports damaged data', { cause: 'corrupt', failures: 1 }, null],
     ['is kept on a full disk', { cause: 'diskFull' }, /no room/],
-    ['is kept if a new member would have no room', { freeBytes: 100_000_000 }, /no room/],
+    ['is kept if a new member would have no room', { freeBytes: 192 * 1024 ** 2 - 1 }, /no room/],
+    ['is replaced with 192 MiB of room', { freeBytes: 192 * 1024 ** 2 }, null],
+    ['is replaced if the room is unknown', { freeBytes: null }, null],
     ['is kept while another process uses its port', { hostProblem: 'another process listens' }, /another process/],
     ['is kept after a failed consistency check', { cause: 'inconsistent', failures: 20 }, /differs/],
     ['is kept if etcd also failed with fresh data', { ...hoursAgo(1), wasVoter: false }, /fails with the new data too/],
@@ -37,11 +39,11 @@ describe('data of an etcd that fails at each start', () => {
     ['is kept if the clock was set back', hoursAgo(-1), /less than a day/],
     [
       'is replaced again if etcd reports damage and the member has been a voter since',
-      { cause: 'corrupt', ...hoursAgo(1) },
+      { cause: 'corrupt', ...hoursAgo(0.1) },
       null,
     ],
     ['is kept if a learner’s new data fails too', { ...hoursAgo(1), wasVoter: false }, /fails with the new data too/],
-    ['is replaced if a learner’s new data is damaged', { cause: 'corrupt', ...hoursAgo(0.2), wasVoter: false }, null],
+    ['is replaced if a learner’s new data is damaged', { cause: 'corrupt', ...hoursAgo(1 / 6), wasVoter: false }, null],
     [
       'is kept for minutes if a learner’s new data is damaged',
       { cause: 'corrupt', ...hoursAgo(0.1), wasVoter: false },
@@ -69,6 +71,8 @@ describe('data of an etcd that fails at each start', () => {
       },
       /one member is replaced at a time/,
     ],
+    ['is replaced 10 s after a change', { sinceChangeMs: 10_000 }, null],
+    ['is replaced as a learner', { members: [member('a', { isLearner: true }), member('b')] }, null],
     ['is kept for 10 s after a change', { sinceChangeMs: 9_999 }, /has to settle/],
   ])('%s', (_, facts, reason) => {
     const found = keptForOthers('a', { ...around, ...facts });

@@ -55,7 +55,7 @@ describe('of alarms', () => {
     ],
     [
       'NOSPACE stays if most members do not respond',
-      { members: [stored('a', 30, 20), stored('b', 30, 20, down), stored('c', 30, 20, down)] },
+      { members: [stored('a', 30, 20), stored('b', 30, 20, down), stored('c', 30, 20, down)], silentForMs: 60_000 },
       wait(),
     ],
     [
@@ -68,7 +68,18 @@ describe('of alarms', () => {
       { members: [...roomy.members.slice(0, 2), silent], silentForMs: 60_000 },
       { action: 'disarm' },
     ],
-    ['NOSPACE is not disarmed again at once', { ...roomy, sinceDisarmedMs: 299_999 }, wait()],
+    ['NOSPACE is not disarmed again at once', { ...roomy, sinceDisarmedMs: 299_999 }, wait(/find the client/)],
+    [
+      'a foreign member without the alarm is not blamed',
+      { members: [...roomy.members.slice(0, 2), stored('c', 30, 20, { foreign: true })], sinceDisarmedMs: 0 },
+      wait(/find the client/),
+    ],
+    ['NOSPACE stays at 90 % of the quota', { members: [stored('a', 90, 90)] }, { action: 'compact' }],
+    [
+      'NOSPACE stays while no member reports its size',
+      { members: [silent] },
+      wait(/waiting for the members to report/),
+    ],
     ['NOSPACE is disarmed again after five minutes', { ...roomy, sinceDisarmedMs: 300_000 }, { action: 'disarm' }],
   ])('%s', (_what, change, step) => {
     const decided = spaceStep({ ...full, ...change });
@@ -112,6 +123,12 @@ describe('at the quota', () => {
       'no member is defragmented during an operation',
       { ...free, paused: 'x holds the lock' },
       wait(/^defragmentation waits: x holds the lock$/),
+    ],
+    ['history is compacted if compactionHours is 1', { compactionHours: 1 }, { action: 'compact' }],
+    [
+      'a member with unknown free space is defragmented at most once an hour',
+      { compacted, members: [stored('a', 99, null, { sinceDefragmentedMs: 3_599_999 })] },
+      wait(),
     ],
     ['history is compacted to an hour ago', {}, { action: 'compact', revision: 500 }],
     [

@@ -29,6 +29,9 @@ describe('the upgrade step of a member', () => {
     const leads = { leaderId: '1' };
     expect(stepDecision(facts(leads))).toMatchObject({ action: 'handOver', to: [{ id: '2' }, { id: '3' }] });
     expect(stepDecision(facts({ ...leads, handedOver: true }))).toEqual({ action: 'swap' });
+    const first = { runs: start('3.3.0'), wanted: start('3.3.27'), clusterVersion: null };
+    expect(stepDecision(facts({ ...leads, ...first }))).toMatchObject({ action: 'handOver' });
+    expect(stepDecision(facts({ ...leads, members: [member('1')] }))).toEqual({ action: 'swap' });
     const old = { runs: start('3.2.32'), wanted: start('3.3.27'), clusterVersion: '3.2.0' };
     expect(stepDecision(facts({ ...leads, ...old }))).toEqual({ action: 'swap' });
   });

@@ -75,6 +75,9 @@ test('a state ends at a gap only if no later part closes it', () => {
   expect(archivedState([...log, part('a', 15, 40, 1_300)], null)).toMatchObject({ atMs: 1_300, endsAtGap: false });
 });
 
+test('a state has no parts of another archive, also if their entries would fit', () =>
+  expect(archivedState([base('a', 10, 1_000), part('b', 11, 20, 1_100)], null)?.parts).toEqual([]));
+
 test('a damaged part ends a state at the part before it', () => {
   const state = archivedState(keys.slice(0, 4), null) as ArchivedState;
   expect(state.atMs).toBe(1_300);
@@ -141,9 +144,10 @@ describe('the cluster continues from', () => {
     const differing = ['x'];
     expect(bestCopy(null, [copy('x', 2, 80)], archived, { differing })).toBeNull();
     expect(bestCopy(null, [copy('x', 2, 80), copy('y', 2, 71)], archived, { differing })?.member).toBe('y');
+    expect(bestCopy(null, [copy('x', 2, 80), copy('y', 2, 71)], null, { differing })?.member).toBe('y');
     expect(bestCopy(null, [copy('x', 2, 80)], null, { differing })?.member).toBe('x');
   });
-  test('the archive for an earlier state', () => expect(bestCopy('2026', [copy('x', 9, 9)], archived)).toBeNull());
+  test('the archive for an earlier state', () => expect(bestCopy('2026', [copy('x', 9, 99)], archived)).toBeNull());
 });
 
 describe('a recovery', () => {
@@ -329,10 +333,13 @@ test.each([
   [{ dryRun: 'yes' }, 'dryRun must be true or false'],
   [{ force: true }, 'force is an unknown field'],
 ])('the request %j is refused', (request, reason) => expect(() => checkRecoveryInput(request)).toThrow(reason));
-test.each([{}, { to: { revision: 1 }, confirm: 'orders', stopped: ['old-1'] }])('the request %j is accepted', (input) => {
-  const defaults = { action: 'recover', to: null, confirm: null, stopped: [], dryRun: false };
-  expect(checkRecoveryInput(input)).toEqual({ ...defaults, ...input });
-});
+test.each([{}, { action: 'undo' }, { to: { revision: 1 }, confirm: 'orders', stopped: ['old-1'] }])(
+  'the request %j is accepted',
+  (input) => {
+    const defaults = { action: 'recover', to: null, confirm: null, stopped: [], dryRun: false };
+    expect(checkRecoveryInput(input)).toEqual({ ...defaults, ...input });
+  },
+);
 test('the data of a member certainly differs after three comparisons', () => {
   const findings = [2, 3].map((times) => ({ name: `i-${times}`, times }));
   expect(differingIn({ findings } as unknown as DataRecord)).toEqual(['i-3']);

@@ -14,4 +14,6 @@ test.each([
 });
 
 test('a cause is truncated to 4,000 characters', () =>
-  expect(explain({ Error: 'States.TaskFailed', Cause: 'x'.repeat(4_001) }).cause).toBe(`${'x'.repeat(4_000)} ${general}`));
+  expect(explain({ Error: 'States.TaskFailed', Cause: 'x'.repeat(4_001) }).cause).toBe(
+    `${'x'.repeat(4_000)} ${general}`,
+  ));

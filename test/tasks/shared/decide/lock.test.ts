@@ -17,7 +17,7 @@ const free = { cluster: 'etcd', item: 'lock', token: 4 } as const;
 const held = { ...free, holder: 'a', purpose: 'test', takenAt: 'then', leaseUntilMs: 5_000 };
 const take = (current: LockRecord | null, more: Partial<LockRequest> = {}) => {
   const request = { cluster: 'etcd', execution: 'b', purpose: 'test', nowMs: 5_000, leaseSeconds: 60 };
-  return lockFor(current, { ...request, holderEnded: false, ...more });
+  return lockFor(current, { ...request, allowsJoining: false, holderEnded: false, ...more });
 };
 
 test.each<[string, LockRecord | null, Partial<LockRequest>, object]>([

@@ -212,3 +212,20 @@ describe('the upgrade path', () => {
     );
   });
 });
+
+test('the least patch itself needs no patch before it, and its gate is met', () => {
+  const gates = (version: string) => hops(three(version), '3.6.17').map(({ gates }) => gates[0]?.state);
+  expect([gates('3.5.32'), gates('3.5.31')]).toEqual([['met'], [undefined, 'planned']]);
+});
+
+test('an empty v2 store does not prevent 3.6, and needs no v2 API', () => {
+  const planned = hops(three('3.3.27'), '3.6.17', { v2Keys: [], deletesV2Keys: true });
+  expect(planned.filter(({ v2Api, deletesV2Keys }) => v2Api || deletesV2Keys)).toEqual([]);
+  expect(refusal(three('3.5.36'), '3.6.17', { v2Keys: [] })).toBe('planned');
+});
+
+test('the v2 keys of 3.3 stay served until they are deleted before 3.6', () => {
+  const planned = hops(three('3.3.27'), '3.6.17', { v2Keys: ['/a'], deletesV2Keys: true });
+  expect(planned.map(({ v2Api }) => v2Api)).toEqual([true, true, false, false]);
+  expect(planned.map(({ deletesV2Keys }) => deletesV2Keys)).toEqual([false, false, true, false]);
+});

@@ -211,7 +211,10 @@ describe('the plan', () => {
     const back = planned({ upgrade: halted, lock: heldLock }, { action: 'rollBack' });
     expect(back).toMatchObject({
       verdict: 'planned',
-      plan: { to: '3.5.36', hops: [{ kind: 'rollBack', to: '3.5.36' }] },
+      plan: {
+        to: '3.5.36',
+        hops: [{ kind: 'rollBack', to: '3.5.36', snapshotCount: 0, raftSnapshot: false, deletesV2Keys: false }],
+      },
     });
     const surveys = names.map((name) => surveyOf(name));
     for (const { survey } of surveys) Object.assign(survey?.description.member ?? {}, { clusterVersion: '3.6.0' });
@@ -315,8 +318,39 @@ describe('the plan', () => {
   test('confirms an unfinished hop without a raft snapshot if the members have the default snapshot count', () => {
     const surveys = names.map((name) => surveyOf(name, { version: '3.6.17' }));
     expect(planned({ upgrade: halted, lock: heldLock, surveys }, { action: 'resume' })).toMatchObject({
-      plan: { hops: [{ kind: 'finish', snapshotCount: 0, raftSnapshot: false }] },
+      plan: { hops: [{ kind: 'finish', snapshotCount: 0, raftSnapshot: false, deletesV2Keys: false }] },
     });
+  });
+
+  test('considers each member for its architecture, its installed releases and its v2 API', () => {
+    const surveys = [
+      surveyOf('i-1', {}, { arch: 'arm64', releases: ['3.6.14', '3.5.36'], v2Api: true }),
+      surveyOf('i-2'),
+    ];
+    expect(planned({ surveys }, { to: '3.6.14' })).toMatchObject({ verdict: 'refused' });
+    expect(planned({ surveys, upgrade: halted, lock: heldLock }, { action: 'rollBack' })).toMatchObject({
+      plan: { hops: [{ v2Api: true }] },
+    });
+  });
+
+  test('describes each hop, and resumes nothing as a new upgrade', () => {
+    const order = 'one member at a time (i-1, then i-2, then i-3 (currently the leader))';
+    const upgrade = { ...halted, endedAt: 'then' };
+    expect(planned({ upgrade }, { to: '3.6.17', v2Keys: 'delete' })).toMatchObject({
+      plan: {
+        resumedFrom: null,
+        steps: [
+          'take the lock of the cluster',
+          `restart every member with 3.5.36 with the v2 API on: ${order}`,
+          expect.stringMatching(
+            /without the v2 API, after its keys are deleted: .* take a raft snapshot on every member$/,
+          ),
+          `3.5.36 to 3.6.17, after a backup: ${order}, then wait until every member reports the cluster version 3.6.0`,
+          'release the lock: every member runs 3.6.17',
+        ],
+      },
+    });
+    expect(planned({}, { to: '3.5.36' })).toMatchObject({ plan: { steps: ['every member already runs 3.5.36'] } });
   });
 
   test('restores the group first if a rotation has not restored it', () => {
@@ -435,6 +469,7 @@ describe('the record', () => {
       done: [{ to: '3.6.17', endedAt: 'then' }],
       versionChange: { clusterVersion: '3.6.0', raftIndex: 7 },
     });
+    expect(noted.v2Keys).toBe('keep');
     expect(noted.current).toBeUndefined();
     // Snapshots before the later report already cover the change.
     const again = withFinishedHop(
