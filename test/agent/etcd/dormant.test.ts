@@ -26,7 +26,7 @@ test('a cluster is dormant from the storage of its data until its first member h
   ]);
 });
 
-test('stored data supersedes that of all members but its source and the claimant, until the cluster has started', () => {
+test('stored data supersedes that of all members but its source and the claimant, until the cluster starts', () => {
   expect(['i-1', 'i-old', 'i-other'].filter((name) => isSuperseded(claimed.record, name))).toEqual(['i-1']);
   expect(isSuperseded({ ...record, resumedAt: 'then' }, 'i-1')).toBe(false);
 });
