@@ -125,12 +125,14 @@ async function decide(
   const observation = await observe();
   progress.flaw = flawOf(observation);
   const health = judge(observation, { version: input.version });
-  if (health.verdict !== 'healthy') progress.lastReason = health.reasons.join('; ');
+  const runs = startedNow(spec, context);
+  // Before the swap, the old release is no reason for a wait.
+  if (health.verdict !== 'healthy' && sameStart(runs, input)) progress.lastReason = health.reasons.join('; ');
   const { handedOver } = progress;
   const reported = [...seen.peers.map(({ clusterVersion }) => clusterVersion), observation.seen.clusterVersion];
   return stepDecision({
     ownId: own.id,
-    runs: startedNow(spec, context),
+    runs,
     wanted: input,
     // An answered linearizable read proves that it has caught up. `own.healthy` proves that the other members reach it.
     ownHealthy: health.verdict === 'healthy' && own.healthy,

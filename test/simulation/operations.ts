@@ -218,20 +218,26 @@ function disturb({ world: { timeline, weather, random } }: Field): string {
   return `${service}: ${kind} ${faults[kind]}`;
 }
 
-/** Rare and short, since agents trust a claim of both services that lasts for seconds. */
+/** Rare. Agents trust a claim of both services that lasts for seconds, so it lasts longer only while the member answers. */
 function deny(field: Field): string | null {
   const host = some(field);
-  const { timeline, weather, random } = field.world;
+  const { timeline, weather, random, etcd } = field.world;
   if (host === null || weather.denied !== null || timeline.nowMs < weather.mayDenyAtMs) return null;
   const { instanceId } = host.instance;
   // A literal: with the agent's own constant, a wrong value would not be noticed.
   const forMs = random.between(500, 4_500);
   weather.denied = instanceId;
-  weather.mayDenyAtMs = timeline.nowMs + 40_000;
-  timeline.after(forMs, () => {
-    weather.denied = null;
-  });
-  return `AWS denies ${instanceId} for ${Math.round(forMs)} ms`;
+  weather.mayDenyAtMs = timeline.nowMs + 60_000;
+  const [leastMs, mostMs] = [timeline.nowMs + forMs, timeline.nowMs + 20_000];
+  const { leader } = etcd;
+  let answers = true;
+  const check = (): void => {
+    answers &&= etcd.leader === leader && etcd.commits() && etcd.inSync(host.node) && weather.sides.size === 0;
+    if (timeline.nowMs < (answers ? mostMs : leastMs)) timeline.after(20, check);
+    else weather.denied = null;
+  };
+  check();
+  return `AWS denies ${instanceId} for ${Math.round(forMs)} ms, or longer while it answers`;
 }
 
 function stepClock(field: Field): string | null {

@@ -3,6 +3,7 @@ import {
   type BackupFacts,
   type BackupRecord,
   backupIsDue,
+  backupIsUrgent,
   backupProblems,
   type LastBackup,
   type LastBackupFacts,
@@ -32,6 +33,7 @@ const lastBefore = (hours: number, busyUntilMs = 0): BackupRecord => ({
     ...{ clusterVersion: '3.6.0', archive: 'a', archivedBytes: 5, copyRegion: 'none' },
   },
 });
+const copied = { ...lastBefore(1), last: { ...lastBefore(1).last, copyRegion: 'eu-central-1' } as LastBackup };
 const follower = { healthy: true, isLeader: false, isLearner: false, differs: false };
 const due = (more: Partial<BackupFacts>) =>
   backupIsDue({
@@ -51,6 +53,9 @@ test.each<[string, Partial<BackupFacts>, boolean]>([
   ['a minute after the creation in any case', { record: null, createdAtMs: now - 60_000, archive: null }, true],
   ['if the archive began again', { record: lastBefore(1), archive: { id: 'b', bytes: 0 } }, true],
   ['if the archive gets a copy', { record: lastBefore(1), copyRegion: 'eu-central-1' }, true],
+  ['not if the last one has its copy', { record: copied, copyRegion: 'eu-central-1' }, false],
+  ['not if the archive no longer gets a copy', { record: copied }, false],
+  ['not by the leader of two', { member: { ...follower, isLeader: true }, voters: 2 }, false],
   ['after a new minor', { record: lastBefore(1), clusterVersion: '3.7.0' }, true],
   ['not for 64 MiB of log', { record: lastBefore(1), archive: { id: 'a', bytes: 5 + 64 * 1024 ** 2 } }, false],
   ['for more log than data', { record: lastBefore(1), archive: { id: 'a', bytes: 6 + 64 * 1024 ** 2 } }, true],
@@ -65,12 +70,23 @@ test.each<[string, Partial<BackupFacts>, boolean]>([
   ['not because a foreign leader archives no log', { record: lastBefore(1), archive: null }, false],
   ['not before the creation', { record: null, createdAtMs: null }, false],
   ['not while another member makes one', { record: lastBefore(24, now + 1) }, false],
+  ['once the time of another member is over', { record: lastBefore(24, now) }, true],
+  ['not for an unknown cluster version', { record: lastBefore(1), clusterVersion: null }, false],
   ['by a follower, not by the leader', { member: { ...follower, isLeader: true } }, false],
   ['by the leader if it is the only member', { member: { ...follower, isLeader: true }, voters: 1 }, true],
   ['not by a learner', { member: { ...follower, isLearner: true } }, false],
   ['not by an unhealthy member', { member: { ...follower, healthy: false } }, false],
   ['not by a member with other data', { member: { ...follower, differs: true } }, false],
 ])('a backup is made %s', (_what, facts, expected) => expect(due(facts)).toBe(expected));
+
+test.each([
+  ['without an archive', null, false],
+  ['for another archive', { id: 'b', bytes: 5 }, true],
+  ['for 512 MiB of log', { id: 'a', bytes: 5 + 512 * 1024 ** 2 }, false],
+  ['for more log', { id: 'a', bytes: 6 + 512 * 1024 ** 2 }, true],
+])('whether a backup is made although an operation holds the lock, %s', (_what, archive, expected) =>
+  expect(backupIsUrgent(lastBefore(1).last, archive)).toBe(expected),
+);
 
 test('a backup that is more than two days old is a problem, and so is none two days after the creation', () => {
   const problems = (record: BackupRecord | null, createdAtMs: number | null) =>
@@ -134,6 +150,14 @@ describe('before a deleted cluster stops', () => {
   test('of several members without a quorum, the one with the newest data makes the remaining backup', () => {
     expect(step(cutOff, lastWith(8, 0), 20 * second)).toBe('make');
     expect(step(cutOff, lastWith(10, 0), 20 * second)).toBe('leave');
+  });
+
+  test('the limits of time include their ends', () => {
+    expect(step(current, lastBefore(20, now))).toBe('make');
+    expect(step(current, lastWith(8, 0))).toBe('leave');
+    expect(step(current, lastWith(9, 15 / 3_600))).toBe('leave');
+    expect(step(current, lastWith(9, 16 / 3_600))).toBe('make');
+    expect(step(cutOff, lastWith(8), 15 * second)).toBe('make');
   });
 
   test('data of the v2 API has no revision: one backup is enough', () => {

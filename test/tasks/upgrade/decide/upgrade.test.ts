@@ -143,6 +143,26 @@ describe('the preflight', () => {
     expect(upgradeProblems(facts({ lock: { ...heldLock, takenAt: 'now' } }), back).lasting).toHaveLength(1);
   });
 
+  const rotation = (more: object) => ({ reason: 'r', beganAt: 'then', ...more }) as UpgradeFacts['rotation'];
+  const ofUpgrade = rotation({ reason: 'upgrade of 2026-01-01T00:00:00Z to etcd 3.6.17' });
+  test.each<[string, Partial<UpgradeFacts>, number]>([
+    ['has restored its group', { rotation: rotation({ restoredAt: 'now' }) }, 0],
+    ['belongs to the halted upgrade', { rotation: ofUpgrade, upgrade: halted }, 0],
+    ['belongs to an ended upgrade', { rotation: ofUpgrade, upgrade: { ...halted, endedAt: 'now' } }, 1],
+    ['has another reason', { rotation: rotation({}), upgrade: halted }, 1],
+    ['has no upgrade', { rotation: ofUpgrade }, 1],
+  ])('reports an unfinished rotation of another operation: it %s', (_what, changes, count) =>
+    expect(problems(changes)).toEqual(Array(count).fill(expect.stringContaining('has not restored the Auto Scaling'))),
+  );
+
+  test.each([
+    [0, 0],
+    [1, 2],
+  ])('needs 64 MiB more than the data, and 400 MiB for releases: %i bytes less', (less, count) => {
+    const room = { freeBytes: 64 * 1024 ** 2 + 1_000_000 - less, releasesFreeBytes: 400 * 1024 ** 2 - less };
+    expect(problems({ surveys: names.map((name) => surveyOf(name, {}, room)) })).toHaveLength(3 * count);
+  });
+
   test('requires room in the group if instances are replaced', () => {
     const full = groupOf(whole.instances, { maxSize: 3 });
     expect(
@@ -166,7 +186,7 @@ describe('the plan', () => {
     expect(plan.order.at(-1)).toMatchObject({ leads: true });
     expect(plan.releases).toEqual([{ version: '3.6.17', from: 'bucket' }]);
     expect(plan.steps).toHaveLength(3);
-    expect(plan.estimatedSeconds).toBeGreaterThan(0);
+    expect(plan.estimatedSeconds).toBe(62);
   });
 
   test('uses releases for the members’ architecture, and releases that all members have installed', () => {
@@ -191,7 +211,10 @@ describe('the plan', () => {
     const back = planned({ upgrade: halted, lock: heldLock }, { action: 'rollBack' });
     expect(back).toMatchObject({
       verdict: 'planned',
-      plan: { to: '3.5.36', hops: [{ kind: 'rollBack', to: '3.5.36' }] },
+      plan: {
+        to: '3.5.36',
+        hops: [{ kind: 'rollBack', to: '3.5.36', snapshotCount: 0, raftSnapshot: false, deletesV2Keys: false }],
+      },
     });
     const surveys = names.map((name) => surveyOf(name));
     for (const { survey } of surveys) Object.assign(survey?.description.member ?? {}, { clusterVersion: '3.6.0' });
@@ -283,11 +306,60 @@ describe('the plan', () => {
     expect(planned({ upgrade: ended, lock: heldLock }, { action: 'resume' })).toMatchObject({ plan: { hops: [] } });
   });
 
+  const { current: _, ...betweenHops } = halted;
+  test.each<[string, Partial<UpgradeFacts>, string]>([
+    ['resume', { lock: heldLock }, 'no halted upgrade to resume'],
+    ['rollBack', { upgrade: halted }, 'no halted upgrade to roll back'],
+    ['rollBack', { upgrade: betweenHops, lock: heldLock }, 'has no unfinished hop'],
+  ])('refuses the action %s if there is nothing to do (%#)', (action, changes, reason) =>
+    expect(planned(changes, { action })).toEqual({ verdict: 'refused', reasons: [expect.stringContaining(reason)] }),
+  );
+
+  test('confirms an unfinished hop without a raft snapshot if the members have the default snapshot count', () => {
+    const surveys = names.map((name) => surveyOf(name, { version: '3.6.17' }));
+    expect(planned({ upgrade: halted, lock: heldLock, surveys }, { action: 'resume' })).toMatchObject({
+      plan: { hops: [{ kind: 'finish', snapshotCount: 0, raftSnapshot: false, deletesV2Keys: false }] },
+    });
+  });
+
+  test('considers each member for its architecture, its installed releases and its v2 API', () => {
+    const surveys = [
+      surveyOf('i-1', {}, { arch: 'arm64', releases: ['3.6.14', '3.5.36'], v2Api: true }),
+      surveyOf('i-2'),
+    ];
+    expect(planned({ surveys }, { to: '3.6.14' })).toMatchObject({ verdict: 'refused' });
+    expect(planned({ surveys, upgrade: halted, lock: heldLock }, { action: 'rollBack' })).toMatchObject({
+      plan: { hops: [{ v2Api: true }] },
+    });
+  });
+
+  test('describes each hop, and resumes nothing as a new upgrade', () => {
+    const order = 'one member at a time (i-1, then i-2, then i-3 (currently the leader))';
+    const upgrade = { ...halted, endedAt: 'then' };
+    expect(planned({ upgrade }, { to: '3.6.17', v2Keys: 'delete' })).toMatchObject({
+      plan: {
+        resumedFrom: null,
+        steps: [
+          'take the lock of the cluster',
+          `restart every member with 3.5.36 with the v2 API on: ${order}`,
+          expect.stringMatching(
+            /without the v2 API, after its keys are deleted: .* take a raft snapshot on every member$/,
+          ),
+          `3.5.36 to 3.6.17, after a backup: ${order}, then wait until every member reports the cluster version 3.6.0`,
+          'release the lock: every member runs 3.6.17',
+        ],
+      },
+    });
+    expect(planned({}, { to: '3.5.36' })).toMatchObject({ plan: { steps: ['every member already runs 3.5.36'] } });
+  });
+
   test('of an abandoned upgrade leaves the members as they are', () => {
     expect(planAbandonment({ upgrade: halted, lock: heldLock }, 'etcd')).toMatchObject({
       plan: { hops: [], resumedFrom: halted.beganAt },
     });
     expect(planAbandonment({ upgrade: null, lock: heldLock }, 'etcd')).toMatchObject({ plan: { resumedFrom: null } });
+    const ended = { upgrade: { ...halted, endedAt: 'then' }, lock: heldLock };
+    expect(planAbandonment(ended, 'etcd')).toMatchObject({ plan: { resumedFrom: null } });
     expect(planAbandonment({ upgrade: halted, lock: null }, 'etcd')).toMatchObject({
       reasons: [expect.stringContaining('no halted upgrade to abandon')],
     });
@@ -315,6 +387,7 @@ test('one member is backed up before a hop that cannot be rolled back', () => {
 describe('new members', () => {
   test('start with the hop’s release, but with the old one during the hop to 3.0', () => {
     expect(joinAs(hop({ snapshotCount: 100 }))).toEqual({ version: '3.6.17', snapshotCount: 100, v2Api: false });
+    expect(joinAs(hop({ kind: 'patch', from: '3.0.16', to: '3.0.17' })).version).toBe('3.0.17');
     expect(joinAs(hop({ from: '2.3.8', to: '3.0.17', snapshotCount: 100 }))).toEqual({
       version: '2.3.8',
       snapshotCount: 0,
@@ -366,6 +439,19 @@ describe('the record', () => {
     expect(ended.current).toBeUndefined();
   });
 
+  test('of a halted rollback keeps its direction and its original hop, unless a new upgrade begins', () => {
+    const back = begunUpgrade(halted, beginning({ action: 'rollBack' }));
+    const { plan } = beginning({ action: 'rollBack' });
+    expect(begunUpgrade(back, { ...beginning({ action: 'resume' }), plan })).toEqual(back);
+    expect(withHop(back, hop({ kind: 'rollBack', from: '3.6.17', to: '3.5.36' }))).toEqual(back);
+    expect(begunUpgrade(back, beginning({ to: '3.6.17' })).current).toBeUndefined();
+  });
+
+  test('has that the v2 keys are deleted, and no change of a cluster version that no member reports', () => {
+    const noted = withFinishedHop(halted, hop({ deletesV2Keys: true }), [], 'then');
+    expect([noted.v2Keys, noted.versionChange]).toEqual(['deleted', undefined]);
+  });
+
   test('has the current hop, the completed ones, and the change of the cluster version', () => {
     const under = withHop(halted, hop());
     expect(under.current).toEqual({ from: '3.5.36', to: '3.6.17' });
@@ -375,6 +461,7 @@ describe('the record', () => {
       done: [{ to: '3.6.17', endedAt: 'then' }],
       versionChange: { clusterVersion: '3.6.0', raftIndex: 7 },
     });
+    expect(noted.v2Keys).toBe('keep');
     expect(noted.current).toBeUndefined();
     // Snapshots before the later report already cover the change.
     const again = withFinishedHop(
