@@ -1,7 +1,7 @@
 /** Runs Vitest in a copy of the project whose code has the faults. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { type Fault, withFaults } from './faults.ts';
 import type { Reached, Trial } from './inWorker.ts';
 
@@ -40,11 +40,10 @@ export function plannedTrials(
     if (existsSync(reportOf(index))) return trialsOf(copy, file, JSON.parse(readFileSync(reportOf(index), 'utf8')));
     throw new Error(`${file} cannot be loaded: run it with npm test`);
   });
-  // Most tests import a constant only through other modules, and cannot notice its value.
-  const textOf = new Map(files.map((file) => [file, readFileSync(join(copy, file), 'utf8')]));
+  // Tests of other folders import a constant only through other modules, and hardly notice its value.
   const isNear = ({ file, fault }: Planned) =>
-    /^test\/(simulation|workflows|tasks\/handlers)/.test(file) ||
-    textOf.get(file)?.includes(`/${basename(faults[fault]?.file ?? '')}'`);
+    /^test\/(simulation|workflows|tasks\/handlers|agent\/limits)/.test(file) ||
+    dirname(file) === join('test', dirname(faults[fault]?.file ?? ''));
   return Map.groupBy(
     trials.filter((trial) => !trial.atImport || isNear(trial)).sort((a, b) => a.ms - b.ms),
     ({ fault }) => fault,
@@ -60,10 +59,16 @@ function trialsOf(copy: string, file: string, { '': outside, ...tests }: Reached
   return [...new Set([...(outside?.faults ?? []), ...byFault.keys()])].map((fault) => {
     const atImport = outside?.faults.includes(fault) === true;
     const reaching = atImport ? names : (byFault.get(fault) ?? []).map(({ name }) => name);
-    const chosen = sharesState ? names.slice(0, names.indexOf(reaching.at(-1) ?? '') + 1) : reaching;
+    const few = file.startsWith('test/simulation/') ? threeOf(reaching) : reaching;
+    const chosen = sharesState ? names.slice(0, names.indexOf(reaching.at(-1) ?? '') + 1) : few;
     const ms = chosen.reduce((sum, name) => sum + (tests[name]?.ms ?? 0), sharesState || atImport ? 200 : 0);
     return { file, fault, tests: chosen, atImport, ms };
   });
+}
+
+/** All scenarios would take minutes for each fault that they do not notice. */
+function threeOf(names: readonly string[]): readonly string[] {
+  return [...new Set([0.2, 0.5, 0.8].map((share) => names[Math.floor(share * names.length)] ?? ''))];
 }
 
 /** @returns the trials in which a test has failed */
