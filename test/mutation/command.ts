@@ -13,7 +13,7 @@ const usage = `Usage: npm run mutate -- [FILE ...] [OPTIONS]
 
 Puts small faults into the code, one at a time: a condition that is always true or false, a boundary, a number, an
 omitted statement. Prints those that the tests of \`npm test\` do not notice. It runs no clusters of real etcd,
-and for each fault at most three simulated scenarios of a file, so `npm test` can notice more.
+and for each fault at most three simulated scenarios of a file, so the tests can notice more.
 Without a FILE, it uses the folders in which a fault can cost data. A FILE can be a pattern.
 
   --faults N       number of faults, chosen at random (100; with a FILE, all)
