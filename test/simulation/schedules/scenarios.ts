@@ -36,7 +36,8 @@ const regionChange = (members: readonly [number, number], request: object, moved
     actions,
     calls: 24,
   },
-  reached: (found) => found.filter(({ zone }) => zone.startsWith('eu-central-1')).length === moved,
+  reached: (found) =>
+    found.length === 3 && found.filter(({ zone }) => zone.startsWith('eu-central-1')).length === moved,
 });
 
 const bootstrap: Scenario = { machine: 'ClusterBootstrap', cluster, request: { cluster: 'etcd' }, calls: 10 };
