@@ -62,3 +62,15 @@ export function onlyHolderActs({ cluster, watch }: Scene): (event: TaskEvent) =>
     if (lock?.holder === undefined || lock.token !== token) stale.set(JSON.stringify(event), event.state);
   };
 }
+
+/** An agent signs with the clock of AWS. Only its first requests after a start can have the time of a wrong clock. */
+export function clocksIgnored({ cluster, watch, weather }: Scene): void {
+  let wrong = 0;
+  cluster.localAws.services.wire.server.on('request', ({ headers }) => {
+    const text = String(headers['x-amz-date']).replace(/^(....)(..)(..)T(..)(..)/, '$1-$2-$3T$4:$5:');
+    const offMs = Date.parse(text) - Date.now();
+    const follows = (aheadMs: number) => Math.abs(aheadMs) > 60_000 && Math.abs(offMs - aheadMs) < 2_000;
+    if ([...weather.clockAheadMs.values()].some(follows) && ++wrong === 50)
+      watch.violated('an agent signs its requests with the wrong clock of its instance');
+  });
+}

@@ -10,7 +10,7 @@ import { startClient } from './client.ts';
 import { checkEnd } from './ending.ts';
 import { tolerated } from './faults.ts';
 import { type Injection, injectFaults } from './injectFaults.ts';
-import { oneCluster, quorumKept } from './invariants.ts';
+import { clocksIgnored, oneCluster, quorumKept } from './invariants.ts';
 import { complete } from './operator.ts';
 import type { Scenario } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
@@ -27,6 +27,7 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
     ...{ faults: 0, struckAtMs: 0, lasting: new Set(), doomed: new Set() },
   };
   scene.checks.add(oneCluster(scene)).add(quorumKept(scene));
+  clocksIgnored(scene);
   const client = startClient(scene);
   const before = scenario.machine === 'ClusterBootstrap' ? '' : await prepare(scene, scenario);
   await scenario.story?.({ scene, client, random: seeded(schedule.seed) });
