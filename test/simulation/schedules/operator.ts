@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ListExecutionsCommand } from '@aws-sdk/client-sfn';
 import { clearLock, lockOf } from '../../cluster/record.ts';
-import type { Scenario } from './scenario.ts';
+import type { Scenario, Stage } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
-import type { Scene } from './scene.ts';
+import { hostsOf, type Scene } from './scene.ts';
 import { converged, execute, failureOf } from './waits.ts';
 
 /** Attempts without a new fault, after which the runbook counts as insufficient. */
@@ -33,7 +33,8 @@ export async function calm(scene: Scene): Promise<void> {
  * @param first ids of the first instances
  * @throws Error if that does not help although no further fault occurs
  */
-export async function complete(scene: Scene, scenario: Scenario, failed: string | null, first: readonly string[]) {
+export async function complete(stage: Stage, scenario: Scenario, failed: string | null, first: readonly string[]) {
+  const { scene } = stage;
   const { machine, request, reached } = scenario;
   const recovers = machine === 'RecoverCluster';
   for (let [failure, left, faults] = [failed, attempts, 0]; ; left--) {
@@ -47,12 +48,22 @@ export async function complete(scene: Scene, scenario: Scenario, failed: string 
       if (reached?.(members, first, scene.cluster) ?? (failure === null || isRecovered)) return;
     }
     if (left < 0) throw new Error(`the runbook does not complete the operation: ${failure ?? 'it has no result'}`);
+    if (!exists && /bootstrap-member-missing|disk that no longer exists/.test(failure ?? '')) await startOver(stage);
     await sleep((attempts - left) * 15_000);
     const halted = purpose === machine ? scenario : scenarios['RotateInstances/3.5'];
     failure = await (holder === undefined ? execute(scene, machine, request) : unhalt(scene, halted, left > 1));
     // Only a later execution with the request shows the result.
     if (holder !== undefined) failure ??= 'it had halted';
   }
+}
+
+/** docs/runbook.md#bootstrap-member-missing. No client uses a cluster before it is created. */
+async function startOver({ scene, client }: Stage): Promise<void> {
+  scene.watch.say('OPERATOR', 'terminates all instances');
+  Object.assign(scene, { mayRestart: true, struckAtMs: Date.now() });
+  await Promise.all(hostsOf(scene).map(({ region, instanceId }) => region.services.ec2.lose(instanceId)));
+  await sleep(10_000);
+  client.mayLose(Number.POSITIVE_INFINITY);
 }
 
 /** docs/runbook.md#lock-held @param resumes false: abandons the operation */

@@ -30,12 +30,13 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   clocksIgnored(scene);
   const client = startClient(scene);
   const before = scenario.machine === 'ClusterBootstrap' ? '' : await prepare(scene, scenario);
-  await scenario.story?.({ scene, client, random: seeded(schedule.seed) });
+  const stage = { scene, client, random: seeded(schedule.seed) };
+  await scenario.story?.(stage);
   const first = hostsOf(scene).map(({ instanceId }) => instanceId);
 
   const startsBefore = startsOf(scene);
   const injection = injectFaults(scene, schedule);
-  await complete(scene, scenario, await operate(scene, schedule, injection), first);
+  await complete(stage, scenario, await operate(scene, schedule, injection), first);
   injection.end();
   const starts = startsOf(scene) - startsBefore;
   const isGentle = schedule.steps.every(({ fault }) => tolerated.includes(fault) || fault === 'operatorStops');
