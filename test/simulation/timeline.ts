@@ -1,4 +1,5 @@
 /** Virtual time: runs events in order, as fast as possible. */
+import { threadsAreBusy } from './node/threads.ts';
 
 /** When a simulation begins: epoch milliseconds. */
 export const epochMs = Date.parse('2026-01-01T00:00:00Z');
@@ -80,11 +81,8 @@ function isBefore(a: Event, b: Event): boolean {
   return a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order);
 }
 
-/** Handles that can be idle. All others are work that Node has not done. */
-const idle = /Wrap$|^Timeout$|^MessagePort$/;
-
 /** Pending promise callbacks run before `setImmediate`. */
 async function allThatFollows(threads: boolean): Promise<void> {
   do await new Promise((resolve) => setImmediate(resolve));
-  while (threads && process.getActiveResourcesInfo().some((name) => !idle.test(name)));
+  while (threads && threadsAreBusy());
 }

@@ -20,8 +20,8 @@ export async function runSchedule(schedule: Schedule, keepTrace = false, signal?
   bundle ??= prepare();
   const file = await bundle;
   // Work that only the first run does would change its timing.
-  const { cluster, redeployed } = scenarios[schedule.scenario];
-  for (const options of [cluster, redeployed]) if (options) await prepareTestCluster(options);
+  const { cluster, redeployed, deployedLater } = scenarios[schedule.scenario];
+  for (const options of [cluster, redeployed, deployedLater]) if (options) await prepareTestCluster(options);
 
   const simulation = createSimulation({ seed: schedule.seed, keepTrace, packages: { vitest } });
   const { watch, checks, machine } = simulation;

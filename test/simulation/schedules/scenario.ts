@@ -13,6 +13,8 @@ export interface Scenario {
   readonly redeployed?: TestClusterOptions;
   /** What happens before the operation. */
   readonly story?: Story;
+  /** What the story deploys. */
+  readonly deployedLater?: TestClusterOptions;
   /** Executions before that of the request, which enter the states for failures. */
   readonly detours?: readonly Detour[];
   readonly request: object;

@@ -115,7 +115,7 @@ const safety = {
   'safety/archiveDiffers': { ...comparing, story: stories.archiveDiffers },
   'safety/capacityReturns': { ...restoreTest, story: stories.capacityReturns },
   'safety/deletionFailed': { ...restoreTest, story: stories.deletionFailed },
-  'safety/creationFails': { ...restoreTest, story: stories.creationFails },
+  'safety/creationFails': { ...restoreTest, story: stories.creationFails, deployedLater: stories.returning },
   'safety/shorterLog': { ...recovery, story: stories.shorterLog },
   'safety/silentMajority': { ...restoreTest, story: stories.silentMajority },
   'safety/restoreUndone': { ...restoreTest, story: stories.restoreUndone },
