@@ -1,10 +1,11 @@
 /** Copies of old data are deleted to make room, except for one that may still be needed. */
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import fs, { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { createCopies } from '../../../agent/host/copies.ts';
 import { type Layout, layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';
+import { replace } from './builtins.ts';
 
 let layout: Layout;
 
@@ -60,4 +61,12 @@ test('a healthy voter needs no copy; the next one is kept again, also after a re
   expect(left()).toEqual([third]);
   copies.release();
   expect(copies.makeRoom(all)).toEqual([third]);
+});
+
+test('no more copies are deleted than the room or the limit requires', () => {
+  setAside(first, second, third);
+  replace(fs, 'statfsSync', () => ({ bavail: 3 - left().length, bsize: 1_000 }));
+  const copies = createCopies(layout);
+  copies.limit(4);
+  expect(copies.makeRoom(1_000)).toEqual([second]);
 });

@@ -1,9 +1,11 @@
-import { chmodSync, mkdirSync, statSync } from 'node:fs';
+import { chmodSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { connect, type Server } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { listenOnSocket, sendToAgent } from '../../../agent/host/socket.ts';
 import { newFolder } from '../../folders.ts';
+import { resultAfter, useTimersWithSleep } from '../timersWithSleep.ts';
+import { finished } from './builtins.ts';
 
 const before = process.cwd();
 let folder: string;
@@ -16,6 +18,8 @@ beforeEach(async () => {
   chmodSync(folder, 0o755);
   server = await listenOnSocket(folder, async (line) => {
     received.push(line);
+    if (line === 'fail') throw new Error('failed');
+    if (line === 'hang') await new Promise(() => {});
     return `received ${line}`;
   });
 });
@@ -54,5 +58,37 @@ describe('the socket of the agent', () => {
     expect(await send('A'.repeat(70_000))).toBe('');
     expect(received).toEqual([]);
     expect(await sendToAgent(folder, 'still there', 5_000)).toBe('received still there');
+  });
+
+  test('accepts a line of 64 KiB', async () => {
+    expect(await send(`${'A'.repeat(65_535)}\n`)).toHaveLength(65_545);
+  });
+
+  test('closes the connection if the command fails', async () => {
+    expect(await send('fail\n')).toBe('');
+  });
+
+  test('replaces the file that a killed agent left, and the client waits for it', async () => {
+    server.close();
+    writeFileSync(join(folder, 'agent.sock'), '');
+    process.chdir(before);
+    const answer = sendToAgent(folder, 'who', 60_000);
+    server = await listenOnSocket(folder, async () => 'the next agent');
+    expect(await answer).toBe('the next agent');
+  });
+});
+
+describe('a client', () => {
+  test('gives up at its timeout if the agent does not respond', async () => {
+    useTimersWithSleep();
+    const failed = finished(sendToAgent(folder, 'hang', 5_000));
+    await expect(failed).rejects.toThrow(`the agent does not answer on ${folder}/agent.sock: no answer in time`);
+    expect(Date.now()).toBe(5_000);
+  });
+
+  test('retries until its timeout if the folder does not exist', async () => {
+    useTimersWithSleep();
+    const failedAt = sendToAgent(join(folder, 'missing'), 'who', 1_000).catch(() => Date.now());
+    expect(await resultAfter(2_000, failedAt)).toBe(1_000);
   });
 });

@@ -1,0 +1,47 @@
+/** Replaces functions of Node's own modules until the test ends. */
+import { EventEmitter } from 'node:events';
+import http from 'node:http';
+import https from 'node:https';
+import { syncBuiltinESMExports } from 'node:module';
+import { Readable } from 'node:stream';
+import { onTestFinished, vi } from 'vitest';
+
+export function replace<Module extends object>(module: Module, name: keyof Module, fake: unknown): void {
+  const real = module[name];
+  const use = (value: unknown) => {
+    Object.assign(module, { [name]: value });
+    syncBuiltinESMExports();
+  };
+  use(fake);
+  onTestFinished(() => use(real));
+}
+
+export type Answer = readonly [status: number, body?: string | Buffer, headers?: object] | Error;
+
+/** Answers all HTTP and HTTPS requests without a connection. @returns the requests so far, as `METHOD URL BODY` */
+export function answerRequests(answer: (url: string) => Answer): string[] {
+  const requests: string[] = [];
+  function request(url: string, { method }: { method: string }) {
+    const outgoing = new EventEmitter();
+    function end(sent = '') {
+      requests.push(`${method} ${url} ${sent}`.trim());
+      const given = answer(url);
+      if (given instanceof Error) return outgoing.emit('error', given);
+      const [statusCode, body = '', headers = {}] = given;
+      return outgoing.emit('response', Object.assign(Readable.from([Buffer.from(body)]), { statusCode, headers }));
+    }
+    return Object.assign(outgoing, { end });
+  }
+  replace(http, 'request', request);
+  replace(https, 'request', request);
+  return requests;
+}
+
+/** Advances the fake timers until the work ends, also if it waits for real input in between. */
+export async function finished<Result>(work: Promise<Result>): Promise<Result> {
+  let isDone = false;
+  const done = () => (isDone = true);
+  work.then(done, done);
+  while (!isDone) await vi.advanceTimersToNextTimerAsync();
+  return work;
+}

@@ -1,0 +1,105 @@
+/** The files in the archive of a member. dataArchive.test.ts starts real etcd from such an archive. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { beforeEach, expect, test } from 'vitest';
+import { saveVerified, sha256Of, sha256OfFile } from '../../../agent/host/checksums.ts';
+import { archiveMember, unpackMember } from '../../../agent/host/dataArchive.ts';
+import { tarOf } from '../../../agent/host/tar.ts';
+import { newFolder } from '../../folders.ts';
+import { logName, snapName, writeIn } from './logRecords.ts';
+
+let dataDir: string;
+beforeEach(() => {
+  dataDir = newFolder();
+});
+
+const stream = (content: string | Buffer) => Readable.from([Buffer.from(content)]);
+const [first, second, snap] = [`wal/${logName(0)}`, `wal/${logName(1)}`, `snap/${snapName(2, 7)}`];
+const modeOf = (path: string) => statSync(path).mode & 0o777;
+
+/** @returns the files below `member` with their content */
+async function unpacked(content: AsyncIterable<Buffer>, to = newFolder()): Promise<Record<string, string>> {
+  const archive = await buffer(content);
+  await unpackMember(stream(archive), to, await sha256Of(stream(archive)));
+  const path = (name: string) => join(to, 'member', name);
+  const names = readdirSync(path(''), { recursive: true, encoding: 'utf8' }).filter((name) => name.includes('/'));
+  return Object.fromEntries(names.map((name) => [name, readFileSync(path(name), 'utf8')]));
+}
+
+function openFiles(): string[] {
+  return readdirSync('/proc/self/fd')
+    .map((name) => join('/proc/self/fd', name))
+    .filter((link) => statSync(link, { throwIfNoEntry: false })?.isFile() && readlinkSync(link).startsWith(dataDir));
+}
+
+test('the archive of a stopped member has its snapshots, databases and log, and no temporary files', async () => {
+  const files = { [snap]: 's', 'snap/0000000000000007.snap.db': 'sent', 'snap/db': 'own', [first]: 'l', [second]: '' };
+  const temporary = { 'snap/tmp1': 'x', 'snap/db.tmp': 'x', 'wal/0.tmp': 'x' };
+  for (const [name, content] of Object.entries({ ...files, ...temporary })) writeIn(dataDir, name, content);
+  expect(await unpacked(archiveMember(dataDir))).toEqual(files);
+  expect(openFiles()).toEqual([]);
+});
+
+test('the log is read after the snapshot of the database, with files that etcd deletes or begins meanwhile', async () => {
+  writeIn(dataDir, 'snap/db', 'on the disk');
+  writeIn(dataDir, first, 'early');
+  const archive = archiveMember(dataDir, async () => {
+    rmSync(writeIn(dataDir, first, 'early and late'));
+    writeIn(dataDir, second, 'new');
+    return { bytes: 4, content: stream('sent') };
+  });
+  expect(await unpacked(archive)).toEqual({ 'snap/db': 'sent', [first]: 'early and late', [second]: 'new' });
+});
+
+test('a file that is deleted after the listing is omitted, but one that cannot be opened fails the archive', async () => {
+  writeIn(dataDir, 'snap/db', 'own');
+  mkdirSync(join(dataDir, 'member/wal'));
+  for (const name of [snap, first]) symlinkSync('deleted', join(dataDir, 'member', name));
+  expect(await unpacked(archiveMember(dataDir))).toEqual({ 'snap/db': 'own' });
+  symlinkSync(logName(1), join(dataDir, 'member', second));
+  await expect(buffer(archiveMember(dataDir))).rejects.toThrow('ELOOP');
+});
+
+test.each([3, 5])('a database of 4 bytes that announces %i fails the archive', async (bytes) => {
+  const archive = archiveMember(dataDir, async () => ({ bytes, content: stream('sent') }));
+  await expect(buffer(archive)).rejects.toThrow(`member/snap/db has 4 bytes, expected ${bytes}`);
+});
+
+test('unpacking deletes earlier data, and creates the folder for snapshots that etcd 2.x needs', async () => {
+  const to = newFolder();
+  writeIn(to, second, 'earlier');
+  writeIn(dataDir, first, 'log');
+  expect(await unpacked(archiveMember(dataDir), to)).toEqual({ [first]: 'log' });
+  expect(['snap', 'wal', first].map((name) => modeOf(join(to, 'member', name)))).toEqual([0o700, 0o700, 0o600]);
+});
+
+test('a file is saved for its owner only, and another SHA-256 is an error', async () => {
+  const [file, abc] = [join(dataDir, 'file'), 'ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad'];
+  await saveVerified(stream('abc'), file, abc);
+  expect([await sha256OfFile(file), modeOf(file)]).toEqual([abc, 0o600]);
+  await expect(saveVerified(stream('abc'), file, 'ff')).rejects.toThrow(`its SHA-256 is ${abc}, expected ff`);
+});
+
+test('an archive has the same bytes as that of GNU tar', async () => {
+  const files = [0, 1, 512, 513].map((bytes) => ({ name: `f${bytes}`, bytes, content: stream('x'.repeat(bytes)) }));
+  const names = files.map(({ name }) => name);
+  for (const { name, bytes } of files) writeIn(dataDir, name, 'x'.repeat(bytes));
+  const options = '-c -b1 --format=ustar --mode=600 --mtime=@0 --owner=0 --group=0 --numeric-owner'.split(' ');
+  const expected = execFileSync('tar', [...options, ...names], { cwd: join(dataDir, 'member') });
+  const actual = await buffer(tarOf(Readable.from(files)));
+  // Some releases of GNU tar write device numbers, which also change the checksum.
+  for (const archive of [actual, expected])
+    for (const at of [0, 512, 1536, 2560]) archive.fill(0, at + 148, at + 154).fill(0, at + 329, at + 345);
+  expect(actual.toString('latin1')).toBe(expected.toString('latin1'));
+});
+
+test.each([
+  [8_589_934_591, '373737373737373737373700'],
+  [8_589_934_592, '800000000000000200000000'],
+])('the size %i is written in octal below 8 GiB, and binary from there on', async (bytes, field) => {
+  const { value: header } = await tarOf(Readable.from([{ name: 'db', bytes }])).next();
+  expect(header.toString('hex', 124, 136)).toBe(field);
+});

@@ -1,0 +1,77 @@
+/** A shell takes the place of etcd. */
+import { existsSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { argumentsOf, endProcess, processOf, startTimeOf } from '../../../agent/host/processes.ts';
+import { supervisedChild } from '../../../agent/host/supervisedChild.ts';
+import { newFolder } from '../../folders.ts';
+
+function setUp() {
+  const dataDir = newFolder();
+  const [pidFile, logFile] = [join(dataDir, 'etcd.pid'), join(dataDir, 'log/etcd.log')];
+  const etcd = supervisedChild(pidFile, logFile);
+  onTestFinished(() => etcd.stop(0));
+  const exit = () => new Promise((resolve) => etcd.onExit(({ how }) => resolve(how)));
+  const start = (script: string, binary = '/bin/sh') =>
+    etcd.start({ binary, arguments: ['-c', script, `--data-dir=${dataDir}`], dataDir });
+  const run = async (script: string) => (await Promise.all([exit(), start(script)]))[0];
+  return { dataDir, pidFile, logFile, etcd, exit, start, run };
+}
+
+test('an exit is reported with its code, and the output is the last 16 KiB of that run', async () => {
+  const { etcd, run } = setUp();
+  expect(await etcd.lastOutput()).toBe('');
+  expect([await run('printf %20000s end; exit 3'), etcd.pid()]).toEqual(['exit 3', null]);
+  expect(await etcd.lastOutput()).toBe('end'.padStart(16_384));
+  await run('echo second >&2');
+  expect(await etcd.lastOutput()).toBe('second\n');
+});
+
+test('a log above 50 MiB is renamed at the next start', async () => {
+  const { logFile, run } = setUp();
+  await run('');
+  truncateSync(logFile, 52_428_800);
+  await run('echo');
+  expect(existsSync(`${logFile}.1`)).toBe(false);
+  await run('echo new');
+  expect(readFileSync(logFile, 'utf8')).toBe('new\n');
+  rmSync(`${logFile}.1`);
+});
+
+test('a missing binary fails the start', async () => {
+  await expect(setUp().start('', '/missing')).rejects.toThrow('ENOENT');
+});
+
+test('etcd has its own process group, and a stop sends SIGTERM only to the process of the pid file', async () => {
+  const { etcd, pidFile, start, exit } = setUp();
+  await start('exec sleep 600');
+  const pid = etcd.pid() ?? Number.NaN;
+  expect([processOf(pidFile)?.pid, process.kill(-pid, 0)]).toEqual([pid, true]);
+  const kill = vi.spyOn(process, 'kill');
+  onTestFinished(() => kill.mockRestore());
+  await endProcess({ pid, startTime: 'of an earlier process' });
+  expect(kill).not.toHaveBeenCalled();
+  const how = exit();
+  await etcd.stop(600_000);
+  expect([startTimeOf(pid), await how]).toEqual([null, 'SIGTERM']);
+});
+
+test('the next agent adopts etcd by its pid file or its data directory, and reports its exit once', async () => {
+  const { etcd, dataDir, pidFile, logFile, start, exit } = setUp();
+  await start('kill -STOP $$');
+  const pid = etcd.pid() ?? Number.NaN;
+  await vi.waitUntil(() => argumentsOf(pid)[0] === '-c', { interval: 1, timeout: 60_000 });
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+  onTestFinished(() => void vi.useRealTimers());
+  expect(await supervisedChild(pidFile, logFile).adopt('/other')).toBe(true);
+  writeFileSync(pidFile, '');
+  const [next, exits] = [supervisedChild(pidFile, logFile), [] as string[]];
+  next.onExit(({ how }) => void exits.push(how));
+  expect([await next.adopt(dataDir.slice(0, -1)), await next.adopt(dataDir)]).toEqual([false, true]);
+  vi.advanceTimersByTime(1_000);
+  expect([next.pid(), processOf(pidFile)?.pid, exits]).toEqual([pid, pid, []]);
+  process.kill(pid, 'SIGKILL');
+  await exit();
+  vi.advanceTimersByTime(1_000);
+  expect([next.pid(), exits]).toEqual([null, ['exit status unknown: no agent was watching']]);
+});
