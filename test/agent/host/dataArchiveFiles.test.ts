@@ -21,7 +21,10 @@ const [first, second, snap] = [`wal/${logName(0)}`, `wal/${logName(1)}`, `snap/$
 const modeOf = (path: string) => statSync(path).mode & 0o777;
 
 /** @returns the files below `member` with their content */
-async function unpacked(content: AsyncIterable<Buffer>, to = newFolder()): Promise<Record<string, string>> {
+async function unpacked(
+  content: AsyncIterable<Buffer>,
+  to = join(newFolder(), 'new'),
+): Promise<Record<string, string>> {
   const archive = await buffer(content);
   await unpackMember(stream(archive), to, await sha256Of(stream(archive)));
   const path = (name: string) => join(to, 'member', name);
@@ -90,6 +93,7 @@ test('an archive has the same bytes as that of GNU tar', async () => {
   const options = '-c -b1 --format=ustar --mode=600 --mtime=@0 --owner=0 --group=0 --numeric-owner'.split(' ');
   const expected = execFileSync('tar', [...options, ...names], { cwd: join(dataDir, 'member') });
   const actual = await buffer(tarOf(Readable.from(files)));
+  expect(execFileSync('tar', ['-t'], { input: actual, encoding: 'utf8' })).toBe('f0\nf1\nf512\nf513\n');
   // Some releases of GNU tar write device numbers, which also change the checksum.
   for (const archive of [actual, expected])
     for (const at of [0, 512, 1536, 2560]) archive.fill(0, at + 148, at + 154).fill(0, at + 329, at + 345);

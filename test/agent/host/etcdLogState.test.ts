@@ -86,6 +86,14 @@ describe('a log', () => {
     expect(readLogState(folder, false)).toMatchObject({ memberId: 'a1', lastIndex: 3 });
   });
 
+  test.each([
+    ['its beginning', [snapshot(0, 0)], 0, 0],
+    ['a snapshot', [snapshot(5, 90)], 5, 90],
+  ])('without entries and hard state ends with %s', (_, records, lastTerm, lastIndex) => {
+    write(first, ...records);
+    expect(readLogState(folder)).toMatchObject({ term: 0, commit: 0, lastTerm, lastIndex });
+  });
+
   test('is read beyond its first 4 MiB', () => {
     write(first, entry(2, 1, Buffer.alloc(4_200_000, 1)), entry(2, 2), entry(2, 3));
     expect(readLogState(folder, false)).toMatchObject({ lastIndex: 3 });

@@ -11,12 +11,13 @@ import { finished, replace } from './builtins.ts';
 async function measure(attempts: readonly string[]) {
   useTimersWithSleep();
   const kinds: string[] = [];
+  const write = vi.fn();
   let open = 0;
   const connect = (kind: string) => (options: tls.ConnectionOptions) => {
     const [ms, ...events] = attempts[kinds.length]?.split(' ') ?? [];
     kinds.push(options.rejectUnauthorized === false ? `unverified ${kind}` : kind);
     open++;
-    const socket = Object.assign(new EventEmitter(), { write() {}, destroy: () => open-- });
+    const socket = Object.assign(new EventEmitter(), { write, destroy: () => open-- });
     for (const code of events)
       setTimeout(() => socket.emit(code.startsWith('E') ? 'error' : code, { code }), Number(ms));
     return socket;
@@ -26,7 +27,7 @@ async function measure(attempts: readonly string[]) {
   const options = { address: '127.0.0.1', port: 1, tries: attempts.length, timeoutMs: 1_000 };
   const ms = await finished(roundTripMs(options).catch(() => null));
   expect([open, vi.getTimerCount()]).toEqual([0, 0]);
-  return { ms, kinds };
+  return { ms, kinds, write };
 }
 
 test.each([
@@ -46,6 +47,8 @@ test.each([
   expect((await measure(attempts)).ms).toBe(ms);
 });
 
-test('attempts alternate between HTTP and TLS with any certificate', async () => {
-  expect((await measure(Array(3).fill('1 ECONNREFUSED'))).kinds).toEqual(['http', 'unverified tls', 'http']);
+test('attempts alternate between HTTP and TLS with any certificate, and send a request only over HTTP', async () => {
+  const { kinds, write } = await measure(Array(3).fill('1 connect end'));
+  expect(kinds).toEqual(['http', 'unverified tls', 'http']);
+  expect(write.mock.calls.flat()).toEqual(Array(2).fill('GET /version HTTP/1.0\r\n\r\n'));
 });

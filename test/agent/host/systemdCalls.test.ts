@@ -54,7 +54,7 @@ test.each(['ActiveState=deactivating MainPID=7', 'ActiveState=active MainPID=0']
 
 test('neither a unit that is activating nor a failure of systemctl is an exit', async () => {
   const { folder, unit, show, poll, exits } = setUp('ActiveState=active MainPID=7');
-  await unit.adopt('/d');
+  expect([await unit.adopt('/d'), unit.pid()]).toEqual([true, 7]);
   await poll();
   show('ActiveState=activating MainPID=8');
   await poll();
