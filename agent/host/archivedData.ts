@@ -86,9 +86,13 @@ async function writeLog(
     const name = `${sequence.toString(16).padStart(16, '0')}-${'0'.repeat(16)}.wal`;
     const file = await open(join(folder, name), 'w', 0o600);
     try {
-      let { bytesWritten } = await file.write(begin);
-      for (; !next.done && bytesWritten < fileBytes; next = await rest.next())
-        if (next.value.length > 0) bytesWritten += (await file.write(Buffer.concat(next.value.map(add)))).bytesWritten;
+      // Unlike `write`, it throws if the disk takes only a part.
+      await file.writeFile(begin);
+      for (let bytes = begin.length; !next.done && bytes < fileBytes; next = await rest.next()) {
+        const content = Buffer.concat(next.value.map(add));
+        await file.writeFile(content);
+        bytes += content.length;
+      }
     } finally {
       await file.close();
     }

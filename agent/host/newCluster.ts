@@ -69,9 +69,10 @@ async function replaceLog(folder: string, wanted: NewCluster): Promise<void> {
     const { begin, add } = logWriter(compareVersions(wanted.version, '3.0.0') >= 0);
     const file = await open(fresh, 'w', 0o600);
     try {
-      await file.write(begin);
+      // Unlike `write`, it throws if the disk takes only a part.
+      await file.writeFile(begin);
       for await (const batch of newRecords(log, base, entriesAfter(base, folder, names, log.from), wanted))
-        await file.write(Buffer.concat(batch.map(add)));
+        await file.writeFile(Buffer.concat(batch.map(add)));
       await file.sync();
     } finally {
       await file.close();

@@ -62,6 +62,8 @@ export async function runAlone<Result>(
   try {
     while (!(await answersReads(address, version))) {
       if (etcd.exitCode !== null) throw new NotLoaded(`etcd ${version} did not load the restored data: ${logEnd}`);
+      // Such as a lack of memory: the data may be sound.
+      if (etcd.signalCode) throw new Error(`etcd ${version} was ended by ${etcd.signalCode}: ${logEnd}`);
       if (performance.now() > deadlineMs)
         throw new Error(`etcd ${version} did not apply the restored log within ${timeoutMs / 1000} s: ${logEnd}`);
       await sleep(pollMs);

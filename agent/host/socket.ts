@@ -23,7 +23,7 @@ export function listenOnSocket(folder: string, answer: (line: string) => Promise
     socket.on('error', () => socket.destroy());
     socket.on('data', (chunk: string) => {
       received += chunk;
-      if (received.length > longestLine) socket.destroy();
+      if (received.length > longestLine) return void socket.destroy();
       if (!received.includes('\n')) return;
       const line = received.slice(0, received.indexOf('\n'));
       received = '';

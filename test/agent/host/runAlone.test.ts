@@ -53,6 +53,12 @@ test('an exit means that the data is not loaded, and the error has the last 2,00
   expect(await failed).toStrictEqual(new NotLoaded(message));
 });
 
+test('a signal ends the wait, and does not mean that the data is damaged', async () => {
+  const { run, etcd } = setUp();
+  Object.assign(etcd, { signalCode: 'SIGKILL' });
+  await expect(run()).rejects.toStrictEqual(new Error('etcd 3.5.36 was ended by SIGKILL: '));
+});
+
 test('a timeout does not mean that the data is damaged', async () => {
   const { run, etcd } = setUp();
   const error = await run().catch((thrown) => thrown);
