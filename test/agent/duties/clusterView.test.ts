@@ -305,6 +305,20 @@ test('the view marks relieved members and those whose data differs', async () =>
   ]);
 });
 
+test.each([
+  ['its only healthy member', true, '3.5.36'],
+  ['the foreign members if none of its own is healthy', false, '3.4.9'],
+])('the version of a cluster is the lowest of %s', async (_whose, healthy, version) => {
+  const answers = {
+    '10.0.0.1': { healthy },
+    '10.0.9.1': { version: '3.4.37' },
+    '10.0.9.2': { version: '3.4.9' },
+  };
+  const members = [listed('i-00000001', '10.0.0.1'), old, listed('old-2', '10.0.9.2')];
+  const outside = { clusterId: 'another', addresses: [] };
+  expect(await surroundings({ members, answers, outside }).seen()).toMatchObject({ version });
+});
+
 test('the version is the lowest of this cluster’s healthy members, which come first', async () => {
   const answers = {
     '10.0.0.1': { version: '3.4.0', healthy: false },

@@ -36,6 +36,11 @@ describe('the 99th percentile', () => {
     expect(fsync(syncs(1_000, 0), syncs(0, 3))).toBe(1_024);
   });
 
+  test('counts a single sync, and is the highest bound if syncs take longer', () => {
+    expect(fsync(null, page([1, 1, 1]))).toBe(1);
+    expect(fsync(page([0, 0, 0]), page([0, 0, 0, 1]))).toBe(4);
+  });
+
   test('covers all peers', () => {
     const name = 'etcd_network_peer_round_trip_time_seconds';
     const to = (peer: string, counts: readonly number[]) => page(counts, name).replaceAll('{', `{To="${peer}",`);
@@ -63,12 +68,16 @@ describe('a disk', () => {
     ['takes 128 ms where others take 16', 128, [16, 16], []],
     ['takes 1,024 ms as all do', 1_024, [1_024, 512], []],
     ['takes 1,024 ms if the others are unknown', 1_024, [null], []],
+    ['takes 100 ms where others take 1', 100, [1, 1], []],
+    ['takes 101 ms where others take 1', 101, [1, 1], ['0', '1']],
+    ['takes ten times as long as one other', 160, [16, 17], ['0']],
     ['synced nothing', null, [4, 4], []],
   ])('that %s', (_, own, others, ids) => expect(faster(own, others)).toEqual(ids));
 
   test('is also slow if the leader’s own requests time out and other disks are fast', () => {
     expect(faster(null, [4, 512], true)).toEqual(['0']);
     expect(faster(4, [null, 128], true)).toEqual([]);
+    expect(faster(null, [100, 101], true)).toEqual(['0']);
   });
 });
 
@@ -86,4 +95,6 @@ test('the problem names the disk and the result for the leadership', () => {
   );
   expect(slowDiskProblem({ ...disk, leads: true }).text).toContain('every write waits for its disk');
   expect(slowDiskProblem({ ...disk, fsyncMs: null }).text).toContain('i-1 does not answer its own requests in time');
+  expect(slowDiskProblem({ ...disk, fsyncMs: 100 }).text).toContain('i-1 does not answer its own requests in time');
+  expect(slowDiskProblem({ ...disk, movedTo: null }).text).toContain('other members 4 ms. Replace the instance');
 });

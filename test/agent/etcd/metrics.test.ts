@@ -72,6 +72,12 @@ describe('a member', () => {
     expect(phases.filter((name) => values[name] === 1)).toEqual([metric]);
   });
 
+  test('has its latencies and the remaining life of its certificate', () => {
+    const latency = { fsyncMs: 4, commitMs: 8, roundTripMs: 16 };
+    const values = { FsyncTime: 4, CommitTime: 8, PeerRoundTripTime: 16, CertificateLifeLeft: 0 };
+    expect(memberValues({ ...well, latency, certificateSecondsLeft: 0 })).toMatchObject(values);
+  });
+
   test('has no size in use if etcd does not report it', () => {
     const database = { bytes: 20_480, inUseBytes: null, quotaBytes: 2_147_483_648 };
     const values = memberValues({ ...well, leaderId: null, database });
@@ -119,6 +125,15 @@ describe('a cluster', () => {
     ['with two of five down', down(5, 2), { HealthyVoters: 3, QuorumMargin: 0, MembersMissing: 2 }],
     ['with an unstarted voter', fourth({ name: '', healthy: false }), { Voters: 4, HealthyVoters: 3, QuorumMargin: 0 }],
     ['with a learner, which does not count', fourth({ isLearner: true }), { Voters: 3, Learners: 1, QuorumMargin: 1 }],
+    ['with a foreign member in place of its own', { ...fourth({ foreign: true }), wanted: 4 }, { MembersMissing: 1 }],
+    ['with one member that answers', { versions: ['3.5.36'] }, { VersionSkew: 0 }],
+    ['with a corrupt member before any comparison', { alarms: ['CORRUPT'], differing: null }, { DifferingMembers: 1 }],
+    ['with equal data and unknown alarms', { alarms: null }, { DifferingMembers: 0 }],
+    [
+      'whose lock was taken by a faster clock',
+      { lock: { ...freed, holder: 'arn:x', takenAt }, nowMs: 0 },
+      { LockHeldFor: 0 },
+    ],
     ['with members of two versions', { versions: ['3.5.36', '3.4.15', '3.5.36'] }, { VersionSkew: 1 }],
     ['with alarms', { alarms: ['NOSPACE', 'CORRUPT', 'NOSPACE'] }, { NoSpaceAlarms: 2, CorruptAlarms: 1 }],
     ['with a member that etcd calls corrupt', { alarms: ['CORRUPT'] }, { DifferingMembers: 1 }],
@@ -210,4 +225,8 @@ test('records are published in the middle of each minute', () => {
     expect(waitMs).toBeLessThanOrEqual(periodMs);
     expect((nowMs + waitMs) % periodMs).toBe(periodMs / 2);
   });
+});
+
+test('records are written at second 30 of each minute', () => {
+  expect([0, 29_999, 30_000, 100_000].map(untilNextRecordMs)).toEqual([30_000, 1, 60_000, 50_000]);
 });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { crashLoopExits, type EtcdExit, failedRuns, keepsFailing, nextStart, stableRunMs } from '#etcd/restarts.ts';
+import { type EtcdExit, failedRuns, keepsFailing, nextStart, stableRunMs } from '#etcd/restarts.ts';
 import { forAll } from '../../forAll.ts';
 
 /** Exits after consecutive runs of these lengths, in milliseconds. */
@@ -38,10 +38,10 @@ describe('the next start', () => {
     });
   });
 
-  test(`is called a crash loop from ${crashLoopExits} short runs on`, () => {
+  test('is called a crash loop from five short runs on', () => {
     const looping = (count: number) => nextStart(runs(...Array<number>(count).fill(10))).crashLooping;
-    expect(looping(crashLoopExits - 1)).toBe(false);
-    expect(looping(crashLoopExits)).toBe(true);
+    expect(looping(4)).toBe(false);
+    expect(looping(5)).toBe(true);
   });
 });
 
@@ -54,11 +54,13 @@ describe('failures', () => {
     ['include short runs of any order', failing(100, 200, 59_000), 3],
     ['begin again with a run of a minute that is longer than all before', failing(100, 100, 60_000, 100), 2],
     ['include those of a large database, which etcd reads for a minute first', failing(65_000, 61_000, 70_000), 3],
+    ['include a run as long as all before', failing(40_000, 40_000, 80_000), 3],
+    ['begin again with a run that is a millisecond longer', failing(40_000, 40_000, 80_001), 1],
     ['include those at each compaction', failing(hourMs, 100, hourMs - 100, hourMs, hourMs + 50), 5],
   ])('%s', (_, exits, count) => expect(failedRuns(exits)).toHaveLength(count));
 
   test('are reported from five in a row on, until etcd has run for twice as long', () => {
-    const exits = failing(...Array<number>(crashLoopExits).fill(hourMs));
+    const exits = failing(...Array<number>(5).fill(hourMs));
     const sinceMs = (ms: number) => keepsFailing(exits, (exits.at(-1)?.exitedAtMs ?? 0) + ms);
     expect([sinceMs(0), sinceMs(2 * hourMs), sinceMs(2 * hourMs + 1)]).toEqual([true, true, false]);
     expect(keepsFailing(exits.slice(1), exits.at(-1)?.exitedAtMs ?? 0)).toBe(false);

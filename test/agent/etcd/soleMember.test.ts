@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { configurationAfter, entriesOfSoleMember, membershipChangeIn } from '#etcd/soleMember.ts';
-import { bytesIn, entryPlace, fieldsOf } from '#etcd/wal.ts';
+import { configurationAfter, entriesOfSoleMember, entryWithoutAuth, membershipChangeIn } from '#etcd/soleMember.ts';
+import { bytesIn, entryPlace, fieldsOf, numberIn } from '#etcd/wal.ts';
 
 const configuration = (voters: readonly bigint[], learners: readonly bigint[] = []) => ({
   voters: new Set(voters),
@@ -47,4 +47,17 @@ test('the configuration follows the changes in the log', () => {
     change(2, 1n),
   ]);
   expect(after).toEqual(configuration([1n, 4n], [5n]));
+});
+
+test('membership changes have the entry type 1 of raft', () => {
+  const entries = entriesOfSoleMember(configuration([1n, 2n]), sole);
+  expect(entries.map(({ data }) => numberIn(fieldsOf(data), 1))).toEqual([1, 1]);
+});
+
+test('auth is disabled by an ordinary entry: the empty request 1011, with the user root in the header 100', () => {
+  const entry = entryWithoutAuth({ term: 7, index: 41 });
+  expect([entryPlace(entry), membershipChangeIn(entry)]).toEqual([{ term: 7, index: 41 }, null]);
+  const request = fieldsOf(bytesIn(fieldsOf(entry.data), 4));
+  expect(bytesIn(fieldsOf(bytesIn(request, 100)), 2).toString()).toBe('root');
+  expect(request[1011]).toHaveLength(0);
 });

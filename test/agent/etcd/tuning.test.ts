@@ -110,8 +110,16 @@ describe('defragmentation', () => {
     ['of no member that would not fit', [stored('a', { database: database(990 * megabyte, 950 * megabyte) })], null],
     ['of no member with an unknown size', [stored('a', { database: database(200 * megabyte, null) })], null],
     ['of no member twice an hour', [stored('a', { sinceDefragmentedMs: defragmentAgainMs - 1 })], null],
+    ['of a member again after an hour', [stored('a', { sinceDefragmentedMs: 3_600_000 })], 'a'],
+    ['of a database of the minimum size', [stored('a', { database: database(100 * megabyte, 0) })], 'a'],
+    ['of no member without a size', [stored('a', { database: null })], null],
     ['of no member if there is none', [], null],
   ])('%s', (_what, members, memberId) => {
     expect(defragmentationDecision(members, policy)?.memberId ?? null).toBe(memberId);
+  });
+
+  test('has the free share as its reason', () => {
+    const members = [stored('a', { database: database(200_000_000, 0) })];
+    expect(defragmentationDecision(members, policy)?.reason).toBe('100 % of its database of 200000000 bytes are free');
   });
 });

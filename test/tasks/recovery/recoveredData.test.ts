@@ -177,7 +177,7 @@ test.each<[string, object, () => unknown]>([
   await expect(clone(source)).rejects.toMatchObject(fault('PreflightFailed', text));
 });
 
-testInAll('a gap in the last 15 minutes of a copy is accepted, since S3 copies in any order', async () => {
+test('a gap in the last 15 minutes of a copy is accepted, since S3 copies in any order', async () => {
   await shortArchive(into);
   await part(41, 50, 920, into);
   expect(await clone(other)).toMatchObject({ isRestored: true });

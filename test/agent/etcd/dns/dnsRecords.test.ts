@@ -94,6 +94,42 @@ describe('the records of a cluster', () => {
     ).toEqual(['_etcd-client-ssl._tcp SRV', '_etcd-server-ssl._tcp SRV', '_etcd._tcp SRV']);
   });
 
+  test.each<[DnsFacts['transport'], number]>([
+    ['both', 2379],
+    ['tls', 2479],
+  ])('with the transport %s give old clients the port %i', (transport, port) => {
+    const table = asTable(desiredRecords(facts([member(1)], { transport, securePort: 2479 })));
+    expect(table['_etcd._tcp SRV']).toEqual([`0 1 ${port} i-00000001.${domain}`]);
+  });
+
+  test('give all members the same priority in one region', () => {
+    const table = asTable(desiredRecords(facts([member(1, { region: home })])));
+    expect(table['_etcd._tcp SRV']).toEqual([`0 1 2379 i-00000001.${domain}`]);
+  });
+
+  test('have a TTL from 0 to 2,147,483,647 s', () => {
+    const isAllowed = (ttlSeconds: number) => unusable(facts([member(1)], { ttlSeconds })) === null;
+    expect([-1, 0, 2_147_483_647, 2_147_483_648].map(isAllowed)).toEqual([false, true, true, false]);
+  });
+
+  test('have only IPv4 addresses', () => {
+    const fits = (address: string) => misfits([member(1, { address })]).length === 0;
+    expect(['10.0.0.255', '10.0.0.256', '10.0.0', '10.0.0.01'].filter(fits)).toEqual(['10.0.0.255']);
+  });
+
+  test('offer no unhealthy or drained member, not even as the last resort', () => {
+    const self = new Set(['i-00000001']);
+    const known = (healthy: boolean) => [
+      knownMember('i-00000001', { region: null, peerUrls: ['http://10.0.0.1:2380'], healthy }),
+    ];
+    for (const made of [
+      dnsMembers(known(false), new Set()),
+      dnsMembers(known(false), self),
+      dnsMembers(known(true), self, self),
+    ])
+      expect(made).toEqual([member(1, { healthy: false })]);
+  });
+
   test('follow from the agent’s view of the members', () => {
     const known = (url: string) => [knownMember('i-00000001', { region: null, peerUrls: [url] })];
     const made = (url: string) => dnsMembers(known(url), new Set());
@@ -234,6 +270,33 @@ describe('a change', () => {
     expect(changed.map(({ recordSet }) => recordSet.name).sort()).toEqual(
       wanted.filter((name) => name !== foreign.name && name !== marker.name).sort(),
     );
+  });
+
+  test('updates the address of a member while its client records are kept', () => {
+    const zone = desiredRecords(facts([member(1)]));
+    const decision = dnsDecision(facts([member(1, { healthy: false, address: '10.0.0.9' })]), zone);
+    expect(asTable(changedBy(zone, decision))).toMatchObject({ 'i-00000001 A': ['10.0.0.9'] });
+  });
+
+  test.each<[string, RecordSet[], string]>([
+    ['a CNAME', [marker, record('i-00000001', 'CNAME', 'x.')], 'CNAME is a CNAME,'],
+    ['an alias', [marker, { ...record('i-00000001', 'A'), routing: 'other' }], 'A is an alias'],
+    ['the marker’s text at another name', [record('i-00000001', 'TXT', ...marker.values)], 'no TXT record at'],
+    ['the marker’s text with another type', [{ ...marker, type: 'SPF' }], 'no TXT record at'],
+  ])('reports %s as a record of another owner', (_what, zone, reason) => {
+    const decision = dnsDecision(facts([member(1)]), zone);
+    expect(decision).toMatchObject({ verdict: 'notOurs', reason: expect.stringContaining(reason) });
+  });
+
+  test('ignores other types at its names, and the records of a cluster with a name of the same length', () => {
+    const others = [record('i-00000001', 'TXT', '"note"'), ...desiredRecords(facts([member(2)], { cluster: 'prod' }))];
+    const zone = [...desiredRecords(facts([member(1)])), ...others];
+    expect(dnsDecision(facts([member(1)]), zone).verdict).toBe('inSync');
+  });
+
+  test('that removes the cluster deletes the marker last', () => {
+    const changes = removalChanges('etcd', 'etcd.internal', desiredRecords(facts([member(1)])));
+    expect(actionsOf(changes).at(-1)).toBe('DELETE _etcd-appliance');
   });
 
   test('restores the marker if only values were added to it', () => {

@@ -5,7 +5,7 @@ import type { LedgerEntry } from '../../../../agent/protocol.ts';
 import { agreementOf, type Report } from '../../../../tasks/bootstrap/decide/agreement.ts';
 import { checkBootstrapInput } from '../../../../tasks/bootstrap/decide/bootstrapRequest.ts';
 import { commandState } from '../../../../tasks/bootstrap/decide/commandState.ts';
-import { memberOf, searchInstances } from '../../../../tasks/bootstrap/decide/members.ts';
+import { memberOf, searchInstances, searchRegions } from '../../../../tasks/bootstrap/decide/members.ts';
 import { missingMembers, recordState } from '../../../../tasks/bootstrap/decide/recordState.ts';
 import { commandId } from '../../../../tasks/shared/decide/commandIds.ts';
 import { explain } from '../../../../tasks/shared/decide/explanation.ts';
@@ -39,6 +39,32 @@ describe('the instances for a new cluster', () => {
       for (const one of instances.filter((one) => !usable(one) && verdict === 'waiting'))
         expect(reason).toContain(one.instanceId);
     });
+  });
+
+  const inService = (instanceId: string, zone = 'a') => ({
+    instanceId,
+    zone,
+    lifecycleState: 'InService',
+    health: 'Healthy',
+  });
+
+  test('are taken from the zones in alphabetical order, and by their id within a zone', () => {
+    const instances = [inService('i-1', 'b'), inService('i-4'), inService('i-2', 'c'), inService('i-3')];
+    expect(searchInstances(instances, 4).chosen.map(({ instanceId }) => instanceId)).toEqual([
+      'i-3',
+      'i-1',
+      'i-2',
+      'i-4',
+    ]);
+  });
+
+  test.each<[number[], string, string]>([
+    [[2], 'waiting', '1 of 2 instances are in service'],
+    [[1, 2], 'waiting', 'r0: 1 instances are in service; r1: 1 of 2 instances are in service'],
+    [[1, 1], 'ready', 'r0: 1 instances are in service; r1: 1 instances are in service'],
+  ])('must be in service in every region: with one in each and %j wanted, they are %s', (counts, verdict, reason) => {
+    const regions = counts.map((wanted, at) => ({ region: `r${at}`, instances: [inService(`i-${at}`)], wanted }));
+    expect(searchRegions(regions)).toMatchObject({ verdict, reason });
   });
 
   test('become members named by their instance id', () => {
@@ -98,6 +124,7 @@ describe('an input of ClusterBootstrap', () => {
     [{ cluster: 7 }, 'cluster is 7, not a name'],
     [{ cluster: {} }, 'cluster is an object, not a name'],
     [{ cluster: 'other' }, "cluster is 'other', which is not the cluster of this stack"],
+    [{ cluster: 'etcd', dryRun: true }, 'the input has unknown fields: dryRun'],
     [{ cluster: 'etcd', members: 3, force: true }, 'the input has unknown fields: members, force'],
   ])('%j is refused', (input, message) => expect(() => checkBootstrapInput(input, 'etcd')).toThrow(message));
 

@@ -11,7 +11,18 @@ describe('the request', () => {
   test('is returned unchanged', () => expect(judgeClient({ clientCertificate: good })).toEqual(good));
 
   test.each([
+    ['the lowest', { name: 'a', key: '', days: 1, askedBy: '' }],
+    ['the highest', { name: 'a'.repeat(64), key: 'x'.repeat(1_000), days: 365, askedBy: 'x'.repeat(2_048) }],
+  ])('may have %s values', (_which, asked) => expect(judgeClient({ clientCertificate: asked })).toEqual(asked));
+
+  test('is rejected with another field beside it, or with an identity of more than 2,048 characters', () => {
+    expect(isRefused(judgeClient({ clientCertificate: good, identity: {} }))).toBe(true);
+    expect(isRefused(judgeClient({ clientCertificate: { ...good, askedBy: 'x'.repeat(2_049) } }))).toBe(true);
+  });
+
+  test.each([
     [{ name: '' }, 'name'],
+    [{ name: 7 }, 'name'],
     [{ name: '-app' }, 'name'],
     [{ name: 'a/b' }, 'name'],
     [{ name: 'a'.repeat(65) }, 'name'],

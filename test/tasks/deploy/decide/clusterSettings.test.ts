@@ -38,3 +38,13 @@ describe('the hours of history', () => {
     ['an explicit 0 takes precedence for a new cluster', '0', null, 0],
   ])('%s', (_what, given, before, hours) => expect(hoursOf(given, before)).toBe(hours));
 });
+
+test.each<[object, string]>([
+  [{ GroupName: undefined }, 'the property GroupName is missing'],
+  [{ GroupName: '' }, 'the property GroupName is missing'],
+  [{ Members: '3.5' }, "the property Members is '3.5', not a whole number"],
+  [{ RegionMembers: '3,2' }, "RegionMembers is '3,2', not a whole number for each of eu-west-1"],
+  [{ Regions: 'a,b', RegionMembers: '3,two' }, "RegionMembers is '3,two', not a whole number for each of a,b"],
+])('the properties %j are rejected: %s', (more, message) => {
+  expect(() => settingsFrom({ ...properties, ...more }, 'now', null)).toThrow(message);
+});

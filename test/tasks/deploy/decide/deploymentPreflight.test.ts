@@ -136,3 +136,41 @@ test('all reasons are reported at once, each with its solution', () => {
     'us-east-1: EC2 does not offer x9.large in this region: set etcd-appliance.instanceType to another type',
   );
 });
+
+const inTwoZones = { offered: [type('m7i-flex.large', { zones: zones.slice(0, 2), freeTier: true })] };
+const notFree = { freePlan: true, instanceType: 'm6i.large' };
+test.each<[string, Partial<DeploymentFacts>, string]>([
+  ['one name is taken', { taken: ['the table t'] }, 'the table t already exists: set'],
+  ['the VPC lacks an attribute', { vpcLacks: ['a'] }, 'enable its attribute a (VPC console'],
+  ['the VPC lacks two attributes', { vpcLacks: ['a', 'b'] }, 'enable its attributes a and b (VPC console'],
+  ['one instance would be cut off', { cutOff: [{ instanceId: 'i-1', vpcId: 'v', subnetId: 's' }] }, 'i-1 would lose'],
+  ['too few zones offer the type', inTwoZones, 'another type, or etcd-appliance.zones to 2'],
+  ['too few zones offer an eligible type', { ...inTwoZones, freePlan: true }, 'members need 3 zones, but'],
+  [
+    'an existing subnet is in a zone without the type',
+    { ...inTwoZones, zones: 2, before: { instanceType: 'm6i.large', zones: zones.slice(1, 3) } },
+    'members need 2 zones, but',
+  ],
+  [
+    'the Free plan has no type of the architecture',
+    { ...notFree, offered: [type('m6i.large'), type('t4g.small', { architecture: 'arm64', freeTier: true })] },
+    'instanceType to a type that is eligible for the Free Tier, or upgrade',
+  ],
+  ['a single member exceeds the quota', { members: 1, quotas: { ...facts.quotas, vCpus: 3 } }, 'the cluster needs 4'],
+])('the deployment is refused if %s', (_why, more, reason) => expect(refusalOf(more)).toContain(reason));
+
+const noVCpus = { quotas: { ...facts.quotas, vCpus: 0 } };
+test.each<[string, Partial<DeploymentFacts>]>([
+  ['a region without members', { ...noVCpus, members: 0 }],
+  ['a type with a quota of its own', { ...noVCpus, instanceType: 'x2idn.large', offered: [type('x2idn.large')] }],
+  ['a deployment that needs no address', { addresses: { inUse: 6, needed: 0 } }],
+])('an exhausted quota does not affect %s', (_what, more) => expect(refusalOf(more)).toBeNull());
+
+test('the zones of given subnets are used as they are', () => {
+  expect(judgeDeployment({ ...facts, zones: zones.slice(2) })).toMatchObject({ zones: ['us-east-1c', 'us-east-1d'] });
+});
+
+test('an update that is rolled back keeps its choice if EC2 no longer offers the type', () => {
+  const last = { instanceType: 'm6i.large', zones };
+  expect(restoredChoice({ ...facts, offered: [] }, last)).toEqual(last);
+});

@@ -176,6 +176,15 @@ describe('connecting two regions', () => {
     });
   });
 
+  test.each([
+    [['initiating-request'], 'the peering connection pcx-1 is initiating-request'],
+    [['provisioning'], 'the peering connection pcx-1 is provisioning'],
+    [['deleted', 'deleting'], 'the previous peering connection is being deleted'],
+  ])('creates no route and no connection while the connections are %j', (states, waitsFor) => {
+    const connections = states.map((status) => connection(status));
+    expect(connectionPlan(facts({ connections }))).toEqual({ calls: [{ call: 'associateZone' }], waitsFor });
+  });
+
   test('completes from any state, and then changes nothing', () => {
     forMany(500, anyFacts, (left) => {
       const done = untilDone(left, connectionPlan) as PeeringFacts;
@@ -265,6 +274,16 @@ describe('disconnecting two regions', () => {
         expect(routes(seen).filter(({ destination }) => wanted.includes(destination))).toEqual([]);
       }
     });
+  });
+
+  test.each([
+    ['pcx-1', true, 1],
+    ['pcx-elsewhere', true, 0],
+    ['tgw-1', false, 0],
+  ])('with a route to members through %s (active: %s) deletes %i routes', (target, active, count) => {
+    const tables = [{ id: 'rtb-a', routes: [{ destination: '10.43.3.0/24', target, active }] }];
+    const connections = [connection('deleted', { id: 'pcx-0' }), connection('active', { ours: false })];
+    expect(plan(facts({ connections, home: network('home', { tables }) }))).toHaveProperty('calls.length', count);
   });
 
   test('does not need deleted resources', () => {

@@ -154,3 +154,17 @@ describe('each problem has its place and its solution', () => {
     ]);
   });
 });
+
+test.each(['home', 'other'] as const)('a missing VPC in the %s region is the only problem', (side) => {
+  expect(problemsIn({ [side]: null })).toEqual([
+    `the VPC of the members in ${region[side]} does not exist: deploy that region's stack again`,
+  ]);
+});
+
+test('a route that is in the way is reported before the peering connection exists', () => {
+  const home = tables('home', [into('10.43.3.0/24', { target: 'tgw-1' })]);
+  expect(problemsIn({ home, connections: [] })).toEqual([
+    expect.stringContaining('there is no peering connection'),
+    expect.stringContaining('already sends 10.43.3.0/24 to tgw-1'),
+  ]);
+});

@@ -16,7 +16,7 @@ import {
 import { layoutRefusal, toleranceOf } from '../../../../tasks/regions/decide/regionLayout.ts';
 import { chooseMove } from '../../../../tasks/regions/decide/regionMove.ts';
 import { checkRegionChange } from '../../../../tasks/regions/decide/regionRequest.ts';
-import { judgeRoundTrips, withoutShortening } from '../../../../tasks/regions/decide/timing.ts';
+import { judgeRoundTrips, restartsTimeoutMs, withoutShortening } from '../../../../tasks/regions/decide/timing.ts';
 import { type GroupState, stayingInAll } from '../../../../tasks/shared/decide/group.ts';
 import { forAll } from '../../../forAll.ts';
 import { instance, reportsOf } from '../../rotation/decide/rotationFacts.ts';
@@ -70,6 +70,61 @@ describe('the plan', () => {
     });
   });
 
+  const common = ['No instance has', 'Measure', 'Restart members'];
+  test.each<[string, readonly string[], Partial<CheckedRegionChange>, readonly string[]]>([
+    [
+      'leaves a region',
+      ['i-9'],
+      { action: 'leave', homeMembers: 5, secondMembers: 0 },
+      ['Remove a member in away', "etcd's default heartbeat"],
+    ],
+    ['leaves an empty region', [], { action: 'leave', homeMembers: 5, secondMembers: 0 }, []],
+    ['keeps both regions', ['i-9'], {}, [...common, 'Remove a member in home']],
+  ])('that %s has only the steps that it needs', (_what, ids, changes, steps) => {
+    const groups = [home, groupIn('away', ids)];
+    expect(planRegionChange({ cluster: 'etcd', groups, record: null }, request(changes))).toMatchObject({
+      plan: { steps: steps.map((step) => expect.stringContaining(step)) },
+    });
+  });
+
+  test('is refused if the home region would not have the quorum', () => {
+    expect(planOf({ homeMembers: 2, secondMembers: 2 })).toMatchObject({
+      reasons: [expect.stringMatching(/^secondMembers .*quorum/)],
+    });
+  });
+
+  const [five, spread, other] = [
+    { home: 5, second: 0 },
+    { home: 4, second: 1 },
+    { home: 3, second: 2 },
+  ];
+  test.each<[string, RegionChangeRecord | null, 'add' | 'abandon', object]>([
+    ['a first change', null, 'add', { from: five, to: spread, beganAt: 'now' }],
+    [
+      'a change after an ended one',
+      changeRecord({ from: other, to: other, endedAt: 'then' }),
+      'abandon',
+      { from: five, to: spread, beganAt: 'now' },
+    ],
+    [
+      'a halted change with a new target',
+      changeRecord({ from: other, to: five }),
+      'add',
+      { from: other, to: spread, beganAt: 'then' },
+    ],
+    [
+      'an abandoned change',
+      changeRecord({ from: other, to: five }),
+      'abandon',
+      { from: other, to: five, beganAt: 'then' },
+    ],
+  ])('is recorded with the origin, target and start of %s', (_what, before, action, record) => {
+    const planned = planOf({});
+    if (planned.verdict === 'refused') throw new Error('refused');
+    const begun = begunChange(before, { ...planned.plan, action }, { execution: 'e', token: 2, now: 'now' });
+    expect(begun).toMatchObject(record);
+  });
+
   test('ends with the deployment steps for the operator', () => {
     expect(nextSteps(changeRecord())[0]).toContain('[{"region":"home","members":4},{"region":"away","members":1}]');
     const [first, second] = nextSteps(changeRecord({ to: { home: 5, second: 0 } }));
@@ -92,6 +147,7 @@ describe('the plan', () => {
         ...{ home: 'home', second: 'away', from: { home: 5, second: 0 }, to: { home: 5, second: 0 } },
       });
       expect(planAbandonment('etcd', before, null)).toBeNull();
+      expect(planAbandonment('etcd', before, { groups: [home] })).toBeNull();
     }
   });
 });
@@ -134,6 +190,11 @@ describe('measured round trips', () => {
       problems: ['i-1 cannot reach 10.0.0.1', expect.stringContaining('security groups')],
     });
   });
+});
+
+test('a member waits for the restarts of all members, and for at least one', () => {
+  const timeoutMs = (count: number) => restartsTimeoutMs({ members: Array(count).fill('i-1') }, 1_000);
+  expect([0, 1, 5].map(timeoutMs)).toEqual([1_000, 1_000, 5_000]);
 });
 
 /** A model of both groups and of the members, with the actions of the state machine. */

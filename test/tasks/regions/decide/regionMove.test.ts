@@ -77,6 +77,33 @@ describe('a move', () => {
     });
   });
 
+  test.each<[string, readonly string[], Partial<Seen>, string]>([
+    ['from the zone with the most members', ['i-2', 'i-3', 'i-1', 'i-5'], { leader: 'i-3' }, 'i-2'],
+    ['with the lowest id', ['i-3', 'i-2', 'i-4'], { leader: 'i-9' }, 'i-2'],
+    ['that follows, although the leader’s zone is as full', ['i-1', 'i-2', 'i-3', 'i-4'], {}, 'i-4'],
+    ['that is unhealthy, even if it leads', five, { unwell: ['i-1'] }, 'i-1'],
+  ])('removes the member %s', (_which, home, seen, old) => {
+    const choice = chosen({ home: home.length - 1, second: 1 }, { home, away: ['i-9'], ...seen });
+    expect(choice).toMatchObject({ move: { step: 'remove', old } });
+  });
+
+  test('is observed by a voter that stays', () => {
+    const two = { home: ['i-3', 'i-4', 'i-5'], away: [], members: five, leader: 'i-3' };
+    expect(chosen(gathered, two)).toMatchObject({ move: { step: 'leaves', old: 'i-1', observer: 'i-3' } });
+    const one = { home: five, away: ['i-9'], leader: 'i-2' };
+    expect(chosen(spread, one)).toMatchObject({ move: { step: 'remove', old: 'i-1', observer: 'i-2' } });
+  });
+
+  test('does not count a member that has not started as a voter', () => {
+    const starting = { home: five, away: ['i-9'], members: [...five, ''] };
+    expect(chosen(spread, starting)).toMatchObject({ move: { step: 'add', known: five } });
+  });
+
+  test('does not wait for the health of a learner that it removes', () => {
+    const joining = { home: five, away: ['i-9'], learners: ['i-9'], unwell: ['i-9'] };
+    expect(chosen(gathered, joining)).toMatchObject({ verdict: 'chosen', problems: [] });
+  });
+
   test('has a label that depends on the members', () => {
     const label = (home: readonly string[]) => {
       const choice = chosen(spread, { home, away: [] });

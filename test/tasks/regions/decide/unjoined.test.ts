@@ -23,6 +23,22 @@ test('capacity without an instance is lowered', () => {
   });
 });
 
+test('capacity is lowered by the terminated and the missing instances of each region', () => {
+  const groups = [groupIn('home', three, 4), groupIn('away', ['i-8', 'i-9'], 3)];
+  expect(unjoinedInstances(groups, [...three, 'i-8'], none)).toEqual({
+    terminate: [{ region: 'away', instanceId: 'i-9' }],
+    lower: [
+      { region: 'away', capacity: 1 },
+      { region: 'home', capacity: 3 },
+    ],
+  });
+  const full = [groupIn('home', [...three, 'i-4']), groupIn('away', ['i-8'])];
+  expect(unjoinedInstances(full, [...three, 'i-8'], none)).toEqual({
+    terminate: [{ region: 'home', instanceId: 'i-4' }],
+    lower: [],
+  });
+});
+
 test('the replacement of a lost member stays', () => {
   const groups = [groupIn('home', ['i-1', 'i-2', 'i-4']), groupIn('away', [])];
   expect(unjoinedInstances(groups, three, none)).toEqual({ terminate: [], lower: [] });

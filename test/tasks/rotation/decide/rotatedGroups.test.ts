@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import type { RotationRecord } from '#etcd/rotationRecord.ts';
 import { movedTo, nextGroup, rotatedGroup, settledInAll } from '../../../../tasks/rotation/decide/rotatedGroups.ts';
 import { beginning, rotationPlan } from '../../../../tasks/rotation/decide/rotationPlan.ts';
+import { preflightProblems } from '../../../../tasks/rotation/decide/rotationPreflight.ts';
 import {
   restorationOf,
   resumesRotation,
@@ -53,6 +54,20 @@ describe('two regions', () => {
     const current = { old: 'i-4', known: ['i-1', 'i-2', 'i-3', 'i-4', 'i-5'], beganAt: now };
     const record = recordOf({ region: 'away', desiredCapacity: 2, current });
     expect(settledInAll(record, [home, grown])).toEqual(['i-1', 'i-2', 'i-3', 'i-4', 'i-5']);
+  });
+
+  test('a replacement in one region does not affect the checks or the plan of the other', () => {
+    const names = ['i-1', 'i-2', 'i-3', 'i-4', 'i-5'];
+    const rotation = recordOf({
+      region: 'away',
+      desiredCapacity: 2,
+      current: { old: 'i-4', known: ['i-4', 'i-5'], beganAt: now },
+    });
+    const groups = [{ ...home, minSize: 1 }, away];
+    const facts = { created: true, lock: null, holderEnded: false, groups, rotation, reports: reportsOf(names) };
+    expect(settledInAll(rotation, both)).toEqual(names);
+    expect(preflightProblems(facts)).toEqual({ lasting: [], passing: [] });
+    expect(rotationPlan(facts, request).steps.at(-2)).toContain('in home and restore the desired capacity 3');
   });
 
   test('the rotation stays in a region while an old instance is left, and ends if none is left anywhere', () => {

@@ -68,6 +68,12 @@ describe('the start of a rotation', () => {
     expect(rotationOrder(record, group, null)).toEqual(['i-2', 'i-3']);
   });
 
+  test('records the requested instances, and nothing of a rotation that it does not resume', () => {
+    const previous = recordOf({ replaced: [{ old: 'i-0', newMember: 'i-1', beganAt: 'a', endedAt: 'b' }] });
+    const record = beginningOf(previous, whole, begin({ request: { reason: 'other', instances: ['i-2'] } }));
+    expect(record).toMatchObject({ instances: ['i-2'], replaced: [], beganAt: now });
+  });
+
   test('keeps the capacity within new bounds of a deployment', () => {
     const group = groupOf(whole.instances, { minSize: 5, maxSize: 6, desiredCapacity: 5 });
     expect(beginningOf(recordOf(), group, begin()).desiredCapacity).toBe(5);
@@ -81,6 +87,8 @@ describe('a request with the reason of an earlier rotation resumes it', () => {
     ['not if it had another reason', recordOf({ reason: 'other' }), null, false],
     ['if it was interrupted', recordOf(), null, true],
     ['if it failed and the group was restored', recordOf({ restoredAt: 'then' }), null, true],
+    ['if it has not restored the group', recordOf({ replaced: done }), null, true],
+    ['if a replacement is still open', recordOf({ restoredAt: 'then', replaced: done, current }), null, true],
     ['not if it completed', recordOf({ restoredAt: 'then', replaced: done }), null, false],
     ['if it completed but still holds the lock', recordOf({ restoredAt: 'then', replaced: done }), 1, true],
     [
@@ -133,6 +141,12 @@ describe('the next step', () => {
     const next = step(recordOf({ current: { ...current, old: 'i-2' } }), grown, names, [...names, 'i-4']);
     expect(next).toMatchObject({ step: 'replace', old: 'i-2' });
     expect(next.record.current).toEqual({ old: 'i-2', known: names, newMember: 'i-4', beganAt: 'then' });
+  });
+
+  test('has another observer if the new member is gone', () => {
+    const group = groupOf([instance('i-1', 'a', 'Terminating:Wait'), ...whole.instances.slice(1)]);
+    const record = recordOf({ current: { ...current, newMember: 'i-4' } });
+    expect(step(record, group, ['i-2', 'i-3'], names)).toMatchObject({ step: 'leave', observer: 'i-2' });
   });
 
   test('does not mistake a leaving member for the new one', () => {
@@ -237,6 +251,20 @@ describe('a dry run', () => {
     expect(plan.order.map(({ instanceId }) => instanceId)).toEqual(['i-1']);
   });
 
+  test.each([
+    [true, '2026-01-01T00:00:00Z'],
+    [false, null],
+  ])('resumes a completed rotation with the lock only if its execution has ended: %s', (holderEnded, resumedFrom) => {
+    const rotation = recordOf({ instances: [], restoredAt: 'then' });
+    const lock = { cluster: 'etcd', item: 'lock', token: 1, holder: 'first' } as const;
+    expect(rotationPlan({ ...facts, rotation, lock, holderEnded }, request)).toMatchObject({ resumedFrom });
+  });
+
+  test('shows the recorded capacity of a group that has not been restored', () => {
+    const { steps } = rotationPlan({ ...facts, rotation: recordOf({ current }), groups: [grown] }, request);
+    expect(steps.at(-2)).toContain('restore the desired capacity 3');
+  });
+
   test('rejects instances that are not in the group', () => {
     const named = (instances: readonly string[]) => unknownInstances(facts, { ...request, instances });
     expect(named(['i-1'])).toBeNull();
@@ -245,5 +273,7 @@ describe('a dry run', () => {
     );
     const rotation = recordOf({ instances: ['i-9'] });
     expect(unknownInstances({ ...facts, rotation }, { ...request, instances: ['i-9'] })).toBeNull();
+    expect(unknownInstances({ ...facts, rotation }, { ...request, reason: 'b', instances: ['i-9'] })).toContain('i-9');
+    expect(unknownInstances(facts, request)).toBeNull();
   });
 });

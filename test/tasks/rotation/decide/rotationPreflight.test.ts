@@ -31,6 +31,8 @@ test('a healthy cluster without an operation has no problems', () => {
   expect(problems({})).toBe('');
   expect(problems({ lock: { cluster: 'etcd', item: 'lock', token: 9 } })).toBe('');
   expect(problems({ rotation: recordOf({ restoredAt: 'then' }) })).toBe('');
+  expect(problems({ rotation: recordOf({ restoredAt: 'then', desiredCapacity: 5 }) })).toBe('');
+  expect(problems({ rotation: recordOf() })).toBe('');
 });
 
 describe('a rotation is refused', () => {
@@ -92,6 +94,19 @@ describe('a rotation is refused', () => {
       'the member list of i-1 contains i-9, which is not in the Auto Scaling group',
     ],
     [
+      'if the old member of a restored rotation is still listed',
+      {
+        rotation: recordOf({ restoredAt: 'then', current: { old: 'i-9', known: names, beganAt: 'then' } }),
+        reports: reportsOf(names, { lists: [...names, 'i-9'] }),
+      },
+      'contains i-9, which is not in the Auto Scaling group',
+    ],
+    [
+      'if the only agent does not respond',
+      { reports: [{ instanceId: 'i-1', description: null, problem: 'unknown to SSM' }] },
+      'the agent of i-1 does not answer',
+    ],
+    [
       'if an instance is not a member',
       { reports: reportsOf(names, { lists: ['i-1', 'i-2'] }) },
       'the member list of i-1 lacks i-3, which is in the Auto Scaling group',
@@ -109,6 +124,7 @@ describe('a rotation is refused', () => {
       'i-1 is the only member',
     );
     expect(problems({ groups: [group], reports: reportsOf(['i-1'], { version: '3.4.15' }) })).toBe('');
+    expect(problems({ reports: reportsOf(['i-1', 'i-2'], { version: '2.3.8' }) })).not.toContain('the only member');
   });
 });
 

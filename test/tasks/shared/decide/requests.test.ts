@@ -22,6 +22,7 @@ const add = { addRegion: 'eu-west-1', homeMembers: 4, secondMembers: 1 };
 const leave = { leaveRegion: 'eu-west-1', homeMembers: 5 };
 const members = { pauseBetweenMembersSeconds: 0, dryRun: false };
 const id = 'i-0123456789abcdef0';
+const ids = (count: number) => Array.from({ length: count }, (_, index) => `i-${10_000_000 + index}`);
 
 test.each<[Machine, object, object]>([
   [
@@ -36,7 +37,12 @@ test.each<[Machine, object, object]>([
   ['RotateCertificateAuthority', exampleAuthorityRotation, { dryRun: true }],
   ['MultiregionMigration', add, { action: 'add', region: 'eu-west-1', dryRun: false, maxRoundTripMs: 200 }],
   ['MultiregionMigration', leave, { action: 'leave', homeMembers: 5, secondMembers: 0 }],
-  ['MultiregionMigration', { action: 'rollBack' }, { action: 'rollBack', region: '' }],
+  ['MultiregionMigration', { action: 'rollBack' }, { action: 'rollBack', region: '', homeMembers: 0 }],
+  ['MultiregionMigration', { ...leave, homeMembers: 1, secondMembers: 0 }, { homeMembers: 1, secondMembers: 0 }],
+  ['MultiregionMigration', { ...add, secondMembers: 3, dryRun: true }, { secondMembers: 3, dryRun: true }],
+  ['MultiregionMigration', { ...add, maxRoundTripMs: 1_000 }, { maxRoundTripMs: 1_000 }],
+  ['RotateInstances', { reason: 'x'.repeat(256), instances: 'all' }, { instances: 'all' }],
+  ['RotateInstances', { reason: 'r', instances: ids(15) }, { instances: ids(15) }],
 ])('%s accepts %j and adds the defaults', (machine, input, checked) => {
   expect(checks[machine](input)).toMatchObject(checked);
 });
@@ -87,6 +93,8 @@ test.each<[Machine, object, string]>([
   ['RotateInstances', { reason: 7 }, 'reason must be a string'],
   ['RotateInstances', { reason: 'r', instances: null }, 'instances must be "all" or a list'],
   ['RotateInstances', { reason: 'r', instances: [] }, 'instances must be'],
+  ['RotateInstances', { reason: 'r', instances: ids(16) }, 'a list of 1 to 15'],
+  ['RotateInstances', { reason: 'r', instances: [[id]] }, 'is not an instance id'],
   ['RotateInstances', { reason: 'r', instances: [id, id] }, '1 to 15 different instance ids'],
   ['RotateInstances', { reason: 'r', instances: ['i-xyz'] }, '"i-xyz" is not an instance id'],
   ['RotateInstances', { reason: 'r', instances: [7] }, '7 is not an instance id'],
@@ -109,6 +117,15 @@ test.each<[Machine, object, string]>([
   ['MultiregionMigration', { ...leave, secondMembers: 1 }, 'secondMembers must be 0 or omitted'],
   ['MultiregionMigration', { ...leave, homeMembers: 4 }, 'must be 1, 3, 5 or 7 if all members are in one region'],
   ['MultiregionMigration', { action: 'resume', addRegion: 'eu-west-1' }, 'addRegion must be omitted with the action'],
+  [
+    'MultiregionMigration',
+    { action: 'resume', leaveRegion: 'eu-west-1' },
+    'leaveRegion must be omitted with the action',
+  ],
+  ['MultiregionMigration', { action: 'resume', homeMembers: 3 }, 'homeMembers must be omitted with the action'],
+  ['MultiregionMigration', { action: 'resume', secondMembers: 1 }, 'secondMembers must be omitted with the action'],
+  ['MultiregionMigration', { ...leave, leaveRegion: ['eu-west-1'] }, 'leaveRegion must be the name of a region'],
+  ['MultiregionMigration', { ...add, secondMembers: 0 }, 'secondMembers must be a whole number from 1 to 3'],
   ['MultiregionMigration', { action: 'undo' }, 'action must be "resume" or "rollBack" or "abandon"'],
   ['MultiregionMigration', { ...add, maxRoundTripMs: 2_500 }, 'maxRoundTripMs must be a whole number from 1 to 1000'],
 ])('%s refuses %j', expectRefusal);

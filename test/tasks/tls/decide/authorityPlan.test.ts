@@ -9,7 +9,7 @@ import {
   planAuthorityRotation,
 } from '../../../../tasks/tls/decide/authorityPlan.ts';
 import { checkAuthorityInput } from '../../../../tasks/tls/decide/authorityRequest.ts';
-import { factsOf, names, surveyOf } from '../../shared/decide/surveys.ts';
+import { factsOf, names, silentSurvey, surveyOf } from '../../shared/decide/surveys.ts';
 
 const print = (generation: number) => `print-${generation}`;
 
@@ -112,7 +112,10 @@ describe('a rotation', () => {
   });
 
   test('can be abandoned without members', () => {
-    expect(planAbandonedAuthority(state([2, 1], [1, 2], 5, 5), 'etcd')).toMatchObject({ trusted: [2, 1], members: [] });
+    expect(planAbandonedAuthority(state([2, 1], [1, 2], 5, 5), 'etcd')).toMatchObject({
+      ...{ wanted: 2, trusted: [2, 1], members: [] },
+      clients: { withoutNewAuthority: { count: 0 }, withOldCertificate: { count: 0 } },
+    });
   });
 });
 
@@ -130,6 +133,12 @@ describe('the preflight', () => {
       'i-2 serves plain HTTP in addition to TLS: migrate the cluster to TLS first (MigrateToTls)',
       'i-3 serves plain HTTP: migrate the cluster to TLS first (MigrateToTls)',
     ]);
+  });
+
+  test('does not report the transport of a member that does not respond', () => {
+    const { lasting, passing } = authorityProblems(factsOf([silentSurvey('i-1'), ...members([1], 1).slice(1)]));
+    expect(lasting).toEqual([]);
+    expect(passing).toContainEqual(expect.stringContaining('the agent of i-1 does not answer'));
   });
 
   test('also reports all other problems', () => {

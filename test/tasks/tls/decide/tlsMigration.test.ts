@@ -63,6 +63,12 @@ describe('the next step', () => {
     });
   });
 
+  test('does not exist in a plan for members at the target, and a silent member does not count', () => {
+    const surveys = serving('tls', 'tls', 'tls');
+    expect(migrationPlan({ surveys }, { to: 'tls' }, 'etcd')).toMatchObject({ transports: [], steps: [] });
+    expect(servedBy([silent, ...surveys.slice(1)])).toBe('tls');
+  });
+
   test('is part of a plan with all steps', () => {
     expect(transportsBetween('tls', 'plain')).toEqual(['both', 'plain']);
     const plan = migrationPlan({ surveys: serving('plain', 'plain', 'plain') }, { to: 'tls' }, 'etcd');
@@ -193,4 +199,14 @@ describe('the record of a migration', () => {
     expect(begunMigration(left, { ...begun, now: 'later' })).toMatchObject({ beganAt: 'later', moving: 'tls' });
     expect('endedAt' in begunMigration(left, { ...begun, now: 'later' })).toBe(false);
   });
+});
+
+test.each<[Transport, boolean, boolean]>([
+  ['plain', true, true],
+  ['plain', false, false],
+  ['both', true, false],
+])('a migration to %s, with authentication enabled on one member: %s, is refused: %s', (to, authEnabled, refused) => {
+  const surveys = [surveyed('i-1', {}, { authEnabled }), surveyed('i-2'), surveyed('i-3')];
+  const { lasting } = migrationProblems(factsOf(surveys), to);
+  expect(lasting.some((problem) => problem.includes('agents authenticate with TLS: disable it first'))).toBe(refused);
 });
