@@ -7,7 +7,7 @@ import { slowFsyncMs } from '#etcd/latency.ts';
 import { awayAllowedMs, betweenMovesMs, idleAllowedMs, relievedForMs, slowAllowedMs } from '#etcd/leadership.ts';
 import { confirmations } from '#etcd/memberData.ts';
 import { failuresThatProve } from '#etcd/replacement.ts';
-import { stableRunMs } from '#etcd/restarts.ts';
+import { crashLoopExits, stableRunMs } from '#etcd/restarts.ts';
 import { leaseToleranceMs } from '#etcd/rotationRecord.ts';
 import { longestElectionMs } from '#etcd/timing.ts';
 import { confirmMs, forgottenMs } from '../../agent/duties/confirmations.ts';
@@ -22,6 +22,7 @@ test.each([
   ['a new member has 2 minutes to become a voter', newMemberDeadlineMs, 120_000],
   ['data is given up after 8 failed starts', failuresThatProve, 8],
   ['the progress of a member is noted once a second', noteProgressEveryMs, 1_000],
+  ['a crash loop begins with 5 short runs', crashLoopExits, 5],
   ['a run of etcd of a minute ends a crash loop', stableRunMs, 60_000],
   ['a member is defragmented once an hour at most', defragmentAgainMs, 3_600_000],
   ['a leader may be away from home for 30 s', awayAllowedMs, 30_000],
