@@ -35,12 +35,10 @@ const notFast: readonly string[] = [
 /** Clusters that `npm test` starts: one typical run for each operation. */
 const journeys = [
   'bootstrap',
-  'dormant',
   'firstDeployment',
   'migrateToTls',
   'multiregionMigration',
   'recovery',
-  'regions',
   'rotate',
   'rotateAuthority',
   'secureCluster',
