@@ -34,8 +34,9 @@ export function plannedTrials(
   const reportOf = (index: number) => join(copy, `reached-${index}.json`);
   const calls = files.map((file, index) => ({ file, call: 'noteReached', given: reportOf(index) }));
   // Only a new worker imports all modules again.
-  for (const index of vitest(copy, calls, { isolate: true, maxWorkers: workers, testTimeout: 300_000 }))
-    process.stderr.write(`${files[index]} has a test that fails without a fault. It does not count\n`);
+  const outcomes = vitest(copy, calls, { isolate: true, maxWorkers: workers, testTimeout: 300_000 });
+  for (const file of files.filter((_, index) => outcomes[index] !== 'passed'))
+    process.stderr.write(`${file} has a test that fails without a fault. It does not count\n`);
   const trials = files.flatMap((file, index) => {
     if (existsSync(reportOf(index))) return trialsOf(copy, file, JSON.parse(readFileSync(reportOf(index), 'utf8')));
     throw new Error(`${file} cannot be loaded: run it with npm test`);
@@ -71,18 +72,25 @@ function threeOf(names: readonly string[]): readonly string[] {
   return [...new Set([0.2, 0.5, 0.8].map((share) => names[Math.floor(share * names.length)] ?? ''))];
 }
 
-/** @returns the trials in which a test has failed */
+/** @returns the trials in which a test has failed because of the fault */
 export function failedTrials(copy: string, trials: readonly Planned[], workers: number): readonly Planned[] {
+  function run(chosen: readonly Planned[], isolate: boolean, instead = {}) {
+    const calls = chosen.map(({ file, ...given }) => ({ file, call: 'withFault', given: { ...given, ...instead } }));
+    const outcomes = calls.length === 0 ? [] : vitest(copy, calls, { isolate, maxWorkers: workers });
+    const { passed = [], failed = [], hung = [] } = Object.groupBy(chosen, (_, index) => outcomes[index] ?? 'hung');
+    return { passed, failed, hung };
+  }
   // Simulations change the environment of their worker.
   const groups = Map.groupBy(trials, ({ file }) => file.startsWith('test/simulation/'));
-  return [...groups].flatMap(([, group]) => {
-    const calls = group.map(({ file, ...given }) => ({ file, call: 'withFault', given }));
-    const failed = vitest(copy, calls, { isolate: false, maxWorkers: workers });
-    return group.filter((_, index) => failed.has(index));
+  return [...groups.values()].flatMap((group) => {
+    const first = run(group, false);
+    // A busy machine or another trial of the same worker also causes timeouts.
+    const alone = run(first.hung, true);
+    return [...first.failed, ...alone.failed, ...run(alone.hung, true, { fault: -1 }).passed];
   });
 }
 
-/** Runs each call of inWorker.ts as a test file. @returns the indexes of those that failed */
+/** Runs each call of inWorker.ts as a test file. @returns their outcomes, in the same order */
 function vitest(copy: string, calls: readonly { file: string; call: string; given: unknown }[], options: object) {
   const [folder, report] = [join(copy, 'test', 'trials'), join(copy, 'report.json')];
   for (const path of [folder, report]) rmSync(path, { recursive: true, force: true });
@@ -107,19 +115,21 @@ function vitest(copy: string, calls: readonly { file: string; call: string; give
     env: { ...process.env, TMPDIR: join(copy, 'tmp') },
   });
   const results: readonly Result[] = JSON.parse(readFileSync(report, 'utf8')).testResults;
-  // A killed worker leaves no result, or tests that have not ended.
-  const passed = results
-    .filter(
-      ({ status, assertionResults }) =>
-        status === 'passed' && assertionResults.every((one) => /passed|skipped/.test(one.status)),
-    )
-    .filter(({ assertionResults }) => assertionResults.length > 0)
-    .map(({ name }) => Number.parseInt(basename(name), 10));
-  return new Set([...calls.keys()].filter((index) => !passed.includes(index)));
+  return calls.map((_, index) => outcomeOf(results.find(({ name }) => basename(name) === `${index}.test.ts`)));
 }
 
 interface Result {
   readonly name: string;
   readonly status: string;
-  readonly assertionResults: readonly { readonly status: string }[];
+  readonly message: string;
+  readonly assertionResults: readonly { readonly status: string; readonly failureMessages: readonly string[] }[];
+}
+
+/** `hung`: a test has timed out, or its worker was killed, which leaves no result or tests that have not ended. */
+function outcomeOf(result: Result | undefined): 'passed' | 'failed' | 'hung' {
+  const { status, message = '', assertionResults: tests = [] } = result ?? {};
+  const failures = [message, ...tests.flatMap(({ failureMessages }) => failureMessages)].filter(Boolean);
+  if (failures.some((text) => !/timed out|STACK_TRACE_ERROR/.test(text))) return 'failed';
+  const allEnded = tests.length > 0 && tests.every((one) => /passed|skipped/.test(one.status));
+  return status === 'passed' && allEnded ? 'passed' : 'hung';
 }

@@ -46,12 +46,9 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   if (scenario.cluster.etcd.startsWith('3.')) await until(() => sleep(5_000).then(client.lostInArchive));
 }
 
-/** Machines that have a dry run. */
-const planning = /Upgrade|Rotate|Migrat|Recover/;
-
 /** Runs the executions of a scenario. @returns as `failureOf`, for the last one */
 async function operate(scene: Scene, { scenario, steps }: Schedule, injection: Injection): Promise<string | null> {
-  const { machine, detours = [], request, actions } = scenarios[scenario];
+  const { machine, detours = [], request, actions, hasDryRun } = scenarios[scenario];
   const kinds = new Set(steps.map(({ fault }) => fault));
   const isTolerated = kinds.size === steps.length && steps.every(({ fault }) => tolerated.includes(fault));
   function expected(failure: string | null): string | null {
@@ -64,7 +61,7 @@ async function operate(scene: Scene, { scenario, steps }: Schedule, injection: I
   }
   if (machine === 'ClusterBootstrap') expected(await failureOf(scene, scene.cluster.firstExecution));
   // Its plan is in the transcript.
-  const dryRuns = steps.length === 0 && planning.test(machine) ? [{ input: { ...request, dryRun: true } }] : [];
+  const dryRuns = steps.length === 0 && hasDryRun ? [{ input: { ...request, dryRun: true } }] : [];
   for (const detour of [...dryRuns, ...detours]) {
     injection.detour = detour;
     expected(await execute(scene, machine, detour.input ?? request));

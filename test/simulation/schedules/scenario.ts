@@ -18,6 +18,7 @@ export interface Scenario {
   /** Executions before that of the request, which enter the states for failures. */
   readonly detours?: readonly Detour[];
   readonly request: object;
+  readonly hasDryRun?: boolean;
   /** Values of `action` that the machine accepts. */
   readonly actions?: readonly string[];
   /** Approximate number of task calls without faults. */

@@ -20,28 +20,25 @@ const abandoned = (state: string): readonly Detour[] => [
 
 const upgrade = (etcd: string, request: { to: string } & Record<string, string>, calls: number): Scenario => ({
   ...{ machine: 'RollingUpgrade', cluster: { ...cluster, etcd }, request, actions, calls, starts: 3 },
+  hasDryRun: true,
   reached: (members) => members.every(({ etcd }) => etcd.version === request.to),
 });
 
 const rotation: Scenario = {
   ...{ machine: 'RotateInstances', cluster, request: { reason: 'simulation' }, calls: 28, starts: 3 },
+  hasDryRun: true,
   reached: (members, first) => members.every(({ instanceId }) => !first.includes(instanceId)),
 };
 
 const regionChange = (members: readonly [number, number], request: object, moved: number): Scenario => ({
-  ...{
-    machine: 'MultiregionMigration',
-    cluster: { ...cluster, members, roundTripMs: 25 },
-    request,
-    actions,
-    calls: 24,
-  },
+  ...{ machine: 'MultiregionMigration', cluster: { ...cluster, members, roundTripMs: 25 } },
+  ...{ request, hasDryRun: true, actions, calls: 24 },
   reached: (found) =>
     found.length === 3 && found.filter(({ zone }) => zone.startsWith('eu-central-1')).length === moved,
 });
 
 const bootstrap: Scenario = { machine: 'ClusterBootstrap', cluster, request: { cluster: 'etcd' }, calls: 10 };
-const recovery: Scenario = { machine: 'RecoverCluster', cluster, request: {}, calls: 14 };
+const recovery: Scenario = { machine: 'RecoverCluster', cluster, request: {}, hasDryRun: true, calls: 14 };
 const restoreTest: Scenario = { machine: 'TestRestore', cluster, request: {}, calls: 2 };
 const comparing = { ...restoreTest, cluster: { ...cluster, settings: { ...settings, compareDataSeconds: 10 } } };
 
@@ -65,11 +62,12 @@ const operations = {
   'RotateInstances/2.3': { ...rotation, cluster: { ...cluster, etcd: '2.3.8' } },
   MigrateToTls: {
     ...{ machine: 'MigrateToTls', cluster, request: { to: 'tls' }, actions: ['abandon'], calls: 38, starts: 6 },
-    detours: abandoned('Choose the next member'),
+    ...{ hasDryRun: true, detours: abandoned('Choose the next member') },
     reached: (members) => members.every(({ transport }) => transport === 'tls'),
   },
   RotateCertificateAuthority: {
     machine: 'RotateCertificateAuthority',
+    hasDryRun: true,
     cluster: { ...cluster, settings: { ...settings, tls: true } },
     redeployed: { ...cluster, settings: { ...settings, tls: true, certificateAuthorityGeneration: 2 } },
     ...{ request: { sign: 'now', drop: 'now' }, actions: ['rollBack', 'abandon'], calls: 50, starts: 6 },

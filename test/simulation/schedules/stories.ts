@@ -124,7 +124,8 @@ export const creationFails: Story = async ({ scene, client }) => {
     await localAws.destroyStack(stack);
     scene.watch.say('FAULT', 'other instances use up the quota during the next deployment');
     const failing = { importExisting: true, bucketReady: async () => account.change({ vCpus: 1 }) };
-    if (await localAws.deploy(prepared.assembly, failing).catch(() => null)) throw new Error('it had to fail');
+    const failure = await localAws.deploy(prepared.assembly, failing).then(() => 'no failure', String);
+    if (!/vCPU/.test(failure)) throw new Error(`the deployment had to fail for the quota: ${failure}`);
     account.change({ vCpus: 64 });
     Object.assign(outputs, await deployCluster(localAws, prepared, { importExisting: true }));
   });
