@@ -1,4 +1,5 @@
 /** The resident agent: reads the identity of its instance, supervises etcd, answers commands and runs the duties. */
+
 import { rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -27,6 +28,8 @@ import { keepMember } from './duties/member.ts';
 import { createMemberNotes } from './duties/memberNotes.ts';
 import { createMembershipTurns } from './duties/membershipTurns.ts';
 import { judge, type Observation, observe } from './duties/observe.ts';
+import { createOldAccess } from './duties/oldAccess.ts';
+import { withOldNames } from './duties/oldNames.ts';
 import { createOtherMembers } from './duties/otherMembers.ts';
 import { createReports } from './duties/reports.ts';
 import { shareObservations } from './duties/shareObservations.ts';
@@ -90,7 +93,8 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
   const turns = createMembershipTurns(record, identity.instanceId, { ...systemClock, epochMs: aws.nowMs });
   const disk = createDisk(layout);
   const certificates = createCertificates({ ...identity, folder: layout.tls, aws, log });
-  const transport = createTransport({ ...identity, certificates, disk, record, state: layout.state, log });
+  const oldAccess = createOldAccess(aws, record);
+  const transport = createTransport({ ...identity, certificates, disk, record, oldAccess, state: layout.state, log });
   const readClusterView = createClusterView({ identity, record, instancesIn, turns, transport: transport.ofClients });
   const others = createOtherMembers({ identity, record, instancesIn, clock: systemClock });
   const tuning = createTuning({ identity, layout, record, readClusterView, reports, log, versionOf });
@@ -144,7 +148,8 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
     const reason = [`etcd exits repeatedly: ${supervisor.supervision.lastExit}`, guard.plan ?? []].flat().join('; ');
     return { phase: 'crashLooping' as const, reason };
   };
-  const dns = createDns({ aws, cluster: identity.cluster, log, audit: record.audit });
+  const ofDns = { aws, cluster: identity.cluster, log, audit: record.audit, reports };
+  const dns = withOldNames(createDns(ofDns), ofDns);
   const access = upgradeAccess(identity, dns, aws);
   const backups = createBackups({
     identity,
@@ -217,6 +222,7 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
       withDataMs: (timeoutMs) => stepTimeoutMs(timeoutMs, dataSize(layout.dataDir)),
     },
     upgrade,
+    adoption: { aws, dns, record, transport, oldAccess },
     tuning,
   });
   const socket = await listenOnSocket(layout.run, async (line) => JSON.stringify(await commands.receive(line)));
@@ -283,7 +289,7 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
       works: () => phase.phase !== 'starting' && (currentPhase().phase !== 'running' || supervisor.pid !== null),
     }),
   });
-  await keepMember({ ...shared, releases, tuning, transport, restore: restoreByChild }, supervisor);
+  await keepMember({ ...shared, releases, tuning, transport, restore: restoreByChild, nowMs: aws.nowMs }, supervisor);
 }
 
 async function identityOf(metadata: Metadata, onFailure: (reason: string) => void): Promise<Identity> {

@@ -4,12 +4,14 @@
  * task token.
  */
 import type { FaultName } from '#etcd/faults.ts';
+import type { AdoptionCommands } from './protocol/adoption.ts';
 import type { Description, LedgerEntry } from './protocol/description.ts';
 import type { RecoveryCommands } from './protocol/recovery.ts';
 import type { RegionCommands } from './protocol/regions.ts';
 import type { SecurityCommands } from './protocol/security.ts';
 import type { UpgradeCommands } from './protocol/upgrade.ts';
 
+export type * from './protocol/adoption.ts';
 export type * from './protocol/description.ts';
 export type * from './protocol/recovery.ts';
 export type * from './protocol/regions.ts';
@@ -17,7 +19,12 @@ export type * from './protocol/security.ts';
 export type * from './protocol/upgrade.ts';
 
 /** The commands of an agent: name -> input and result. */
-export interface Commands extends UpgradeCommands, SecurityCommands, RegionCommands, RecoveryCommands {
+export interface Commands
+  extends UpgradeCommands,
+    SecurityCommands,
+    RegionCommands,
+    RecoveryCommands,
+    AdoptionCommands {
   /** Returns the state of this member, and with `commandId` the ledger entry of that command. */
   describe: { input: { readonly commandId?: string }; result: Description };
   /**

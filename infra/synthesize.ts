@@ -41,7 +41,11 @@ function createStacks(app: App, settings: Settings, bundles: Bundles): void {
   const env = environmentOf((regions ?? [home]).some(({ vpcId }) => vpcId !== undefined));
   if (regions === undefined) {
     const { volumeKeyArn } = home;
-    refuseOtherRegion(process.env.CDK_DEFAULT_REGION, { volumeKeyArn, alarmTopicArn: settings.alarmTopicArn });
+    refuseOtherRegion(process.env.CDK_DEFAULT_REGION, {
+      volumeKeyArn,
+      alarmTopicArn: settings.alarmTopicArn,
+      'adopt.secretArn': settings.adopt?.secretArn,
+    });
     createCopyStack(app, settings, new ClusterStack(app, stackNames.home(cluster), { ...shared, env }));
     return;
   }

@@ -2,6 +2,7 @@
  * Every task of the state machines, with its input, output and permissions. Each operation has one Lambda function that
  * runs its tasks. `tasks/OPERATION/index.ts` maps task names to handlers.
  */
+import { type AdoptionTasks, adoptionTasks } from './adoption/tasks.ts';
 import { type BootstrapTasks, bootstrapTasks } from './bootstrap/tasks.ts';
 import type { SignerTasks } from './certificates/tasks.ts';
 import { type RecoveryTasks, recoveryTasks } from './recovery/tasks.ts';
@@ -12,6 +13,7 @@ import { type SharedTasks, sharedTasks } from './shared/tasks.ts';
 import { type TlsTasks, tlsTasks } from './tls/tasks.ts';
 import { type UpgradeTasks, upgradeTasks } from './upgrade/tasks.ts';
 
+export type * from './adoption/tasks.ts';
 export type * from './bootstrap/tasks.ts';
 export type * from './certificates/tasks.ts';
 export type * from './recovery/tasks.ts';
@@ -24,7 +26,8 @@ export type * from './upgrade/tasks.ts';
 
 /** Input and output of each task. In a workflow, the values of the input may be JSONPaths. */
 export interface Tasks
-  extends BootstrapTasks,
+  extends AdoptionTasks,
+    BootstrapTasks,
     SharedTasks,
     RecoveryTasks,
     RegionTasks,
@@ -56,6 +59,7 @@ export const operations = {
   rotation: { ...rotationTasks, ...underLock },
   tls: { ...tlsTasks, ...underLock },
   recovery: { ...recoveryTasks, ...underLock, restoreGroup },
+  adoption: { ...adoptionTasks, ...underLock, storeRelease },
   regions: { ...regionTasks, ...underLock, awaitNewMember, awaitNewMemberHealth, awaitMemberGone },
 } as const satisfies Readonly<Record<string, Readonly<Partial<Record<TaskName, readonly Permission[]>>>>>;
 

@@ -34,6 +34,7 @@ const notFast: readonly string[] = [
 
 /** Clusters that `npm test` starts: one typical run for each operation. */
 const journeys = [
+  'adopt',
   'bootstrap',
   'firstDeployment',
   'migrateToTls',

@@ -40,6 +40,8 @@ const common = {
   fencingToken: v.optional(fencingToken),
 };
 
+const adoptionStep = { round: positive(1_000), timeoutMs };
+
 const inputs: Readonly<Record<CommandName, v.ObjectEntries>> = {
   describe: { commandId: v.optional(id) },
   awaitHealthy: { members: memberNames, etcdVersion: v.nullable(release), timeoutMs },
@@ -69,6 +71,14 @@ const inputs: Readonly<Record<CommandName, v.ObjectEntries>> = {
   awaitTiming: { timing, timeoutMs },
   storeMemberData: { timeoutMs },
   putKeys: { object: v.pipe(v.string('text'), v.regex(/^data\/[\w./-]{1,300}$/, 'a key that begins with data/')) },
+  surveyOldCluster: {},
+  holdOldCluster: adoptionStep,
+  awaitNewVoter: adoptionStep,
+  takeLeadership: adoptionStep,
+  switchOldNames: adoptionStep,
+  observeOldMembers: { seconds: positive(3_600), timeoutMs },
+  removeAdoptionMember: adoptionStep,
+  releaseOldCluster: adoptionStep,
 };
 
 /** These commands change a member, so the operation has to prove that it holds the lock. */
@@ -77,6 +87,11 @@ const needLock: readonly string[] = [
   'reconfigureMember',
   'deleteV2Keys',
   'storeMemberData',
+  'holdOldCluster',
+  'takeLeadership',
+  'switchOldNames',
+  'removeAdoptionMember',
+  'releaseOldCluster',
 ] satisfies CommandName[];
 
 const names = Object.keys(inputs);

@@ -1,4 +1,5 @@
 /** Receives commands, runs each of them once, and delivers its outcome. */
+
 import { join } from 'node:path';
 import { Fault } from '#etcd/faults.ts';
 import type { TaskTokens } from '../clients/aws/taskToken.ts';
@@ -6,6 +7,15 @@ import type { Tuning } from '../duties/tuning.ts';
 import { readIfThere, writeDurably } from '../host/files.ts';
 import type { Log } from '../host/log.ts';
 import type { CommandEnvelope, CommandName, CommandReply, Commands, Description, Outcome } from '../protocol.ts';
+import {
+  awaitNewVoter,
+  holdOldCluster,
+  releaseOldCluster,
+  removeAdoptionMember,
+  switchOldNames,
+  takeLeadership,
+} from './adoption.ts';
+import type { AdoptionParts } from './adoptionContext.ts';
 import { type AwaitHealthyContext, awaitHealthy } from './awaitHealthy.ts';
 import { awaitMemberGone, awaitNewMember } from './awaitMembership.ts';
 import { awaitTiming } from './awaitTiming.ts';
@@ -17,10 +27,12 @@ import { parseEnvelope } from './envelope.ts';
 import { installRelease } from './installRelease.ts';
 import { openLedger, type StoredCommand, undelivered } from './ledger.ts';
 import { measureRoundTrips } from './measureRoundTrips.ts';
+import { observeOldMembers } from './observeOldMembers.ts';
 import { putKeys } from './putKeys.ts';
 import { reconfigureMember } from './reconfigureMember.ts';
 import { storeMemberData } from './storeMemberData.ts';
 import { survey } from './survey.ts';
+import { surveyOldCluster } from './surveyOldCluster.ts';
 import { upgradeMember } from './upgradeMember.ts';
 import { checkV2Store, deleteV2Keys } from './v2Store.ts';
 
@@ -32,6 +44,7 @@ export interface CommandsOptions {
   readonly current: () => Promise<Description>;
   readonly health: Omit<AwaitHealthyContext, 'receivedAtMs'>;
   readonly upgrade: Omit<CommandContext, 'receivedAtMs' | 'isSuperseded' | 'fencingToken'>;
+  readonly adoption: AdoptionParts;
   readonly tuning: Pick<Tuning, 'current' | 'isPending'>;
 }
 
@@ -98,6 +111,7 @@ export function createCommands(options: CommandsOptions): CommandReceiver {
     const { command, input, fencingToken = 0 } = envelope;
     const isSuperseded = () => newestToken(state) > fencingToken;
     const upgrade: CommandContext = { ...options.upgrade, receivedAtMs, fencingToken, isSuperseded };
+    const adoption = { ...upgrade, ...options.adoption };
     const verbs: Verbs = {
       describe: (asked) => describe(asked, options.current, ledger),
       awaitHealthy: (asked) => awaitHealthy(asked, { ...options.health, receivedAtMs }),
@@ -114,6 +128,14 @@ export function createCommands(options: CommandsOptions): CommandReceiver {
       takeRaftSnapshot: (asked) => takeRaftSnapshot(asked, upgrade),
       storeMemberData: (asked) => storeMemberData(asked, upgrade),
       putKeys: (asked) => putKeys(asked, upgrade),
+      surveyOldCluster: () => surveyOldCluster(adoption),
+      holdOldCluster: (asked) => holdOldCluster(asked, adoption),
+      awaitNewVoter: (asked) => awaitNewVoter(asked, adoption),
+      takeLeadership: (asked) => takeLeadership(asked, adoption),
+      switchOldNames: (asked) => switchOldNames(asked, adoption),
+      observeOldMembers: (asked) => observeOldMembers(asked, adoption),
+      removeAdoptionMember: (asked) => removeAdoptionMember(asked, adoption),
+      releaseOldCluster: (asked) => releaseOldCluster(asked, adoption),
       measureRoundTrips: (asked) => measureRoundTrips(asked, upgrade),
       awaitTiming: (asked) =>
         awaitTiming(asked, { ...upgrade, withDataMs: options.health.withDataMs, tuning: options.tuning }),

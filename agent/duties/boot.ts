@@ -1,4 +1,5 @@
 /** Decides after a boot whether this instance starts its member, joins, or waits. */
+
 import { existsSync } from 'node:fs';
 import { type MemberSpec, serving } from '#etcd/arguments.ts';
 import { bootDecision } from '#etcd/bootstrap.ts';
@@ -7,6 +8,7 @@ import type { BootstrapRecord } from '#etcd/record.ts';
 import { systemClock } from '../host/clock.ts';
 import { commandOf, type EtcdCommand } from '../host/etcdProcess.ts';
 import type { Releases } from '../host/releases.ts';
+import { createAdoptionWait } from './adoption.ts';
 import { storedDataFile } from './goDormant.ts';
 import { type JoinOptions, join } from './join.ts';
 import { createResumption, type ResumeOptions, type Resumption } from './resume.ts';
@@ -15,7 +17,10 @@ import type { Transport } from './transport.ts';
 
 export interface BootOptions extends Omit<JoinOptions, 'install' | 'transport' | 'files'>, ResumeOptions {
   readonly releases: Releases;
-  readonly transport: Pick<Transport, 'secure' | 'secureWithNewCertificates' | 'ofNewMembers' | 'files' | 'present'>;
+  readonly transport: Pick<
+    Transport,
+    'secure' | 'secureWithNewCertificates' | 'ofNewMembers' | 'files' | 'present' | 'trustOldCluster'
+  >;
 }
 
 const firstPollMs = 200;
@@ -37,10 +42,11 @@ export function versionOf({ binary }: EtcdCommand): string {
 async function memberToRun(options: BootOptions): Promise<MemberSpec> {
   const { identity, disk, log, enter, clock = systemClock } = options;
   const resumption = createResumption(options);
+  const awaitsAdoption = createAdoptionWait(options);
   let logged = '';
   for (let pollMs = firstPollMs; ; pollMs = Math.min(pollMs * 1.5, longestPollMs)) {
     try {
-      const { spec, phase, reason } = await decideStart(options, resumption);
+      const { spec, phase, reason } = await decideStart(options, resumption, awaitsAdoption);
       if (spec !== null) return spec;
       enter(phase, reason);
       if (reason !== logged)
@@ -61,7 +67,11 @@ interface StartState {
   readonly reason: string;
 }
 
-async function decideStart(options: BootOptions, resumption: Resumption): Promise<StartState> {
+async function decideStart(
+  options: BootOptions,
+  resumption: Resumption,
+  awaitsAdoption: ReturnType<typeof createAdoptionWait>,
+): Promise<StartState> {
   const { identity, disk, record, log } = options;
   // The cluster may already run from the stored data. A second member with this identity would serve a diverged
   // history.
@@ -82,6 +92,8 @@ async function decideStart(options: BootOptions, resumption: Resumption): Promis
     return starting(saved, 'the disk holds a member');
   }
   const bootstrap = await record.readBootstrap();
+  const waiting = bootstrap === null || bootstrap.adopted ? await awaitsAdoption(bootstrap !== null) : null;
+  if (waiting !== null) return { spec: null, phase: 'awaitingAdoption', reason: waiting };
   const started = await record.readStarted(identity.instanceId);
   const { action, reason } = bootDecision({
     instanceId: identity.instanceId,
@@ -102,13 +114,12 @@ async function decideStart(options: BootOptions, resumption: Resumption): Promis
   };
   if (action === 'awaitJoin') {
     const install = (version: string) => ensureInstalled(options, version);
-    const { clusterToken, etcdVersion: firstVersion } = bootstrap;
     // Without retries, so that another instance can take over.
     const resumed = await resumption.step({
       prepareTransport,
       files,
-      clusterToken,
-      firstVersion,
+      clusterToken: bootstrap.clusterToken,
+      origin: bootstrap,
       install: options.releases.install,
     });
     if (resumed !== null)

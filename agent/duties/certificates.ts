@@ -6,6 +6,7 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync, hash, X509Certificate } from 'node:crypto';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import type { TlsFiles } from '#etcd/arguments.ts';
 import {
   type CertificateAnswer,
@@ -25,24 +26,37 @@ import type { TlsIdentity } from '../clients/http.ts';
 import { readIfThere, writeDurably } from '../host/files.ts';
 import type { Log } from '../host/log.ts';
 
+/** What connects the members with those of an adopted cluster. Both are PEM, or empty. */
+export interface OldTrust {
+  /** The old CA, which is trusted too. */
+  readonly authorities: string;
+  /** This cluster's CA, signed by the old one. It follows each certificate, so that the old cluster accepts it. */
+  readonly chain: string;
+}
+
+/** Precedes the part of `OldTrust` in a file. PEM parsers skip text between two blocks (RFC 7468, section 2). */
+const oldMark = '\n# adopted cluster\n';
+const withOld = (own: string, old: string) => (old === '' ? own : `${own}${oldMark}${old}\n`);
+
 export interface Certificates {
   /**
    * Renews all certificates if one is missing or past half of its lifetime, or if they are for another domain. If the
    * signer does not answer, certificates that are still valid are sufficient.
    *
    * @param domain of the cluster, which changes with its hosted zone. Absent: unknown
+   * @param old absent: as on disk
    * @returns whether there are new ones
    * @throws Error if none is valid and the signer returns none
    */
-  ensure(domain?: string): Promise<boolean>;
+  ensure(domain?: string, old?: OldTrust): Promise<boolean>;
   /** Requests new certificates, even if the existing ones are new. @throws Error if the signer returns none */
   renew(): Promise<void>;
   /** The files that etcd is started with. */
   readonly files: TlsFiles;
   /** Paths of the keys that etcd reads. */
   readonly etcdKeys: readonly string[];
-  /** The agent's identity as a client of etcd. @throws Error before `ensure` has succeeded */
-  identity(): TlsIdentity;
+  /** The agent's identity as a client of etcd, or that of its peer. @throws Error before `ensure` has succeeded */
+  identity(use?: 'client' | 'peer'): TlsIdentity;
   /** When the first certificate expires, epoch milliseconds; null if one is missing. */
   endsAtMs(): number | null;
   /** Reports certificates that were not renewed in time, with the cause. */
@@ -73,6 +87,11 @@ export function createCertificates(options: CertificatesOptions): Certificates {
   const certificateOf = (use: CertificateUse) => join(folder, `${use}.crt`);
   const trusted = join(folder, 'trusted.crt');
   const pair = (use: CertificateUse) => ({ certificate: certificateOf(use), key: keyOf(use) });
+
+  const partsOf = (file: string) => (readIfThere(file) ?? '').split(oldMark);
+  const oldIn = (file: string) => partsOf(file)[1]?.trim() ?? '';
+  const oldOnDisk = (): OldTrust => ({ authorities: oldIn(trusted), chain: oldIn(certificateOf('client')) });
+  let wantedOld: OldTrust | undefined;
 
   function keyFor(use: CertificateUse): string {
     const known = readIfThere(keyOf(use));
@@ -123,13 +142,14 @@ export function createCertificates(options: CertificatesOptions): Certificates {
   async function replace(): Promise<void> {
     mkdirSync(folder, { recursive: true, mode: 0o755 });
     const { certificates, trusted: authorities } = await requestCertificates();
+    const old = wantedOld ?? oldOnDisk();
     // The trusted authorities come first: a certificate of a new authority must not be served before other members
     // trust it.
-    writeDurably(trusted, authorities.join(''), 0o644);
+    writeDurably(trusted, withOld(authorities.join(''), old.authorities), 0o644);
     for (const use of certificateUses) {
       const issued = certificates[use];
       if (issued === undefined) throw new Error(`the certificate signer returned no certificate for ${use}`);
-      writeDurably(certificateOf(use), issued.certificate, 0o644);
+      writeDurably(certificateOf(use), withOld(issued.certificate, old.chain), 0o644);
       log('certificate', { use, serial: issued.serial, notAfter: issued.notAfter });
     }
   }
@@ -143,6 +163,7 @@ export function createCertificates(options: CertificatesOptions): Certificates {
     const validities = certificates.map(validityOf);
     if (validities.some(({ notAfterMs }) => nowMs >= notAfterMs)) return 'ended';
     if (domain !== undefined && server.checkHost(domain) === undefined) return 'due';
+    if (wantedOld !== undefined && !isDeepStrictEqual(wantedOld, oldOnDisk())) return 'due';
     return validities.some((validity) => isRenewalDue(validity, nowMs)) ? 'due' : 'fresh';
   }
 
@@ -155,7 +176,8 @@ export function createCertificates(options: CertificatesOptions): Certificates {
   return {
     files: { server: pair('server'), peer: pair('peer'), trusted },
     etcdKeys: [keyOf('server'), keyOf('peer')],
-    async ensure(domain) {
+    async ensure(domain, old) {
+      wantedOld = old ?? wantedOld;
       const before = state(domain);
       if (before === 'fresh') return false;
       if (before === 'foreign') {
@@ -173,7 +195,7 @@ export function createCertificates(options: CertificatesOptions): Certificates {
     },
     renew,
     onDisk() {
-      const authorities = authoritiesIn(readIfThere(trusted));
+      const [authorities = [], old = []] = partsOf(trusted).map(authoritiesIn);
       const own = allStored();
       if (own === null || authorities.length === 0) return null;
       const issuers = own.map((one) => authorities.find((authority) => one.verify(authority.publicKey)));
@@ -182,6 +204,7 @@ export function createCertificates(options: CertificatesOptions): Certificates {
         trusted: authorities.map(fingerprintOf).sort(),
         issuer: issuer !== undefined && issuers.every((other) => other === issuer) ? fingerprintOf(issuer) : '',
         serials: own.map(({ serialNumber }) => serialNumber),
+        ...(old.length > 0 && { trustedOld: old.map(fingerprintOf).sort() }),
       };
     },
     endsAtMs: () => firstToEnd()?.notAfterMs ?? null,
@@ -195,10 +218,10 @@ export function createCertificates(options: CertificatesOptions): Certificates {
       if (certificate === null) throw new Error('this instance has no server certificate yet');
       return certificate.serialNumber;
     },
-    identity() {
-      const [certificate, key, authorities] = [certificateOf('client'), keyOf('client'), trusted].map(readIfThere);
+    identity(use = 'client') {
+      const [certificate, key, authorities] = [certificateOf(use), keyOf(use), trusted].map(readIfThere);
       if (certificate == null || key == null || authorities == null)
-        throw new Error('this instance has no client certificate yet');
+        throw new Error(`this instance has no ${use} certificate yet`);
       return { certificate, key, authorities };
     },
   };

@@ -1,4 +1,5 @@
 /** Derives the DNS records from the view of the cluster. */
+import { writesOldNames } from '#etcd/adoption.ts';
 import { dnsMembers } from '#etcd/dns/dnsRecords.ts';
 import { securePort } from '#etcd/transport.ts';
 import type { Log } from '../host/log.ts';
@@ -17,10 +18,10 @@ export function reconcileDns(dns: Dns, seen: ClusterState, exceptions: Exception
   return dns.reconcile(dnsFacts(seen, exceptions));
 }
 
-function dnsFacts(seen: ClusterState, { leaving = '', drained }: Exceptions): ReconcileFacts {
-  const { settings, members, instances: known, regions, version, transport } = seen;
+export function dnsFacts(seen: ClusterState, { leaving = '', drained }: Exceptions = {}): ReconcileFacts {
+  const { settings, members, instances: known, regions, version, transport, adoption } = seen;
   const addressOf = (name: string) => known.find(({ instanceId }) => instanceId === name)?.address;
-  const { hostedZone, recordTtlSeconds } = settings;
+  const { hostedZone, recordTtlSeconds, legacyNames } = settings;
   const instances = regions.flatMap(({ group }) => group?.instances ?? []);
   const terminating = instances.filter(({ lifecycleState }) => lifecycleState.startsWith('Terminating'));
   const going = new Set(terminating.map(({ instanceId }) => instanceId));
@@ -31,7 +32,8 @@ function dnsFacts(seen: ClusterState, { leaving = '', drained }: Exceptions): Re
   return {
     ...zone,
     transport,
-    securePort: securePort(version, transport),
+    securePort: securePort(version, transport, legacyNames !== undefined),
+    ...(legacyNames && adoption && writesOldNames(adoption) && { oldNames: { ...legacyNames, adoption } }),
     members: dnsMembers(advertised, going, new Set([leaving]), addressOf),
     regions: regions.map(({ region }) => region),
   };

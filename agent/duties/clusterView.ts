@@ -1,5 +1,7 @@
 /** Reads the state of the cluster: the groups of all regions, the instances, and the members. */
+
 import { clientAddressesOf, isAt } from '#etcd/addresses.ts';
+import { type AdoptionRecord, hasReached } from '#etcd/adoption.ts';
 import type { ClusterSettings } from '#etcd/clusterSettings.ts';
 import type { KnownMember } from '#etcd/knownMembers.ts';
 import { memberViewOf, type OddView } from '#etcd/memberViews.ts';
@@ -41,6 +43,8 @@ export interface ClusterState {
   readonly sinceChangeMs: number;
   /** Foreign voters in the record. */
   readonly outside: OutsideMembers | null;
+  /** Absent or null: there is none, or its settings were removed. */
+  readonly adoption?: AdoptionRecord | null;
   /** How clients connect to the members. */
   readonly transport: Transport;
   /** Ids of the voters of the last comparison in which all held the same data; absent: unknown. */
@@ -111,11 +115,12 @@ export function createClusterView(options: ClusterViewOptions): () => Promise<Cl
   async function readClusterView(): Promise<ClusterView> {
     const settings = await record.readSettings();
     if (settings === null) return unknown('the deployment has not written the settings of this cluster yet');
-    const [regions, { sinceChangeMs, newMember, outside, drained }, relieved, data] = await Promise.all([
+    const [regions, { sinceChangeMs, newMember, outside, drained }, relieved, data, adoption] = await Promise.all([
       viewRegions(settings),
       turns.state(),
       record.relievedMembers(),
       record.readData(),
+      settings.adopt || settings.legacyNames ? record.readAdoption() : null,
     ]);
     const group = regions.find(({ region }) => region === identity.region)?.group;
     if (group == null) return unknown(`Auto Scaling of ${identity.region} has no group ${settings.groupName}`);
@@ -123,7 +128,8 @@ export function createClusterView(options: ClusterViewOptions): () => Promise<Cl
     const addresses = known.filter(({ state, address }) => state === 'running' && address !== '');
     const found = await queryAll(addresses.map(({ address }) => address));
     // After capacity 0, the cluster may continue with foreign members only.
-    const answers = outside == null || found.some(({ healthy }) => healthy) ? found : await queryOutside(outside);
+    const others = oldMembersOf(adoption) ?? outside;
+    const answers = others == null || found.some(({ healthy }) => healthy) ? found : await queryOutside(others);
     const isOwn = ({ address }: Peer) => addresses.some((one) => one.address === address);
     const views = answers
       .filter(({ healthy }) => healthy)
@@ -134,13 +140,13 @@ export function createClusterView(options: ClusterViewOptions): () => Promise<Cl
     );
     if (decision === null) {
       const wanted = wantedInAll(regions);
-      const others = known.filter((one) => one.instanceId !== identity.instanceId && !hasEnded(one));
+      const remaining = known.filter((one) => one.instanceId !== identity.instanceId && !hasEnded(one));
       return {
         ...unknown('no member answers a linearizable read'),
         leaderless: confirmations.confirmed('no leader', !answers.some(followsLeader), leaderlessMs),
         alone: addresses.length === 1 && wanted === 1,
         unwanted: wanted === 0,
-        last: others.length === 0,
+        last: remaining.length === 0,
       };
     }
     confirmations.confirmed('no leader', false);
@@ -195,6 +201,7 @@ export function createClusterView(options: ClusterViewOptions): () => Promise<Cl
         odd,
         sinceChangeMs,
         outside,
+        ...(adoption && { adoption }),
         transport: transport(),
         agreedVoters: data?.agreedVoters ?? [],
         drained,
@@ -214,7 +221,7 @@ export function createClusterView(options: ClusterViewOptions): () => Promise<Cl
   }
 
   /** Another cluster may have the address by now. */
-  async function queryOutside({ clusterId, addresses }: OutsideMembers): Promise<readonly Peer[]> {
+  async function queryOutside({ clusterId, addresses }: Omit<OutsideMembers, 'names'>): Promise<readonly Peer[]> {
     return (await queryAll(addresses)).filter(({ list }) => list.clusterId === clusterId);
   }
 
@@ -225,6 +232,12 @@ export function createClusterView(options: ClusterViewOptions): () => Promise<Cl
       return unknown((error as Error).message);
     }
   };
+}
+
+/** Once old members have been removed, their instances can form an empty cluster with the same id. */
+function oldMembersOf(adoption: AdoptionRecord | null): Omit<OutsideMembers, 'names'> | null {
+  if (adoption === null || hasReached(adoption, 'removing')) return null;
+  return { clusterId: adoption.old.clusterId, addresses: adoption.old.members.map(({ address }) => address) };
 }
 
 /** Before 3.4, etcd also reports the leader that it has lost. */

@@ -1,10 +1,11 @@
 /** Compares the data of all voters at one revision. */
-import { isAt } from '#etcd/addresses.ts';
+
 import type { AgreedData } from '#etcd/archive.ts';
 import { type DataVerdict, dataVerdict, type HashedMember, notComparable } from '#etcd/memberData.ts';
 import { createEtcdClient } from '../clients/etcd/etcdClient.ts';
 import { hashAt } from '../clients/etcd/etcdHash.ts';
 import type { ClusterState, ClusterView } from './clusterView.ts';
+import { peerOf } from './peers.ts';
 
 export interface DataComparison {
   readonly result: DataVerdict;
@@ -27,7 +28,7 @@ const hashTimeoutMs = 120_000;
 export const compareData: CompareData = async ({ members, peers, agreedVoters }) => {
   const voters = members
     .filter(({ isLearner }) => !isLearner)
-    .map(({ id, peerUrls }) => ({ memberId: id, peer: peers.find(({ address }) => isAt(peerUrls, address)) }));
+    .map(({ id, peerUrls }) => ({ memberId: id, peer: peerOf(peers, { peerUrls }) }));
   const [only, ...others] = voters;
   if (only !== undefined && others.length === 0)
     return {

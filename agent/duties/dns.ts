@@ -3,6 +3,7 @@
  * changes and leaves records of others alone. The leader's agent runs it every few seconds while no operation holds the
  * lock.
  */
+import type { AdoptionRecord, LegacyNames } from '#etcd/adoption.ts';
 import { type Batch, isOfSeveralByLatency } from '#etcd/dns/dnsBatches.ts';
 import { type DnsDecision, dnsDecision } from '#etcd/dns/dnsChanges.ts';
 import {
@@ -33,6 +34,8 @@ export interface DnsOptions {
 export type ReconcileFacts = Omit<DnsFacts, 'cluster'> & {
   /** Id of the hosted zone, which distinguishes private and public zones with the same name. */
   readonly zoneId: string;
+  /** Absent: the agents do not change the names of an adopted cluster (oldNames.ts). */
+  readonly oldNames?: LegacyNames & { readonly adoption: AdoptionRecord };
 };
 
 export interface DnsState {

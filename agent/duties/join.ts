@@ -1,5 +1,7 @@
 /** Registers this instance, whose disk is empty, as a new member of a running cluster. */
+
 import { isAt, peerUrl } from '#etcd/addresses.ts';
+import { hasReached, isUnderWay } from '#etcd/adoption.ts';
 import { keptPort, type MemberSpec, serving, startedAs, type TlsFiles } from '#etcd/arguments.ts';
 import { isDormant } from '#etcd/dormant.ts';
 import { type JoinDecision, joinDecision } from '#etcd/joining.ts';
@@ -17,6 +19,7 @@ import type { ClusterState } from './clusterView.ts';
 import { etcdOverHttp } from './etcdAccess.ts';
 import { type SecondMember, secondMember } from './joinSecond.ts';
 import type { TurnInHand } from './membershipTurns.ts';
+import { oldLeaderReason } from './oldLockKeys.ts';
 import { changesThrough } from './peers.ts';
 import { databaseBytes, takenBy } from './room.ts';
 
@@ -26,6 +29,8 @@ export interface JoinOptions extends Omit<AgentParts, 'instances' | 'observe' | 
   /** The transport of the new member. */
   readonly transport: Transport;
   readonly files: TlsFiles;
+  /** Epoch milliseconds by AWS's clock. Default: this machine's clock. */
+  readonly nowMs?: () => number;
 }
 
 const pauseMs = 500;
@@ -85,8 +90,14 @@ async function nextStep(
   const { seen } = first;
   const decision = decide(options, seen, restarted);
   if (decision.action === 'wait') return waits(decision.reason);
+  if (decision.action !== 'start' && isClosed(seen)) return 'outdated';
   const lack = decision.action === 'add' ? await lackOfRoom(options, seen) : null;
   if (lack !== null) return waits(lack);
+  const unprotected =
+    decision.action === 'add'
+      ? await oldLeaderReason(seen, options.identity.cluster, (options.nowMs ?? Date.now)())
+      : null;
+  if (unprotected !== null) return waits(unprotected);
   const joinAs = lock?.holder === undefined ? undefined : lock.joinAs;
   const version = joinAs?.version ?? seen.version;
   await install(version);
@@ -97,6 +108,11 @@ async function nextStep(
   const notes = decision.action === 'add' ? { newMember } : {};
   const taken = await turns.take(purpose, (turn) => change(options, decision, restarted, turn), notes);
   return waits(taken.busy ?? taken.result);
+}
+
+/** Returns whether an adoption is being rolled back, or does not let instances join yet. */
+function isClosed({ adoption }: ClusterState): boolean {
+  return adoption != null && !hasReached(adoption, 'joining');
 }
 
 /** Clients of the v2 API can use any member. @throws Error if a healthy member does not answer */
@@ -173,6 +189,7 @@ async function change(
   const paused = pauseReason('join', await record.readLock());
   if (paused !== null) return { changed: false, result: paused };
   const { seen } = view;
+  if (isClosed(seen)) return { changed: false, result: 'the adoption is being rolled back' };
   const decision = decide(options, seen, restarted);
   if (decision.action !== expected.action || decision.action === 'wait' || decision.action === 'start')
     return { changed: false, result: decision.reason };
@@ -224,7 +241,8 @@ async function start(options: JoinOptions, seen: ClusterState, as: Start): Promi
   const members = seen.members.flatMap((member) => listedAs(member, identity));
   const spec = await specOf(options, members, as.version);
   disk.register({ ...registration, started: true });
-  return { spec: startedAs(spec, as) };
+  const admitsOldPeers = isUnderWay(seen.adoption) && spec.tls !== undefined;
+  return { spec: startedAs({ ...spec, ...(admitsOldPeers && { admitsOldPeers }) }, as) };
 }
 
 async function startSecond(options: JoinOptions, { members, memberId, version }: SecondMember): Promise<Step> {
@@ -249,7 +267,7 @@ async function specOf(
     clusterToken: bootstrap?.clusterToken ?? identity.cluster,
     clusterState: 'existing',
     ...serving(transport, files),
-    ...(bootstrap !== null && keptPort(bootstrap.etcdVersion)),
+    ...(bootstrap !== null && keptPort(bootstrap)),
   };
 }
 

@@ -2,8 +2,10 @@
  * Publishes metrics of this member once a minute to the log and to CloudWatch. The leader's agent also publishes those
  * of the cluster.
  */
+
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { clientPort } from '#etcd/addresses.ts';
 import {
   type ClusterMetric,
   clusterValues,
@@ -17,6 +19,7 @@ import { wantedAtLeast } from '#etcd/regions.ts';
 import type { Aws } from '../clients/aws/aws.ts';
 import { putLogEvents } from '../clients/aws/logEvents.ts';
 import { createEtcdClient } from '../clients/etcd/etcdClient.ts';
+import { addressesConnectedTo } from '../host/connections.ts';
 import { readJson, writeDurably } from '../host/files.ts';
 import type { Log } from '../host/log.ts';
 import type { Description } from '../protocol.ts';
@@ -29,7 +32,7 @@ export interface MetricsOptions extends Pick<AgentParts, 'identity' | 'layout' |
 }
 
 export interface Metrics {
-  /** Records the current leader. Changes are counted between two records. */
+  /** Records the current leader and the connected hosts. Both are counted between two records. */
   saw(leaderId: string | null): void;
   /**
    * Publishes the member's record and, on the leader, the cluster's. @throws Error if CloudWatch rejected it; the log
@@ -59,8 +62,12 @@ export function createMetrics(options: MetricsOptions): Metrics {
   const starts = countStart(join(layout.state, 'starts.json'), log);
   let leader: string | null = null;
   let leaderChanges = 0;
+  /** Hosts at the client port since the last record; null without the setting `legacyNames`. */
+  let connected: Set<string> | null = null;
 
   function saw(leaderId: string | null): void {
+    if (connected !== null)
+      for (const host of addressesConnectedTo({ address: identity.address, port: clientPort })) connected.add(host);
     if (leaderId === null) return;
     if (leader !== null && leaderId !== leader) leaderChanges++;
     leader = leaderId;
@@ -85,6 +92,21 @@ export function createMetrics(options: MetricsOptions): Metrics {
     leaderChanges = 0;
     starts.markReported(etcd.crashes);
     return values;
+  }
+
+  /** While members serve both transports, DNS sends clients with TLS to another port (`securePort`). */
+  async function plainClients({ transport }: Description, isWanted: boolean): Promise<Values<MemberMetric>> {
+    const hosts = connected;
+    connected = isWanted ? new Set() : null;
+    if (hosts === null) return {};
+    if (transport === 'tls') return { PlainClients: 0 };
+    const { seen } = await readClusterView();
+    if (seen === null) return {};
+    // On one machine, all agents connect from the loopback address.
+    const agents = ['127.0.0.1', ...seen.instances.map(({ address }) => address)];
+    const clients = [...hosts].filter((host) => !agents.includes(host));
+    if (clients.length > 0) log('clients without TLS', { clients });
+    return { PlainClients: clients.length };
   }
 
   async function ofCluster({
@@ -128,11 +150,15 @@ export function createMetrics(options: MetricsOptions): Metrics {
       if (described.phase === 'left') return;
       const atMs = aws.nowMs();
       const { cluster, instanceId } = identity;
-      const records = [metricRecord(ofMember(described), { cluster, member: instanceId, atMs })];
+      const own = ofMember(described);
+      const settings = await record.readSettings().catch((error: Error) => error);
+      const plain = settings instanceof Error ? {} : await plainClients(described, settings?.legacyNames !== undefined);
+      const records = [metricRecord({ ...own, ...plain }, { cluster, member: instanceId, atMs })];
       const values = described.member?.isLeader ? await ofCluster(described) : null;
       if (values !== null) records.push(metricRecord(values, { cluster, member: null, atMs }));
       for (const one of records) log('metrics', one);
-      const logGroup = (await record.readSettings())?.logGroupName;
+      if (settings instanceof Error) throw settings;
+      const logGroup = settings?.logGroupName;
       if (logGroup === undefined) return;
       const events = records.map((one) => ({ atMs, message: JSON.stringify(one) }));
       await putLogEvents(aws, logGroup, instanceId, events);

@@ -1,5 +1,7 @@
 /** Restarts this member to apply settings or certificates that etcd reads only when it starts. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { hasReached } from '#etcd/adoption.ts';
 import { type MemberSpec, startedAs, startOf } from '#etcd/arguments.ts';
 import { canPause, ownMembers } from '#etcd/knownMembers.ts';
 import { moveLeaderFrom, preferredSuccessors } from '#etcd/leadership.ts';
@@ -32,13 +34,16 @@ export async function restartForSettings(tuning: Tuning, options: RestartForSett
   const { record, readClusterView, observe, supervisor, identity, undrain, aws, disk } = options;
   await tuning.refresh();
   // A restart for certificates is possible under the lock of a halted upgrade, which still needs its snapshot count.
-  const usual = () => (options.isStale() ? null : withUsualSnapshots(disk.member()));
+  const isAdopted = disk.member()?.admitsOldPeers && hasReached(await record.readAdoption(), 'adopted');
+  const usual = () => (isAdopted ? withoutOldPeers : withUsualSnapshots)(options.isStale() ? null : disk.member());
   const why = tuning.isPending()
     ? 'a deployment changed its settings'
     : options.isStale()
       ? 'its certificates were renewed, and it reads the change only when it starts'
       : usual() !== null
-        ? 'an abandoned upgrade left it with a small --snapshot-count'
+        ? isAdopted
+          ? 'it still accepts the certificates of the old members'
+          : 'an abandoned upgrade left it with a small --snapshot-count'
         : null;
   if (why === null) return null;
   const readPaused = () => readPauseReason(options.isStale() ? 'serveRenewed' : 'restart', record, aws.nowMs());
@@ -88,6 +93,12 @@ export async function restartForSettings(tuning: Tuning, options: RestartForSett
 function withUsualSnapshots(spec: MemberSpec | null): MemberSpec | null {
   if (spec?.tuning?.snapshotCount === undefined) return null;
   return startedAs(spec, { ...startOf(spec), snapshotCount: 0 });
+}
+
+function withoutOldPeers(spec: MemberSpec | null): MemberSpec | null {
+  if (spec === null) return null;
+  const { admitsOldPeers: _, ...rest } = spec;
+  return rest;
 }
 
 function waits(reason: string): RestartStep {

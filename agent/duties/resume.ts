@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { keptPort, type MemberSpec, peerUrlOf, serving, type TlsFiles } from '#etcd/arguments.ts';
+import { keptPort, type MemberSpec, type Origin, peerUrlOf, serving, type TlsFiles } from '#etcd/arguments.ts';
 import { type DormantClaim, type DormantRecord, isDormant, resumeDecision, type StoredData } from '#etcd/dormant.ts';
 import { exitCause } from '#etcd/exits.ts';
 import { servesV2Api } from '#etcd/minors.ts';
@@ -48,8 +48,7 @@ export interface FirstMember {
   readonly prepareTransport: () => Promise<Transport>;
   readonly files: TlsFiles;
   readonly clusterToken: string;
-  /** Release with which the cluster was created. */
-  readonly firstVersion: string;
+  readonly origin: Origin;
   /** @returns path of the binary */
   readonly install: (version: string) => Promise<string>;
 }
@@ -159,7 +158,7 @@ async function prepare(
     clusterToken: first.clusterToken,
     clusterState: 'existing',
     ...(data.v2Api && { v2Api: true }),
-    ...keptPort(first.firstVersion),
+    ...keptPort(first.origin),
     ...serving(await first.prepareTransport(), first.files),
   };
   const named = { ...spec, members: [{ name: spec.name, peerUrl: peerUrlOf(spec) }] };

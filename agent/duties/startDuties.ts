@@ -1,4 +1,5 @@
 /** Runs the duties of an agent, each at its own interval. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { answersReads } from '#etcd/health.ts';
 import { memberProblems } from '#etcd/memberViews.ts';
@@ -7,6 +8,7 @@ import { etcdUptimeSeconds } from '../clients/etcd/etcdMetrics.ts';
 import { progressOf } from '../clients/etcd/etcdProgress.ts';
 import type { Log } from '../host/log.ts';
 import type { Description, DifferingData, HousekeepingRound } from '../protocol.ts';
+import { watchAdoption } from './adoption.ts';
 import type { AgentParts } from './agentParts.ts';
 import { createArchiver, type LeaderProgress } from './archiver.ts';
 import type { Backups } from './backups.ts';
@@ -94,6 +96,8 @@ export function startDuties(options: DutyOptions): DutyState {
   let foreignMembers: DutyState['foreignMembers'] = [];
   /** From the last round of housekeeping. */
   let known: ClusterState | null = null;
+  /** From the last round of an adoption, if this agent acts for a leader that has none. */
+  let forOldLeader: ClusterState | null = null;
   let dnsState: DnsState | null = null;
   let leaving = false;
   let drained = false;
@@ -184,7 +188,7 @@ export function startDuties(options: DutyOptions): DutyState {
     if (leaving && member?.isLeader) return followWhileLeaving();
     if (!member?.isLeader) {
       known = null;
-      noteMembers(null);
+      noteMembers(forOldLeader);
       space.clearReports();
       round = null;
       dnsState = null;
@@ -210,6 +214,9 @@ export function startDuties(options: DutyOptions): DutyState {
   repeat('leadership', watchLeaderEveryMs, log, async () => {
     const disk = await disks.round();
     await leadership.round({ observation: await observe(), disk, known });
+  });
+  repeat('adoption', housekeepEveryMs, log, async () => {
+    forOldLeader = await watchAdoption({ ...options, nowMs: aws.nowMs });
   });
   const watchLeader = createIdleLeaderWatch(options);
   repeat('idle leader', watchIdleLeaderEveryMs, log, async () => {

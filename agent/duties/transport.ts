@@ -1,5 +1,7 @@
 /** Manages how etcd is reached: by TLS, by plain HTTP, or by both during a migration. */
+
 import { join } from 'node:path';
+import { areSecure } from '#etcd/addresses.ts';
 import { type TlsFiles, transportOf } from '#etcd/arguments.ts';
 import { clusterDomain } from '#etcd/dns/dnsRecords.ts';
 import type { Problem } from '#etcd/problems.ts';
@@ -18,10 +20,12 @@ import {
 import type { ClusterRecord } from '../clients/aws/record.ts';
 import { type Handshake, handshakeWith } from '../clients/etcd/etcdHandshake.ts';
 import { presentToEtcd } from '../clients/etcd/etcdHttp.ts';
+import type { TlsIdentity } from '../clients/http.ts';
 import { readJson, writeDurably } from '../host/files.ts';
 import type { Log } from '../host/log.ts';
 import type { Certificates } from './certificates.ts';
 import type { Disk } from './disk.ts';
+import type { OldAccess } from './oldAccess.ts';
 
 export interface Transport {
   /** Paths of the files that etcd is started with. */
@@ -35,6 +39,13 @@ export interface Transport {
    * none match
    */
   obtain(wanted: WantedCertificates): Promise<void>;
+  /**
+   * Prepares calls to the cluster in the setting `adopt`, with the current content of its secret.
+   * @throws Error if the record, the secret or the certificate signer does not answer
+   */
+  trustOldCluster(): Promise<void>;
+  /** The identity with which etcd connects to other members. @throws Error if there are no certificates */
+  peerIdentity(): TlsIdentity;
   /** Transport of this member, or of the cluster if there is no member yet. */
   own(): Serving;
   /** Applies the current transport to calls of etcd. Must be called after each change. */
@@ -74,6 +85,8 @@ export interface TransportOptions {
   readonly certificates: Certificates;
   readonly disk: Pick<Disk, 'member'>;
   readonly record: Pick<ClusterRecord, 'readTransport' | 'readBootstrap' | 'readSettings'>;
+  /** Absent: no other CA is trusted. */
+  readonly oldAccess?: Pick<OldAccess, 'trust'>;
   readonly address: string;
   /** Folder of the agent's own state. */
   readonly state: string;
@@ -82,7 +95,8 @@ export interface TransportOptions {
 
 const connectTimeoutMs = 2_000;
 
-export function createTransport({ certificates, disk, record, address, state, log }: TransportOptions): Transport {
+export function createTransport(options: TransportOptions): Transport {
+  const { certificates, disk, record, oldAccess, address, state, log } = options;
   const noteFile = join(state, 'started-with-certificates.json');
   let cluster: ClusterTransport | null = null;
   let born: BootstrapRecord | null = null;
@@ -112,7 +126,9 @@ export function createTransport({ certificates, disk, record, address, state, lo
     const item = await record.readTransport();
     // The record is written once, so it is not read again.
     if (item === null) born ??= await record.readBootstrap();
-    cluster = clusterTransport(born, item);
+    // Before an adoption, the agents only connect to the old cluster.
+    const old = item === null && born === null ? (await record.readSettings())?.adopt : undefined;
+    cluster = old && areSecure(old.endpoints) ? { settled: 'tls', moving: false } : clusterTransport(born, item);
     return cluster;
   }
 
@@ -137,13 +153,19 @@ export function createTransport({ certificates, disk, record, address, state, lo
     files: certificates.files,
     secure,
     async secureWithNewCertificates() {
-      if (!(await certificates.ensure()))
+      if (!(await certificates.ensure(undefined, await oldAccess?.trust())))
         await certificates.renew().catch((error: Error) => {
           log('new certificates not requested', { error: error.message }, 'warn');
         });
       present();
       return certificates.files;
     },
+    async trustOldCluster() {
+      if ((await readClusterTransport()).settled === 'tls')
+        await certificates.ensure(undefined, await oldAccess?.trust());
+      present();
+    },
+    peerIdentity: () => certificates.identity('peer'),
     own: () => own() ?? cluster?.settled ?? 'plain',
     present,
     async obtain(wanted) {
@@ -165,7 +187,9 @@ export function createTransport({ certificates, disk, record, address, state, lo
       if (disk.member()?.tls === undefined) return;
       const settings = await record.readSettings().catch(() => null);
       const domain = settings && clusterDomain(settings.cluster, settings.hostedZone.name).replace(/\.$/, '');
-      if (await certificates.ensure(domain ?? undefined)) present();
+      // If the secret cannot be read, the old CA stays trusted.
+      const old = await oldAccess?.trust().catch(() => undefined);
+      if (await certificates.ensure(domain ?? undefined, old)) present();
     },
     async refresh() {
       const before = JSON.stringify(cluster);

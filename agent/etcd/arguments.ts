@@ -2,6 +2,7 @@
 import { initialCluster } from './addresses.ts';
 import { commonNames } from './certificates.ts';
 import { factsOf } from './minors.ts';
+import type { BootstrapRecord } from './record.ts';
 import type { Start, Transport } from './start.ts';
 import { urlsOf } from './transport.ts';
 
@@ -24,8 +25,10 @@ export interface MemberSpec {
   readonly tls?: TlsFiles;
   /** Also serves plain HTTP to clients, and uses it for peers: the cluster is migrating to TLS. */
   readonly alsoPlain?: true;
-  /** The cluster began with 2.x, whose clients may use TLS on `besidePort`. */
+  /** The cluster began with 2.x or was adopted, so clients may use TLS on `besidePort`. */
   readonly keepsBeside?: true;
+  /** Accepts peer certificates with any common name, because the cluster still has old members. */
+  readonly admitsOldPeers?: true;
 }
 
 /** Returns the transport of this member. */
@@ -45,9 +48,12 @@ export function serving(transport: Transport, files: TlsFiles): Pick<MemberSpec,
   return { tls: files, ...(transport === 'both' && { alsoPlain: true }) };
 }
 
-/** Returns the part of a spec that keeps the additional port of 2.x. @param version of an earlier start, X.Y.Z */
-export function keptPort(version: string): Pick<MemberSpec, 'keepsBeside'> {
-  return factsOf(version).tls.onePort ? {} : { keepsBeside: true };
+/** The release of an earlier start, and whether the cluster was adopted. */
+export type Origin = Pick<BootstrapRecord, 'etcdVersion' | 'adopted'>;
+
+/** Returns the part of a spec that keeps the additional port. */
+export function keptPort({ etcdVersion, adopted }: Origin): Pick<MemberSpec, 'keepsBeside'> {
+  return factsOf(etcdVersion).tls.onePort && !adopted ? {} : { keepsBeside: true };
 }
 
 /** Paths of PEM files, readable by etcd. */
@@ -88,7 +94,7 @@ export function etcdArguments(spec: MemberSpec): string[] {
     `--initial-cluster=${initialCluster(spec.members)}`,
     `--initial-cluster-token=${spec.clusterToken}`,
     `--initial-cluster-state=${spec.clusterState}`,
-    ...(spec.tls === undefined ? [] : tlsArguments(spec.version, spec.tls)),
+    ...(spec.tls === undefined ? [] : tlsArguments(spec, spec.tls)),
     ...flag('snapshot-count', snapshotCount),
     // The default is false in 2.3 and 3.0, where a third member that has not started would permanently stop writes.
     ...(facts.strictReconfigCheck ? ['--strict-reconfig-check=true'] : []),
@@ -102,7 +108,7 @@ export function etcdArguments(spec: MemberSpec): string[] {
  * Both ports accept only TLS with a certificate of the CA. The minimum protocol version is etcd's default (1.2 from 3.0
  * on), since its flag is missing before 3.5.8 (etcd pull request 15156).
  */
-function tlsArguments(version: string, { server, peer, trusted }: TlsFiles): string[] {
+function tlsArguments({ version, admitsOldPeers }: MemberSpec, { server, peer, trusted }: TlsFiles): string[] {
   const { clientCertificates, peerCommonName } = factsOf(version).tls;
   const pairs = [
     `--cert-file=${server.certificate}`,
@@ -118,7 +124,7 @@ function tlsArguments(version: string, { server, peer, trusted }: TlsFiles): str
     `--peer-trusted-ca-file=${trusted}`,
     '--peer-client-cert-auth=true',
     // Without this flag, a client certificate would also be accepted on the peer port.
-    ...(peerCommonName ? [`--peer-cert-allowed-cn=${commonNames.peer}`] : []),
+    ...(peerCommonName && !admitsOldPeers ? [`--peer-cert-allowed-cn=${commonNames.peer}`] : []),
   ];
 }
 
@@ -138,7 +144,7 @@ export function startedAs(spec: MemberSpec, start: Start, files?: TlsFiles): Mem
   const { snapshotCount: _, ...tuning } = spec.tuning ?? {};
   const next = {
     ...spec,
-    ...keptPort(spec.version),
+    ...keptPort({ etcdVersion: spec.version }),
     version,
     v2Api,
     tuning: snapshotCount === 0 ? tuning : { ...tuning, snapshotCount },

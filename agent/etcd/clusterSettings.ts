@@ -1,4 +1,5 @@
 /** The settings that agents apply without replacing instances. */
+import type { AdoptSetting, LegacyNames } from './adoption.ts';
 
 /** Settings that agents read as they are in infra/settings/settingsSchema.ts. All of them are numbers. */
 export const agentSettings = [
@@ -33,6 +34,8 @@ export interface ClusterSettings extends AgentSettings {
   readonly copyRegion: string;
   /** CloudWatch log group of the agents' metrics. */
   readonly logGroupName: string;
+  readonly adopt?: AdoptSetting;
+  readonly legacyNames?: LegacyNames;
   /** SHA-256 of the agent's bundle, hex. */
   readonly agentSha256: string;
   /** ARN of the home region's stack. */

@@ -60,6 +60,11 @@ const table = {
     disposition: 'halt',
     runbook: 'member-not-gone',
   },
+  AdoptionStalled: {
+    meaning: 'A step of AdoptCluster did not succeed before its deadline.',
+    disposition: 'halt',
+    runbook: 'adoption-halted',
+  },
   UpgradeNotPossible: {
     meaning: 'etcd does not allow this upgrade, or not from the state that the cluster is in. Nothing was changed.',
     disposition: 'halt',

@@ -49,6 +49,8 @@ export const memberMetrics = {
   CommitTime: 'Milliseconds',
   /** Round trip to the other members. */
   PeerRoundTripTime: 'Milliseconds',
+  /** Hosts that were connected to the client port while it served plain HTTP; only with the setting `legacyNames`. */
+  PlainClients: 'Count',
 } as const satisfies Record<string, Unit>;
 
 /** Metrics of the cluster from the leader's agent, with the dimension `Cluster`. */

@@ -5,6 +5,8 @@ export type AgentPhase =
   | 'starting'
   /** There is no bootstrap record yet. */
   | 'awaitingBootstrap'
+  /** The cluster has the setting `adopt`, and AdoptCluster does not let instances join yet. */
+  | 'awaitingAdoption'
   /**
    * The disk is empty and the instance is not part of the bootstrap, or its member was started before. It never forms a
    * cluster; `reason` says why.
@@ -23,6 +25,7 @@ export type AgentPhase =
 export const phaseText: Readonly<Record<AgentPhase, string>> = {
   starting: 'starting',
   awaitingBootstrap: 'waiting for ClusterBootstrap',
+  awaitingAdoption: 'waiting for AdoptCluster',
   awaitingJoin: 'waiting to join',
   joining: 'joining',
   installingRelease: 'installing an etcd release',

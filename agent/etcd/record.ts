@@ -1,10 +1,10 @@
 /**
  * The cluster record: the items of the DynamoDB table that every agent and every task of one cluster share. Keys:
  * partition `cluster` (the cluster's name), sort `item` (`bootstrap`, `settings`, `lock`, `membership`, `rotation`,
- * `upgrade`, `transport`, `timing`, `revisions`, `leadership`, `recovering` (recoveryRecord.ts), `deletion`, `dormant`
- * (dormant.ts), `backup` and `restore-test` (backups.ts), `archive` (archive.ts), `data` and `data-replacement`
- * (memberData.ts), `started#<member>`, `log#<member>`, `copy#<member>`, `certificates#<instance>`,
- * `audit#<time>#<id>`). The certificate authority has a partition of its own.
+ * `upgrade`, `transport`, `timing`, `revisions`, `leadership`, `recovering` (recoveryRecord.ts), `deletion`,
+ * `adoption` (adoption.ts), `dormant` (dormant.ts), `backup` and `restore-test` (backups.ts), `archive` (archive.ts),
+ * `data` and `data-replacement` (memberData.ts), `started#<member>`, `log#<member>`, `copy#<member>`,
+ * `certificates#<instance>`, `audit#<time>#<id>`). The certificate authority has a partition of its own.
  */
 
 import type { Start, Transport } from './start.ts';
@@ -40,6 +40,8 @@ export interface BootstrapRecord {
   readonly writtenBy: string;
   /** ISO 8601. From then on, no agent with an empty disk forms a new cluster. */
   readonly createdAt?: string;
+  /** AdoptCluster wrote the record, without members: the instances join a cluster that existed before. */
+  readonly adopted?: true;
 }
 
 /** Item `deletion`: the stack of the cluster was deleted. Its data, its record and the keys of its authority stay. */

@@ -49,9 +49,12 @@ export function urlsOf(version: string, address: string, transport: Transport, k
   }
 }
 
-/** Returns the port on which a member serves TLS. */
-export function securePort(version: string, transport: Transport): number {
-  return transport === 'both' && !factsOf(version).tls.onePort ? besidePort : clientPort;
+/**
+ * Returns the port on which a member serves TLS.
+ * @param isApart whether the client port is left to clients without TLS, so that they can be counted
+ */
+export function securePort(version: string, transport: Transport, isApart = false): number {
+  return transport === 'both' && (isApart || !factsOf(version).tls.onePort) ? besidePort : clientPort;
 }
 
 export interface ClusterTransport {
@@ -86,6 +89,8 @@ export interface CertificateFiles {
   readonly issuer: string;
   /** Serial numbers, hex. */
   readonly serials: readonly string[];
+  /** Fingerprints of the CA certificates of an adopted cluster, which are trusted too. Absent: none. */
+  readonly trustedOld?: readonly string[];
 }
 
 /** Requirements for a member's certificates; fingerprints as in `CertificateFiles`. */
@@ -108,6 +113,6 @@ export function certificatesFit(
  * Returns a text that changes if etcd must restart for its certificates. Every version reads the CA files only at its
  * start, and up to 3.1 also its own certificates (CHANGELOG-3.2).
  */
-export function readAtStart(version: string, { trusted, serials }: CertificateFiles): string {
-  return [...trusted, ...(factsOf(version).tls.reloads ? [] : serials)].join(' ');
+export function readAtStart(version: string, { trusted, trustedOld = [], serials }: CertificateFiles): string {
+  return [...trusted, ...trustedOld, ...(factsOf(version).tls.reloads ? [] : serials)].join(' ');
 }

@@ -1,4 +1,5 @@
 /** The resources of the cluster in each region: Run Command document, role and Auto Scaling group. */
+
 import type { Stack } from 'aws-cdk-lib';
 import type { AutoScalingGroup } from 'aws-cdk-lib/aws-autoscaling';
 import type { Role } from 'aws-cdk-lib/aws-iam';
@@ -9,6 +10,7 @@ import type { Network } from '../network/network.ts';
 import type { Resources } from '../operations/permissions.ts';
 import type { Place } from '../settings/regions.ts';
 import type { Settings } from '../settings/settings.ts';
+import { grantForAdoption } from './adoptionPermissions.ts';
 import { grantToAgents } from './agentPermissions.ts';
 import { createCommandDocument } from './commandDocument.ts';
 import { type Capacity, createGroup, createInstanceRole } from './instances.ts';
@@ -38,6 +40,7 @@ export function createMembers(scope: Stack, { settings, resources, ...props }: M
   const document = createCommandDocument(scope, cluster);
   const role = createInstanceRole(scope, cluster);
   grantToAgents(role, scope.region, resources, settings.archiveLockDays);
+  grantForAdoption(role, settings);
   const group = createGroup(scope, {
     ...props,
     settings,

@@ -47,6 +47,7 @@ const operations = {
   RotateCertificateAuthority: 'the certificate authority was not replaced (docs/runbook.md#authority-rotation-halted)',
   RecoverCluster: 'the cluster was not recovered (docs/runbook.md#recovery-halted)',
   MultiregionMigration: 'the region change failed (docs/runbook.md#regions-halted)',
+  AdoptCluster: 'the adoption of the old cluster failed (docs/runbook.md#adoption-halted)',
 } as const;
 
 /**

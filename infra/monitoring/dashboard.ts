@@ -21,6 +21,8 @@ export interface DashboardProps {
   readonly groups: readonly GroupPlace[];
   readonly machines: readonly StateMachine[];
   readonly alarms: readonly Alarm[];
+  /** Whether the cluster has the setting `legacyNames`. */
+  readonly hasOldNames: boolean;
 }
 
 export interface GroupPlace {
@@ -33,7 +35,8 @@ type AgentMetric = MemberMetric | ClusterMetric;
 
 const period = Duration.seconds(metricPeriodSeconds);
 
-export function createDashboard(scope: Construct, { cluster, groups, machines, alarms }: DashboardProps): Dashboard {
+export function createDashboard(scope: Construct, props: DashboardProps): Dashboard {
+  const { cluster, groups, machines, alarms } = props;
   const most = (...names: AgentMetric[]) => names.map((name) => agentMetric(cluster, name, 'Maximum'));
   const least = (...names: AgentMetric[]) => names.map((name) => agentMetric(cluster, name, 'Minimum'));
   const members = (title: string, name: MemberMetric) => graph(title, [ofEachMember(cluster, name)], 8);
@@ -73,6 +76,7 @@ export function createDashboard(scope: Construct, { cluster, groups, machines, a
         members('Leader, by member', 'IsLeader'),
         members('Crashes of etcd, by member', 'EtcdCrashes'),
         members('Restarts of the agent, by member', 'AgentRestarts'),
+        ...(props.hasOldNames ? [members('Hosts that connect without TLS, by member', 'PlainClients')] : []),
       ],
       [
         ...groups.map(ofInstances),

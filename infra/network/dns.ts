@@ -66,20 +66,29 @@ export function recordStatements(
   { cluster, hostedZone }: ClusterRecords,
   actions: readonly ('CREATE' | 'UPSERT' | 'DELETE')[],
 ): readonly PolicyStatement[] {
-  const resources = [hostedZone.hostedZoneArn];
-  const names = 'route53:ChangeResourceRecordSetsNormalizedRecordNames';
   const domain = clusterDomain(cluster, hostedZone.zoneName).slice(0, -1);
+  return statementsForNames(hostedZone.hostedZoneArn, [`*.${domain}`], Object.values(typeOfKind), actions);
+}
+
+/** Returns permissions to read a hosted zone, and to change the names that match one of the patterns. */
+export function statementsForNames(
+  zoneArn: string,
+  patterns: readonly string[],
+  types: readonly string[],
+  actions: readonly string[],
+): readonly PolicyStatement[] {
+  const names = 'route53:ChangeResourceRecordSetsNormalizedRecordNames';
   return [
-    new PolicyStatement({ actions: ['route53:ListResourceRecordSets'], resources }),
+    new PolicyStatement({ actions: ['route53:ListResourceRecordSets'], resources: [zoneArn] }),
     new PolicyStatement({
       actions: ['route53:ChangeResourceRecordSets'],
-      resources,
+      resources: [zoneArn],
       conditions: {
         // Without this condition, a request without names would match.
         Null: { [names]: 'false' },
-        'ForAllValues:StringLike': { [names]: [`*.${domain}`] },
+        'ForAllValues:StringLike': { [names]: [...patterns] },
         'ForAllValues:StringEquals': {
-          'route53:ChangeResourceRecordSetsRecordTypes': [...new Set(Object.values(typeOfKind))].sort(),
+          'route53:ChangeResourceRecordSetsRecordTypes': [...new Set(types)].sort(),
           'route53:ChangeResourceRecordSetsActions': [...actions],
         },
       },

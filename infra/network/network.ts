@@ -1,4 +1,5 @@
 /** The network of the members in one region: a new or an existing VPC, and the security group. */
+
 import { RemovalPolicy, type Stack, Tags } from 'aws-cdk-lib';
 import {
   FlowLogDestination,
@@ -20,6 +21,7 @@ import { factsOf } from '#etcd/minors.ts';
 import { besidePort } from '#etcd/transport.ts';
 import { clusterTag } from '../../agent/protocol.ts';
 import { overlap } from '../../tasks/shared/decide/ipv4Blocks.ts';
+import { oldMemberBlocks } from '../settings/adoptionSettings.ts';
 import { overlapping, type Place, type TwoRegions } from '../settings/regions.ts';
 import type { Settings } from '../settings/settings.ts';
 
@@ -118,7 +120,7 @@ function newVpc(scope: Stack, { cluster, natGateways }: Settings, { cidr, zones 
 function memberSecurityGroup(
   scope: Stack,
   vpc: IVpc,
-  { cluster, etcdVersion, clientCidrs }: Settings,
+  { cluster, etcdVersion, clientCidrs, adopt, legacyNames }: Settings,
   clientGroups: readonly string[],
 ): SecurityGroup {
   const group = new SecurityGroup(scope, 'MemberSecurityGroup', {
@@ -127,12 +129,14 @@ function memberSecurityGroup(
     allowAllOutbound: true,
   });
   group.addIngressRule(group, Port.tcpRange(clientPort, peerPort), 'members among themselves');
+  for (const block of adopt ? oldMemberBlocks(adopt) : [])
+    group.addIngressRule(Peer.ipv4(block), Port.tcpRange(clientPort, peerPort), 'members of the old cluster');
   const clients = [
     ...clientCidrs.map((cidr) => Peer.ipv4(cidr)),
     ...clientGroups.map((id) => Peer.securityGroupId(id)),
   ];
-  // A cluster that starts with 2.x also serves TLS on another port.
-  const ports = factsOf(etcdVersion).tls.onePort ? [clientPort] : [clientPort, besidePort];
+  // A cluster that starts with 2.x, or is adopted, also serves TLS on another port.
+  const ports = factsOf(etcdVersion).tls.onePort && !adopt && !legacyNames ? [clientPort] : [clientPort, besidePort];
   for (const client of clients) for (const port of ports) group.addIngressRule(client, Port.tcp(port), 'clients');
   return group;
 }

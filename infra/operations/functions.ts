@@ -93,8 +93,9 @@ export interface OperationFunctionsProps extends FunctionDefaults {
   readonly resources: Resources;
 }
 
-/** Functions by operation. `regions` only exists for clusters in two regions. */
-export type OperationFunctions = Readonly<Record<Exclude<Operation, 'regions'>, IFunction>> & {
+/** Functions by operation. `regions` only exists for clusters in two regions, `adoption` with the setting `adopt`. */
+export type OperationFunctions = Readonly<Record<Exclude<Operation, 'regions' | 'adoption'>, IFunction>> & {
+  readonly adoption?: IFunction;
   readonly regions?: IFunction;
 };
 
@@ -119,5 +120,6 @@ export function createOperationFunctions(scope: Stack, props: OperationFunctions
     tls: create('tls'),
     recovery: create('recovery'),
     ...(resources.regions.length > 1 && { regions: create('regions') }),
+    ...(resources.adopt && { adoption: create('adoption') }),
   };
 }

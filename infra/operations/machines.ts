@@ -1,4 +1,5 @@
 /** The state machines, which share one log group. */
+
 import { Duration, RemovalPolicy, Stack } from 'aws-cdk-lib';
 import { Rule, Schedule } from 'aws-cdk-lib/aws-events';
 import { SfnStateMachine } from 'aws-cdk-lib/aws-events-targets';
@@ -7,6 +8,7 @@ import type { IFunction } from 'aws-cdk-lib/aws-lambda';
 import { LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs';
 import { DefinitionBody, type IChainable, LogLevel, QueryLanguage, StateMachine } from 'aws-cdk-lib/aws-stepfunctions';
 import { Construct } from 'constructs';
+import { adoptCluster, longestAdoptionSeconds } from '../../workflows/adoptCluster.ts';
 import { clusterBootstrap, longestSeconds } from '../../workflows/clusterBootstrap.ts';
 import { longestMigrationSeconds, migrateToTls } from '../../workflows/migrateToTls.ts';
 import { longestRegionChangeSeconds, multiregionMigration } from '../../workflows/multiregionMigration.ts';
@@ -38,12 +40,14 @@ export type MachineName =
   | 'RotateCertificateAuthority'
   | 'RestoreKeys'
   | 'TestRestore'
-  | 'MultiregionMigration';
+  | 'MultiregionMigration'
+  | 'AdoptCluster';
 
-/** MultiregionMigration only exists for clusters in two regions. */
-export type Machines = Readonly<Record<Exclude<MachineName, 'MultiregionMigration'>, StateMachine>> & {
-  readonly MultiregionMigration?: StateMachine;
-};
+/** MultiregionMigration only exists for clusters in two regions, and AdoptCluster with the setting `adopt`. */
+type Optional = 'MultiregionMigration' | 'AdoptCluster';
+export type Machines = Readonly<
+  Record<Exclude<MachineName, Optional>, StateMachine> & Partial<Record<Optional, StateMachine>>
+>;
 
 /** @param signer function that signs certificates */
 export function createMachines(
@@ -131,6 +135,18 @@ export function createMachines(
       comment: 'Moves members to a second region, or back, one by one',
       timeoutSeconds: longestRegionChangeSeconds(settings),
     });
+  const adoption = {
+    ...settings,
+    admitsClients: settings.clientCidrs.length + settings.clientSecurityGroups.length > 0,
+  };
+  const AdoptCluster =
+    functions.adoption &&
+    create(functions.adoption, {
+      name: 'AdoptCluster',
+      definition: (machine) => adoptCluster(machine, adoption),
+      comment: 'Takes over a running cluster: all new members join before any old member leaves',
+      timeoutSeconds: longestAdoptionSeconds(adoption),
+    });
   return {
     ClusterBootstrap,
     RotateInstances,
@@ -143,6 +159,7 @@ export function createMachines(
     RestoreKeys,
     TestRestore,
     ...(MultiregionMigration && { MultiregionMigration }),
+    ...(AdoptCluster && { AdoptCluster }),
   };
 }
 

@@ -1,9 +1,11 @@
 /** Permissions of the tasks. Every wildcard has a reason, which is also the reason for the cdk-nag suppression. */
+
 import { ArnFormat, type Stack } from 'aws-cdk-lib';
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb';
 import { PolicyStatement, type PolicyStatementProps } from 'aws-cdk-lib/aws-iam';
 import type { IHostedZone } from 'aws-cdk-lib/aws-route53';
 import { Bucket, type IBucket } from 'aws-cdk-lib/aws-s3';
+import type { AdoptSetting } from '#etcd/adoption.ts';
 import { groupNameOf } from '../../agent/protocol.ts';
 import type { Permission } from '../../tasks/operations.ts';
 import { bucketName, documentName, machineName, tableName } from '../names.ts';
@@ -18,6 +20,8 @@ export interface Resources {
   readonly bucket: Pick<IBucket, 'bucketName' | 'bucketArn' | 'arnForObjects'>;
   /** Bucket with the archive of another cluster, from which this one is created. */
   readonly source?: string;
+  /** The setting `adopt`. */
+  readonly adopt?: AdoptSetting | undefined;
   /** Only present in the stack of the home region. Its id is unknown elsewhere before the deployment. */
   readonly hostedZone?: Pick<IHostedZone, 'hostedZoneArn'>;
   /** Regions of the cluster, the home region first. */
@@ -92,6 +96,10 @@ export function grantOf(permission: Permission, resources: Resources): Grant {
       return ofMachine(resources, 'RotateCertificateAuthority', 'states:DescribeExecution');
     case 'describeRecoveries':
       return ofMachine(resources, 'RecoverCluster', 'states:DescribeExecution');
+    case 'describeAdoptions':
+      return ofMachine(resources, 'AdoptCluster', 'states:DescribeExecution');
+    case 'changeOldGroup':
+      return oldGroupOf(resources);
     case 'describeRegionChanges':
       return resources.regions.length === 1
         ? joined()
@@ -139,6 +147,24 @@ export function grantOf(permission: Permission, resources: Resources): Grant {
     case 'resumeProcesses':
       return ofGroups(resources, resources.regions, 'autoscaling:ResumeProcesses');
   }
+}
+
+/** Permissions for the group in the setting `adopt`. Only CloudFormation can set the tag with the name of a stack. */
+function oldGroupOf({ adopt: { stack, group } = { endpoints: [] }, scope }: Resources): Grant {
+  if (stack === undefined && group === undefined) return joined();
+  const arn = scope.formatArn({
+    ...{ service: 'autoscaling', resource: 'autoScalingGroup', arnFormat: ArnFormat.COLON_RESOURCE_NAME },
+    resourceName: `*:autoScalingGroupName/${group ?? '*'}`,
+  });
+  const conditions = { StringEquals: { 'autoscaling:ResourceTag/aws:cloudformation:stack-name': stack } };
+  const actions = ['SuspendProcesses', 'ResumeProcesses', 'UpdateAutoScalingGroup'].map((one) => `autoscaling:${one}`);
+  return allowing(
+    { actions, resources: [arn], ...(stack && { conditions }) },
+    {
+      resource: /^Resource::arn:<AWS::Partition>:autoscaling:.*:autoScalingGroup:\*:autoScalingGroupName\//,
+      reason: "Auto Scaling adds a unique id to the old group's ARN. The statement checks its name or its stack.",
+    },
+  );
 }
 
 /** Permissions to read the archive in the setting `restoreFrom`. */

@@ -61,12 +61,12 @@ export function refuseCopyAtHome(copyRegion: string | undefined, home: string | 
 }
 
 /**
- * EBS and CloudWatch only accept keys and topics of their own region.
+ * EBS, CloudWatch and the agents only accept keys, topics and secrets of their own region.
  * @param region of the deployment. Undefined before credentials are set
  */
 export function refuseOtherRegion(
   region: string | undefined,
-  arns: Readonly<Record<'volumeKeyArn' | 'alarmTopicArn', string | undefined>>,
+  arns: Readonly<Record<string, string | undefined>>,
 ): void {
   for (const [field, arn] of Object.entries(arns))
     if (region !== undefined && arn !== undefined && arn.split(':')[3] !== region)

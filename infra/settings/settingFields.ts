@@ -1,5 +1,7 @@
 /** The parts of the settings' schema. */
+
 import * as v from 'valibot';
+import { isIpv4Block, prefixOf } from '../../tasks/shared/decide/ipv4Blocks.ts';
 
 type Schema = v.GenericSchema;
 
@@ -25,3 +27,15 @@ export function whole(least: number, most: number) {
   const allowed = `a whole number from ${least} to ${most}`;
   return v.pipe(v.number(allowed), v.integer(allowed), v.minValue(least, allowed), v.maxValue(most, allowed));
 }
+
+/** @param largest smallest prefix length @param smallest greatest prefix length */
+export function cidr(largest: number, smallest: number, what: string) {
+  const fits = (text: string) => isIpv4Block(text) && prefixOf(text) >= largest && prefixOf(text) <= smallest;
+  return v.pipe(v.string(what), v.check(fits, what));
+}
+
+export function domainName(allowed: string) {
+  return matching(/^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/, allowed);
+}
+
+export const zoneId = matching(/^Z[A-Z0-9]{1,31}$/, 'the id of a hosted zone, Z...');

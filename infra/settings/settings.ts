@@ -2,9 +2,11 @@
  * The settings of a cluster: the object `etcd-appliance` of the CDK context (cdk.json, or `-c
  * etcd-appliance.FIELD=VALUE`).
  */
+
 import * as v from 'valibot';
 import { Fault } from '#etcd/faults.ts';
 import { factsOf, firstWithTls, servesTls } from '#etcd/minors.ts';
+import { adopt, legacyNames, refuseWithAdoption } from './adoptionSettings.ts';
 import { refuseContradictions, refuseCopyAtHome, refuseSubnetsAlone } from './contradictions.ts';
 import { defaultBlocks, type Place, type TwoRegions, twoRegions } from './regions.ts';
 import { region, schema, zone } from './settingsSchema.ts';
@@ -53,6 +55,7 @@ export function parseSettings(raw: unknown): Settings {
   const settings = { ...single, defragmentFromMiB, ...(instanceType !== undefined && { instanceType }) };
   refuseUnfit(settings);
   refuseContradictions(settings);
+  refuseWithAdoption(parsed.output);
   refuseCopyAtHome(settings.copyRegion, given?.[0]?.region ?? process.env.CDK_DEFAULT_REGION);
   if (instanceType !== undefined) refuseArchitecture(instanceType, settings.architecture);
   if (given === undefined) {
@@ -122,7 +125,8 @@ function refusal(issue: v.BaseIssue<unknown> | undefined): Fault {
   const path = ['etcd-appliance', ...keys].join('.');
   if (issue?.type === 'strict_object') {
     if (issue.expected === 'never') {
-      const { entries } = keys[0] === 'regions' ? region : keys[0] === 'hostedZone' && keys.length > 1 ? zone : schema;
+      const nested = { regions: region, hostedZone: zone, adopt, legacyNames }[keys.length > 1 ? `${keys[0]}` : ''];
+      const { entries } = nested ?? schema;
       return new Fault('InvalidInput', `${path} is not a setting; allowed: ${Object.keys(entries).join(', ')}`);
     }
     // A field of this object is missing.

@@ -6,22 +6,16 @@ import * as v from 'valibot';
 import { regionName } from '#etcd/regions.ts';
 import { isSupported, minors } from '#etcd/versions.ts';
 import { mostMembers } from '../../tasks/regions/decide/regionLayout.ts';
-import { isIpv4Block, prefixOf } from '../../tasks/shared/decide/ipv4Blocks.ts';
 import { accountFields, regionFields } from './accountSettings.ts';
+import { adoptionFields } from './adoptionSettings.ts';
 import { defaultBlocks } from './regions.ts';
-import { matching, setting, whole } from './settingFields.ts';
+import { cidr, domainName, matching, setting, whole, zoneId } from './settingFields.ts';
 
 /**
  * Longer names of clusters leave no room for the account and the region in the name of the bucket, 63 characters at
  * most.
  */
 const longestName = 28;
-
-/** @param largest smallest prefix length @param smallest greatest prefix length */
-function cidr(largest: number, smallest: number, what: string) {
-  const fits = (text: string) => isIpv4Block(text) && prefixOf(text) >= largest && prefixOf(text) <= smallest;
-  return v.pipe(v.string(what), v.check(fits, what));
-}
 
 /** Also given for each of two regions. */
 const vpcFields = {
@@ -47,11 +41,7 @@ export const region = v.strictObject({
 const two =
   'two regions, the home region first: [{"region": "eu-west-1", "members": 3}, {"region": "eu-central-1", "members": 2}]';
 
-const hostedZoneName = /^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
-export const zone = v.strictObject({
-  name: matching(hostedZoneName, 'a domain name such as etcd.internal'),
-  id: v.optional(matching(/^Z[A-Z0-9]{1,31}$/, 'the id of a hosted zone, Z...')),
-});
+export const zone = v.strictObject({ name: domainName('a domain name such as etcd.internal'), id: v.optional(zoneId) });
 
 const release = `X.Y.Z of a minor from ${minors[0]} to ${minors.at(-1)}`;
 const clusterFields = {
@@ -227,6 +217,7 @@ export const settingGroups = {
   Archive: archiveFields,
   'TLS and certificates': certificateFields,
   Operations: operationFields,
+  'Adopting a cluster': adoptionFields,
   'Restricted accounts': { ...regionFields, ...accountFields },
 };
 
@@ -239,6 +230,7 @@ export const schema = v.strictObject({
   ...archiveFields,
   ...certificateFields,
   ...operationFields,
+  ...adoptionFields,
   ...regionFields,
   ...accountFields,
 });

@@ -33,6 +33,7 @@ const operations = [
   ['RestoreKeys', 'restores single keys'],
   ['TestRestore', 'tests that the archive can be restored'],
   ['MultiregionMigration', 'moves members between the regions'],
+  ['AdoptCluster', 'takes over the cluster in the setting adopt'],
 ] as const;
 
 export function createOutputs(stack: Stack, parts: ClusterParts): void {

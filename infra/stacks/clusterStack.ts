@@ -40,7 +40,7 @@ export class ClusterStack extends RegionStack {
     const table = createRecordTable(this, cluster);
     const bucket = createBucket(this, settings);
     const metricsLog = createMetricsLog(this, cluster);
-    const { restoreFrom } = settings;
+    const { restoreFrom, adopt, legacyNames } = settings;
     const source =
       restoreFrom?.bucket ??
       (restoreFrom?.cluster === undefined || returns(settings)
@@ -90,6 +90,7 @@ export class ClusterStack extends RegionStack {
       ...agentProperties(settings satisfies Pick<Settings, keyof AgentSettings>),
       LogGroupName: metricsLog.logGroupName,
       AgentSha256: release.sha256,
+      ...((adopt || legacyNames) && { Adoption: JSON.stringify({ adopt, legacyNames }) }),
     });
     // Agents install the release in the settings, and request certificates for their hosted zone.
     published.node.addDependency(release.resource, certifier);
@@ -112,7 +113,7 @@ export class ClusterStack extends RegionStack {
     const functions = createOperationFunctions(this, {
       ...this.functions,
       environment,
-      resources: { ...resources, hostedZone, ...(source !== undefined && { source }) },
+      resources: { ...resources, hostedZone, adopt, ...(source !== undefined && { source }) },
     });
     const machines = createMachines(this, settings, functions, signer);
     stopOperations(this.customResources, machines, resources);
@@ -126,12 +127,13 @@ export class ClusterStack extends RegionStack {
         { name: group.autoScalingGroupName },
       ],
       machines: Object.values(machines),
+      hasOldNames: legacyNames !== undefined,
       alarms,
     });
     if (settings.alarmTopicArn !== undefined) notifyTopic(this, settings.alarmTopicArn);
     acceptNetworkFindings(network);
 
-    if (settings.regions === undefined) {
+    if (settings.regions === undefined && adopt === undefined) {
       // Started last, so that CloudFormation does not roll back a stack while the cluster is being created.
       const others = [...this.node.children];
       const first = startBootstrap(
@@ -142,7 +144,8 @@ export class ClusterStack extends RegionStack {
       );
       first.node.addDependency(...others);
       outputFirstBootstrap(this, first);
-    } else {
+    }
+    if (settings.regions !== undefined) {
       publishHostedZone(this, cluster, hostedZone);
       publishVpc(this, cluster, network);
     }

@@ -1,7 +1,7 @@
 import { Fault } from '#etcd/faults.ts';
 import type { Handler } from '../operations.ts';
 import { readGroups } from '../shared/aws/group.ts';
-import { readBootstrap } from '../shared/aws/record.ts';
+import { readBootstrap, readSettings } from '../shared/aws/record.ts';
 import { stayingIds } from '../shared/decide/group.ts';
 import { isAbandoned } from './abandoned.ts';
 import { missingMembers, recordState } from './decide/recordState.ts';
@@ -9,10 +9,16 @@ import { missingMembers, recordState } from './decide/recordState.ts';
 /**
  * Returns the state of the bootstrap record. A record whose instances are all terminated counts as absent, if the
  * cluster was never created.
+ * @throws Fault `PreflightFailed` if the instances wait for an adoption
  * @throws Fault `BootstrapMemberMissing` if only some of its instances left the group before the cluster was created
  */
 export const handler: Handler<'readClusterRecord'> = async () => {
   const record = await readBootstrap();
+  if (record === null && (await readSettings())?.adopt !== undefined)
+    throw new Fault(
+      'PreflightFailed',
+      'the cluster has the setting adopt: start AdoptCluster, or remove the setting to create an empty cluster',
+    );
   const state = recordState(record);
   if (record === null || state.state !== 'written') return state;
   const missing = missingMembers(record, stayingIds(await readGroups()));

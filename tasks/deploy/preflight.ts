@@ -163,7 +163,7 @@ async function refuseDroppedRegions({ Regions = '' }: Properties): Promise<void>
   if (Regions === '') return;
   const regions = Regions.split(',');
   const dropped = droppedRegions((await readSettings())?.regions, regions);
-  const groups = (await Promise.all(dropped.map(findGroup))).filter((group) => group !== null);
+  const groups = (await Promise.all(dropped.map((region) => findGroup(region)))).filter((group) => group !== null);
   const inUse = groups.map(({ instances, ...group }) => ({ ...group, instances: instances.length }));
   const refusal = regionsRefusal(environment('CLUSTER'), regions, inUse);
   if (refusal !== null) throw new Error(refusal);

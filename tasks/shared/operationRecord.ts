@@ -10,6 +10,7 @@ const names: Readonly<Record<Item, string>> = {
   transport: 'migration',
   regions: 'region change',
   recovering: 'recovery',
+  adoption: 'adoption',
 };
 
 /**

@@ -15,6 +15,7 @@ export type Permission =
   | 'describeAuthorityRotations'
   | 'describeRegionChanges'
   | 'describeRecoveries'
+  | 'describeAdoptions'
   | 'listReleases'
   | 'storeReleases'
   | 'readArchive'
@@ -26,7 +27,8 @@ export type Permission =
   | 'terminateInstances'
   | 'terminateMembers'
   | 'suspendProcesses'
-  | 'resumeProcesses';
+  | 'resumeProcesses'
+  | 'changeOldGroup';
 
 /** Each task's permissions. */
 export type Permissions<Tasks> = Readonly<Record<keyof Tasks, readonly Permission[]>>;

@@ -84,9 +84,10 @@ interface Answer<Result> {
   readonly problem: string;
 }
 
-type Question = 'describe' | 'survey';
+type Question = 'describe' | 'survey' | 'surveyOldCluster';
 
-function queryEach<Name extends Question>(instanceIds: readonly string[], execution: string, command: Name) {
+/** Returns one answer for each instance, also if its agent does not answer. */
+export function queryEach<Name extends Question>(instanceIds: readonly string[], execution: string, command: Name) {
   return Promise.all(
     instanceIds.map(async (instanceId) => {
       const askedAtMs = Date.now();
@@ -114,4 +115,5 @@ async function queryAgent<Name extends Question>(
 const timeoutProblems: Readonly<Record<Question, string>> = {
   describe: 'it did not report its state in time',
   survey: 'it did not answer in time',
+  surveyOldCluster: 'the old members did not answer in time',
 };

@@ -151,6 +151,7 @@ export function startAgent(world: World, host: Host): void {
     secure: () => Promise.reject(new Error('no certificates here')),
     secureWithNewCertificates: () => Promise.reject(new Error('no certificates here')),
     ofNewMembers: async () => 'plain' as const,
+    trustOldCluster: async () => {},
     present: () => {},
   };
   const releases = { installed: () => binary, install: async () => binary } as unknown as BootOptions['releases'];

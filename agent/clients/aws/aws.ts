@@ -14,7 +14,7 @@ import { parseXml, type XmlValue } from './xml.ts';
 export interface Aws extends Objects {
   /** Calls a JSON service. @throws AwsCallError with AWS's error code */
   call(
-    service: 'dynamodb' | 'states' | 'logs',
+    service: keyof typeof jsonVersions,
     target: string,
     input: object,
     timeoutMs?: number,
@@ -55,7 +55,7 @@ export interface Aws extends Objects {
 /** `Version` of each Query API. */
 const apiVersions = { ec2: '2016-11-15', autoscaling: '2011-01-01', cloudformation: '2010-05-15' } as const;
 /** Version of each JSON service's protocol. */
-const jsonVersions = { dynamodb: '1.0', states: '1.0', logs: '1.1' } as const;
+const jsonVersions = { dynamodb: '1.0', states: '1.0', logs: '1.1', secretsmanager: '1.1' } as const;
 const callTimeoutMs = 5_000;
 /** Content of objects is not hashed for the signature: TLS and its checksum protect it. */
 const unsigned = { 'x-amz-content-sha256': 'UNSIGNED-PAYLOAD' } as const;

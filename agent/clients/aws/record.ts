@@ -1,6 +1,8 @@
 /** Reads and writes the cluster record for an agent. */
+
 import { randomUUID } from 'node:crypto';
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
+import type { AdoptionRecord } from '#etcd/adoption.ts';
 import type { AgentReleaseRecord } from '#etcd/agentRelease.ts';
 import type { ArchiveRecord } from '#etcd/archive.ts';
 import type { BackupRecord, RestoreTestRecord } from '#etcd/backups.ts';
@@ -76,6 +78,7 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
   }
 
   return {
+    readAdoption: () => get<AdoptionRecord>('adoption'),
     readBootstrap: () => get<BootstrapRecord>('bootstrap'),
     readStarted: (member: string) => get<StartedRecord>(`started#${member}`),
     readSettings: () => get<ClusterSettings>('settings'),

@@ -23,6 +23,14 @@ export interface EtcdCall {
   readonly longestAnswer?: number;
   /** Calls by gRPC on a new connection, as a newly started 3.x client does. */
   readonly newConnection?: boolean;
+  /** Calls by gRPC as another user than this process's certificate names. */
+  readonly credentials?: Credentials | undefined;
+}
+
+/** A token from `Authenticate`, or a client certificate. */
+export interface Credentials {
+  readonly token?: string;
+  readonly identity?: TlsIdentity;
 }
 
 /**
@@ -34,7 +42,7 @@ export const authRefusal = /CommonName of client|user name is empty|user( name)?
 
 /** Returns the response in the gateway's format. @throws Error if there was none before the deadline */
 export async function callEtcd(call: EtcdCall): Promise<HttpAnswer> {
-  if (call.newConnection) return callByGrpc(call);
+  if (call.newConnection || call.credentials) return callByGrpc(call);
   const answer = await callGateway(call);
   return presentedToEtcd() !== null && isRefused(answer.status, answer.body) ? callByGrpc(call) : answer;
 }
@@ -60,9 +68,10 @@ export async function callByGrpc(call: EtcdCall): Promise<HttpAnswer> {
 }
 
 function grpcRequest(call: EtcdCall, url: string, tls: TlsIdentity | null): GrpcRequest {
-  const { path, body, timeoutMs, newConnection = false } = call;
-  const { name, request } = methodAt(path);
-  return { url, tls, method: name, message: encode(request, { ...body }), timeoutMs, newConnection };
+  const { path, body, timeoutMs, newConnection = false, credentials: { token, identity = tls } = {} } = call;
+  const { name: method, request } = methodAt(path);
+  const message = encode(request, { ...body });
+  return { url, tls: identity, method, message, timeoutMs, newConnection, ...(token && { metadata: { token } }) };
 }
 
 export interface SnapshotChunk {

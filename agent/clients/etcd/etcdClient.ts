@@ -17,7 +17,7 @@ import {
   success,
   trimmed,
 } from './etcdAnswers.ts';
-import { authRefusal, callEtcd, callGateway } from './etcdCall.ts';
+import { authRefusal, type Credentials, callEtcd, callGateway } from './etcdCall.ts';
 import { etcdUrl, exchangeWithEtcd } from './etcdHttp.ts';
 
 export type { ListedMember, MemberList };
@@ -65,6 +65,8 @@ export interface EtcdClient {
   revision(): Promise<number | null>;
   /** Whether auth is on, which rejects anonymous requests. */
   authEnabled(): Promise<boolean>;
+  /** Lists the users, which only the role root may do. From 3.0 on. @throws Error with etcd's message */
+  probeAsRoot(): Promise<void>;
   /**
    * Returns the keys and folders directly below a folder of the v2 store (default: all of it), without hidden ones;
    * null if the key does not exist, or this member does not serve the v2 API.
@@ -98,17 +100,20 @@ export interface EtcdClientOptions {
    * Opens a new connection for each call, as a newly started client does: a full TLS handshake, and gRPC from 3.0 on.
    */
   readonly newConnection?: boolean;
+  /** For calls of the v3 API. Absent: this process's certificate. */
+  readonly credentials?: Credentials;
 }
 
 export function createEtcdClient(options: EtcdClientOptions): EtcdClient {
-  const { address, version, clusterVersion, timeoutMs, newConnection = false } = options;
+  const { address, version, clusterVersion, timeoutMs, newConnection = false, credentials } = options;
   const dataApi = dataApiOf(version, clusterVersion ?? null);
   // Up to 3.3, the v2 API answers these calls locally, also while the gateway returns 503 (3.0 before its cluster
   // version is 3.0).
   const older = compareVersions(version, '3.4.0') < 0;
 
   const get = (path: string) => exchangeWithEtcd({ address, method: 'GET', path, timeoutMs, newConnection });
-  const call = (path: string, body: object) => callEtcd({ address, version, path, body, timeoutMs, newConnection });
+  const call = (path: string, body: object) =>
+    callEtcd({ address, version, path, body, timeoutMs, newConnection, credentials });
   async function post(path: string, body: object): Promise<Record<string, unknown>> {
     return success(await call(path, body), path);
   }
@@ -203,6 +208,9 @@ export function createEtcdClient(options: EtcdClientOptions): EtcdClient {
       if (answer.status >= 400 && authRefusal.test(answer.body)) return true;
       success(answer, '/kv/range');
       return false;
+    },
+    async probeAsRoot() {
+      await post('/auth/user/list', {});
     },
     async v2Keys(folder = '/') {
       const answer = await get(pathOfV2(folder));

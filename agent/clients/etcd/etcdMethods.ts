@@ -53,6 +53,11 @@ const table: Readonly<Record<string, EtcdMethod>> = {
   '/cluster/member/update': method('Cluster/MemberUpdate', { ID: integer(1), peerURLs: texts(2) }, memberList),
   '/cluster/member/remove': method('Cluster/MemberRemove', { ID: integer(1) }, memberList),
   '/cluster/member/promote': method('Cluster/MemberPromote', { ID: integer(1) }, memberList),
+  '/auth/authenticate': method('Auth/Authenticate', { name: text(1), password: text(2) }, { header, token: text(2) }),
+  '/auth/user/add': method('Auth/UserAdd', { name: text(1), password: text(2) }, { header }),
+  '/auth/user/grant': method('Auth/UserGrantRole', { user: text(1), role: text(2) }, { header }),
+  '/auth/user/delete': method('Auth/UserDelete', { name: text(1) }, { header }),
+  '/auth/user/list': method('Auth/UserList', {}, { header }),
   '/maintenance/status': method('Maintenance/Status', {}, status),
   '/maintenance/alarm': method(
     'Maintenance/Alarm',

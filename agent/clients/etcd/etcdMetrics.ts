@@ -20,10 +20,12 @@ export async function etcdQuotaBytes(address: string, timeoutMs: number): Promis
   return quota > 0 ? quota : null;
 }
 
-function metricsAt(address: string, timeoutMs: number): Promise<HttpAnswer | null> {
+/** Returns null if the member does not answer. */
+export function metricsAt(address: string, timeoutMs: number): Promise<HttpAnswer | null> {
   return exchangeWithEtcd({ address, method: 'GET', path: '/metrics', timeoutMs }).catch(() => null);
 }
 
-function metricIn(answer: HttpAnswer | null, name: string): number {
+/** Returns the value of a metric without labels; NaN if it is missing. */
+export function metricIn(answer: HttpAnswer | null, name: string): number {
   return Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(answer?.body ?? '')?.[1]);
 }

@@ -9,6 +9,8 @@ export interface GrpcRequest {
   /** `/PACKAGE.SERVICE/METHOD` */
   readonly method: string;
   readonly message: Buffer;
+  /** Additional headers. */
+  readonly metadata?: Readonly<Record<string, string>>;
   /** Milliseconds for the whole call. */
   readonly timeoutMs: number;
   /** Opens a connection for this call only, with a full TLS handshake. */
@@ -85,7 +87,7 @@ export async function* grpcMessages(request: GrpcRequest): AsyncGenerator<Buffer
   let session: ClientHttp2Session | null = null;
   try {
     session = newConnection ? await newSession(request, signal) : await sessionAt(request);
-    const stream = session.request(headers, { signal });
+    const stream = session.request({ ...headers, ...request.metadata }, { signal });
     const status = statusOf(stream);
     status.catch(() => undefined);
     stream.end(framed(message));

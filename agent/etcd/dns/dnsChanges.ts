@@ -127,7 +127,7 @@ function typeAt(name: string, domain: string): string | null {
 }
 
 /** Keeps the changes of one name together, so that a change between simple and latency records has no gap. */
-function changesBetween(
+export function changesBetween(
   desired: readonly RecordSet[],
   actual: readonly RecordSet[],
 ): readonly (readonly RecordChange[])[] {

@@ -60,6 +60,9 @@ const consequences: Readonly<Record<string, readonly Consequence[]>> = {
   'authority-rotation-halted': ofHaltedOperation,
   'recovery-halted': ofHaltedOperation,
   'regions-halted': ofHaltedOperation,
+  'adoption-halted': ofHaltedOperation,
+  // Old members that do not answer stay a problem.
+  'adoption-pending': [['foreign-member', /it votes$/], 'member-missing'],
   'bootstrap-failed': ['member-not-healthy', 'member-waiting-to-join'],
   // The members of this region are not visible, but may be running.
   'region-not-answering': [

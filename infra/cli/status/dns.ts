@@ -7,7 +7,10 @@ import { securePort } from '#etcd/transport.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import type { DnsStatus, InstanceFacts } from './facts.ts';
 
-export type ZoneFacts = Pick<DnsFacts, 'cluster' | 'zoneName' | 'ttlSeconds' | 'regions'>;
+export type ZoneFacts = Pick<DnsFacts, 'cluster' | 'zoneName' | 'ttlSeconds' | 'regions'> & {
+  /** Whether the cluster has the setting `legacyNames`. */
+  readonly hasOldNames?: boolean;
+};
 
 /** @param zone null if the zone does not exist */
 export function dnsStatus(
@@ -16,7 +19,7 @@ export function dnsStatus(
   zone: readonly RecordSet[] | null,
 ): DnsStatus {
   if (zone === null) return { verdict: 'unknown', reason: 'the hosted zone does not exist', desired: [], actual: [] };
-  const how = servedBy(instances);
+  const how = servedBy(instances, facts.hasOldNames);
   // Members whose data differs from the majority have no client records.
   const odd = instances.flatMap(({ agent }) => agent?.data?.odd ?? []);
   const decide = (isServing: (agent: Description) => boolean) => {
@@ -36,12 +39,15 @@ export function dnsStatus(
 }
 
 /** Returns the common transport. During a migration to TLS, members may differ. */
-function servedBy(instances: readonly InstanceFacts[]): Pick<DnsFacts, 'transport' | 'securePort'> {
+function servedBy(
+  instances: readonly InstanceFacts[],
+  hasOldNames = false,
+): Pick<DnsFacts, 'transport' | 'securePort'> {
   const agents = instances.flatMap(({ agent }) => agent ?? []);
   const [first = 'plain', ...others] = new Set(agents.map(({ transport }) => transport));
   const transport = others.length === 0 ? first : 'both';
   const version = agents.map(({ etcd }) => etcd.version).find((known) => known !== null);
-  return { transport, securePort: version == null ? clientPort : securePort(version, transport) };
+  return { transport, securePort: version == null ? clientPort : securePort(version, transport, hasOldNames) };
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Data of `npm run status`, which `--json` prints unchanged. Types only. */
+import type { AdoptionPhase } from '#etcd/adoption.ts';
 import type { RecordSet } from '#etcd/dns/dnsRecords.ts';
 import type { DormantRecord } from '#etcd/dormant.ts';
 import type { BootstrapRecord, LockRecord, RegionChangeRecord, UpgradeRecord } from '#etcd/record.ts';
@@ -25,6 +26,8 @@ export interface StatusFacts {
   readonly regionChange: RegionChangeRecord | null;
   /** Location of the data of a cluster without members. Null if it always had members. */
   readonly dormant: DormantRecord | null;
+  /** Phase of the adoption. Absent without the setting `adopt`. */
+  readonly adoption?: AdoptionPhase | 'none';
   readonly dns: DnsStatus;
   /** Latest executions of each state machine, newest first. */
   readonly executions: readonly ExecutionFacts[];

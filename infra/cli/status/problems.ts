@@ -1,4 +1,5 @@
 /** Finds the problems of a cluster from its status. Pure. */
+
 import { type DormantRecord, isDormant } from '#etcd/dormant.ts';
 import { quorum } from '#etcd/membership.ts';
 import { phaseText, verdictText } from '#etcd/phase.ts';
@@ -6,6 +7,7 @@ import type { Problem } from '#etcd/problems.ts';
 import type { RegionChangeRecord, UpgradeRecord } from '#etcd/record.ts';
 import { regionOfZone } from '#etcd/regions.ts';
 import type { Description } from '../../../agent/protocol.ts';
+import { awaitsAdoption, ofAdoption } from './adoption.ts';
 import { once, reportedBy } from './agentProblems.ts';
 import {
   allCertificatesEnded,
@@ -46,7 +48,12 @@ function symptomsOf(facts: StatusFacts): readonly Symptom[] {
   if (isDormant(facts.dormant)) return [...fromAgents, ofDormant(facts, facts.dormant)];
   const unread = facts.unread.map(notRead);
   const reported = [...unread, ...fromAgents];
+  const adoption = ofAdoption(facts);
+  // No instance is a member, so nothing else can be checked.
+  if (awaitsAdoption(facts))
+    return [...adoption, ...reported, ...once(facts.group.instances.flatMap(notReached)), ...ofLock(facts)];
   return [
+    ...adoption,
     ...ofRecord(facts),
     ...unread,
     ...facts.silent.map(({ region, reason }) => ({
@@ -110,7 +117,10 @@ function ofCluster(facts: StatusFacts): Problem[] {
     return [{ text: `members belong to different clusters: ${ids.join(', ')}`, heading: 'members-disagree' }];
   // Before its creation, the cluster has no members to check.
   if (bootstrap?.createdAt === undefined && !isUnread(facts, 'DynamoDB')) return [];
-  const leader = running.find(({ member }) => member?.isLeader) ?? running.find(({ member }) => member?.leaderId);
+  // While an old member leads, another agent reports the old members.
+  const leader =
+    running.find(({ member, foreignMembers = [] }) => member?.isLeader || foreignMembers.length > 0) ??
+    running.find(({ member }) => member?.leaderId);
   if (leader === undefined) return [{ text: withoutLeader(running, group), heading: 'no-leader' }];
   const upgrading = operating(facts) && facts.lock?.purpose === 'RollingUpgrade';
   return [
@@ -249,6 +259,7 @@ const haltedOperations: Readonly<Record<string, string>> = {
   MigrateToTls: 'tls-migration-halted',
   RotateCertificateAuthority: 'authority-rotation-halted',
   RecoverCluster: 'recovery-halted',
+  AdoptCluster: 'adoption-halted',
 };
 
 function isHalted(facts: StatusFacts): facts is StatusFacts & { readonly upgrade: UpgradeRecord } {

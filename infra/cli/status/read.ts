@@ -5,6 +5,7 @@ import type { Description } from '../../../agent/protocol.ts';
 import { hasEnded } from '../../../tasks/shared/aws/executions.ts';
 import { privateAddresses } from '../../../tasks/shared/aws/instances.ts';
 import {
+  readAdoption,
   readBootstrap,
   readDormant,
   readLock,
@@ -37,11 +38,12 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
   const settings = await read('DynamoDB', () => readSettings(table, cluster), null);
   const regions = settings?.regions?.map(({ region }) => region) ?? [process.env.AWS_REGION ?? ''];
   process.env.REGIONS = regions.join();
-  const [[bootstrap, held, upgrade, regionChange, dormant], found, executions] = await Promise.all([
+  const [[bootstrap, held, upgrade, regionChange, dormant, adoption], found, executions] = await Promise.all([
     read(
       'DynamoDB',
-      () => Promise.all([readBootstrap(), readLock(), readUpgrade(), readRegionChange(), readDormant()]),
-      [null, null, null, null, null],
+      () =>
+        Promise.all([readBootstrap(), readLock(), readUpgrade(), readRegionChange(), readDormant(), readAdoption()]),
+      [null, null, null, null, null, null],
     ),
     readGroups(regions, group, cluster),
     read('Step Functions', () => Promise.all(machines.map((one) => lastExecutions(one, executionsShown))), []),
@@ -71,6 +73,7 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
     upgrade,
     regionChange,
     dormant,
+    ...(settings?.adopt && { adoption: adoption?.phase ?? 'none' }),
     dns: await readDns(cluster, regions, settings, instances),
     executions: executions.flat(),
   };
@@ -173,7 +176,7 @@ async function readDns(
   try {
     const zone = await recordSetsBelow(hostedZone.id, clusterDomain(cluster, hostedZone.name));
     const facts = { cluster, zoneName: hostedZone.name, ttlSeconds: recordTtlSeconds, regions };
-    return dnsStatus(facts, instances, zone);
+    return dnsStatus({ ...facts, hasOldNames: settings.legacyNames !== undefined }, instances, zone);
   } catch (error) {
     return unknown(`the records could not be read from Route 53: ${(error as Error).message}`);
   }

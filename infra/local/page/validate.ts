@@ -1,5 +1,6 @@
 /** Validates the form, in the browser before it is sent and again on the server. Pure. */
 
+import { adoptionRefusal, exampleAdoption } from '../../../tasks/adoption/decide/adoptionRequest.ts';
 import { exampleKeys, keysRefusal } from '../../../tasks/recovery/decide/keysRequest.ts';
 import { exampleRecovery, recoveryRefusal } from '../../../tasks/recovery/decide/recoveryRequest.ts';
 import { exampleRegionChange, regionChangeRefusal } from '../../../tasks/regions/decide/regionRequest.ts';
@@ -112,6 +113,7 @@ const knownMachines: readonly KnownMachine[] = [
     refusal: regionChangeRefusal,
   },
   { named: 'RecoverCluster', example: exampleRecovery, start: () => ({ dryRun: true }), refusal: recoveryRefusal },
+  { named: 'AdoptCluster', example: exampleAdoption, refusal: adoptionRefusal },
   { named: 'RestoreKeys', example: exampleKeys, refusal: keysRefusal },
   { named: 'TestRestore', example: {}, refusal: () => null },
   { named: 'RotateCertificateAuthority', example: exampleAuthorityRotation, refusal: authorityRefusal },

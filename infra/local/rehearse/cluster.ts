@@ -1,4 +1,5 @@
 /** The cluster of a rehearsal: a local AWS in its own folder, deployed and bootstrapped as by `npm start`. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +11,7 @@ import { releaseArchive } from '../etcd/archive.ts';
 import { progressPrinter } from '../etcd/progress.ts';
 import { type Bootstrapped, bootstrapCluster } from '../start/bootstrap.ts';
 import { deployCluster, prepareCluster } from '../start/deploy.ts';
+import { startOldCluster } from '../start/legacy.ts';
 import { operatorIdentity } from '../start/operator.ts';
 import { saveCluster } from '../start/savedSettings.ts';
 import type { RehearseOptions } from './options.ts';
@@ -35,13 +37,15 @@ const settings = { recordTtlSeconds: 1 };
  * @throws Error if the bootstrap fails
  */
 export async function openCluster(
-  { from, to, members, tls, keep }: Pick<RehearseOptions, 'from' | 'to' | 'members' | 'tls' | 'keep'>,
+  { adopt, from, to, members, tls, keep }: Pick<RehearseOptions, 'adopt' | 'from' | 'to' | 'members' | 'tls' | 'keep'>,
   print: (line: string) => void,
   opened: (close: () => Promise<void>) => void,
 ): Promise<RehearsalCluster> {
-  const cluster = { members, etcd: from, tls };
+  const cluster = { members, etcd: from, tls, ...(adopt && { legacy: members }) };
   const progress = progressPrinter(process.stderr);
-  const prepared = await prepareCluster(cluster, settings, progress.show).finally(() => progress.end());
+  const prepare = (more = {}) =>
+    prepareCluster(cluster, { ...settings, ...more }, progress.show).finally(() => progress.end());
+  const prepared = adopt ? null : await prepare();
   // Built in advance, so that the upgrade does not wait for a build.
   for (const release of releasesBetween(from, to))
     await releaseArchive(release, { onProgress: progress.show }).finally(() => progress.end());
@@ -57,9 +61,12 @@ export async function openCluster(
   opened(close);
   try {
     const localAws = await opening;
-    const outputs = await deployCluster(localAws, prepared);
-    const bootstrapped = await bootstrapCluster(localAws, outputs, (...words) => print(words.join(' ')));
-    const identity = tls ? await operatorIdentity(localAws, folder, anyAddress(bootstrapped)) : null;
+    const outputs = await deployCluster(
+      localAws,
+      prepared ?? (await prepare(await startOldCluster(localAws, cluster, print))),
+    );
+    const bootstrapped = adopt ? null : await bootstrapCluster(localAws, outputs, (...words) => print(words.join(' ')));
+    const identity = tls && bootstrapped ? await operatorIdentity(localAws, folder, anyAddress(bootstrapped)) : null;
     presentToEtcd(identity);
     const { endpoint, credentials, context } = localAws;
     states = new SFNClient({ endpoint, credentials, region: context.region });

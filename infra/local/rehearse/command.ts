@@ -1,11 +1,14 @@
-/** `npm run rehearse`: runs a whole upgrade on this machine under load and writes a report. */
+/** `npm run rehearse`: runs a whole upgrade or adoption on this machine under load and writes a report. */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { Fault } from '#etcd/faults.ts';
-import { screenOn } from '../../cli/upgrade/screen.ts';
-import { openCluster } from './cluster.ts';
+import { type Screen, screenOn } from '../../cli/upgrade/screen.ts';
+import { adoptionText, adoptUnderLoad } from './adoption.ts';
+import { openCluster, type RehearsalCluster } from './cluster.ts';
 import { parseRehearseOptions, type RehearseOptions, usage } from './options.ts';
 import { upgradeUnderLoad } from './rehearsal.ts';
+import { adoptionPage } from './report/adoptionPage.ts';
 import { reportPage } from './report/page.ts';
 import { type Rehearsal, summaryOf } from './summary.ts';
 import { summaryText } from './summaryText.ts';
@@ -34,25 +37,35 @@ async function rehearse(
 ): Promise<number> {
   const { from, to, members, everyMs, keep } = options;
   const screen = screenOn(process.stdout);
-  const at = new Date();
+  const at = new Date().toISOString();
+  const operation = options.adopt ? 'adopting them' : `upgrading to ${to}`;
   screen.say(
-    `Creating ${members} member${members === 1 ? '' : 's'} with etcd ${from}, then upgrading to ${to} with a write every ${everyMs} ms`,
+    `Creating ${members} member${members === 1 ? '' : 's'} with etcd ${from}, then ${operation} with a write every ${everyMs} ms`,
   );
   const cluster = await openCluster(options, (line) => screen.say(`         ${line}`), opened);
-  const upgraded = await upgradeUnderLoad(cluster, options, screen);
+  const { page, text, succeeded } = await (options.adopt ? adoption : upgrade)(cluster, options, screen, at);
   screen.end();
   if (keep) screen.say(`The cluster is kept. To start it again: npm start -- --data ${cluster.folder}`);
-  const rehearsal: Rehearsal = { at: at.toISOString(), options, upgraded };
+  writeFileSync(file, page);
+  screen.say(`\n${text}\nReport: ${file}`);
+  return succeeded ? 0 : 1;
+}
+
+async function upgrade(cluster: RehearsalCluster, options: RehearseOptions, screen: Screen, at: string) {
+  const rehearsal: Rehearsal = { at, options, upgraded: await upgradeUnderLoad(cluster, options, screen) };
   const summary = summaryOf(rehearsal);
-  writeFileSync(file, reportPage(rehearsal, summary));
-  screen.say(`\n${summaryText(summary)}\nReport: ${file}`);
-  return summary.succeeded ? 0 : 1;
+  return { page: reportPage(rehearsal, summary), text: summaryText(summary), succeeded: summary.succeeded };
+}
+
+async function adoption(cluster: RehearsalCluster, options: RehearseOptions, screen: Screen, at: string) {
+  const adopted = await adoptUnderLoad(cluster, options, screen);
+  return { page: adoptionPage(at, options, adopted), text: adoptionText(adopted), succeeded: adopted.succeeded };
 }
 
 /** Creates the report file first, so that an invalid path fails before the upgrade. */
-function reportFile({ report, from, to }: RehearseOptions): string {
+function reportFile({ report, adopt, from, to }: RehearseOptions): string {
   const stamp = new Date().toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-');
-  const file = resolve(report ?? `.local/rehearsals/${from}-to-${to}-${stamp}.html`);
+  const file = resolve(report ?? `.local/rehearsals/${from}-${adopt ? 'adopted' : `to-${to}`}-${stamp}.html`);
   try {
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, '');

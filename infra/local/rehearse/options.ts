@@ -1,9 +1,11 @@
 /** The options of `npm run rehearse`, checked before anything starts. */
 import { compareVersions, isSupported, minors } from '#etcd/versions.ts';
 import { oneOf, refusal, valuesOf } from '../../cli/operator/options.ts';
-import { refuseWithoutTls } from '../start/savedSettings.ts';
+import { oldRelease, refuseWithoutTls, usualOldRelease } from '../start/savedSettings.ts';
 
 export interface RehearseOptions {
+  /** Adopts a cluster of the STUPS appliance instead of an upgrade. `to` is then the same as `from`. */
+  readonly adopt?: true;
   /** X.Y.Z */
   readonly from: string;
   readonly to: string;
@@ -20,11 +22,13 @@ export interface RehearseOptions {
 }
 
 export const usage = `Usage: npm run rehearse -- --from X.Y.Z --to X.Y.Z [options]
+       npm run rehearse -- --adopt [--from X.Y.Z] [options]
 
 Rehearses a whole upgrade on this machine: creates a cluster with real etcd on a local AWS, runs RollingUpgrade under load
-and writes an HTML report.
-Exit code: 0 if the cluster was upgraded without losing an acknowledged write, 1 if not, 2 for an invalid option.
+and writes an HTML report. With --adopt, it starts a cluster of the STUPS appliance, and AdoptCluster takes it over.
+Exit code: 0 if the operation succeeded without losing an acknowledged write, 1 if not, 2 for an invalid option.
 
+  --adopt                rehearses an adoption, by default of 5 members of etcd 2.3.8. It takes about 5 minutes
   --from X.Y.Z           release of the new cluster, ${minors[0]} to ${minors.at(-1)}
   --to X.Y.Z             release to upgrade to
   --members 1|3|5|7      number of members                               (3)
@@ -45,6 +49,7 @@ The load writes through the v2 API up to 3.3 and through v3 from 3.4 on. An upgr
  */
 export function parseRehearseOptions(args: readonly string[]): RehearseOptions | null {
   const values = valuesOf('npm run rehearse', args, {
+    adopt: { type: 'boolean' },
     from: { type: 'string' },
     to: { type: 'string' },
     members: { type: 'string' },
@@ -55,6 +60,18 @@ export function parseRehearseOptions(args: readonly string[]): RehearseOptions |
     keep: { type: 'boolean' },
   });
   if (values.help) return null;
+  const common = {
+    everyMs: milliseconds(values.every ?? '10'),
+    report: file(values.report),
+    keep: values.keep ?? false,
+  };
+  if (values.adopt) {
+    const other = (['to', 'strategy', 'no-tls'] as const).find((name) => values[name] !== undefined);
+    if (other !== undefined) throw refusal(`--${other} is only for an upgrade; omit it with --adopt`);
+    const old = oldRelease('--from', version('--from', values.from ?? usualOldRelease));
+    const members = oneOf('--members', values.members ?? '5', [3, 5]);
+    return { ...common, adopt: true, from: old, to: old, members, strategy: 'inPlace', tls: false };
+  }
   const from = version('--from', values.from);
   const to = version('--to', values.to);
   if (compareVersions(from, to) >= 0) throw refusal(`--to is '${to}'; allowed: a later release than --from (${from})`);
@@ -64,11 +81,9 @@ export function parseRehearseOptions(args: readonly string[]): RehearseOptions |
     from,
     to,
     members: oneOf('--members', values.members ?? '3', [1, 3, 5, 7]),
-    everyMs: milliseconds(values.every ?? '10'),
     strategy: oneOf('--strategy', values.strategy ?? 'inPlace', ['inPlace', 'replace']),
     tls,
-    report: file(values.report),
-    keep: values.keep ?? false,
+    ...common,
   };
 }
 

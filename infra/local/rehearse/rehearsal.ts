@@ -1,4 +1,5 @@
 /** Runs a rehearsal: RollingUpgrade under load. */
+
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type SFNClient, StartExecutionCommand } from '@aws-sdk/client-sfn';
@@ -9,6 +10,7 @@ import type { Screen } from '../../cli/upgrade/screen.ts';
 import { watchUpgrade } from '../../cli/upgrade/watch.ts';
 import { type ClientsResult, deletesV2Keys, startClients } from './clients.ts';
 import type { RehearsalCluster } from './cluster.ts';
+import type { LoadState } from './load.ts';
 import type { RehearseOptions } from './options.ts';
 
 export interface Upgraded {
@@ -61,7 +63,7 @@ export async function upgradeUnderLoad(
   };
 }
 
-function loadText({ offered, failed, longestGapMs }: ReturnType<Awaited<ReturnType<typeof startClients>>['state']>) {
+export function loadText({ offered, failed, longestGapMs }: LoadState): string {
   return `${offered} writes, ${failed} failed, longest gap ${Math.round(longestGapMs)} ms`;
 }
 

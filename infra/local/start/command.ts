@@ -2,6 +2,7 @@
  * `npm start`: synthesizes the app, opens the local AWS, deploys the stacks, follows ClusterBootstrap, prints the
  * endpoints and runs until Ctrl-C.
  */
+
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Fault } from '#etcd/faults.ts';
@@ -14,6 +15,7 @@ import { sourceOfLocalAws } from '../page/sourceOfLocalAws.ts';
 import { type Bootstrapped, bootstrapCluster } from './bootstrap.ts';
 import { deployCluster, prepareCluster, setRoundTrip } from './deploy.ts';
 import { describeEndpoints, dnsEndpoint, type Endpoints, writeEndpoints } from './endpoints.ts';
+import { startOldCluster } from './legacy.ts';
 import { operatorFiles, operatorIdentity } from './operator.ts';
 import { parseStartOptions, type StartOptions, usage } from './options.ts';
 import { freePort } from './port.ts';
@@ -56,7 +58,10 @@ async function startCluster(folder: string, options: StartOptions, opened: Closi
       : `${members} + ${secondMembers} members in two regions`;
   print(`etcd ${cluster.etcd}, ${count}, data in ${folder}`);
   const progress = progressPrinter(process.stderr);
-  const prepared = await prepareCluster(cluster, {}, progress.show).finally(() => progress.end());
+  const prepare = (settings = {}) => prepareCluster(cluster, settings, progress.show).finally(() => progress.end());
+  // The settings of an adoption contain the addresses of the old members, which do not run yet.
+  const { legacy } = cluster;
+  const prepared = legacy === undefined ? await prepare() : null;
   const isNew = !existsSync(`${folder}/cluster.json`);
   saveCluster(folder, cluster);
   const opening = openLocalAws({ folder, links: secondMembers !== undefined });
@@ -75,7 +80,8 @@ async function startCluster(folder: string, options: StartOptions, opened: Closi
   // Without --rtt-ms, an existing cluster keeps its delays.
   const roundTripMs = options.roundTripMs ?? (isNew ? usualRoundTripMs : undefined);
   if (secondMembers !== undefined && roundTripMs !== undefined) await setRoundTrip(localAws, roundTripMs);
-  const outputs = await deployCluster(localAws, prepared);
+  const adoption = legacy && (await startOldCluster(localAws, { ...cluster, members: legacy }, print));
+  const outputs = await deployCluster(localAws, prepared ?? (await prepare(adoption)));
   const { accessKeyId, secretAccessKey } = localAws.credentials;
   const reached = {
     page: page.urlWithToken,
@@ -89,6 +95,15 @@ async function startCluster(folder: string, options: StartOptions, opened: Closi
   };
   // Written before the bootstrap, so that `npm run status` can explain a failed one.
   writeEndpoints(folder, { ...reached, members: [] });
+  if (adoption) {
+    print(
+      `Clients of the old cluster use the name etcd-server.${adoption.legacyNames.domain} at the DNS server ${reached.dns.address}:${reached.dns.port}.`,
+    );
+    print(
+      `To take it over, start AdoptCluster on the page: first with {"dryRun": true}, then with {"confirm": "${outputs.ClusterName}"}.`,
+    );
+    return print('Ctrl-C stops both clusters and keeps the data.');
+  }
   const bootstrapped = await bootstrapCluster(localAws, outputs, print).catch((error: Error) => {
     // The page shows the failed execution and can start it again.
     print(error.message);

@@ -18,6 +18,8 @@ export interface StartOptions {
   readonly tls?: boolean;
   /** `certificateAuthorityGeneration`; absent: 1, or the value of the existing cluster. */
   readonly authorityGeneration?: number;
+  /** Number of members of an old cluster. */
+  readonly legacy?: number;
   /** Port of the page on 127.0.0.1. */
   readonly port?: number;
   /** Data folder as typed. */
@@ -38,6 +40,7 @@ Runs an etcd cluster on this machine: the synthesized app on a local AWS, with r
                       generation of the CA's key; increase it by one, then start RotateCertificateAuthority  (1)
   --regions 1|2       number of regions; there is a delay between two regions  (1)
   --rtt-ms MS         round-trip time between the regions, 0 to 1000; 'npm run links' changes it later  (25)
+  --legacy 3|5        starts an old cluster of the STUPS appliance (etcd 2.3.8), and a new stack that waits for AdoptCluster
   --port PORT         port of the page on 127.0.0.1              (8080, or a free port)
   --data DIR          data folder, one for each cluster          (${defaultDataFolder})
   --fresh             deletes the cluster in the data folder and creates a new one
@@ -59,11 +62,16 @@ export function parseStartOptions(args: readonly string[]): StartOptions {
     tls: { type: 'boolean' },
     'no-tls': { type: 'boolean' },
     'authority-generation': { type: 'string' },
+    legacy: { type: 'string' },
     port: { type: 'string' },
     data: { type: 'string' },
     fresh: { type: 'boolean' },
   });
+  const other = (['regions', 'tls', 'authority-generation'] as const).find((name) => values[name] !== undefined);
+  if (values.legacy !== undefined && (other !== undefined || values.members?.includes('+')))
+    throw refusal(`--legacy and --${other ?? 'regions'} exclude each other: the old cluster has one region and no TLS`);
   return {
+    ...(values.legacy !== undefined && { legacy: oneOf('--legacy', values.legacy, [3, 5]) }),
     ...membersAndRegions(values),
     ...(values.etcd !== undefined && { etcd: etcdVersion(values.etcd) }),
     ...tls(values),

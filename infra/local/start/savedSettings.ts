@@ -1,8 +1,10 @@
 /** Saves the options of a cluster in its data folder, so that the next start resumes the same cluster. */
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#etcd/faults.ts';
 import { firstWithTls, servesTls } from '#etcd/minors.ts';
+import { compareVersions } from '#etcd/versions.ts';
 import { makeFolder } from '../aws/regions/folder.ts';
 import type { StartOptions } from './options.ts';
 
@@ -18,6 +20,8 @@ export interface ClusterChoice {
   readonly tls: boolean;
   /** Generation of the CA's key, which later starts may increase; absent: 1. */
   readonly authorityGeneration?: number;
+  /** Number of members of an old cluster, which the new stack adopts. Absent: there is none. */
+  readonly legacy?: number;
 }
 
 const defaults = { members: 3, secondMembers: 2, etcd: '3.5.36' };
@@ -28,6 +32,10 @@ const defaults = { members: 3, secondMembers: 2, etcd: '3.5.36' };
  */
 export function chooseCluster(folder: string, options: StartOptions): ClusterChoice {
   const saved = savedCluster(folder);
+  if (saved === null && options.legacy !== undefined) {
+    const { legacy, members = legacy, etcd = usualOldRelease } = options;
+    return { legacy, members, etcd: oldRelease('--etcd', etcd), tls: false };
+  }
   if (saved === null) {
     const { members = defaults.members, etcd = defaults.etcd, tls = true, authorityGeneration } = options;
     if (tls) refuseWithoutTls('--etcd', etcd);
@@ -42,6 +50,7 @@ export function chooseCluster(folder: string, options: StartOptions): ClusterCho
     membersText(saved),
     options.members === undefined ? undefined : membersText(options),
   );
+  refuseChange(folder, '--legacy', saved.legacy ?? 'none', options.legacy);
   refuseChange(folder, '--etcd', saved.etcd, options.etcd);
   refuseOtherTransport(folder, saved.tls, options.tls);
   const { authorityGeneration = saved.authorityGeneration } = options;
@@ -71,6 +80,14 @@ export function refuseWithoutTls(option: string, etcd: string): void {
   if (servesTls(etcd)) return;
   const help = `allowed: ${firstWithTls} and later, or ${etcd} with --no-tls`;
   throw new Fault('InvalidInput', `${option} is '${etcd}', which does not support TLS; ${help}`);
+}
+
+export const usualOldRelease = '2.3.8';
+
+/** Returns the release if the STUPS appliance can run it, and AdoptCluster accepts it. @throws Fault `InvalidInput` */
+export function oldRelease(option: string, etcd: string): string {
+  if (compareVersions(etcd, '2.3.0') >= 0 && compareVersions(etcd, '3.6.0') < 0) return etcd;
+  throw new Fault('InvalidInput', `${option} is '${etcd}'; allowed for an old cluster: 2.3 to 3.5`);
 }
 
 /** `3`, or `3+2`. */

@@ -26,6 +26,8 @@ export interface SettingsProperties extends AgentProperties {
   readonly CopyRegion: string;
   readonly LogGroupName: string;
   readonly AgentSha256: string;
+  /** JSON with the settings `adopt` and `legacyNames`. Absent: neither. */
+  readonly Adoption?: string;
 }
 
 /** Keeps the value that the cluster has, so that a new default does not change it. */
@@ -83,6 +85,7 @@ export function settingsFrom(
     logGroupName: text('LogGroupName'),
     stackId: text('StackId'),
     agentSha256: text('AgentSha256'),
+    ...(JSON.parse(properties.Adoption ?? '{}') as Pick<ClusterSettings, 'adopt' | 'legacyNames'>),
     writtenAt,
   };
 }

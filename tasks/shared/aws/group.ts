@@ -3,10 +3,12 @@ import {
   AutoScalingClient,
   type AutoScalingGroup,
   DescribeAutoScalingGroupsCommand,
+  paginateDescribeAutoScalingGroups,
   ResumeProcessesCommand,
   SetDesiredCapacityCommand,
   SuspendProcessesCommand,
   TerminateInstanceInAutoScalingGroupCommand,
+  UpdateAutoScalingGroupCommand,
 } from '@aws-sdk/client-auto-scaling';
 import type { DescribedGroup } from '../../certificates/decide/certificateInstance.ts';
 import type { GroupState } from '../decide/group.ts';
@@ -38,10 +40,24 @@ async function describe(region: string, name: string): Promise<AutoScalingGroup 
 }
 
 /** Returns null if the region has no such group. @throws Error if the response has no capacity */
-export async function findGroup(region: string): Promise<GroupState | null> {
-  const name = environment('GROUP');
+export async function findGroup(region: string, name = environment('GROUP')): Promise<GroupState | null> {
   const group = await describe(region, name);
-  if (group === undefined) return null;
+  return group === undefined ? null : stateOf(region, name, group);
+}
+
+/** Returns the groups that a CloudFormation stack has created. */
+export async function groupsOfStack(region: string, stack: string): Promise<readonly GroupState[]> {
+  const Filters = [{ Name: 'tag:aws:cloudformation:stack-name', Values: [stack] }];
+  const found: GroupState[] = [];
+  for await (const { AutoScalingGroups = [] } of paginateDescribeAutoScalingGroups(
+    { client: client(region) },
+    { Filters },
+  ))
+    found.push(...AutoScalingGroups.map((group) => stateOf(region, group.AutoScalingGroupName ?? '', group)));
+  return found;
+}
+
+function stateOf(region: string, name: string, group: AutoScalingGroup): GroupState {
   const { MinSize: minSize, MaxSize: maxSize, DesiredCapacity: desiredCapacity } = group;
   if (minSize === undefined || maxSize === undefined || desiredCapacity === undefined)
     throw new Error(`Auto Scaling's response about ${name} in ${region} lacks its capacity`);
@@ -105,17 +121,23 @@ export async function terminateInstance(region: string, InstanceId: string, lowe
 }
 
 /** Does nothing for an empty list, which Auto Scaling would interpret as all processes. */
-export async function suspendProcesses(region: string, processes: readonly string[]): Promise<void> {
+export async function suspendProcesses(region: string, processes: readonly string[], group?: string): Promise<void> {
   if (processes.length === 0) return;
-  await client(region).send(new SuspendProcessesCommand(ofGroup(processes)));
+  await client(region).send(new SuspendProcessesCommand(ofGroup(processes, group)));
 }
 
 /** Does nothing for an empty list, which Auto Scaling would interpret as all processes. */
-export async function resumeProcesses(region: string, processes: readonly string[]): Promise<void> {
+export async function resumeProcesses(region: string, processes: readonly string[], group?: string): Promise<void> {
   if (processes.length === 0) return;
-  await client(region).send(new ResumeProcessesCommand(ofGroup(processes)));
+  await client(region).send(new ResumeProcessesCommand(ofGroup(processes, group)));
 }
 
-function ofGroup(processes: readonly string[]) {
-  return { AutoScalingGroupName: environment('GROUP'), ScalingProcesses: [...processes] };
+/** Sets all sizes of another group to 0, so that it terminates all its instances at the same time. */
+export async function emptyGroup(region: string, AutoScalingGroupName: string): Promise<void> {
+  const sizes = { MinSize: 0, MaxSize: 0, DesiredCapacity: 0 };
+  await client(region).send(new UpdateAutoScalingGroupCommand({ AutoScalingGroupName, ...sizes }));
+}
+
+function ofGroup(processes: readonly string[], group = environment('GROUP')) {
+  return { AutoScalingGroupName: group, ScalingProcesses: [...processes] };
 }

@@ -1,4 +1,5 @@
 /** Items of the cluster record in DynamoDB. */
+
 import {
   DeleteTableCommand,
   DynamoDBClient,
@@ -8,6 +9,7 @@ import {
   UpdateTableCommand,
 } from '@aws-sdk/client-dynamodb';
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
+import type { AdoptionRecord } from '#etcd/adoption.ts';
 import type { ArchiveRecord } from '#etcd/archive.ts';
 import type { BackupRecord, RestoreTestRecord } from '#etcd/backups.ts';
 import type { ClusterSettings } from '#etcd/clusterSettings.ts';
@@ -40,6 +42,7 @@ export async function read<Item>(item: string): Promise<Item | null> {
 }
 
 export const readRecovering = () => read<RecoveringRecord>('recovering');
+export const readAdoption = () => read<AdoptionRecord>('adoption');
 export const readArchive = () => read<ArchiveRecord>('archive');
 export const readBackup = () => read<BackupRecord>('backup');
 export const readBootstrap = () => read<BootstrapRecord>('bootstrap');
@@ -114,7 +117,13 @@ export async function putSettings(settings: ClusterSettings): Promise<void> {
   await put(settings);
 }
 
-export type OperationRecord = RotationRecord | UpgradeRecord | TransportRecord | RegionChangeRecord | RecoveringRecord;
+export type OperationRecord =
+  | RotationRecord
+  | UpgradeRecord
+  | TransportRecord
+  | RegionChangeRecord
+  | RecoveringRecord
+  | AdoptionRecord;
 
 /**
  * Writes the operation's record, unless an operation with a newer fencing token has written it. Returns whether it was

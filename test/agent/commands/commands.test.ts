@@ -50,6 +50,7 @@ function agent(told = tokens): CommandReceiver {
     },
     // No test here sends a command of an upgrade.
     upgrade: {} as CommandsOptions['upgrade'],
+    adoption: {} as never,
     tuning: { current: () => null, isPending: () => false },
   });
 }

@@ -138,7 +138,7 @@ test.each(['2.3.8', '3.5.36', newest])('with %s', async (version) => {
   const first = {
     prepareTransport: async () => 'plain',
     clusterToken: 'token',
-    firstVersion: version,
+    origin: { etcdVersion: version },
     install: async () => binary,
   } as unknown as FirstMember;
   expect(await resumption.step(first)).toMatchObject({ spec: null });

@@ -43,7 +43,12 @@ function instance({ data = {}, dormant = {}, region = 'eu-west-1', wanted = 3, l
   } as unknown as ResumeOptions;
   const resumption = createResumption(options);
   // This etcd exits at once.
-  const first = { prepareTransport: () => 'plain', clusterToken: 't', firstVersion: '3.4.45', install: () => 'false' };
+  const first = {
+    prepareTransport: () => 'plain',
+    clusterToken: 't',
+    origin: { etcdVersion: '3.4.45' },
+    install: () => 'false',
+  };
   return {
     ...{ layout, disk, reports, world, record, restore, noteVoters, instancesIn },
     step: () => resumption.step(first as never),

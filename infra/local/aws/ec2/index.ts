@@ -63,6 +63,8 @@ export interface Ec2Options {
   readonly mayRead: (arn: string, bucket: string, key: string) => void;
   /** Runs before user data. If it throws, the instance is running but never boots, as with a broken image on EC2. */
   readonly beforeBoot?: (instance: Instance) => void | Promise<void>;
+  /** Returns the machine of an instance that does not run the agent; null for all others. */
+  readonly otherMachine?: (instance: Instance) => Machine | null;
   readonly networks: PeeringParts;
 }
 
@@ -99,6 +101,8 @@ export function createEc2(context: LocalContext, options: Ec2Options): Ec2 {
   }
 
   function machineOf(instanceId: string): Machine {
+    const other = options.otherMachine?.(find(instanceId));
+    if (other) return other;
     const get = (bucket: string, key: string) => {
       options.mayRead(sessionOf(context, find(instanceId)), bucket, key);
       return options.objects.get(bucket, key);

@@ -71,6 +71,11 @@ const actions: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     'PutLogEvents',
   ),
   route53: route53Actions,
+  secretsmanager: onResource(
+    'secretsmanager',
+    ({ SecretId = '' }: { SecretId?: string }) => SecretId,
+    'GetSecretValue',
+  ),
   servicequotas: onAnything('servicequotas', 'GetServiceQuota'),
   ssm: ssmActions,
   states: statesActions,

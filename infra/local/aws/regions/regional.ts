@@ -1,4 +1,5 @@
 /** Creates and connects the services of one region. */
+
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { type AutoScaling, createAutoScaling } from '../autoscaling/index.ts';
 import { createCloudFormation } from '../cloudformation/api.ts';
@@ -17,7 +18,10 @@ import { requestsOf } from '../iam/requests.ts';
 import { createKms, type Kms } from '../kms/index.ts';
 import { createLambda, type Lambda } from '../lambda/index.ts';
 import { createLogs, type Logs } from '../logs/index.ts';
+import { oldImage } from '../predecessor/appliance.ts';
+import { createOldMachine } from '../predecessor/machine.ts';
 import { inItsRegion } from '../s3/elsewhere.ts';
+import { createSecrets } from '../secrets/index.ts';
 import { createSsm, type Ssm } from '../ssm/index.ts';
 import { createStepFunctions, type StepFunctions } from '../stepfunctions/index.ts';
 import type { RegionOnWire } from '../wire/regions.ts';
@@ -61,13 +65,15 @@ export async function openRegional(
   shared.links.addRegion(region, context.network);
   const vpcs = createVpcs(context);
   shared.vpcsOf.set(region, vpcs);
-  const ec2 = createEc2(context, {
+  const ec2: Ec2 = createEc2(context, {
     links: shared.links,
     account: shared.account,
     objects: s3.store,
     callers,
     mayRead: (arn, bucket, key) => access.require({ arn }, 's3', () => [reading(bucket, key)], region),
     ...(beforeBoot && { beforeBoot }),
+    otherMachine: (instance) =>
+      instance.imageId === oldImage ? createOldMachine(context, shared.route53.zones, instance, ec2.instances) : null,
     networks: {
       vpcs,
       peerings: shared.peerings,
@@ -126,6 +132,7 @@ export async function openRegional(
         lambda,
         shared.account.quotas,
         logs,
+        createSecrets(context),
       ],
       rawServices: [inItsRegion(guardedS3(s3, access, s3.store, context), s3.store), dynamodb],
       authorize,

@@ -2,10 +2,12 @@
  * The regions of the local AWS. The home region uses the data folder itself; every other region has its own
  * subfolder. Each has its own /24 network. A region opens on first use, and from then on together with the local AWS.
  */
+
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#etcd/faults.ts';
 import type { Ec2Options } from '../ec2/index.ts';
+import { oldImage } from '../predecessor/appliance.ts';
 import { documents } from '../wire/documents.ts';
 import type { LocalContext } from '../wire/service.ts';
 import { openDatabase } from './folder.ts';
@@ -36,7 +38,7 @@ export interface LocalRegion {
   readonly context: LocalContext;
   /** The services of the region, and those that all regions share. */
   readonly services: Services;
-  /** Returns the instances that are not terminated, oldest first. */
+  /** Returns the instances with an agent that are not terminated, oldest first. */
   instances(): Promise<readonly LocalInstance[]>;
 }
 
@@ -116,7 +118,7 @@ export async function openRegions(
       instances: async () =>
         services.ec2
           .instances()
-          .filter(({ state }) => state !== 'terminated')
+          .filter(({ state, imageId }) => state !== 'terminated' && imageId !== oldImage)
           .map(({ instanceId, address, zone, state }) => ({ instanceId, address, zone, state })),
     };
     views.set(shown.name, shown);

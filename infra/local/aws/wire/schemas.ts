@@ -7,6 +7,7 @@ import * as iam from '@aws-sdk/client-iam';
 import * as kms from '@aws-sdk/client-kms';
 import * as lambda from '@aws-sdk/client-lambda';
 import * as route53 from '@aws-sdk/client-route-53';
+import * as secretsmanager from '@aws-sdk/client-secrets-manager';
 import * as servicequotas from '@aws-sdk/client-service-quotas';
 import * as states from '@aws-sdk/client-sfn';
 import * as ssm from '@aws-sdk/client-ssm';
@@ -44,6 +45,7 @@ export const serviceShapes: Readonly<Record<string, ServiceShape>> = Object.from
     shapeOf('lambda', lambda),
     shapeOf('logs', logs),
     shapeOf('route53', route53, 'https://route53.amazonaws.com/doc/2013-04-01/'),
+    shapeOf('secretsmanager', secretsmanager),
     shapeOf('servicequotas', servicequotas),
     shapeOf('ssm', ssm),
     shapeOf('states', states),

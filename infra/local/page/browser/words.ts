@@ -116,6 +116,7 @@ function hasEnded({ status }: Held): boolean {
 
 /** Operations that resume with the same input, and have other actions too. */
 const otherActions: Readonly<Record<string, string>> = {
+  AdoptCluster: ', or with {"action": "rollBack"} or "abandon"',
   MigrateToTls: ', or with {"action": "abandon"}',
   RotateCertificateAuthority: ', or with {"action": "rollBack"} or "abandon"',
 };

@@ -1,8 +1,7 @@
-/** Chart: acknowledged and failed writes over time, with the hops. Pure. */
+/** Chart: acknowledged and failed writes over time, with a band for each part of the operation. Pure. */
 import { clockText } from '../../../cli/operator/text.ts';
-import { bucketMs, bucketsOf } from '../figures.ts';
+import { bucketMs, bucketsOf, type Stretch, type StretchFigures } from '../figures.ts';
 import type { LoadRecord } from '../load.ts';
-import type { HopFigures } from '../summary.ts';
 import { html, type Markup } from './html.ts';
 
 const width = 1060;
@@ -18,8 +17,15 @@ const labelledFrom = 78;
 /** Many writes are acknowledged at once after a gap. The chart cuts bars at twice the offered rate. */
 const cutAt = 2;
 
+export interface Band extends Stretch, StretchFigures {
+  /** Follows its number if there is room. */
+  readonly label: string;
+  /** Begins its tooltip. */
+  readonly title: string;
+}
+
 /** @param everyMs milliseconds between two writes */
-export function availabilityChart(record: LoadRecord, hops: readonly HopFigures[], everyMs: number): Markup {
+export function availabilityChart(record: LoadRecord, bands: readonly Band[], everyMs: number): Markup {
   const { lastedMs } = record;
   const buckets = bucketsOf(record);
   const step = buckets[1]?.fromMs ?? bucketMs;
@@ -35,7 +41,7 @@ export function availabilityChart(record: LoadRecord, hops: readonly HopFigures[
   const area = `M${round(x(0))},${plotBottom}L${points.join('L')}V${plotBottom}Z`;
   const failures = buckets.filter(({ failed }) => failed > 0);
   return html`<svg viewBox="0 0 ${width} ${height}" role="img" aria-label="Writes acknowledged and failed over time">
-${hops.map((hop, index) => band(hop, index, x))}
+${bands.map((one, index) => band(one, index, x))}
 ${[0, offered, most].map(
   (count) => html`<line class="grid" x1="${left}" x2="${width - right}" y1="${y(count)}" y2="${y(count)}"/>
 <text class="tick end" x="${left - 6}" y="${y(count) + 4}">${count}</text>`,
@@ -54,22 +60,22 @@ ${failures.map(({ fromMs, failed }) => {
   return html`<rect class="failed" x="${x(fromMs)}" y="${top}" width="${wide}" height="${laneBottom - top}"><title>${`${failed} failed at ${seconds(fromMs)}`}</title></rect>`;
 })}
 ${ticks(lastedMs).map((ms) => html`<text class="tick middle" x="${x(ms)}" y="${laneBottom + 20}">${clockText(ms)}</text>`)}
-${hops.map((hop, index) => cover(hop, index, x))}
+${bands.map((one) => cover(one, x))}
 </svg>`;
 }
 
 type Scale = (ms: number) => number;
 
-function band({ hop, fromMs, untilMs }: HopFigures, index: number, x: Scale): Markup {
+function band({ label: text, fromMs, untilMs }: Band, index: number, x: Scale): Markup {
   const wide = x(untilMs) - x(fromMs);
-  const label = wide >= labelledFrom ? `${index + 1}  → ${hop.to}` : String(index + 1);
+  const label = wide >= labelledFrom ? `${index + 1}  ${text}` : String(index + 1);
   return html`<rect class="band ${index % 2 === 0 ? 'even' : 'odd'}" x="${x(fromMs)}" y="${plotTop - 24}" width="${wide}" height="${laneBottom - plotTop + 24}"/>
 <text class="hop middle" x="${x(fromMs) + wide / 2}" y="${plotTop - 9}">${label}</text>`;
 }
 
-/** Drawn last, so that the tooltip appears anywhere on a hop. */
-function cover({ hop, fromMs, untilMs, failed, offered, longestGapMs }: HopFigures, index: number, x: Scale): Markup {
-  const text = `Hop ${index + 1}, ${hop.from} to ${hop.to}: ${failed} of ${offered} writes failed, longest gap ${Math.round(longestGapMs)} ms`;
+/** Drawn last, so that the tooltip appears anywhere on a band. */
+function cover({ title, fromMs, untilMs, failed, offered, longestGapMs }: Band, x: Scale): Markup {
+  const text = `${title}: ${failed} of ${offered} writes failed, longest gap ${Math.round(longestGapMs)} ms`;
   return html`<rect class="cover" x="${x(fromMs)}" y="${plotTop - 24}" width="${x(untilMs) - x(fromMs)}" height="${plotBottom - plotTop + 24}"><title>${text}</title></rect>`;
 }
 

@@ -2,9 +2,10 @@
 
 import type { UpgradePlan } from '../../../../tasks/operations.ts';
 import { durationText } from '../../../cli/operator/text.ts';
+import type { LoadRecord } from '../load.ts';
 import type { Rehearsal, Summary } from '../summary.ts';
 import { headlineOf } from '../summaryText.ts';
-import { availabilityChart } from './availability.ts';
+import { availabilityChart, type Band } from './availability.ts';
 import { html, Markup } from './html.ts';
 import { style } from './style.ts';
 import { hopTable, ms } from './tables.ts';
@@ -12,38 +13,60 @@ import { hopTable, ms } from './tables.ts';
 export function reportPage(rehearsal: Rehearsal, summary: Summary): string {
   const { upgraded, options } = rehearsal;
   const title = `Rehearsal: ${options.from} to ${options.to}`;
+  const { hops } = summary;
+  const bands = hops.map(({ hop, ...figures }, index) => ({
+    ...figures,
+    label: `→ ${hop.to}`,
+    title: `Hop ${index + 1}, ${hop.from} to ${hop.to}`,
+  }));
+  return pageOf(
+    title,
+    html`<h1>${title}, ${options.members} ${options.members === 1 ? 'member' : 'members'}</h1>
+<p class="quiet">${`${rehearsal.at.slice(0, 16).replace('T', ' ')} UTC`}, ${strategies[options.strategy]}, a write every ${options.everyMs} ms</p>
+<p class="verdict ${summary.succeeded ? 'good' : 'bad'}">${headlineOf(summary)}</p>
+${tiles(summary, `for ${hops.length} ${hops.length === 1 ? 'hop' : 'hops'}`)}
+${availability(upgraded.clients.record, bands, options.everyMs, 'hops')}
+<section id="hops"><h2>Hops</h2>
+<p class="quiet">The goal for the longest gap is 250 ms, and 2 s for hops that start from 3.0 or older, where a leader that stops hands nothing over.</p>
+${hopTable(summary)}</section>
+<section id="plan"><h2>The plan</h2>${plan(upgraded.report.plan)}</section>
+<section id="method"><h2>How this was measured</h2>${method(rehearsal, summary)}</section>`,
+  );
+}
+
+export function pageOf(title: string, content: Markup): string {
   return html`<!doctype html>
 <html lang="en">
 <head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
 <meta http-equiv="content-security-policy" content="default-src 'none'; style-src 'unsafe-inline'">
 <title>${title}</title><style>${new Markup(style)}</style></head>
 <body><main>
-<h1>${title}, ${options.members} ${options.members === 1 ? 'member' : 'members'}</h1>
-<p class="quiet">${`${rehearsal.at.slice(0, 16).replace('T', ' ')} UTC`}, ${strategies[options.strategy]}, a write every ${options.everyMs} ms</p>
-<p class="verdict ${summary.succeeded ? 'good' : 'bad'}">${headlineOf(summary)}</p>
-${tiles(summary)}
-<section id="availability"><h2>Availability</h2>
-<p class="quiet">Writes in every 100 ms, from the first to the last; the numbered bands are the hops.</p>
-<figcaption><span class="key acknowledged"></span>acknowledged <span class="key failed"></span>failed, by when they were offered</figcaption>
-<figure class="scroll">${availabilityChart(upgraded.clients.record, summary.hops, options.everyMs)}</figure></section>
-<section id="hops"><h2>Hops</h2>
-<p class="quiet">The goal for the longest gap is 250 ms, and 2 s for hops that start from 3.0 or older, where a leader that stops hands nothing over.</p>
-${hopTable(summary)}</section>
-<section id="plan"><h2>The plan</h2>${plan(upgraded.report.plan)}</section>
-<section id="method"><h2>How this was measured</h2>${method(rehearsal, summary)}</section>
+${content}
 </main></body></html>
 `.text;
 }
 
+/** @param parts what the bands are */
+export function availability(record: LoadRecord, bands: readonly Band[], everyMs: number, parts: string): Markup {
+  return html`<section id="availability"><h2>Availability</h2>
+<p class="quiet">Writes in every 100 ms, from the first to the last; the numbered bands are the ${parts}.</p>
+<figcaption><span class="key acknowledged"></span>acknowledged <span class="key failed"></span>failed, by when they were offered</figcaption>
+<figure class="scroll">${availabilityChart(record, bands, everyMs)}</figure></section>`;
+}
+
 const strategies = { inPlace: 'in place', replace: 'with every instance replaced' } as const;
 
-function tiles({ whole, lost, acknowledged, tookMs, hops }: Summary): Markup {
+/** @param took the text below the duration */
+export function tiles(
+  { whole, lost, acknowledged, tookMs }: Pick<Summary, 'whole' | 'lost' | 'acknowledged' | 'tookMs'>,
+  took: string,
+): Markup {
   const tile = (value: string, what: string) => html`<div class="tile"><b>${value}</b><span>${what}</span></div>`;
   return html`<div class="tiles">
 ${tile(lost === null ? 'unknown' : String(lost), `of ${acknowledged} acknowledged writes lost`)}
 ${tile(String(whole.failed), `of ${whole.offered} writes failed, none tried again`)}
 ${tile(ms(whole.longestGapMs), 'longest time without an acknowledged write')}
-${tile(durationText(tookMs), `for ${hops.length} ${hops.length === 1 ? 'hop' : 'hops'}`)}
+${tile(durationText(tookMs), took)}
 </div>`;
 }
 

@@ -22,6 +22,7 @@ const named = [
   'ResumeProcesses',
   'SetDesiredCapacity',
   'SuspendProcesses',
+  'UpdateAutoScalingGroup',
 ];
 /** These operations name an instance, but require a permission for its group. */
 const byInstance = ['SetInstanceHealth', 'TerminateInstanceInAutoScalingGroup'];

@@ -1,0 +1,35 @@
+/** The agents' user in a cluster that has auth on. From 3.2 on. */
+import { randomBytes } from 'node:crypto';
+import { commonNames } from '#etcd/certificates.ts';
+import { success } from './etcdAnswers.ts';
+import { type Credentials, callByGrpc, type EtcdCall } from './etcdCall.ts';
+
+type Target = Pick<EtcdCall, 'address' | 'version'>;
+
+const name = commonNames.client;
+/** etcd hashes a password with bcrypt, which takes long on a small instance. */
+const timeoutMs = 3_000;
+
+/** Returns a token for further calls. @throws Error with etcd's message */
+export async function authenticate(target: Target, user: string, password: string): Promise<string> {
+  const answer = await callByGrpc({ ...target, path: '/auth/authenticate', body: { name: user, password }, timeoutMs });
+  return String(success(answer, `the user ${user}`).token);
+}
+
+/** Creates the user with the role root, unless it exists. Agents use their certificate, so the password is discarded. */
+export async function addAgentUser(target: Target, credentials: () => Promise<Credentials>): Promise<void> {
+  const password = randomBytes(24).toString('hex');
+  await change(target, await credentials(), '/auth/user/add', { name, password }, /already exists/);
+  // A JWT is not valid after a change of the users.
+  await change(target, await credentials(), '/auth/user/grant', { user: name, role: 'root' });
+}
+
+/** Succeeds if the user does not exist. */
+export async function deleteAgentUser(target: Target, credentials: Credentials): Promise<void> {
+  await change(target, credentials, '/auth/user/delete', { name }, /user name not found/);
+}
+
+async function change(target: Target, credentials: Credentials, path: string, body: object, done?: RegExp) {
+  const answer = await callByGrpc({ ...target, credentials, path, body, timeoutMs });
+  if (!done?.test(answer.body)) success(answer, `the user ${name}`);
+}

@@ -1,0 +1,124 @@
+/** The steps of AdoptCluster. Each one derives its work from the members and the record, so any agent can repeat it. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type AdoptionRecord, hasReached } from '#etcd/adoption.ts';
+import { healthyVoters, membersOn, removalDecision } from '#etcd/adoptionSteps.ts';
+import { called, type KnownMember } from '#etcd/knownMembers.ts';
+import { moveLeaderFrom } from '#etcd/leadership.ts';
+import { compareVersions } from '#etcd/versions.ts';
+import { clientAt } from '../clients/etcd/currentClient.ts';
+import { addAgentUser, deleteAgentUser } from '../clients/etcd/etcdUsers.ts';
+import { removeMember } from '../duties/adoption.ts';
+import { dnsFacts } from '../duties/clusterDns.ts';
+import type { ClusterState } from '../duties/clusterView.ts';
+import { handOver } from '../duties/handOver.ts';
+import { holdLockKeys, oldLeaderReason, releaseLockKeys } from '../duties/oldLockKeys.ts';
+import { peerOf } from '../duties/peers.ts';
+import type { AdoptionStep, Round } from '../protocol.ts';
+import { type AdoptionContext, adoptionOf, retry, withView } from './adoptionContext.ts';
+
+const callTimeoutMs = 1_500;
+/** Route 53 needs a moment to propagate a change, and requests are in flight. */
+const namesMarginMs = 2_000;
+
+export async function holdOldCluster(step: AdoptionStep, context: AdoptionContext): Promise<object> {
+  const adoption = await adoptionOf(context);
+  if (adoption.old.needsUser && adoption.phase === 'preparing')
+    await retry('the user of the agents was not created', step, context, async () => {
+      const member = await anyOldMember(adoption, context);
+      await addAgentUser(member, () => context.oldAccess.credentials(member));
+      return {};
+    });
+  return withView('the old cluster is not ready for new members', step, context, async (seen) => {
+    await holdLockKeys(seen, context);
+    return (await oldLeaderReason(seen, context.identity.cluster, context.nowMs())) ?? {};
+  });
+}
+
+export function awaitNewVoter(step: AdoptionStep, context: AdoptionContext): Promise<Round> {
+  return withView('no further instance has joined', step, context, async ({ members, settings }) => {
+    const joined = healthyVoters(membersOn('new', members)).length;
+    const isDone = joined >= settings.members;
+    if (isDone || joined >= step.round) return { round: joined + 1, isDone };
+    const down = members.filter(({ healthy }) => !healthy).map((one) => `; ${called(one)} (${one.id}) is not healthy`);
+    return `${joined} of ${settings.members} are healthy voters${down.join('')}. npm run status shows what the others wait for`;
+  });
+}
+
+export function takeLeadership(step: AdoptionStep, context: AdoptionContext): Promise<object> {
+  return withView('the leadership has not moved to a new member', step, context, async (seen) => {
+    const own = healthyVoters(membersOn('new', seen.members));
+    const isImpossible = compareVersions(seen.version, moveLeaderFrom) < 0;
+    return isImpossible || own.some(({ id }) => id === seen.leaderId) ? {} : moveLeader(own, seen, context);
+  });
+}
+
+export async function switchOldNames(step: AdoptionStep, context: AdoptionContext): Promise<object> {
+  const { ttlSeconds } = await withView('the old names were not changed', step, context, async (seen) => {
+    const facts = dnsFacts(seen);
+    if (facts.oldNames === undefined) return { ttlSeconds: null };
+    await context.dns.reconcileOldNames(facts);
+    const { adoption } = facts.oldNames;
+    const before = hasReached(adoption, 'leaving') ? [facts] : adoption.old.records;
+    return { ttlSeconds: Math.max(0, ...before.map((one) => one.ttlSeconds ?? 0)) };
+  });
+  if (ttlSeconds !== null) await sleep(ttlSeconds * 1_000 + namesMarginMs);
+  return {};
+}
+
+export async function removeAdoptionMember(step: AdoptionStep, context: AdoptionContext): Promise<Round> {
+  const { phase } = await adoptionOf(context);
+  if (phase !== 'removing' && phase !== 'leaving') throw new Error(`no member is removed in the phase ${phase}`);
+  const side = phase === 'removing' ? 'old' : 'new';
+  const decide = (seen: ClusterState) => removalDecision(seen, side, side === 'old' ? seen.settings.members : 1);
+  const next = (isDone: boolean) => ({ round: step.round + 1, isDone });
+  return withView(`no ${side} member was removed`, step, context, async (first) => {
+    const expected = decide(first);
+    if (expected.action === 'wait') return expected.reason;
+    if (expected.action === 'handOver') return moveLeader(expected.to, first, context);
+    // Only the turn shows that no member is being added, so it is also taken to find that none is left.
+    const taken = await context.turns.take<Round | string>(`remove the next ${side} member`, async (turn) => {
+      const { seen } = await context.readClusterView();
+      const decision = seen && decide(seen);
+      if (seen === null || decision?.action !== 'remove')
+        return { changed: false, result: decision?.action === 'done' ? next(true) : 'the cluster has changed' };
+      await removeMember(decision.member, side === 'old' ? 'AdoptCluster' : 'rollback', seen, turn, context);
+      return { changed: true, result: next(false) };
+    });
+    return taken.busy ?? taken.result;
+  });
+}
+
+export async function releaseOldCluster(step: AdoptionStep, context: AdoptionContext): Promise<object> {
+  const adoption = await adoptionOf(context);
+  if (adoption.old.needsLockKey)
+    await withView('the old lock keys were not deleted', step, context, async (seen) => {
+      // A duty that had read the previous phase can have changed them again.
+      if (adoption.phase === 'releasing') await context.dns.reconcileOldNames(dnsFacts(seen));
+      return (await releaseLockKeys(seen, context)) ?? {};
+    });
+  if (!adoption.old.needsUser || adoption.phase !== 'releasing') return {};
+  return retry('the user of the agents was not deleted', step, context, async () => {
+    const member = await anyOldMember(adoption, context);
+    await deleteAgentUser(member, await context.oldAccess.credentials(member));
+    return {};
+  });
+}
+
+/** Tries one of the members at random, since the leader may not reach the first. @returns the reason to check again */
+async function moveLeader(to: readonly KnownMember[], seen: ClusterState, context: AdoptionContext): Promise<string> {
+  const successor = to[Math.floor(Math.random() * to.length)];
+  const leader = seen.members.find(({ id }) => id === seen.leaderId);
+  const peer = leader && peerOf(seen.peers, leader);
+  if (successor === undefined || peer === undefined) return 'no member can take over from the leader';
+  if (await handOver(successor.id, { ...peer, membership: context.membership, log: context.log }))
+    await context.record.audit({ what: `leadership moved to ${successor.name}`, why: 'AdoptCluster' });
+  return `the leadership has to move from ${peer.address} to ${successor.name}`;
+}
+
+async function anyOldMember({ old }: AdoptionRecord, { transport }: AdoptionContext) {
+  await transport.trustOldCluster();
+  const answers = old.members.map(async ({ address }) => {
+    return { address, version: (await clientAt(address, callTimeoutMs)).server };
+  });
+  return Promise.any(answers).catch(({ errors }: AggregateError) => Promise.reject(errors[0]));
+}

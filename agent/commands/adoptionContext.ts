@@ -1,0 +1,66 @@
+/** What the commands of AdoptCluster share. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { AdoptionRecord } from '#etcd/adoption.ts';
+import { Fault } from '#etcd/faults.ts';
+import type { Aws } from '../clients/aws/aws.ts';
+import type { ClusterRecord } from '../clients/aws/record.ts';
+import type { ClusterState } from '../duties/clusterView.ts';
+import type { OldAccess } from '../duties/oldAccess.ts';
+import type { DnsWithOldNames } from '../duties/oldNames.ts';
+import type { Transport } from '../duties/transport.ts';
+import { type CommandContext, requireLock } from './commandContext.ts';
+
+export interface AdoptionParts {
+  readonly aws: Aws;
+  readonly dns: DnsWithOldNames;
+  readonly record: ClusterRecord;
+  readonly transport: Transport;
+  readonly oldAccess: OldAccess;
+}
+
+export type AdoptionContext = Omit<CommandContext, keyof AdoptionParts> & AdoptionParts;
+
+const pauseMs = 1_000;
+
+type Deadline = { readonly timeoutMs: number };
+
+/** Returns the record, as long as the operation holds the lock. @throws Fault `StaleToken` */
+export function adoptionOf(context: AdoptionContext): Promise<AdoptionRecord> {
+  return retry('the cluster record was not read', { timeoutMs: 60_000 }, context, async () => {
+    return (await context.record.readAdoption()) ?? 'it contains no adoption';
+  });
+}
+
+/**
+ * Repeats an attempt until it returns a result instead of a reason. Errors count as reasons.
+ * @param failure the beginning of the fault's message
+ * @throws Fault `AdoptionStalled` with the last reason, or `StaleToken`
+ */
+export async function retry<Result extends object>(
+  failure: string,
+  { timeoutMs }: Deadline,
+  context: AdoptionContext,
+  attempt: () => Promise<Result | string>,
+): Promise<Result> {
+  for (; ; await sleep(pauseMs)) {
+    const outcome = await requireLock(context)
+      .then(attempt)
+      .catch((error: Error) => (error.name === 'StaleToken' ? Promise.reject(error) : error.message));
+    if (typeof outcome !== 'string') return outcome;
+    if (performance.now() - context.receivedAtMs >= timeoutMs)
+      throw new Fault('AdoptionStalled', `${failure} within ${timeoutMs / 1_000} s: ${outcome}`);
+  }
+}
+
+/** Does the same as `retry`, with the state of the cluster for each attempt. */
+export function withView<Result extends object>(
+  failure: string,
+  deadline: Deadline,
+  context: AdoptionContext,
+  attempt: (seen: ClusterState) => Promise<Result | string>,
+): Promise<Result> {
+  return retry(failure, deadline, context, async () => {
+    const view = await context.readClusterView();
+    return view.seen === null ? view.reason : attempt(view.seen);
+  });
+}

@@ -1,0 +1,41 @@
+/** Finds the old members that still serve clients. These clients fail when the member is removed. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { clientAddressesOf } from '#etcd/addresses.ts';
+import type { OldRequests } from '#etcd/adoption.ts';
+import { membersOn } from '#etcd/adoptionSteps.ts';
+import { type ClientCounts, clientCounts, requestsBetween } from '#etcd/clientRequests.ts';
+import { called, type KnownMember } from '#etcd/knownMembers.ts';
+import { metricsAt } from '../clients/etcd/etcdMetrics.ts';
+import type { ClusterState } from '../duties/clusterView.ts';
+import { peerOf } from '../duties/peers.ts';
+import type { Commands, InUse } from '../protocol.ts';
+import { type AdoptionContext, withView } from './adoptionContext.ts';
+
+const timeoutMs = 3_000;
+/** Resolvers can keep the old answers longer than their TTL, so a busy member gets further observations. */
+const observations = 3;
+
+export async function observeOldMembers(
+  input: Commands['observeOldMembers']['input'],
+  context: AdoptionContext,
+): Promise<InUse> {
+  const seen = await withView('the old members were not observed', input, context, async (state) => state);
+  for (let left = observations; ; left--) {
+    const all = await Promise.all(membersOn('old', seen.members).map((one) => observe(one, seen, input.seconds)));
+    const inUse = all.filter(({ requests, streams }) => requests !== 0 || streams > 0);
+    if (inUse.length === 0 || left === 1) return { inUse };
+  }
+}
+
+async function observe(member: KnownMember, seen: ClusterState, seconds: number): Promise<OldRequests> {
+  const address = peerOf(seen.peers, member)?.address ?? clientAddressesOf(member)[0] ?? '';
+  const read = async (): Promise<ClientCounts | null> => {
+    const answer = await metricsAt(address, timeoutMs);
+    return answer?.status === 200 ? clientCounts(answer.body, seen.version) : null;
+  };
+  const before = await read();
+  await sleep(seconds * 1_000);
+  const after = await read();
+  const requests = before && after && requestsBetween(before, after, seconds * 1_000, seen.settings.members);
+  return { member: called(member), address, requests, streams: after?.streams ?? 0 };
+}

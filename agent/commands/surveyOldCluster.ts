@@ -1,0 +1,132 @@
+/** Queries the old cluster from this instance, for the preflight of AdoptCluster. Changes nothing there. */
+
+import { lookup } from 'node:dns/promises';
+import { isIPv4 } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { clientAddressesOf } from '#etcd/addresses.ts';
+import { addressOf, type LegacyNames } from '#etcd/adoption.ts';
+import { oldLockKeys } from '#etcd/adoptionSteps.ts';
+import { canonicalName } from '#etcd/dns/dnsNames.ts';
+import { oldSetsIn } from '#etcd/dns/oldNames.ts';
+import { Fault } from '#etcd/faults.ts';
+import { compareVersions } from '#etcd/versions.ts';
+import { createHostedZone } from '../clients/aws/hostedZone.ts';
+import { clientAt } from '../clients/etcd/currentClient.ts';
+import { createEtcdClient, type ListedMember } from '../clients/etcd/etcdClient.ts';
+import { presentedToEtcd } from '../clients/etcd/etcdHttp.ts';
+import { readV2Key, v2StateAt } from '../clients/etcd/etcdLockKeys.ts';
+import { metricIn, metricsAt } from '../clients/etcd/etcdMetrics.ts';
+import { exchange } from '../clients/http.ts';
+import type { OldClusterSurvey, SurveyedMember } from '../protocol.ts';
+import type { AdoptionContext } from './adoptionContext.ts';
+
+const timeoutMs = 1_500;
+
+/** @throws Fault `PreflightFailed` if the setting is missing, or the secret cannot be read */
+export async function surveyOldCluster(context: AdoptionContext): Promise<OldClusterSurvey> {
+  const { adopt, legacyNames } = (await context.record.readSettings()) ?? {};
+  if (adopt === undefined) throw new Fault('PreflightFailed', 'the cluster record does not have the setting adopt');
+  await context.transport.trustOldCluster().catch((error: Error) => {
+    throw new Fault('PreflightFailed', error.message);
+  });
+  const [oldNames, ...endpoints] = await Promise.all([
+    oldNamesOf(legacyNames, context),
+    ...adopt.endpoints.map(async (url) => {
+      const [answer, problem] = await attempt(connect(addressOf(url), context));
+      return { url, answer, problem };
+    }),
+  ]);
+  const first = endpoints.find(({ answer }) => answer !== null)?.answer;
+  const v2 = first ? await v2StateAt(first.address) : 'off';
+  const [lockValue, ...members] = await Promise.all([
+    first && v2 === 'open' ? readV2Key(first.address, oldLockKeys[0]) : null,
+    ...(first?.list.members ?? []).map((member) => surveyMember(member, context)),
+  ]);
+  return {
+    address: context.identity.address,
+    endpoints: endpoints.map(({ answer, ...rest }) => ({ ...rest, clusterId: answer?.list.clusterId ?? '' })),
+    members,
+    releaseProblem: await releaseProblem(members, context),
+    servesV2: v2 !== 'off',
+    lockValue,
+    users: v2 === 'withUsers' ? 'v2' : (first?.users ?? 'none'),
+    oldNames,
+  };
+}
+
+/** Returns a client that may read, with the credentials of the secret if the agents have no user yet. */
+async function connect(address: string, { oldAccess }: AdoptionContext) {
+  const { client: own, server: version, cluster: clusterVersion } = await clientAt(address, timeoutMs);
+  // A member without a quorum may not answer this call.
+  const hasUsers = await own.authEnabled().catch(() => false);
+  const isDenied = hasUsers && (await attempt(own.probeAsRoot()))[1] !== '';
+  const users = hasUsers ? (isDenied ? 'withoutAgent' : 'withAgent') : 'none';
+  const credentials = isDenied && presentedToEtcd() !== null && (await oldAccess.credentials({ address, version }));
+  const client = credentials ? createEtcdClient({ address, version, clusterVersion, timeoutMs, credentials }) : own;
+  if (credentials) await client.probeAsRoot();
+  return { address, version, clusterVersion, client, users, list: await client.members() } as const;
+}
+
+async function surveyMember(member: ListedMember, context: AdoptionContext): Promise<SurveyedMember> {
+  const { id, name, peerUrls, isLearner } = member;
+  const [address = ''] = clientAddressesOf(member);
+  const host = address.replace(/:\d+$/, '');
+  const tls = presentedToEtcd() === null ? null : context.transport.peerIdentity();
+  // Any response shows that the port is open, and that it accepts the certificate.
+  const peerPort = exchange({ method: 'GET', url: `${peerUrls[0]}/version`, timeoutMs, ...(tls && { tls }) });
+  const [[state, clientProblem], [, peerProblem], [found]] = await Promise.all([
+    attempt(stateOf(address, context)),
+    attempt(peerPort),
+    attempt(isIPv4(host) ? Promise.resolve({ address: host }) : lookup(host, 4)),
+  ]);
+  return { id, name, peerUrls, isLearner, address, ipv4: found?.address ?? '', clientProblem, peerProblem, state };
+}
+
+async function stateOf(address: string, context: AdoptionContext): Promise<SurveyedMember['state']> {
+  const { client, version, clusterVersion, list } = await connect(address, context);
+  const [[, readProblem], [alarms], [database], { metrics, atMs }] = await Promise.all([
+    attempt(client.linearizableRead()),
+    attempt(client.alarms()),
+    attempt(client.database()),
+    metricsAt(address, timeoutMs).then((answer) => ({ metrics: answer, atMs: Date.now() })),
+  ]);
+  return {
+    ...{ version, clusterVersion, clusterId: list.clusterId, readProblem },
+    listed: list.members.map(({ id }) => id).sort(),
+    alarms: [...new Set(alarms?.map(({ alarm }) => alarm))],
+    databaseBytes: database?.bytes ?? 0,
+    residentBytes: metricIn(metrics, 'process_resident_memory_bytes') || 0,
+    // The header has whole seconds.
+    clockAheadMs: Date.parse(String(metrics?.headers.date)) + 500 - atMs || 0,
+  };
+}
+
+async function releaseProblem(members: readonly SurveyedMember[], { install }: AdoptionContext): Promise<string> {
+  const [lowest] = members.flatMap(({ state }) => state?.version ?? []).sort(compareVersions);
+  if (lowest === undefined) return '';
+  const late = sleep(timeoutMs).then(() => `etcd ${lowest} is still being installed`);
+  return Promise.race([
+    install(lowest).then(
+      () => '',
+      (error: Error) => error.message,
+    ),
+    late,
+  ]);
+}
+
+async function oldNamesOf(names: LegacyNames | undefined, { aws }: AdoptionContext) {
+  if (names === undefined) return { records: [], problem: '' };
+  const { hostedZoneId, domain } = names;
+  const [sets, problem] = await attempt(createHostedZone(aws).recordSets(hostedZoneId, canonicalName(domain)));
+  return { records: oldSetsIn(sets ?? [], domain), problem };
+}
+
+/** A reply has at most 24,000 characters. */
+const longestProblem = 300;
+
+function attempt<T>(call: Promise<T>): Promise<readonly [result: T | null, problem: string]> {
+  return call.then(
+    (result) => [result, ''],
+    (error: Error) => [null, error.message.trim().slice(0, longestProblem)],
+  );
+}

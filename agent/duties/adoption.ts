@@ -1,0 +1,117 @@
+/**
+ * The duties of the agents while the cluster has old and new members. They do not depend on a running execution: an
+ * adoption can wait for the operator for days.
+ */
+import { addressOf, hasReached, isMixed } from '#etcd/adoption.ts';
+import { healthyVoters, membersOn, unsafeRemoval } from '#etcd/adoptionSteps.ts';
+import { type KnownMember, removalOf } from '#etcd/knownMembers.ts';
+import { clientAt } from '../clients/etcd/currentClient.ts';
+import { createEtcdMembership } from '../clients/etcd/etcdMembership.ts';
+import type { Releases } from '../host/releases.ts';
+import type { AgentParts } from './agentParts.ts';
+import { reconcileDns } from './clusterDns.ts';
+import type { ClusterState } from './clusterView.ts';
+import type { Dns } from './dns.ts';
+import { noteForeignVoters } from './foreignVoters.ts';
+import type { TurnInHand } from './membershipTurns.ts';
+import { holdLockKeys, type LockKeyOptions } from './oldLockKeys.ts';
+import { readPauseReason } from './operationLock.ts';
+import { changesThrough, peerOf } from './peers.ts';
+import type { Transport } from './transport.ts';
+
+export interface AdoptionOptions extends Omit<LockKeyOptions, 'record'>, Pick<AgentParts, 'record' | 'instances'> {
+  readonly dns: Dns;
+}
+
+const changeTimeoutMs = 7_000;
+
+/** Runs one round, in every agent. @returns the state of the cluster if this agent acts for an old leader */
+export async function watchAdoption(options: AdoptionOptions): Promise<ClusterState | null> {
+  const { identity, record, readClusterView, dns } = options;
+  if (!isMixed(await record.readAdoption())) return null;
+  const { seen } = await readClusterView();
+  if (seen === null) return null;
+  await holdLockKeys(seen, options);
+  await removeTerminated(seen, options);
+  // An old leader has no agent.
+  const [deputy] = healthyVoters(membersOn('new', seen.members)).map(({ name }) => name);
+  const isOldLeader = membersOn('old', seen.members).some(({ id }) => id === seen.leaderId);
+  if (!isOldLeader || deputy !== identity.instanceId) return null;
+  await noteForeignVoters(seen, options);
+  if ((await readPauseReason('dns', record)) === null) await reconcileDns(dns, seen);
+  return seen;
+}
+
+/**
+ * Removes an old member whose instance is terminated. The lock key prevents the old leader from doing that, and from
+ * 3.1 on etcd adds no member while a voter is down.
+ */
+async function removeTerminated(seen: ClusterState, options: AdoptionOptions): Promise<void> {
+  for (const { id, name } of membersOn('old', seen.members).filter(({ healthy }) => !healthy)) {
+    const instanceId = seen.adoption?.old.members.find((one) => one.name === name)?.instanceId;
+    if (instanceId === undefined) continue;
+    // EC2 forgets a terminated instance after an hour.
+    if (((await options.instances.byId(instanceId))?.state ?? 'terminated') !== 'terminated') continue;
+    await options.turns.take(`remove ${id}`, async (turn) => {
+      const { seen: now } = await options.readClusterView();
+      const dead = now?.members.find((member) => member.id === id && !member.healthy);
+      if (now === null || dead === undefined || unsafeRemoval(now, dead) !== null)
+        return { changed: false, result: null };
+      await removeMember(dead, `its instance ${instanceId} is terminated`, now, turn, options);
+      return { changed: true, result: null };
+    });
+  }
+}
+
+/** Removes a member through another one. @throws Error as EtcdMembership.remove */
+export async function removeMember(
+  member: KnownMember,
+  why: string,
+  seen: ClusterState,
+  turn: TurnInHand,
+  { record, log }: Pick<LockKeyOptions, 'record' | 'log'>,
+): Promise<void> {
+  const through = changesThrough({ ...seen, peers: seen.peers.filter((peer) => peer !== peerOf(seen.peers, member)) });
+  if (through === undefined) throw new Error('no other member answers a linearizable read');
+  turn.check();
+  await createEtcdMembership({ ...through, timeoutMs: changeTimeoutMs }).remove(member.id);
+  const what = `${member.foreign ? 'old' : 'new'} member ${member.name || member.id} removed`;
+  log('membership changed', { what, why, through: through.address });
+  await record.audit({ what, why, ...removalOf(member.id, seen.members) });
+}
+
+export interface WaitOptions extends Pick<AgentParts, 'record'> {
+  readonly releases: Pick<Releases, 'install'>;
+  readonly transport: Pick<Transport, 'trustOldCluster'>;
+}
+
+const prepareEveryMs = 60_000;
+const callTimeoutMs = 1_500;
+
+/**
+ * Returns a function that tells why an instance without a member waits for AdoptCluster; null if it does not. Meanwhile
+ * the instance installs the release of the old cluster.
+ */
+export function createAdoptionWait({ record, releases, transport }: WaitOptions) {
+  let prepared = { reason: '', atMs: Number.NEGATIVE_INFINITY };
+
+  async function prepare(endpoints: readonly string[]): Promise<string> {
+    await transport.trustOldCluster();
+    const answers = endpoints.map((endpoint) => clientAt(addressOf(endpoint), callTimeoutMs));
+    const { server } = await Promise.any(answers).catch(({ errors }: AggregateError) => Promise.reject(errors[0]));
+    await releases.install(server);
+    return `etcd ${server}, the release of the old cluster, is installed`;
+  }
+
+  /** @param isAdopted whether the bootstrap record is that of an adoption */
+  return async (isAdopted: boolean): Promise<string | null> => {
+    if (isAdopted && hasReached(await record.readAdoption(), 'joining')) return null;
+    const { adopt } = (await record.readSettings()) ?? {};
+    if (adopt === undefined) return isAdopted ? 'the adoption was rolled back' : null;
+    if (performance.now() - prepared.atMs >= prepareEveryMs) {
+      const reason = await prepare(adopt.endpoints).catch((error: Error) => `it is not prepared: ${error.message}`);
+      prepared = { reason, atMs: performance.now() };
+    }
+    return prepared.reason;
+  };
+}

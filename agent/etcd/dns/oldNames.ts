@@ -1,0 +1,50 @@
+/**
+ * The DNS names of an adopted cluster, as the STUPS appliance has them below `VERSION.ZONE`:
+ *
+ *     _etcd-server._tcp   SRV  every voter, peer port
+ *     _etcd-client._tcp   SRV  healthy voters, client port
+ *     etcd-server         A    healthy voters
+ *     INSTANCE            A    each member. Clients of the old names may not be able to resolve the cluster's own zone
+ *
+ * Pure.
+ */
+import { canonicalName } from './dnsNames.ts';
+import { type DnsFacts, desiredRecords, kindOf, type RecordSet } from './dnsRecords.ts';
+import { targetOf } from './dnsValues.ts';
+
+/** Labels and types. `i-*` stands for the names of instances. */
+export const oldNameTypes = {
+  '_etcd-server._tcp': 'SRV',
+  '_etcd-client._tcp': 'SRV',
+  'etcd-server': 'A',
+  'i-*': 'A',
+} as const;
+
+/** Returns the sets with one of the old names. */
+export function oldSetsIn(sets: readonly RecordSet[], domain: string): readonly RecordSet[] {
+  const below = canonicalName(domain);
+  const labelOf = (name: string) => (kindOf(name, below) === 'member' ? 'i-*' : name.replace(`.${below}`, ''));
+  return sets.filter(({ name, type }) => oldNameTypes[labelOf(name) as keyof typeof oldNameTypes] === type);
+}
+
+/** Returns the sets that answer with this cluster's members; null if none serves, so that the names must stay. */
+export function setsOfMembers(facts: Pick<DnsFacts, 'members' | 'ttlSeconds'>, domain: string): RecordSet[] | null {
+  const [cluster = '', ...zone] = domain.split('.');
+  const all = desiredRecords({
+    ...{ ...facts, cluster, zoneName: zone.join('.') },
+    ...{ transport: 'plain', securePort: 0, regions: [] },
+  });
+  const clients = all.find(({ name }) => name.startsWith('_etcd-client.'));
+  if (clients === undefined) return null;
+  const serving = clients.values.map(targetOf);
+  const values = all.filter(({ name }) => serving.includes(name)).flatMap((set) => set.values);
+  return [...oldSetsIn(all, domain), { ...clients, name: canonicalName(`etcd-server.${domain}`), type: 'A', values }];
+}
+
+/** Returns the values that no agent has written: agents change all sets in one batch, so that they match each other. */
+export function foreignValues(sets: readonly RecordSet[], domain: string): readonly string[] {
+  const members = sets.filter(({ name }) => kindOf(name, canonicalName(domain)) === 'member');
+  const known = members.flatMap(({ name, values }) => [name, ...values]);
+  const answers = sets.flatMap(({ type, values }) => (type === 'SRV' ? values.map(targetOf) : values));
+  return [...new Set(answers.filter((value) => !known.includes(value)))];
+}

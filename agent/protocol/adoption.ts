@@ -1,0 +1,95 @@
+/** The commands of AdoptCluster, with input and result. */
+import type { OldRequests } from '#etcd/adoption.ts';
+import type { RecordSet } from '#etcd/dns/dnsRecords.ts';
+
+/** name -> input and result. All but the first need the lock, and fail with `AdoptionStalled` after `timeoutMs`. */
+export interface AdoptionCommands {
+  /** Queries the cluster in the setting `adopt` from this instance. Changes nothing there. */
+  surveyOldCluster: { input: Record<never, never>; result: OldClusterSurvey };
+  /** Creates the agents' user and the old lock keys, as far as they are needed. Waits until members may join. */
+  holdOldCluster: Step<object>;
+  /** Waits until `round` instances are healthy voters. */
+  awaitNewVoter: Step<Round>;
+  /** Moves the leadership to a new member, if the release can do that. */
+  takeLeadership: Step<object>;
+  /** Changes the old DNS names as the phase requires, and waits until the previous answers have expired. */
+  switchOldNames: Step<object>;
+  /** Returns the old members that still serve clients. */
+  observeOldMembers: { input: { readonly seconds: number; readonly timeoutMs: number }; result: InUse };
+  /** Removes one old member, or one new member during a rollback. */
+  removeAdoptionMember: Step<Round>;
+  /** Deletes the old lock keys. After a rollback, it also deletes the agents' user. */
+  releaseOldCluster: Step<object>;
+}
+
+interface Step<Result> {
+  input: AdoptionStep;
+  result: Result;
+}
+
+export interface AdoptionStep {
+  /** Counts the repetitions of a state, from 1. */
+  readonly round: number;
+  readonly timeoutMs: number;
+}
+
+export interface Round {
+  /** Number of the next round. */
+  readonly round: number;
+  readonly isDone: boolean;
+}
+
+export interface InUse {
+  readonly inUse: readonly OldRequests[];
+}
+
+/** Each `problem` is a clause; empty: there is none. */
+export interface OldClusterSurvey {
+  /** Private IPv4 address of the instance. */
+  readonly address: string;
+  readonly endpoints: readonly { readonly url: string; readonly clusterId: string; readonly problem: string }[];
+  /** As the first endpoint that answers lists them. */
+  readonly members: readonly SurveyedMember[];
+  /** Why this instance does not have the lowest release of the members. */
+  readonly releaseProblem: string;
+  readonly servesV2: boolean;
+  /** Value of the first of `oldLockKeys`; null if it does not exist. */
+  readonly lockValue: string | null;
+  /** `v2`: auth of the v2 API is on. `withAgent`: there is a user for the agents. */
+  readonly users: 'none' | 'v2' | 'withAgent' | 'withoutAgent';
+  /** Records of the names in the setting `legacyNames`. */
+  readonly oldNames: { readonly records: readonly RecordSet[]; readonly problem: string };
+}
+
+export interface SurveyedMember {
+  readonly id: string;
+  /** Empty if the member has not started. */
+  readonly name: string;
+  readonly peerUrls: readonly string[];
+  readonly isLearner: boolean;
+  /** `HOST`, or `HOST:PORT` if the client port is not etcd's default. */
+  readonly address: string;
+  /** IPv4 address of that host; empty if it cannot be resolved. */
+  readonly ipv4: string;
+  readonly clientProblem: string;
+  readonly peerProblem: string;
+  /** null: its client port does not answer. */
+  readonly state: MemberState | null;
+}
+
+interface MemberState {
+  /** X.Y.Z */
+  readonly version: string;
+  readonly clusterVersion: string | null;
+  readonly clusterId: string;
+  /** Ids of the members that it lists, sorted. */
+  readonly listed: readonly string[];
+  /** Why it does not answer a linearizable read. */
+  readonly readProblem: string;
+  readonly alarms: readonly string[];
+  /** 0: not reported. */
+  readonly databaseBytes: number;
+  readonly residentBytes: number;
+  /** How far its clock is ahead of this instance's clock, to about a second. */
+  readonly clockAheadMs: number;
+}

@@ -1,0 +1,78 @@
+/** How an instance of the appliance joins its cluster, and leaves it. */
+import { clientUrl, peerUrl } from '#etcd/addresses.ts';
+import { needsV2Flag } from '#etcd/minors.ts';
+import { type Appliance, callV2, instanceOf, type Member, membersAt, stackTag } from './appliance.ts';
+
+export interface DataDirectory {
+  readonly path: string;
+  exists(): boolean;
+  clear(): void;
+}
+
+/** Registers the member if necessary. @returns the arguments of etcd; null if the instance has to wait */
+export async function register(appliance: Appliance, data: DataDirectory): Promise<readonly string[] | null> {
+  const { self, instances } = appliance;
+  const found = await firstAnswer(appliance);
+  // Without data, the instance forms a cluster whenever no other one answers.
+  if (found === null) {
+    const peers = instances().map(({ instanceId, address }) => `${instanceId}=${peerUrl(address)}`);
+    return argumentsOf(appliance, data, peers, data.exists() ? 'existing' : 'new');
+  }
+  const own = found.members.find((member) => instanceOf(member, [self]));
+  if (mustWait(appliance, found.members, own)) return null;
+  const hasRun = (own?.clientURLs ?? []).length > 0;
+  if (!hasRun) data.clear();
+  const isLost = own !== undefined && hasRun && !data.exists();
+  if (isLost) await change(appliance, callV2(found.address, 'DELETE', `members/${own.id}`));
+  if (isLost || own === undefined)
+    await change(appliance, callV2(found.address, 'POST', 'members', { peerURLs: [peerUrl(self.address)] }));
+  const others = found.members.filter((member) => member !== own).map(({ name, peerURLs }) => `${name}=${peerURLs[0]}`);
+  const peers = [...others, `${self.instanceId}=${peerUrl(self.address)}`];
+  return argumentsOf(appliance, data, peers, own?.name && !hasRun ? 'new' : 'existing');
+}
+
+/** Removes the member in an orderly termination. */
+export async function unregister(appliance: Appliance): Promise<void> {
+  const found = await firstAnswer(appliance);
+  const own = found?.members.find(({ name }) => name === appliance.self.instanceId);
+  if (found && own) await callV2(found.address, 'DELETE', `members/${own.id}`);
+}
+
+async function firstAnswer({ self, instances }: Appliance) {
+  for (const { address } of instances().filter(({ instanceId }) => instanceId !== self.instanceId)) {
+    const members = await membersAt(address);
+    if (members.length > 0) return { address, members };
+  }
+  return null;
+}
+
+/**
+ * The instance waits for members of other stacks, and for members that have not started. It checks them in the order of
+ * their names until it finds its own. Whether a member that has crashed returns therefore depends on its name.
+ */
+function mustWait({ instances, log }: Appliance, members: readonly Member[], own: Member | undefined): boolean {
+  const nameOf = (member: Member) => instanceOf(member, instances())?.instanceId ?? member.name;
+  const first = members
+    .toSorted((a, b) => nameOf(a).localeCompare(nameOf(b)))
+    .find((member) => member === own || member.name === '' || !instanceOf(member, instances()));
+  if (first !== own && first !== undefined) log(`waits for the member ${first.name || first.id}`);
+  return first !== own;
+}
+
+async function change({ pause }: Appliance, call: ReturnType<typeof callV2>): Promise<void> {
+  const { status, body } = await call;
+  if (status >= 300) throw new Error(`etcd refused to change the members: ${status} ${body}`);
+  await pause();
+}
+
+function argumentsOf({ self, version }: Appliance, data: DataDirectory, peers: readonly string[], state: string) {
+  const [client, peer] = [clientUrl(self.address), peerUrl(self.address)];
+  return [
+    ...[`--name=${self.instanceId}`, `--data-dir=${data.path}`],
+    ...[`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`],
+    ...[`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`],
+    ...[`--initial-cluster=${peers.toSorted()}`, `--initial-cluster-state=${state}`],
+    `--initial-cluster-token=${self.tags[stackTag]}`,
+    ...(needsV2Flag(version) ? ['--enable-v2=true'] : []),
+  ];
+}

@@ -1,0 +1,90 @@
+/** Rehearses AdoptCluster under load, and computes its figures. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { StartExecutionCommand } from '@aws-sdk/client-sfn';
+import type { AdoptionPlan } from '../../../tasks/operations.ts';
+import { followExecution, historyOf } from '../../cli/executions/follow.ts';
+import { durationText, table } from '../../cli/operator/text.ts';
+import type { Screen } from '../../cli/upgrade/screen.ts';
+import type { ClientsResult } from './clients.ts';
+import type { RehearsalCluster } from './cluster.ts';
+import { figuresOf, type Stretch, type StretchFigures } from './figures.ts';
+import { startOldClients } from './oldClients.ts';
+import type { RehearseOptions } from './options.ts';
+import { loadText } from './rehearsal.ts';
+
+export interface Adopted {
+  readonly succeeded: boolean;
+  readonly headline: string;
+  readonly plan: AdoptionPlan | null;
+  readonly clients: ClientsResult;
+  readonly tookMs: number;
+  readonly whole: StretchFigures;
+  /** The states that took at least a second, with their times since the start of the load. */
+  readonly steps: readonly (Stretch & StretchFigures & { readonly state: string })[];
+}
+
+/** The load runs for this long before and after the adoption, so that the chart shows both edges. */
+const edgeMs = 3_000;
+const pollMs = 500;
+/** The clients of a rehearsal write all the time, so a short observation finds them. */
+const observeSeconds = 5;
+
+/** Runs AdoptCluster under load and returns the result, also after a failure. */
+export async function adoptUnderLoad(
+  { localAws, states, outputs }: Pick<RehearsalCluster, 'localAws' | 'states' | 'outputs'>,
+  { from, members, everyMs }: Pick<RehearseOptions, 'from' | 'members' | 'everyMs'>,
+  screen: Pick<Screen, 'say' | 'show'>,
+): Promise<Adopted> {
+  const running = await startOldClients(localAws, from, everyMs);
+  await sleep(edgeMs);
+  const input = JSON.stringify({ confirm: outputs.ClusterName, observeSeconds });
+  const start = new StartExecutionCommand({ stateMachineArn: outputs.AdoptClusterArn, input });
+  const { executionArn = '' } = await states.send(start);
+  const showLoad = () => sleep(pollMs).then(() => screen.show(loadText(running.state())));
+  const ended = await followExecution(states, executionArn, (line) => screen.say(`         ${line}`), showLoad);
+  await sleep(edgeMs);
+  const clients = await running.stop();
+
+  const entered = (await historyOf(states, executionArn)).flatMap(({ stateEnteredEventDetails: details, timestamp }) =>
+    details
+      ? { state: details.name ?? '', input: details.input, atMs: Number(timestamp) - clients.record.beganAtMs }
+      : [],
+  );
+  const whole = { fromMs: entered[0]?.atMs ?? 0, untilMs: entered.at(-1)?.atMs ?? 0 };
+  const steps = entered
+    .map(({ state, atMs }, index) => ({ state, fromMs: atMs, untilMs: entered[index + 1]?.atMs ?? atMs }))
+    .filter(({ fromMs, untilMs }) => untilMs - fromMs >= 1_000)
+    .map((step) => ({ ...step, ...figuresOf(clients.record, step) }));
+  const problem = problemOf(ended.cause ?? entered.at(-1)?.state ?? '', clients.lost);
+  const tookMs = whole.untilMs - whole.fromMs;
+  const what = `${members} members of etcd ${from}`;
+  return {
+    succeeded: problem === null,
+    headline:
+      problem === null ? `Adopted ${what} in ${durationText(tookMs)}` : `The adoption of ${what} failed: ${problem}`,
+    plan: JSON.parse(entered.find(({ state }) => state === 'Dry run only?')?.input ?? '{}').plan ?? null,
+    ...{ clients, tookMs, steps },
+    // The election after the last removal can outlast the execution.
+    whole: figuresOf(clients.record, { ...whole, untilMs: clients.record.lastedMs }),
+  };
+}
+
+/** @param end the cause of a failure, or the last state */
+function problemOf(end: string, lost: ClientsResult['lost']): string | null {
+  if (end !== 'Cluster adopted') return end;
+  if (lost === null) return 'a member could not be read at the end';
+  return lost.length > 0 ? `${lost.length} acknowledged writes are missing` : null;
+}
+
+export function adoptionText({ headline, whole, clients, steps }: Adopted): string {
+  const rows = steps.map(({ state, failed, longestGapMs, fromMs, untilMs }) => [
+    state,
+    String(failed),
+    `${Math.round(longestGapMs)} ms`,
+    durationText(untilMs - fromMs),
+  ]);
+  const lost = `${clients.lost?.length ?? 'an unknown number'} of ${clients.acknowledged.length} acknowledged writes lost`;
+  return [headline, `${loadText(whole)}, ${lost}`, ...table([['Step', 'failed', 'longest gap', 'time'], ...rows])].join(
+    '\n',
+  );
+}

@@ -1,0 +1,109 @@
+/** Decides what an action does in each phase of an adoption, and what the operator does next. Pure. */
+import { type AdoptionRecord, hasReached, isUnderWay, type LegacyNames, type OldRequests } from '#etcd/adoption.ts';
+import { Fault } from '#etcd/faults.ts';
+import type { AdoptionPlan, AdoptionReport, AdoptionRequest } from '../../operations.ts';
+
+type State = Omit<AdoptionRecord, 'cluster' | 'item' | 'token' | 'execution'>;
+type Action = Pick<AdoptionRequest, 'action'>;
+
+/**
+ * Returns whether the request begins an adoption, which needs the preflight.
+ * @param holdsLock whether an execution of AdoptCluster has ended with the lock
+ */
+export function isNewAdoption(adoption: State | null, { action }: Action, holdsLock: boolean): boolean {
+  if (action === 'resume') return adoption === null && holdsLock;
+  return action === 'adopt' && (adoption === null || adoption.phase === 'rolledBack');
+}
+
+/** Returns why the phase does not allow the action; null if it does. @param holdsLock as for `isNewAdoption` */
+export function actionRefusal(adoption: State | null, { action }: Action, holdsLock: boolean): string | null {
+  const phase = adoption?.phase ?? 'none';
+  if (action === 'finish')
+    return hasReached(adoption, 'adopted') ? null : `the old members have not left yet (phase ${phase})`;
+  if (action === 'rollBack' && hasReached(adoption, 'removing'))
+    return 'the adoption was confirmed, and removed members cannot return: there is no way back';
+  if (action === 'adopt' && isUnderWay(adoption) && hasReached(adoption, 'leaving'))
+    return 'a rollback has begun: complete it with {"action": "resume"}';
+  if (action === 'adopt' && hasReached(adoption, 'adopted') && !holdsLock) return 'the cluster is adopted already';
+  if (action === 'adopt' || holdsLock || isUnderWay(adoption)) return null;
+  return `no adoption is under way (phase ${phase}), so the action ${action} has nothing to do`;
+}
+
+/**
+ * Returns the state after the start of an execution; null if no adoption has begun.
+ * @param fresh the state of a new adoption, if the plan has one
+ * @throws Fault `PreflightFailed` if another execution has changed the phase since the plan
+ */
+export function begunAdoption(before: State | null, request: Action, fresh: State | null): State | null {
+  const refusal = actionRefusal(before, request, true);
+  if (refusal !== null) throw new Fault('PreflightFailed', refusal);
+  if (before === null || before.phase === 'rolledBack') return fresh ?? before;
+  if (request.action !== 'rollBack' || hasReached(before, 'leaving')) return before;
+  // No instance has joined, and the agents may have no access to the old cluster.
+  return { ...before, phase: before.phase === 'preparing' ? 'releasing' : 'leaving' };
+}
+
+/** Returns the plan of an execution that continues an adoption. */
+export function continuedPlan(cluster: string, adoption: State | null, { action }: Action): AdoptionPlan {
+  const continues = `Continue from the phase ${adoption?.phase ?? 'none'}.`;
+  const group = adoption?.old.group?.name;
+  const step = {
+    adopt: continues,
+    resume: continues,
+    rollBack: 'Restore the old names, remove the new members one by one, and leave the old cluster as it was.',
+    abandon: 'Release the lock. The members stay, and the agents continue to protect the new ones.',
+    finish:
+      group === undefined ? 'End the adoption.' : `Set the size of ${group} to 0. Its process Launch stays suspended.`,
+  }[action];
+  return { cluster, steps: [step], warnings: [], old: null };
+}
+
+export function reportOf(
+  cluster: string,
+  adoption: State | null,
+  request: Action,
+  names: LegacyNames | undefined,
+): AdoptionReport {
+  const inUse = adoption?.phase === 'serving' ? (adoption.inUse ?? []).map(inUseText) : [];
+  const oldMembers = adoption?.old.members.map(({ name }) => name) ?? [];
+  const next = adoption === null ? [] : nextSteps(cluster, adoption, request, names);
+  return { cluster, phase: adoption?.phase ?? 'none', oldMembers, inUse, next };
+}
+
+function inUseText({ member, address, requests, streams }: OldRequests): string {
+  if (requests === null) return `${member} (${address}) does not answer, so its clients are unknown`;
+  return `${member} (${address}): ${requests} requests during the observation, ${streams} open watches or lease streams`;
+}
+
+function nextSteps(cluster: string, adoption: State, { action }: Action, names: LegacyNames | undefined): string[] {
+  const { phase, old, inUse = [] } = adoption;
+  const rollBack = hasReached(adoption, 'removing')
+    ? []
+    : ['To undo the adoption, start it with {"action": "rollBack"}.'];
+  if (action === 'abandon' && isUnderWay(adoption))
+    return ['To continue, start AdoptCluster with {"action": "resume"}.', ...rollBack];
+  if (phase === 'serving')
+    return [
+      ...(inUse.length === 0
+        ? []
+        : ['Point the clients of the members in "inUse" to the new members, or add "ignore": ["clients"].']),
+      `To remove the old members, start AdoptCluster with {"confirm": "${cluster}"}. From then on there is no way back.`,
+      ...rollBack,
+    ];
+  if (phase === 'rolledBack') return ['The old cluster is as it was. Start AdoptCluster again, or delete this stack.'];
+  const finish =
+    old.group === undefined
+      ? 'Stop etcd on the old hosts, and make sure that nothing starts it again.'
+      : `Start AdoptCluster with {"action": "finish"}, which sets the size of ${old.group.name} to 0.`;
+  return [
+    ...(phase === 'adopted' ? [finish] : []),
+    ...(old.transport === 'tls'
+      ? ['Issue new certificates to the clients. The members trust the old CA as long as the setting adopt exists.']
+      : []),
+    `Remove the setting adopt, and set etcdVersion to ${old.etcdVersion}.`,
+    ...(names === undefined
+      ? []
+      : [`Keep the setting legacyNames as long as clients use the names below ${names.domain}.`]),
+    'Continue with docs/adopting.md#afterwards.',
+  ];
+}

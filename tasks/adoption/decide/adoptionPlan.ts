@@ -1,0 +1,81 @@
+/** Plans an adoption that has passed the preflight. Pure. */
+import { areSecure } from '#etcd/addresses.ts';
+import type { OldCluster } from '#etcd/adoption.ts';
+import { oldLockKeys, oldRoundMs } from '#etcd/adoptionSteps.ts';
+import { moveLeaderFrom } from '#etcd/leadership.ts';
+import { mebibyte } from '#etcd/room.ts';
+import { stepTimeoutMs } from '#etcd/upgradeStep.ts';
+import { compareVersions } from '#etcd/versions.ts';
+import type { AdoptionPlan } from '../../operations.ts';
+import { type AdoptionFacts, firstSurvey, isOfAppliance } from './adoptionPreflight.ts';
+import { instanceOf, versionsOf } from './oldMembers.ts';
+
+/** Each of them can replace an old instance. An instance without data can form an empty cluster. */
+const heldProcesses = [
+  'Launch',
+  'AZRebalance',
+  'ReplaceUnhealthy',
+  'HealthCheck',
+  'AlarmNotification',
+  'ScheduledActions',
+];
+
+/** Returns the deadline of one step in an agent, which includes the transfer of a full database. */
+export function adoptionTimeoutMs(memberHealthyMs: number, quotaMiB: number): number {
+  return Math.ceil(stepTimeoutMs(memberHealthyMs + oldRoundMs, 2 * quotaMiB * mebibyte));
+}
+
+export function adoptionPlan(facts: AdoptionFacts): AdoptionPlan {
+  const old = oldClusterOf(facts);
+  return { cluster: facts.cluster, steps: stepsOf(facts, old), warnings: warningsOf(facts, old), old };
+}
+
+function oldClusterOf(facts: AdoptionFacts): OldCluster {
+  const survey = firstSurvey(facts);
+  if (survey === undefined) throw new Error('no instance has reached the old cluster');
+  const [group] = facts.oldGroups;
+  return {
+    clusterId: survey.endpoints[0]?.clusterId ?? '',
+    etcdVersion: versionsOf(survey.members)[0] ?? '',
+    transport: areSecure(facts.adopt.endpoints) ? 'tls' : 'plain',
+    members: survey.members.map((member) => {
+      const instanceId = group && instanceOf(member, group);
+      return { name: member.name, address: member.address, ...(instanceId && { instanceId }) };
+    }),
+    needsLockKey: isOfAppliance(facts, survey),
+    needsUser: survey.users === 'withoutAgent',
+    ...(group && {
+      group: { name: group.name, suspends: heldProcesses.filter((one) => !group.suspendedProcesses.includes(one)) },
+    }),
+    records: survey.oldNames.records,
+  };
+}
+
+function stepsOf({ members, legacyNames }: AdoptionFacts, old: OldCluster): readonly string[] {
+  const { group, etcdVersion, needsUser, needsLockKey } = old;
+  const movesLeader = compareVersions(etcdVersion, moveLeaderFrom) >= 0;
+  return [
+    group && `Suspend ${group.suspends.join(', ') || 'no further process'} of ${group.name}.`,
+    needsUser && 'Create an etcd user for the agents.',
+    needsLockKey && `Write ${oldLockKeys.join(' and ')}, so that an old leader removes no new member.`,
+    `Add ${members} members with etcd ${etcdVersion}, one by one. All ${old.members.length} old members stay.`,
+    'Back up a new member to the archive.',
+    movesLeader && 'Move the leadership to a new member.',
+    legacyNames && `Point the names below ${legacyNames.domain} to the new members, and wait for their TTL.`,
+    'Show the old members that still serve clients.',
+    'Wait for the confirmation. From then on there is no way back.',
+    `Remove the old members, one by one${movesLeader ? '' : ', the leader last'}.`,
+  ].filter((step) => typeof step === 'string');
+}
+
+function warningsOf({ legacyNames }: AdoptionFacts, { etcdVersion, group, needsLockKey }: OldCluster): string[] {
+  return [
+    'An old etcd that crashes during the adoption may stay down: the STUPS appliance waits as long as the cluster has members of another stack.',
+    compareVersions(etcdVersion, moveLeaderFrom) < 0 &&
+      `etcd ${etcdVersion} cannot move the leadership. The removal of the old leader causes an election, and writes fail for 1 to 3 s. Until then, the archive has only the backup.`,
+    group === undefined && 'The setting adopt names no stack or group: make sure that nothing replaces old members.',
+    needsLockKey &&
+      legacyNames === undefined &&
+      'The setting legacyNames is missing: no DNS name of the old cluster will answer with the new members.',
+  ].filter((warning) => typeof warning === 'string');
+}

@@ -1,0 +1,138 @@
+/** Finds everything that prevents an adoption. Pure. */
+import { areSecure, clientPort, peerPort } from '#etcd/addresses.ts';
+import type { AdoptSetting, LegacyNames } from '#etcd/adoption.ts';
+import { lockedAtMs, oldLockKeys } from '#etcd/adoptionSteps.ts';
+import type { OldClusterSurvey } from '../../../agent/protocol.ts';
+import type { AdoptionRequest } from '../../operations.ts';
+import { admits, type MemberSecurity } from '../../regions/decide/securityRules.ts';
+import type { Problems } from '../../shared/decide/clusterProblems.ts';
+import * as old from './oldMembers.ts';
+
+export interface AdoptionFacts extends Pick<AdoptionRequest, 'ignore'> {
+  readonly cluster: string;
+  readonly region: string;
+  /** Desired number of new members. */
+  readonly members: number;
+  readonly adopt: AdoptSetting;
+  readonly legacyNames: LegacyNames | undefined;
+  readonly admitsClients: boolean;
+  /** One for each new instance. `problem`: why its agent did not answer. */
+  readonly surveys: readonly {
+    readonly instanceId: string;
+    readonly result: OldClusterSurvey | null;
+    readonly problem: string;
+  }[];
+  /** Security groups of the new instances. */
+  readonly security: readonly MemberSecurity[];
+  /** Groups that match the setting. */
+  readonly oldGroups: readonly old.OldGroup[];
+}
+
+/** Returns the survey of an instance that has reached the old cluster. */
+export function firstSurvey({ surveys }: AdoptionFacts): OldClusterSurvey | undefined {
+  return surveys.flatMap(({ result }) => result ?? []).find(({ members }) => members.length > 0);
+}
+
+/** The STUPS appliance cannot be recognized for sure, but it always serves the v2 API without TLS. */
+export function isOfAppliance({ adopt }: AdoptionFacts, { servesV2 }: OldClusterSurvey): boolean {
+  return servesV2 && !areSecure(adopt.endpoints);
+}
+
+export function adoptionProblems(facts: AdoptionFacts): Problems {
+  const survey = firstSurvey(facts);
+  const lasting = [...settingProblems(facts), ...(survey === undefined ? [] : clusterProblems(facts, survey))];
+  return { lasting, passing: [...instanceProblems(facts), ...old.healthProblems(survey?.members ?? [])] };
+}
+
+function settingProblems({ adopt, oldGroups, region, admitsClients, surveys }: AdoptionFacts): readonly string[] {
+  const { stack, group } = adopt;
+  const answers = surveys.flatMap(({ result }) => result ?? []);
+  const endpoints = answers.flatMap((one) => one.endpoints).filter(({ clusterId }) => clusterId !== '');
+  const clusters = [...new Map(endpoints.map(({ clusterId, url }) => [clusterId, `${url} to ${clusterId}`])).values()];
+  const own = adopt.endpoints.filter((url) => answers.some(({ address }) => new URL(url).hostname === address));
+  const names = oldGroups.map(({ name }) => name).join(', ');
+  return [
+    own.length > 0 &&
+      `adopt.endpoints has ${own.join(', ')} of this stack's own instances; allowed: members of the old cluster`,
+    clusters.length > 1 && `adopt.endpoints belong to different clusters: ${clusters.join(', ')}`,
+    stack &&
+      oldGroups.length === 0 &&
+      `adopt.stack is ${stack}, but ${region} has no stack of that name with an Auto Scaling group`,
+    group && oldGroups.length === 0 && `adopt.group is ${group}, but ${region} has no such Auto Scaling group`,
+    oldGroups.length > 1 && `the stack ${stack} has several groups (${names}): name one in adopt.group instead`,
+    !admitsClients && 'no client may connect to the new members: set clientCidrs or clientSecurityGroups',
+  ].filter((problem) => typeof problem === 'string');
+}
+
+/** Returns what the instances have measured. Instances with the same result share a sentence. */
+function instanceProblems({ surveys, members }: AdoptionFacts): readonly string[] {
+  const found = surveys.flatMap(({ instanceId, result, problem }) =>
+    (result === null ? [`the agent cannot query the old cluster: ${problem}`] : measured(result)).map((text) => ({
+      instanceId,
+      text,
+    })),
+  );
+  const shared = [...Map.groupBy(found, ({ text }) => text)].map(
+    ([text, all]) => `on ${all.map(({ instanceId }) => instanceId).join(', ')}, ${text}`,
+  );
+  return [...(surveys.length < members ? [`only ${surveys.length} of ${members} new instances exist`] : []), ...shared];
+}
+
+function measured({ endpoints, members, releaseProblem }: OldClusterSurvey): readonly string[] {
+  const advice = (problem: string) =>
+    /certificate|tls|ssl|secret|the user|users/i.test(problem)
+      ? 'see docs/adopting.md#tls-and-users'
+      : 'check that etcd runs there, that its security group allows the new instances, and the setting vpcId';
+  const silent = (what: string, problem: string) =>
+    problem === '' ? [] : `${what} does not answer (${problem}): ${advice(problem)}`;
+  const failed = endpoints.filter(({ problem }) => problem !== '').map(({ url }) => new URL(url).hostname);
+  return [
+    ...endpoints.flatMap(({ url, problem }) => silent(`the endpoint ${url}`, problem)),
+    ...members.flatMap((one) =>
+      failed.includes(one.address) ? [] : silent(`the client port of ${old.nameOf(one)}`, one.clientProblem),
+    ),
+    ...members.flatMap((one) => silent(`the peer port of ${old.nameOf(one)}`, one.peerProblem)),
+    ...(releaseProblem === '' ? [] : [releaseProblem]),
+  ];
+}
+
+function clusterProblems(facts: AdoptionFacts, survey: OldClusterSurvey): readonly string[] {
+  const { adopt, oldGroups, cluster, ignore } = facts;
+  const { members, lockValue } = survey;
+  const isUpgrading = lockValue !== null && lockedAtMs(lockValue, cluster) === null;
+  return [
+    ...old.layoutProblems(members, areSecure(adopt.endpoints)),
+    ...old.versionProblems(members),
+    ...(isUpgrading ? [`${lockValue} holds the key ${oldLockKeys[0]}: wait for the end of that upgrade`] : []),
+    ...old.userProblems(survey, areSecure(adopt.endpoints)),
+    ...(isOfAppliance(facts, survey) && !ignore.includes('memory') ? old.memoryProblems(members) : []),
+    ...(oldGroups.length === 1 ? oldGroups.flatMap((group) => old.groupProblems(members, group)) : []),
+    ...inboundProblems(facts, survey),
+    ...nameProblems(facts, survey),
+  ];
+}
+
+/** Nothing can make an old member connect to a new instance before that is a member, so the rules are read. */
+function inboundProblems({ security }: AdoptionFacts, { members }: OldClusterSurvey): readonly string[] {
+  return security.flatMap(({ groups }) => {
+    const rules = groups.flatMap(({ inbound }) => inbound);
+    const isOpen = (address: string) => [clientPort, peerPort].every((port) => admits(rules, `${address}/32`, port));
+    const shut = members.map(({ ipv4 }) => ipv4).filter((address) => address !== '' && !isOpen(address));
+    if (shut.length === 0) return [];
+    return `${groups.map(({ id }) => id).join(', ')} does not allow the old members at ${shut.join(', ')} on tcp ${clientPort} and ${peerPort}: add them to adopt.endpoints or adopt.cidrs, and deploy`;
+  });
+}
+
+function nameProblems({ legacyNames }: AdoptionFacts, { oldNames: { records, problem } }: OldClusterSurvey): string[] {
+  if (legacyNames === undefined) return [];
+  const { domain, hostedZoneId } = legacyNames;
+  if (problem !== '') return [`legacyNames.hostedZoneId is ${hostedZoneId}, which the agents cannot read: ${problem}`];
+  if (records.length === 0)
+    return [`legacyNames.domain is ${domain}, but ${hostedZoneId} has no record such as etcd-server.${domain}`];
+  return records
+    .filter(({ routing, ttlSeconds }) => routing !== 'simple' || ttlSeconds === null || ttlSeconds > longestTtlSeconds)
+    .map(({ name }) => `${name} must be a simple record with a TTL of at most ${longestTtlSeconds} s`);
+}
+
+/** AdoptCluster waits for the TTL of the old names. */
+export const longestTtlSeconds = 3_600;

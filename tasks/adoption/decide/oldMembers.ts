@@ -1,0 +1,116 @@
+/** The checks of the old members. Each returns one clause for each problem. Pure. */
+import { areSecure } from '#etcd/addresses.ts';
+import { factsOf } from '#etcd/minors.ts';
+import { mebibyte } from '#etcd/room.ts';
+import { compareVersions, minorOf } from '#etcd/versions.ts';
+import type { OldClusterSurvey, SurveyedMember } from '../../../agent/protocol.ts';
+import type { GroupState } from '../../shared/decide/group.ts';
+
+type Members = readonly SurveyedMember[];
+
+export interface OldGroup extends GroupState {
+  /** Private IPv4 addresses by instance id. */
+  readonly addresses: ReadonlyMap<string, string>;
+}
+
+/** Earlier releases accept additions that stop the cluster for good: they have no `--strict-reconfig-check`. */
+const oldest = '2.3.0';
+/** etcd uses the common name of a certificate as the user from this release on. */
+const firstWithUsers = '3.2.0';
+/** The leader's clock decides when keys of the v2 API expire. */
+const clockToleranceMs = 3_000;
+/** The STUPS appliance keeps its data on a tmpfs of this size. */
+const tmpfsMiB = 1_024;
+/** etcd keeps five log files of 64 MB, and allocates the next one (`--max-wals`). */
+const logMiB = 384;
+
+export function nameOf({ name, id, address }: SurveyedMember): string {
+  return `${name || id} (${address})`;
+}
+
+/** Returns the releases of the members that answer, the lowest first. */
+export function versionsOf(members: Members): readonly string[] {
+  return [...new Set(members.flatMap(({ state }) => state?.version ?? []))].sort(compareVersions);
+}
+
+export function instanceOf({ ipv4 }: SurveyedMember, { addresses }: OldGroup): string | undefined {
+  return [...addresses].find(([, address]) => address === ipv4)?.[0];
+}
+
+/** These can pass by themselves. */
+export function healthProblems(members: Members): readonly string[] {
+  const listed = members.map(({ id }) => id).sort();
+  const problems = members.flatMap((member) => {
+    const { state, name, isLearner } = member;
+    const who = `the old member ${nameOf(member)}`;
+    if (name === '' || isLearner) return `${who} has not finished joining: wait for it, or remove it`;
+    if (state === null) return [];
+    const offSeconds = Math.round(Math.abs(state.clockAheadMs) / 1_000);
+    return [
+      state.readProblem !== '' && `${who} is not healthy: ${state.readProblem}`,
+      state.listed.join() !== listed.join() && `${who} lists other members than the first endpoint`,
+      ...state.alarms.map((alarm) => `the old cluster has the alarm ${alarm}: fix its cause, and disarm it`),
+      Math.abs(state.clockAheadMs) > clockToleranceMs && `the clock of ${who} is ${offSeconds} s off: synchronize it`,
+    ].filter((problem) => typeof problem === 'string');
+  });
+  return [...new Set(problems)];
+}
+
+/** @param isSecure whether the endpoints use TLS */
+export function layoutProblems(members: Members, isSecure: boolean): readonly string[] {
+  const hosts = Map.groupBy(members, ({ address }) => address.replace(/:\d+$/, ''));
+  const [version] = versionsOf(members);
+  const isAlone = members.length === 1 && version !== undefined && !factsOf(version).learners;
+  return [
+    ...members
+      .filter(({ peerUrls }) => areSecure(peerUrls) !== isSecure)
+      .map((one) => `${nameOf(one)} has the peer URL ${one.peerUrls}: clients and peers must both use TLS, or neither`),
+    ...[...hosts].flatMap(([host, { length }]) =>
+      length === 1 ? [] : `${length} old members share the host ${host}: each needs an address of its own`,
+    ),
+    ...(isAlone
+      ? [
+          `the old cluster has one member, and etcd ${version} would stop until a second one runs: upgrade it to 3.4 first`,
+        ]
+      : []),
+  ];
+}
+
+export function versionProblems(members: Members): readonly string[] {
+  const versions = versionsOf(members);
+  const [lowest] = versions;
+  if (lowest === undefined) return [];
+  if (compareVersions(lowest, oldest) < 0) return [`the old cluster runs etcd ${lowest}: upgrade it to 2.3 first`];
+  const minors = new Set([...versions, ...members.flatMap(({ state }) => state?.clusterVersion ?? [])].map(minorOf));
+  if (minors.size === 1) return [];
+  return [`the old cluster is being upgraded, and has the versions ${[...minors].join(' and ')}: complete that first`];
+}
+
+export function userProblems({ users, members }: OldClusterSurvey, isSecure: boolean): readonly string[] {
+  const [lowest = firstWithUsers] = versionsOf(members);
+  if (users === 'none' || (users !== 'v2' && isSecure && compareVersions(lowest, firstWithUsers) >= 0)) return [];
+  return [
+    'the old cluster has auth on, but the agents only authenticate with a certificate, to the v3 API of etcd 3.2 and later: disable auth for the adoption (etcdctl auth disable)',
+  ];
+}
+
+/** No API returns the size of a data directory. The database and the v2 store are in the memory of the process, too. */
+export function memoryProblems(members: Members): readonly string[] {
+  return members.flatMap((member) => {
+    const dataMiB = Math.round(Math.max(member.state?.databaseBytes ?? 0, member.state?.residentBytes ?? 0) / mebibyte);
+    if (logMiB + dataMiB <= tmpfsMiB) return [];
+    return `${nameOf(member)} holds up to ${dataMiB} MiB, and its log needs up to ${logMiB} MiB, which may fill a tmpfs of ${tmpfsMiB} MiB: compact and defragment it, or add "ignore": ["memory"] if it has room`;
+  });
+}
+
+export function groupProblems(members: Members, group: OldGroup): readonly string[] {
+  const instances = members.map((member) => instanceOf(member, group));
+  return [
+    ...members
+      .filter((_, index) => instances[index] === undefined)
+      .map((one) => `the old member ${nameOf(one)} has no instance in ${group.name}`),
+    ...[...group.addresses.keys()]
+      .filter((instanceId) => !instances.includes(instanceId))
+      .map((instanceId) => `the instance ${instanceId} of ${group.name} is not a member: wait until it has joined`),
+  ];
+}

@@ -1,0 +1,20 @@
+/** The Lambda function of AdoptCluster. */
+import { environment } from '../shared/aws/environment.ts';
+import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
+import { handler as storeRelease } from '../shared/storeRelease.ts';
+import * as underLock from '../shared/underLock.ts';
+import { handler as commandAdoption } from './commandAdoption.ts';
+import { checkAdoptionInput } from './decide/adoptionRequest.ts';
+import * as phases from './phases.ts';
+import { handler as planAdoption } from './planAdoption.ts';
+
+const tasks: HandlersOf<'adoption'> = {
+  ...underLock,
+  ...phases,
+  storeRelease,
+  checkAdoption: async ({ request }) => checkAdoptionInput(request, environment('CLUSTER')),
+  planAdoption,
+  commandAdoption,
+};
+
+export const handler = (event: TaskEvent): Promise<unknown> => dispatch(tasks, event);

@@ -1,0 +1,87 @@
+/** The tasks that change the record of the adoption, and the old group. */
+import { hash } from 'node:crypto';
+import { type AdoptionRecord, hasReached } from '#etcd/adoption.ts';
+import type { Handler, Held, Progress } from '../operations.ts';
+import { environment } from '../shared/aws/environment.ts';
+import { emptyGroup, resumeProcesses, suspendProcesses } from '../shared/aws/group.ts';
+import { audit, protectTable, readAdoption, readSettings, writeBootstrapOnce } from '../shared/aws/record.ts';
+import { homeRegion } from '../shared/aws/regions.ts';
+import { renewLease } from '../shared/lease.ts';
+import { ownRecord, writeOwnRecord } from '../shared/operationRecord.ts';
+import { begunAdoption, reportOf } from './decide/adoptionPhases.ts';
+
+/**
+ * Begins the adoption, or takes over the one of an earlier execution.
+ * @throws Fault `PreflightFailed` if the phase does not allow the action
+ */
+export const beginAdoption: Handler<'beginAdoption'> = async (input) => {
+  const { execution, token, request, plan } = input;
+  await renewLease(input);
+  const [cluster, before] = [environment('CLUSTER'), await readAdoption()];
+  const fresh = plan.old && { phase: 'preparing' as const, old: plan.old, beganAt: new Date().toISOString() };
+  const begun = before?.token === token ? before : begunAdoption(before, request, fresh);
+  if (begun === null) return progressOf(null);
+  const record: AdoptionRecord = { ...begun, cluster, item: 'adoption', token, execution };
+  await write(before, record);
+  // After the item `adoption`, which keeps the instances from joining.
+  if (record.phase === 'preparing') await createCluster(record);
+  return progressOf(record);
+};
+
+/** Writes the items that ClusterBootstrap writes for other clusters. */
+async function createCluster({ cluster, token, execution, old, beganAt }: AdoptionRecord): Promise<void> {
+  const settled = old.transport;
+  await writeOwnRecord({ cluster, item: 'transport', token, execution, settled, beganAt, endedAt: beganAt });
+  await writeBootstrapOnce({
+    ...{ cluster, item: 'bootstrap', adopted: true, members: [], etcdVersion: old.etcdVersion },
+    clusterToken: `${cluster}-${hash('sha256', execution).slice(0, 16)}`,
+    ...{ writtenAt: beganAt, writtenBy: execution, createdAt: beganAt },
+  });
+  await protectTable();
+}
+
+export const recordAdoptionPhase: Handler<'recordAdoptionPhase'> = ({ phase, ...held }) =>
+  change(held, (before) =>
+    hasReached(before, phase) ? {} : { phase, ...(phase === 'serving' && { hasSwitched: true }) },
+  );
+
+/** Passes the point of no return, if the operator has confirmed it and no client would fail. */
+export const confirmAdoption: Handler<'confirmAdoption'> = ({ request, inUse, ...held }) => {
+  const passes = request.isConfirmed && (inUse.length === 0 || request.ignore.includes('clients'));
+  return change(held, () => ({ inUse, ...(passes && { phase: 'removing' }) }));
+};
+
+export const changeOldGroup: Handler<'changeOldGroup'> = async (input) => {
+  await renewLease(input);
+  const { group } = (await ownRecord('adoption', input.token)).old;
+  if (group === undefined) return { group: null };
+  const changes = { suspend: suspendProcesses, resume: resumeProcesses };
+  if (input.change === 'empty') await emptyGroup(homeRegion(), group.name);
+  else await changes[input.change](homeRegion(), group.suspends, group.name);
+  return { group: group.name };
+};
+
+export const reportAdoption: Handler<'reportAdoption'> = async (input) => {
+  await renewLease(input);
+  const [adoption, settings] = await Promise.all([readAdoption(), readSettings()]);
+  return reportOf(environment('CLUSTER'), adoption, input.request, settings?.legacyNames);
+};
+
+async function change(held: Held, of: (before: AdoptionRecord) => Partial<AdoptionRecord>): Promise<Progress> {
+  await renewLease(held);
+  const before = await ownRecord('adoption', held.token);
+  const after = { ...before, ...of(before) };
+  await write(before, after);
+  return progressOf(after);
+}
+
+async function write(before: AdoptionRecord | null, after: AdoptionRecord): Promise<void> {
+  await writeOwnRecord(after);
+  if (before?.phase === after.phase) return;
+  const entry = { at: new Date().toISOString(), who: after.execution, why: 'AdoptCluster', after };
+  await audit({ ...entry, what: `adoption entered the phase ${after.phase}` }, `adoption-${after.phase}`);
+}
+
+function progressOf(adoption: AdoptionRecord | null): Progress {
+  return { phase: adoption?.phase ?? 'none', etcdVersion: adoption?.old.etcdVersion ?? '', round: 1 };
+}

@@ -1,0 +1,68 @@
+import type { AdoptSetting } from '#etcd/adoption.ts';
+import { Fault } from '#etcd/faults.ts';
+import type { Handler } from '../operations.ts';
+import { environment } from '../shared/aws/environment.ts';
+import { findGroup, groupsOfStack, readGroup, readPlacement } from '../shared/aws/group.ts';
+import { privateAddresses } from '../shared/aws/instances.ts';
+import { readAdoption, readBootstrap, readLock, readSettings } from '../shared/aws/record.ts';
+import { homeRegion } from '../shared/aws/regions.ts';
+import { readSecurity } from '../shared/aws/securityGroups.ts';
+import { stayingIds } from '../shared/decide/group.ts';
+import { lockProblems } from '../shared/decide/lock.ts';
+import { endedHolder } from '../shared/lockHolder.ts';
+import { queryEach, settledFacts } from '../shared/queryAgents.ts';
+import { actionRefusal, continuedPlan, isNewAdoption } from './decide/adoptionPhases.ts';
+import { adoptionPlan } from './decide/adoptionPlan.ts';
+import { type AdoptionFacts, adoptionProblems } from './decide/adoptionPreflight.ts';
+
+/**
+ * Observes the old cluster from all instances, and returns the plan. Changes nothing.
+ * @throws Fault `PreflightFailed`, with all reasons
+ */
+export const handler: Handler<'planAdoption'> = async ({ execution, request, admitsClients }) => {
+  const cluster = environment('CLUSTER');
+  const refuse = (problems: readonly (string | null)[]) => {
+    const all = problems.filter((one) => one !== null).join('; ');
+    if (all !== '') throw new Fault('PreflightFailed', `AdoptCluster has changed nothing: ${all}`);
+  };
+  const [lock, adoption, bootstrap, settings] = await Promise.all([
+    readLock(),
+    readAdoption(),
+    readBootstrap(),
+    readSettings(),
+  ]);
+  const holderEnded = await endedHolder(lock, execution);
+  refuse([...lockProblems({ lock, holderEnded }), actionRefusal(adoption, request, holderEnded)]);
+  if (!isNewAdoption(adoption, request, holderEnded)) return continuedPlan(cluster, adoption, request);
+  if (settings?.adopt === undefined) throw new Error('the cluster record does not have the setting adopt');
+  if (bootstrap !== null && !bootstrap.adopted)
+    refuse([`ClusterBootstrap has created cluster ${cluster}: deploy a new stack with the setting adopt`]);
+  const { adopt, legacyNames } = settings;
+  const given = { cluster, members: settings.members, adopt, legacyNames, admitsClients, ignore: request.ignore };
+  const { facts, problems } = await settledFacts(
+    async (): Promise<AdoptionFacts> => ({ ...given, ...(await observe(execution, adopt)) }),
+    adoptionProblems,
+  );
+  refuse([...problems.lasting, ...problems.passing]);
+  return adoptionPlan(facts);
+};
+
+async function observe(execution: string, adopt: AdoptSetting) {
+  const region = homeRegion();
+  const [own, { template }] = await Promise.all([readGroup(region), readPlacement(region)]);
+  const instanceIds = stayingIds([own]);
+  const [surveys, security, oldGroups] = await Promise.all([
+    queryEach(instanceIds, execution, 'surveyOldCluster'),
+    readSecurity(region, instanceIds, template),
+    readOldGroups(region, adopt),
+  ]);
+  return { region, surveys, security, oldGroups };
+}
+
+async function readOldGroups(region: string, { stack, group }: AdoptSetting): Promise<AdoptionFacts['oldGroups']> {
+  const named = group === undefined ? null : await findGroup(region, group);
+  const groups = stack === undefined ? [named ?? []].flat() : await groupsOfStack(region, stack);
+  return Promise.all(
+    groups.map(async (one) => ({ ...one, addresses: await privateAddresses(region, stayingIds([one])) })),
+  );
+}

@@ -1,0 +1,79 @@
+/** The tasks of AdoptCluster. */
+import type { AdoptionPhase, OldCluster, OldRequests } from '#etcd/adoption.ts';
+import type { AdoptionCommands } from '../../agent/protocol.ts';
+import { commandAccess, lockAccess, type Permissions } from '../shared/permissions.ts';
+import type { AgentTask, Held } from '../shared/tasks.ts';
+
+export interface AdoptionTasks {
+  checkAdoption: { input: { request: unknown }; output: AdoptionRequest };
+  planAdoption: {
+    /** `admitsClients`: whether the settings allow any client. */
+    input: { execution: string; request: AdoptionRequest; admitsClients: boolean };
+    output: AdoptionPlan;
+  };
+  beginAdoption: { input: Held & { request: AdoptionRequest; plan: AdoptionPlan }; output: Progress };
+  /** Moves the adoption to a phase, unless it has passed that. */
+  recordAdoptionPhase: { input: Held & { phase: AdoptionPhase }; output: Progress };
+  changeOldGroup: { input: Held & { change: 'suspend' | 'resume' | 'empty' }; output: { group: string | null } };
+  /** `round`: as in `Round`. `seconds`: duration of `observeOldMembers`. */
+  commandAdoption: AgentTask<{ command: AdoptionCommand; round: number; seconds?: number }>;
+  confirmAdoption: { input: Held & { request: AdoptionRequest; inUse: readonly OldRequests[] }; output: Progress };
+  reportAdoption: { input: Held & { request: AdoptionRequest }; output: AdoptionReport };
+}
+
+export type AdoptionCommand = Exclude<keyof AdoptionCommands, 'surveyOldCluster'> | 'backUp';
+
+export interface AdoptionRequest {
+  readonly action: 'adopt' | 'resume' | 'rollBack' | 'abandon' | 'finish';
+  /** Whether the operator has given the name of the cluster as `confirm`. */
+  readonly isConfirmed: boolean;
+  /** Findings that do not stop the adoption. */
+  readonly ignore: readonly ('clients' | 'memory')[];
+  readonly observeSeconds: number;
+  readonly dryRun: boolean;
+}
+
+export interface AdoptionPlan {
+  readonly cluster: string;
+  readonly steps: readonly string[];
+  readonly warnings: readonly string[];
+  /** Null if an earlier execution has begun the adoption. */
+  readonly old: OldCluster | null;
+}
+
+export interface Progress {
+  /** `none`: no adoption has begun. */
+  readonly phase: AdoptionPhase | 'none';
+  /** X.Y.Z of the old cluster; empty if no adoption has begun. */
+  readonly etcdVersion: string;
+  /** The first round of the next loop. */
+  readonly round: 1;
+}
+
+export interface AdoptionReport {
+  readonly cluster: string;
+  readonly phase: Progress['phase'];
+  readonly oldMembers: readonly string[];
+  /** Old members that still serve clients. */
+  readonly inUse: readonly string[];
+  /** What the operator does next. */
+  readonly next: readonly string[];
+}
+
+export const adoptionTasks: Permissions<AdoptionTasks> = {
+  checkAdoption: [],
+  planAdoption: [
+    'readRecord',
+    'describeAdoptions',
+    'describeGroup',
+    'describeInstances',
+    'describeNetworks',
+    'sendCommand',
+  ],
+  beginAdoption: [...lockAccess, 'protectTable'],
+  recordAdoptionPhase: lockAccess,
+  changeOldGroup: [...lockAccess, 'changeOldGroup'],
+  commandAdoption: [...commandAccess, 'describeGroup'],
+  confirmAdoption: lockAccess,
+  reportAdoption: lockAccess,
+};

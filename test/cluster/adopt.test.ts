@@ -1,0 +1,53 @@
+/** AdoptCluster takes over a cluster of the STUPS appliance, while clients write through its DNS names. */
+import { expect, onTestFinished, test } from 'vitest';
+import { write } from '../../infra/local/rehearse/kv.ts';
+import { startOldClients } from '../../infra/local/rehearse/oldClients.ts';
+import { isAll } from '../inAll.ts';
+import { adopt, adopted, besideOld, confirmed, oldInstances, oldNameAddresses, oldState } from './adoption.ts';
+import { eventually, openTestCluster, succeeds } from './cluster.ts';
+import { testRestore } from './executions.ts';
+
+const versions = ['2.3.8', '3.0.17', '3.2.32', '3.4.15'];
+const rows = isAll ? versions.flatMap((etcd) => [3, 5].map((size) => [size, etcd] as const)) : [[3, '3.4.15'] as const];
+
+test.each(rows)('%i members of etcd %s are adopted without a lost write', async (oldMembers, etcd) => {
+  const cluster = await openTestCluster(besideOld({ etcd, oldMembers }));
+  onTestFinished(cluster.close);
+  const clients = await startOldClients(cluster.localAws, etcd, isAll ? 10 : 50);
+  onTestFinished(() =>
+    clients.stop().then(
+      () => {},
+      () => {},
+    ),
+  );
+  await eventually('the instances have the release, and wait', async () =>
+    (await cluster.members()).every(
+      ({ status }) => status?.phase === 'awaitingAdoption' && status.reason.includes(etcd),
+    ),
+  );
+  const before = await oldState(cluster);
+  await succeeds(adopt(cluster, { dryRun: true }));
+  expect(await oldState(cluster)).toEqual(before);
+
+  // A client with a fixed address prevents the removal of the old members.
+  const [{ address: fixed = '', instanceId = '' } = {}] = oldInstances(cluster);
+  const timer = setInterval(() => write(fixed, etcd, 'fixed', 'address').catch(() => {}), 250);
+  const waiting = await adopted(cluster, confirmed).finally(() => clearInterval(timer));
+  expect(waiting).toMatchObject({ phase: 'serving', inUse: [expect.stringContaining(instanceId)] });
+  expect((await oldState(cluster)).members).toHaveLength(oldMembers + 3);
+
+  expect(await adopted(cluster, confirmed)).toMatchObject({ phase: 'adopted', inUse: [] });
+  const members = await cluster.members();
+  expect(await adopted(cluster, { action: 'finish' })).toMatchObject({ phase: 'finished' });
+  await eventually('the old instances are terminated', async () => oldInstances(cluster).length === 0);
+  expect(await oldState(cluster, members[0]?.address)).toMatchObject({
+    ...{ members: members.map((one) => one.instanceId).sort(), keys: 0, desiredCapacity: 0 },
+    suspended: expect.arrayContaining(['Launch']),
+  });
+  const addresses = members.map(({ address }) => address).sort();
+  await eventually('the old name has the new members', async () => `${oldNameAddresses(cluster)}` === `${addresses}`);
+  const { lost, acknowledged } = await clients.stop();
+  expect(acknowledged.length).toBeGreaterThan(100);
+  expect(lost).toEqual([]);
+  await eventually('the archive can be restored', () => succeeds(testRestore(cluster, {})));
+});
