@@ -29,18 +29,21 @@ export interface BesideOptions extends Partial<TestClusterOptions> {
   readonly oldMembers: number;
   /** Default: 2 s. */
   readonly roundMs?: number;
+  /** For the setting `adopt`. */
+  readonly cidrs?: readonly string[];
 }
 
 /** Returns the options of a test cluster that waits beside an old one. */
-export function besideOld({ oldMembers, roundMs = 2_000, ...options }: BesideOptions): TestClusterOptions {
+export function besideOld({ oldMembers, roundMs = 2_000, cidrs = [], ...options }: BesideOptions): TestClusterOptions {
   const endpoints = Array.from({ length: oldMembers }, (_, index) =>
     clientUrl(`${placeholders.network}.${10 + index}`),
   );
+  const settings = adoptionSettings({ ...oldNames, ...placeholders, endpoints });
   let found: { readonly network: string; readonly old: OldStack };
   return {
     members: 3,
     ...options,
-    settings: { ...adoptionSettings({ ...oldNames, ...placeholders, endpoints }), ...options.settings },
+    settings: { ...settings, adopt: { ...settings.adopt, cidrs }, ...options.settings },
     async opened(localAws: LocalAws) {
       const binary = await resolveEtcd(options.etcd);
       const old = await openOldStack(localAws, { members: oldMembers, binary, version: options.etcd, roundMs });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { orUsage, wholeNumber } from '../options.ts';
 import { steadySeed } from './random.ts';
-import { faultNames } from './schedules/faults.ts';
+import { faultsOf } from './schedules/faults.ts';
 import { operationNames, safetyNames } from './schedules/scenarios.ts';
 import { atEachState, replayOf, scheduleOf, shrunk, stepsIn } from './schedules/schedule.ts';
 import { createWorker, type Job } from './worker.ts';
@@ -73,6 +73,11 @@ async function main(jobs: readonly Job[], workers: number): Promise<void> {
   }
 
   await Promise.all(Array.from({ length: workers }, work));
+  for (const { fault, at } of stepsIn(options.faults ?? 'none'))
+    if (/^[A-Z]/.test(String(at)) && ![...counted].some((what) => what.endsWith(`: ${at}: ${fault}`))) {
+      print(`${fault} has not occurred at "${at}": no scenario enters that state, or the fault is not possible there`);
+      process.exitCode = 1;
+    }
   if (counted.size > 0 && !options.duties && !options.trace) {
     // It loads the CDK, which takes seconds.
     const { coverageOf } = await import('./schedules/coverage.ts');
@@ -80,7 +85,7 @@ async function main(jobs: readonly Job[], workers: number): Promise<void> {
   }
   print(`${Math.round(virtualMs / 60_000)} minutes of virtual time in ${Math.round(process.uptime())} s`);
   print(`${done - failed} passed, ${failed} failed`);
-  process.exitCode = failed === 0 ? 0 : 1;
+  if (failed > 0) process.exitCode = 1;
 }
 
 async function smallestReplay(job: Job, run: ReturnType<typeof createWorker>): Promise<string> {
@@ -98,7 +103,7 @@ function chosenJobs(): readonly Job[] {
   const length = options.seed === undefined ? wholeNumber(options, 'seeds', faults === undefined ? usualSeeds : 1) : 1;
   const seeds = Array.from({ length }, (_, index) => first + index);
   if (options.duties) return seeds.map((seed) => ({ seed }));
-  if (options['each-state']) return faultNames.flatMap((fault) => names.map((name) => atEachState(name, fault)));
+  if (options['each-state']) return names.flatMap((name) => faultsOf(name).map((fault) => atEachState(name, fault)));
   if (faults === undefined) return seeds.map((seed) => scheduleOf(seed, names));
   return seeds.flatMap((seed) => names.map((scenario) => ({ scenario, seed, steps: stepsIn(faults) })));
 }

@@ -30,7 +30,9 @@ export function createConditions(weather: Weather, clusters: readonly Cluster[])
     const addresses = [...locations.keys()];
     const sideOf = (address: string) => addresses.findIndex((other) => !pace(address, other).cut);
     for (const { world } of clusters) world.etcd.settle();
-    for (const address of addresses) weather.sides.set(address, sideOf(address));
+    // Instances without links, such as those of an old cluster, are on side 0. That has to be the largest one.
+    const [largest = []] = [...Map.groupBy(addresses, sideOf).values()].sort((a, b) => b.length - a.length);
+    for (const address of addresses) weather.sides.set(address, largest.includes(address) ? 0 : sideOf(address) + 1);
     for (const { world } of clusters) world.etcd.settle();
   }
 

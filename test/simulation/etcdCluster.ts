@@ -52,7 +52,7 @@ export function createCluster(
   return {
     ...{ world, disks, requests, v2Store, firstKeys: keys },
     api: createEtcdApi(world, requests, storeAt(entries.length)),
-    v2: createV2Api(requests, v2Store),
+    v2: createV2Api(requests, v2Store, around.timeline),
     keysAt: (index) => storeAt(index).saved(Math.max(index, keys.index)),
   };
 }

@@ -2,6 +2,7 @@
 
 import type { EventEmitter } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
+import type { ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { peerPort } from '#etcd/addresses.ts';
 import { factsOf } from '#etcd/minors.ts';
@@ -36,7 +37,13 @@ export function etcdProgram(around: Omit<EtcdModelOptions, 'version'>, clusters:
     const known = clusters.find(({ disks, requests }) => disks.has(dataDir) && requests.clusterId() === id);
     if (known !== undefined) return known;
     const token = flag('initial-cluster-token');
-    const joined = id === undefined ? newest.get(token) : undefined;
+    // etcd ignores the token when it joins.
+    const url = flag('initial-advertise-peer-urls');
+    const listing = () => clusters.findLast(({ world }) => world.etcd.members().some(({ peerUrl }) => peerUrl === url));
+    const joined =
+      id === undefined
+        ? (newest.get(token) ?? (flag('initial-cluster-state') === 'new' ? undefined : listing()))
+        : undefined;
     if (joined !== undefined) return joined;
     const cluster = id === undefined ? createCluster(around) : restoredCluster(around, version, flag);
     clusters.push(cluster);
@@ -139,7 +146,12 @@ function serve(owner: SimulatedProcess, cluster: Cluster, version: string, flag:
       Object.assign(server, { ...(secured && { secured }), ...(tls.v3Api !== 'none' && { grpc, paths: api.paths }) }),
     );
   }
-  listen(owner, node.address, `${new URL(urls[0] ?? '').hostname}:${peerPort}`, httpServer());
+  listen(
+    owner,
+    node.address,
+    `${new URL(urls[0] ?? '').hostname}:${peerPort}`,
+    httpServer((_, response: ServerResponse) => response.writeHead(404).end()),
+  );
 }
 
 function hostFault({ machine }: SimulatedProcess, { world }: Cluster, flag: Flag): string | null {

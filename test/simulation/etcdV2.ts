@@ -1,7 +1,9 @@
 /** The v2 API of the simulated etcd: keys, members and statistics. */
+
 import type { EtcdDisk } from './etcdDisk.ts';
 import { type EtcdRequests, Refused } from './etcdRequests.ts';
 import type { V2Store } from './etcdV2Store.ts';
+import type { Timeline } from './timeline.ts';
 
 export interface V2Request {
   readonly method: string;
@@ -17,7 +19,7 @@ export interface V2Answer {
 
 export type V2Api = (disk: EtcdDisk, request: V2Request) => Promise<V2Answer>;
 
-export function createV2Api(requests: EtcdRequests, store: V2Store): V2Api {
+export function createV2Api(requests: EtcdRequests, store: V2Store, timeline: Timeline): V2Api {
   const membersAt = ({ node }: EtcdDisk) =>
     requests.listed(node).map(({ id, name, peerUrl }) => ({
       ...{ id, name, peerURLs: [peerUrl] },
@@ -33,7 +35,12 @@ export function createV2Api(requests: EtcdRequests, store: V2Store): V2Api {
     // Without `quorum`, a member answers alone.
     if (!reads || url.searchParams.get('quorum') === 'true') await requests.quorum(disk.node);
     const found = store.read(path, url.searchParams.get('recursive') === 'true');
-    const value = new URLSearchParams(body).get('value') ?? '';
+    const form = Object.fromEntries(new URLSearchParams(`${url.searchParams}&${body}`));
+    const { value = '', ttl, prevExist, prevValue = found?.value } = form;
+    if (found !== null && (prevExist === 'false' || prevValue !== found.value))
+      return { status: 412, body: { message: prevExist ? 'Key already exists' : 'Compare failed', cause: path } };
+    if (ttl !== undefined)
+      timeline.after(Number(ttl) * 1_000, () => store.read(path, false)?.value === value && store.remove(path));
     if (method === 'PUT') store.write(path, value);
     if (method === 'DELETE') store.remove(path);
     if (!reads) requests.commit('v2');

@@ -22,8 +22,8 @@ export function actionRefusal(adoption: State | null, { action }: Action, holdsL
     return hasReached(adoption, 'adopted') ? null : `the old members have not left yet (phase ${phase})`;
   if (action === 'rollBack' && hasReached(adoption, 'removing'))
     return 'the adoption was confirmed, and removed members cannot return: there is no way back';
-  if (action === 'adopt' && isUnderWay(adoption) && hasReached(adoption, 'leaving'))
-    return 'a rollback has begun: complete it with {"action": "resume"}';
+  if (action === 'adopt' && phase === 'releasing')
+    return 'a rollback has removed the new members: complete it with {"action": "resume"}';
   if (action === 'adopt' && hasReached(adoption, 'adopted') && !holdsLock) return 'the cluster is adopted already';
   if (action === 'adopt' || holdsLock || isUnderWay(adoption)) return null;
   return `no adoption is under way (phase ${phase}), so the action ${action} has nothing to do`;
@@ -38,6 +38,8 @@ export function begunAdoption(before: State | null, request: Action, fresh: Stat
   const refusal = actionRefusal(before, request, true);
   if (refusal !== null) throw new Fault('PreflightFailed', refusal);
   if (before === null || before.phase === 'rolledBack') return fresh ?? before;
+  // The only way out if the old members are lost during a rollback.
+  if (request.action === 'adopt' && before.phase === 'leaving') return { ...before, phase: 'joining' };
   if (request.action !== 'rollBack' || hasReached(before, 'leaving')) return before;
   // No instance has joined, and the agents may have no access to the old cluster.
   return { ...before, phase: before.phase === 'preparing' ? 'releasing' : 'leaving' };
@@ -48,7 +50,7 @@ export function continuedPlan(cluster: string, adoption: State | null, { action 
   const continues = `Continue from the phase ${adoption?.phase ?? 'none'}.`;
   const group = adoption?.old.group?.name;
   const step = {
-    adopt: continues,
+    adopt: adoption?.phase === 'leaving' ? 'Reverse the rollback, and let the instances join again.' : continues,
     resume: continues,
     rollBack: 'Restore the old names, remove the new members one by one, and leave the old cluster as it was.',
     abandon: 'Release the lock. The members stay, and the agents continue to protect the new ones.',

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { expect, test } from 'vitest';
 import { createWorker } from '../worker.ts';
 import { missedStates } from './coverage.ts';
-import { faultNames } from './faults.ts';
+import { faultsOf } from './faults.ts';
 import { operationNames } from './scenarios.ts';
 import { atEachState, replayOf } from './schedule.ts';
 
@@ -11,7 +11,9 @@ const workers = [createWorker(tmpdir()), createWorker(tmpdir())];
 const counted: string[] = [];
 
 test.each(operationNames)('%s keeps all guarantees with each fault at each of its states', async (scenario) => {
-  const left = faultNames.map((fault) => atEachState(scenario, fault)).values();
+  const left = faultsOf(scenario)
+    .map((fault) => atEachState(scenario, fault))
+    .values();
   await Promise.all(
     workers.map(async (run) => {
       for (const schedule of left) {

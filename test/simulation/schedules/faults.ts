@@ -1,9 +1,11 @@
 /** All faults of a schedule. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { starterOf, stop } from '../../cluster/executions.ts';
 import { awsFaults } from './awsFaults.ts';
 import type { Fault, Moment } from './fault.ts';
 import { hostFaults } from './hostFaults.ts';
+import { oldFaults } from './oldCluster.ts';
 import { running } from './operator.ts';
 
 /** The function of the state still runs, in half of the cases so late that another execution has begun. */
@@ -24,7 +26,7 @@ const stopAnd =
     await starterOf(machine)(moment.scene.cluster, { action });
   };
 
-export const faults = {
+const anywhere = {
   ...awsFaults,
   ...hostFaults,
   operatorStops: stopExecution,
@@ -40,8 +42,15 @@ export const faults = {
   },
 } satisfies Record<string, Fault>;
 
+export const faults = { ...anywhere, ...oldFaults };
+
 export type FaultName = keyof typeof faults;
 export const faultNames = Object.keys(faults) as readonly FaultName[];
+
+/** Returns the faults that can occur in a scenario. */
+export function faultsOf(scenario: string): readonly FaultName[] {
+  return scenario.startsWith('AdoptCluster/') ? faultNames : (Object.keys(anywhere) as FaultName[]);
+}
 
 /** An execution must succeed in spite of these: one of them at each of its states, or each of them once. */
 export const tolerated: readonly FaultName[] = [

@@ -2,7 +2,7 @@
 import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
 import { seeded } from '../random.ts';
 import type { Call } from './fault.ts';
-import { faultNames, faults } from './faults.ts';
+import { faultNames, faults, faultsOf } from './faults.ts';
 import { onlyHolderActs } from './invariants.ts';
 import type { Detour } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
@@ -32,7 +32,7 @@ export function injectFaults(scene: Scene, { scenario, seed, steps }: Schedule):
 
   function cause({ fault, at }: Step, call: Call, state: string, number: number): void {
     // Independent of the other steps, so that a schedule can be shrunk.
-    const random = seeded((seed * 1_000 + number) * faultNames.length + faultNames.indexOf(fault));
+    const random = seeded((seed * 1_000 + number) * faultsOf(scenario).length + faultNames.indexOf(fault));
     const forMs = Math.round(random.between(1_000, at === 'each' ? 8_000 : 40_000));
     const say = (details = '') => {
       scene.faults++;

@@ -1,11 +1,16 @@
 /** An operator who completes an operation with nothing but the steps of the runbook. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ListExecutionsCommand } from '@aws-sdk/client-sfn';
+import { hasReached } from '#etcd/adoption.ts';
 import { clearLock, lockOf } from '../../cluster/record.ts';
+import { adoptionOf, repairOldCluster } from './oldCluster.ts';
 import type { Scenario, Stage } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
 import { hostsOf, type Scene } from './scene.ts';
 import { converged, execute, failureOf } from './waits.ts';
+
+type Operation = Pick<Scenario, 'machine' | 'request' | 'actions' | 'reached'>;
 
 /** Attempts without a new fault, after which the runbook counts as insufficient. */
 const attempts = 3;
@@ -33,7 +38,7 @@ export async function calm(scene: Scene): Promise<void> {
  * @param first ids of the first instances
  * @throws Error if that does not help although no further fault occurs
  */
-export async function complete(stage: Stage, scenario: Scenario, failed: string | null, first: readonly string[]) {
+export async function complete(stage: Stage, scenario: Operation, failed: string | null, first: readonly string[]) {
   const { scene } = stage;
   const { machine, request, reached } = scenario;
   const recovers = machine === 'RecoverCluster';
@@ -42,16 +47,21 @@ export async function complete(stage: Stage, scenario: Scenario, failed: string 
     if (faults !== scene.faults) [left, faults] = [attempts, scene.faults];
     const { holder, purpose } = (await lockOf(scene.cluster)) ?? {};
     const isRecovered = recovers && scene.serving !== scene.clusters[0];
-    const exists = recovers ? isRecovered : machine !== 'ClusterBootstrap' || failure === null;
+    const adoption = machine === 'AdoptCluster' ? await adoptionOf(scene) : undefined;
+    const isCreated =
+      adoption === undefined ? machine !== 'ClusterBootstrap' || failure === null : hasReached(adoption, 'adopted');
+    const exists = recovers ? isRecovered : isCreated;
     if (holder === undefined && exists) {
       const members = await converged(scene);
       if (reached?.(members, first, scene.cluster) ?? (failure === null || isRecovered)) return;
     }
     if (left < 0) throw new Error(`the runbook does not complete the operation: ${failure ?? 'it has no result'}`);
     if (!exists && /bootstrap-member-missing|disk that no longer exists/.test(failure ?? '')) await startOver(stage);
+    if (adoption !== undefined) await repairOldCluster(scene);
     await sleep((attempts - left) * 15_000);
     const halted = purpose === machine ? scenario : scenarios['RotateInstances/3.5'];
-    failure = await (holder === undefined ? execute(scene, machine, request) : unhalt(scene, halted, left > 1));
+    const input = adoption?.phase === 'releasing' ? { action: 'resume' } : request;
+    failure = await (holder === undefined ? execute(scene, machine, input) : unhalt(scene, halted, left > 1));
     // Only a later execution with the request shows the result.
     if (holder !== undefined) failure ??= 'it had halted';
   }
@@ -67,7 +77,7 @@ async function startOver({ scene, client }: Stage): Promise<void> {
 }
 
 /** docs/runbook.md#lock-held @param resumes false: abandons the operation */
-async function unhalt(scene: Scene, { machine, request, actions }: Scenario, resumes: boolean) {
+async function unhalt(scene: Scene, { machine, request, actions }: Operation, resumes: boolean) {
   if (resumes || machine === 'RecoverCluster')
     return execute(scene, machine, actions?.includes('resume') ? { action: 'resume' } : request);
   if (actions !== undefined) return execute(scene, machine, { action: 'abandon' });

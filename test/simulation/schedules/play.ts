@@ -29,7 +29,7 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   scene.checks.add(oneCluster(scene)).add(quorumKept(scene));
   clocksIgnored(scene);
   const client = startClient(scene);
-  const before = scenario.machine === 'ClusterBootstrap' ? '' : await prepare(scene, scenario);
+  const before = /ClusterBootstrap|AdoptCluster/.test(scenario.machine) ? '' : await prepare(scene, scenario);
   const stage = { scene, client, random: seeded(schedule.seed) };
   await scenario.story?.(stage);
   const first = hostsOf(scene).map(({ instanceId }) => instanceId);
@@ -37,7 +37,16 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   const startsBefore = startsOf(scene);
   const injection = injectFaults(scene, schedule);
   await complete(stage, scenario, await operate(scene, schedule, injection), first);
+  const { machine, afterwards } = scenario;
+  if (afterwards)
+    await complete(
+      stage,
+      { machine, request: afterwards, actions: ['resume'] },
+      await execute(scene, machine, afterwards),
+      first,
+    );
   injection.end();
+  await scenario.expected?.(stage);
   const starts = startsOf(scene) - startsBefore;
   const isGentle = schedule.steps.every(({ fault }) => tolerated.includes(fault) || fault === 'operatorStops');
   if (isGentle && starts !== (scenario.starts ?? starts))

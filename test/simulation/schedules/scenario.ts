@@ -18,6 +18,10 @@ export interface Scenario {
   /** Executions before that of the request, which enter the states for failures. */
   readonly detours?: readonly Detour[];
   readonly request: object;
+  /** The input of a further execution, which has its result once it succeeds. */
+  readonly afterwards?: object;
+  /** Further checks at the end. */
+  readonly expected?: Story;
   readonly hasDryRun?: boolean;
   /** Values of `action` that the machine accepts. */
   readonly actions?: readonly string[];

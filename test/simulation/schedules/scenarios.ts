@@ -1,9 +1,12 @@
 /** The operations that schedules run. Together they start every state machine. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { besideOld } from '../../cluster/adoption.ts';
 import { authorityName, pemsIn } from '../../cluster/authority.ts';
 import { clientIdentity } from '../../cluster/clientIdentity.ts';
 import { agentIdentity } from '../../cluster/instanceFiles.ts';
 import { gatheredAtHome, spread } from '../../cluster/regionMembers.ts';
+import * as old from './oldCluster.ts';
 import type { Detour, Scenario } from './scenario.ts';
 import * as stories from './stories.ts';
 
@@ -41,6 +44,14 @@ const bootstrap: Scenario = { machine: 'ClusterBootstrap', cluster, request: { c
 const recovery: Scenario = { machine: 'RecoverCluster', cluster, request: {}, hasDryRun: true, calls: 14 };
 const restoreTest: Scenario = { machine: 'TestRestore', cluster, request: {}, calls: 2 };
 const comparing = { ...restoreTest, cluster: { ...cluster, settings: { ...settings, compareDataSeconds: 10 } } };
+
+const adoption = (etcd: string): Scenario => ({
+  machine: 'AdoptCluster',
+  // The replacements of old instances have other addresses.
+  cluster: besideOld({ ...cluster, etcd, oldMembers: 3, roundMs: 30_000, cidrs: ['127.0.0.0/8'] }),
+  ...{ request: { confirm: 'etcd', observeSeconds: 5 }, afterwards: { action: 'finish' }, actions, calls: 28 },
+  ...{ reached: () => true, expected: old.expectAdopted },
+});
 
 const operations = {
   'ClusterBootstrap/oneRegion': {
@@ -101,6 +112,11 @@ const operations = {
     calls: 6,
   },
   TestRestore: { ...restoreTest, detours: [{ failsAt: ['Restore the newest state'] }], calls: 3 },
+  'AdoptCluster/3.4': {
+    ...{ ...adoption('3.4.15'), hasDryRun: true, calls: 60 },
+    detours: [...abandoned('Take the leadership'), { input: { observeSeconds: 5 } }, { input: { action: 'rollBack' } }],
+  },
+  'AdoptCluster/2.3': adoption('2.3.8'),
 } satisfies Record<string, Scenario>;
 
 /** Sequences that lose data or stop a cluster if it heals in the obvious way. */
@@ -119,6 +135,12 @@ const safety = {
   'safety/restoreUndone': { ...restoreTest, story: stories.restoreUndone },
   'safety/foreignVotersAreDown': { ...restoreTest, story: stories.foreignVotersAreDown },
   'safety/slowLeader': { ...restoreTest, story: stories.slowLeader },
+  'safety/oldLeaderRemovesNewMembers': { ...adoption('2.3.8'), story: old.oldLeaderRemovesNewMembers },
+  'safety/oldNamesAreOverwritten': {
+    ...adoption('2.3.8'),
+    story: old.oldNamesAreOverwritten,
+    request: { action: 'finish' },
+  },
 } satisfies Record<string, Scenario>;
 
 export type ScenarioName = keyof typeof operations | keyof typeof safety;

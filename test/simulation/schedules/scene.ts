@@ -1,8 +1,10 @@
 /** The simulated cluster of a schedule, as faults and invariants see it. */
+
 import { quorum } from '#etcd/membership.ts';
 import type { Instance } from '../../../infra/local/aws/ec2/instance.ts';
 import type { Machine } from '../../../infra/local/aws/ec2/machine.ts';
 import type { LocalRegion } from '../../../infra/local/aws/localAws.ts';
+import { oldImage } from '../../../infra/local/aws/predecessor/appliance.ts';
 import type { TestCluster } from '../../cluster/cluster.ts';
 import type { Cluster } from '../etcdCluster.ts';
 import type { Simulation } from '../simulatedMachine.ts';
@@ -28,8 +30,13 @@ export interface Host extends Instance {
   readonly machine: Machine;
 }
 
-/** Returns the running instances of all regions. */
-export function hostsOf({ cluster }: Scene): readonly Host[] {
+/** Returns the running instances with an agent, in all regions. */
+export const hostsOf = (scene: Scene) => allHostsOf(scene).filter(({ imageId }) => imageId !== oldImage);
+
+/** Returns the running instances of the cluster that is being adopted. */
+export const oldHostsOf = (scene: Scene) => allHostsOf(scene).filter(({ imageId }) => imageId === oldImage);
+
+function allHostsOf({ cluster }: Scene): readonly Host[] {
   return cluster.localAws.regions().flatMap((region) =>
     region.services.ec2.instances().flatMap((instance) => {
       const machine = region.services.ec2.machine(instance.instanceId);
@@ -53,7 +60,7 @@ export function diskOf({ serving }: Scene, { instanceId }: Host) {
  */
 export function doom(scene: Scene, lost: readonly Host[]): boolean {
   const idsOf = (hosts: readonly Host[]) => hosts.flatMap((host) => diskOf(scene, host)?.node.data?.memberId ?? []);
-  const staying = idsOf(hostsOf(scene).filter((host) => host.targetLifecycleState !== 'Terminated'));
+  const staying = idsOf(allHostsOf(scene).filter((host) => host.targetLifecycleState !== 'Terminated'));
   const voters = scene.serving?.world.etcd.members().filter(({ learner }) => !learner) ?? [];
   const left = voters.filter(({ id }) => staying.includes(id) && !scene.doomed.has(id) && !idsOf(lost).includes(id));
   if (left.length < quorum(voters.length)) return false;

@@ -1,6 +1,6 @@
 /** A schedule is an operation, and the faults that occur during it. It repeats exactly. */
 import { seeded } from '../random.ts';
-import { type FaultName, faultNames, tolerated } from './faults.ts';
+import { type FaultName, faultNames, faultsOf, tolerated } from './faults.ts';
 import { type ScenarioName, scenarios } from './scenarios.ts';
 
 export interface Step {
@@ -22,7 +22,7 @@ export function scheduleOf(seed: number, names: readonly ScenarioName[]): Schedu
   const random = seeded(seed);
   // Every fourth schedule has only faults in spite of which the execution must succeed.
   const chosen =
-    seed % 4 === 0 ? tolerated : Array.from({ length: 3 + random.below(6) }, () => random.pick(faultNames));
+    seed % 4 === 0 ? tolerated : Array.from({ length: 3 + random.below(6) }, () => random.pick(faultsOf(scenario)));
   const steps = chosen.map((fault) => ({ fault, at: random.below(scenarios[scenario].calls) }));
   return { scenario, seed, steps: steps.sort((a, b) => a.at - b.at) };
 }
