@@ -2,9 +2,11 @@
  * `npm run bench`: the appliance's overhead over bare etcd, both measured in the same run. Only the ratios and
  * differences are meaningful, since the figures depend on the machine.
  */
+
 import { parseArgs } from 'node:util';
 import { isSupported } from '#etcd/versions.ts';
 import { rotate } from '../cluster/executions.ts';
+import { reportAdoption } from './adoption.ts';
 import { reportDelay, reportRecovery } from './archive.ts';
 import { reportArchiveCost, reportSnapshots } from './archiveCost.ts';
 import { bootBare } from './bare.ts';
@@ -22,14 +24,15 @@ const { values } = parseArgs({
     rounds: { type: 'string', default: '3' },
     'memory-minutes': { type: 'string', default: '10' },
     upgrades: { type: 'string', default: '3.4.15:3.5.36,2.3.8:3.0.17' },
+    adoptions: { type: 'string', default: '2.3.8:5,3.4.15:5' },
     sizes: { type: 'string', default: '10,100' },
-    only: { type: 'string', default: 'boot,replace,upgrade,regions,archive,memory' },
+    only: { type: 'string', default: 'boot,replace,upgrade,regions,archive,adopt,memory' },
     help: { type: 'boolean', short: 'h', default: false },
   },
 });
 
 const usage = `Usage: npm run bench -- [--etcd X.Y.Z] [--rounds N] [--memory-minutes N] [--upgrades FROM:TO,...]
-                        [--sizes MIB,...] [--only boot,replace,upgrade,regions,archive,memory]
+                        [--sizes MIB,...] [--adoptions X.Y.Z:MEMBERS,...] [--only boot,replace,upgrade,regions,archive,adopt,memory]
 
   boot     from nothing to every member healthy, 1, 3 and 5 members, beside a script that starts the same etcd processes
   replace  every instance replaced under 100 writes a second: RotateInstances beside the predecessor's procedure
@@ -38,6 +41,7 @@ const usage = `Usage: npm run bench -- [--etcd X.Y.Z] [--rounds N] [--memory-min
            the second region under 100 writes a second: MultiregionMigration beside the predecessor's procedure
   archive  how long writes take with and without the archive, and its price, at 10, 100 and 1,000 writes a second; how far
            it is behind; RecoverCluster after the loss of all instances, with 10 and 100 MiB of data
+  adopt    AdoptCluster (2.3.8:5,3.4.15:5) under 100 writes a second, beside a rotation by the predecessor; 15 minutes each
   memory   the agent after so many minutes (0: left out), beside a Node process with an HTTP server
 `;
 
@@ -57,6 +61,7 @@ async function main(): Promise<void> {
     await reportDelay(values.etcd);
     await reportRecovery(values.etcd, values.sizes.split(',').map(Number));
   }
+  if (only.includes('adopt')) await reportAdoption(values.adoptions.split(','));
   const minutes = Number(values['memory-minutes']);
   if (only.includes('memory') && minutes > 0) await reportMemory(minutes);
 }

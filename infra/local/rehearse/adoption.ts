@@ -65,7 +65,7 @@ export async function adoptUnderLoad(
     plan: JSON.parse(entered.find(({ state }) => state === 'Dry run only?')?.input ?? '{}').plan ?? null,
     ...{ clients, tookMs, steps },
     // The election after the last removal can outlast the execution.
-    whole: figuresOf(clients.record, { ...whole, untilMs: clients.record.lastedMs }),
+    whole: figuresOf(clients.record, { fromMs: 0, untilMs: Number.POSITIVE_INFINITY }),
   };
 }
 

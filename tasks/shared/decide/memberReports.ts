@@ -40,7 +40,7 @@ export function foreignNames(reports: readonly MemberReport[]): readonly string[
 export function foreignProblems(reports: readonly MemberReport[]): readonly string[] {
   return foreignNames(reports).map(
     (name) =>
-      `the member ${name} is not an instance of this cluster: remove it, or wait until its migration has ended (docs/runbook.md#foreign-member)`,
+      `the member ${name} is not an instance of this cluster: remove it, or complete the adoption (docs/runbook.md#foreign-member)`,
   );
 }
 
