@@ -26,6 +26,8 @@ export function withOldNames(dns: Dns, options: DnsOptions & { readonly reports:
     const { domain, hostedZoneId, adoption } = oldNames;
     const desired = hasReached(adoption, 'leaving') ? adoption.old.records : setsOfMembers(facts, domain);
     if (desired === null) throw new Error('no member serves clients');
+    // The preflight has not read the names, so a rollback cannot restore them.
+    if (desired.length === 0) return;
     const actual = oldSetsIn(await zone.recordSets(hostedZoneId, canonicalName(domain)), domain);
     const changes = changesBetween(desired, actual).flat();
     if (changes.length === 0) return;

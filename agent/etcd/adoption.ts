@@ -8,6 +8,8 @@ export interface AdoptSetting {
   /** CloudFormation stack with the Auto Scaling group of the old instances, or the name of that group. */
   readonly stack?: string | undefined;
   readonly group?: string | undefined;
+  /** IPv4 blocks of old members that are not in `endpoints`. */
+  readonly cidrs?: readonly string[];
   /** Secret with the CA and the credentials of the old cluster. */
   readonly secretArn?: string | undefined;
 }

@@ -109,12 +109,13 @@ export function startBootstrap(
 }
 
 /** Stops running operations before the stack's state machines are deleted. */
-export function stopOperations(create: CustomResources, machines: Machines, resources: Resources): void {
+export function stopOperations(create: CustomResources, machines: Machines, resources: Resources): CfnCustomResource {
   const arns = Object.values(machines).map(({ stateMachineArn }) => stateMachineArn);
-  create('RunningOperations', {
+  return create('RunningOperations', {
     properties: { StateMachineArns: arns.join() },
     grant: joined(
       allowing({ actions: ['states:ListExecutions'], resources: arns }),
+      ownItems(resources, 'dynamodb:GetItem'),
       ...Object.keys(machines).map((name) => ofMachine(resources, name, 'states:StopExecution')),
     ),
   });

@@ -1,11 +1,13 @@
 /**
  * Checks a deployment before CloudFormation changes any other resource, and chooses the instance type and the zones.
  */
+
 import { type CfnCustomResource, CfnResource, type Stack } from 'aws-cdk-lib';
 import type { ISubnet } from 'aws-cdk-lib/aws-ec2';
 import type { IConstruct } from 'constructs';
 import { bucketName, memberRoleName, tableName } from '../names.ts';
 import { allowing, type Grant, grantOf, joined, onAnything, type Resources } from '../operations/permissions.ts';
+import { adoptionProperty } from '../settings/adoptionSettings.ts';
 import type { Place, Region } from '../settings/regions.ts';
 import { returns, type Settings } from '../settings/settings.ts';
 import { type CustomResources, unprotecting } from './customResources.ts';
@@ -71,6 +73,7 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
     Table: names.table,
     Bucket: names.bucket,
     Role: names.role,
+    ...(isHome && adoptionProperty(settings)),
   };
   const resource = create('Preflight', {
     properties,

@@ -54,6 +54,11 @@ export function oldMemberBlocks({ endpoints, cidrs }: Adopt): readonly string[] 
   return [...new Set([...addresses.map((address) => `${address}/32`), ...cidrs])];
 }
 
+/** Returns the settings of an adoption as a property of a custom resource. */
+export function adoptionProperty({ adopt, legacyNames }: Combined): { readonly Adoption?: string } {
+  return adopt || legacyNames ? { Adoption: JSON.stringify({ adopt, legacyNames }) } : {};
+}
+
 interface Combined {
   readonly cluster: string;
   readonly hostedZone: { readonly name: string };

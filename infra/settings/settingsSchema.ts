@@ -122,7 +122,7 @@ const databaseFields = {
   quotaMiB: setting(whole(64, 8_192), 'Largest size of the database.', 2_048),
   compactionHours: setting(
     whole(0, 8_760),
-    'Hours of history that etcd keeps. With 0, only clients compact. Default: 24 for a new cluster. An existing cluster keeps its value',
+    'Hours of history that etcd keeps. With 0, only clients compact. Default: 24 for a new cluster, and 0 for an adopted one. An existing cluster keeps its value',
   ),
   defragmentAbovePercent: setting(
     whole(10, 100),

@@ -1,4 +1,5 @@
 /** The stack of the cluster in its home region. A cluster in one region has no other stack. */
+
 import type { Construct } from 'constructs';
 import type { AgentSettings } from '#etcd/clusterSettings.ts';
 import { groupNameOf } from '../../agent/protocol.ts';
@@ -17,6 +18,7 @@ import { createAuthorityKeys } from '../operations/authorityKeys.ts';
 import { createCertificateAuthority } from '../operations/certificates.ts';
 import { createOperationFunctions } from '../operations/functions.ts';
 import { createMachines } from '../operations/machines.ts';
+import { adoptionProperty } from '../settings/adoptionSettings.ts';
 import { returns, type Settings } from '../settings/settings.ts';
 import { createOutputs, outputFirstBootstrap } from './clusterOutputs.ts';
 import { RegionStack, type RegionStackProps } from './regionStack.ts';
@@ -90,7 +92,7 @@ export class ClusterStack extends RegionStack {
       ...agentProperties(settings satisfies Pick<Settings, keyof AgentSettings>),
       LogGroupName: metricsLog.logGroupName,
       AgentSha256: release.sha256,
-      ...((adopt || legacyNames) && { Adoption: JSON.stringify({ adopt, legacyNames }) }),
+      ...adoptionProperty(settings),
     });
     // Agents install the release in the settings, and request certificates for their hosted zone.
     published.node.addDependency(release.resource, certifier);
@@ -116,7 +118,6 @@ export class ClusterStack extends RegionStack {
       resources: { ...resources, hostedZone, adopt, ...(source !== undefined && { source }) },
     });
     const machines = createMachines(this, settings, functions, signer);
-    stopOperations(this.customResources, machines, resources);
     createBootstrapAlarms(this, settings, machines.ClusterBootstrap);
     createGroupAlarm(this, cluster, group, home.members);
     createOperationAlarms(this, cluster, machines);
@@ -132,6 +133,10 @@ export class ClusterStack extends RegionStack {
     });
     if (settings.alarmTopicArn !== undefined) notifyTopic(this, settings.alarmTopicArn);
     acceptNetworkFindings(network);
+    const created = [...this.node.children];
+    const running = stopOperations(this.customResources, machines, resources);
+    // Deleted first, so that it can refuse the deletion while the stack is complete.
+    if (adopt !== undefined) running.node.addDependency(...created);
 
     if (settings.regions === undefined && adopt === undefined) {
       // Started last, so that CloudFormation does not roll back a stack while the cluster is being created.

@@ -37,8 +37,8 @@ export const handler: Handler<'planAdoption'> = async ({ execution, request, adm
   if (settings?.adopt === undefined) throw new Error('the cluster record does not have the setting adopt');
   if (bootstrap !== null && !bootstrap.adopted)
     refuse([`ClusterBootstrap has created cluster ${cluster}: deploy a new stack with the setting adopt`]);
-  const { adopt, legacyNames } = settings;
-  const given = { cluster, members: settings.members, adopt, legacyNames, admitsClients, ignore: request.ignore };
+  const { members, quotaMiB, adopt, legacyNames } = settings;
+  const given = { cluster, members, quotaMiB, adopt, legacyNames, admitsClients, ignore: request.ignore };
   const { facts, problems } = await settledFacts(
     async (): Promise<AdoptionFacts> => ({ ...given, ...(await observe(execution, adopt)) }),
     adoptionProblems,

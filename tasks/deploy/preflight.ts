@@ -1,3 +1,4 @@
+import { isUnderWay } from '#etcd/adoption.ts';
 import { isOnFreePlan, quotaOf } from '../shared/aws/account.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { findGroup } from '../shared/aws/group.ts';
@@ -10,8 +11,9 @@ import {
   runningInstances,
 } from '../shared/aws/instanceTypes.ts';
 import { hasBucket, hasRole, hasTable } from '../shared/aws/names.ts';
-import { readSettings } from '../shared/aws/record.ts';
+import { readAdoption, readSettings } from '../shared/aws/record.ts';
 import { stackStatus, unprotectFailedCreation } from '../shared/aws/stacks.ts';
+import { adoptionChangeRefusal } from './decide/adoptionDeployment.ts';
 import {
   type Choice,
   type DeploymentFacts,
@@ -43,6 +45,7 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
     return outcome(restoredChoice(facts, before, event.OldResourceProperties?.InstanceType));
   }
   if (!isNew) await refuseDroppedRegions(event.ResourceProperties);
+  if (!isNew) await refuseAdoptionChange(event);
   const judged = judgeDeployment(facts);
   const elsewhere = isNew ? await refusedElsewhere(event.ResourceProperties) : [];
   if ('refused' in judged) throw new Error([...judged.refused, ...elsewhere].join('; '));
@@ -167,4 +170,10 @@ async function refuseDroppedRegions({ Regions = '' }: Properties): Promise<void>
   const inUse = groups.map(({ instances, ...group }) => ({ ...group, instances: instances.length }));
   const refusal = regionsRefusal(environment('CLUSTER'), regions, inUse);
   if (refusal !== null) throw new Error(refusal);
+}
+
+async function refuseAdoptionChange({ OldResourceProperties, ResourceProperties }: CustomResourceEvent): Promise<void> {
+  const [before, after] = [OldResourceProperties, ResourceProperties].map((one) => JSON.parse(one?.Adoption ?? '{}'));
+  const refusal = adoptionChangeRefusal(before, after);
+  if (refusal !== null && isUnderWay(await readAdoption())) throw new Error(refusal);
 }

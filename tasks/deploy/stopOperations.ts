@@ -1,4 +1,6 @@
+import { isUnderWay } from '#etcd/adoption.ts';
 import { stopExecutions } from '../shared/aws/executions.ts';
+import { readAdoption } from '../shared/aws/record.ts';
 import { isBeingDeleted, stackStatus } from '../shared/aws/stacks.ts';
 import type { CustomResourceEvent, Outcome } from './respond.ts';
 
@@ -6,12 +8,17 @@ import type { CustomResourceEvent, Outcome } from './respond.ts';
  * Custom resource that stops running operations before their state machines are deleted with the stack. Step Functions
  * deletes a state machine only after the next transition of each execution, and an operation may pause for a day (API
  * reference: DeleteStateMachine).
+ * @throws Error during an adoption: the old cluster needs the new members for its quorum, and its names point to them
  */
 export async function handler(event: CustomResourceEvent): Promise<Outcome> {
   const { StateMachineArns = '' } = event.ResourceProperties;
+  const outcome = { physicalId: 'running-operations' };
   // An update can also delete this resource. Operations then continue.
-  if (event.RequestType === 'Delete' && isBeingDeleted(await stackStatus(event.StackId)))
-    for (const arn of StateMachineArns.split(','))
-      await stopExecutions(arn, 'the stack of the cluster is being deleted');
-  return { physicalId: 'running-operations' };
+  if (event.RequestType !== 'Delete' || !isBeingDeleted(await stackStatus(event.StackId))) return outcome;
+  if (isUnderWay(await readAdoption()))
+    throw new Error(
+      'an adoption is under way: roll it back or complete it, then delete the stack again (docs/runbook.md#adoption-halted)',
+    );
+  for (const arn of StateMachineArns.split(',')) await stopExecutions(arn, 'the stack of the cluster is being deleted');
+  return outcome;
 }

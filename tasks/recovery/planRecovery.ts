@@ -7,7 +7,15 @@ import type { LogEndRecord, RecoveringRecord, RestorePoint, StoredMemberData } f
 import { raisingRelease } from '../../agent/host/raiseRevisions.ts';
 import type { Handler } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
-import { readArchive, readData, readDormant, readLock, readLogEnd, readRecovering } from '../shared/aws/record.ts';
+import {
+  readAdoption,
+  readArchive,
+  readData,
+  readDormant,
+  readLock,
+  readLogEnd,
+  readRecovering,
+} from '../shared/aws/record.ts';
 import { lockProblems } from '../shared/decide/lock.ts';
 import { endedHolder } from '../shared/lockHolder.ts';
 import { handler as storeRelease } from '../shared/storeRelease.ts';
@@ -15,6 +23,7 @@ import { readBase, releaseOf } from './archive.ts';
 import { copiesOf, leftCopies } from './copies.ts';
 import { type ArchivedState, lastEntry } from './decide/archivedState.ts';
 import {
+  adoptionObstacles,
   differingIn,
   hasResumed,
   holdsData,
@@ -79,7 +88,10 @@ export const handler: Handler<'planRecovery'> = async ({ execution, request: ask
   const facts = {
     cluster,
     request,
-    held: lockProblems({ lock, holderEnded: await endedHolder(lock, execution) }),
+    held: [
+      ...lockProblems({ lock, holderEnded: await endedHolder(lock, execution) }),
+      ...adoptionObstacles(await readAdoption()),
+    ],
     instances,
     archived,
     from,

@@ -102,7 +102,7 @@ export const recoveryTasks: Permissions<RecoveryTasks> = {
     ...(['listReleases', 'storeReleases'] as const),
     // It takes over the lock of every operation.
     ...(['describeRotations', 'describeUpgrades', 'describeMigrations'] as const),
-    ...(['describeAuthorityRotations', 'describeRegionChanges'] as const),
+    ...(['describeAuthorityRotations', 'describeRegionChanges', 'describeAdoptions'] as const),
   ],
   beginRecovery: [...lockAccess, 'describeGroup', 'describeInstances', 'sendCommand', 'readArchive', 'keepData'],
   storeMemberData: commandAccess,

@@ -4,7 +4,7 @@ import { Fault } from '#etcd/faults.ts';
 import type { AdoptionPlan, AdoptionReport, AdoptionRequest } from '../../operations.ts';
 
 type State = Omit<AdoptionRecord, 'cluster' | 'item' | 'token' | 'execution'>;
-type Action = Pick<AdoptionRequest, 'action'>;
+type Action = Pick<AdoptionRequest, 'action' | 'isConfirmed'>;
 
 /**
  * Returns whether the request begins an adoption, which needs the preflight.
@@ -16,12 +16,19 @@ export function isNewAdoption(adoption: State | null, { action }: Action, holdsL
 }
 
 /** Returns why the phase does not allow the action; null if it does. @param holdsLock as for `isNewAdoption` */
-export function actionRefusal(adoption: State | null, { action }: Action, holdsLock: boolean): string | null {
+export function actionRefusal(
+  adoption: State | null,
+  { action, isConfirmed }: Action,
+  holdsLock: boolean,
+): string | null {
   const phase = adoption?.phase ?? 'none';
   if (action === 'finish')
     return hasReached(adoption, 'adopted') ? null : `the old members have not left yet (phase ${phase})`;
   if (action === 'rollBack' && hasReached(adoption, 'removing'))
     return 'the adoption was confirmed, and removed members cannot return: there is no way back';
+  // The operator may not know of the rollback.
+  if (isConfirmed && hasReached(adoption, 'leaving'))
+    return `a rollback has been started (phase ${phase}): start without "confirm", and confirm afterwards`;
   if (action === 'adopt' && phase === 'releasing')
     return 'a rollback has removed the new members: complete it with {"action": "resume"}';
   if (action === 'adopt' && hasReached(adoption, 'adopted') && !holdsLock) return 'the cluster is adopted already';

@@ -76,6 +76,6 @@ function warningsOf({ legacyNames }: AdoptionFacts, { etcdVersion, group, needsL
     group === undefined && 'The setting adopt names no stack or group: make sure that nothing replaces old members.',
     needsLockKey &&
       legacyNames === undefined &&
-      'The setting legacyNames is missing: no DNS name of the old cluster will answer with the new members.',
+      'The setting legacyNames is missing: no DNS name of the old cluster will answer with the new members. It cannot be added during the adoption.',
   ].filter((warning) => typeof warning === 'string');
 }

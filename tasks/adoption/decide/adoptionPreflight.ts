@@ -13,6 +13,7 @@ export interface AdoptionFacts extends Pick<AdoptionRequest, 'ignore'> {
   readonly region: string;
   /** Desired number of new members. */
   readonly members: number;
+  readonly quotaMiB: number;
   readonly adopt: AdoptSetting;
   readonly legacyNames: LegacyNames | undefined;
   readonly admitsClients: boolean;
@@ -106,6 +107,7 @@ function clusterProblems(facts: AdoptionFacts, survey: OldClusterSurvey): readon
     ...(isUpgrading ? [`${lockValue} holds the key ${oldLockKeys[0]}: wait for the end of that upgrade`] : []),
     ...old.userProblems(survey, areSecure(adopt.endpoints)),
     ...(isOfAppliance(facts, survey) && !ignore.includes('memory') ? old.memoryProblems(members) : []),
+    ...old.quotaProblems(members, facts.quotaMiB),
     ...(oldGroups.length === 1 ? oldGroups.flatMap((group) => old.groupProblems(members, group)) : []),
     ...inboundProblems(facts, survey),
     ...nameProblems(facts, survey),

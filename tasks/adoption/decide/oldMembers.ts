@@ -1,5 +1,7 @@
 /** The checks of the old members. Each returns one clause for each problem. Pure. */
+
 import { areSecure } from '#etcd/addresses.ts';
+import { hasRoom } from '#etcd/fragmentation.ts';
 import { factsOf } from '#etcd/minors.ts';
 import { mebibyte } from '#etcd/room.ts';
 import { compareVersions, minorOf } from '#etcd/versions.ts';
@@ -101,6 +103,15 @@ export function memoryProblems(members: Members): readonly string[] {
     if (logMiB + dataMiB <= tmpfsMiB) return [];
     return `${nameOf(member)} holds up to ${dataMiB} MiB, and its log needs up to ${logMiB} MiB, which may fill a tmpfs of ${tmpfsMiB} MiB: compact and defragment it, or add "ignore": ["memory"] if it has room`;
   });
+}
+
+/** A single member whose database reaches its quota stops all writes. */
+export function quotaProblems(members: Members, quotaMiB: number): readonly string[] {
+  const bytes = Math.max(0, ...members.map(({ state }) => state?.databaseBytes ?? 0));
+  if (hasRoom({ bytes, quotaBytes: quotaMiB * mebibyte })) return [];
+  return [
+    `the old database has ${Math.round(bytes / mebibyte)} MiB, and quotaMiB is ${quotaMiB}: raise that and deploy, or compact and defragment the old members`,
+  ];
 }
 
 export function groupProblems(members: Members, group: OldGroup): readonly string[] {

@@ -1,10 +1,12 @@
 /** Converts the properties of a custom resource, which are strings, to the item `settings`. Pure. */
+
 import {
   type AgentSettings,
   agentSettings,
   type ClusterSettings,
   type RegionOfCluster,
 } from '#etcd/clusterSettings.ts';
+import type { AdoptionSettings } from './adoptionDeployment.ts';
 
 /** `unchanged` if the operator has not set a value, and the schema has no default. */
 type AgentProperties = Readonly<Record<Capitalize<keyof AgentSettings>, string>>;
@@ -34,6 +36,8 @@ export interface SettingsProperties extends AgentProperties {
 export const unchanged = 'unchanged';
 /** Values of new clusters. Without compaction, the history fills the database up to its quota. */
 const ofNewClusters: Partial<AgentSettings> = { compactionHours: 24 };
+/** A rollback cannot restore compacted history, and the clients of an adopted cluster may read it. */
+const ofAdoptedClusters: Partial<AgentSettings> = { compactionHours: 0 };
 
 /** `compareDataSeconds` -> `CompareDataSeconds` */
 function propertyOf(name: keyof AgentSettings): keyof AgentProperties {
@@ -69,8 +73,10 @@ export function settingsFrom(
     if (!/^\d+$/.test(value)) throw new Error(`the property ${name} is '${value}', not a whole number`);
     return Number(value);
   };
+  const adoption = JSON.parse(properties.Adoption ?? '{}') as AdoptionSettings;
+  const defaults = adoption.adopt === undefined ? ofNewClusters : ofAdoptedClusters;
   const numberOf = (name: keyof AgentSettings) => {
-    const kept = text(propertyOf(name)) === unchanged ? (before?.[name] ?? ofNewClusters[name]) : undefined;
+    const kept = text(propertyOf(name)) === unchanged ? (before?.[name] ?? defaults[name]) : undefined;
     return kept ?? whole(propertyOf(name));
   };
   return {
@@ -85,7 +91,7 @@ export function settingsFrom(
     logGroupName: text('LogGroupName'),
     stackId: text('StackId'),
     agentSha256: text('AgentSha256'),
-    ...(JSON.parse(properties.Adoption ?? '{}') as Pick<ClusterSettings, 'adopt' | 'legacyNames'>),
+    ...adoption,
     writtenAt,
   };
 }

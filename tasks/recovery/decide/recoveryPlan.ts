@@ -1,4 +1,5 @@
 /** Decides whether a cluster may be recovered, and from which data. Pure. */
+import { type AdoptionRecord, hasReached } from '#etcd/adoption.ts';
 import type { ArchiveRecord } from '#etcd/archive.ts';
 import { type DormantRecord, isDormant } from '#etcd/dormant.ts';
 import { confirmations, type DataRecord } from '#etcd/memberData.ts';
@@ -12,7 +13,7 @@ import { type ArchivedState, lastEntry } from './archivedState.ts';
 export interface RecoveryFacts {
   readonly cluster: string;
   readonly request: CheckedRecovery;
-  /** Problems if another operation has the lock. */
+  /** Problems if another operation has the lock, or has not ended. */
   readonly held: readonly string[];
   /** All instances of the cluster in all regions that EC2 does not report as terminated. */
   readonly instances: readonly ClusterInstance[];
@@ -126,6 +127,14 @@ export function obstacles(
 ): readonly string[] {
   const { held, foreign, request } = facts;
   return [...held, ...silences(facts), ...foreign.filter((name) => !request.stopped.includes(name)).map(foreignText)];
+}
+
+/** In these phases of an adoption, new instances wait, so that none would start with the recovered data. */
+export function adoptionObstacles(adoption: Pick<AdoptionRecord, 'phase'> | null): readonly string[] {
+  if (adoption === null || hasReached(adoption, 'joining')) return [];
+  return adoption.phase === 'leaving'
+    ? ['an adoption is being rolled back: reverse that with {"action": "adopt"} as the input of AdoptCluster']
+    : [`only the old cluster has members (the adoption is in the phase ${adoption.phase})`];
 }
 
 function gapText(archived: ArchivedState, { cluster, incompleteUntil, damagedObject }: RecoveryFacts): string {
