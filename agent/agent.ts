@@ -1,17 +1,14 @@
 /** The resident agent: reads the identity of its instance, supervises etcd, answers commands and runs the duties. */
-
 import { rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { clientPort, peerPort } from '#etcd/addresses.ts';
 import { listeningAt } from '#etcd/arguments.ts';
 import { answersReads } from '#etcd/health.ts';
 import { stepTimeoutMs } from '#etcd/upgradeStep.ts';
 import { createAws } from './clients/aws/aws.ts';
 import { createInstances } from './clients/aws/group.ts';
-import type { Identity } from './clients/aws/identity.ts';
-import { createMetadata, type Metadata } from './clients/aws/metadata.ts';
+import { createMetadata, identityOf } from './clients/aws/metadata.ts';
 import { createRecord } from './clients/aws/record.ts';
 import { createTaskTokens } from './clients/aws/taskToken.ts';
 import { storeStopped, uploadReplaced } from './commands/backUp.ts';
@@ -290,15 +287,4 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
     }),
   });
   await keepMember({ ...shared, releases, tuning, transport, restore: restoreByChild, nowMs: aws.nowMs }, supervisor);
-}
-
-async function identityOf(metadata: Metadata, onFailure: (reason: string) => void): Promise<Identity> {
-  for (let pauseMs = 100; ; pauseMs = Math.min(pauseMs * 2, 5_000)) {
-    try {
-      return await metadata.identity();
-    } catch (error) {
-      onFailure((error as Error).message);
-      await sleep(pauseMs);
-    }
-  }
 }

@@ -120,7 +120,7 @@ export function adoptCluster(machine: MachineScope, props: AdoptionProps): IChai
   report
     .next(releaseLock(machine, 'Release the lock'))
     .next(
-      new Choice(scope, 'Outcome?')
+      new Choice(scope, 'Which outcome?')
         .when(isAction('abandon'), end('Adoption abandoned'))
         .when(isIn('serving'), end('Waiting for the confirmation'))
         .when(isIn('adopted', 'finished'), end('Cluster adopted'))

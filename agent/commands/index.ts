@@ -1,5 +1,4 @@
 /** Receives commands, runs each of them once, and delivers its outcome. */
-
 import { join } from 'node:path';
 import { Fault } from '#etcd/faults.ts';
 import type { TaskTokens } from '../clients/aws/taskToken.ts';

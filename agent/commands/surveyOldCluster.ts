@@ -1,5 +1,4 @@
 /** Queries the old cluster from this instance, for the preflight of AdoptCluster. Changes nothing there. */
-
 import { lookup } from 'node:dns/promises';
 import { isIPv4 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,5 +1,4 @@
 /** Decides after a boot whether this instance starts its member, joins, or waits. */
-
 import { existsSync } from 'node:fs';
 import { type MemberSpec, serving } from '#etcd/arguments.ts';
 import { bootDecision } from '#etcd/bootstrap.ts';

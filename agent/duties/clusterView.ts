@@ -1,5 +1,4 @@
 /** Reads the state of the cluster: the groups of all regions, the instances, and the members. */
-
 import { clientAddressesOf, isAt } from '#etcd/addresses.ts';
 import { type AdoptionRecord, hasReached } from '#etcd/adoption.ts';
 import type { ClusterSettings } from '#etcd/clusterSettings.ts';

@@ -1,5 +1,4 @@
 /** Compares the data of all voters at one revision. */
-
 import type { AgreedData } from '#etcd/archive.ts';
 import { type DataVerdict, dataVerdict, type HashedMember, notComparable } from '#etcd/memberData.ts';
 import { createEtcdClient } from '../clients/etcd/etcdClient.ts';

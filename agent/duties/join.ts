@@ -1,5 +1,4 @@
 /** Registers this instance, whose disk is empty, as a new member of a running cluster. */
-
 import { isAt, peerUrl } from '#etcd/addresses.ts';
 import { hasReached, isUnderWay } from '#etcd/adoption.ts';
 import { keptPort, type MemberSpec, serving, startedAs, type TlsFiles } from '#etcd/arguments.ts';

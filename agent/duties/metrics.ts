@@ -2,7 +2,6 @@
  * Publishes metrics of this member once a minute to the log and to CloudWatch. The leader's agent also publishes those
  * of the cluster.
  */
-
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clientPort } from '#etcd/addresses.ts';

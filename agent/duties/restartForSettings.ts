@@ -1,5 +1,4 @@
 /** Restarts this member to apply settings or certificates that etcd reads only when it starts. */
-
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasReached } from '#etcd/adoption.ts';
 import { type MemberSpec, startedAs, startOf } from '#etcd/arguments.ts';

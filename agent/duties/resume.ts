@@ -2,7 +2,6 @@
  * Restarts a cluster without members: one instance claims the stored data and becomes the first member, and the others
  * join.
  */
-
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,4 @@
 /** Runs the duties of an agent, each at its own interval. */
-
 import { setTimeout as sleep } from 'node:timers/promises';
 import { answersReads } from '#etcd/health.ts';
 import { memberProblems } from '#etcd/memberViews.ts';

@@ -1,5 +1,4 @@
 /** Manages how etcd is reached: by TLS, by plain HTTP, or by both during a migration. */
-
 import { join } from 'node:path';
 import { areSecure } from '#etcd/addresses.ts';
 import { type TlsFiles, transportOf } from '#etcd/arguments.ts';

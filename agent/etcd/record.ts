@@ -6,7 +6,6 @@
  * `data` and `data-replacement` (memberData.ts), `started#<member>`, `log#<member>`, `copy#<member>`,
  * `certificates#<instance>`, `audit#<time>#<id>`). The certificate authority has a partition of its own.
  */
-
 import type { Start, Transport } from './start.ts';
 import type { RaftTiming } from './timing.ts';
 

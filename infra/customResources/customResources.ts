@@ -8,7 +8,7 @@ import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
 import { groupNameOf } from '../../agent/protocol.ts';
 import type { CustomResourceType } from '../../tasks/deploy/respond.ts';
 import { createFunction, type FunctionDefaults } from '../operations/functions.ts';
-import { allowing, type Grant, joined, type Resources } from '../operations/permissions.ts';
+import { allowing, type Grant, joined, type Resources } from '../operations/grants.ts';
 import { acceptWildcards } from '../operations/wildcards.ts';
 
 export interface CustomResourceProps {

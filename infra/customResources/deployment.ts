@@ -10,8 +10,9 @@ import { bucketKeys } from '../../agent/protocol.ts';
 import type { SettingsProperties } from '../../tasks/deploy/decide/clusterSettings.ts';
 import type { AgentRelease } from '../members/userData.ts';
 import type { AgentBundle } from '../operations/bundles.ts';
+import { allowing, itemsOf, joined, ofMachine, ownItems, type Resources } from '../operations/grants.ts';
 import type { Machines } from '../operations/machines.ts';
-import { allowing, grantOf, itemsOf, joined, ofMachine, ownItems, type Resources } from '../operations/permissions.ts';
+import { grantOf } from '../operations/permissions.ts';
 import type { Settings } from '../settings/settings.ts';
 import type { CustomResources } from './customResources.ts';
 

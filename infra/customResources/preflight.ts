@@ -1,12 +1,12 @@
 /**
  * Checks a deployment before CloudFormation changes any other resource, and chooses the instance type and the zones.
  */
-
 import { type CfnCustomResource, CfnResource, type Stack } from 'aws-cdk-lib';
 import type { ISubnet } from 'aws-cdk-lib/aws-ec2';
 import type { IConstruct } from 'constructs';
 import { bucketName, memberRoleName, tableName } from '../names.ts';
-import { allowing, type Grant, grantOf, joined, onAnything, type Resources } from '../operations/permissions.ts';
+import { allowing, type Grant, joined, onAnything, type Resources } from '../operations/grants.ts';
+import { grantOf } from '../operations/permissions.ts';
 import { adoptionProperty } from '../settings/adoptionSettings.ts';
 import type { Place, Region } from '../settings/regions.ts';
 import { returns, type Settings } from '../settings/settings.ts';

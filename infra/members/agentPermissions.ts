@@ -4,15 +4,7 @@
  */
 import { PolicyStatement, type Role } from 'aws-cdk-lib/aws-iam';
 import { certifierName, metricsLogName, namedArn, stackNames } from '../names.ts';
-import {
-  allowing,
-  type Grant,
-  joined,
-  ofGroups,
-  onAnything,
-  ownItems,
-  type Resources,
-} from '../operations/permissions.ts';
+import { allowing, type Grant, joined, ofGroups, onAnything, ownItems, type Resources } from '../operations/grants.ts';
 import { type AcceptedWildcard, acceptWildcards } from '../operations/wildcards.ts';
 
 /**

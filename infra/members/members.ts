@@ -1,5 +1,4 @@
 /** The resources of the cluster in each region: Run Command document, role and Auto Scaling group. */
-
 import type { Stack } from 'aws-cdk-lib';
 import type { AutoScalingGroup } from 'aws-cdk-lib/aws-autoscaling';
 import type { Role } from 'aws-cdk-lib/aws-iam';
@@ -7,7 +6,7 @@ import type { CfnDocument } from 'aws-cdk-lib/aws-ssm';
 import { mostMembers } from '../../tasks/regions/decide/regionLayout.ts';
 import { certifierName, namedArn } from '../names.ts';
 import type { Network } from '../network/network.ts';
-import type { Resources } from '../operations/permissions.ts';
+import type { Resources } from '../operations/grants.ts';
 import type { Place } from '../settings/regions.ts';
 import type { Settings } from '../settings/settings.ts';
 import { grantForAdoption } from './adoptionPermissions.ts';

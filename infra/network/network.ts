@@ -1,5 +1,4 @@
 /** The network of the members in one region: a new or an existing VPC, and the security group. */
-
 import { RemovalPolicy, type Stack, Tags } from 'aws-cdk-lib';
 import {
   FlowLogDestination,

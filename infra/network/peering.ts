@@ -8,7 +8,8 @@ import { StringParameter } from 'aws-cdk-lib/aws-ssm';
 import { clusterTag } from '../../agent/protocol.ts';
 import { type CustomResources, unprotecting } from '../customResources/customResources.ts';
 import { vpcParameter } from '../names.ts';
-import { allowing, type Grant, grantOf, joined, onAnything, type Resources } from '../operations/permissions.ts';
+import { allowing, type Grant, joined, onAnything, type Resources } from '../operations/grants.ts';
+import { grantOf } from '../operations/permissions.ts';
 import type { TwoRegions } from '../settings/regions.ts';
 import type { Network } from './network.ts';
 

@@ -14,7 +14,8 @@ import { certifierName, memberRoleName, signerRoleName } from '../names.ts';
 import type { Settings } from '../settings/settings.ts';
 import { suffixOf } from './authorityKeys.ts';
 import { createFunction, type FunctionDefaults } from './functions.ts';
-import { allowing, type Grant, grantOf, itemsOf, joined, type Resources } from './permissions.ts';
+import { allowing, type Grant, itemsOf, joined, type Resources } from './grants.ts';
+import { grantOf } from './permissions.ts';
 
 export interface CertificateProps {
   readonly settings: Settings;

@@ -6,7 +6,8 @@ import { type ILogGroup, LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs';
 import { type Operation, operations } from '../../tasks/operations.ts';
 import { longestTaskSeconds, longestTransferSeconds } from '../../workflows/retryPolicies.ts';
 import { tasksLogName } from '../names.ts';
-import { type Grant, grantOf, joined, type Resources } from './permissions.ts';
+import { type Grant, joined, type Resources } from './grants.ts';
+import { grantOf } from './permissions.ts';
 import { acceptWildcards } from './wildcards.ts';
 
 /** What all functions of a stack share. */

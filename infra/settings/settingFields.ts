@@ -1,5 +1,4 @@
 /** The parts of the settings' schema. */
-
 import * as v from 'valibot';
 import { isIpv4Block, prefixOf } from '../../tasks/shared/decide/ipv4Blocks.ts';
 

@@ -2,7 +2,6 @@
  * The settings of a cluster: the object `etcd-appliance` of the CDK context (cdk.json, or `-c
  * etcd-appliance.FIELD=VALUE`).
  */
-
 import * as v from 'valibot';
 import { Fault } from '#etcd/faults.ts';
 import { factsOf, firstWithTls, servesTls } from '#etcd/minors.ts';

@@ -1,5 +1,4 @@
 /** The stack of the cluster in its home region. A cluster in one region has no other stack. */
-
 import type { Construct } from 'constructs';
 import type { AgentSettings } from '#etcd/clusterSettings.ts';
 import { groupNameOf } from '../../agent/protocol.ts';

@@ -10,7 +10,7 @@ import { hostedZoneParameter, machineName, namedArn, tasksLogName } from '../nam
 import type { Network } from '../network/network.ts';
 import { connectRegions } from '../network/peering.ts';
 import type { Bundles } from '../operations/bundles.ts';
-import { resourcesAtHome } from '../operations/permissions.ts';
+import { resourcesAtHome } from '../operations/grants.ts';
 import type { TwoRegions } from '../settings/regions.ts';
 import type { Settings } from '../settings/settings.ts';
 import { outputFirstBootstrap } from './clusterOutputs.ts';

@@ -5,7 +5,7 @@ import { type CustomResources, createCustomResources } from '../customResources/
 import { createPreflight, type Preflight } from '../customResources/preflight.ts';
 import type { Bundles } from '../operations/bundles.ts';
 import { createTasksLog, type FunctionDefaults } from '../operations/functions.ts';
-import { type Resources, resourcesAtHome } from '../operations/permissions.ts';
+import { type Resources, resourcesAtHome } from '../operations/grants.ts';
 import type { Place } from '../settings/regions.ts';
 import type { Settings } from '../settings/settings.ts';
 

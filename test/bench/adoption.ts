@@ -1,5 +1,4 @@
 /** AdoptCluster beside a rotation by the STUPS appliance itself. Both have the appliance's real pauses and TTL. */
-
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -2,7 +2,6 @@
  * `npm run bench`: the appliance's overhead over bare etcd, both measured in the same run. Only the ratios and
  * differences are meaningful, since the figures depend on the machine.
  */
-
 import { parseArgs } from 'node:util';
 import { isSupported } from '#etcd/versions.ts';
 import { rotate } from '../cluster/executions.ts';

@@ -1,5 +1,4 @@
 /** An adopted cluster of etcd 2.3 gets TLS, the newest 3.5 and new instances, and is recovered. */
-
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';

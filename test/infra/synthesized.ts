@@ -24,6 +24,16 @@ export const unusual = {
   restoreFrom: { cluster: 'orders' },
 };
 
+export const adopting = {
+  adopt: {
+    endpoints: ['https://10.0.1.5:2379', 'https://old.example.org:4001'],
+    stack: 'etcd-cluster-release',
+    cidrs: ['10.0.2.0/24'],
+    secretArn: 'arn:aws:secretsmanager:eu-west-1:123456789012:secret:old-a1B2c3',
+  },
+  legacyNames: { domain: 'release.example.org', hostedZoneId: 'ZOLD0123456789' },
+};
+
 // biome-ignore lint/suspicious/noExplicitAny: each resource type has its own properties
 export type Properties = Readonly<Record<string, any>>;
 

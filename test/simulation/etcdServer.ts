@@ -1,5 +1,4 @@
 /** etcd as simulated processes run it: its command line, data directory and ports, around the model of a cluster. */
-
 import type { EventEmitter } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';

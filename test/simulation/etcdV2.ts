@@ -1,5 +1,4 @@
 /** The v2 API of the simulated etcd: keys, members and statistics. */
-
 import type { EtcdDisk } from './etcdDisk.ts';
 import { type EtcdRequests, Refused } from './etcdRequests.ts';
 import type { V2Store } from './etcdV2Store.ts';

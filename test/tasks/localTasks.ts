@@ -68,9 +68,9 @@ export function createGroup(
   });
 }
 
-/** Writes the bootstrap record into the `recordTable`. */
-export function putBootstrap({ localAws }: TasksAws, more: object) {
-  const Item = marshall({ cluster: 'etcd', item: 'bootstrap', ...more }, { removeUndefinedValues: true });
+/** Writes an item into the `recordTable`. */
+export function putItem({ localAws }: TasksAws, item: string, more: object) {
+  const Item = marshall({ cluster: 'etcd', item, ...more }, { removeUndefinedValues: true });
   return localAws.services.dynamodbClient.send(new PutItemCommand({ TableName: 'etcd-etcd', Item }));
 }
 

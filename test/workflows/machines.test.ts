@@ -140,7 +140,7 @@ describe.each(locked)('%s', (machine) => {
   });
 });
 
-test('six operations take the lock', () => expect(locked).toHaveLength(6));
+test('seven operations take the lock', () => expect(locked).toHaveLength(7));
 
 /** Returns the last states of all paths that do not release the lock. */
 function endsWithLock({ States }: Definition, from: string): readonly string[] {

@@ -148,11 +148,11 @@ test('a new member may be unknown to Systems Manager for two minutes', () => {
   expect(pauses.reduce((sum, pause) => sum + pause, 0)).toBeGreaterThanOrEqual(120);
 });
 
-test('only a rotation and a recovery let instances join under its lock', () => {
+test('only a rotation, a recovery and an adoption let instances join under its lock', () => {
   const joins = machineNames.filter(
     (name) => states[name]?.get('Take the operation lock')?.Parameters?.input?.allowsJoining,
   );
-  expect(joins).toEqual(['RotateInstances', 'RecoverCluster']);
+  expect(joins).toEqual(['RotateInstances', 'RecoverCluster', 'AdoptCluster']);
 });
 
 test('the record of a hop contains the reports of the members', () => {

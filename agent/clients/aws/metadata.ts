@@ -104,3 +104,15 @@ async function exchangeWithRetries(request: HttpRequest): Promise<HttpAnswer> {
     }
   }
 }
+
+/** Reads the identity until instance metadata answers. */
+export async function identityOf(metadata: Metadata, onFailure: (reason: string) => void): Promise<Identity> {
+  for (let pauseMs = 100; ; pauseMs = Math.min(pauseMs * 2, 5_000)) {
+    try {
+      return await metadata.identity();
+    } catch (error) {
+      onFailure((error as Error).message);
+      await systemClock.sleep(pauseMs);
+    }
+  }
+}

@@ -1,5 +1,4 @@
 /** Reads and writes the cluster record for an agent. */
-
 import { randomUUID } from 'node:crypto';
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
 import type { AdoptionRecord } from '#etcd/adoption.ts';

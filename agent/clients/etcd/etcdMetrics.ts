@@ -1,5 +1,4 @@
 /** Reads values from etcd's metrics that its API does not return. */
-
 import type { HttpAnswer } from '../http.ts';
 import { exchangeWithEtcd } from './etcdHttp.ts';
 

@@ -1,5 +1,4 @@
 /** Finds the problems of a cluster from its status. Pure. */
-
 import { type DormantRecord, isDormant } from '#etcd/dormant.ts';
 import { quorum } from '#etcd/membership.ts';
 import { phaseText, verdictText } from '#etcd/phase.ts';

@@ -1,5 +1,4 @@
 /** Reads the status of a cluster: record, groups, members (through Run Command), DNS zone and executions. */
-
 import { clusterDomain } from '#etcd/dns/dnsRecords.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { hasEnded } from '../../../tasks/shared/aws/executions.ts';

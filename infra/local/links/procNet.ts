@@ -1,5 +1,4 @@
 /** Reads /proc/net/tcp (Linux: Documentation/networking/proc_net_tcp.rst). */
-
 import { type Endpoint, hexOf } from '../../../agent/host/connections.ts';
 
 export type { Endpoint };

@@ -1,5 +1,4 @@
 /** Validates the form, in the browser before it is sent and again on the server. Pure. */
-
 import { adoptionRefusal, exampleAdoption } from '../../../tasks/adoption/decide/adoptionRequest.ts';
 import { exampleKeys, keysRefusal } from '../../../tasks/recovery/decide/keysRequest.ts';
 import { exampleRecovery, recoveryRefusal } from '../../../tasks/recovery/decide/recoveryRequest.ts';

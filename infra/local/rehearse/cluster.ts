@@ -1,5 +1,4 @@
 /** The cluster of a rehearsal: a local AWS in its own folder, deployed and bootstrapped as by `npm start`. */
-
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,4 @@
 /** `npm run rehearse`: runs a whole upgrade or adoption on this machine under load and writes a report. */
-
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { Fault } from '#etcd/faults.ts';

@@ -1,5 +1,4 @@
 /** Runs a rehearsal: RollingUpgrade under load. */
-
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type SFNClient, StartExecutionCommand } from '@aws-sdk/client-sfn';

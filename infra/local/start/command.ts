@@ -2,7 +2,6 @@
  * `npm start`: synthesizes the app, opens the local AWS, deploys the stacks, follows ClusterBootstrap, prints the
  * endpoints and runs until Ctrl-C.
  */
-
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Fault } from '#etcd/faults.ts';

@@ -1,5 +1,4 @@
 /** Saves the options of a cluster in its data folder, so that the next start resumes the same cluster. */
-
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#etcd/faults.ts';

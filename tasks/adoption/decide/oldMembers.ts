@@ -1,5 +1,4 @@
 /** The checks of the old members. Each returns one clause for each problem. Pure. */
-
 import { areSecure } from '#etcd/addresses.ts';
 import { hasRoom } from '#etcd/fragmentation.ts';
 import { factsOf } from '#etcd/minors.ts';

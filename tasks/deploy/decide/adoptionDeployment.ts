@@ -1,5 +1,4 @@
 /** Decides whether a deployment may change the settings of an adoption that is under way. Pure. */
-import { isDeepStrictEqual } from 'node:util';
 import type { ClusterSettings } from '#etcd/clusterSettings.ts';
 
 export type AdoptionSettings = Pick<ClusterSettings, 'adopt' | 'legacyNames'>;
@@ -17,7 +16,7 @@ export function adoptionChangeRefusal(before: AdoptionSettings, after: AdoptionS
       const removed = before.adopt?.[name]?.filter((one) => !after.adopt?.[name]?.includes(one)) ?? [];
       return removed.length === 0 ? [] : `removes ${removed.join(', ')} from adopt.${name}`;
     }),
-    ...(isDeepStrictEqual(before.legacyNames, after.legacyNames) ? [] : ['changes legacyNames']),
+    ...(JSON.stringify(before.legacyNames) === JSON.stringify(after.legacyNames) ? [] : ['changes legacyNames']),
   ];
   if (changed.length === 0) return null;
   const what = after.adopt === undefined ? 'removes adopt' : changed.join(', and ');

@@ -1,5 +1,4 @@
 /** Converts the properties of a custom resource, which are strings, to the item `settings`. Pure. */
-
 import {
   type AgentSettings,
   agentSettings,

@@ -1,5 +1,4 @@
 /** Items of the cluster record in DynamoDB. */
-
 import {
   DeleteTableCommand,
   DynamoDBClient,

@@ -135,7 +135,13 @@ test('certificates are renewed for the domain of the cluster, also if the record
   record.readSettings.mockRejectedValue(new Error('throttled'));
   certificates.ensure.mockResolvedValue(true);
   await transport.renew();
-  expect([certificates.ensure.mock.calls, await schemes()]).toEqual([[['etcd.zone.internal'], [undefined]], 'https']);
+  expect([certificates.ensure.mock.calls, await schemes()]).toEqual([
+    [
+      ['etcd.zone.internal', undefined],
+      [undefined, undefined],
+    ],
+    'https',
+  ]);
   expect([transport.state(), transport.problems()]).toEqual([{ endsAt: '1970-01-01T00:00:00.000Z' }, ['not renewed']]);
 });
 

@@ -10,7 +10,7 @@ import { transports } from '#etcd/start.ts';
 import { createCustomResources } from '../../../infra/customResources/customResources.ts';
 import { creationOrder } from '../../../infra/local/aws/cloudformation/order.ts';
 import { recordStatements, removeRecordsOnDeletion } from '../../../infra/network/dns.ts';
-import type { Resources } from '../../../infra/operations/permissions.ts';
+import type { Resources } from '../../../infra/operations/grants.ts';
 import { newFolder } from '../../folders.ts';
 
 interface Statement {

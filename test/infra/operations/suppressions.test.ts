@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { synthesizedAssembly } from '../../../infra/local/start/assembly.ts';
-import { inTwoRegions, unusual } from '../synthesized.ts';
+import { adopting, inTwoRegions, unusual } from '../synthesized.ts';
 
 interface Suppression {
   readonly id: string;
@@ -47,5 +47,5 @@ test('docs/security.md lists the accepted findings', async () => {
 });
 
 test('there is no finding without a reason with other settings either', async () => {
-  expect((await accepted(unusual)).length).toBeGreaterThan(0);
+  for (const settings of [unusual, adopting]) expect((await accepted(settings)).length).toBeGreaterThan(0);
 });

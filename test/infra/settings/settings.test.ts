@@ -6,6 +6,7 @@ import { minorRange } from '#etcd/versions.ts';
 import { parseSettings, settingsFromContext } from '../../../infra/settings/settings.ts';
 import { settingsPage } from '../../../infra/settings/settingsPage.ts';
 import { forAll } from '../../forAll.ts';
+import { adopting } from '../synthesized.ts';
 
 /** @param message without the name of the settings, with which each one begins */
 function expectRefusal(raw: unknown, message: string): void {
@@ -29,6 +30,16 @@ describe('settings', () => {
   test.each<[unknown, string]>([
     [{ member: 3 }, 'member is not a setting; allowed: cluster, members'],
     [{ members: 4 }, 'members is 4; allowed: 1, 3, 5 or 7'],
+    [{ adopt: { endpoints: [] } }, 'allowed: a list of 1 to 9 client URLs'],
+    [{ adopt: { endpoints: ['10.0.1.5'] } }, 'allowed: a client URL with its port'],
+    [{ adopt: { endpoints: ['http://a:2379', 'https://b:2379'] } }, 'all with http or all with https'],
+    [{ adopt: { endpoints: ['https://a:2379'] } }, 'allowed: https endpoints with a secretArn'],
+    [{ adopt: { ...adopting.adopt, group: 'g' } }, 'allowed: a stack or a group, but not both'],
+    [{ ...adopting, restoreFrom: { cluster: 'orders' } }, 'adopt and restoreFrom are both set'],
+    [
+      { hostedZone: { name: 'example.org' }, cluster: 'release', legacyNames: adopting.legacyNames },
+      'legacyNames.domain is release.example.org, the domain of the new members',
+    ],
     [{ members: '3' }, 'members is "3"; allowed: 1, 3, 5 or 7'],
     [{ cluster: 'Etcd' }, 'cluster is "Etcd"; allowed: a lower-case letter'],
     [{ cluster: '' }, 'cluster is ""'],

@@ -1,5 +1,4 @@
 /** All faults of a schedule. */
-
 import { setTimeout as sleep } from 'node:timers/promises';
 import { starterOf, stop } from '../../cluster/executions.ts';
 import { awsFaults } from './awsFaults.ts';

@@ -1,5 +1,4 @@
 /** An operator who completes an operation with nothing but the steps of the runbook. */
-
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ListExecutionsCommand } from '@aws-sdk/client-sfn';
 import { hasReached } from '#etcd/adoption.ts';

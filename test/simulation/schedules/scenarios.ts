@@ -1,5 +1,4 @@
 /** The operations that schedules run. Together they start every state machine. */
-
 import { setTimeout as sleep } from 'node:timers/promises';
 import { besideOld } from '../../cluster/adoption.ts';
 import { authorityName, pemsIn } from '../../cluster/authority.ts';

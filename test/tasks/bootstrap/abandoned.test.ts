@@ -4,7 +4,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { documents } from '../../../infra/local/aws/wire/documents.ts';
 import type { Handler } from '../../../tasks/operations.ts';
-import { createGroup, openTasksAws, putBootstrap, type TasksAws } from '../localTasks.ts';
+import { createGroup, openTasksAws, putItem, type TasksAws } from '../localTasks.ts';
 
 let aws: TasksAws;
 let read: Handler<'readClusterRecord'>;
@@ -40,7 +40,7 @@ test.each(['running', 'stopped', 'shutting-down'])(
   'an instance that is %s keeps the record, because its etcd may run',
   async (state) => {
     setState(state);
-    await putBootstrap(aws, old);
+    await putItem(aws, 'bootstrap', old);
     await expect(read({})).rejects.toMatchObject({ name: 'BootstrapMemberMissing' });
     expect(await membersAfterWriting()).toEqual([unknown, known]);
   },
@@ -48,7 +48,7 @@ test.each(['running', 'stopped', 'shutting-down'])(
 
 test('the record of a created cluster is kept', async () => {
   setState('terminated');
-  await putBootstrap(aws, { ...old, createdAt: '2026-01-01T00:00:00Z' });
+  await putItem(aws, 'bootstrap', { ...old, createdAt: '2026-01-01T00:00:00Z' });
   expect(await read({})).toMatchObject({ state: 'created' });
   expect(await membersAfterWriting()).toEqual([unknown, known]);
 });
@@ -59,7 +59,7 @@ test('new instances form the cluster when all instances of the record are termin
   const listed = documents<object>(aws.localAws.context.database, 'autoscaling_instances');
   for (const instanceId of [unknown, known])
     listed.put(instanceId, { instanceId, group: 'etcd-etcd', lifecycleState: 'Terminating:Wait', launchTemplate: {} });
-  await putBootstrap(aws, old);
+  await putItem(aws, 'bootstrap', old);
   // Both pause for 5 s before they ask EC2 again.
   expect(await Promise.all([read({}), membersAfterWriting()])).toMatchObject([{ state: 'absent' }, [another]]);
 });

@@ -1,11 +1,16 @@
 /** The preflight resource with its SDK clients, against the local AWS: which updates it allows. */
-import { PutItemCommand } from '@aws-sdk/client-dynamodb';
-import { marshall } from '@aws-sdk/util-dynamodb';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { saveStack, stackOf } from '../../../infra/local/aws/cloudformation/stacks.ts';
 import { documents } from '../../../infra/local/aws/wire/documents.ts';
 import type { CustomResourceEvent } from '../../../tasks/deploy/respond.ts';
-import { createGroup, openCustomResource, openTasksAws, type SendEvent, type TasksAws } from '../localTasks.ts';
+import {
+  createGroup,
+  openCustomResource,
+  openTasksAws,
+  putItem,
+  type SendEvent,
+  type TasksAws,
+} from '../localTasks.ts';
 
 const [west, central] = ['eu-west-1', 'eu-central-1'] as const;
 let aws: TasksAws;
@@ -38,11 +43,7 @@ const send = (
   });
 
 const succeeded = { Status: 'SUCCESS', PhysicalResourceId: chosen };
-const putSettings = (settings: object) => {
-  const Item = { cluster: 'etcd', item: 'settings', ...settings };
-  const put = new PutItemCommand({ TableName: 'etcd-etcd', Item: marshall(Item) });
-  return aws.localAws.services.dynamodbClient.send(put);
-};
+const putSettings = (settings: object) => putItem(aws, 'settings', settings);
 
 test('an update keeps the instance type and zones of the first deployment', async () => {
   expect(await send('Update', west)).toMatchObject({
@@ -63,6 +64,18 @@ test('more members than the quota of vCPUs allows are rejected', async () => {
     ),
   });
   aws.localAws.services.account.change({ vCpus: 256 });
+});
+
+test('the setting adopt can only be removed before or after the adoption', async () => {
+  const ResourceProperties = { ...properties, Regions: west };
+  const OldResourceProperties = { ...ResourceProperties, Adoption: '{"adopt":{"endpoints":["a"]}}' };
+  const remove = () =>
+    sendEvent({ RequestType: 'Update', PhysicalResourceId: chosen, ResourceProperties, OldResourceProperties });
+  expect(await remove()).toMatchObject(succeeded);
+  await putItem(aws, 'adoption', { phase: 'serving' });
+  expect(await remove()).toMatchObject({ Status: 'FAILED', Reason: expect.stringContaining('removes adopt') });
+  await putItem(aws, 'adoption', { phase: 'adopted' });
+  expect(await remove()).toMatchObject(succeeded);
 });
 
 const putStatus = (status: 'CREATE_COMPLETE' | 'CREATE_IN_PROGRESS') =>

@@ -7,7 +7,7 @@ import { DescribeTableCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { marshall } from '@aws-sdk/util-dynamodb';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { type StackStatus, saveStack } from '../../../infra/local/aws/cloudformation/stacks.ts';
-import { openCustomResource, openTasksAws, putBootstrap, type SendEvent, type TasksAws } from '../localTasks.ts';
+import { openCustomResource, openTasksAws, putItem, type SendEvent, type TasksAws } from '../localTasks.ts';
 
 const stored = vi.hoisted(() => vi.fn());
 vi.mock('../../../tasks/shared/storeRelease.ts', () => ({ handler: stored }));
@@ -44,7 +44,7 @@ async function leftAfterDeletion(status: StackStatus) {
 }
 
 test('an update stores the running etcd release, and succeeds without GitHub', async () => {
-  await putBootstrap(aws, { etcdVersion: '3.5.36' });
+  await putItem(aws, 'bootstrap', { etcdVersion: '3.5.36' });
   stored.mockRejectedValue(new Error('GitHub does not answer'));
   const ResourceProperties = { SourceBucket: Bucket, SourceKey: 'agent/old.cjs', Bucket, Key: 'agent/new.cjs' };
   expect(await sendEvent({ RequestType: 'Update', ResourceProperties })).toMatchObject({ Status: 'SUCCESS' });
@@ -52,7 +52,7 @@ test('an update stores the running etcd release, and succeeds without GitHub', a
 });
 
 test('a cluster that was never created leaves nothing behind', async () => {
-  await putBootstrap(aws, { members: [] });
+  await putItem(aws, 'bootstrap', { members: [] });
   expect(await leftAfterDeletion('DELETE_IN_PROGRESS')).toEqual({ objects: null, table: false, key: false });
 });
 
@@ -61,7 +61,7 @@ test('CloudFormation deletes the bucket, the table and the key of a failed creat
 });
 
 test.each<[string, StackStatus, () => Promise<unknown>]>([
-  ['a created cluster', 'DELETE_IN_PROGRESS', () => putBootstrap(aws, { createdAt: '2026-01-01T00:00:00Z' })],
+  ['a created cluster', 'DELETE_IN_PROGRESS', () => putItem(aws, 'bootstrap', { createdAt: '2026-01-01T00:00:00Z' })],
   ['a cluster with a backup', 'DELETE_IN_PROGRESS', () => put('backups/etcd-1/latest.tar.gz')],
   ['an update', 'UPDATE_COMPLETE', async () => {}],
   [

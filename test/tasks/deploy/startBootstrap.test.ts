@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { CreateStateMachineCommand, ListExecutionsCommand, SFNClient } from '@aws-sdk/client-sfn';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { CustomResourceEvent } from '../../../tasks/deploy/respond.ts';
-import { openCustomResource, openTasksAws, putBootstrap, type SendEvent, type TasksAws } from '../localTasks.ts';
+import { openCustomResource, openTasksAws, putItem, type SendEvent, type TasksAws } from '../localTasks.ts';
 
 let aws: TasksAws;
 let sendEvent: SendEvent;
@@ -19,7 +19,7 @@ test.each<[CustomResourceEvent['RequestType'], string | undefined, string]>([
   ['Update', '2026-01-01T00:00:00Z', 'first execution'],
   ['Delete', undefined, 'first execution'],
 ])('%s of a cluster that was created at %s: %s', async (RequestType, createdAt, execution) => {
-  await putBootstrap(aws, { createdAt });
+  await putItem(aws, 'bootstrap', { createdAt });
   const client = new SFNClient({});
   const definition = JSON.stringify({ StartAt: 'End', States: { End: { Type: 'Succeed' } } });
   const roleArn = 'arn:aws:iam::123456789012:role/states';

@@ -7,13 +7,13 @@ import {
 } from '@aws-sdk/client-sfn';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type StackStatus, saveStack } from '../../../infra/local/aws/cloudformation/stacks.ts';
-import { openCustomResource, openTasksAws, type SendEvent, type TasksAws } from '../localTasks.ts';
+import { openCustomResource, openTasksAws, putItem, type SendEvent, type TasksAws } from '../localTasks.ts';
 
 let aws: TasksAws;
 let sendEvent: SendEvent;
 let client: SFNClient;
 beforeAll(async () => {
-  aws = await openTasksAws();
+  aws = await openTasksAws({ CLUSTER: 'etcd', TABLE: 'etcd-etcd', REGIONS: 'eu-west-1' });
   sendEvent = await openCustomResource('Custom::RunningOperations');
   client = new SFNClient({});
 });
@@ -41,3 +41,12 @@ test('a pausing operation is stopped when the stack is deleted', async () =>
 
 test('operations continue if an update removes the resource', async () =>
   expect(await deleted('UPDATE_IN_PROGRESS')).toBe('RUNNING'));
+
+test('the stack is not deleted during an adoption', async () => {
+  await putItem(aws, 'adoption', { phase: 'serving' });
+  saveStack(aws.localAws.context, 'record', { status: 'DELETE_IN_PROGRESS' });
+  expect(await sendEvent({ RequestType: 'Delete', ResourceProperties: {} })).toMatchObject({
+    Status: 'FAILED',
+    Reason: expect.stringContaining('an adoption is under way'),
+  });
+});

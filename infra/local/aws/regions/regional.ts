@@ -1,5 +1,4 @@
 /** Creates and connects the services of one region. */
-
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { type AutoScaling, createAutoScaling } from '../autoscaling/index.ts';
 import { createCloudFormation } from '../cloudformation/api.ts';

@@ -2,7 +2,6 @@
  * The regions of the local AWS. The home region uses the data folder itself; every other region has its own
  * subfolder. Each has its own /24 network. A region opens on first use, and from then on together with the local AWS.
  */
-
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#etcd/faults.ts';

@@ -1,5 +1,4 @@
 /** The report of a rehearsal: one HTML file without scripts or external resources. Pure. */
-
 import type { UpgradePlan } from '../../../../tasks/operations.ts';
 import { durationText } from '../../../cli/operator/text.ts';
 import type { LoadRecord } from '../load.ts';

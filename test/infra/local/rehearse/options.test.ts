@@ -35,11 +35,16 @@ describe('the options of npm run rehearse', () => {
     expect(parseRehearseOptions([...patch, '--no-tls'])?.tls).toBe(false);
   });
 
+  test('default to five members of 2.3.8 for an adoption', () =>
+    expect(parseRehearseOptions(['--adopt'])).toMatchObject({ adopt: true, from: '2.3.8', members: 5, tls: false }));
+
   test('are not needed for help', () => expect(parseRehearseOptions(['--help'])).toBeNull());
 
   test.each([
     [['--to', '3.7.4'], `--from is missing; allowed: X.Y.Z from ${minorRange}`],
     [['--from', '3.5.36'], '--to is missing'],
+    [['--adopt', ...way], '--to is only for an upgrade'],
+    [['--adopt', '--from', '2.2.5'], "--from is '2.2.5'"],
     [['--from', '1.0.0', '--to', '3.7.4'], "--from is '1.0.0'"],
     [['--from', '3.5', '--to', '3.7.4'], "--from is '3.5'"],
     [['--from', '3.5.36', '--to', '3.4.15'], "--to is '3.4.15'; allowed: a later release than --from (3.5.36)"],

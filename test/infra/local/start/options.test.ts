@@ -27,6 +27,8 @@ describe('the options of npm start', () => {
 
   test.each([
     [['--tls', '--no-tls'], '--tls and --no-tls exclude each other'],
+    [['--legacy', '4'], "--legacy is '4'; allowed: 3, 5"],
+    [['--legacy', '5', '--tls'], '--legacy and --tls exclude each other'],
     [['--members', '4'], "--members is '4'; allowed: 1, 3, 5, 7"],
     [['--members', '3.0'], "--members is '3.0'; allowed: 1, 3, 5, 7"],
     [['--etcd', '3.5'], `--etcd is '3.5'; allowed: X.Y.Z from ${minorRange}, such as 3.5.36`],

@@ -37,6 +37,11 @@ describe('the hours of history', () => {
     ['an explicit value takes precedence', '2', having(0), 2],
     ['an explicit 0 takes precedence for a new cluster', '0', null, 0],
   ])('%s', (_what, given, before, hours) => expect(hoursOf(given, before)).toBe(hours));
+
+  test('an adopted cluster keeps all history', () => {
+    const adopting = { ...properties, CompactionHours: unchanged, Adoption: '{"adopt":{"endpoints":[]}}' };
+    expect(settingsFrom(adopting, 'now', null)).toMatchObject({ compactionHours: 0, adopt: { endpoints: [] } });
+  });
 });
 
 test.each<[object, string]>([

@@ -18,7 +18,7 @@ const reports = reportsOf(names, { lists: [...names, 'old-1'], learners: ['old-1
   }),
 );
 const sentence = expect.stringMatching(
-  /^the member old-1 is not an instance of this cluster: remove it, or wait .*#foreign-member\)$/,
+  /^the member old-1 is not an instance of this cluster: remove it, or complete the adoption .*#foreign-member\)$/,
 );
 
 test('a preflight reports it once', () => expect(listProblems(reports, [])).toEqual([sentence]));

@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest';
+import type { DnsMember } from '#etcd/dns/dnsRecords.ts';
+import { foreignValues, oldSetsIn, setsOfMembers } from '#etcd/dns/oldNames.ts';
+
+const domain = 'release.example.org';
+const member = (n: number, healthy = true): DnsMember => ({
+  ...{ name: `i-0123456789abcdef${n}`, address: `10.0.0.${n}` },
+  ...{ healthy, learner: false, region: null },
+});
+const sets = setsOfMembers({ members: [member(1), member(2, false)], ttlSeconds: 5 }, domain) ?? [];
+const [first, second] = [1, 2].map((n) => `${member(n).name}.${domain}.`);
+
+test('clients get the healthy members, under names in the old zone', () => {
+  expect(Object.fromEntries(sets.map(({ name, type, values }) => [`${type} ${name}`, values]))).toEqual({
+    [`SRV _etcd-server._tcp.${domain}.`]: [`0 1 2380 ${first}`, `0 1 2380 ${second}`],
+    [`SRV _etcd-client._tcp.${domain}.`]: [`0 1 2379 ${first}`],
+    [`A etcd-server.${domain}.`]: ['10.0.0.1'],
+    [`A ${first}`]: ['10.0.0.1'],
+    [`A ${second}`]: ['10.0.0.2'],
+  });
+});
+
+test('the names stay if no member serves', () =>
+  expect(setsOfMembers({ members: [], ttlSeconds: 5 }, domain)).toBeNull());
+
+test('other records of the zone are not touched', () => {
+  const others = sets.flatMap((set) => [
+    { ...set, type: 'TXT' },
+    { ...set, name: `x.${set.name}` },
+    { ...set, name: set.name.replace('release', 'staging') },
+  ]);
+  expect(oldSetsIn([...sets, ...others], domain)).toEqual(sets);
+});
+
+test('values that no agent has written are found', () => {
+  const overwritten = sets.map((set) => (set.name.startsWith('etcd-server') ? { ...set, values: ['10.9.9.9'] } : set));
+  expect([foreignValues(sets, domain), foreignValues(overwritten, domain)]).toEqual([[], ['10.9.9.9']]);
+});

@@ -1,0 +1,123 @@
+import { describe, expect, test } from 'vitest';
+import { lockValue } from '#etcd/adoptionSteps.ts';
+import { mebibyte } from '#etcd/room.ts';
+import { adoptionPlan } from '../../../tasks/adoption/decide/adoptionPlan.ts';
+import { type AdoptionFacts, adoptionProblems } from '../../../tasks/adoption/decide/adoptionPreflight.ts';
+import { allowing, factsWith, group, oldMember, record } from './facts.ts';
+
+type Change = Parameters<typeof oldMember> extends [number, ...infer Rest] ? Rest : never;
+const third = (...change: Change) => ({ members: [oldMember(1), oldMember(2), oldMember(3, ...change)] });
+const all = (version: string) => ({
+  members: [1, 2, 3].map((n) => oldMember(n, { version, clusterVersion: version })),
+});
+const given = (more: Partial<AdoptionFacts>) => factsWith({}, more);
+const large = third({ databaseBytes: 641 * mebibyte });
+const alone = (version: string) =>
+  factsWith({ members: [oldMember(1, { version, clusterVersion: version, listed: ['1'] })] }, noGroup);
+const noGroup = { adopt: { endpoints: ['http://10.0.0.1:2379'] }, oldGroups: [] };
+const withTls = (version: string, users: 'v2' | 'withoutAgent') =>
+  factsWith(
+    { users, members: all(version).members.map((one) => ({ ...one, peerUrls: [`https://${one.address}:2380`] })) },
+    { adopt: { endpoints: ['https://10.0.0.1:2379'] } },
+  );
+
+describe('the preflight of an adoption', () => {
+  test.each<[string, AdoptionFacts]>([
+    ['a healthy cluster', factsWith()],
+    ['etcd 2.3', factsWith(all('2.3.0'))],
+    ['different patch releases', factsWith(third({ version: '3.2.1' }))],
+    ['its own lock key', factsWith({ lockValue: lockValue('etcd', 0) })],
+    ['data that fits the tmpfs', factsWith(third({ residentBytes: 640 * mebibyte }))],
+    ['more data, if the operator says so', factsWith(large, { ignore: ['memory'] })],
+    ['more data in a cluster without the v2 API', factsWith({ ...large, servesV2: false })],
+    ['one member of 3.4', alone('3.4.15')],
+    ['users with TLS', withTls('3.2.0', 'withoutAgent')],
+  ])('accepts %s', (_, facts) => expect(adoptionProblems(facts)).toEqual({ lasting: [], passing: [] }));
+
+  const endpoints = ['c1', 'c2'].map((clusterId, n) => ({ url: `http://h${n}:2379`, clusterId, problem: '' }));
+  test.each<[string, AdoptionFacts]>([
+    ['different clusters: http://h0:2379 to c1, http://h1:2379 to c2', factsWith({ endpoints })],
+    ["http://10.1.0.2:2379 of this stack's own", given({ adopt: { endpoints: ['http://10.1.0.2:2379'] } })],
+    ['adopt.stack is old, but eu-west-1 has no stack', given({ oldGroups: [] })],
+    ['adopt.group is g, but', given({ oldGroups: [], adopt: { ...noGroup.adopt, group: 'g' } })],
+    ['has several groups', given({ oldGroups: [group, group] })],
+    ['set clientCidrs', given({ admitsClients: false })],
+    ['sg-1 does not allow the old members at 10.0.0.2, 10.0.0.3', given({ security: allowing('10.0.0.1/32') })],
+    ['sg-1 does not allow the old members at 10.0.0.1,', given({ security: allowing('10.0.0.0/24', 2379) })],
+    ['runs etcd 2.2.5: upgrade it', factsWith(all('2.2.5'))],
+    ['versions 3.2 and 3.3', factsWith(third({ version: '3.3.27' }))],
+    ['versions 3.2 and 3.1', factsWith(third({ clusterVersion: '3.1.0' }))],
+    ['i-7 holds the key /_upgrade_lock', factsWith({ lockValue: 'i-7' })],
+    ['old3 (10.0.0.3) holds up to 641 MiB', factsWith(large)],
+    ['has 641 MiB, and quotaMiB is 700', factsWith(large, { quotaMiB: 700, ignore: ['memory'] })],
+    ['must both use TLS, or neither', factsWith(third({}, { peerUrls: ['https://10.0.0.3:2380'] }))],
+    ['2 old members share the host 10.0.0.2', factsWith(third({}, { address: '10.0.0.2:4001' }))],
+    ['has one member', alone('3.3.27')],
+    ['has auth on', factsWith({ users: 'withoutAgent' })],
+    ['has auth on', withTls('3.1.20', 'withoutAgent')],
+    ['has auth on', withTls('3.2.0', 'v2')],
+    ['old3 (10.0.0.3) has no instance', given({ oldGroups: [{ ...group, addresses: without('i-3') }] })],
+    ['i-4 of old-group is not a member', given({ oldGroups: [{ ...group, addresses: withMore('i-4') }] })],
+    ['Z1, which the agents cannot read: denied', factsWith({ oldNames: { records: [], problem: 'denied' } })],
+    ['Z1 has no record such as', factsWith({ oldNames: { records: [], problem: '' } })],
+    ['at most 3600 s', factsWith({ oldNames: { records: [{ ...record, ttlSeconds: 3_601 }], problem: '' } })],
+    ['must be a simple record', factsWith({ oldNames: { records: [{ ...record, ttlSeconds: null }], problem: '' } })],
+  ])('refuses: %s', (text, facts) =>
+    expect(adoptionProblems(facts)).toEqual({ lasting: [expect.stringContaining(text)], passing: [] }),
+  );
+
+  const silent = { url: 'http://10.0.0.3:2379', clusterId: '', problem: 'timeout' };
+  test.each<[string, AdoptionFacts]>([
+    ['only 3 of 5 new instances exist', given({ members: 5 })],
+    ['on i-1, the agent cannot', given({ members: 1, surveys: [{ instanceId: 'i-1', result: null, problem: '' }] })],
+    ['on i-new1, i-new2, i-new3, no release', factsWith({ releaseProblem: 'no release' })],
+    [
+      'the endpoint http://10.0.0.3:2379',
+      factsWith({ ...third({}, { clientProblem: 'timeout' }), endpoints: [silent] }),
+    ],
+    [
+      'the peer port of old3 (10.0.0.3) does not answer (timeout): check',
+      factsWith(third({}, { peerProblem: 'timeout' })),
+    ],
+    ['#tls-and-users', factsWith(third({}, { clientProblem: 'bad certificate', state: null }))],
+    ['has not finished joining', factsWith(third({}, { isLearner: true }))],
+    ['has not finished joining', factsWith(third({}, { name: '' }))],
+    ['is not healthy: no leader', factsWith(third({ readProblem: 'no leader' }))],
+    ['lists other members', factsWith(third({ listed: ['3'] }))],
+    ['the alarm NOSPACE', factsWith(third({ alarms: ['NOSPACE'] }))],
+    ['is 4 s off', factsWith(third({ clockAheadMs: -4_000 }))],
+  ])('waits, then refuses: %s', (text, facts) =>
+    expect(adoptionProblems(facts)).toEqual({ lasting: [], passing: [expect.stringContaining(text)] }),
+  );
+});
+
+function without(instanceId: string) {
+  return new Map([...group.addresses].filter(([id]) => id !== instanceId));
+}
+
+function withMore(instanceId: string) {
+  return new Map([...group.addresses, [instanceId, '10.0.0.9']]);
+}
+
+describe('the plan of an adoption', () => {
+  test('has the lowest release, and suspends only the processes that run', () => {
+    const { old, steps, warnings } = adoptionPlan(factsWith(third({ version: '3.2.1' })));
+    expect(old).toMatchObject({ clusterId: 'c1', etcdVersion: '3.2.1', transport: 'plain', records: [record] });
+    expect(old).toMatchObject({ needsLockKey: true, needsUser: false, members: [{ instanceId: 'i-1' }, {}, {}] });
+    expect(old?.group?.suspends).toContain('Launch');
+    expect(old?.group?.suspends).not.toContain('AZRebalance');
+    expect(steps.at(-1)).toContain('the leader last');
+    expect(warnings).toEqual([expect.stringContaining('may stay down'), expect.stringContaining('causes an election')]);
+  });
+
+  test('writes no lock key to a cluster with TLS', () => {
+    const { old, steps } = adoptionPlan(withTls('3.3.0', 'withoutAgent'));
+    expect(old).toMatchObject({ transport: 'tls', needsLockKey: false, needsUser: true });
+    expect(steps).toContain('Move the leadership to a new member.');
+  });
+
+  test('warns without a group, and without the old names', () =>
+    expect(adoptionPlan(given({ ...noGroup, legacyNames: undefined })).warnings.join()).toMatch(
+      /names no stack or group.*legacyNames is missing/,
+    ));
+});
