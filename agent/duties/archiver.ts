@@ -224,7 +224,8 @@ export function createArchiver(options: ArchiverOptions): Archiver {
   return {
     async round(progress) {
       if (progress === null) {
-        [archive, failingSinceMs] = [null, null];
+        // The next leader can have the entries that this member lacks.
+        [archive, failingSinceMs, hasGap] = [null, null, false];
         return reports.set('archive', []);
       }
       if (nowMs() < retryAtMs) return;

@@ -1,9 +1,3 @@
-/**
- * Replaces this instance's member if its data differs from the majority. Uploads the data and removes the member once
- * it no longer leads (leadership.ts). etcd then exits, and the agent sets the data aside and joins again. Each step is
- * idempotent.
- */
-import { isAt } from '#etcd/addresses.ts';
 import { removalOf } from '#etcd/knownMembers.ts';
 import { confirmations, type DataFinding, replacementDecision } from '#etcd/memberData.ts';
 import type { Identity } from '../clients/aws/identity.ts';
@@ -14,7 +8,7 @@ import { type CompareData, compareData } from './compareData.ts';
 import { etcdOverHttp } from './etcdAccess.ts';
 import type { MembershipTurns, TurnInHand } from './membershipTurns.ts';
 import { readPauseReason } from './operationLock.ts';
-import { changesThrough } from './peers.ts';
+import { changesThrough, peerOf } from './peers.ts';
 
 export interface ReplaceOwnOptions extends Pick<AgentParts, 'readClusterView' | 'reports' | 'log' | 'etcd'> {
   readonly identity: Pick<Identity, 'instanceId' | 'address'>;
@@ -96,7 +90,7 @@ async function remove(
   const others = seen.peers.filter(({ address }) => address !== identity.address);
   const through = changesThrough({
     ...seen,
-    peers: others.filter(({ address }) => sound.some(({ peerUrls }) => isAt(peerUrls, address))),
+    peers: sound.flatMap((member) => peerOf(others, member) ?? []),
   });
   if (through === undefined) return { changed: false, result: 'no other member answers a linearizable read' };
   turn.check();

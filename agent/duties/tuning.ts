@@ -109,8 +109,13 @@ export function createTuning(options: TuningOptions): Tuning {
       const fresh = await read().catch(() => null);
       if (fresh === null || JSON.stringify(fresh) === JSON.stringify(tuning)) return;
       tuning = fresh;
-      writeDurably(known, JSON.stringify(fresh));
       log('settings of etcd', { ...fresh });
+      try {
+        writeDurably(known, JSON.stringify(fresh));
+      } catch (error) {
+        // The agent reads the settings before it starts etcd, also on a full disk.
+        log('settings of etcd not recorded', { error: (error as Error).message }, 'error');
+      }
     },
     applied(command) {
       const version = versionOf(command);

@@ -132,7 +132,7 @@ function unavailable(minor: Minor, { value, reason, source }: Sourced<string>): 
 }
 
 function uploadAdvice(minor: Minor): string {
-  return `upload the archive etcd-v${minor}.Z-linux-ARCH.tar.gz and its SHA-256 (the same name with .sha256) to releases/ in the cluster's bucket`;
+  return `upload the archive etcd-v${minor}.Z-linux-ARCH.tar.gz and its SHA-256 (the same name with .sha256) to releases/ in the cluster's bucket, or try again if GitHub is down`;
 }
 
 function needsSnapshotFirst({ snapshotsCover, bornAt }: LadderFacts, minor: Minor, next: Minor): boolean {

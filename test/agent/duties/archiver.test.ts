@@ -75,6 +75,7 @@ function newLeader({ address, dataDir }: Pick<EtcdServer, 'address' | 'dataDir'>
   });
   return {
     behindMs: archiver.behindMs,
+    stepDown: () => archiver.round(null),
     /** Runs one round, this time after the one before. */
     async after(seconds: number) {
       nowMs += seconds * 1_000;
@@ -192,7 +193,8 @@ test('another archive begins if the log does not have the last archived entry, a
   hasBackup = true;
 });
 
-test('another archive begins if etcd has deleted entries that are not archived', async () => {
+/** Returns a leader that has found that etcd has deleted entries that are not archived. */
+async function leaderWithGap() {
   const dataDir = newFolder();
   const wal = join(dataDir, 'member', 'wal');
   cpSync(server.dataDir, dataDir, { recursive: true });
@@ -206,6 +208,21 @@ test('another archive begins if etcd has deleted entries that are not archived',
   );
   await put('d');
   await leader.after(1);
+  return { leader, dataDir, id, last };
+}
+
+test('a gap does not end the archive after another leader has filled it', async () => {
+  const { leader, dataDir, id } = await leaderWithGap();
+  await leader.stepDown();
+  await newLeader().after(3);
+  rmSync(dataDir, { recursive: true });
+  cpSync(server.dataDir, dataDir, { recursive: true });
+  await leader.after(6);
+  expect(archive).toMatchObject({ id });
+});
+
+test('another archive begins if etcd has deleted entries that are not archived', async () => {
+  const { leader, id, last } = await leaderWithGap();
   const { commit } = await leader.after(6);
   expect(archive).toMatchObject({ id: expect.not.stringMatching(id), last: { index: commit } });
   expect(commit).toBeGreaterThan(last.index);

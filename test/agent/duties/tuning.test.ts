@@ -141,7 +141,9 @@ test('no restart is pending before the first start, or after a start on a full d
   expect([tuning.isPending(), tuning.changesElections()]).toEqual([false, false]);
   for (const name of ['started-with', 'tuning']) mkdirSync(join(layout.state, `${name}.json.new`));
   expect([start(), tuning.isPending()]).toEqual([[flag(4096)], false]);
+  quotaMiB = 8192;
   await tuning.refresh();
+  expect(start()).toEqual([flag(8192)]);
 });
 
 test.each([

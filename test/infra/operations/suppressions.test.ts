@@ -41,11 +41,15 @@ async function accepted(settings: Readonly<Record<string, unknown>>): Promise<re
 }
 
 test('docs/security.md lists the accepted findings', async () => {
-  const inTemplates = new Set([...(await accepted({})), ...(await accepted(inTwoRegions))]);
+  const inTemplates = new Set([
+    ...(await accepted({})),
+    ...(await accepted(inTwoRegions)),
+    ...(await accepted(adopting)),
+  ]);
   const rows = documented.matchAll(/^\| (AwsSolutions-\w+|CdkNag\w+) +\| (.*?) +\|$/gm);
   expect([...rows].map(([, rule, reason]) => `${rule}: ${reason}`).sort()).toEqual([...inTemplates].sort());
 });
 
 test('there is no finding without a reason with other settings either', async () => {
-  for (const settings of [unusual, adopting]) expect((await accepted(settings)).length).toBeGreaterThan(0);
+  expect((await accepted(unusual)).length).toBeGreaterThan(0);
 });
