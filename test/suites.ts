@@ -12,7 +12,7 @@ const notFast: readonly string[] = [
   'browser',
   'test/agent/clients/etcd/etcd(Client|Progress)',
   'test/agent/host/(archivedData|dataArchive|etcdLog|newCluster|raiseRevisions|withoutAuth).test',
-  'test/agent/duties/(archiver|backups|supervise).test',
+  'test/agent/duties/(archiver|backups|oldLockKeys|supervise).test',
   'test/agent/main.test',
   'test/agent/etcd/exits',
   'test/infra/local/page/page',

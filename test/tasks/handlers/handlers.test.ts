@@ -1,5 +1,6 @@
 /** The tasks of the operations, against one local AWS: opening it takes longer than the tests of an operation. */
 import { describe } from 'vitest';
+import { adoptionTests } from './adoption.ts';
 import { awsTests } from './aws.ts';
 import { commandTests } from './commands.ts';
 import { fencingTests } from './fencing.ts';
@@ -19,4 +20,5 @@ describe('rotation', rotationTests);
 describe('regions', regionTests);
 describe('upgrade', upgradeTests);
 describe('TLS', tlsTests);
+describe('adoption', adoptionTests);
 describe('AWS', awsTests);

@@ -43,6 +43,7 @@ export function useLocalCluster(): void {
     functions.set('rotation', (await import('../../../tasks/rotation/index.ts')).handler);
     functions.set('regions', (await import('../../../tasks/regions/index.ts')).handler);
     functions.set('upgrade', (await import('../../../tasks/upgrade/index.ts')).handler);
+    functions.set('adoption', (await import('../../../tasks/adoption/index.ts')).handler);
     functions.set('tls', (await import('../../../tasks/tls/index.ts')).handler);
   });
   afterAll(() => aws.close());
