@@ -8,6 +8,7 @@ import { readFolder } from './kv.ts';
 import { loadFolder, startLoad } from './load.ts';
 
 const timeoutMs = 30_000;
+const pauseMs = 1_000;
 
 /** `stop` reads the keys from every member that the name has then. @param etcd X.Y.Z of the old cluster */
 export async function startOldClients(localAws: LocalAws, etcd: string, everyMs: number): Promise<Clients> {
@@ -18,6 +19,16 @@ export async function startOldClients(localAws: LocalAws, etcd: string, everyMs:
   async function resolve() {
     const records = await resolver.resolve4(`etcd-server.${oldNames.domain}`, { ttl: true });
     return { addresses: records.map(({ address }) => address), version, ttlMs: (records[0]?.ttl ?? 1) * 1_000 };
+  }
+
+  /** Returns the keys of each member; null if one does not answer in time. An election can outlast the operation. */
+  async function readAll() {
+    for (const deadline = performance.now() + 2 * timeoutMs; performance.now() < deadline; await sleep(pauseMs)) {
+      const reads = (await resolve()).addresses.map((address) => readFolder(address, version, loadFolder, timeoutMs));
+      const stored = await Promise.all(reads).catch(() => null);
+      if (stored !== null) return stored;
+    }
+    return null;
   }
 
   let target = await resolve();
@@ -33,8 +44,7 @@ export async function startOldClients(localAws: LocalAws, etcd: string, everyMs:
     async stop() {
       stopping.abort();
       const result = await load.stop();
-      const reads = (await resolve()).addresses.map((address) => readFolder(address, version, loadFolder, timeoutMs));
-      const stored = await Promise.all(reads).catch(() => null);
+      const stored = await readAll();
       const lost = stored && result.acknowledged.filter((key) => stored.some((keys) => keys.get(key) !== key));
       return { ...result, lost };
     },
