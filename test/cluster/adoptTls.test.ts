@@ -87,6 +87,7 @@ test('with a client certificate, a rollback deletes the user of the agents, and 
   expect(await adopted(cluster, { action: 'rollBack' })).toMatchObject({ phase: 'rolledBack' });
   expect(await state()).toEqual(before);
 
+  await adopted(cluster, { observeSeconds: 1 });
   expect(await adopted(cluster, confirmed)).toMatchObject({ phase: 'adopted' });
   const [{ address = '' } = {}] = await cluster.members();
   const app = await etcdctlAs(address, await clientIdentity(cluster, 'app'));

@@ -15,6 +15,14 @@ import { execute, until } from './waits.ts';
 
 export const adoptionOf = ({ cluster }: Scene) => itemOf<AdoptionRecord>(cluster, 'adoption');
 
+export const unconfirmed = { observeSeconds: 5 };
+
+/** Returns the input that continues the adoption after a rollback has begun; undefined if none has. */
+export function afterRollback(adoption: AdoptionRecord | null | undefined): object | undefined {
+  if (adoption?.phase === 'releasing') return { action: 'resume' };
+  return hasReached(adoption, 'leaving') ? unconfirmed : undefined;
+}
+
 function isMember(scene: Scene, host: Host): boolean {
   const node = diskOf(scene, host)?.node;
   return node !== undefined && runs(node) && scene.serving?.world.etcd.memberOf(node) !== undefined;
@@ -82,7 +90,7 @@ export const expectAdopted: Story = ({ scene }) =>
 
 /** Without the keys, an old leader removes the new members. They join again once the keys have existed for a round. */
 export const oldLeaderRemovesNewMembers: Story = async ({ scene }) => {
-  await execute(scene, 'AdoptCluster', { observeSeconds: 5 });
+  await execute(scene, 'AdoptCluster', unconfirmed);
   const { etcd } = scene.serving?.world ?? {};
   scene.watch.say('FAULT', 'the lock keys are deleted again and again, and an old member restarts');
   const deleting = setInterval(() => oldLockKeys.map((key) => scene.serving?.v2Store.remove(key)), 5);
@@ -97,7 +105,7 @@ export const oldLeaderRemovesNewMembers: Story = async ({ scene }) => {
 
 /** Old instances without data can form an empty cluster. Its leader overwrites the old names, as this story does. */
 export const oldNamesAreOverwritten: Story = async ({ scene }) => {
-  await execute(scene, 'AdoptCluster', { confirm: 'etcd', observeSeconds: 5 });
+  await execute(scene, 'AdoptCluster', { confirm: 'etcd', ...unconfirmed });
   const [host] = oldHostsOf(scene) as [Host];
   const { zones } = host.region.services.route53;
   scene.watch.say('FAULT', 'an old instance writes the old names');

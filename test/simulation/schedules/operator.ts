@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ListExecutionsCommand } from '@aws-sdk/client-sfn';
 import { hasReached } from '#etcd/adoption.ts';
 import { clearLock, lockOf } from '../../cluster/record.ts';
-import { adoptionOf, repairOldCluster } from './oldCluster.ts';
+import { adoptionOf, afterRollback, repairOldCluster } from './oldCluster.ts';
 import type { Scenario, Stage } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
 import { hostsOf, type Scene } from './scene.ts';
@@ -59,7 +59,7 @@ export async function complete(stage: Stage, scenario: Operation, failed: string
     if (adoption !== undefined) await repairOldCluster(scene);
     await sleep((attempts - left) * 15_000);
     const halted = purpose === machine ? scenario : scenarios['RotateInstances/3.5'];
-    const input = adoption?.phase === 'releasing' ? { action: 'resume' } : request;
+    const input = afterRollback(adoption) ?? request;
     failure = await (holder === undefined ? execute(scene, machine, input) : unhalt(scene, halted, left > 1));
     // Only a later execution with the request shows the result.
     if (holder !== undefined) failure ??= 'it had halted';

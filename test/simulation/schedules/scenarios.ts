@@ -48,7 +48,7 @@ const adoption = (etcd: string): Scenario => ({
   machine: 'AdoptCluster',
   // The replacements of old instances have other addresses.
   cluster: besideOld({ ...cluster, etcd, oldMembers: 3, roundMs: 30_000, cidrs: ['127.0.0.0/8'] }),
-  ...{ request: { confirm: 'etcd', observeSeconds: 5 }, afterwards: { action: 'finish' }, actions, calls: 28 },
+  ...{ request: { confirm: 'etcd', ...old.unconfirmed }, afterwards: { action: 'finish' }, actions, calls: 28 },
   ...{ reached: () => true, expected: old.expectAdopted },
 });
 
@@ -113,7 +113,10 @@ const operations = {
   TestRestore: { ...restoreTest, detours: [{ failsAt: ['Restore the newest state'] }], calls: 3 },
   'AdoptCluster/3.4': {
     ...{ ...adoption('3.4.15'), hasDryRun: true, calls: 60 },
-    detours: [...abandoned('Take the leadership'), { input: { observeSeconds: 5 } }, { input: { action: 'rollBack' } }],
+    detours: [
+      ...abandoned('Take the leadership'),
+      ...[old.unconfirmed, { action: 'rollBack' }, old.unconfirmed].map((input) => ({ input })),
+    ],
   },
   'AdoptCluster/2.3': adoption('2.3.8'),
 } satisfies Record<string, Scenario>;
