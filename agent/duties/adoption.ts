@@ -2,7 +2,7 @@
  * The duties of the agents while the cluster has old and new members. They do not depend on a running execution: an
  * adoption can wait for the operator for days.
  */
-import { addressOf, hasReached, isMixed } from '#etcd/adoption.ts';
+import { addressOf, hasReached, isMixed, oldInstanceOf } from '#etcd/adoption.ts';
 import { healthyVoters, membersOn, unsafeRemoval } from '#etcd/adoptionSteps.ts';
 import { type KnownMember, removalOf } from '#etcd/knownMembers.ts';
 import { clientAt } from '../clients/etcd/currentClient.ts';
@@ -48,7 +48,7 @@ export async function watchAdoption(options: AdoptionOptions): Promise<ClusterSt
  */
 async function removeTerminated(seen: ClusterState, options: AdoptionOptions): Promise<void> {
   for (const { id, name } of membersOn('old', seen.members).filter(({ healthy }) => !healthy)) {
-    const instanceId = seen.adoption?.old.members.find((one) => one.name === name)?.instanceId;
+    const instanceId = seen.adoption ? oldInstanceOf(seen.adoption.old, name) : undefined;
     if (instanceId === undefined) continue;
     // EC2 forgets a terminated instance after an hour.
     if (((await options.instances.byId(instanceId))?.state ?? 'terminated') !== 'terminated') continue;

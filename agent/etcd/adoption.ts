@@ -111,6 +111,18 @@ export function writesOldNames(adoption: AdoptionRecord): boolean {
   return adoption.hasSwitched === true && adoption.phase !== 'rolledBack';
 }
 
+/**
+ * Returns the id of an old member's instance; undefined if it is not in the old group. The group can have replaced an
+ * instance after the preflight. The STUPS appliance names each member after its instance.
+ */
+export function oldInstanceOf(
+  { members, group }: Pick<OldCluster, 'members' | 'group'>,
+  name: string,
+): string | undefined {
+  const known = members.find((one) => one.name === name)?.instanceId;
+  return known ?? (group !== undefined && /^i-[0-9a-f]{8,17}$/.test(name) ? name : undefined);
+}
+
 /** Returns the address of a member at a client URL, as the clients of etcd in this project take it. */
 export function addressOf(endpoint: string): string {
   const { hostname, port, protocol } = new URL(endpoint);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { addressOf, backwardPhases, forwardPhases, isMixed, isUnderWay } from '#etcd/adoption.ts';
+import { addressOf, backwardPhases, forwardPhases, isMixed, isUnderWay, oldInstanceOf } from '#etcd/adoption.ts';
 import { lockKeyReason, lockValue, type MixedFacts, removalDecision, type Side } from '#etcd/adoptionSteps.ts';
 import { clientCounts, requestsBetween } from '#etcd/clientRequests.ts';
 import { knownMember } from './members.ts';
@@ -14,6 +14,12 @@ test('the phases', () => {
 test('an address has its port, unless that is the default of etcd', () => {
   const urls = ['http://a:2379', 'http://a:4001', 'https://a:443', 'http://a:80'];
   expect(urls.map(addressOf)).toEqual(['a', 'a:4001', 'a:443', 'a:80']);
+});
+
+test('an old member that joined after the preflight has the instance in its name', () => {
+  const old = { members: [{ name: 'a', address: '', instanceId: 'i-1' }], group: { name: 'old', suspends: [] } };
+  expect(['a', 'i-0123abcd', 'b'].map((name) => oldInstanceOf(old, name))).toEqual(['i-1', 'i-0123abcd', undefined]);
+  expect(oldInstanceOf({ members: [] }, 'i-0123abcd')).toBeUndefined();
 });
 
 describe('the next removal', () => {
