@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { EventStream } from './events.ts';
 import { execution, executions, graphSvg, history, start, stateMachines, stop, visits } from './executions.ts';
 import { linksView, setLink } from './links.ts';
-import { clusterHealth } from './members.ts';
+import { clusterHealth, foreignView } from './members.ts';
 import { Refused, readBody, send, sendJson } from './reply.ts';
 import type { PageSource } from './source.ts';
 import { inputLimit } from './validate.ts';
@@ -152,9 +152,10 @@ export async function answer(
 }
 
 export async function membersView(source: PageSource): Promise<MembersView> {
-  const members = await source.members();
+  const own = await source.members();
   const upkeep = await source.upkeep();
-  return { cluster: source.cluster, health: clusterHealth(members, upkeep.problem), upkeep, members };
+  const members = [...own, ...(upkeep.foreign ?? []).map(foreignView)];
+  return { cluster: source.cluster, health: clusterHealth(members, upkeep), upkeep, members };
 }
 
 function matched(route: Route, path: string): { route: Route; arn: string }[] {

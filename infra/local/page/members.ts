@@ -2,7 +2,7 @@
 import { alarmIn } from '#etcd/health.ts';
 import { quorum } from '#etcd/membership.ts';
 import type { Description } from '../../../agent/protocol.ts';
-import type { ClusterHealth, MemberView } from './views.ts';
+import type { ClusterHealth, MemberView, UpkeepView } from './views.ts';
 
 export interface InstanceFacts {
   readonly instanceId: string;
@@ -45,6 +45,16 @@ export function memberView(instance: InstanceFacts, status: Description | { read
   };
 }
 
+/** Returns a member that this cluster did not start. No agent runs beside it. */
+export function foreignView({ name, healthy, leads }: NonNullable<UpkeepView['foreign']>[number]): MemberView {
+  return {
+    ...{ name, instanceId: name, zone: '–', address: '–', version: null, serves: null, database: null, fsyncMs: null },
+    role: leads ? 'leader' : 'follower',
+    health: healthy ? 'healthy' : 'unhealthy',
+    reasons: ['not an instance of this stack'],
+  };
+}
+
 function roleOf({ member }: Description): MemberView['role'] {
   if (member === null || member.id === null) return null;
   if (member.members.some(({ id, isLearner }) => id === member.id && isLearner)) return 'learner';
@@ -57,11 +67,10 @@ function isOnlyAlarmed(reasons: readonly string[]): boolean {
   return reasons.length > 0 && reasons.every((reason) => alarmIn(reason) !== null);
 }
 
-/**
- * Describes the cluster in one sentence: the most urgent problem, whether it serves, and how many members are healthy.
- * @param problem as the agents report it
- */
-export function clusterHealth(members: readonly MemberView[], problem?: string): ClusterHealth {
+/** Describes the cluster in one sentence: the most urgent problem, whether it serves, and how many members are healthy. */
+export function clusterHealth(members: readonly MemberView[], upkeep: Partial<UpkeepView> = {}): ClusterHealth {
+  const { problem, awaitsAdoption } = upkeep;
+  if (awaitsAdoption) return { verdict: 'starting', summary: 'The instances wait for AdoptCluster' };
   const voting = members.filter(({ role }) => role !== 'learner');
   const healthy = voting.filter(({ health, reasons }) => health === 'healthy' || isOnlyAlarmed(reasons)).length;
   if (members.length === 0) return { verdict: 'starting', summary: 'No instances yet' };

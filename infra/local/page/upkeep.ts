@@ -19,7 +19,13 @@ export function upkeepView(
 ): UpkeepView {
   const leader = descriptions.find(({ housekeeping, dns }) => housekeeping !== null || dns !== null);
   const reported = problemsOfAgents(descriptions).map(({ text }) => text);
+  const foreign = descriptions.flatMap(({ foreignMembers, member }) =>
+    foreignMembers.map(({ id, name, healthy }) => ({ name: name || id, healthy, leads: id === member?.leaderId })),
+  );
   return {
+    ...(descriptions.some(({ phase }) => phase === 'awaitingAdoption') && { awaitsAdoption: true }),
+    // Two agents report them for a moment after the leader has changed.
+    ...(foreign.length > 0 && { foreign: [...new Map(foreign.map((one) => [one.name, one])).values()] }),
     lock: lock === undefined ? null : lockView(lock, status),
     dns: leader?.dns ?? null,
     housekeeping: leader?.housekeeping

@@ -101,6 +101,10 @@ export interface MemberView {
 }
 
 export interface UpkeepView {
+  /** Absent: the instances do not wait for AdoptCluster. */
+  readonly awaitsAdoption?: true;
+  /** Members that this cluster did not start. Absent: none. */
+  readonly foreign?: readonly { readonly name: string; readonly healthy: boolean; readonly leads: boolean }[];
   /** Null if unknown. */
   readonly lock: {
     readonly held: {

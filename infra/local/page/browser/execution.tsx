@@ -33,7 +33,7 @@ export function Execution({ arn, version, mayChange, state, select }: Props) {
     return (
       <section class="execution" aria-label="Execution">
         <p class="quiet">
-          There is no execution yet. Start one with the form, or wait: the deployment starts ClusterBootstrap.
+          There is no execution yet. Start one with the form. For a new cluster, the deployment starts ClusterBootstrap.
         </p>
       </section>
     );

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { alarmReason } from '#etcd/health.ts';
 import type { Description } from '../../../../agent/protocol.ts';
-import { clusterHealth, memberView } from '../../../../infra/local/page/members.ts';
+import { clusterHealth, foreignView, memberView } from '../../../../infra/local/page/members.ts';
 import { upkeepView } from '../../../../infra/local/page/upkeep.ts';
 import { quietAgent } from '../../../agent/description.ts';
 import { member } from './rehearsal.ts';
@@ -126,11 +126,11 @@ describe('clusterHealth', () => {
 test('clusterHealth begins with a problem that the agents report, although all members are healthy', () => {
   const text = 'i-1 and i-2 hold different data';
   const { problem } = upkeepView([{ ...running, problems: [{ text, heading: 'x' }] }], null, null);
-  expect(clusterHealth([member(1), member(2), member(3)], problem)).toEqual({
+  expect(clusterHealth([member(1), member(2), member(3)], { problem })).toEqual({
     verdict: 'degraded',
     summary: `${text}; 3 of 3 members healthy, leader etcd-1`,
   });
-  expect(clusterHealth([member(1), member(2, { health: 'unhealthy' })], problem).verdict).toBe('down');
+  expect(clusterHealth([member(1), member(2, { health: 'unhealthy' })], { problem }).verdict).toBe('down');
 });
 
 describe('upkeepView', () => {
@@ -176,4 +176,15 @@ describe('upkeepView', () => {
       held: { holder: 'arn:x', purpose: 'upgrade', takenAt, status: 'FAILED' },
     });
   });
+});
+
+test('the page says that the instances wait for AdoptCluster, and then counts the old members', () => {
+  const waiting = upkeepView([{ ...running, phase: 'awaitingAdoption' }], null, null);
+  expect(clusterHealth([member(2)], waiting).summary).toBe('The instances wait for AdoptCluster');
+  const foreignMembers = [
+    { id: 'b', name: 'old-b', healthy: true },
+    { id: 'c', name: 'old-c', healthy: false },
+  ];
+  const { foreign = [] } = upkeepView(Array(2).fill({ ...running, foreignMembers }), null, null);
+  expect(clusterHealth([member(2), ...foreign.map(foreignView)]).summary).toBe('2 of 3 members healthy, leader old-b');
 });
