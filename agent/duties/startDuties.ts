@@ -1,5 +1,6 @@
 /** Runs the duties of an agent, each at its own interval. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isMixed } from '#etcd/adoption.ts';
 import { answersReads } from '#etcd/health.ts';
 import { memberProblems } from '#etcd/memberViews.ts';
 import { createEtcdMembership } from '../clients/etcd/etcdMembership.ts';
@@ -118,11 +119,11 @@ export function startDuties(options: DutyOptions): DutyState {
   }
 
   /** null: this member does not lead, and another agent reports. */
-  function noteMembers(seen: Pick<ClusterState, 'members' | 'odd'> | null): void {
+  function noteMembers(seen: Pick<ClusterState, 'members' | 'odd' | 'adoption'> | null): void {
     foreignMembers = (seen?.members ?? [])
       .filter(({ foreign }) => foreign)
       .map(({ id, name, healthy }) => ({ id, name, healthy }));
-    options.reports.set('members', seen === null ? [] : memberProblems(seen.members, seen.odd));
+    options.reports.set('members', seen === null ? [] : memberProblems(seen.members, seen.odd, isMixed(seen.adoption)));
   }
 
   /**

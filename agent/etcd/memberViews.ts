@@ -104,13 +104,22 @@ function listOf({ members }: MemberView): string {
     .join();
 }
 
-export function memberProblems(members: readonly KnownMember[], odd: readonly OddView[]): readonly Problem[] {
+export function memberProblems(
+  members: readonly KnownMember[],
+  odd: readonly OddView[],
+  isAdopting = false,
+): readonly Problem[] {
+  const textOf = isAdopting ? oldText : foreignText;
   return [
     ...members
-      .filter(({ foreign }) => foreign)
-      .map((member) => ({ text: foreignText(member), heading: 'foreign-member' })),
+      .filter(({ foreign, healthy }) => foreign && !(isAdopting && healthy))
+      .map((member) => ({ text: textOf(member), heading: 'foreign-member' })),
     ...odd.map(({ text }) => ({ text, heading: 'members-disagree' })),
   ];
+}
+
+function oldText(member: KnownMember): string {
+  return `the old member ${called(member)} does not answer, so the cluster tolerates one fewer failure`;
 }
 
 function foreignText(member: KnownMember): string {

@@ -61,8 +61,7 @@ const consequences: Readonly<Record<string, readonly Consequence[]>> = {
   'recovery-halted': ofHaltedOperation,
   'regions-halted': ofHaltedOperation,
   'adoption-halted': ofHaltedOperation,
-  // Old members that do not answer stay a problem.
-  'adoption-pending': [['foreign-member', /it votes$/], 'member-missing'],
+  'adoption-pending': ['member-missing'],
   'bootstrap-failed': ['member-not-healthy', 'member-waiting-to-join'],
   // The members of this region are not visible, but may be running.
   'region-not-answering': [

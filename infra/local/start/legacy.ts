@@ -14,6 +14,6 @@ export async function startOldCluster(
   const binary = await resolveEtcd(etcd, { onProgress: progress.show }).finally(() => progress.end());
   print(`Starting the old cluster with ${members} members. Its leader writes DNS within a minute`);
   const old = await openOldStack(localAws, { members, binary, version: etcd });
-  print(`The old stack ${old.stack} was created with ${old.endpoints.join(', ')}`);
+  print(`The old stack ${old.stack} runs at ${old.endpoints.join(', ')}`);
   return adoptionSettings(old);
 }

@@ -57,3 +57,8 @@ test.each([
   const members = [knownMember('i-1'), knownMember('old', { foreign: true, ...more })];
   expect(memberProblems(members, [])).toEqual([{ text: expect.stringMatching(text), heading: 'foreign-member' }]);
 });
+
+test('during an adoption, only an old member that is down is reported', () => {
+  const members = [true, false].map((healthy) => knownMember(`old-${healthy}`, { foreign: true, healthy }));
+  expect(memberProblems(members, [], true)).toMatchObject([{ text: expect.stringContaining('old member old-false') }]);
+});
