@@ -39,7 +39,9 @@ export function awaitNewVoter(step: AdoptionStep, context: AdoptionContext): Pro
     const joined = healthyVoters(membersOn('new', members)).length;
     const isDone = joined >= settings.members;
     if (isDone || joined >= step.round) return { round: joined + 1, isDone };
-    const down = members.filter(({ healthy }) => !healthy).map((one) => `; ${called(one)} (${one.id}) is not healthy`);
+    const down = members
+      .filter(({ healthy }) => !healthy)
+      .map((one) => `; ${called(one)} is not healthy (member ID ${one.id})`);
     return `${joined} of ${settings.members} are healthy voters${down.join('')}. npm run status shows what the others wait for`;
   });
 }

@@ -46,7 +46,7 @@ test.each([
 test('a join that stalls names the members that are down', () =>
   expect(resultAfter(10_000, awaitNewVoter(step, cluster('o1 o2- n1').context))).rejects.toMatchObject({
     name: 'AdoptionStalled',
-    message: expect.stringContaining('within 10 s: 1 of 3 are healthy voters; o2 (id-o2) is not healthy'),
+    message: expect.stringContaining('within 10 s: 1 of 3 are healthy voters; o2 is not healthy (member ID id-o2)'),
   }));
 
 test('a step ends when another execution takes the lock', async () => {

@@ -1,9 +1,10 @@
 /** The old cluster of an adoption: its faults, what its operator does, and what must hold at the end. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { clientUrl } from '#etcd/addresses.ts';
+import { clientUrl, isAt } from '#etcd/addresses.ts';
 import { type AdoptionRecord, hasReached } from '#etcd/adoption.ts';
 import { oldLockKeys } from '#etcd/adoptionSteps.ts';
 import type { ClusterSettings } from '#etcd/clusterSettings.ts';
+import { callV2, membersAt } from '../../../infra/local/aws/predecessor/appliance.ts';
 import { oldNameAddresses, oldState } from '../../cluster/adoption.ts';
 import { crash } from '../../cluster/instanceFaults.ts';
 import { itemOf, putItem } from '../../cluster/record.ts';
@@ -53,7 +54,10 @@ export const oldFaults = {
   },
 } satisfies Record<string, Fault>;
 
-/** docs/runbook.md#adoption-halted: terminates old instances that stay down, and deploys the current endpoints. */
+/**
+ * docs/runbook.md#adoption-halted: terminates old instances that stay down, removes members that never started, and
+ * deploys the current endpoints.
+ */
 export async function repairOldCluster(scene: Scene): Promise<void> {
   if (hasReached(await adoptionOf(scene), 'removing')) return;
   // The appliance needs four rounds to replace a member.
@@ -66,6 +70,13 @@ export async function repairOldCluster(scene: Scene): Promise<void> {
   const endpoints = oldHostsOf(scene)
     .filter((host) => isMember(scene, host))
     .map(({ address }) => clientUrl(address));
+  const through = oldHostsOf(scene).find((host) => isMember(scene, host))?.address ?? '';
+  const hosts = [...hostsOf(scene), ...oldHostsOf(scene)];
+  for (const { id, name, peerURLs } of await membersAt(through)) {
+    if (name !== '' || hosts.some(({ address }) => isAt(peerURLs, address))) continue;
+    scene.watch.say('OPERATOR', `removes the member ${id}`);
+    await callV2(through, 'DELETE', `members/${id}`);
+  }
   await putItem(scene.cluster, { ...settings, adopt: { ...settings?.adopt, endpoints } });
 }
 
