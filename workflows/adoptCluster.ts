@@ -6,12 +6,12 @@
  *     adopt     -> Store the release -> Suspend the old group -> Prepare the old cluster -> Let the instances join
  *               -> Wait until another member has joined -> All joined? -> Back up a new member -> Take the leadership
  *               -> Begin to serve the old names -> Point the old names to the new members -> Observe the old members
- *               -> Check the confirmation -> Confirmed?  no -> (end)
+ *               -> Check the confirmation -> Adoption confirmed?  no -> (end)
  *     confirmed -> Remove an old member -> All old members removed? -> Delete the old lock keys -> End the adoption -> (end)
  *     roll back -> Restore the old names -> Remove a new member -> All new members removed? -> Begin to release the old cluster
  *               -> Release the old cluster -> Resume the old group -> End the rollback -> (end)
  *     finish    -> Set the size of the old group to 0 -> Finish the adoption -> (end)
- *   (end): Write the report -> Release the lock -> Outcome?
+ *   (end): Write the report -> Release the lock -> Which outcome?
  *
  *   A failure under the lock -> Explain the failure -> Adoption halted with the lock held
  *
@@ -80,7 +80,7 @@ export function adoptCluster(machine: MachineScope, props: AdoptionProps): IChai
     .next(command('Point the old names to the new members', 'switchOldNames'))
     .next(command('Observe the old members', 'observeOldMembers', '$.observed'))
     .next(step(machine, 'Check the confirmation', 'confirmAdoption', { ...held, request, inUse }, progress))
-    .next(new Choice(scope, 'Confirmed?').when(isIn('removing'), removeOld).otherwise(report));
+    .next(new Choice(scope, 'Adoption confirmed?').when(isIn('removing'), removeOld).otherwise(report));
 
   const store = step(machine, 'Store the release', 'storeRelease', { version: `${progress}.etcdVersion` });
   const suspend = group('Suspend the old group', 'suspend');

@@ -1,3 +1,8 @@
+/**
+ * Replaces this instance's member if its data differs from the majority. Uploads the data and removes the member once
+ * it no longer leads (leadership.ts). etcd then exits, and the agent sets the data aside and joins again. Each step is
+ * idempotent.
+ */
 import { removalOf } from '#etcd/knownMembers.ts';
 import { confirmations, type DataFinding, replacementDecision } from '#etcd/memberData.ts';
 import type { Identity } from '../clients/aws/identity.ts';

@@ -81,7 +81,7 @@ async function main(jobs: readonly Job[], workers: number): Promise<void> {
   if (counted.size > 0 && !options.duties && !options.trace) {
     // It loads the CDK, which takes seconds.
     const { coverageOf } = await import('./schedules/coverage.ts');
-    for (const line of coverageOf([...counted], options['each-state'])) print(line);
+    for (const line of coverageOf([...counted], options['each-state'] && !options.machine)) print(line);
   }
   print(`${Math.round(virtualMs / 60_000)} minutes of virtual time in ${Math.round(process.uptime())} s`);
   print(`${done - failed} passed, ${failed} failed`);

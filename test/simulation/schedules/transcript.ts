@@ -3,6 +3,7 @@
 /** Values that differ between machines or releases, or that any change of the code moves a little. */
 const varying: readonly (readonly [RegExp, string])[] = [
   [/\b127\.\d+\.\d+\./g, '127.0.0.'],
+  [/\bip-127-\d+-\d+-/g, 'ip-127-0-0-'],
   [/\d{4}-?\d\d-?\d\dT(\d\d):?(\d\d):?(\d\d)(\.\d+)?Z/g, '$1:$2:$3'],
   [/\b(17\d{8})\d{3}(\.\d+)?\b/g, '$1e3'],
   [/arn:aws:states:[\w-]+:\d+:execution:etcd-etcd-|\.etcd\.etcd\.internal\./g, ''],

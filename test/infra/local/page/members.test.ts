@@ -125,12 +125,12 @@ describe('clusterHealth', () => {
 
 test('clusterHealth begins with a problem that the agents report, although all members are healthy', () => {
   const text = 'i-1 and i-2 hold different data';
-  const { problem } = upkeepView([{ ...running, problems: [{ text, heading: 'x' }] }], null, null);
-  expect(clusterHealth([member(1), member(2), member(3)], { problem })).toEqual({
+  const upkeep = upkeepView([{ ...running, problems: [{ text, heading: 'x' }] }], null, null);
+  expect(clusterHealth([member(1), member(2), member(3)], upkeep)).toEqual({
     verdict: 'degraded',
     summary: `${text}; 3 of 3 members healthy, leader etcd-1`,
   });
-  expect(clusterHealth([member(1), member(2, { health: 'unhealthy' })], { problem }).verdict).toBe('down');
+  expect(clusterHealth([member(1), member(2, { health: 'unhealthy' })], upkeep).verdict).toBe('down');
 });
 
 describe('upkeepView', () => {
