@@ -5,7 +5,7 @@ import { healthyVoters, membersOn, removalDecision } from '#etcd/adoptionSteps.t
 import { called, type KnownMember } from '#etcd/knownMembers.ts';
 import { moveLeaderFrom } from '#etcd/leadership.ts';
 import { compareVersions } from '#etcd/versions.ts';
-import { clientAt } from '../clients/etcd/currentClient.ts';
+import { firstAnswering } from '../clients/etcd/currentClient.ts';
 import { addAgentUser, deleteAgentUser } from '../clients/etcd/etcdUsers.ts';
 import { removeMember } from '../duties/adoption.ts';
 import { dnsFacts } from '../duties/clusterDns.ts';
@@ -119,8 +119,8 @@ async function moveLeader(to: readonly KnownMember[], seen: ClusterState, contex
 
 async function anyOldMember({ old }: AdoptionRecord, { transport }: AdoptionContext) {
   await transport.trustOldCluster();
-  const answers = old.members.map(async ({ address }) => {
-    return { address, version: (await clientAt(address, callTimeoutMs)).server };
-  });
-  return Promise.any(answers).catch(({ errors }: AggregateError) => Promise.reject(errors[0]));
+  return firstAnswering(
+    old.members.map(({ address }) => address),
+    callTimeoutMs,
+  );
 }

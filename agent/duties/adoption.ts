@@ -5,7 +5,7 @@
 import { addressOf, hasReached, isMixed, oldInstanceOf } from '#etcd/adoption.ts';
 import { healthyVoters, membersOn, unsafeRemoval } from '#etcd/adoptionSteps.ts';
 import { type KnownMember, removalOf } from '#etcd/knownMembers.ts';
-import { clientAt } from '../clients/etcd/currentClient.ts';
+import { firstAnswering } from '../clients/etcd/currentClient.ts';
 import { createEtcdMembership } from '../clients/etcd/etcdMembership.ts';
 import type { Releases } from '../host/releases.ts';
 import type { AgentParts } from './agentParts.ts';
@@ -97,10 +97,9 @@ export function createAdoptionWait({ record, releases, transport }: WaitOptions)
 
   async function prepare(endpoints: readonly string[]): Promise<string> {
     await transport.trustOldCluster();
-    const answers = endpoints.map((endpoint) => clientAt(addressOf(endpoint), callTimeoutMs));
-    const { server } = await Promise.any(answers).catch(({ errors }: AggregateError) => Promise.reject(errors[0]));
-    await releases.install(server);
-    return `etcd ${server}, the release of the old cluster, is installed`;
+    const { version } = await firstAnswering(endpoints.map(addressOf), callTimeoutMs);
+    await releases.install(version);
+    return `etcd ${version}, the release of the old cluster, is installed`;
   }
 
   /** @param isAdopted whether the bootstrap record is that of an adoption */

@@ -1,6 +1,6 @@
 /** Registers this instance, whose disk is empty, as a new member of a running cluster. */
 import { isAt, peerUrl } from '#etcd/addresses.ts';
-import { hasReached, isUnderWay } from '#etcd/adoption.ts';
+import { blocksJoining, isUnderWay } from '#etcd/adoption.ts';
 import { keptPort, type MemberSpec, serving, startedAs, type TlsFiles } from '#etcd/arguments.ts';
 import { isDormant } from '#etcd/dormant.ts';
 import { type JoinDecision, joinDecision } from '#etcd/joining.ts';
@@ -89,7 +89,7 @@ async function nextStep(
   const { seen } = first;
   const decision = decide(options, seen, restarted);
   if (decision.action === 'wait') return waits(decision.reason);
-  if (decision.action !== 'start' && isClosed(seen)) return 'outdated';
+  if (decision.action !== 'start' && blocksJoining(seen.adoption)) return 'outdated';
   const lack = decision.action === 'add' ? await lackOfRoom(options, seen) : null;
   if (lack !== null) return waits(lack);
   const unprotected =
@@ -107,11 +107,6 @@ async function nextStep(
   const notes = decision.action === 'add' ? { newMember } : {};
   const taken = await turns.take(purpose, (turn) => change(options, decision, restarted, turn), notes);
   return waits(taken.busy ?? taken.result);
-}
-
-/** Returns whether an adoption is being rolled back, or does not let instances join yet. */
-function isClosed({ adoption }: ClusterState): boolean {
-  return adoption != null && !hasReached(adoption, 'joining');
 }
 
 /** Clients of the v2 API can use any member. @throws Error if a healthy member does not answer */
@@ -188,7 +183,7 @@ async function change(
   const paused = pauseReason('join', await record.readLock());
   if (paused !== null) return { changed: false, result: paused };
   const { seen } = view;
-  if (isClosed(seen)) return { changed: false, result: 'the adoption is being rolled back' };
+  if (blocksJoining(seen.adoption)) return { changed: false, result: 'the adoption is being rolled back' };
   const decision = decide(options, seen, restarted);
   if (decision.action !== expected.action || decision.action === 'wait' || decision.action === 'start')
     return { changed: false, result: decision.reason };

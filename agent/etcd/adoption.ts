@@ -101,6 +101,11 @@ export function isUnderWay(adoption: Phased): boolean {
   return adoption != null && !hasReached(adoption, 'adopted') && adoption.phase !== 'rolledBack';
 }
 
+/** Returns whether an adoption keeps the instances from joining: not yet, or during and after a rollback. */
+export function blocksJoining(adoption: Phased): boolean {
+  return adoption != null && !hasReached(adoption, 'joining');
+}
+
 /** Returns whether the cluster can have old and new members. */
 export function isMixed(adoption: Phased): boolean {
   return isUnderWay(adoption) && adoption?.phase !== 'preparing' && adoption?.phase !== 'releasing';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { type Readable, Transform, type Writable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
+import { finished, pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { unpackTar } from 'modern-tar/fs';
 
@@ -18,7 +18,7 @@ export function sha256OfFile(file: string): Promise<string> {
 
 /** Writes the content to a file. @throws Error if its SHA-256 differs */
 export function saveVerified(content: Readable, file: string, sha256: string): Promise<void> {
-  return pipeVerified(content, sha256, createWriteStream(file, { mode: 0o600 }));
+  return pipeVerified(content, sha256, [createWriteStream(file, { mode: 0o600 })]);
 }
 
 /**
@@ -26,11 +26,21 @@ export function saveVerified(content: Readable, file: string, sha256: string): P
  * @param strip number of leading folders to remove from each path
  * @throws Error if the archive is damaged or its SHA-256 differs. The folder then has a part of its files
  */
-export function unpackVerified(content: Readable, folder: string, sha256: string, strip = 0): Promise<void> {
-  return pipeVerified(content, sha256, createGunzip(), unpackTar(folder, { strip, dmode: 0o700 }));
+export async function unpackVerified(content: Readable, folder: string, sha256: string, strip = 0): Promise<void> {
+  const tar = unpackTar(folder, { strip, dmode: 0o700 });
+  // The unpacker is ended also after an error. Destroyed, it would not wait for its calls, and could create the folder
+  // again after the caller has deleted it.
+  const piped = pipeVerified(content, sha256, [createGunzip(), tar], { end: false }).finally(() => tar.end());
+  for (const result of await Promise.allSettled([piped, finished(tar)]))
+    if (result.status === 'rejected') throw result.reason;
 }
 
-async function pipeVerified(content: Readable, sha256: string, ...to: readonly Writable[]): Promise<void> {
+async function pipeVerified(
+  content: Readable,
+  sha256: string,
+  to: readonly Writable[],
+  options = { end: true },
+): Promise<void> {
   const hash = createHash('sha256');
   const hashing = new Transform({
     transform(chunk: Buffer, _encoding, done) {
@@ -38,7 +48,7 @@ async function pipeVerified(content: Readable, sha256: string, ...to: readonly W
       done(null, chunk);
     },
   });
-  await pipeline([content, hashing, ...to]);
+  await pipeline([content, hashing, ...to], options);
   const actual = hash.digest('hex');
   if (actual !== sha256) throw new Error(`its SHA-256 is ${actual}, expected ${sha256}`);
 }

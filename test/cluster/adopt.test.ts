@@ -8,6 +8,7 @@ import { eventually, openTestCluster, succeeds } from './cluster.ts';
 import { testRestore } from './executions.ts';
 
 const versions = ['2.3.8', '3.0.17', '3.2.32', '3.4.15'];
+// Each row takes minutes, so `npm test` runs one.
 const rows = isAll ? versions.flatMap((etcd) => [3, 5].map((size) => [size, etcd] as const)) : [[3, '3.4.15'] as const];
 
 test.each(rows)('%i members of etcd %s are adopted without a lost write', async (oldMembers, etcd) => {

@@ -1,5 +1,5 @@
 /** Decides whether a cluster may be recovered, and from which data. Pure. */
-import { type AdoptionRecord, hasReached } from '#etcd/adoption.ts';
+import { type AdoptionRecord, blocksJoining } from '#etcd/adoption.ts';
 import type { ArchiveRecord } from '#etcd/archive.ts';
 import { type DormantRecord, isDormant } from '#etcd/dormant.ts';
 import { confirmations, type DataRecord } from '#etcd/memberData.ts';
@@ -131,7 +131,7 @@ export function obstacles(
 
 /** In these phases of an adoption, new instances wait, so that none would start with the recovered data. */
 export function adoptionObstacles(adoption: Pick<AdoptionRecord, 'phase'> | null): readonly string[] {
-  if (adoption === null || hasReached(adoption, 'joining')) return [];
+  if (adoption === null || !blocksJoining(adoption)) return [];
   return adoption.phase === 'leaving'
     ? ['an adoption is being rolled back: reverse that with {"action": "adopt"} as the input of AdoptCluster']
     : [`only the old cluster has members (the adoption is in the phase ${adoption.phase})`];
