@@ -1,8 +1,9 @@
 /**
  * UpgradeHop upgrades every member to the next release, one by one, under the lock that RollingUpgrade holds.
  *
- *   Store the release -> Install the release on every member -> Back up the cluster -> Delete or check v2 keys?
- *     Delete the keys of the v2 store, or Check that the v2 store of every member is empty
+ *   Store the release -> Install the release on every member -> Back up the cluster -> Prepare the data?
+ *     Delete the keys of the v2 store, or Check that the v2 store of every member is empty,
+ *     or Enable the downgrade on every member
  *   -> Replace the instances?
  *     yes -> Allow instances to join -> Replace the instances (replaceInstances.ts) -> Restore the scaling group -> Stop instances from joining
  *   -> Choose the next member -> Another member to upgrade?
@@ -57,6 +58,7 @@ type MemberTask =
   | 'backUpMember'
   | 'deleteV2Keys'
   | 'checkV2Store'
+  | 'prepareDowngrade'
   | 'upgradeMember'
   | 'awaitClusterVersion'
   | 'takeRaftSnapshot';
@@ -108,10 +110,12 @@ export function upgradeHop(machine: MachineScope, props: ClusterTimes): IChainab
   const present = forEach('Install the release on every member', install, '$.members');
   const backUpOne = ofMember('Back up the member', 'backUpMember', '$.member', {}, backupSeconds);
   const backup = forEach('Back up the cluster', backUpOne, '$.backups');
-  const v2 = new Choice(scope, 'Delete or check v2 keys?');
+  const prepare = new Choice(scope, 'Prepare the data?');
   const deleted = ofMember('Delete the keys of the v2 store', 'deleteV2Keys', '$.v2Member');
   const checkEmpty = ofMember('Check that the v2 store is empty', 'checkV2Store', '$.member');
   const empty = forEach('Check that the v2 store of every member is empty', checkEmpty, '$.members');
+  const lower = ofMember('Wait until the member has the older storage version', 'prepareDowngrade', '$.member');
+  const lowered = forEach('Enable the downgrade on every member', lower, '$.members');
   const choose = step(
     machine,
     'Choose the next member',
@@ -141,19 +145,22 @@ export function upgradeHop(machine: MachineScope, props: ClusterTimes): IChainab
 
   const explain = explainFailure(machine, 'Explain the failure');
   explain.next(failExplained(scope, 'Hop failed'));
-  for (const state of [present, backup, deleted, empty, choose, upgrade, reported, taken, note])
+  for (const state of [present, backup, deleted, empty, lowered, choose, upgrade, reported, taken, note])
     state.addCatch(explain, caught);
 
   // Members may have the release already, as in a rollback: no hop depends on GitHub then. Members without it report
   // that.
   store.addCatch(present, { resultPath: JsonPath.DISCARD });
-  store.next(present).next(backup).next(v2);
+  store.next(present).next(backup).next(prepare);
   const replaces = replacement(machine, held, props, { explain, next: choose });
-  v2.when(Condition.booleanEquals('$.hop.deletesV2Keys', true), deleted)
+  prepare
+    .when(Condition.booleanEquals('$.hop.deletesV2Keys', true), deleted)
     .when(Condition.booleanEquals('$.hop.checksV2Store', true), empty)
+    .when(Condition.stringEquals('$.hop.kind', 'downgrade'), lowered)
     .otherwise(replaces);
   deleted.next(replaces);
   empty.next(replaces);
+  lowered.next(choose);
   choose.next(another.when(Condition.stringEquals('$.next.step', 'upgrade'), upgrade).otherwise(reported));
   upgrade.next(pause).next(choose);
   reported.next(needed.when(Condition.booleanEquals('$.hop.raftSnapshot', true), taken).otherwise(note));

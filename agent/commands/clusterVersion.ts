@@ -1,23 +1,62 @@
 /**
- * Commands for the end of a hop: wait for the new cluster version, and force a raft snapshot so that older entries are
- * not replayed.
+ * Commands for the cluster version: lower it before a downgrade, wait for it at the end of a hop, and force a raft
+ * snapshot so that older entries are not replayed.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Fault } from '#etcd/faults.ts';
+import { mayBeDowngrading } from '#etcd/hops.ts';
+import { isOlderMinor } from '#etcd/versions.ts';
 import { type CurrentClient, clientAt } from '../clients/etcd/currentClient.ts';
+import { etcdVersionAt } from '../clients/etcd/etcdClient.ts';
+import { cancelDowngrade, enableDowngrade } from '../clients/etcd/etcdDowngrade.ts';
 import { newestSnapshotIndex } from '../host/etcdFiles.ts';
 import type { AwaitClusterVersionInput, Commands, ReportedVersion } from '../protocol.ts';
-import type { CommandContext } from './commandContext.ts';
+import { type CommandContext, requireLock } from './commandContext.ts';
 
 const pollMs = 200;
+/** The leader changes the cluster version every 4 s (etcdserver: monitorVersionInterval). */
+const downgradePollMs = 1_000;
 const callTimeoutMs = 3_000;
 /** Writes in flight at the same time. */
 const writers = 8;
 
 /**
+ * Enables the downgrade unless that was done, and waits until the older release can read this member's data.
+ * @throws Fault `ClusterVersionNotReached` at the deadline; `StaleToken`
+ */
+export async function prepareDowngrade(
+  { clusterVersion, timeoutMs }: AwaitClusterVersionInput,
+  context: CommandContext,
+): Promise<{ readonly member: string }> {
+  const { identity, receivedAtMs, disk } = context;
+  const { address, instanceId: member } = identity;
+  let last = '';
+  while (performance.now() - receivedAtMs <= timeoutMs) {
+    if (!isOlderMinor(clusterVersion, disk.member()?.version ?? '')) return { member };
+    try {
+      const { server: version, cluster, storage } = await etcdVersionAt(address, callTimeoutMs);
+      if (cluster === clusterVersion && storage === clusterVersion) return { member };
+      last = `it reports the cluster version ${cluster} and the storage version ${storage}`;
+      if (cluster !== clusterVersion) {
+        await requireLock(context);
+        await enableDowngrade({ address, version }, clusterVersion);
+      }
+    } catch (error) {
+      if (error instanceof Fault) throw error;
+      last = (error as Error).message;
+    }
+    await sleep(downgradePollMs);
+  }
+  throw new Fault(
+    'ClusterVersionNotReached',
+    `${member} did not reach the storage version ${clusterVersion} within ${timeoutMs / 1000} s: ${last}`,
+  );
+}
+
+/**
  * Waits until this member reports the cluster version and has answered a write and a read. A member can report the
  * version and still reject every request ("not capable"). From 3.0 on, the write creates the v3 key that 3.1 needs
- * (etcd issue 9480).
+ * (etcd issue 9480). A downgrade that is still in progress would keep the version low, and is cancelled.
  * @throws Fault `ClusterVersionNotReached` at the deadline
  */
 export async function awaitClusterVersion(
@@ -28,13 +67,15 @@ export async function awaitClusterVersion(
   let last = '';
   while (performance.now() - receivedAtMs <= timeoutMs) {
     try {
-      const { client, cluster } = await ownClient(context);
+      const { client, server: version, cluster } = await ownClient(context);
       if (clusterVersion === '' || cluster === clusterVersion) {
         await client.writeAndRead(identity.instanceId);
         await client.forgetV2Health().catch(() => undefined);
         return { member: identity.instanceId, clusterVersion: cluster ?? '', raftIndex: await client.raftIndex() };
       }
       last = `it reports ${cluster ?? 'none'}`;
+      if (mayBeDowngrading(version, cluster) && isOlderMinor(cluster ?? '', clusterVersion) && !context.isSuperseded())
+        await cancelDowngrade({ address: identity.address, version });
     } catch (error) {
       last = (error as Error).message;
     }

@@ -56,6 +56,7 @@ const inputs: Readonly<Record<CommandName, v.ObjectEntries>> = {
     issuer: v.union([fingerprint, v.literal('')], 'a fingerprint, or nothing'),
     timeoutMs,
   },
+  prepareDowngrade: { clusterVersion, timeoutMs },
   awaitClusterVersion: { clusterVersion, timeoutMs },
   backUp: {
     operation: v.pipe(v.string('text'), v.regex(/^[\w.-]{1,100}$/, 'up to 100 letters, digits and . _ -')),
@@ -84,6 +85,7 @@ const inputs: Readonly<Record<CommandName, v.ObjectEntries>> = {
 /** These commands change a member, so the operation has to prove that it holds the lock. */
 const needLock: readonly string[] = [
   'upgradeMember',
+  'prepareDowngrade',
   'reconfigureMember',
   'deleteV2Keys',
   'storeMemberData',

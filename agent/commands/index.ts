@@ -19,7 +19,7 @@ import { type AwaitHealthyContext, awaitHealthy } from './awaitHealthy.ts';
 import { awaitMemberGone, awaitNewMember } from './awaitMembership.ts';
 import { awaitTiming } from './awaitTiming.ts';
 import { backUp } from './backUp.ts';
-import { awaitClusterVersion, takeRaftSnapshot } from './clusterVersion.ts';
+import { awaitClusterVersion, prepareDowngrade, takeRaftSnapshot } from './clusterVersion.ts';
 import type { CommandContext } from './commandContext.ts';
 import { describe } from './describe.ts';
 import { parseEnvelope } from './envelope.ts';
@@ -120,6 +120,7 @@ export function createCommands(options: CommandsOptions): CommandReceiver {
       installRelease: (asked) => installRelease(asked, upgrade),
       upgradeMember: (asked) => upgradeMember(asked, upgrade),
       reconfigureMember: (asked) => reconfigureMember(asked, upgrade),
+      prepareDowngrade: (asked) => prepareDowngrade(asked, upgrade),
       awaitClusterVersion: (asked) => awaitClusterVersion(asked, upgrade),
       backUp: (asked) => backUp(asked, upgrade),
       checkV2Store: () => checkV2Store(upgrade),

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type MemberSpec, startOf } from '#etcd/arguments.ts';
 import { versionChangedPast } from '#etcd/upgradeStep.ts';
-import { compareVersions, minorOf } from '#etcd/versions.ts';
+import { isOlderMinor } from '#etcd/versions.ts';
 import { isAlone } from '../duties/clusterView.ts';
 import { commandOf } from '../host/etcdProcess.ts';
 import type { CommandContext } from './commandContext.ts';
@@ -49,7 +49,7 @@ const pollMs = 1_000;
 
 /** Reads the cluster version from the other members while this one is stopped. */
 async function requireOldClusterVersion(from: string, to: string, { readClusterView }: CommandContext): Promise<void> {
-  if (minorOf(from) === minorOf(to) || compareVersions(from, to) < 0) return;
+  if (!isOlderMinor(to, from)) return;
   const deadline = performance.now() + answerWithinMs;
   for (;;) {
     const view = await readClusterView();

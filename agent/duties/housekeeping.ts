@@ -7,6 +7,7 @@ import { systemClock } from '../host/clock.ts';
 import type { HousekeepingRound as Round } from '../protocol.ts';
 import type { AgentParts } from './agentParts.ts';
 import type { ClusterState } from './clusterView.ts';
+import { endDowngrade } from './endDowngrade.ts';
 import { releaseEnded } from './endedInstances.ts';
 import { etcdOverHttp } from './etcdAccess.ts';
 import { noteForeignVoters } from './foreignVoters.ts';
@@ -49,6 +50,9 @@ export function createHousekeeping(options: HousekeepingOptions): Housekeeping {
     const held = pauseReason('changeMembers', lock);
     if (held !== null) return { ...paused(held), seen: pauseReason('dns', lock) === null ? view.seen : null };
     if (view.seen === null) return paused(view.reason);
+    await endDowngrade(view.seen.peers, options).catch((error: Error) =>
+      log('downgrade not checked', { error: error.message }, 'warn'),
+    );
     const { remove, findings } = decide(view.seen);
     if (remove !== null) {
       const taken = await turns.take(`remove ${remove.memberId}`, (turn) =>

@@ -15,6 +15,7 @@ import { createCopies } from '../host/copies.ts';
 import { freeBytes } from '../host/files.ts';
 import type { AgentParts } from './agentParts.ts';
 import type { ClusterState } from './clusterView.ts';
+import { endDowngrade } from './endDowngrade.ts';
 import { etcdOverHttp } from './etcdAccess.ts';
 import { type SecondMember, secondMember } from './joinSecond.ts';
 import type { TurnInHand } from './membershipTurns.ts';
@@ -190,6 +191,7 @@ async function change(
   const through = changesThrough(seen);
   if (through === undefined) return { changed: false, result: 'no member answers a linearizable read' };
   const membership = etcd.membership({ ...through, timeoutMs: changeTimeoutMs });
+  await endDowngrade(seen.peers, options);
   if (decision.action === 'add') await recordPlace(options);
   turn.check();
   const before = seen.members.map(({ id, name }) => `${id} ${name}`);

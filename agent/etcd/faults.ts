@@ -86,7 +86,7 @@ const table = {
     runbook: 'member-not-upgraded',
   },
   ClusterVersionNotReached: {
-    meaning: 'All members run the new release, but they do not report the new cluster version.',
+    meaning: 'The members do not report the cluster version or the storage version of the hop.',
     disposition: 'halt',
     runbook: 'cluster-version-not-reached',
   },

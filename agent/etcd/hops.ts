@@ -1,5 +1,5 @@
 /** The requirements of each hop of the upgrade ladder, with their sources. */
-import { compareVersions, type Minor, minorOf, minors } from './versions.ts';
+import { compareVersions, isOlderMinor, type Minor, minorOf, minors } from './versions.ts';
 
 export interface HopFacts {
   /** Minimum release of every member before the hop. */
@@ -20,6 +20,8 @@ export interface HopFacts {
    * A member that has run the new minor cannot run the old one with its data, even if the cluster version allows it.
    */
   readonly noWayBack?: Sourced<true>;
+  /** etcd's downgrade protocol can reverse the hop after the cluster version has changed. */
+  readonly downgrade?: Sourced<true>;
 }
 
 export interface Sourced<Value> {
@@ -30,6 +32,12 @@ export interface Sourced<Value> {
 }
 
 const oldEntries = 'measured by upgrading through all minors with real binaries (docs/decisions.md)';
+
+const downgrade = {
+  value: true,
+  reason: 'etcd first lowers the cluster version, and each member converts its data to the older storage version',
+  source: 'etcd Documentation downgrade_3_6, downgrade_3_7',
+} as const;
 
 /** By the minor that the hop leads to. A minor without a row has no requirements. */
 const table: Readonly<Partial<Record<Minor, HopFacts>>> = {
@@ -86,6 +94,7 @@ const table: Readonly<Partial<Record<Minor, HopFacts>>> = {
     },
   },
   '3.6': {
+    downgrade,
     leastPatch: {
       value: '3.5.32',
       reason: 'in older 3.5 releases, removed members can reappear and learners can count as voters',
@@ -103,6 +112,7 @@ const table: Readonly<Partial<Record<Minor, HopFacts>>> = {
     },
   },
   '3.7': {
+    downgrade,
     leastPatch: {
       value: '3.6.11',
       reason: 'older 3.6 members cannot be in one cluster with 3.7',
@@ -131,6 +141,17 @@ export function noWayBack(newer: string, older: string): string | null {
 /** Returns the next minor; null after the last one. */
 export function nextMinor(minor: Minor): Minor | null {
   return minors[minors.indexOf(minor) + 1] ?? null;
+}
+
+/** Returns the previous minor; null before the first one. */
+export function previousMinor(minor: Minor): Minor | null {
+  return minors[minors.indexOf(minor) - 1] ?? null;
+}
+
+/** Returns whether a downgrade can be the reason that a member reports an older cluster version than its own. */
+export function mayBeDowngrading(version: string, clusterVersion: string | null): boolean {
+  const minor = minorOf(version);
+  return minor !== null && hopInto(minor).downgrade !== undefined && isOlderMinor(clusterVersion ?? '', version);
 }
 
 /** Returns why an upgrade must not stop at a release, as a clause; null if it may. */

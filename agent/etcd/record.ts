@@ -162,6 +162,8 @@ export interface UpgradeRecord {
   readonly done: readonly { readonly to: string; readonly endedAt: string }[];
   /** When the cluster version last changed, and a later raft index. Older snapshots do not cover the change. */
   readonly versionChange?: { readonly clusterVersion: string; readonly raftIndex: number };
+  /** X.Y.Z: the oldest target of all downgrades so far. The log may contain entries of that release. */
+  readonly downgradedTo?: string;
 }
 
 /**

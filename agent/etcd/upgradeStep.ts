@@ -6,7 +6,7 @@ import { called, type KnownMember } from './knownMembers.ts';
 import { moveLeaderFrom, preferredSuccessors } from './leadership.ts';
 import { quorum } from './membership.ts';
 import { type Start, sameStart } from './start.ts';
-import { compareVersions, highestOf, minorOf, minorRange, minors } from './versions.ts';
+import { compareVersions, highestOf, isOlderMinor, minorOf, minorRange, minors } from './versions.ts';
 
 export interface StepFacts {
   /** Lower-case hex. */
@@ -113,14 +113,9 @@ export function unsafeToRestore({ stopped, alone, ownId, members }: RestoreFacts
  */
 export function versionChangedPast(older: string, answers: readonly (string | null)[], alone: boolean): string | null {
   const highest = highestOf(answers);
-  if (highest !== null && minorIndex(highest) > minorIndex(older))
+  if (highest !== null && isOlderMinor(older, highest))
     return `the cluster version is ${highest}, so etcd ${older} can no longer start`;
   return answers.length > 0 || alone ? null : 'no other member reports the cluster version';
-}
-
-function minorIndex(version: string): number {
-  const minor = minorOf(version);
-  return minor === null ? -1 : minors.indexOf(minor);
 }
 
 /**

@@ -50,6 +50,11 @@ export function compareVersions(a: string, b: string): number {
   return left.major - right.major || left.minor - right.minor || left.patch - right.patch;
 }
 
+/** Returns whether `a` belongs to an older minor than `b`; false if one of them is not supported. */
+export function isOlderMinor(a: string, b: string): boolean {
+  return isSupported(a) && isSupported(b) && minorOf(a) !== minorOf(b) && compareVersions(a, b) < 0;
+}
+
 function requireVersion(text: string): Version {
   const version = parseVersion(text);
   if (version === null) throw new RangeError(`'${text}' is not a version X.Y.Z`);
@@ -60,6 +65,8 @@ function requireVersion(text: string): Version {
 export interface VersionAnswer {
   readonly server: string;
   readonly cluster: string | null;
+  /** X.Y.0: the format of its data, from 3.6 on. */
+  readonly storage?: string;
 }
 
 /**
@@ -79,7 +86,12 @@ export function parseVersionAnswer(body: string): VersionAnswer | null {
   const server = answer.etcdserver;
   if (typeof server !== 'string' || parseVersion(server) === null) return null;
   const cluster = 'etcdcluster' in answer ? answer.etcdcluster : null;
-  return { server, cluster: typeof cluster === 'string' && parseVersion(cluster) ? cluster : null };
+  const storage = 'storage' in answer ? String(answer.storage) : '';
+  return {
+    server,
+    cluster: typeof cluster === 'string' && parseVersion(cluster) ? cluster : null,
+    ...(parseVersion(storage) && { storage }),
+  };
 }
 
 function parseJson(text: string): unknown {

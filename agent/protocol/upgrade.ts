@@ -12,6 +12,8 @@ export interface UpgradeCommands {
    * Upgrades a member: drains it, hands over the leadership, restarts etcd with the release, waits until it is healthy.
    */
   upgradeMember: { input: UpgradeMemberInput; result: UpgradedMember };
+  /** Enables a downgrade, and waits until this member has the older storage version. */
+  prepareDowngrade: { input: AwaitClusterVersionInput; result: { readonly member: string } };
   /** Waits until this member reports the cluster version and has answered a write and a read. */
   awaitClusterVersion: { input: AwaitClusterVersionInput; result: ReportedVersion };
   /** Uploads a backup of this member to the cluster's bucket. */

@@ -1,4 +1,5 @@
 /** Reads the archive in the cluster's bucket. */
+
 import { createHash } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
 import {
@@ -12,6 +13,7 @@ import {
 } from '#etcd/archive.ts';
 import type { LastBackup } from '#etcd/backups.ts';
 import { Fault } from '#etcd/faults.ts';
+import { isOlderMinor } from '#etcd/versions.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { getObject, listKeys, openObject, putObject } from '../shared/aws/objects.ts';
 import { readBootstrap } from '../shared/aws/record.ts';
@@ -157,15 +159,17 @@ export async function readAll(parts: readonly LogPartKey[]): Promise<void> {
 }
 
 /**
- * Returns the etcd release X.Y.Z that wrote the end of a state. The release of the backup may not load the log of a
- * newer minor.
+ * Returns the etcd release X.Y.Z that can load a state. It is the one that wrote its end, since the release of the backup
+ * may not load the log of a newer minor. After a downgrade, the older release cannot load the backup.
  */
 export async function releaseOf(
   { base, parts }: Pick<ArchivedState, 'base' | 'parts'>,
   bucket?: string,
 ): Promise<string> {
   const last = parts.at(-1);
-  return (last === undefined ? await readBase(base.key, bucket) : await readPart(last, bucket)).etcdVersion;
+  const [backup, end] = await Promise.all([readBase(base.key, bucket), last && readPart(last, bucket)]);
+  const isOlder = end === undefined || isOlderMinor(end.etcdVersion, backup.clusterVersion ?? '');
+  return (isOlder ? backup : end).etcdVersion;
 }
 
 /** S3 allows 5,500 requests per second for a prefix. */

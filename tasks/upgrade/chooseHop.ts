@@ -1,28 +1,18 @@
 import { Fault } from '#etcd/faults.ts';
-import type { Handler, Hop } from '../operations.ts';
+import type { Handler } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import type { ClusterFacts, MemberSurvey } from '../shared/decide/clusterFacts.ts';
 import { renewLease } from '../shared/lease.ts';
 import { ownRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { betweenStepsMs, retryTransientProblems } from '../shared/queryAgents.ts';
 import { readFacts } from '../shared/readFacts.ts';
+import { plainHop } from './decide/hop.ts';
 import { v2Problems } from './decide/upgradeFacts.ts';
 import { backupsOf, planUpgrade, v2MemberOf } from './decide/upgradePlan.ts';
 import { withHop } from './decide/upgradeRecord.ts';
 import { obtainableReleases } from './obtainableReleases.ts';
 
-const none: Hop = {
-  kind: 'patch',
-  from: '',
-  to: '',
-  snapshotCount: 0,
-  clusterVersion: '',
-  raftSnapshot: false,
-  v2Api: false,
-  deletesV2Keys: false,
-  checksV2Store: false,
-  gates: [],
-};
+const none = plainHop('patch', '', '');
 
 /**
  * Chooses the next hop from the releases that the members run, and records it.

@@ -30,6 +30,12 @@ export const deleteV2Keys: Handler<'deleteV2Keys'> = async (task) => send(task, 
 /** Searches for v2 keys in the member's snapshot and log. */
 export const checkV2Store: Handler<'checkV2Store'> = async (task) => send(task, 'checkV2Store', {});
 
+/** Enables the downgrade, and waits until the member has the older storage version. */
+export const prepareDowngrade: Handler<'prepareDowngrade'> = async (task) => {
+  const { clusterVersion } = task.hop;
+  return send(task, 'prepareDowngrade', { clusterVersion, timeoutMs: memberHealthyTimeoutMs() });
+};
+
 /** Waits until the member reports the hop's cluster version. */
 export const awaitClusterVersion: Handler<'awaitClusterVersion'> = async (task) => {
   const { clusterVersion } = task.hop;

@@ -18,6 +18,7 @@ export interface UpgradeTasks {
   backUpMember: AgentTask<HopMember>;
   deleteV2Keys: AgentTask<HopMember>;
   checkV2Store: AgentTask<HopMember>;
+  prepareDowngrade: AgentTask<HopMember>;
   awaitClusterVersion: AgentTask<HopMember>;
   takeRaftSnapshot: AgentTask<HopMember>;
   recordHop: { input: Held & { hop: Hop; reported: readonly ReportedVersion[] }; output: { done: number } };
@@ -42,7 +43,7 @@ export interface CheckedUpgrade {
 
 /** A condition of a hop. */
 export interface Gate {
-  readonly gate: 'leastPatch' | 'authOff' | 'raftSnapshot' | 'v3Key' | 'emptyV2Store' | 'swapOnly' | 'clusterVersion';
+  readonly gate: 'leastPatch' | 'authOff' | 'raftSnapshot' | 'v3Key' | 'emptyV2Store' | 'swapOnly' | 'storageVersion';
   /** `met`: the condition holds now. `planned`: the upgrade will establish or check it. */
   readonly state: 'met' | 'planned';
   /** One sentence. */
@@ -56,8 +57,8 @@ export interface Hop {
    * `restart`: the same release with a small snapshot count, so that every member takes a raft snapshot. `finish`:
    * every member runs the release already, but the halted upgrade had not confirmed that all of them are healthy.
    */
-  readonly kind: 'minor' | 'patch' | 'restart' | 'finish' | 'rollBack';
-  /** Lowest release that a member runs, as X.Y.Z. */
+  readonly kind: 'minor' | 'downgrade' | 'patch' | 'restart' | 'finish' | 'rollBack';
+  /** Lowest release that a member runs, as X.Y.Z. For a downgrade, the highest. */
   readonly from: string;
   /** X.Y.Z */
   readonly to: string;
@@ -78,7 +79,7 @@ export interface Hop {
 
 export interface UpgradePlan {
   readonly cluster: string;
-  /** Lowest release that a member runs, as X.Y.Z. */
+  /** As in the first hop. */
   readonly from: string;
   readonly to: string;
   readonly hops: readonly Hop[];
@@ -152,6 +153,7 @@ export const upgradeTasks: Permissions<UpgradeTasks> = {
   backUpMember: commandAccess,
   deleteV2Keys: commandAccess,
   checkV2Store: commandAccess,
+  prepareDowngrade: commandAccess,
   awaitClusterVersion: commandAccess,
   takeRaftSnapshot: commandAccess,
   recordHop: lockAccess,

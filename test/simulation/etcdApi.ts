@@ -2,6 +2,7 @@
 import { compareVersions } from '#etcd/versions.ts';
 import type { EtcdDisk } from './etcdDisk.ts';
 import { type EtcdRequests, Refused } from './etcdRequests.ts';
+import { downgradeRefusal } from './etcdUpgrades.ts';
 import { type V3Store, v3Requests } from './etcdV3Store.ts';
 import type { World } from './world.ts';
 
@@ -87,6 +88,15 @@ export function createEtcdApi({ etcd }: World, requests: EtcdRequests, store: V3
     '/maintenance/transfer-leadership': async ({ node }, { targetID }) => {
       const moved = etcd.moveLeader(node, BigInt(String(targetID)).toString(16));
       if (!moved) throw new Refused('etcdserver: leader transfer failed');
+      return {};
+    },
+    '/maintenance/downgrade': async ({ node }, { action, version }) => {
+      await quorum(node);
+      const refusal = downgradeRefusal(String(action), String(version), requests);
+      if (refusal !== null) throw new Refused(refusal);
+      if (action === 'VALIDATE') return {};
+      requests.downgrade = action === 'ENABLE' ? String(version) : null;
+      requests.commit(null);
       return {};
     },
     '/maintenance/alarm': async () => ({ alarms: [] }),

@@ -4,7 +4,7 @@ import type { EventEmitter } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { gatewayPrefix } from '#etcd/minors.ts';
-import { minorOf } from '#etcd/versions.ts';
+import { compareVersions, minorOf } from '#etcd/versions.ts';
 import type { Cluster } from './etcdCluster.ts';
 import { databaseOf, type EtcdDisk } from './etcdDisk.ts';
 import { Refused } from './etcdRequests.ts';
@@ -71,7 +71,8 @@ export function clientServer(
 
 function versionBody(version: string, clusterVersion: string | null): string {
   if (minorOf(version) === '2.0') return JSON.stringify({ releaseVersion: version, internalVersion: '2' });
-  return JSON.stringify({ etcdserver: version, etcdcluster: clusterVersion ?? 'not_decided' });
+  const storage = compareVersions(version, '3.6.0') >= 0 ? (clusterVersion ?? 'unknown') : undefined;
+  return JSON.stringify({ etcdserver: version, etcdcluster: clusterVersion ?? 'not_decided', storage });
 }
 
 /** The database, then its SHA-256. */

@@ -40,6 +40,8 @@ export interface EtcdRequests {
   leaderOf(node: EtcdNode): string | null;
   /** X.Y.0; null until it is decided. */
   readonly clusterVersion: string | null;
+  /** X.Y.0 of the downgrade in progress; null if there is none. */
+  downgrade: string | null;
   /** Lets the leader decide about the cluster version as long as a member runs. */
   decideVersion(): void;
   /** Hex. */
@@ -72,7 +74,7 @@ export function createRequests(
     for (const disk of disks.values()) if (runs(disk.node) && etcd.inSync(disk.node)) disk.write(entries);
   }
 
-  /** The version only rises, and only while the leader reaches every member (etcd: decideClusterVersion). */
+  /** The version changes only while the leader reaches every member (etcd: decideClusterVersion). */
   function decide(): void {
     deciding = [...disks.values()].some(({ node }) => node.pid !== null);
     if (!deciding) return;
@@ -83,13 +85,17 @@ export function createRequests(
     });
     if (versions.length === 0 || versions.includes(null) || !etcd.commits()) return;
     const [lowest = ''] = (versions as string[]).sort(compareVersions);
-    const next = clusterVersionOf(lowest);
-    if (next === '' || (clusterVersion !== null && compareVersions(next, clusterVersion) <= 0)) return;
+    const next = requests.downgrade ?? clusterVersionOf(lowest);
+    if (versions.every((version) => clusterVersionOf(version ?? '') === next)) requests.downgrade = null;
+    if (next === '' || next === clusterVersion) return;
+    const falls = clusterVersion !== null && compareVersions(next, clusterVersion) < 0;
+    if (falls && requests.downgrade === null) return;
     clusterVersion = next;
     commit(null);
   }
 
-  return {
+  const requests: EtcdRequests = {
+    downgrade: null,
     entries,
     commit,
     begin(members) {
@@ -134,4 +140,5 @@ export function createRequests(
         .slice(0, 15)
         .replace(/^0+/, ''),
   };
+  return requests;
 }

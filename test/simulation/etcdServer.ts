@@ -100,9 +100,7 @@ function serve(owner: SimulatedProcess, cluster: Cluster, version: string, flag:
   const leader = [...disks.values()].find((one) => one.node === world.etcd.leader);
   const fault =
     hostFault(owner, cluster, flag) ??
-    (node.data === null
-      ? joinFault(version, requests.clusterVersion, leader)
-      : dataFault(version, disk, requests.entries));
+    (node.data === null ? joinFault(version, requests, leader) : dataFault(version, disk, requests));
   if (fault !== null) {
     owner.stderr.write(`${fault}\n`);
     return void world.timeline.after(200, () => owner.end(1, null));

@@ -1,7 +1,11 @@
 /** Which data and which cluster a release of etcd can start with. agent/etcd/hops.ts has the sources. */
+import { previousMinor } from '#etcd/hops.ts';
 import { clusterVersionOf, compareVersions, minorOf } from '#etcd/versions.ts';
 import type { EtcdDisk } from './etcdDisk.ts';
 import type { Entry } from './etcdNode.ts';
+import type { EtcdRequests } from './etcdRequests.ts';
+
+type Versions = Pick<EtcdRequests, 'clusterVersion' | 'downgrade'>;
 
 /** Oldest cluster that a release joins (etcd: version.MinClusterVersion). */
 const oldest = { '2.1': '2.0.0', '2.2': '2.1.0', '2.3': '2.2.0', '3.0': '2.3.0' } as const;
@@ -10,7 +14,13 @@ const oldest = { '2.1': '2.0.0', '2.2': '2.1.0', '2.3': '2.2.0', '3.0': '2.3.0' 
 const keptEntries = 5_000;
 
 /** Returns the last output of an etcd that cannot join this cluster; null if it can. */
-export function joinFault(version: string, clusterVersion: string | null, leader: EtcdDisk | undefined): string | null {
+export function joinFault(
+  version: string,
+  { clusterVersion, downgrade }: Versions,
+  leader: EtcdDisk | undefined,
+): string | null {
+  // etcdserver: allowedVersionRange expects the cluster version from before the downgrade.
+  if (downgrade !== null) return 'incompatible with current running cluster';
   if (minorOf(version) === '3.0' && leader?.version.startsWith('2.') && leader.snapshotAt > keptEntries)
     return "panic: get database snapshot file path error: snap: snapshot file doesn't exist";
   if (clusterVersion === null) return null;
@@ -23,9 +33,11 @@ export function joinFault(version: string, clusterVersion: string | null, leader
 }
 
 /** Returns the last output of an etcd that cannot start with this data; null if it can. */
-export function dataFault(version: string, disk: EtcdDisk, entries: readonly Entry[]): string | null {
+export function dataFault(version: string, disk: EtcdDisk, { entries, clusterVersion }: EtcdRequests): string | null {
   const from = (first: string) => compareVersions(version, first) >= 0;
   const ran = (first: string) => disk.version !== '' && compareVersions(disk.version, first) >= 0;
+  if (clusterVersion !== null && !from(clusterVersion))
+    return 'invalid downgrade; server version is lower than determined cluster version';
   if (ran('3.0.0') && !from('3.0.0')) return 'experimental-v3demo cannot be disabled once it is enabled';
   if (from('3.1.0') && disk.snapshotAt > disk.databaseAt)
     return 'panic: recovering backend from snapshot error: failed to find database snapshot file';
@@ -35,6 +47,18 @@ export function dataFault(version: string, disk: EtcdDisk, entries: readonly Ent
   if (from('3.7.0') && replays(disk, entries, '3.6.0'))
     return 'panic: unmarshal should never fail (proto: cannot parse invalid wire-format data)';
   return null;
+}
+
+/** Returns etcd's error for a call of `Downgrade`; null if it succeeds (etcdserver: DowngradeValidate). */
+export function downgradeRefusal(
+  action: string,
+  target: string,
+  { clusterVersion, downgrade }: Versions,
+): string | null {
+  if (action === 'CANCEL') return downgrade === null ? 'etcdserver: no inflight downgrade job' : null;
+  const isAllowed = minorOf(target) === previousMinor(minorOf(clusterVersion ?? '') ?? '2.0');
+  if (!isAllowed) return 'etcdserver: invalid downgrade target version';
+  return downgrade === null ? null : 'etcdserver: cluster has a downgrade job in progress';
 }
 
 /** Default of `--snapshot-count` (etcd: DefaultSnapshotCount). */

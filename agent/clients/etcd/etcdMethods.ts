@@ -69,6 +69,11 @@ const table: Readonly<Record<string, EtcdMethod>> = {
     { revision: integer(1) },
     { header, hash: integer(2), compact_revision: integer(3) },
   ),
+  '/maintenance/downgrade': method(
+    'Maintenance/Downgrade',
+    { action: { number: 1, kind: 'enum', names: ['VALIDATE', 'ENABLE', 'CANCEL'] }, version: text(2) },
+    { header, version: text(2) },
+  ),
   '/maintenance/defragment': method('Maintenance/Defragment', {}, { header }),
   '/maintenance/transfer-leadership': method('Maintenance/MoveLeader', { targetID: integer(1) }, { header }),
   '/maintenance/snapshot': method('Maintenance/Snapshot', {}, { header, remaining_bytes: integer(2), blob: bytes(3) }),

@@ -17,6 +17,7 @@ import {
   withoutConsequences,
 } from './causes.ts';
 import type { InstanceFacts, StatusFacts } from './facts.ts';
+import { haltedUpgradeText } from './haltedUpgrade.ts';
 
 /** Part of the quota at which the alarm fires, too. */
 const nearQuota = 0.8;
@@ -245,7 +246,8 @@ function ofGroup(facts: StatusFacts): Problem[] {
 function ofLock(facts: StatusFacts): Problem[] {
   const { lock } = facts;
   if (lock?.holder === undefined || operating(facts)) return [];
-  if (isHalted(facts)) return [{ text: haltedText(facts.upgrade, lock.holder), heading: 'upgrade-halted' }];
+  if (isHalted(facts))
+    return [{ text: haltedUpgradeText(facts.upgrade, lock.holder, facts.group), heading: 'upgrade-halted' }];
   const moving = haltedRegionChange(facts);
   if (moving !== null) return [{ text: movingText(moving, facts, lock.holder), heading: 'regions-halted' }];
   const state = facts.holderEnded ? 'has ended' : 'does not renew its lease, so it has ended or crashed';
@@ -264,13 +266,6 @@ const haltedOperations: Readonly<Record<string, string>> = {
 function isHalted(facts: StatusFacts): facts is StatusFacts & { readonly upgrade: UpgradeRecord } {
   const { lock, holderEnded, upgrade } = facts;
   return lock?.purpose === 'RollingUpgrade' && holderEnded && upgrade !== null && upgrade.endedAt === undefined;
-}
-
-function haltedText({ from, to, current }: UpgradeRecord, holder: string): string {
-  const where = current === undefined ? 'between two hops' : `in the hop ${current.from} to ${current.to}`;
-  const back = current === undefined ? '' : ', --roll-back reverses the hop, until the cluster version changes';
-  const out = `npm run upgrade -- --resume continues${back}, --abandon releases the lock`;
-  return `the upgrade from ${from} to ${to} (${holder}) has stopped ${where} and still holds the lock: ${out}`;
 }
 
 function haltedRegionChange({ lock, holderEnded, regionChange }: StatusFacts): RegionChangeRecord | null {

@@ -11,6 +11,7 @@ export const shown: ReadonlySet<string> = new Set([
   'Install the release on every member',
   'Delete the keys of the v2 store',
   'Check that the v2 store of every member is empty',
+  'Enable the downgrade on every member',
   'Allow instances to join',
   'Replace the instances',
   'Wait until a new member has joined',

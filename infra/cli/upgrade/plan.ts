@@ -1,5 +1,6 @@
 /** Formats the plan of an upgrade as text. Pure. */
 import type { Gate, Hop, UpgradePlan } from '../../../tasks/operations.ts';
+import { changesMinor } from '../../../tasks/upgrade/decide/hop.ts';
 import { aboutText, table } from '../operator/text.ts';
 import { describeHop } from './way.ts';
 
@@ -22,7 +23,7 @@ export function planText({
     ...hops.flatMap((hop, index) => [`  ${index + 1}. ${hopText(hop)}`, ...hop.gates.map(gateText)]),
     '  Members, in the expected order:',
     ...table(order.map(({ member, version, leads }) => [`  ${member}`, version, leads ? 'leader' : ''])),
-    `  Last backup: ${lastBackup === null ? 'none yet' : `${lastBackup.at}, ${lastBackup.key}`}; ${hops.some(({ kind }) => kind === 'minor') ? 'another one is made before each minor release' : 'a patch release needs none'}`,
+    `  Last backup: ${lastBackup === null ? 'none yet' : `${lastBackup.at}, ${lastBackup.key}`}; ${hops.some(changesMinor) ? 'another one is made before each minor release' : 'a patch release needs none'}`,
     `  Releases: ${releases.map((one) => `${one.version} (${sources[one.from]})`).join(', ')}`,
   ].join('\n');
 }

@@ -4,15 +4,23 @@
  */
 import { hopInto, knownBad, ladderSnapshotCount, nextMinor, type Sourced } from '#etcd/hops.ts';
 import { factsOf } from '#etcd/minors.ts';
-import { clusterVersionOf, compareVersions, type Minor, minorOf, minorRange } from '#etcd/versions.ts';
+import {
+  clusterVersionOf,
+  compareVersions,
+  highestOf,
+  isOlderMinor,
+  type Minor,
+  minorOf,
+  minorRange,
+} from '#etcd/versions.ts';
 import type { Gate, Hop } from '../../operations.ts';
+import { planLadderDown } from './ladderDown.ts';
 
 export interface LadderFacts {
   /** Release of each member, as X.Y.Z. */
   readonly versions: readonly string[];
   /**
-   * Release with which the cluster was created, as X.Y.Z. The log may contain entries of that release and of later
-   * ones.
+   * Oldest release that the cluster has run, as X.Y.Z. The log may contain entries of that release and of later ones.
    */
   readonly bornAt: string;
   /** Whether every member has taken a raft snapshot since the last change of the cluster version. */
@@ -34,12 +42,14 @@ export type Ladder =
   | { readonly verdict: 'planned'; readonly hops: readonly Hop[] }
   | { readonly verdict: 'refused'; readonly reasons: readonly string[] };
 
-/** Returns all hops to the target. It refuses upgrades that etcd does not support, and returns what to do instead. */
+/** Returns all hops to the target. It refuses changes that etcd does not support, and returns what to do instead. */
 export function planLadder(facts: LadderFacts, to: string): Ladder {
   if (facts.versions.every((version) => version === to)) return { verdict: 'planned', hops: [] };
   const [from = to] = [...facts.versions].sort(compareVersions);
   const against = reasonsAgainst(facts, from, to);
   if (against.length > 0) return { verdict: 'refused', reasons: against };
+  const highest = highestOf(facts.versions) ?? from;
+  if (isOlderMinor(to, highest)) return planLadderDown(facts, highest, to);
   const stops = stopsBetween(facts, from, to);
   if (typeof stops === 'string') return { verdict: 'refused', reasons: [stops] };
   const refusals = stops.flatMap(({ into }) => (into === null ? [] : refusedGates(facts, into)));
@@ -58,16 +68,10 @@ interface Stop {
 
 function reasonsAgainst({ versions }: LadderFacts, from: string, to: string): string[] {
   const bad = knownBad(to);
-  const highest = [...versions].sort(compareVersions).at(-1) ?? from;
+  const highest = highestOf(versions) ?? from;
   const [lowMinor, highMinor, target] = [minorOf(from), minorOf(highest), minorOf(to)];
   if (lowMinor === null || highMinor === null || target === null)
     return [`members run ${[...new Set(versions)].join(', ')}; supported releases are ${minorRange}`];
-  if (compareMinors(highMinor, target) > 0)
-    return [
-      lowMinor === highMinor
-        ? `the cluster runs ${highest}: etcd does not support a downgrade from ${highMinor} to ${target}; create a clone from a time before the upgrade, or deploy a new cluster with ${target} and copy the keys`
-        : `members run ${from} and ${highest}: an upgrade to ${highMinor} is unfinished. Finish it with a target of ${highMinor} or later, or roll it back while it is halted. If it was abandoned, terminate the instances that run ${highest}, one by one`,
-    ];
   if (highMinor !== lowMinor && nextMinor(lowMinor) !== highMinor)
     return [
       `members run ${from} and ${highest}, which are more than one minor release apart: etcd does not support this`,
@@ -210,8 +214,4 @@ function gatesOf(facts: LadderFacts, from: string, into: Minor): Gate[] {
     ...planned('emptyV2Store', hop.emptyV2Store),
     ...planned('swapOnly', hop.swapOnly),
   ];
-}
-
-function compareMinors(a: Minor, b: Minor): number {
-  return compareVersions(`${a}.0`, `${b}.0`);
 }

@@ -2,7 +2,7 @@
 import { knownBad } from '#etcd/hops.ts';
 import { factsOf } from '#etcd/minors.ts';
 import { roomToRun } from '#etcd/room.ts';
-import { compareVersions, type Minor, minorOf } from '#etcd/versions.ts';
+import { compareVersions, isOlderMinor, type Minor, minorOf } from '#etcd/versions.ts';
 import type { Survey } from '../../../agent/protocol.ts';
 import type { CheckedUpgrade } from '../../operations.ts';
 import { preflightProblems } from '../../rotation/decide/rotationPreflight.ts';
@@ -119,12 +119,13 @@ export function ladderFacts(
   const found = known.find((survey) => survey.v2Keys !== null)?.v2Keys ?? null;
   const isUnfinished = upgrade !== null && upgrade.endedAt === undefined;
   const deletes = v2Keys === 'delete' || (action !== 'upgrade' && isUnfinished && upgrade.v2Keys === 'delete');
+  const [createdWith, downgradedTo] = [bootstrap?.etcdVersion ?? versions[0] ?? '', upgrade?.downgradedTo ?? ''];
   return {
     v2Keys: found,
     v2Api: known.some(({ v2Api }) => v2Api),
     deletesV2Keys: deletes && !(isUnfinished && upgrade.v2Keys === 'deleted'),
     versions,
-    bornAt: bootstrap?.etcdVersion ?? versions[0] ?? '',
+    bornAt: isOlderMinor(downgradedTo, createdWith) ? downgradedTo : createdWith,
     snapshotsCover:
       versionChange !== null && known.every(({ snapshotIndex }) => snapshotIndex >= versionChange.raftIndex),
     authEnabled: known.some(({ authEnabled }) => authEnabled),

@@ -1,8 +1,9 @@
 /** Plans an upgrade: hops, order, releases, duration and steps. Pure. */
 import { noWayBack } from '#etcd/hops.ts';
-import { clusterVersionOf, compareVersions, minorOf } from '#etcd/versions.ts';
+import { compareVersions, isOlderMinor, minorOf } from '#etcd/versions.ts';
 import type { CheckedUpgrade, Hop, NextHop, UpgradePlan } from '../../operations.ts';
 import { memberOrder } from '../../shared/decide/clusterFacts.ts';
+import { changesMinor, plainHop } from './hop.ts';
 import { type Ladder, type LadderFacts, planLadder } from './ladder.ts';
 import { ladderFacts, releasesFor, type UpgradeFacts } from './upgradeFacts.ts';
 
@@ -38,10 +39,13 @@ export function planUpgrade(
   const planned = back === null || isTooLate ? laddered(facts, request, ladder, to) : back;
   if (planned.verdict === 'refused') return planned;
   const hops = withUnfinished(facts, planned.hops);
+  const [down] = hops.filter(({ kind }) => kind === 'downgrade');
+  if (down !== undefined && request.strategy === 'replace')
+    return refused('no member can join during a downgrade, so its strategy must be "inPlace"');
   const releases = releasesOf(facts, hops);
   if (typeof releases === 'string') return refused(releases);
   const order = memberOrder(facts.surveys);
-  const [from = to] = [...ladder.versions].sort(compareVersions);
+  const from = down?.from ?? [...ladder.versions].sort(compareVersions)[0] ?? to;
   const perMember = memberSeconds + Math.ceil(ladder.dataBytes / bytesPerSecond);
   return {
     verdict: 'planned',
@@ -109,14 +113,14 @@ function wantedOf({ upgrade, lock }: UpgradeFacts, { action, to }: CheckedUpgrad
   return { to: upgrade.current.from, rollBack: upgrade.current };
 }
 
-/** Plans the rollback of the current hop. It is possible until the cluster version has changed. */
+/** Plans the rollback of the current hop. An upgrade allows it until the cluster version has changed. */
 function rolledBack(
   { surveys }: UpgradeFacts,
   { from, to }: { readonly from: string; readonly to: string },
 ): ReturnType<typeof planLadder> {
   const reported = surveys.flatMap(({ survey }) => survey?.description.member?.clusterVersion ?? []);
   const changed = reported.find((version) => minorOf(version) !== minorOf(from));
-  if (changed !== undefined)
+  if (changed !== undefined && !isOlderMinor(to, from))
     return {
       verdict: 'refused',
       reasons: [
@@ -132,18 +136,7 @@ function rolledBack(
         `${closed}: resume the upgrade. Or abandon it and terminate the instances that run ${to}, one by one: ${newer.map(({ instanceId }) => instanceId).join(', ')}`,
       ],
     };
-  const hop: Hop = {
-    kind: 'rollBack',
-    from: to,
-    to: from,
-    snapshotCount: 0,
-    clusterVersion: clusterVersionOf(from),
-    raftSnapshot: false,
-    v2Api: surveys.some(({ survey }) => survey?.v2Api),
-    deletesV2Keys: false,
-    checksV2Store: false,
-    gates: [],
-  };
+  const hop = { ...plainHop('rollBack', to, from), v2Api: surveys.some(({ survey }) => survey?.v2Api) };
   return { verdict: 'planned', hops: [hop] };
 }
 
@@ -160,15 +153,10 @@ function withUnfinished({ upgrade, surveys }: UpgradeFacts, hops: readonly Hop[]
   if (open === undefined || open.back === true || known.length === 0 || !swapped || again) return hops;
   const snapshotCount = Math.max(0, ...known.map((survey) => survey.snapshotCount));
   const finish: Hop = {
-    ...open,
-    kind: 'finish',
+    ...plainHop('finish', open.from, open.to),
     snapshotCount,
-    clusterVersion: clusterVersionOf(open.to),
     raftSnapshot: snapshotCount > 0,
     v2Api: known.some(({ v2Api }) => v2Api),
-    deletesV2Keys: false,
-    checksV2Store: false,
-    gates: [],
   };
   if (next === undefined) return [finish];
   const isForSnapshot = next.kind === 'restart' && !next.v2Api && !next.deletesV2Keys;
@@ -195,7 +183,7 @@ function releasesOf({ releases, surveys }: UpgradeFacts, hops: readonly Hop[]): 
  * deletes v2 keys. All members have the same data, so one backup is enough.
  */
 export function backupsOf({ surveys }: Pick<UpgradeFacts, 'surveys'>, hop: Hop): NextHop['backups'] {
-  if (hop.kind !== 'minor' && !hop.deletesV2Keys) return [];
+  if (!changesMinor(hop) && !hop.deletesV2Keys) return [];
   const order = memberOrder(surveys).map(({ member }) => member);
   const isWell = (member: string) =>
     surveys.some(({ instanceId, survey }) => instanceId === member && survey?.description.health.verdict === 'healthy');
@@ -220,11 +208,14 @@ function stepsOf(hops: readonly Hop[], order: UpgradePlan['order'], to: string):
       if (hop.kind === 'finish')
         return `wait until every member is healthy with ${hop.to} and reports the cluster version ${hop.clusterVersion}`;
       const what = hop.kind === 'restart' ? `restart every member with ${hop.to} ${why}` : `${hop.from} to ${hop.to}`;
-      const versionChange =
-        hop.kind === 'minor' ? `, then wait until every member reports the cluster version ${hop.clusterVersion}` : '';
-      const backup = hop.kind === 'minor' ? ', after a backup' : '';
+      const versionChange = changesMinor(hop)
+        ? `, then wait until every member reports the cluster version ${hop.clusterVersion}`
+        : '';
+      const backup = changesMinor(hop) ? ', after a backup' : '';
+      const storage =
+        hop.kind === 'downgrade' ? ` and after every member has the storage version ${hop.clusterVersion}` : '';
       const snapshot = hop.raftSnapshot ? ', then take a raft snapshot on every member' : '';
-      return `${what}${backup}: one member at a time (${names})${versionChange}${snapshot}`;
+      return `${what}${backup}${storage}: one member at a time (${names})${versionChange}${snapshot}`;
     }),
     `release the lock: every member runs ${to}`,
   ];

@@ -1,5 +1,6 @@
 /** The record of an upgrade after each of its tasks. Pure. */
 import type { UpgradeRecord } from '#etcd/record.ts';
+import { isOlderMinor } from '#etcd/versions.ts';
 import type { ReportedVersion } from '../../../agent/protocol.ts';
 import type { CheckedUpgrade, Hop, UpgradePlan } from '../../operations.ts';
 
@@ -15,8 +16,7 @@ export interface Beginning {
 }
 
 /**
- * Returns the first record. A new upgrade only keeps the last change of the cluster version; a resumed one keeps
- * everything.
+ * Returns the first record. A new upgrade only keeps what describes the log; a resumed one keeps everything.
  */
 export function begunUpgrade(before: UpgradeRecord | null, beginning: Beginning): UpgradeRecord {
   const { cluster, execution, token, now, request, plan } = beginning;
@@ -24,7 +24,7 @@ export function begunUpgrade(before: UpgradeRecord | null, beginning: Beginning)
   if (before !== null && request.action === 'rollBack')
     return { ...before, ...kept, to: plan.to, ...(before.current && { current: { ...before.current, back: true } }) };
   if (before !== null && request.action !== 'upgrade') return { ...before, ...kept, ...forwardAgain(before, plan) };
-  const { versionChange } = before ?? {};
+  const { versionChange, downgradedTo } = before ?? {};
   // An unfinished hop of a halted upgrade must be confirmed first.
   const open = before?.endedAt === undefined && before?.current?.back !== true ? before?.current : undefined;
   return {
@@ -36,6 +36,7 @@ export function begunUpgrade(before: UpgradeRecord | null, beginning: Beginning)
     beganAt: now,
     done: [],
     ...(versionChange !== undefined && { versionChange }),
+    ...(downgradedTo !== undefined && { downgradedTo }),
     ...(open !== undefined && { current: open }),
   };
 }
@@ -48,7 +49,11 @@ function forwardAgain({ current }: UpgradeRecord, { hops, to }: UpgradePlan): Pa
 
 export function withHop(record: UpgradeRecord, { kind, from, to }: Hop): UpgradeRecord {
   // During a rollback, the record keeps the original hop until the end, because the rollback may be halted as well.
-  return kind === 'rollBack' ? record : { ...record, current: { from, to } };
+  if (kind === 'rollBack') return record;
+  if (kind !== 'downgrade') return { ...record, current: { from, to } };
+  // Also after a rollback, the log has entries of the older release that no raft snapshot covers.
+  const { versionChange: _, downgradedTo = to, ...rest } = record;
+  return { ...rest, current: { from, to }, downgradedTo: isOlderMinor(to, downgradedTo) ? to : downgradedTo };
 }
 
 /** @param reported what the members reported after the last of them was upgraded */

@@ -119,6 +119,10 @@ const operations = {
     ],
   },
   'AdoptCluster/2.3': adoption('2.3.8'),
+  'RollingUpgrade/down': {
+    ...upgrade('3.6.17', { to: '3.5.36' }, 45),
+    detours: [{ failsAt: ['Upgrade the member'] }, { input: { action: 'rollBack' } }],
+  },
 } satisfies Record<string, Scenario>;
 
 /** Sequences that lose data or stop a cluster if it heals in the obvious way. */

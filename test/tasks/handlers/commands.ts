@@ -28,6 +28,7 @@ export function commandTests(): void {
     ['backUpMember', 'backUp', 'i-1', { operation: 'own-before-minor-3.6.17', timeoutMs: 3_600_000 }],
     ['deleteV2Keys', 'deleteV2Keys', 'i-1', {}],
     ['checkV2Store', 'checkV2Store', 'i-1', {}],
+    ['prepareDowngrade', 'prepareDowngrade', 'i-1', { clusterVersion: '3.6.0', timeoutMs }],
     ['awaitClusterVersion', 'awaitClusterVersion', 'i-1', { clusterVersion: '3.6.0', timeoutMs }],
     ['takeRaftSnapshot', 'takeRaftSnapshot', 'i-1', { timeoutMs }],
     ['reconfigureMember', 'reconfigureMember', 'i-1', { ...wanted, timeoutMs }],

@@ -13,9 +13,14 @@ export function hopTable({ hops, whole, tookMs, downMs }: Summary): Markup {
 
 function hopRow(figures: HopFigures, index: number): Markup {
   const { hop, failed, offered, longestGapMs, gapGoalMs, fromMs, untilMs } = figures;
-  const kind = { minor: '', patch: ' (patch)', restart: ' (restart)', finish: ' (finished)', rollBack: ' (back)' }[
-    hop.kind
-  ];
+  const kind = {
+    minor: '',
+    downgrade: 'downgrade',
+    patch: ' (patch)',
+    restart: ' (restart)',
+    finish: ' (finished)',
+    rollBack: ' (back)',
+  }[hop.kind];
   const members = hop.members.map(({ member, downMs, newMember, leads, beganAtMs, endedAtMs }) => {
     const step = endedAtMs === null ? 'a step that has not ended' : seconds(endedAtMs - beganAtMs);
     const what = downMs === null ? `replaced by ${newMember ?? 'no instance'} in` : `${ms(downMs)} of`;

@@ -1,0 +1,29 @@
+/** etcd's downgrade protocol, from 3.6 on (etcd documentation: "Downgrade etcd from v3.6 to v3.5"). */
+import { success } from './etcdAnswers.ts';
+import { callEtcd, type EtcdCall } from './etcdCall.ts';
+
+type Member = Pick<EtcdCall, 'address' | 'version'>;
+
+const timeoutMs = 3_000;
+
+/**
+ * Validates and enables a downgrade. The leader then lowers the cluster version, and each member its storage version.
+ * @param clusterVersion X.Y.0, one minor below the current one
+ * @throws Error with etcd's message, also if a downgrade is in progress
+ */
+export async function enableDowngrade(member: Member, clusterVersion: string): Promise<void> {
+  for (const action of ['VALIDATE', 'ENABLE'])
+    success(await call(member, { action, version: clusterVersion }), `the downgrade to ${clusterVersion}`);
+}
+
+/** @returns whether a downgrade was in progress @throws Error with etcd's message */
+export async function cancelDowngrade(member: Member): Promise<boolean> {
+  const answer = await call(member, { action: 'CANCEL' });
+  if (answer.body.includes('no inflight downgrade job')) return false;
+  success(answer, 'the cancellation of the downgrade');
+  return true;
+}
+
+function call({ address, version }: Member, body: object) {
+  return callEtcd({ address, version, path: '/maintenance/downgrade', body, timeoutMs });
+}

@@ -1,0 +1,23 @@
+/** Cancels a downgrade that no operation continues. etcd lets no member join while one is in progress. */
+import { mayBeDowngrading } from '#etcd/hops.ts';
+import { cancelDowngrade } from '../clients/etcd/etcdDowngrade.ts';
+import type { AgentParts } from './agentParts.ts';
+import type { Peer } from './peers.ts';
+
+/**
+ * Call it only while the lock allows changes of the membership. If all members run the older release, etcd ends the
+ * downgrade itself.
+ * @throws Error if etcd does not answer
+ */
+export async function endDowngrade(
+  peers: readonly Peer[],
+  { record, log }: Pick<AgentParts, 'record' | 'log'>,
+): Promise<void> {
+  const newer = peers.find(
+    ({ healthy, version, clusterVersion }) => healthy && mayBeDowngrading(version, clusterVersion),
+  );
+  if (newer === undefined || !(await cancelDowngrade(newer))) return;
+  const what = `downgrade to ${newer.clusterVersion} cancelled`;
+  log(what, {}, 'warn');
+  await record.audit({ what, why: 'no operation continues it' });
+}

@@ -1,0 +1,27 @@
+/** Tells the operator how to continue a halted upgrade or downgrade. Pure. */
+import type { UpgradeRecord } from '#etcd/record.ts';
+import { isOlderMinor } from '#etcd/versions.ts';
+import type { GroupFacts } from './facts.ts';
+
+export function haltedUpgradeText({ from, to, current }: UpgradeRecord, holder: string, group: GroupFacts): string {
+  const isDown = isOlderMinor(current?.to ?? to, current?.from ?? from);
+  const where = current === undefined ? 'between two hops' : `in the hop ${current.from} to ${current.to}`;
+  const what = `the ${isDown ? 'downgrade' : 'upgrade'} from ${from} to ${to} (${holder}) has stopped ${where}`;
+  const limit = isDown ? '' : ', until the cluster version changes';
+  const back = current === undefined ? '' : `, --roll-back reverses the hop${limit}`;
+  const usual = `npm run upgrade -- --resume continues${back}, --abandon releases the lock`;
+  const lost = isDown && current !== undefined ? afterLoss(current.to, group) : null;
+  return `${what} and still holds the lock: ${lost ?? usual}`;
+}
+
+/** Returns how the downgrade has to end before a lost member can be replaced; null if none is lost. */
+function afterLoss(target: string, { instances }: GroupFacts): string | null {
+  const running = instances.flatMap(({ agent }) => (agent?.member ? agent : []));
+  const listed = new Set(running.flatMap(({ member }) => member?.members.map(({ name }) => name) ?? []));
+  const lost = [...listed].filter((name) => instances.every(({ instanceId }) => instanceId !== name));
+  if (lost.length === 0) return null;
+  const effect = running.every(({ etcd }) => etcd.version === target)
+    ? `finishes it, since all other members run ${target}`
+    : 'cancels it. Start it again after the new member has joined';
+  return `${lost.join(', ')} is lost, and no member can join during a downgrade. npm run upgrade -- --abandon ${effect}`;
+}

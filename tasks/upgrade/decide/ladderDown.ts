@@ -1,0 +1,40 @@
+/** Plans the hops to an older minor release, by etcd's downgrade protocol. Pure. */
+import { hopInto, previousMinor } from '#etcd/hops.ts';
+import { compareVersions, highestOf, type Minor, minorOf } from '#etcd/versions.ts';
+import type { Hop } from '../../operations.ts';
+import { plainHop } from './hop.ts';
+import type { Ladder, LadderFacts } from './ladder.ts';
+
+/** @param from highest release that a member runs @param to release of an older minor */
+export function planLadderDown(facts: LadderFacts, from: string, to: string): Ladder {
+  const hops: Hop[] = [];
+  for (let at = from; at !== to; at = hops.at(-1)?.to ?? to) {
+    const minor = minorOf(at) as Minor;
+    const { downgrade, leastPatch } = hopInto(minor);
+    if (downgrade === undefined) return refused(noDowngrade(facts, from, to));
+    const older = previousMinor(minor) as Minor;
+    const begun = highestOf(facts.versions.filter((version) => minorOf(version) === older));
+    const next = older === minorOf(to) ? to : (begun ?? facts.releaseOf(older, leastPatch?.value ?? null));
+    if (next === null) return refused(`no release of etcd ${older} is available: upload one to the cluster's bucket`);
+    // The members of two minors are in one cluster, as during an upgrade.
+    if (leastPatch !== undefined && compareVersions(next, leastPatch.value) < 0)
+      return refused(
+        `a downgrade from ${minor} needs etcd ${leastPatch.value} or a later ${older} (${leastPatch.reason}; ${leastPatch.source})`,
+      );
+    const { reason, source } = downgrade;
+    const gates = [{ gate: 'storageVersion', state: 'planned', reason, source }] as const;
+    hops.push({ ...plainHop('downgrade', at, next), gates });
+  }
+  return { verdict: 'planned', hops };
+}
+
+function noDowngrade({ versions }: LadderFacts, from: string, to: string): string {
+  const [lowest = from] = [...versions].sort(compareVersions);
+  if (minorOf(lowest) === minorOf(to))
+    return `members run ${lowest} and ${from}: an upgrade to ${minorOf(from)} is unfinished. Finish it with a target of ${minorOf(from)} or later, or roll it back while it is halted. If it was abandoned, terminate the instances that run ${from}, one by one`;
+  return `etcd does not support a downgrade from ${minorOf(from)} to ${minorOf(to)}, only from 3.7 to 3.6 and from 3.6 to 3.5. RecoverCluster with {"to": TIME} returns the cluster to a time before the upgrade, with the release of that time and without the later writes. To keep them, deploy a new cluster with ${minorOf(to)} and copy the keys`;
+}
+
+function refused(reason: string): Ladder {
+  return { verdict: 'refused', reasons: [reason] };
+}
