@@ -36,6 +36,7 @@ import { createStartGuard } from './duties/startGuard.ts';
 import { startStatus } from './duties/status.ts';
 import { createSupervisor } from './duties/supervise.ts';
 import { createReleaseTaking, startTrial } from './duties/takeRelease.ts';
+import { withTargets } from './duties/targets.ts';
 import { createTransport } from './duties/transport.ts';
 import { createTuning } from './duties/tuning.ts';
 import { sha256OfFile } from './host/checksums.ts';
@@ -146,7 +147,7 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
     return { phase: 'crashLooping' as const, reason };
   };
   const ofDns = { aws, cluster: identity.cluster, log, audit: record.audit, reports };
-  const dns = withOldNames(createDns(ofDns), ofDns);
+  const dns = withOldNames(withTargets(createDns(ofDns), identity.address, ofDns), ofDns);
   const access = upgradeAccess(identity, dns, aws);
   const backups = createBackups({
     identity,

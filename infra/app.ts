@@ -3,7 +3,7 @@ import { Fault } from '#etcd/faults.ts';
 import { createApp } from './synthesize.ts';
 
 try {
-  createApp(undefined).synth();
+  createApp().synth();
 } catch (error) {
   if (!(error instanceof Fault)) throw error;
   process.stderr.write(`${error.message}\n`);

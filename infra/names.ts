@@ -33,6 +33,11 @@ export function certifierName(cluster: string): string {
   return `etcd-${cluster}-instance-certifier`;
 }
 
+/** Function that certifies services, in the home region. */
+export function clientCertifierName(cluster: string): string {
+  return `etcd-${cluster}-client-certifier`;
+}
+
 /**
  * Role of the certificate signer. Its name stays the same if the stack is deleted and created again, because the keys
  * name it.

@@ -215,7 +215,7 @@ describe('the project', () => {
         .map(({ name }) => name)
         .filter((name) => !made.includes(name))
         .sort(),
-    ).toEqual(['agent', 'docs', 'infra', 'tasks', 'test', 'workflows']);
+    ).toEqual(['agent', 'docs', 'examples', 'infra', 'tasks', 'test', 'workflows']);
   });
 });
 

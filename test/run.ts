@@ -85,6 +85,8 @@ async function prepare(all: boolean): Promise<void> {
     if (!pythonToolMissing(tool)) say(`${tool}: ${await installPythonTool(tool)}`);
   const strace = spawnSync('strace', ['-V']).error && installPackage('strace', 'the tests of slow disks');
   if (strace) say(strace);
+  const prometheus = spawnSync('promtool', ['--version']).error && installPackage('prometheus', 'the tests of metrics');
+  if (prometheus) say(prometheus);
 }
 
 /** @param args patterns of file names, or options of Vitest */

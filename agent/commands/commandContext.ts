@@ -87,7 +87,7 @@ export function upgradeAccess(
   { instanceId, bucket }: Identity,
   dns: Dns,
   aws: Aws,
-): Pick<CommandContext, 'drain' | 'undrain' | 'membership' | 'uptimeSeconds' | 'upload' | 'download' | 'nowMs'> {
+): Pick<CommandContext, keyof Draining | 'membership' | 'uptimeSeconds' | 'upload' | 'download' | 'nowMs'> {
   return {
     upload: (...object) => aws.putObject(bucket, ...object),
     download: (key, timeoutMs) => aws.object(bucket, key, timeoutMs),

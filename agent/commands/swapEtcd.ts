@@ -39,7 +39,13 @@ export async function swapEtcd(
   });
   const change = `etcd on ${identity.instanceId} ${what} from ${from.version} to ${to.version}`;
   await record
-    .audit({ what: change, why, before: startOf(from), after: startOf(to) })
+    .audit({
+      ...(from.version !== to.version && { event: 'version' }),
+      what: change,
+      why,
+      before: startOf(from),
+      after: startOf(to),
+    })
     .catch((error: Error) => log('release change not recorded in the audit trail', { error: error.message }, 'warn'));
 }
 

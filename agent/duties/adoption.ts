@@ -77,7 +77,7 @@ export async function removeMember(
   await createEtcdMembership({ ...through, timeoutMs: changeTimeoutMs }).remove(member.id);
   const what = `${member.foreign ? 'old' : 'new'} member ${member.name || member.id} removed`;
   log('membership changed', { what, why, through: through.address });
-  await record.audit({ what, why, ...removalOf(member.id, seen.members) });
+  await record.audit({ event: 'membership', what, why, ...removalOf(member.id, seen.members) });
 }
 
 export interface WaitOptions extends Pick<AgentParts, 'record'> {

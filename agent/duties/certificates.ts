@@ -40,15 +40,15 @@ const withOld = (own: string, old: string) => (old === '' ? own : `${own}${oldMa
 
 export interface Certificates {
   /**
-   * Renews all certificates if one is missing or past half of its lifetime, or if they are for another domain. If the
+   * Renews all certificates if one is missing or past half of its lifetime, or if they lack a name. If the
    * signer does not answer, certificates that are still valid are sufficient.
    *
-   * @param domain of the cluster, which changes with its hosted zone. Absent: unknown
+   * @param names that the server's certificate needs: the cluster's domain, and the load balancer. Absent: unknown
    * @param old absent: as on disk
    * @returns whether there are new ones
    * @throws Error if none is valid and the signer returns none
    */
-  ensure(domain?: string, old?: OldTrust): Promise<boolean>;
+  ensure(names?: readonly string[], old?: OldTrust): Promise<boolean>;
   /** Requests new certificates, even if the existing ones are new. @throws Error if the signer returns none */
   renew(): Promise<void>;
   /** The files that etcd is started with. */
@@ -154,7 +154,7 @@ export function createCertificates(options: CertificatesOptions): Certificates {
     }
   }
 
-  function state(domain: string | undefined): 'missing' | 'foreign' | 'ended' | 'due' | 'fresh' {
+  function state(names: readonly string[] = []): 'missing' | 'foreign' | 'ended' | 'due' | 'fresh' {
     const nowMs = aws.nowMs();
     const certificates = allStored();
     if (certificates === null || authoritiesIn(readIfThere(trusted)).length === 0) return 'missing';
@@ -162,7 +162,7 @@ export function createCertificates(options: CertificatesOptions): Certificates {
     if (server?.checkIP(address) === undefined) return 'foreign';
     const validities = certificates.map(validityOf);
     if (validities.some(({ notAfterMs }) => nowMs >= notAfterMs)) return 'ended';
-    if (domain !== undefined && server.checkHost(domain) === undefined) return 'due';
+    if (names.some((name) => server.checkHost(name) === undefined)) return 'due';
     if (wantedOld !== undefined && !isDeepStrictEqual(wantedOld, oldOnDisk())) return 'due';
     return validities.some((validity) => isRenewalDue(validity, nowMs)) ? 'due' : 'fresh';
   }
@@ -176,9 +176,9 @@ export function createCertificates(options: CertificatesOptions): Certificates {
   return {
     files: { server: pair('server'), peer: pair('peer'), trusted },
     etcdKeys: [keyOf('server'), keyOf('peer')],
-    async ensure(domain, old) {
+    async ensure(names, old) {
       wantedOld = old ?? wantedOld;
-      const before = state(domain);
+      const before = state(names);
       if (before === 'fresh') return false;
       if (before === 'foreign') {
         log('certificates of another instance removed', {}, 'error');

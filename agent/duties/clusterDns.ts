@@ -21,7 +21,7 @@ export function reconcileDns(dns: Dns, seen: ClusterState, exceptions: Exception
 export function dnsFacts(seen: ClusterState, { leaving = '', drained }: Exceptions = {}): ReconcileFacts {
   const { settings, members, instances: known, regions, version, transport, adoption } = seen;
   const addressOf = (name: string) => known.find(({ instanceId }) => instanceId === name)?.address;
-  const { hostedZone, recordTtlSeconds, legacyNames } = settings;
+  const { hostedZone, recordTtlSeconds, legacyNames, loadBalancer } = settings;
   const instances = regions.flatMap(({ group }) => group?.instances ?? []);
   const terminating = instances.filter(({ lifecycleState }) => lifecycleState.startsWith('Terminating'));
   const going = new Set(terminating.map(({ instanceId }) => instanceId));
@@ -34,6 +34,7 @@ export function dnsFacts(seen: ClusterState, { leaving = '', drained }: Exceptio
     transport,
     securePort: securePort(version, transport, legacyNames !== undefined),
     ...(legacyNames && adoption && writesOldNames(adoption) && { oldNames: { ...legacyNames, adoption } }),
+    ...(loadBalancer && { targetGroupArn: loadBalancer.targetGroupArn }),
     members: dnsMembers(advertised, going, new Set([leaving]), addressOf),
     regions: regions.map(({ region }) => region),
   };
@@ -44,12 +45,15 @@ const drainMarginMs = 1_000;
 /** A member must leave before its lifecycle hook times out after 15 minutes, and the TTL can be an hour. */
 const longestDrainMs = 300_000;
 
+const targetPollMs = 3_000;
+
 export interface Draining {
   /**
    * Takes this instance's member out of the client DNS records.
    * @returns milliseconds until clients no longer use it
    */
   readonly drain: (seen: ClusterState) => Promise<number>;
+  readonly drainTarget?: Dns['drainTarget'];
   /** Puts it back, if it is healthy. */
   readonly undrain: (seen: ClusterState) => Promise<void>;
 }
@@ -69,9 +73,29 @@ export async function drainMember(
   }
 }
 
+/** Waits until the member's target is unused: the load balancer sends it new connections for about 2 minutes. */
+export async function awaitUnusedTarget(
+  { drainTarget, log }: Pick<Draining, 'drainTarget'> & { readonly log: Log },
+  { settings: { loadBalancer } }: ClusterState,
+  wait: (ms: number) => Promise<unknown>,
+): Promise<void> {
+  if (loadBalancer === undefined || drainTarget === undefined) return;
+  let reason = 'it is still draining';
+  const failed = ({ message }: Error) => {
+    reason = message;
+    return false;
+  };
+  for (let waitedMs = 0; waitedMs < longestDrainMs; waitedMs += targetPollMs) {
+    if (await drainTarget(loadBalancer.targetGroupArn).catch(failed)) return log('target unused', { waitedMs });
+    await wait(targetPollMs);
+  }
+  log('target not unused in time', { reason }, 'warn');
+}
+
 export function createDraining(dns: Dns, instanceId: string): Draining {
   return {
     drain: async (seen) => drainedAfterMs(await reconcileDns(dns, seen, { drained: instanceId }), seen),
+    drainTarget: dns.drainTarget,
     async undrain(seen) {
       await reconcileDns(dns, seen.drained === instanceId ? { ...seen, drained: null } : seen);
     },

@@ -34,6 +34,8 @@ export interface DnsOptions {
 export type ReconcileFacts = Omit<DnsFacts, 'cluster'> & {
   /** Id of the hosted zone, which distinguishes private and public zones with the same name. */
   readonly zoneId: string;
+  /** Absent: the cluster has no load balancer (targets.ts). */
+  readonly targetGroupArn?: string;
   /** Absent: the agents do not change the names of an adopted cluster (oldNames.ts). */
   readonly oldNames?: LegacyNames & { readonly adoption: AdoptionRecord };
 };
@@ -51,6 +53,11 @@ export interface DnsState {
 export interface Dns {
   /** Lists the records, decides, and submits one batch, or two if the second may be rejected. Never throws. */
   reconcile(facts: ReconcileFacts): Promise<DnsState>;
+  /**
+   * Takes the next step to deregister this instance from the load balancer.
+   * @returns whether its target is unused @throws Error if Elastic Load Balancing does not answer
+   */
+  drainTarget?(targetGroupArn: string): Promise<boolean>;
 }
 
 /** Route 53 allows five requests per second for an account. A zone without changes is read again after this time. */

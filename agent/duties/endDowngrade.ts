@@ -19,5 +19,5 @@ export async function endDowngrade(
   if (newer === undefined || !(await cancelDowngrade(newer))) return;
   const what = `downgrade to ${newer.clusterVersion} cancelled`;
   log(what, {}, 'warn');
-  await record.audit({ what, why: 'no operation continues it' });
+  await record.audit({ event: 'version', what, why: 'no operation continues it' });
 }

@@ -85,7 +85,7 @@ export function createHousekeeping(options: HousekeepingOptions): Housekeeping {
     await etcd.membership({ ...through, timeoutMs: changeTimeoutMs }).remove(memberId);
     log('membership changed', { remove, through: through.address });
     const removal = removalOf(memberId, seen.members);
-    await record.audit({ what: `member ${memberId} removed`, why: remove.reason, ...removal });
+    await record.audit({ event: 'membership', what: `member ${memberId} removed`, why: remove.reason, ...removal });
     return { changed: true, result: null };
   }
 

@@ -206,7 +206,13 @@ async function change(
     after = [...before, `${memberId} ${identity.instanceId}`];
   }
   log('membership changed', { decision, through: through.address });
-  await record.audit({ what: decision.reason, why: `${identity.instanceId} joins`, before, after });
+  await record.audit({
+    event: 'membership',
+    what: decision.reason,
+    why: `${identity.instanceId} joins`,
+    before,
+    after,
+  });
   return { changed: true, result: decision.reason };
 }
 

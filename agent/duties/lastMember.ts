@@ -144,7 +144,9 @@ export async function store(options: LeaveOptions, isLast = () => isUnwanted(opt
 async function leaveCopy({ identity, record, storeCopy }: LeaveOptions): Promise<Step> {
   const key = await storeCopy();
   const reason = `the archive has newer writes than ${identity.instanceId}. Its data is in ${key}. Start RecoverCluster`;
-  await record.audit({ what: `${identity.instanceId} was the last member, and left`, why: reason }).catch(() => {});
+  await record
+    .audit({ event: 'membership', what: `${identity.instanceId} was the last member, and left`, why: reason })
+    .catch(() => {});
   return { action: 'go', reason };
 }
 

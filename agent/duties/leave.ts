@@ -9,7 +9,7 @@ import { type LeaveDecision, leaveDecision } from '#etcd/leaving.ts';
 import { membersIn, wantedAtLeast } from '#etcd/regions.ts';
 import { systemClock } from '../host/clock.ts';
 import { groupNameOf, terminationHook } from '../protocol.ts';
-import { drainMember } from './clusterDns.ts';
+import { awaitUnusedTarget, drainMember } from './clusterDns.ts';
 import type { ClusterState } from './clusterView.ts';
 import { releaseEndedHere } from './endedInstances.ts';
 import { etcdOverHttp } from './etcdAccess.ts';
@@ -117,6 +117,7 @@ async function nextStep(options: LeaveOptions, leaving: Leaving): Promise<Step> 
     const reason = 'draining: clients use the other members';
     enter('leaving', reason);
     await clock.sleep(await drainMember({ drain, log }, first.seen));
+    await awaitUnusedTarget(options, first.seen, (ms) => clock.sleep(ms));
     return { action: 'wait', reason };
   }
   const outside = foreignVoters(first.seen);
@@ -172,7 +173,7 @@ async function act(
   await etcd.membership({ ...through, timeoutMs: changeTimeoutMs }).remove(own.id);
   log('membership changed', { decision, through: through.address });
   const why = 'Auto Scaling terminates its instance';
-  await record.audit({ what: decision.reason, why, ...removalOf(own.id, members) });
+  await record.audit({ event: 'membership', what: decision.reason, why, ...removalOf(own.id, members) });
   // The others may store the data and leave before they answer again. The data here is outdated from now on.
   return { changed: true, result: { action: 'go', reason: decision.reason } };
 }

@@ -1,11 +1,12 @@
 import type { LeaveDecision } from '#etcd/leaving.ts';
 import type { AgentParts } from './agentParts.ts';
+import type { Draining } from './clusterDns.ts';
 import type { ClusterState } from './clusterView.ts';
 import type { Dormancy } from './goDormant.ts';
 import type { MemberNotes } from './memberNotes.ts';
 import type { FindOthers } from './otherMembers.ts';
 
-export interface LeaveOptions extends Omit<AgentParts, 'instancesIn'> {
+export interface LeaveOptions extends Omit<AgentParts, 'instancesIn'>, Pick<Draining, 'drainTarget'> {
   readonly others: FindOthers;
   readonly notes: Pick<MemberNotes, 'voters'>;
   /**

@@ -53,6 +53,7 @@ export function withOldNames(dns: Dns, options: DnsOptions & { readonly reports:
 
   let expiry: NodeJS.Timeout | undefined;
   return {
+    ...dns,
     reconcileOldNames,
     async reconcile(facts) {
       const text = JSON.stringify(facts);

@@ -90,7 +90,12 @@ async function promote(
       throw error;
     }
     log('promoted', { memberId, through: through.address });
-    await record.audit({ what: `${own.name} promoted to a voter`, why: 'it has caught up', after: { memberId } });
+    await record.audit({
+      event: 'membership',
+      what: `${own.name} promoted to a voter`,
+      why: 'it has caught up',
+      after: { memberId },
+    });
     return { changed: true, result: { done: true, reason: '' } };
   });
   return taken.busy === null ? taken.result : { done: false, reason: taken.busy };

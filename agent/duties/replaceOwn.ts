@@ -103,6 +103,7 @@ async function remove(
   log('membership changed', { replaced: finding, through: through.address }, 'warn');
   const why = `the data of ${finding.name} has differed from that of the majority since revision ${finding.revision} or earlier`;
   await record.audit({
+    event: 'membership',
     what: `member ${finding.memberId} removed, to join again`,
     why,
     ...removalOf(finding.memberId, seen.members),

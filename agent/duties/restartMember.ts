@@ -9,13 +9,13 @@ import type { KnownMember } from '#etcd/knownMembers.ts';
 import type { Identity } from '../clients/aws/identity.ts';
 import type { EtcdMembership, EtcdMembershipOptions } from '../clients/etcd/etcdMembership.ts';
 import type { Log } from '../host/log.ts';
-import { type Draining, drainMember } from './clusterDns.ts';
+import { awaitUnusedTarget, type Draining, drainMember } from './clusterDns.ts';
 import { type ClusterView, isAlone } from './clusterView.ts';
 import { handOver } from './handOver.ts';
 import type { MembershipTurns, TurnInHand } from './membershipTurns.ts';
 import type { Supervisor } from './supervise.ts';
 
-export interface RestartContext extends Pick<Draining, 'drain'> {
+export interface RestartContext extends Pick<Draining, 'drain' | 'drainTarget'> {
   readonly identity: Identity;
   readonly turns: Pick<MembershipTurns, 'take'>;
   readonly supervisor: Pick<Supervisor, 'version'>;
@@ -85,6 +85,7 @@ async function restartInTurn(
   if (step.action !== 'wait' && view.seen !== null && !isAlone(view)) {
     progress.drained = true;
     await waitInTurn(await drainMember(context, view.seen), turn);
+    await awaitUnusedTarget(context, view.seen, (ms) => waitInTurn(ms, turn));
     ({ view, step } = await next());
   }
   if (step.action === 'handOver') {

@@ -260,6 +260,7 @@ export async function endResumption(
     if (!(await record.replaceDormant(dormant, { data: dormant.data, claim, resumedAt }))) return;
     log('cluster resumed', { data: dormant.data });
     await record.audit({
+      event: 'membership',
       what: `${identity.instanceId} started the cluster from stored data`,
       why: 'members are wanted again',
       after: dormant.data,

@@ -114,7 +114,12 @@ async function withdraw(memberId: string, options: RoomOptions): Promise<void> {
     await etcd.membership({ ...through, timeoutMs: changeTimeoutMs }).remove(memberId);
     log('learner withdrawn', { memberId, through: through.address }, 'warn');
     const why = `the data volume of ${identity.instanceId} has no room for the database`;
-    await record.audit({ what: `learner ${memberId} removed`, why, ...removalOf(memberId, members) });
+    await record.audit({
+      event: 'membership',
+      what: `learner ${memberId} removed`,
+      why,
+      ...removalOf(memberId, members),
+    });
     return { changed: true, result: null };
   });
 }

@@ -137,6 +137,7 @@ export function startDuties(options: DutyOptions): DutyState {
   void leaveWhenTerminated({
     ...options,
     readClusterView: withDataComparison(options.readClusterView, options.upload),
+    drainTarget: dns.drainTarget,
     async drain(seen) {
       if (await dnsPauses()) return 0;
       drained = true;

@@ -186,9 +186,10 @@ export function createTransport(options: TransportOptions): Transport {
       if (disk.member()?.tls === undefined) return;
       const settings = await record.readSettings().catch(() => null);
       const domain = settings && clusterDomain(settings.cluster, settings.hostedZone.name).replace(/\.$/, '');
+      const names = [domain ?? [], settings?.loadBalancer?.dnsName ?? []].flat();
       // If the secret cannot be read, the old CA stays trusted.
       const old = await oldAccess?.trust().catch(() => undefined);
-      if (await certificates.ensure(domain ?? undefined, old)) present();
+      if (await certificates.ensure(names, old)) present();
     },
     async refresh() {
       const before = JSON.stringify(cluster);

@@ -60,8 +60,11 @@ export function createTuning(options: TuningOptions): Tuning {
     const [settings, timing] = await Promise.all([record.readSettings(), record.readTiming()]);
     if (settings === null) return null;
     const twoRegions = settings.regions.length > 1;
+    const { cluster, instanceId, address } = options.identity;
+    const { metrics, tracing } = settings.monitoring ?? {};
     const known = {
       ...flagSettingsOf(settings),
+      ...((metrics || tracing) && { monitoring: { ...settings.monitoring, cluster, instanceId, address } }),
       quotaMiB: await usableQuota(settings.quotaMiB),
       twoRegions,
     };

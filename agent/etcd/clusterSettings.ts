@@ -1,5 +1,6 @@
 /** The settings that agents apply without replacing instances. */
 import type { AdoptSetting, LegacyNames } from './adoption.ts';
+import type { Monitoring } from './monitoring.ts';
 
 /** Settings that agents read as they are in infra/settings/settingsSchema.ts. All of them are numbers. */
 export const agentSettings = [
@@ -36,12 +37,19 @@ export interface ClusterSettings extends AgentSettings {
   readonly logGroupName: string;
   readonly adopt?: AdoptSetting;
   readonly legacyNames?: LegacyNames;
+  readonly monitoring?: Monitoring;
+  readonly loadBalancer?: LoadBalancerSetting;
   /** SHA-256 of the agent's bundle, hex. */
   readonly agentSha256: string;
   /** ARN of the home region's stack. */
   readonly stackId: string;
   /** ISO 8601 */
   readonly writtenAt: string;
+}
+
+export interface LoadBalancerSetting {
+  readonly dnsName: string;
+  readonly targetGroupArn: string;
 }
 
 export interface RegionOfCluster {

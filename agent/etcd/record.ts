@@ -4,7 +4,7 @@
  * `upgrade`, `transport`, `timing`, `revisions`, `leadership`, `recovering` (recoveryRecord.ts), `deletion`,
  * `adoption` (adoption.ts), `dormant` (dormant.ts), `backup` and `restore-test` (backups.ts), `archive` (archive.ts),
  * `data` and `data-replacement` (memberData.ts), `started#<member>`, `log#<member>`, `copy#<member>`,
- * `certificates#<instance>`, `audit#<time>#<id>`). The certificate authority has a partition of its own.
+ * `certificates#<instance>`, `audit#<time>#<id>` (audit.ts)). The certificate authority has a partition of its own.
  */
 import type { Start, Transport } from './start.ts';
 import type { RaftTiming } from './timing.ts';
@@ -245,17 +245,4 @@ export interface LeadershipRecord {
   readonly item: 'leadership';
   /** Epoch milliseconds, by member name. */
   readonly relievedAtMs: Readonly<Record<string, number>>;
-}
-
-/** Item `audit#<ISO time>#<id>`: append-only. */
-export interface AuditRecord {
-  readonly cluster: string;
-  readonly item: string;
-  readonly at: string;
-  /** Execution ARN or agent instance id. */
-  readonly who: string;
-  readonly what: string;
-  readonly why: string;
-  readonly before?: unknown;
-  readonly after?: unknown;
 }

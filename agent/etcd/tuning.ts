@@ -1,6 +1,7 @@
 /** The settings of etcd that an operator can change in a running cluster, and their flags. Pure. */
 import type { AgentSettings } from './clusterSettings.ts';
 import { factsOf } from './minors.ts';
+import { type MemberMonitoring, monitoringArguments, monitoringFlag } from './monitoring.ts';
 import { mebibyte } from './room.ts';
 import { type RaftTiming, timingArguments } from './timing.ts';
 import { compareVersions } from './versions.ts';
@@ -15,6 +16,7 @@ type FlagSettings = Pick<AgentSettings, (typeof flagSettings)[number]>;
 export interface EtcdTuning extends FlagSettings {
   /** From the item `timing`; absent: etcd's defaults. */
   readonly timing?: RaftTiming;
+  readonly monitoring?: MemberMonitoring;
 }
 
 /** Returns the settings that are flags of etcd. */
@@ -37,8 +39,12 @@ const tuned = [
  * `--auto-compaction-retention` takes a number of hours up to 3.2, and a duration with a mode from 3.3 on
  * (CHANGELOG-3.3).
  */
-export function tuningArguments(version: string, { timing, ...backend }: EtcdTuning): string[] {
-  return [...backendArguments(version, backend), ...(timing === undefined ? [] : timingArguments(version, timing))];
+export function tuningArguments(version: string, { timing, monitoring, ...backend }: EtcdTuning): string[] {
+  return [
+    ...backendArguments(version, backend),
+    ...(timing === undefined ? [] : timingArguments(version, timing)),
+    ...(monitoring === undefined ? [] : monitoringArguments(version, monitoring)),
+  ];
 }
 
 function backendArguments(version: string, { quotaMiB, compactionHours }: FlagSettings): string[] {
@@ -61,5 +67,5 @@ export function isTunedAs(args: readonly string[], version: string, tuning: Etcd
 }
 
 function isTuned(argument: string): boolean {
-  return tuned.some((name) => argument.startsWith(name));
+  return monitoringFlag.test(argument) || tuned.some((name) => argument.startsWith(name));
 }

@@ -9,7 +9,7 @@ import { authorityPartition } from '#etcd/authorityRecord.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
 import type { SettingsProperties } from '../../tasks/deploy/decide/clusterSettings.ts';
 import type { AgentRelease } from '../members/userData.ts';
-import type { AgentBundle } from '../operations/bundles.ts';
+import type { AgentBundle } from '../operations/builtBundles.ts';
 import { allowing, itemsOf, joined, ofMachine, ownItems, type Resources } from '../operations/grants.ts';
 import type { Machines } from '../operations/machines.ts';
 import { grantOf } from '../operations/permissions.ts';
@@ -99,9 +99,11 @@ export function startBootstrap(
   resources: Resources,
 ): CfnCustomResource {
   const { cluster } = settings;
+  // The numbers of tokens change with other parts of an app.
+  const text = JSON.stringify(settings).replaceAll(/\$\{Token\[.*?\]\}/g, '');
   return create('FirstBootstrap', {
     // CloudFormation only updates a resource whose properties change.
-    properties: { StateMachineArn: machineArn, Cluster: cluster, Settings: hash('sha256', JSON.stringify(settings)) },
+    properties: { StateMachineArn: machineArn, Cluster: cluster, Settings: hash('sha256', text) },
     grant: joined(
       allowing({ actions: ['states:StartExecution'], resources: [machineArn] }),
       ownItems(resources, 'dynamodb:GetItem'),

@@ -3,6 +3,7 @@ import { RemovalPolicy, type Stack, Tags } from 'aws-cdk-lib';
 import {
   FlowLogDestination,
   GatewayVpcEndpointAwsService,
+  type IPeer,
   IpAddresses,
   type ISubnet,
   type IVpc,
@@ -17,6 +18,7 @@ import { NagSuppressions } from 'cdk-nag';
 import { clientPort, peerPort } from '#etcd/addresses.ts';
 import { Fault } from '#etcd/faults.ts';
 import { factsOf } from '#etcd/minors.ts';
+import { metricsPort } from '#etcd/monitoring.ts';
 import { besidePort } from '#etcd/transport.ts';
 import { clusterTag } from '../../agent/protocol.ts';
 import { overlap } from '../../tasks/shared/decide/ipv4Blocks.ts';
@@ -35,27 +37,27 @@ export interface Network {
   readonly routeTables: readonly string[];
 }
 
+/** A VPC that another construct of the app has created or looked up. */
+export type GivenNetwork = Pick<Network, 'vpc' | 'subnets'>;
+
 /**
  * Creates the network.
  * @param place placement in this region
- * @param clientGroups ids of the clients' security groups, which are regional
  * @throws Fault `InvalidInput` if an existing VPC has no suitable subnets
  */
-export function createNetwork(
-  scope: Stack,
-  settings: Settings,
-  place: Place,
-  clientGroups: readonly string[] = [],
-): Network {
+export function createNetwork(scope: Stack, settings: Settings, place: Place, given?: GivenNetwork): Network {
   const { vpcId } = place;
-  const vpc = vpcId === undefined ? newVpc(scope, settings, place) : Vpc.fromLookup(scope, 'Vpc', { vpcId });
-  const subnets = subnetsIn(vpc, place);
+  const vpc =
+    given?.vpc ?? (vpcId === undefined ? newVpc(scope, settings, place) : Vpc.fromLookup(scope, 'Vpc', { vpcId }));
+  const subnets = given?.subnets ?? subnetsIn(vpc, place);
+  // Only two regions need the blocks and route tables, which an imported subnet may not have.
+  const connected = given === undefined ? subnets : [];
   return {
     vpc,
     subnets,
-    securityGroup: memberSecurityGroup(scope, vpc, settings, clientGroups),
-    memberBlocks: subnets.map(({ ipv4CidrBlock }) => ipv4CidrBlock),
-    routeTables: vpcId === undefined ? [] : subnets.map(({ routeTable }) => routeTable.routeTableId),
+    securityGroup: memberSecurityGroup(scope, vpc, settings, place === settings.home),
+    memberBlocks: connected.map(({ ipv4CidrBlock }) => ipv4CidrBlock),
+    routeTables: vpcId === undefined ? [] : connected.map(({ routeTable }) => routeTable.routeTableId),
   };
 }
 
@@ -116,12 +118,8 @@ function newVpc(scope: Stack, { cluster, natGateways }: Settings, { cidr, zones 
  * Creates the security group. Members can connect to each other on both ports, and clients only from the configured
  * sources.
  */
-function memberSecurityGroup(
-  scope: Stack,
-  vpc: IVpc,
-  { cluster, etcdVersion, clientCidrs, adopt, legacyNames }: Settings,
-  clientGroups: readonly string[],
-): SecurityGroup {
+function memberSecurityGroup(scope: Stack, vpc: IVpc, settings: Settings, isHome: boolean): SecurityGroup {
+  const { cluster, etcdVersion, adopt, legacyNames } = settings;
   const group = new SecurityGroup(scope, 'MemberSecurityGroup', {
     vpc,
     description: `Members of the etcd cluster ${cluster}`,
@@ -130,14 +128,18 @@ function memberSecurityGroup(
   group.addIngressRule(group, Port.tcpRange(clientPort, peerPort), 'members among themselves');
   for (const block of adopt ? oldMemberBlocks(adopt) : [])
     group.addIngressRule(Peer.ipv4(block), Port.tcpRange(clientPort, peerPort), 'members of the old cluster');
-  const clients = [
-    ...clientCidrs.map((cidr) => Peer.ipv4(cidr)),
-    ...clientGroups.map((id) => Peer.securityGroupId(id)),
-  ];
+  // The security groups of the settings are in the home region.
+  const clients = clientsOf(settings.clientCidrs, isHome ? settings.clientSecurityGroups : []);
   // A cluster that starts with 2.x, or is adopted, also serves TLS on another port.
   const ports = factsOf(etcdVersion).tls.onePort && !adopt && !legacyNames ? [clientPort] : [clientPort, besidePort];
   for (const client of clients) for (const port of ports) group.addIngressRule(client, Port.tcp(port), 'clients');
+  for (const server of clientsOf(settings.metricsCidrs, isHome ? settings.metricsSecurityGroups : []))
+    group.addIngressRule(server, Port.tcp(metricsPort), 'metrics');
   return group;
+}
+
+export function clientsOf(blocks: readonly string[], groupIds: readonly string[]): readonly IPeer[] {
+  return [...blocks.map((block) => Peer.ipv4(block)), ...groupIds.map((id) => Peer.securityGroupId(id))];
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * The cluster's certificate authority: KMS keys, and two functions that sign with them. One is for instances, the other
- * for operators and RotateCertificateAuthority. Both have the same role, which is the only one that may use the keys.
+ * The cluster's certificate authority: KMS keys, and the functions that sign with them: for instances, for services,
+ * and for operators and RotateCertificateAuthority. All have the same role, which is the only one that may use the keys.
  */
 import { Fn, type Stack } from 'aws-cdk-lib';
 import { Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
@@ -10,9 +10,10 @@ import { authorityPartition } from '#etcd/authorityRecord.ts';
 import { clusterDomain } from '#etcd/dns/dnsRecords.ts';
 import { keptGenerations } from '../../tasks/certificates/decide/authority.ts';
 import type { CustomResources } from '../customResources/customResources.ts';
-import { certifierName, memberRoleName, signerRoleName } from '../names.ts';
+import { certifierName, clientCertifierName, memberRoleName, signerRoleName } from '../names.ts';
 import type { Settings } from '../settings/settings.ts';
 import { suffixOf } from './authorityKeys.ts';
+import { clientAliases } from './clientCertificates.ts';
 import { createFunction, type FunctionDefaults } from './functions.ts';
 import { allowing, type Grant, itemsOf, joined, type Resources } from './grants.ts';
 import { grantOf } from './permissions.ts';
@@ -22,6 +23,8 @@ export interface CertificateProps {
   readonly create: CustomResources;
   readonly functions: FunctionDefaults;
   readonly zoneName: string;
+  /** DNS name that the members' certificates also contain. */
+  readonly loadBalancerName: string | undefined;
   readonly resources: Resources;
   /** ARNs of the keys that the deployment has created, the oldest first. */
   readonly keys: readonly string[];
@@ -32,6 +35,8 @@ export interface Signers {
   readonly signer: LambdaFunction;
   /** For instances, which invoke it by its name. */
   readonly certifier: LambdaFunction;
+  /** For services: see clientCertificates.ts. */
+  readonly clientAlias: (name: string) => string;
 }
 
 export function createCertificateAuthority(scope: Stack, props: CertificateProps): Signers {
@@ -44,7 +49,7 @@ export function createCertificateAuthority(scope: Stack, props: CertificateProps
     const aliasName = `alias/etcd-${cluster}-certificate-authority${suffix && `-${suffix}`}`;
     new CfnAlias(scope, `CertificateAuthorityAlias${suffix}`, { aliasName, targetKeyId: keys[index] ?? '' });
   }
-  const both = {
+  const shared = {
     ...functions,
     timeoutSeconds: 60,
     environment: {
@@ -53,10 +58,11 @@ export function createCertificateAuthority(scope: Stack, props: CertificateProps
       REGIONS: resources.regions.join(),
       CERTIFICATE_KEYS: chosen,
       CERTIFICATE_GENERATION: String(generation),
+      CERTIFICATE_DAYS: String(settings.certificateDays),
     },
   };
   const signer = createFunction(scope, 'SignCertificates', {
-    ...both,
+    ...shared,
     handler: 'certificates/index.signCertificates',
     description: `etcd ${cluster}: signs certificates of clients`,
     role: new Role(scope, 'SignCertificatesRole', {
@@ -67,20 +73,30 @@ export function createCertificateAuthority(scope: Stack, props: CertificateProps
     grant: signing(keys, resources),
   });
   const certifier = createFunction(scope, 'CertifyInstance', {
-    ...both,
+    ...shared,
     role: signer.role,
     functionName: certifierName(cluster),
     handler: 'certificates/index.certifyInstance',
     description: `etcd ${cluster}: signs the certificates of its instances`,
     environment: {
-      ...both.environment,
+      ...shared.environment,
       DOMAIN: clusterDomain(cluster, props.zoneName).slice(0, -1),
       INSTANCE_ROLES: memberSessions(resources),
-      CERTIFICATE_DAYS: String(settings.certificateDays),
+      ...(props.loadBalancerName !== undefined && { LOAD_BALANCER: props.loadBalancerName }),
     },
     grant: joined(grantOf('describeInstances', resources), grantOf('describeGroup', resources)),
   });
-  return { signer, certifier };
+  const clientAlias = clientAliases(scope, cluster, () =>
+    createFunction(scope, 'CertifyClient', {
+      ...shared,
+      role: signer.role,
+      functionName: clientCertifierName(cluster),
+      handler: 'certificates/index.certifyClient',
+      description: `etcd ${cluster}: signs the certificates of services`,
+      grant: joined(),
+    }),
+  );
+  return { signer, certifier, clientAlias };
 }
 
 /**

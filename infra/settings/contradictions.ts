@@ -45,6 +45,30 @@ export function refuseContradictions(settings: Combined): void {
     );
 }
 
+interface Balanced extends Pick<Combined, 'recordTtlSeconds' | 'memberHealthyTimeoutSeconds'> {
+  readonly loadBalancer: boolean;
+  readonly endpointServicePrincipals: readonly string[];
+  readonly regions?: unknown;
+  readonly tls: boolean;
+}
+
+/** The agent waits for up to 5 minutes until its target is unused. */
+const drainSeconds = 300;
+
+/** @throws Fault `InvalidInput` with both settings */
+export function refuseLoadBalancer(settings: Balanced): void {
+  const { loadBalancer, endpointServicePrincipals, regions, tls, memberHealthyTimeoutSeconds: seconds } = settings;
+  if (endpointServicePrincipals.length > 0 && !(loadBalancer && tls))
+    throw refusal('endpointServicePrincipals is set; allowed: only if loadBalancer and tls are true');
+  if (!loadBalancer) return;
+  if (regions !== undefined) throw refusal('loadBalancer is true, and regions is set; allowed: one of them');
+  const least = drainSeconds + settings.recordTtlSeconds;
+  if (seconds < least)
+    throw refusal(
+      `loadBalancer is true, but memberHealthyTimeoutSeconds is ${seconds}: operations would time out while a member waits for its target to be unused; allowed: ${least} or more`,
+    );
+}
+
 /** @param field prefix of the settings, below `etcd-appliance` @throws Fault `InvalidInput` */
 export function refuseSubnetsAlone(
   { vpcId, subnetIds }: { readonly vpcId?: string | undefined; readonly subnetIds?: readonly string[] | undefined },

@@ -6,10 +6,13 @@ import * as v from 'valibot';
 import { Fault } from '#etcd/faults.ts';
 import { factsOf, firstWithTls, servesTls } from '#etcd/minors.ts';
 import { adopt, legacyNames, refuseWithAdoption } from './adoptionSettings.ts';
-import { refuseContradictions, refuseCopyAtHome, refuseSubnetsAlone } from './contradictions.ts';
+import { tracing } from './clientSettings.ts';
+import { refuseContradictions, refuseCopyAtHome, refuseLoadBalancer, refuseSubnetsAlone } from './contradictions.ts';
 import { defaultBlocks, type Place, type TwoRegions, twoRegions } from './regions.ts';
 import { region, schema, zone } from './settingsSchema.ts';
 
+/** The settings as an operator writes them. */
+export type GivenSettings = v.InferInput<typeof schema>;
 type Given = v.InferOutput<typeof schema>;
 
 export type Settings = Readonly<
@@ -54,6 +57,7 @@ export function parseSettings(raw: unknown): Settings {
   const settings = { ...single, defragmentFromMiB, ...(instanceType !== undefined && { instanceType }) };
   refuseUnfit(settings);
   refuseContradictions(settings);
+  refuseLoadBalancer(parsed.output);
   refuseWithAdoption(parsed.output);
   refuseCopyAtHome(settings.copyRegion, given?.[0]?.region ?? process.env.CDK_DEFAULT_REGION);
   if (instanceType !== undefined) refuseArchitecture(instanceType, settings.architecture);
@@ -124,7 +128,9 @@ function refusal(issue: v.BaseIssue<unknown> | undefined): Fault {
   const path = ['etcd-appliance', ...keys].join('.');
   if (issue?.type === 'strict_object') {
     if (issue.expected === 'never') {
-      const nested = { regions: region, hostedZone: zone, adopt, legacyNames }[keys.length > 1 ? `${keys[0]}` : ''];
+      const nested = { regions: region, hostedZone: zone, adopt, legacyNames, tracing }[
+        keys.length > 1 ? `${keys[0]}` : ''
+      ];
       const { entries } = nested ?? schema;
       return new Fault('InvalidInput', `${path} is not a setting; allowed: ${Object.keys(entries).join(', ')}`);
     }

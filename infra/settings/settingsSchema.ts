@@ -8,6 +8,7 @@ import { isSupported, minors } from '#etcd/versions.ts';
 import { mostMembers } from '../../tasks/regions/decide/regionLayout.ts';
 import { accountFields, regionFields } from './accountSettings.ts';
 import { adoptionFields } from './adoptionSettings.ts';
+import { clientFields, monitoringFields } from './clientSettings.ts';
 import { defaultBlocks } from './regions.ts';
 import { cidr, domainName, matching, setting, whole, zoneId } from './settingFields.ts';
 
@@ -102,19 +103,6 @@ const networkFields = {
     whole(1, 3_600),
     'TTL of the DNS records. Clients can still try a member for this long after it has left.',
     10,
-  ),
-};
-
-const clientFields = {
-  clientCidrs: setting(
-    v.array(cidr(8, 32, 'an IPv4 block of /8 or smaller; the whole world is never allowed'), 'a list of IPv4 blocks'),
-    'Addresses that can reach port 2379, as blocks of /8 or smaller. Members always can.',
-    [],
-  ),
-  clientSecurityGroups: setting(
-    v.array(matching(/^sg-[0-9a-f]{8,17}$/, 'the id of a security group, sg-...'), 'a list of ids of security groups'),
-    'Security groups that can reach port 2379.',
-    [],
   ),
 };
 
@@ -217,6 +205,7 @@ export const settingGroups = {
   Archive: archiveFields,
   'TLS and certificates': certificateFields,
   Operations: operationFields,
+  Monitoring: monitoringFields,
   'Adopting a cluster': adoptionFields,
   'Restricted accounts': { ...regionFields, ...accountFields },
 };
@@ -230,6 +219,7 @@ export const schema = v.strictObject({
   ...archiveFields,
   ...certificateFields,
   ...operationFields,
+  ...monitoringFields,
   ...adoptionFields,
   ...regionFields,
   ...accountFields,

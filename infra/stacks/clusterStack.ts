@@ -1,6 +1,7 @@
 /** The stack of the cluster in its home region. A cluster in one region has no other stack. */
 import type { Construct } from 'constructs';
 import type { AgentSettings } from '#etcd/clusterSettings.ts';
+import type { Monitoring } from '#etcd/monitoring.ts';
 import { groupNameOf } from '../../agent/protocol.ts';
 import { agentProperties } from '../../tasks/deploy/decide/clusterSettings.ts';
 import { publishAgent, publishSettings, startBootstrap, stopOperations } from '../customResources/deployment.ts';
@@ -8,10 +9,12 @@ import { capacityOf, createMembers } from '../members/members.ts';
 import { createBootstrapAlarms, createGroupAlarm, createOperationAlarms, notifyTopic } from '../monitoring/alarms.ts';
 import { createClusterAlarms } from '../monitoring/clusterAlarms.ts';
 import { createDashboard } from '../monitoring/dashboard.ts';
+import { createEvents } from '../monitoring/events.ts';
 import { createMetricsLog } from '../monitoring/metrics.ts';
 import { bucketName } from '../names.ts';
 import { createHostedZone, publishHostedZone, recordStatements, removeRecordsOnDeletion } from '../network/dns.ts';
-import { acceptNetworkFindings, createNetwork, type Network } from '../network/network.ts';
+import { createLoadBalancer, type LoadBalancer } from '../network/loadBalancer.ts';
+import { acceptNetworkFindings, createNetwork, type GivenNetwork, type Network } from '../network/network.ts';
 import { publishVpc } from '../network/peering.ts';
 import { createAuthorityKeys } from '../operations/authorityKeys.ts';
 import { createCertificateAuthority } from '../operations/certificates.ts';
@@ -23,10 +26,19 @@ import { createOutputs, outputFirstBootstrap } from './clusterOutputs.ts';
 import { RegionStack, type RegionStackProps } from './regionStack.ts';
 import { createBucket, createRecordTable } from './storage.ts';
 
+export interface ClusterStackProps extends RegionStackProps {
+  readonly given?: GivenNetwork;
+  /** Whether constructs of the app read the metrics. */
+  readonly hasMetricsClients: boolean;
+}
+
 export class ClusterStack extends RegionStack {
   readonly network: Network;
+  readonly loadBalancer: LoadBalancer | undefined;
+  /** Returns the ARN of the function that signs client certificates with this name. */
+  readonly clientAlias: (name: string) => string;
 
-  constructor(scope: Construct, id: string, props: RegionStackProps) {
+  constructor(scope: Construct, id: string, props: ClusterStackProps) {
     const { settings, bundles } = props;
     const { cluster, home } = settings;
     const description = `etcd cluster ${cluster}: ${settings.members} members, etcd ${settings.etcdVersion}`;
@@ -34,11 +46,11 @@ export class ClusterStack extends RegionStack {
     const regions = settings.regions?.map(({ region }) => region) ?? [this.region];
     const regionMembers = settings.regions?.map(({ members }) => members) ?? [home.members];
 
-    const network = createNetwork(this, settings, home, settings.clientSecurityGroups);
+    const network = createNetwork(this, settings, home, props.given);
     this.network = network;
     if (home.vpcId !== undefined) this.preflight.useSubnets(network.subnets);
     const hostedZone = createHostedZone(this, network.vpc, settings);
-    const table = createRecordTable(this, cluster);
+    const table = createRecordTable(this, settings);
     const bucket = createBucket(this, settings);
     const metricsLog = createMetricsLog(this, cluster);
     const { restoreFrom, adopt, legacyNames } = settings;
@@ -70,14 +82,19 @@ export class ClusterStack extends RegionStack {
     for (const statement of recordStatements(records, ['CREATE', 'UPSERT', 'DELETE'])) role.addToPolicy(statement);
     // Instances must not boot before they can read the agent's bundle and have internet access.
     group.node.addDependency(release.resource, removal, metricsLog);
-    const { signer, certifier } = createCertificateAuthority(this, {
+    const loadBalancer = settings.loadBalancer ? createLoadBalancer(this, settings, network, role) : undefined;
+    this.loadBalancer = loadBalancer;
+    const { signer, certifier, clientAlias } = createCertificateAuthority(this, {
       settings,
+      loadBalancerName: loadBalancer?.dnsName,
       create: this.customResources,
       functions: this.functions,
       zoneName: hostedZone.zoneName,
       resources,
       keys,
     });
+    this.clientAlias = clientAlias;
+    const metrics = props.hasMetricsClients || settings.metricsSecurityGroups.length + settings.metricsCidrs.length > 0;
     const published = publishSettings(this.customResources, resources, {
       Cluster: cluster,
       GroupName: group.autoScalingGroupName,
@@ -92,6 +109,8 @@ export class ClusterStack extends RegionStack {
       LogGroupName: metricsLog.logGroupName,
       AgentSha256: release.sha256,
       ...adoptionProperty(settings),
+      Monitoring: JSON.stringify({ metrics, tracing: settings.tracing } satisfies Monitoring),
+      ...(loadBalancer && { LoadBalancerName: loadBalancer.dnsName, TargetGroupArn: loadBalancer.targetGroupArn }),
     });
     // Agents install the release in the settings, and request certificates for their hosted zone.
     published.node.addDependency(release.resource, certifier);
@@ -130,6 +149,7 @@ export class ClusterStack extends RegionStack {
       hasOldNames: legacyNames !== undefined,
       alarms,
     });
+    if (settings.events) createEvents(this, cluster, table, this.functions);
     if (settings.alarmTopicArn !== undefined) notifyTopic(this, settings.alarmTopicArn);
     acceptNetworkFindings(network);
     const created = [...this.node.children];

@@ -9,7 +9,7 @@ import { createArchiveCopy } from './storage.ts';
 
 export class CopyStack extends Stack {
   constructor(scope: Construct, id: string, settings: Settings, props: StackProps) {
-    super(scope, id, { ...props, description: `etcd cluster ${settings.cluster}: copy of the archive` });
+    super(scope, id, { ...props, stackName: id, description: `etcd cluster ${settings.cluster}: copy of the archive` });
     const { bucketName } = createArchiveCopy(this, settings);
     new CfnOutput(this, 'ArchiveCopy', { value: bucketName, description: 'S3 bucket for the setting restoreFrom' });
   }

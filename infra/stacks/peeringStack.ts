@@ -9,7 +9,7 @@ import { startBootstrap } from '../customResources/deployment.ts';
 import { hostedZoneParameter, machineName, namedArn, tasksLogName } from '../names.ts';
 import type { Network } from '../network/network.ts';
 import { connectRegions } from '../network/peering.ts';
-import type { Bundles } from '../operations/bundles.ts';
+import type { Bundles } from '../operations/builtBundles.ts';
 import { resourcesAtHome } from '../operations/grants.ts';
 import type { TwoRegions } from '../settings/regions.ts';
 import type { Settings } from '../settings/settings.ts';
@@ -28,7 +28,7 @@ export class PeeringStack extends Stack {
     const { cluster } = settings;
     const [home, other] = regions;
     const description = `etcd cluster ${cluster}: the connection between ${home.region} and ${other.region}`;
-    super(scope, id, { ...props, description });
+    super(scope, id, { ...props, stackName: id, description });
     const hostedZone = HostedZone.fromHostedZoneAttributes(this, 'HostedZone', {
       hostedZoneId: StringParameter.valueForStringParameter(this, hostedZoneParameter(cluster)),
       zoneName: settings.hostedZone.name,

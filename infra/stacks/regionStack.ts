@@ -3,7 +3,7 @@ import { CfnOutput, Stack, type StackProps } from 'aws-cdk-lib';
 import type { Construct } from 'constructs';
 import { type CustomResources, createCustomResources } from '../customResources/customResources.ts';
 import { createPreflight, type Preflight } from '../customResources/preflight.ts';
-import type { Bundles } from '../operations/bundles.ts';
+import type { Bundles } from '../operations/builtBundles.ts';
 import { createTasksLog, type FunctionDefaults } from '../operations/functions.ts';
 import { type Resources, resourcesAtHome } from '../operations/grants.ts';
 import type { Place } from '../settings/regions.ts';
@@ -24,7 +24,8 @@ export class RegionStack extends Stack {
 
   /** @param place placement in the stack's region */
   constructor(scope: Construct, id: string, place: Place, { settings, bundles, ...props }: RegionStackProps) {
-    super(scope, id, props);
+    // A stage would add its own name, but permissions and commands depend on this one.
+    super(scope, id, { ...props, stackName: id });
     const regions = settings.regions?.map(({ region }) => region) ?? [this.region];
     this.atHome = resourcesAtHome(this, settings.cluster, regions);
     this.functions = { code: bundles.tasks, logGroup: createTasksLog(this, settings.cluster) };

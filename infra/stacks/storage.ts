@@ -1,6 +1,6 @@
 /** The table with the cluster record, and the cluster's bucket. */
 import { Duration, RemovalPolicy, type Stack } from 'aws-cdk-lib';
-import { AttributeType, BillingMode, Table, TableEncryption } from 'aws-cdk-lib/aws-dynamodb';
+import { AttributeType, BillingMode, StreamViewType, Table, TableEncryption } from 'aws-cdk-lib/aws-dynamodb';
 import { AccountPrincipal, PolicyStatement, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import { BlockPublicAccess, Bucket, BucketEncryption, type BucketProps, ObjectOwnership } from 'aws-cdk-lib/aws-s3';
 import { NagSuppressions } from 'cdk-nag';
@@ -14,13 +14,14 @@ import type { Settings } from '../settings/settings.ts';
  * creation of the stack is rolled back, CloudFormation deletes the table. ClusterBootstrap therefore enables deletion
  * protection once the cluster is created.
  */
-export function createRecordTable(scope: Construct, cluster: string): Table {
+export function createRecordTable(scope: Construct, { cluster, events }: Settings): Table {
   return new Table(scope, 'ClusterRecord', {
     tableName: tableName(cluster),
     partitionKey: { name: 'cluster', type: AttributeType.STRING },
     sortKey: { name: 'item', type: AttributeType.STRING },
     billingMode: BillingMode.PAY_PER_REQUEST,
     encryption: TableEncryption.AWS_MANAGED,
+    ...(events && { stream: StreamViewType.NEW_IMAGE }),
     pointInTimeRecoverySpecification: { pointInTimeRecoveryEnabled: true },
     removalPolicy: RemovalPolicy.RETAIN_ON_UPDATE_OR_DELETE,
   });

@@ -30,7 +30,10 @@ export const handler: Handler<'markCreated'> = async ({ execution, membership })
   if (await isDeleted()) await putDeletion({ dormantToken: (await readDormant())?.token ?? 0, returnedAt: at });
   if (marked) {
     const what = `cluster ${membership.clusterId} created with etcd ${membership.etcdVersion}`;
-    await audit({ at, who: execution, what, why: 'ClusterBootstrap', after: membership }, 'created');
+    await audit(
+      { event: 'membership', at, who: execution, what, why: 'ClusterBootstrap', after: membership },
+      'created',
+    );
   }
   return { createdAt };
 };

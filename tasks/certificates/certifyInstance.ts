@@ -51,7 +51,8 @@ async function certify(pems: PublicKeys, callerArn: string): Promise<Certificate
     found === null || group === undefined ? null : await describeGroup(found.region, group),
   );
   if (isRefused(standing)) return standing;
-  const instance = { instanceId, address: standing.address, domain: environment('DOMAIN') };
+  const names = { domain: environment('DOMAIN'), loadBalancer: process.env.LOAD_BALANCER };
+  const instance = { instanceId, address: standing.address, ...names };
   return issue(keys, instance).catch((error: Error) => {
     console.error(error);
     // The agent reports this reason, because the operator may not know that there is a signer.

@@ -14,7 +14,10 @@ export interface ClientCertificateAnswer extends IssuedCertificate {
 }
 
 /** Signs a certificate with any allowed name. IAM controls who may invoke the function. */
-export async function signClient(event: unknown): Promise<ClientCertificateAnswer | Refused> {
+export async function signClient(
+  event: unknown,
+  requester = 'an operator',
+): Promise<ClientCertificateAnswer | Refused> {
   const asked = judgeClient(event);
   if (isRefused(asked)) return asked;
   const { name, days, askedBy } = asked;
@@ -40,7 +43,7 @@ export async function signClient(event: unknown): Promise<ClientCertificateAnswe
       at: new Date(nowMs).toISOString(),
       who: askedBy,
       what,
-      why: 'requested by an operator',
+      why: `requested by ${requester}`,
       after: { name, ...issued },
     },
     `certificates-${made.serial}`,

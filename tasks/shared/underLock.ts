@@ -45,7 +45,7 @@ async function auditTaken(
   after: LockRecord,
 ): Promise<void> {
   const what = `lock taken with token ${after.token}`;
-  await audit({ at, who, what, why, before, after }, `lock-${after.token}`);
+  await audit({ event: 'lock', at, who, what, why, before, after }, `lock-${after.token}`);
 }
 
 /** Releases the lock if this holder has it with this token. Otherwise nothing changes. */
@@ -56,7 +56,15 @@ export const releaseLock: Handler<'releaseLock'> = async ({ execution, token }) 
   if (await replaceLock(before, free)) {
     const at = new Date().toISOString();
     await audit(
-      { at, who: execution, what: `lock with token ${token} released`, why: before.purpose ?? '', before, after: free },
+      {
+        event: 'lock',
+        at,
+        who: execution,
+        what: `lock with token ${token} released`,
+        why: before.purpose ?? '',
+        before,
+        after: free,
+      },
       `unlock-${token}`,
     );
   }

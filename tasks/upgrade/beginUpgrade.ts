@@ -18,6 +18,9 @@ export const handler: Handler<'beginUpgrade'> = async (input) => {
   await writeOwnRecord(record);
   const what = `${request.action === 'upgrade' ? 'upgrade' : `${request.action} of the upgrade`} to ${plan.to} started`;
   const hops = plan.hops.map(({ kind, to }) => `${kind} ${to}`);
-  await audit({ at: now, who: execution, what, why: `upgrade from ${plan.from}`, after: hops }, `upgrade-${token}`);
+  await audit(
+    { event: 'version', at: now, who: execution, what, why: `upgrade from ${plan.from}`, after: hops },
+    `upgrade-${token}`,
+  );
   return { beganAt: record.beganAt };
 };

@@ -15,7 +15,7 @@ export const handler: Handler<'finishUpgrade'> = async (input) => {
     await writeOwnRecord({ ...record, endedAt });
     const what = `upgrade to ${record.to} ${abandoned ? 'abandoned' : 'ended'}`;
     await audit(
-      { at: endedAt, who: execution, what, why: `upgrade from ${record.from}`, after: record.done },
+      { event: 'version', at: endedAt, who: execution, what, why: `upgrade from ${record.from}`, after: record.done },
       `upgraded-${token}`,
     );
   }

@@ -15,6 +15,9 @@ export const handler: Handler<'recordHop'> = async (input) => {
   const record = withFinishedHop(before, hop, reported, at);
   await writeOwnRecord(record);
   const what = `every member runs etcd ${hop.to}`;
-  await audit({ at, who: execution, what, why: `${hop.kind} from ${hop.from}`, after: reported }, `hop-${hop.to}`);
+  await audit(
+    { event: 'version', at, who: execution, what, why: `${hop.kind} from ${hop.from}`, after: reported },
+    `hop-${hop.to}`,
+  );
   return { done: record.done.length };
 };

@@ -63,6 +63,8 @@ export interface TestClusterOptions {
   readonly beforeBoot?: (instance: Instance, root: string) => void | Promise<void>;
   /** Changes the synthesized template before the deployment, for values that the settings do not allow. */
   readonly revised?: (template: string) => string;
+  /** Default: that of these sources and options. */
+  readonly assembly?: string;
   /** See LocalAwsOptions. */
   readonly links?: boolean;
   /** Round trip between the two regions in milliseconds. */
@@ -92,8 +94,8 @@ export async function openTestCluster(options: TestClusterOptions): Promise<Test
   try {
     await options.opened?.(localAws);
     if (typeof options.members !== 'number') await setRoundTrip(localAws, options.roundTripMs ?? 0);
-    const { revised } = options;
-    const assembly = revised === undefined ? prepared.assembly : revisedCopy(prepared.assembly, folder, revised);
+    const { revised, assembly: synthesized = prepared.assembly } = options;
+    const assembly = revised === undefined ? synthesized : revisedCopy(synthesized, folder, revised);
     const outputs = await deployCluster(localAws, { ...prepared, assembly });
     const identity = options.tls ? await clientIdentity({ localAws, outputs }) : null;
     presentToEtcd(identity);

@@ -21,7 +21,7 @@ test.each([
   // The newest backup is still one of 3.6.
   await succeeds(testRestore(cluster, {}));
   await succeeds(upgrade(cluster, { to: '3.7.4' }));
-  console.log((await clients.wereServed()).counts);
+  await clients.wereServed();
   expect((await servers.stop()).fewest).toBeGreaterThanOrEqual(size - 1);
   await expectUpgraded(cluster, '3.7.4', size);
 });

@@ -2,7 +2,8 @@
 import { GetItemCommand, PutItemCommand, QueryCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
 import type { ArchiveRecord } from '#etcd/archive.ts';
-import type { AuditRecord, LockRecord, TimingRecord } from '#etcd/record.ts';
+import type { AuditRecord } from '#etcd/audit.ts';
+import type { LockRecord, TimingRecord } from '#etcd/record.ts';
 import type { RotationRecord } from '#etcd/rotationRecord.ts';
 import { eventually, type TestCluster } from './cluster.ts';
 

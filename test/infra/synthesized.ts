@@ -105,3 +105,9 @@ export function allowing(template: Template, action: RegExp): readonly (readonly
       .map((statement) => [id, statement] as const),
   );
 }
+
+/** Types of the resources that no deployment of a later release may replace. */
+export const lastingTypes = [
+  ...['AWS::AutoScaling::AutoScalingGroup', 'AWS::DynamoDB::Table', 'AWS::S3::Bucket', 'AWS::KMS::Key'],
+  ...['AWS::Route53::HostedZone', 'AWS::EC2::VPC', 'AWS::EC2::Subnet', 'AWS::EC2::SecurityGroup'],
+];

@@ -26,7 +26,7 @@ export interface Aws extends Objects {
    * @throws AwsCallError with AWS's error code
    */
   query(
-    service: 'ec2' | 'autoscaling' | 'cloudformation',
+    service: keyof typeof apiVersions,
     region: string,
     action: string,
     input: Readonly<Record<string, string>>,
@@ -53,7 +53,12 @@ export interface Aws extends Objects {
 }
 
 /** `Version` of each Query API. */
-const apiVersions = { ec2: '2016-11-15', autoscaling: '2011-01-01', cloudformation: '2010-05-15' } as const;
+const apiVersions = {
+  ec2: '2016-11-15',
+  autoscaling: '2011-01-01',
+  cloudformation: '2010-05-15',
+  elasticloadbalancing: '2015-12-01',
+} as const;
 /** Version of each JSON service's protocol. */
 const jsonVersions = { dynamodb: '1.0', states: '1.0', logs: '1.1', secretsmanager: '1.1' } as const;
 const callTimeoutMs = 5_000;

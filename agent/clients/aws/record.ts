@@ -4,13 +4,13 @@ import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
 import type { AdoptionRecord } from '#etcd/adoption.ts';
 import type { AgentReleaseRecord } from '#etcd/agentRelease.ts';
 import type { ArchiveRecord } from '#etcd/archive.ts';
+import type { AuditRecord } from '#etcd/audit.ts';
 import type { BackupRecord, RestoreTestRecord } from '#etcd/backups.ts';
 import type { ClusterSettings } from '#etcd/clusterSettings.ts';
 import type { DormantRecord } from '#etcd/dormant.ts';
 import { relievedForMs } from '#etcd/leadership.ts';
 import type { DataRecord, DataReplacement, RecordedData } from '#etcd/memberData.ts';
 import type {
-  AuditRecord,
   BootstrapRecord,
   DutiesRecord,
   LeadershipRecord,

@@ -1,13 +1,13 @@
 /**
- * The clients of a rehearsal. They find the members through the cluster's SRV name. They write through the v2 API until
- * every member reports cluster version 3.4, then through v3. At the end they check that every acknowledged write is
- * still there.
+ * The clients of a rehearsal. They find the members through the cluster's SRV name, or use its load balancer. They
+ * write through the v2 API until every member reports cluster version 3.4, then through v3. At the end they check that
+ * every acknowledged write is still there.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { compareVersions } from '#etcd/versions.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import type { RehearsalCluster } from './cluster.ts';
-import { followDns } from './discovery.ts';
+import { type Followed, followDns } from './discovery.ts';
 import { readFolder } from './kv.ts';
 import { type LoadResult, type LoadState, loadFolder, startLoad } from './load.ts';
 
@@ -44,17 +44,22 @@ export function deletesV2Keys({ from, to }: Pick<ClientsOptions, 'from' | 'to'>)
   return clientVersionAt(from) === lastOfV2 && compareVersions(to, '3.6.0') >= 0;
 }
 
-export async function startClients(cluster: RehearsalCluster, options: ClientsOptions): Promise<Clients> {
+export async function startClients(
+  cluster: Pick<RehearsalCluster, 'localAws' | 'outputs' | 'identity'>,
+  options: ClientsOptions,
+): Promise<Clients> {
   const { localAws, outputs, identity } = cluster;
   const target = {
     addresses: [] as readonly string[],
     version: clientVersionAt(options.from),
     ...(identity !== null && { identity }),
   };
-  const followed = await followDns(localAws.services.dns, outputs.DiscoveryDomain ?? '', (addresses) => {
+  const { LoadBalancerName: name, DiscoveryDomain: domain = '' } = outputs;
+  const onAnswer = (addresses: readonly string[]) => {
     target.addresses = addresses;
     void aim();
-  });
+  };
+  const followed = await (name === undefined ? followDns(localAws.services.dns, domain, onAnswer) : served(name));
   target.addresses = followed.addresses();
   const starting = startLoad({ target, everyMs: options.everyMs });
   const aim = async () => (await starting).aim({ ...target });
@@ -62,6 +67,20 @@ export async function startClients(cluster: RehearsalCluster, options: ClientsOp
   let stopped = false;
   // The keys at the moment when the clients switch to v3, before the upgrade deletes them.
   let ofV2: ReadonlySet<string> | null = null;
+
+  /** Waits until the load balancer has a target for each member. */
+  async function served(dnsName: string): Promise<Followed> {
+    const { elb } = localAws.services;
+    const members = (await localAws.instances()).length;
+    for (
+      const deadline = performance.now() + timeoutMs;
+      elb.groups.all()[0]?.targets.length !== members;
+      await sleep(pollMs)
+    )
+      if (performance.now() > deadline) throw new Error(`not all members are targets of ${dnsName}`);
+    Object.assign(target, { resolvesTo: elb.addressOf(dnsName) });
+    return { addresses: () => [dnsName], stop: () => {} };
+  }
 
   async function switchToV3(): Promise<void> {
     if (target.version === firstOfV3) return;

@@ -36,14 +36,16 @@ const settings = { recordTtlSeconds: 1 };
  * @throws Error if the bootstrap fails
  */
 export async function openCluster(
-  { adopt, from, to, members, tls, keep }: Pick<RehearseOptions, 'adopt' | 'from' | 'to' | 'members' | 'tls' | 'keep'>,
+  { adopt, from, to, members, tls, keep, loadBalancer }: Omit<RehearseOptions, 'everyMs' | 'strategy' | 'report'>,
   print: (line: string) => void,
   opened: (close: () => Promise<void>) => void,
 ): Promise<RehearsalCluster> {
   const cluster = { members, etcd: from, tls, ...(adopt && { legacy: members }) };
   const progress = progressPrinter(process.stderr);
   const prepare = (more = {}) =>
-    prepareCluster(cluster, { ...settings, ...more }, progress.show).finally(() => progress.end());
+    prepareCluster(cluster, { ...settings, ...(loadBalancer && { loadBalancer }), ...more }, progress.show).finally(
+      () => progress.end(),
+    );
   const prepared = adopt ? null : await prepare();
   // Built in advance, so that the upgrade does not wait for a build.
   for (const release of releasesBetween(from, to))

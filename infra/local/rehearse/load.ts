@@ -26,6 +26,8 @@ export interface LoadRecord {
 export interface LoadResult {
   readonly offered: number;
   readonly failed: number;
+  /** Failed writes whose connection was closed while they were in flight. They may have been committed. */
+  readonly cut: number;
   /** Longest time without an acknowledged write in milliseconds, including the time after the last one. */
   readonly longestGapMs: number;
   /** Keys whose write was acknowledged. Each key's value is the key itself. */
@@ -36,6 +38,8 @@ export interface LoadResult {
 /** The members that receive the writes in turn. */
 export interface LoadTarget {
   readonly addresses: readonly string[];
+  /** IPv4 address of the names in `addresses`, which the resolver of this machine does not know. */
+  readonly resolvesTo?: string;
   /** Absent for plain HTTP. */
   readonly identity?: TlsIdentity;
   /** Uses plain HTTP for members that do not support TLS. */

@@ -1,4 +1,5 @@
 /** The thread of a load (load.ts): starts the writes and records their results. */
+import dns, { type LookupOptions } from 'node:dns';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
@@ -20,9 +21,18 @@ const acknowledged: string[] = [];
 const underWay = new Set<Promise<void>>();
 let offered = 0;
 let failed = 0;
+let cut = 0;
 let lastAckMs = 0;
 let longestMs = 0;
 let stoppedAtMs: number | null = null;
+
+const { lookup } = dns;
+const { resolvesTo } = firstTarget;
+// Only this thread has the changed module.
+if (resolvesTo !== undefined)
+  Object.assign(dns, {
+    lookup: (_: string, options: LookupOptions, done: () => void) => lookup(resolvesTo, options, done),
+  });
 
 function aimedAt(next: LoadTarget): LoadTarget {
   // The same object keeps its connections open.
@@ -39,7 +49,10 @@ async function attempt(): Promise<void> {
   const key = `${loadFolder}/${offered++}`;
   const isAcknowledged = await write(address, version, key, key, timeoutMs).then(
     () => true,
-    () => false,
+    (error: Error) => {
+      if (/ECONNRESET|EPIPE|socket hang up/.test(error.message)) cut++;
+      return false;
+    },
   );
   const endedAtMs = now();
   attempts.push({ offeredAtMs, endedAtMs, acknowledged: isAcknowledged });
@@ -73,7 +86,7 @@ async function stop(): Promise<void> {
   const record = { beganAtMs, lastedMs: stoppedAtMs, attempts };
   await Promise.all([offering, ...underWay]);
   clearInterval(stateTimer);
-  send({ result: { offered, failed, longestGapMs: longestMs, acknowledged, record } });
+  send({ result: { offered, failed, cut, longestGapMs: longestMs, acknowledged, record } });
   parentPort?.close();
 }
 

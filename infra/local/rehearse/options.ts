@@ -15,6 +15,8 @@ export interface RehearseOptions {
   readonly strategy: 'inPlace' | 'replace';
   /** Creates the cluster with TLS. */
   readonly tls: boolean;
+  /** The clients use a load balancer instead of DNS discovery. */
+  readonly loadBalancer?: true;
   /** File as typed; null for a new file in .local/rehearsals. */
   readonly report: string | null;
   /** Keeps the data folder. */
@@ -30,12 +32,13 @@ Exit code: 0 if the operation succeeded without losing an acknowledged write, 1 
 
   --adopt                rehearses an adoption, by default of 5 members of etcd 2.3.8. It takes about 5 minutes
   --from X.Y.Z           release of the new cluster, ${minors[0]} to ${minors.at(-1)}
-  --to X.Y.Z             release to upgrade to
+  --to X.Y.Z             release to upgrade or downgrade to
   --members 1|3|5|7      number of members                               (3)
   --every MS             time between two writes, 1 to 1000              (10)
   --strategy inPlace|replace
                          inPlace replaces the binary on each instance, replace the instances     (inPlace)
   --no-tls               uses plain HTTP, to rehearse for a cluster without TLS
+  --load-balancer        the clients use a network load balancer. Each member takes 2 minutes longer, as on AWS
   --report FILE          file for the report                             (a new file in .local/rehearsals)
   --keep                 keeps the cluster; npm start -- --data DIR starts it again
   --help                 prints this text
@@ -56,6 +59,7 @@ export function parseRehearseOptions(args: readonly string[]): RehearseOptions |
     every: { type: 'string' },
     strategy: { type: 'string' },
     'no-tls': { type: 'boolean' },
+    'load-balancer': { type: 'boolean' },
     report: { type: 'string' },
     keep: { type: 'boolean' },
   });
@@ -66,7 +70,7 @@ export function parseRehearseOptions(args: readonly string[]): RehearseOptions |
     keep: values.keep ?? false,
   };
   if (values.adopt) {
-    const other = (['to', 'strategy', 'no-tls'] as const).find((name) => values[name] !== undefined);
+    const other = (['to', 'strategy', 'no-tls', 'load-balancer'] as const).find((name) => values[name] !== undefined);
     if (other !== undefined) throw refusal(`--${other} is only for an upgrade; omit it with --adopt`);
     const old = oldRelease('--from', version('--from', values.from ?? usualOldRelease));
     const members = oneOf('--members', values.members ?? '5', [3, 5]);
@@ -74,7 +78,8 @@ export function parseRehearseOptions(args: readonly string[]): RehearseOptions |
   }
   const from = version('--from', values.from);
   const to = version('--to', values.to);
-  if (compareVersions(from, to) >= 0) throw refusal(`--to is '${to}'; allowed: a later release than --from (${from})`);
+  if (from === to || (compareVersions(from, to) > 0 && compareVersions(to, '3.5.0') < 0))
+    throw refusal(`--to is '${to}'; allowed: a later release than --from (${from}), or an earlier one from 3.5 on`);
   const tls = values['no-tls'] !== true;
   if (tls) refuseWithoutTls('--from', from);
   return {
@@ -83,6 +88,7 @@ export function parseRehearseOptions(args: readonly string[]): RehearseOptions |
     members: oneOf('--members', values.members ?? '3', [1, 3, 5, 7]),
     strategy: oneOf('--strategy', values.strategy ?? 'inPlace', ['inPlace', 'replace']),
     tls,
+    ...(values['load-balancer'] && { loadBalancer: true }),
     ...common,
   };
 }

@@ -21,6 +21,8 @@ export interface Summary {
   readonly tookMs: number;
   /** From the start to the end of the execution. */
   readonly whole: StretchFigures;
+  /** Failed writes that were in flight on a closed connection. */
+  readonly cut: number;
   /** Missing acknowledged writes; null if no member could be read. */
   readonly lost: number | null;
   readonly acknowledged: number;
@@ -62,6 +64,7 @@ export function summaryOf({ options, upgraded }: Rehearsal): Summary {
     ...options,
     tookMs: report.tookMs,
     whole: figuresOf(record, { fromMs: offsetMs, untilMs: offsetMs + report.tookMs }),
+    cut: clients.cut,
     lost,
     acknowledged: clients.acknowledged.length,
     hops,

@@ -3,11 +3,14 @@ import { durationText, table } from '../../cli/operator/text.ts';
 import type { Summary } from './summary.ts';
 
 export function summaryText(summary: Summary): string {
-  const { hops, whole, lost, acknowledged } = summary;
+  const { hops, whole, cut, lost, acknowledged } = summary;
   const ms = (value: number) => `${Math.round(value)} ms`;
   return [
     headlineOf(summary),
     `${whole.failed} of ${whole.offered} writes failed, longest gap ${ms(whole.longestGapMs)}, ${lost ?? 'an unknown number'} of ${acknowledged} acknowledged writes lost`,
+    ...(cut === 0
+      ? []
+      : [`${cut} of the failed writes were in flight on a terminated connection, and may have been committed`]),
     ...table([
       ['Hop', 'failed', 'longest gap', 'time'],
       ...hops.map(({ hop, failed, longestGapMs, fromMs, untilMs }) => [

@@ -20,6 +20,8 @@ export interface CertifiedInstance {
   readonly address: string;
   /** `CLUSTER.ZONE`, without the final dot. */
   readonly domain: string;
+  /** DNS name of the load balancer, if the cluster has one. */
+  readonly loadBalancer?: string | undefined;
 }
 
 const dayMs = 86_400_000;
@@ -38,13 +40,16 @@ const authorityYears = 10;
  */
 export function contentsFor(
   use: CertificateUse,
-  { instanceId, address, domain }: CertifiedInstance,
+  { instanceId, address, domain, loadBalancer }: CertifiedInstance,
   nowMs: number,
   days: number,
 ): CertificateContents {
   const ownName = `${instanceId}.${domain}`;
   const named = {
-    server: { dnsNames: [ownName, domain], addresses: [address] },
+    server: {
+      dnsNames: [ownName, domain, ...(loadBalancer ? [loadBalancer.toLowerCase()] : [])],
+      addresses: [address],
+    },
     peer: { dnsNames: [ownName], addresses: [address, ...loopbackSource(address)] },
     client: { dnsNames: [], addresses: [] },
   } as const;

@@ -29,6 +29,11 @@ export interface SettingsProperties extends AgentProperties {
   readonly AgentSha256: string;
   /** JSON with the settings `adopt` and `legacyNames`. Absent: neither. */
   readonly Adoption?: string;
+  /** JSON of `Monitoring`. */
+  readonly Monitoring?: string;
+  /** Absent without a load balancer. */
+  readonly LoadBalancerName?: string;
+  readonly TargetGroupArn?: string;
 }
 
 /** Keeps the value that the cluster has, so that a new default does not change it. */
@@ -91,6 +96,10 @@ export function settingsFrom(
     stackId: text('StackId'),
     agentSha256: text('AgentSha256'),
     ...adoption,
+    ...(properties.Monitoring !== undefined && { monitoring: JSON.parse(properties.Monitoring) }),
+    ...(properties.TargetGroupArn !== undefined && {
+      loadBalancer: { dnsName: text('LoadBalancerName'), targetGroupArn: text('TargetGroupArn') },
+    }),
     writtenAt,
   };
 }

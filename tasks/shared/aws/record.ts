@@ -10,12 +10,12 @@ import {
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
 import type { AdoptionRecord } from '#etcd/adoption.ts';
 import type { ArchiveRecord } from '#etcd/archive.ts';
+import type { AuditRecord } from '#etcd/audit.ts';
 import type { BackupRecord, RestoreTestRecord } from '#etcd/backups.ts';
 import type { ClusterSettings } from '#etcd/clusterSettings.ts';
 import type { DormantRecord } from '#etcd/dormant.ts';
 import type { DataRecord } from '#etcd/memberData.ts';
 import type {
-  AuditRecord,
   BootstrapRecord,
   DeletionRecord,
   LockRecord,

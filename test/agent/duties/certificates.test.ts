@@ -75,15 +75,15 @@ async function answerTo({ keys }: CertificateRequest): Promise<object> {
 
 test('certificates are renewed when the hosted zone changes, and only once', async () => {
   const own = certificates();
-  await own.ensure('etcd.etcd.internal');
-  expect(await own.ensure('etcd.etcd.internal')).toBe(false);
+  await own.ensure(['etcd.etcd.internal']);
+  expect(await own.ensure(['etcd.etcd.internal'])).toBe(false);
   domain = 'etcd.other.internal';
-  expect(await own.ensure(domain)).toBe(true);
-  expect(await own.ensure(domain)).toBe(false);
+  expect(await own.ensure([domain])).toBe(true);
+  expect(await own.ensure([domain])).toBe(false);
   expect(requests).toHaveLength(2);
   refuses = { refused: 'failed', why: 'the key is disabled' };
   // The old names are better than none.
-  expect(await own.ensure('etcd.third.internal')).toBe(false);
+  expect(await own.ensure(['etcd.third.internal'])).toBe(false);
 });
 
 test('certificates are requested once, with keys that no other user can read', async () => {

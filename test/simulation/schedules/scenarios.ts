@@ -9,7 +9,8 @@ import * as old from './oldCluster.ts';
 import type { Detour, Scenario } from './scenario.ts';
 import * as stories from './stories.ts';
 
-const settings = { memberHealthyTimeoutSeconds: 90 };
+// No operation depends on events, and their function would run for each entry of the audit trail.
+const settings = { memberHealthyTimeoutSeconds: 90, events: false };
 const cluster = { members: 3, etcd: '3.5.36', links: true, settings };
 const actions = ['resume', 'rollBack', 'abandon'];
 

@@ -3,7 +3,7 @@
  * and deletes removed ones, unless they are retained. Rolls back a failed creation.
  *
  * Not supported: rolling back an update (it stops, and the next deployment continues), replacements, conditions,
- * mappings, stack policies, exports, drift detection.
+ * mappings, stack policies, the protection of used exports, drift detection.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { LocalContext } from '../wire/service.ts';
@@ -13,7 +13,7 @@ import { creationOrder, dependencies } from './order.ts';
 import { PartiallyCreated, type Provider, type Providers } from './provider.ts';
 import { removeResource, removeStack, rollBack } from './removal.ts';
 import { releaseRetained, resourceTable, type StoredResource } from './resources.ts';
-import { refuseUpdate, saveStack, stackId, stackOf } from './stacks.ts';
+import { allStacks, refuseUpdate, saveStack, stackId, stackOf } from './stacks.ts';
 
 export interface EngineOptions {
   readonly providers: Providers;
@@ -45,7 +45,9 @@ export async function deployStack(
   saveStack(context, name, { status: isNew ? 'CREATE_IN_PROGRESS' : 'UPDATE_IN_PROGRESS', terminationProtection });
   try {
     const outputs = await deployResources(context, stack, options);
-    saveStack(context, name, { status: isNew ? 'CREATE_COMPLETE' : 'UPDATE_COMPLETE', outputs });
+    const exported = Object.entries(stack.template.Outputs ?? {}).filter(([, { Export }]) => Export !== undefined);
+    const exports = Object.fromEntries(exported.map(([key, { Export }]) => [Export?.Name, outputs[key]]));
+    saveStack(context, name, { status: isNew ? 'CREATE_COMPLETE' : 'UPDATE_COMPLETE', outputs, exports });
     return outputs;
   } catch (error) {
     if (isNew) await rollBack(context, name, options.providers);
@@ -158,6 +160,11 @@ function scopeOf(
     },
     parameters: parametersOf(template, options.parameterValue),
     reference: (logicalId) => onCreated(logicalId).physicalId,
+    imported(exported) {
+      const [value] = allStacks(context).flatMap(({ exports }) => exports?.[exported] ?? []);
+      if (value === undefined) throw new Error(`No export named ${exported} found`);
+      return value;
+    },
     attribute(logicalId, attribute) {
       const { attributes, type } = onCreated(logicalId);
       if (Object.hasOwn(attributes, attribute)) return attributes[attribute];

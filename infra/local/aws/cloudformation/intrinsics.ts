@@ -7,6 +7,8 @@ export interface Scope {
   readonly zones: readonly string[];
   /** Returns the value of `Ref` for a resource. */
   reference(logicalId: string): string;
+  /** Returns the value of an export. @throws Error if no stack has it */
+  imported(name: string): string;
   /** Returns the value of `Fn::GetAtt`. @throws Error if the resource has no such attribute */
   attribute(logicalId: string, name: string): unknown;
 }
@@ -53,6 +55,7 @@ const functions: Readonly<Record<string, Evaluator>> = {
     return list[Number(index)];
   },
   'Fn::Sub': (argument, scope) => substitute(argument, scope),
+  'Fn::ImportValue': (argument, scope) => scope.imported(String(evaluate(argument, scope))),
   'Fn::GetAZs': (_argument, scope) => scope.zones,
   'Fn::Base64': (argument, scope) => Buffer.from(String(evaluate(argument, scope)), 'utf8').toString('base64'),
 };

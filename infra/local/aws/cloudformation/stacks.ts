@@ -22,6 +22,8 @@ export interface StackState {
   readonly terminationProtection: boolean;
   /** Those of the last successful deployment. */
   readonly outputs?: Readonly<Record<string, string>>;
+  /** By the name of the export. */
+  readonly exports?: Readonly<Record<string, string>>;
 }
 
 function stateTable({ database }: Pick<LocalContext, 'database'>): Documents<StackState> {

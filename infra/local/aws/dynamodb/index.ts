@@ -2,7 +2,7 @@
  * DynamoDB: dynalite (LevelDB in DIR/dynamodb) behind the endpoint of the local AWS, with deletion protection for
  * tables.
  *
- * Not supported: point-in-time recovery and encryption settings (accepted without effect), transactions, streams.
+ * Not supported: point-in-time recovery and encryption settings (accepted without effect), transactions.
  *
  * dynalite accepts every key and answers web pages of any origin. It therefore listens on a socket in a folder of this
  * user, not on a port.
@@ -16,6 +16,7 @@ import { dirname, join } from 'node:path';
 import dynalite from 'dynalite';
 import { readBody } from '../wire/request.ts';
 import type { Authorize, LocalContext, RawService } from '../wire/service.ts';
+import type { Streams } from './streams.ts';
 import { createTables } from './tables.ts';
 
 export interface DynamoDb extends RawService {
@@ -23,7 +24,11 @@ export interface DynamoDb extends RawService {
 }
 
 /** Opens the tables of the data folder. */
-export async function createDynamoDb(context: LocalContext, authorize: Authorize): Promise<DynamoDb> {
+export async function createDynamoDb(
+  context: LocalContext,
+  authorize: Authorize,
+  streams?: Streams,
+): Promise<DynamoDb> {
   const server: Server = dynalite({
     path: join(context.folder, 'dynamodb'),
     createTableMs: 0,
@@ -58,6 +63,7 @@ export async function createDynamoDb(context: LocalContext, authorize: Authorize
       });
       const [answered] = (await once(forward.end(body), 'response')) as [IncomingMessage];
       const content = await readBody(answered);
+      if (operation === 'PutItem' && answered.statusCode === 200) streams?.put(String(input.TableName), input.Item);
       response.writeHead(answered.statusCode ?? 502, answered.headers).end(content);
     },
     close: () =>

@@ -10,6 +10,7 @@ const anything = (...actions: string[]): Statement => ({ actions, resources: ['*
 const policies: Readonly<Record<string, readonly Statement[]>> = {
   AmazonSSMManagedInstanceCore: [anything('ssm:GetDocument', 'ssm:GetParameter', 'ssm:GetParameters')],
   AWSLambdaBasicExecutionRole: [anything('logs:CreateLogGroup', 'logs:CreateLogStream', 'logs:PutLogEvents')],
+  AWSLambdaVPCAccessExecutionRole: [anything('logs:CreateLogGroup', 'logs:CreateLogStream', 'logs:PutLogEvents')],
 };
 
 /** @param arn `arn:aws:iam::aws:policy/NAME` @throws TypeError if the policy is not in this file */

@@ -35,14 +35,29 @@ const actions: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   ),
   dynamodb: dynamodbActions,
   ec2: ec2Actions,
-  // Only the calls of Step Functions.
-  events: onResource(
-    'events',
-    ({ Name = '' }: { Name?: string }, facts) => arnIn(facts, 'events', `rule/${Name}`),
-    'DescribeRule',
-    'PutRule',
-    'PutTargets',
-  ),
+  elasticloadbalancing: {
+    ...onAnything('elasticloadbalancing', 'DescribeTargetHealth'),
+    ...onResource(
+      'elasticloadbalancing',
+      ({ TargetGroupArn = '' }: { TargetGroupArn?: string }) => TargetGroupArn,
+      'DeregisterTargets',
+      'RegisterTargets',
+    ),
+  },
+  events: {
+    // The calls of Step Functions.
+    ...onResource(
+      'events',
+      ({ Name = '' }: { Name?: string }, facts) => arnIn(facts, 'events', `rule/${Name}`),
+      'DescribeRule',
+      'PutRule',
+      'PutTargets',
+    ),
+    PutEvents: ({ Entries }: { Entries: readonly { Source?: string }[] }, facts) =>
+      Entries.map(({ Source = '' }) =>
+        on('events:PutEvents', arnIn(facts, 'events', 'event-bus/default'), { 'events:source': [Source] }),
+      ),
+  },
   freetier: onAnything('freetier', 'GetAccountPlanState'),
   iam: onResource(
     'iam',

@@ -30,8 +30,8 @@ export interface Environment {
   readonly idleSinceMs: number;
   readonly alive: boolean;
   readonly pid: number | undefined;
-  /** @param held delays the event until it resolves */
-  invoke(event: unknown, traceId: string, held: Promise<void>): Promise<Invocation>;
+  /** @param arn as invoked, with its alias @param held delays the event until it resolves */
+  invoke(event: unknown, arn: string, traceId: string, held: Promise<void>): Promise<Invocation>;
   close(): void;
 }
 
@@ -98,7 +98,7 @@ export function startEnvironment(
     },
     pid: child.pid,
     close: () => void child.kill('SIGKILL'),
-    async invoke(event, traceId, held) {
+    async invoke(event, arn, traceId, held) {
       busy = true;
       await Promise.all([ready, held]);
       const requestId = randomUUID();
@@ -123,7 +123,7 @@ export function startEnvironment(
       if (!alive) exited();
       else
         child.send(
-          { id: requestId, event, deadlineMs, traceId, context: contextOf(configuration, requestId) },
+          { id: requestId, event, deadlineMs, traceId, context: contextOf({ ...configuration, arn }, requestId) },
           () => undefined,
         );
       return outcome.finally(() => {

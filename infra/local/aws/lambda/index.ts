@@ -2,12 +2,13 @@
  * Lambda: runs the bundles of the assembly in Node processes, with Lambda's environment variables, timeouts and error
  * format.
  *
- * Not supported: asynchronous invocations, versions and aliases, layers, concurrency limits, event sources, memory
+ * Not supported: asynchronous invocations, versions, layers, concurrency limits, memory
  * limits except for the heap, runtimes other than Node.
  */
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
+import { createdResources } from '../cloudformation/resources.ts';
 import { roleNameOf, sessionArn } from '../iam/access.ts';
 import type { Callers } from '../wire/callers.ts';
 import { documents } from '../wire/documents.ts';
@@ -54,6 +55,8 @@ export interface LogCall {
   readonly stream: string;
 }
 
+export const aliasType = 'AWS::Lambda::Alias';
+
 /** Idle environments are stopped after this time. */
 const idleMs = 60_000;
 
@@ -68,18 +71,23 @@ export function createLambda(context: LocalContext, { callers, writeLog, mayLog 
   const sweep = setInterval(() => sweepIdle(pools), 5_000).unref();
 
   function find(nameOrArn: string): FunctionConfiguration {
-    const [, region = context.region, named] = /^arn:aws:lambda:([\w-]+):\d+:function:([\w-]+)/.exec(nameOrArn) ?? [];
+    const [, region = context.region, named, alias] =
+      /^arn:aws:lambda:([\w-]+):\d+:function:([\w-]+)(?::([\w-]+))?/.exec(nameOrArn) ?? [];
     if (region !== context.region) {
       const message = `Functions from '${region}' are not reachable in this region ('${context.region}')`;
       throw new AwsError('ResourceNotFoundException', message, 404);
     }
     const name = named ?? nameOrArn;
     const found = functions.get(name);
-    if (found === null) {
-      const arn = `arn:aws:lambda:${context.region}:${context.account}:function:${name}`;
+    const arn = `arn:aws:lambda:${context.region}:${context.account}:function:${name}${alias ? `:${alias}` : ''}`;
+    if (found === null || (alias !== undefined && !hasAlias(name, alias)))
       throw new AwsError('ResourceNotFoundException', `Function not found: ${arn}`, 404);
-    }
-    return found;
+    return { ...found, arn };
+  }
+
+  function hasAlias(name: string, alias: string): boolean {
+    const aliases = createdResources(context).filter(({ type }) => type === aliasType);
+    return aliases.some(({ properties }) => properties.FunctionName === name && properties.Name === alias);
   }
 
   function environmentFor(configuration: FunctionConfiguration): Environment {
@@ -110,7 +118,7 @@ export function createLambda(context: LocalContext, { callers, writeLog, mayLog 
     const environment = environmentFor(configuration);
     running.set(traceId, { event: json, environment });
     const { payload, functionError } = await environment
-      .invoke(event, traceId, released)
+      .invoke(event, configuration.arn, traceId, released)
       .finally(() => running.delete(traceId));
     return { payload: JSON.parse(payload), ...(functionError !== undefined && { functionError }) };
   }

@@ -1,9 +1,18 @@
 // Runs inside a Lambda execution environment: loads the bundle's handler and runs one invocation at a time, over IPC.
 // Plain JavaScript, because Node runs it next to bundles and without other modules, like Lambda's runtime.
-import { enableCompileCache, flushCompileCache } from 'node:module';
+import { setServers } from 'node:dns';
+import { enableCompileCache, flushCompileCache, registerHooks } from 'node:module';
 
 // The cache saves a third of the CPU time of a cold start.
 enableCompileCache();
+if (process.env.LOCAL_DNS_SERVER) {
+  setServers([process.env.LOCAL_DNS_SERVER]);
+  // Lambda's runtime contains the AWS SDK. Only the examples, which run in a VPC, do not bundle it.
+  registerHooks({
+    resolve: (name, context, next) =>
+      next(name, name.startsWith('@aws-sdk/') ? { ...context, parentURL: import.meta.url } : context),
+  });
+}
 const [file, exported] = splitHandler(process.env._HANDLER ?? 'index.handler');
 
 let handler;

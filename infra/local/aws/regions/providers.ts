@@ -8,6 +8,7 @@ import { identity } from '../cloudformation/providers/identity.ts';
 import { keyProviders } from '../cloudformation/providers/keys.ts';
 import { names } from '../cloudformation/providers/names.ts';
 import { networkProviders } from '../cloudformation/providers/network.ts';
+import { loadBalancers } from '../elb/providers.ts';
 import { rules } from '../events/index.ts';
 import type { LocalRegion } from './regions.ts';
 
@@ -23,13 +24,16 @@ export function providersOf(
   const { network, vpcs, autoscaling, lambda, dynamodbClient, s3, ssm, logs, states } = services;
   const { account } = context;
   const caller = services.callers.callerOf(services.operator.accessKeyId);
+  const dnsServer = `${services.dns.address}:${services.dns.port}`;
   const custom = services.customResources.provider;
   return {
     ...names,
     ...networkProviders(vpcs, services.peerings),
-    ...compute({ network, subnets: vpcs.subnets, autoscaling, lambda, account, assets }),
+    ...compute({ network, subnets: vpcs.subnets, autoscaling, lambda, account, assets, dnsServer }),
     ...dns(services.route53.zones),
     ...rules(context),
+    'AWS::Lambda::EventSourceMapping': services.streams.provider,
+    ...loadBalancers(context, services.elb),
     ...keyProviders(services.kms.keys),
     ...identity(services.roles, account),
     ...data({ context, dynamodb: dynamodbClient, objects: s3.store, ssm, logs, states, caller }),

@@ -6,9 +6,12 @@ import { type CustomResources, createCustomResources } from '../cloudformation/c
 import { restoreIdentity } from '../cloudformation/providers/identity.ts';
 import { createdResources } from '../cloudformation/resources.ts';
 import { createDynamoDb, type DynamoDb } from '../dynamodb/index.ts';
+import { createStreams, type Streams } from '../dynamodb/streams.ts';
 import { createEc2, type Ec2, type Ec2Options } from '../ec2/index.ts';
 import { createNetwork, type Network } from '../ec2/launchTemplates.ts';
 import { createVpcs, type Vpcs } from '../ec2/vpc/records.ts';
+import { createLoadBalancing, type LoadBalancing } from '../elb/index.ts';
+import { createEventBus, type EventBus } from '../events/bus.ts';
 import { createEvents, type Events } from '../events/index.ts';
 import { reading } from '../iam/actions/s3.ts';
 import { factsOf } from '../iam/facts.ts';
@@ -42,6 +45,9 @@ export interface RegionalServices {
   readonly states: StepFunctions;
   readonly customResources: CustomResources;
   readonly events: Events;
+  readonly eventBus: EventBus;
+  readonly streams: Streams;
+  readonly elb: LoadBalancing;
 }
 
 export interface Regional {
@@ -100,7 +106,10 @@ export async function openRegional(
     },
   });
   const customResources = createCustomResources(context, lambda);
-  const dynamodb = await createDynamoDb(context, authorize);
+  const streams = createStreams(context, lambda);
+  const eventBus = createEventBus(context);
+  const elb = createLoadBalancing(context);
+  const dynamodb = await createDynamoDb(context, authorize, streams);
   const dynamodbClient = new DynamoDBClient({ endpoint: context.endpoint, region, credentials: operator });
   for (const { type, physicalId } of createdResources(context))
     if (type === 'AWS::S3::Bucket') offerReleases(context, s3.store, physicalId);
@@ -118,6 +127,9 @@ export async function openRegional(
       logs,
       states,
       customResources,
+      eventBus,
+      streams,
+      elb,
       events: createEvents(context, states, authorize),
     },
     onWire: {
@@ -132,6 +144,8 @@ export async function openRegional(
         shared.account.quotas,
         logs,
         createSecrets(context),
+        eventBus,
+        elb,
       ],
       rawServices: [inItsRegion(guardedS3(s3, access, s3.store, context), s3.store), dynamodb],
       authorize,
@@ -140,7 +154,8 @@ export async function openRegional(
 }
 
 /** Starts the processes and executions that were running when the local AWS was closed. */
-export async function startRegional({ states, ec2, autoscaling, events }: RegionalServices): Promise<void> {
+export async function startRegional({ states, ec2, autoscaling, events, elb }: RegionalServices): Promise<void> {
+  await elb.start();
   states.start();
   await ec2.start();
   autoscaling.start();
@@ -148,8 +163,16 @@ export async function startRegional({ states, ec2, autoscaling, events }: Region
 }
 
 /** Stops all processes of the region. Running executions keep their state. */
-export async function stopRegional({ autoscaling, states, lambda, ec2, events }: RegionalServices): Promise<void> {
-  events.stop();
+export async function stopRegional({
+  autoscaling,
+  states,
+  lambda,
+  ec2,
+  events,
+  streams,
+  elb,
+}: RegionalServices): Promise<void> {
+  for (const service of [events, streams, elb]) service.stop();
   await autoscaling.stop();
   await states.stop();
   lambda.stop();

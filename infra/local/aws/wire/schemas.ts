@@ -3,6 +3,8 @@ import * as autoscaling from '@aws-sdk/client-auto-scaling';
 import * as cloudformation from '@aws-sdk/client-cloudformation';
 import * as logs from '@aws-sdk/client-cloudwatch-logs';
 import * as ec2 from '@aws-sdk/client-ec2';
+import * as elb from '@aws-sdk/client-elastic-load-balancing-v2';
+import * as events from '@aws-sdk/client-eventbridge';
 import * as iam from '@aws-sdk/client-iam';
 import * as kms from '@aws-sdk/client-kms';
 import * as lambda from '@aws-sdk/client-lambda';
@@ -40,6 +42,8 @@ export const serviceShapes: Readonly<Record<string, ServiceShape>> = Object.from
     shapeOf('autoscaling', autoscaling, 'http://autoscaling.amazonaws.com/doc/2011-01-01/'),
     shapeOf('cloudformation', cloudformation, 'http://cloudformation.amazonaws.com/doc/2010-05-15/'),
     shapeOf('ec2', ec2, 'http://ec2.amazonaws.com/doc/2016-11-15/'),
+    shapeOf('elasticloadbalancing', elb, 'http://elasticloadbalancing.amazonaws.com/doc/2015-12-01/'),
+    shapeOf('events', events),
     shapeOf('iam', iam, 'https://iam.amazonaws.com/doc/2010-05-08/'),
     shapeOf('kms', kms),
     shapeOf('lambda', lambda),

@@ -57,13 +57,19 @@ const strategies = { inPlace: 'in place', replace: 'with every instance replaced
 
 /** @param took the text below the duration */
 export function tiles(
-  { whole, lost, acknowledged, tookMs }: Pick<Summary, 'whole' | 'lost' | 'acknowledged' | 'tookMs'>,
+  {
+    whole,
+    lost,
+    acknowledged,
+    tookMs,
+    cut,
+  }: Pick<Summary, 'whole' | 'lost' | 'acknowledged' | 'tookMs'> & { readonly cut?: number },
   took: string,
 ): Markup {
   const tile = (value: string, what: string) => html`<div class="tile"><b>${value}</b><span>${what}</span></div>`;
   return html`<div class="tiles">
 ${tile(lost === null ? 'unknown' : String(lost), `of ${acknowledged} acknowledged writes lost`)}
-${tile(String(whole.failed), `of ${whole.offered} writes failed, none tried again`)}
+${tile(String(whole.failed), `of ${whole.offered} writes failed, none tried again${cut ? `; ${cut} were in flight on a terminated connection` : ''}`)}
 ${tile(ms(whole.longestGapMs), 'longest time without an acknowledged write')}
 ${tile(durationText(tookMs), took)}
 </div>`;

@@ -36,6 +36,7 @@ const clients: Upgraded['clients'] = {
   longestGapMs: 410,
   acknowledged: ['load/1', 'load/2'],
   lost: [],
+  cut: 0,
   record: { beganAtMs, lastedMs: 10_000, attempts },
 };
 const report: Upgraded['report'] = {

@@ -14,9 +14,12 @@ export interface ComputeParts {
   readonly lambda: Lambda;
   readonly account: string;
   readonly assets: readonly FileAsset[];
+  /** `ADDRESS:PORT` of the region's DNS server, for functions in a VPC. */
+  readonly dnsServer: string;
 }
 
-export function compute({ network, subnets, autoscaling, lambda, account, assets }: ComputeParts): Providers {
+export function compute(parts: ComputeParts): Providers {
+  const { network, subnets, autoscaling, lambda, account } = parts;
   return {
     'AWS::IAM::InstanceProfile': written(
       (request) => nameOf(request, 'InstanceProfileName'),
@@ -50,7 +53,7 @@ export function compute({ network, subnets, autoscaling, lambda, account, assets
     ...groups({ network, subnets, autoscaling }),
     'AWS::Lambda::Function': written(
       (request) => nameOf(request, 'FunctionName'),
-      (name, properties) => makeFunction(properties, name, lambda, assets),
+      (name, properties) => makeFunction(properties, name, parts),
       lambda.deleteFunction,
     ),
   };
@@ -63,8 +66,7 @@ function templateData({ properties }: ResourceRequest): LaunchTemplateData {
 function makeFunction(
   properties: ResourceRequest['properties'],
   name: string,
-  lambda: Lambda,
-  assets: readonly FileAsset[],
+  { lambda, assets, dnsServer }: ComputeParts,
 ) {
   const { S3Key } = (properties.Code ?? {}) as { S3Key?: string };
   const asset = assets.find(({ key }) => key === S3Key);
@@ -79,7 +81,7 @@ function makeFunction(
     handler: text(properties, 'Handler') ?? 'index.handler',
     timeoutSeconds: Number(properties.Timeout ?? 3),
     memoryMiB: Number(properties.MemorySize ?? 128),
-    variables: Variables,
+    variables: { ...Variables, ...(properties.VpcConfig !== undefined && { LOCAL_DNS_SERVER: dnsServer }) },
     roleArn: text(properties, 'Role') ?? '',
     runtime,
     logGroup: LogGroup,

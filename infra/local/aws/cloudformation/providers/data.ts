@@ -42,7 +42,8 @@ export function data(parts: DataParts): Providers {
         refuseRetained(context, request.type, name, isThere);
         // The table exists if an earlier deployment was interrupted after its creation.
         if (!isThere) await createTable(dynamodb, name, request);
-        return { physicalId: name, attributes: { Arn: arn('dynamodb', `table/${name}`) } };
+        const Arn = arn('dynamodb', `table/${name}`);
+        return { physicalId: name, attributes: { Arn, StreamArn: `${Arn}/stream/local` } };
       },
       // Only settings that dynalite does not support can change without a replacement.
       update: (_request, existing) => existing,

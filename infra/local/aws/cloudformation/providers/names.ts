@@ -1,4 +1,5 @@
 /** Resource types without a function in the local AWS: they only get an id and the attributes that templates read. */
+import { aliasType } from '../../lambda/index.ts';
 import { generatedName, type Provider, type Providers, resourceId } from '../provider.ts';
 
 /** Types with an id in EC2's format. `attributes` contain the same id. */
@@ -37,5 +38,9 @@ export const names: Providers = {
   'AWS::EC2::InternetGateway': identified('igw', 'InternetGatewayId'),
   'AWS::EC2::NatGateway': identified('nat', 'NatGatewayId'),
   'AWS::EC2::VPCEndpoint': identified('vpce', 'Id'),
+  'AWS::EC2::VPCEndpointService': identified('vpce-svc'),
+  'AWS::EC2::VPCEndpointServicePermissions': attached(),
   'AWS::EC2::VPCGatewayAttachment': attached(),
+  // Lambda reads its properties from the stack.
+  [aliasType]: attached(),
 };

@@ -14,6 +14,7 @@ const scope: Scope = {
   pseudo: { 'AWS::Region': 'eu-west-1' },
   parameters: { Size: 'small' },
   zones: ['a', 'b', 'c'],
+  imported: (name) => `export ${name}`,
   reference: (logicalId) => `id-of-${logicalId}`,
   attribute: (logicalId, name) => `${name}-of-${logicalId}`,
 };

@@ -1,0 +1,44 @@
+/** Keeps the targets of the load balancer up to date, together with the DNS records. */
+import { drainStep, targetChanges } from '#etcd/targets.ts';
+import { createTargetGroup } from '../clients/aws/targetGroup.ts';
+import { type Dns, type DnsOptions, lookAgainMs, type ReconcileFacts } from './dns.ts';
+import type { Reports } from './reports.ts';
+
+/** @param address of this instance */
+export function withTargets(dns: Dns, address: string, options: DnsOptions & { readonly reports: Reports }): Dns {
+  const { aws, log, reports, nowMs = () => performance.now() } = options;
+  let checked = { members: '', atMs: 0 };
+  let expiry: NodeJS.Timeout | undefined;
+
+  async function reconcileTargets({ targetGroupArn, members }: ReconcileFacts): Promise<void> {
+    const text = JSON.stringify(members);
+    if (targetGroupArn === undefined || (text === checked.members && nowMs() - checked.atMs < lookAgainMs)) return;
+    const group = createTargetGroup(aws, targetGroupArn);
+    const changes = targetChanges(members, await group.targets());
+    await group.register(changes.register);
+    await group.deregister(changes.deregister);
+    checked = { members: text, atMs: nowMs() };
+    if (changes.register.length + changes.deregister.length > 0) log('targets changed', { ...changes });
+  }
+
+  /** The report expires, because another agent continues after a change of the leader. */
+  function report({ message }: Error): void {
+    const text = `the targets of the load balancer are not up to date: ${message}`;
+    reports.set('targets', [{ text, heading: 'load-balancer' }]);
+    clearTimeout(expiry);
+    expiry = setTimeout(() => reports.set('targets', []), 2 * lookAgainMs).unref();
+  }
+
+  return {
+    async reconcile(facts) {
+      const [state] = await Promise.all([dns.reconcile(facts), reconcileTargets(facts).catch(report)]);
+      return state;
+    },
+    async drainTarget(targetGroupArn) {
+      const group = createTargetGroup(aws, targetGroupArn);
+      const step = drainStep(address, await group.targets());
+      if (step === 'deregister') await group.deregister([address]);
+      return step === 'done';
+    },
+  };
+}

@@ -1,0 +1,96 @@
+# Each alert is named after its heading in docs/runbook.md.
+groups:
+  - name: etcd-appliance
+    rules:
+      - alert: NoLeader
+        expr: |
+          max by (cluster) (etcd_server_has_leader{job="etcd"}) == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "etcd {{ $labels.cluster }}: no member has a leader, so reads and writes fail"
+          runbook: docs/runbook.md#no-leader
+      - alert: QuorumAtRisk
+        expr: |
+          sum by (cluster) (etcd_server_has_leader{job="etcd"}) <= floor(count by (cluster) (up{job="etcd"}) / 2) + 1
+          and count by (cluster) (up{job="etcd"}) > 1
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: "etcd {{ $labels.cluster }}: if another member fails, the quorum is lost"
+          runbook: docs/runbook.md#quorum-at-risk
+      - alert: MemberNotHealthy
+        expr: |
+          up{job="etcd"} == 0 or etcd_server_has_leader{job="etcd"} == 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "etcd {{ $labels.cluster }}: {{ $labels.instance }} does not answer, or has no leader"
+          runbook: docs/runbook.md#member-not-healthy
+      - alert: MemberCrashLooping
+        expr: |
+          changes(process_start_time_seconds{job="etcd"}[10m]) > 5
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "etcd {{ $labels.cluster }}: etcd on {{ $labels.instance }} restarts repeatedly"
+          runbook: docs/runbook.md#member-crash-looping
+      - alert: NoSpace
+        expr: |
+          etcd_mvcc_db_total_size_in_bytes{job="etcd"} / etcd_server_quota_backend_bytes{job="etcd"} >= 0.99
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "etcd {{ $labels.cluster }}: the database of {{ $labels.instance }} has reached its quota, so writes fail"
+          runbook: docs/runbook.md#no-space
+      - alert: DatabaseNearQuota
+        expr: |
+          etcd_mvcc_db_total_size_in_bytes{job="etcd"} / etcd_server_quota_backend_bytes{job="etcd"} > 0.8
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "etcd {{ $labels.cluster }}: the database of {{ $labels.instance }} uses more than 80 % of its quota"
+          runbook: docs/runbook.md#database-near-quota
+      - alert: SlowDisk
+        expr: |
+          histogram_quantile(0.99, sum by (cluster, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job="etcd"}[5m]))) > 0.1
+          or histogram_quantile(0.99, sum by (cluster, instance, le) (rate(etcd_disk_backend_commit_duration_seconds_bucket{job="etcd"}[5m]))) > 0.25
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "etcd {{ $labels.cluster }}: the disk of {{ $labels.instance }} is slow"
+          runbook: docs/runbook.md#slow-disk
+      - alert: SlowNetwork
+        expr: |
+          histogram_quantile(0.99, sum by (cluster, instance, le) (rate(etcd_network_peer_round_trip_time_seconds_bucket{job="etcd"}[5m]))) > 0.4
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "etcd {{ $labels.cluster }}: round trips from {{ $labels.instance }} take more than 400 ms"
+          runbook: docs/runbook.md#slow-network
+      - alert: VersionSkew
+        expr: |
+          count by (cluster) (count by (cluster, server_version) (etcd_server_version{job="etcd"})) > 1
+        for: 2h
+        labels:
+          severity: warning
+        annotations:
+          summary: "etcd {{ $labels.cluster }}: members have run different versions for two hours"
+          runbook: docs/runbook.md#version-skew
+      - alert: MetricsMissing
+        expr: |
+          absent(up{job="etcd"})
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "etcd {{ $labels.cluster }}: Prometheus finds no member"
+          runbook: docs/runbook.md#metrics-missing

@@ -1,0 +1,100 @@
+/** The construct for CDK apps, and the entry point of the npm package. The standalone app uses it too. */
+import { type Environment, Stack, Stage, Tags, Token } from 'aws-cdk-lib';
+import { Connections, type IConnectable, type IVpc, Port, type SubnetSelection } from 'aws-cdk-lib/aws-ec2';
+import { Grant, type IGrantable } from 'aws-cdk-lib/aws-iam';
+import { Construct } from 'constructs';
+import { clientPort } from '#etcd/addresses.ts';
+import { Fault } from '#etcd/faults.ts';
+import { metricsPort } from '#etcd/monitoring.ts';
+import { stackNames } from './names.ts';
+import { bundlesContext, bundlesIn } from './operations/builtBundles.ts';
+import { type GivenSettings, parseSettings, type Settings } from './settings/settings.ts';
+import type { ClusterStack } from './stacks/clusterStack.ts';
+import { createStacks, environmentOf } from './stacks/createStacks.ts';
+
+/** All settings of docs/settings.md, and references to other constructs. */
+export interface EtcdClusterProps extends GivenSettings {
+  /** The VPC of the members. Default: the setting `vpcId`, or a new VPC. */
+  readonly vpc?: IVpc;
+  /** Subnets of `vpc`. They need access to the APIs of AWS. Default: the private subnets. */
+  readonly vpcSubnets?: SubnetSelection;
+  /** Prometheus servers, which can read the metrics of etcd without a certificate. */
+  readonly metricsClients?: readonly IConnectable[];
+}
+
+/**
+ * An etcd cluster. Its resources are in a stack of its own, `etcd-CLUSTER`, so that a rollback of the app's other stacks
+ * never affects it. Deploy with `cdk deploy --all`.
+ */
+export class EtcdCluster extends Construct implements IConnectable {
+  /** Access for clients: `connections.allowDefaultPortFrom(service)`. In two regions, to the home region's members. */
+  readonly connections: Connections;
+  /** The domain with the SRV records of the members, for `--discovery-srv`. It is known at synthesis. */
+  readonly discoveryDomain: string;
+  /** Absent without the setting `loadBalancer`. */
+  readonly loadBalancerDnsName: string | undefined;
+  /** The stack of the home region. */
+  readonly stack: Stack;
+  readonly #home: ClusterStack;
+
+  /** @throws Fault `InvalidInput`, with the field and the allowed values */
+  constructor(scope: Construct, id: string, props: EtcdClusterProps = {}) {
+    super(scope, id);
+    const { vpc, vpcSubnets, metricsClients = [], ...given } = props;
+    const settings = vpc === undefined ? parseSettings(given) : settingsIn(vpc, given);
+    if (vpc === undefined && vpcSubnets !== undefined) throw refusal('vpcSubnets is set, but vpc is missing');
+    const stage = Stage.of(this) as Stage;
+    if (stage.node.tryFindChild(stackNames.home(settings.cluster)) !== undefined)
+      throw refusal(`cluster is ${settings.cluster}, as in another EtcdCluster of this app; allowed: another name`);
+    const stacks = createStacks(stage, {
+      settings,
+      bundles: bundlesIn(this.node.tryGetContext(bundlesContext)),
+      env: this.#environment(settings),
+      ...(vpc && { given: { vpc, subnets: vpc.selectSubnets(vpcSubnets).subnets } }),
+      hasMetricsClients: metricsClients.length > 0,
+    });
+    for (const [key, value] of Object.entries(settings.tags)) for (const one of stacks) Tags.of(one).add(key, value);
+    [this.#home] = stacks;
+    const { network, loadBalancer } = this.#home;
+    const securityGroups = [network.securityGroup, ...(loadBalancer ? [loadBalancer.securityGroup] : [])];
+    for (const client of metricsClients)
+      network.securityGroup.connections.allowFrom(client, Port.tcp(metricsPort), 'metrics');
+    this.connections = new Connections({ securityGroups, defaultPort: Port.tcp(clientPort) });
+    this.discoveryDomain = `${settings.cluster}.${settings.hostedZone.name}`;
+    this.loadBalancerDnsName = loadBalancer?.dnsName;
+    this.stack = this.#home;
+  }
+
+  /**
+   * Allows a role to get client certificates with this name, and with no other (docs/clients.md).
+   * @param name common name of the certificates, and the etcd user if authentication is enabled
+   * @returns ARN of the Lambda function to invoke with `{"key": PEM of a public key on P-256}`
+   * @throws Fault `InvalidInput` if the name is not allowed
+   */
+  grantClientCertificate(grantee: IGrantable, name: string): string {
+    const arn = this.#home.clientAlias(name);
+    Grant.addToPrincipal({ grantee, actions: ['lambda:InvokeFunction'], resourceArns: [arn] });
+    return arn;
+  }
+
+  /** Returns the environment of the enclosing stack, since references between stacks require the same one. */
+  #environment({ regions, home }: Settings): Environment {
+    const outer = this.node.scopes.findLast((one) => Stack.isStack(one));
+    if (outer === undefined) return environmentOf((regions ?? [home]).some(({ vpcId }) => vpcId !== undefined));
+    const { account, region } = outer;
+    return { ...(!Token.isUnresolved(account) && { account }), ...(!Token.isUnresolved(region) && { region }) };
+  }
+}
+
+function settingsIn({ vpcId }: IVpc, given: GivenSettings): Settings {
+  const other = (['vpcId', 'subnetIds', 'cidr', 'natGateways', 'regions'] as const).find((name) => name in given);
+  if (other !== undefined) throw refusal(`${other} is set together with vpc; allowed: one of them`);
+  const settings = parseSettings(given);
+  // A VPC cannot be associated with two hosted zones of the same name.
+  const hostedZone = given.hostedZone ?? { name: `etcd-${settings.cluster}.internal` };
+  return { ...settings, hostedZone, home: { ...settings.home, vpcId } };
+}
+
+function refusal(text: string): Fault {
+  return new Fault('InvalidInput', `etcd-appliance.${text}`);
+}
