@@ -1,7 +1,8 @@
 /** Cancels a downgrade that no operation continues. etcd lets no member join while one is in progress. */
 import { mayBeDowngrading } from '#etcd/hops.ts';
+import type { ClusterRecord } from '../clients/aws/record.ts';
 import { cancelDowngrade } from '../clients/etcd/etcdDowngrade.ts';
-import type { AgentParts } from './agentParts.ts';
+import type { Log } from '../host/log.ts';
 import type { Peer } from './peers.ts';
 
 /**
@@ -11,7 +12,7 @@ import type { Peer } from './peers.ts';
  */
 export async function endDowngrade(
   peers: readonly Peer[],
-  { record, log }: Pick<AgentParts, 'record' | 'log'>,
+  { record, log }: { readonly record: Pick<ClusterRecord, 'audit'>; readonly log: Log },
 ): Promise<void> {
   const newer = peers.find(
     ({ healthy, version, clusterVersion }) => healthy && mayBeDowngrading(version, clusterVersion),

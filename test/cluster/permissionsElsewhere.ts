@@ -10,6 +10,10 @@ export const elsewhere: readonly { readonly of: RegExp; readonly why: string }[]
     why: "Step Functions' log delivery (CDK, developer guide: Logging using CloudWatch Logs): the local AWS delivers no logs.",
   },
   {
+    of: /^SendEventsRole\w* dynamodb:/,
+    why: 'Lambda reads the stream with this role (Lambda guide: DynamoDB execution role). The local AWS delivers it directly.',
+  },
+  {
     of: ofMachine('xray:'),
     why: "Step Functions' traces (CDK, developer guide: X-Ray and Step Functions): the local AWS creates none.",
   },

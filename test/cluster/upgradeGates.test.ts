@@ -31,14 +31,13 @@ test('an upgrade from 3.5.31 to 3.6 first installs the required patch', async ()
   expect(await read(await address(), '3.6.17', 'color')).toBe('green');
 });
 
-test('an upgrade from 3.6.0 to 3.7 first installs the required patch, and a downgrade fails', async () => {
+test('an upgrade from 3.6.0 to 3.7 first installs the required patch, and a single member can go back', async () => {
   cluster = await createdWith('3.6.0', 1);
   const end = await succeeds(upgrade(cluster, { to: '3.7.4' }));
   expect(hopsOf(end.output)).toEqual(['3.6.17', '3.7.4']);
   await expectUpgraded(cluster, '3.7.4', 1);
-  const back = await upgrade(cluster, { to: '3.6.17' });
-  expect(back).toMatchObject({ status: 'FAILED', error: 'UpgradeNotPossible' });
-  expect(back.cause).toContain('etcd does not support a downgrade from 3.7 to 3.6');
+  await succeeds(upgrade(cluster, { to: '3.6.17' }));
+  await expectUpgraded(cluster, '3.6.17', 1);
 });
 
 test('an upgrade to 3.6 fails with v2 keys and names them, unless the input asks to delete them', async () => {

@@ -12,6 +12,7 @@ const options = ['--regions', 'ALL_REGIONS', '--ignore-checks', 'W3005'];
 
 (pythonToolMissing('cfn-lint') ? test.skip : test).each([
   ['one region', {}],
+  ['a load balancer', { loadBalancer: true, endpointServicePrincipals: ['arn:aws:iam::210987654321:root'] }],
   ['two regions', inTwoRegions],
   ['arm64 without TLS', { architecture: 'arm64', tls: false }],
 ])('%s', async (_, settings) => {

@@ -160,9 +160,11 @@ function scopeOf(
     },
     parameters: parametersOf(template, options.parameterValue),
     reference: (logicalId) => onCreated(logicalId).physicalId,
-    imported(exported) {
-      const [value] = allStacks(context).flatMap(({ exports }) => exports?.[exported] ?? []);
-      if (value === undefined) throw new Error(`No export named ${exported} found`);
+    imported(wanted, stack) {
+      const all =
+        stack === undefined ? allStacks(context).map((one) => one.exports) : [stackOf(context, stack)?.outputs];
+      const [value] = all.flatMap((values) => values?.[wanted] ?? []);
+      if (value === undefined) throw new Error(`No export or output named ${wanted} found`);
       return value;
     },
     attribute(logicalId, attribute) {

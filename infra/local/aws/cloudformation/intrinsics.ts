@@ -7,8 +7,8 @@ export interface Scope {
   readonly zones: readonly string[];
   /** Returns the value of `Ref` for a resource. */
   reference(logicalId: string): string;
-  /** Returns the value of an export. @throws Error if no stack has it */
-  imported(name: string): string;
+  /** Returns the value of an export, or of this stack's output, in the same region. @throws Error if it is missing */
+  imported(name: string, stack?: string): string;
   /** Returns the value of `Fn::GetAtt`. @throws Error if the resource has no such attribute */
   attribute(logicalId: string, name: string): unknown;
 }
@@ -56,6 +56,10 @@ const functions: Readonly<Record<string, Evaluator>> = {
   },
   'Fn::Sub': (argument, scope) => substitute(argument, scope),
   'Fn::ImportValue': (argument, scope) => scope.imported(String(evaluate(argument, scope))),
+  'Fn::GetStackOutput': (argument, scope) => {
+    const { StackName, OutputName } = argument as Record<'StackName' | 'OutputName', string>;
+    return scope.imported(OutputName, StackName);
+  },
   'Fn::GetAZs': (_argument, scope) => scope.zones,
   'Fn::Base64': (argument, scope) => Buffer.from(String(evaluate(argument, scope)), 'utf8').toString('base64'),
 };

@@ -78,8 +78,8 @@ describe('the upgrade path', () => {
     expect(refusal(three('3.3.27'), '3.6.17', { authEnabled: true })).toContain('etcd authentication is enabled');
   });
 
-  test('has no downgrade to an older minor, and the refusal names the alternatives', () => {
-    expect(refusal(three('3.5.36'), '3.4.45')).toMatch(/does not support a downgrade from 3.5 to 3.4; create a clone/);
+  test('has no downgrade below 3.5, and the refusal names the alternatives', () => {
+    expect(refusal(three('3.5.36'), '3.4.45')).toMatch(/does not support a downgrade from 3.5 to 3.4.*RecoverCluster/);
     expect(refusal(['3.5.36', '3.4.45', '3.4.45'], '3.4.45')).toMatch(
       /an upgrade to 3.5 is unfinished. Finish it with a target of 3.5 or later, or roll it back/,
     );

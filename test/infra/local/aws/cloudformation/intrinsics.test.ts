@@ -14,7 +14,7 @@ const scope: Scope = {
   pseudo: { 'AWS::Region': 'eu-west-1' },
   parameters: { Size: 'small' },
   zones: ['a', 'b', 'c'],
-  imported: (name) => `export ${name}`,
+  imported: (name, stack) => `${name} of ${stack ?? 'any stack'}`,
   reference: (logicalId) => `id-of-${logicalId}`,
   attribute: (logicalId, name) => `${name}-of-${logicalId}`,
 };
@@ -52,4 +52,9 @@ describe('order', () => {
     const circle = { Resources: { A: { Type: 't', DependsOn: 'B' }, B: { Type: 't', DependsOn: 'A' } } };
     expect(() => creationOrder(circle)).toThrow('A -> B -> A');
   });
+});
+
+test('references to other stacks are evaluated', () => {
+  const references = [{ 'Fn::ImportValue': 'Vpc' }, { 'Fn::GetStackOutput': { StackName: 'Shop', OutputName: 'Vpc' } }];
+  expect(evaluate(references, scope)).toEqual(['Vpc of any stack', 'Vpc of Shop']);
 });

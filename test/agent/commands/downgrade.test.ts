@@ -1,0 +1,82 @@
+import { expect, test } from 'vitest';
+import { awaitClusterVersion, prepareDowngrade } from '../../../agent/commands/clusterVersion.ts';
+import { endDowngrade } from '../../../agent/duties/endDowngrade.ts';
+import type { Peer } from '../../../agent/duties/peers.ts';
+import { contextWith, fakeEtcd } from './fakeMember.ts';
+import { inFakeTime } from './fakeTime.ts';
+
+const down = { clusterVersion: '3.5.0', timeoutMs: 5_000 };
+
+/** An etcd 3.6 that changes its cluster version at once. */
+async function member(versions: { etcdcluster: string; storage: string }, parts = {}, converts = true) {
+  const actions: string[] = [];
+  const { address } = await fakeEtcd({
+    'GET /version': () => ({ etcdserver: '3.6.17', ...versions }),
+    'POST /v3/kv/put': {},
+    'POST /v3/kv/range': { kvs: [{ value: 'dg==' }] },
+    'POST /v3/maintenance/status': { raftIndex: '40' },
+    'POST /v3/maintenance/downgrade': (body) => {
+      const { action, version = '3.6.0' } = JSON.parse(body);
+      actions.push(`${action} ${version}`);
+      if (action !== 'VALIDATE') Object.assign(versions, { etcdcluster: version }, converts && { storage: version });
+      return {};
+    },
+  });
+  return {
+    actions,
+    address,
+    context: contextWith({ address, disk: { member: () => ({ version: '3.6.17' }) }, ...parts }),
+  };
+}
+const at = (version: string) => ({ etcdcluster: version, storage: version });
+
+test('the agent validates and enables a downgrade, once', async () => {
+  const { actions, context } = await member(at('3.6.0'));
+  for (const _ of [1, 2])
+    expect(await inFakeTime(() => prepareDowngrade(down, context))).toMatchObject({ member: 'i-1' });
+  expect(actions).toEqual(['VALIDATE 3.5.0', 'ENABLE 3.5.0']);
+});
+
+test('a member whose data is not converted is not ready', async () => {
+  const { context } = await member(at('3.6.0'), {}, false);
+  expect(JSON.stringify(await inFakeTime(() => prepareDowngrade(down, context)))).toMatch(
+    /storage version 3\.5\.0 within 5 s: .*storage version 3\.6\.0/,
+  );
+});
+
+test('a member with the older release is ready without an answer of its etcd', async () => {
+  const context = contextWith({ disk: { member: () => ({ version: '3.5.36' }) } });
+  expect(await inFakeTime(() => prepareDowngrade(down, context))).toEqual({ member: 'i-1', ms: 0 });
+});
+
+test('an operation that has lost the lock enables nothing', async () => {
+  const { actions, context } = await member(at('3.6.0'), { fencingToken: 6 });
+  expect(JSON.stringify(await inFakeTime(() => prepareDowngrade(down, context)))).toContain('StaleToken');
+  expect(actions).toEqual([]);
+});
+
+test.each([
+  [false, ['CANCEL 3.6.0']],
+  [true, []],
+])('a wait for the newer version cancels a downgrade, unless it is superseded (%s)', async (isSuperseded, expected) => {
+  const { actions, context } = await member(at('3.5.0'), { isSuperseded: () => isSuperseded });
+  await inFakeTime(() => awaitClusterVersion({ clusterVersion: '3.6.0', timeoutMs: 1_000 }, context));
+  expect(actions).toEqual(expected);
+});
+
+test.each([
+  ['3.6.17', '3.5.0', true, 1],
+  ['3.6.17', '3.5.0', false, 0],
+  ['3.6.17', '3.6.0', true, 0],
+  ['3.5.36', '3.4.0', true, 0],
+])(
+  'a duty asks %s with the cluster version %s (healthy: %s) to cancel %i times',
+  async (version, clusterVersion, healthy, count) => {
+    const audited: object[] = [];
+    const { actions, address, context } = await member(at('3.5.0'), {
+      record: { audit: (entry: object) => audited.push(entry) },
+    });
+    await endDowngrade([{ address, version, clusterVersion, healthy } as Peer], context);
+    expect([actions.length, audited.length]).toEqual([count, count]);
+  },
+);

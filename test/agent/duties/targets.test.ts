@@ -1,0 +1,70 @@
+/** The agent's use of a load balancer, against the API of the local AWS. */
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { createAws } from '../../../agent/clients/aws/aws.ts';
+import type { Metadata } from '../../../agent/clients/aws/metadata.ts';
+import { awaitUnusedTarget, createDraining, reconcileDns } from '../../../agent/duties/clusterDns.ts';
+import type { ClusterState } from '../../../agent/duties/clusterView.ts';
+import type { Dns, DnsState } from '../../../agent/duties/dns.ts';
+import { withTargets } from '../../../agent/duties/targets.ts';
+import { type LocalAws, openLocalAws } from '../../../infra/local/aws/localAws.ts';
+import { newFolder } from '../../folders.ts';
+import { knownMember } from '../etcd/members.ts';
+
+const arn = 'arn:aws:elasticloadbalancing:eu-west-1:123456789012:targetgroup/etcd/1';
+const seen = {
+  settings: { hostedZone: { id: 'Z1', name: 'etcd.internal' }, loadBalancer: { targetGroupArn: arn } },
+  members: [knownMember('i-1'), knownMember('i-2')],
+  instances: [1, 2].map((host) => ({ instanceId: `i-${host}`, address: `10.0.0.${host}` })),
+  ...{ regions: [], version: '3.5.36', transport: 'tls' },
+} as unknown as ClusterState;
+let localAws: LocalAws;
+let dns: Dns;
+let problems: object[];
+let waitedMs: number;
+
+beforeEach(async () => {
+  localAws = await openLocalAws({ folder: newFolder() });
+  const group = { arn, port: 2379, initialMs: 20_000, delayMs: 10_000, terminatesConnections: true, targets: [] };
+  localAws.services.elb.groups.put(arn, group);
+  const metadata = { credentials: async () => localAws.credentials } as unknown as Metadata;
+  const aws = createAws(metadata, 'eu-west-1', localAws.endpoint);
+  const reports = { set: (_: string, now: readonly object[]) => problems.push(...now) } as never;
+  const options = { aws, reports, cluster: 'etcd', log: () => {}, audit: async () => {} };
+  dns = withTargets({ reconcile: async () => ({ verdict: 'inSync' }) as DnsState }, '10.0.0.1', options);
+  [problems, waitedMs] = [[], 0];
+  vi.useFakeTimers({ toFake: ['Date'] });
+});
+afterEach(async () => {
+  vi.useRealTimers();
+  await localAws.close();
+});
+
+const states = () =>
+  localAws.services.elb.operations
+    .DescribeTargetHealth({ TargetGroupArn: arn })
+    .TargetHealthDescriptions.map(({ Target, TargetHealth }) => `${Target.Id} ${TargetHealth.State}`);
+
+const drain = () =>
+  awaitUnusedTarget({ ...createDraining(dns, 'i-1'), log: () => {} }, seen, async (ms) => {
+    waitedMs += ms;
+    vi.advanceTimersByTime(ms);
+  });
+
+test('a member waits for another healthy target, then until its own is unused, and registers again', async () => {
+  await reconcileDns(dns, seen);
+  await reconcileDns(dns, seen, { drained: 'i-1' });
+  await drain();
+  expect([states(), waitedMs]).toEqual([['10.0.0.2 healthy'], 120_000]);
+  await createDraining(dns, 'i-1').undrain(seen);
+  expect(states()).toEqual(['10.0.0.2 healthy', '10.0.0.1 initial']);
+  await drain();
+  expect(states()).toEqual(['10.0.0.2 healthy']);
+});
+
+test('if the API fails, DNS is still updated, the agent reports it, and a restart waits for 5 minutes', async () => {
+  localAws.services.elb.groups.delete(arn);
+  expect(await reconcileDns(dns, seen)).toEqual({ verdict: 'inSync' });
+  expect(problems).toEqual([{ heading: 'load-balancer', text: expect.stringContaining('TargetGroupNotFound') }]);
+  await drain();
+  expect(waitedMs).toBe(300_000);
+});

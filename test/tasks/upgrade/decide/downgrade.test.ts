@@ -1,0 +1,69 @@
+import { expect, test } from 'vitest';
+import type { UpgradeRecord } from '#etcd/record.ts';
+import { plainHop } from '../../../../tasks/upgrade/decide/hop.ts';
+import type { UpgradeFacts } from '../../../../tasks/upgrade/decide/upgradeFacts.ts';
+import { backupsOf, planUpgrade } from '../../../../tasks/upgrade/decide/upgradePlan.ts';
+import { begunUpgrade, withHop } from '../../../../tasks/upgrade/decide/upgradeRecord.ts';
+import { checkUpgradeInput } from '../../../../tasks/upgrade/decide/upgradeRequest.ts';
+import { factsOf, names, surveyOf } from '../../shared/decide/surveys.ts';
+
+const releases = ['3.5.31', '3.5.36', '3.6.17', '3.7.4'].map(
+  (version) => ({ version, from: 'official', arch: null }) as const,
+);
+
+/** @param versions of the three members, or one for all */
+function running(versions: string, more: Partial<UpgradeFacts> = {}): UpgradeFacts {
+  const each = versions.split(' ');
+  const clusterVersion = `${[...each].sort()[0]?.slice(0, 3)}.0`;
+  const surveys = names.map((name, index) => surveyOf(name, { version: each[index] ?? versions }));
+  for (const { survey } of surveys) Object.assign(survey?.description.member ?? {}, { clusterVersion });
+  return factsOf(surveys, { releases, ...more });
+}
+
+function planned(facts: UpgradeFacts, input: object): string {
+  const result = planUpgrade(facts, checkUpgradeInput(input), 'etcd');
+  if (result.verdict === 'refused') return result.reasons.join();
+  return `${result.plan.from}: ${result.plan.hops.map(({ kind, from, to }) => `${kind} ${from} ${to}`).join(', ')}`;
+}
+
+test.each([
+  ['3.7.4', '3.5.36', '3.7.4: downgrade 3.7.4 3.6.17, downgrade 3.6.17 3.5.36'],
+  ['3.6.17 3.5.36 3.6.17', '3.5.36', '3.6.17: downgrade 3.6.17 3.5.36'],
+  ['3.6.17', '3.5.31', /^a downgrade from 3\.6 needs etcd 3\.5\.32 or a later 3\.5/],
+  ['3.7.4 3.6.0 3.7.4', '3.5.36', /^a downgrade from 3\.7 needs etcd 3\.6\.11/],
+  ['3.6.17', '3.4.45', /does not support a downgrade from 3\.6 to 3\.4.* RecoverCluster with \{"to": TIME\}/],
+])('from %s to %s: %s', (versions, to, expected) => expect(planned(running(versions), { to })).toMatch(expected));
+
+test('a downgrade is refused without a release in between, and with new instances', () => {
+  expect(planned(running('3.7.4', { releases: releases.slice(0, 2) }), { to: '3.5.36' })).toMatch(
+    /^no release of etcd 3\.6/,
+  );
+  expect(planned(running('3.6.17'), { to: '3.5.36', strategy: 'replace' })).toMatch(/must be "inPlace"/);
+});
+
+const hop = plainHop('downgrade', '3.6.17', '3.5.36');
+const begun = { to: '3.5.36', token: 7, done: [], versionChange: { clusterVersion: '3.6.0', raftIndex: 0 } };
+const halted = withHop(begun as unknown as UpgradeRecord, hop);
+const lock = { cluster: 'etcd', item: 'lock', holder: 'first', token: 7 } as const;
+
+test('a downgrade has a backup, and can be rolled back although the cluster version has changed', () => {
+  const facts = running('3.6.17 3.5.36 3.6.17', { upgrade: halted, lock });
+  expect(backupsOf(facts, hop)).toHaveLength(1);
+  expect(planned(facts, { action: 'rollBack' })).toContain('rollBack 3.5.36 3.6.17');
+  expect(planned(facts, { action: 'resume' })).toContain('downgrade 3.6.17 3.5.36');
+});
+
+test('a cluster that was created with 3.6 and has run 3.5 takes a raft snapshot before 3.7', () => {
+  const { bootstrap } = running('3.6.17');
+  const facts = running('3.6.17', { bootstrap: bootstrap && { ...bootstrap, etcdVersion: '3.6.17' } });
+  expect(planned(facts, { to: '3.7.4' })).toBe('3.6.17: minor 3.6.17 3.7.4');
+  const beginning = { request: checkUpgradeInput({ to: '3.7.4' }), plan: {} } as never;
+  const later = withHop(
+    begunUpgrade({ ...halted, endedAt: 'earlier' }, beginning),
+    plainHop('downgrade', '3.7.4', '3.6.17'),
+  );
+  for (const upgrade of [halted, later])
+    expect(planned({ ...facts, upgrade: { ...upgrade, endedAt: 'earlier' } }, { to: '3.7.4' })).toContain(
+      'restart 3.6.17',
+    );
+});
