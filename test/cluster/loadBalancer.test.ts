@@ -12,17 +12,28 @@ test('during an upgrade, only writes on terminated connections fail', async () =
   onTestFinished(cluster.close);
   expect(cluster.outputs.EndpointServiceName).toMatch(/^com\.amazonaws\.vpce\.eu-west-1\.vpce-svc-/);
   const { operations, groups } = cluster.localAws.services.elb;
-  const states = () =>
+  const targets = (state: string) =>
     operations
       .DescribeTargetHealth({ TargetGroupArn: groups.all()[0]?.arn ?? '' })
-      .TargetHealthDescriptions.map(({ TargetHealth }) => TargetHealth.State);
+      .TargetHealthDescriptions.flatMap(({ Target, TargetHealth }) => (TargetHealth.State === state ? Target.Id : []));
   const clients = await startClients(cluster, { from, to, everyMs: 20 });
-  await succeeds(upgrade(cluster, { to }));
+  const upgraded = succeeds(upgrade(cluster, { to }));
+  const draining = await eventually('a target drains', async () => targets('draining')[0]);
+  const versions = new Set<unknown>();
+  const isUnused = async () => {
+    const { status } = (await cluster.members()).find(({ address }) => address === draining) ?? {};
+    if (!targets('draining').includes(draining)) return true;
+    versions.add(status?.etcd.version);
+    return false;
+  };
+  await eventually('the target is unused', isUnused, 300_000);
+  expect(versions).not.toContain(to);
+  await upgraded;
   const { offered, failed, cut, lost } = await clients.stop();
   expect(lost).toEqual([]);
   expect(offered).toBeGreaterThan(1_000);
-  // The others are the writes that etcd drops when the leadership moves.
-  expect(failed - cut).toBeLessThan(offered / 1_000);
+  // Besides the cut ones, etcd drops writes when the leadership moves.
+  expect(failed, `${cut} were cut`).toBeLessThan(offered / 500);
   await expectUpgraded(cluster, to, 3);
-  await eventually('three healthy targets', async () => `${states()}` === 'healthy,healthy,healthy');
+  await eventually('three healthy targets', async () => targets('healthy').length === 3);
 });

@@ -47,9 +47,10 @@ function startPrometheus(): void {
   writeFileSync(join(folder, 'prometheus.yml'), config);
   const flags = ['--config.file=prometheus.yml', '--storage.tsdb.path=data', `--web.listen-address=${address}:9090`];
   const server = spawn('prometheus', flags, { cwd: folder, stdio: 'ignore' });
+  const ended = once(server, 'exit');
   onTestFinished(async () => {
     server.kill('SIGKILL');
-    await once(server, 'exit');
+    await ended;
   });
 }
 

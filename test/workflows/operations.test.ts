@@ -38,7 +38,7 @@ describe('the order of the states', () => {
         'Store the release',
         'Install the release on every member',
         'Back up the cluster',
-        'Delete or check v2 keys?',
+        'Prepare the data?',
         'Check that the v2 store of every member is empty',
         'Replace the instances?',
       ],

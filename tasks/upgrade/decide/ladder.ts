@@ -14,33 +14,8 @@ import {
   minorRange,
 } from '#etcd/versions.ts';
 import type { Gate, Hop } from '../../operations.ts';
+import type { Ladder, LadderFacts } from './hop.ts';
 import { planLadderDown } from './ladderDown.ts';
-
-export interface LadderFacts {
-  /** Release of each member, as X.Y.Z. */
-  readonly versions: readonly string[];
-  /**
-   * Oldest release that the cluster has run, as X.Y.Z. The log may contain entries of that release and of later ones.
-   */
-  readonly bornAt: string;
-  /** Whether every member has taken a raft snapshot since the last change of the cluster version. */
-  readonly snapshotsCover: boolean;
-  readonly authEnabled: boolean;
-  /** Top-level keys of the v2 store. Null if no member serves the v2 API, so that they are unknown. */
-  readonly v2Keys: readonly string[] | null;
-  /** Whether members start with the v2 API although it is off by default. */
-  readonly v2Api: boolean;
-  /** Whether the v2 keys still have to be deleted before 3.6. */
-  readonly deletesV2Keys: boolean;
-  /** Data size of the largest member, in bytes. */
-  readonly dataBytes: number;
-  /** Returns the newest available release of a minor that is at least `least`, or null. */
-  readonly releaseOf: (minor: Minor, least: string | null) => string | null;
-}
-
-export type Ladder =
-  | { readonly verdict: 'planned'; readonly hops: readonly Hop[] }
-  | { readonly verdict: 'refused'; readonly reasons: readonly string[] };
 
 /** Returns all hops to the target. It refuses changes that etcd does not support, and returns what to do instead. */
 export function planLadder(facts: LadderFacts, to: string): Ladder {

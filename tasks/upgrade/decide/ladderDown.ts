@@ -2,8 +2,7 @@
 import { hopInto, previousMinor } from '#etcd/hops.ts';
 import { compareVersions, highestOf, type Minor, minorOf } from '#etcd/versions.ts';
 import type { Hop } from '../../operations.ts';
-import { plainHop } from './hop.ts';
-import type { Ladder, LadderFacts } from './ladder.ts';
+import { type Ladder, type LadderFacts, plainHop } from './hop.ts';
 
 /** @param from highest release that a member runs @param to release of an older minor */
 export function planLadderDown(facts: LadderFacts, from: string, to: string): Ladder {

@@ -11,7 +11,7 @@ import { clockProblems, type Problems, passingProblems } from '../../shared/deci
 import { lockProblems } from '../../shared/decide/lock.ts';
 import { dataProblems, type MemberReport } from '../../shared/decide/memberReports.ts';
 import { isOf } from './admission.ts';
-import type { LadderFacts } from './ladder.ts';
+import type { LadderFacts } from './hop.ts';
 
 export interface Release {
   readonly version: string;

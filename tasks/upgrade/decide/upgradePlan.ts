@@ -3,8 +3,8 @@ import { noWayBack } from '#etcd/hops.ts';
 import { compareVersions, isOlderMinor, minorOf } from '#etcd/versions.ts';
 import type { CheckedUpgrade, Hop, NextHop, UpgradePlan } from '../../operations.ts';
 import { memberOrder } from '../../shared/decide/clusterFacts.ts';
-import { changesMinor, plainHop } from './hop.ts';
-import { type Ladder, type LadderFacts, planLadder } from './ladder.ts';
+import { changesMinor, type Ladder, type LadderFacts, plainHop } from './hop.ts';
+import { planLadder } from './ladder.ts';
 import { ladderFacts, releasesFor, type UpgradeFacts } from './upgradeFacts.ts';
 
 export type Planned =

@@ -114,7 +114,7 @@ describe('the stack', () => {
       .filter(([, { Resource }]) => Resource === '*')
       .flatMap(([, { Action }]) => Action);
     const known =
-      /^(autoscaling|ec2):Describe|^states:SendTask|^ssm:GetCommandInvocation|^xray:|^logs:|^servicequotas:|^freetier:|^route53:ListHostedZonesByVPC/;
+      /^(autoscaling|ec2):Describe|^states:SendTask|^ssm:GetCommandInvocation|^dynamodb:ListStreams|^xray:|^logs:|^servicequotas:|^freetier:|^route53:ListHostedZonesByVPC/;
     expect(unscoped.filter((action) => !known.test(action))).toEqual([]);
   });
 

@@ -5,7 +5,8 @@ import { describe, expect, test } from 'vitest';
 import { hopInto, knownBad, nextMinor } from '#etcd/hops.ts';
 import { factsOf } from '#etcd/minors.ts';
 import { compareVersions, type Minor, minorOf, minors } from '#etcd/versions.ts';
-import { type LadderFacts, planLadder } from '../../../../tasks/upgrade/decide/ladder.ts';
+import type { LadderFacts } from '../../../../tasks/upgrade/decide/hop.ts';
+import { planLadder } from '../../../../tasks/upgrade/decide/ladder.ts';
 import { forMany } from '../../../forAll.ts';
 
 const newest = (minor: Minor, least: string | null) => {
@@ -202,7 +203,9 @@ describe('the upgrade path', () => {
             const begun = from.some((one) => minorOf(one) === there);
             if (leastPatch !== undefined && !begun)
               expect(compareVersions(at, leastPatch.value)).toBeGreaterThanOrEqual(0);
-          } else expect(there).toBe(here);
+          } else if (hop.kind === 'downgrade')
+            expect([minorOf(hop.from), there >= '3.5']).toEqual([nextMinor(there), true]);
+          else expect(there).toBe(here);
           if (!from.includes(hop.to)) expect(knownBad(hop.to)).toBeNull();
           at = hop.to;
         }
