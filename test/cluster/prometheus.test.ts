@@ -15,7 +15,9 @@ const address = ownAddress(7);
 const traces: Buffer[] = [];
 const collector = createServer(async (request, response) => {
   traces.push(await buffer(request).catch(() => Buffer.alloc(0)));
-  response.writeHead(200, { 'content-type': 'application/grpc', 'grpc-status': '0' }).end();
+  response.addTrailers({ 'grpc-status': '0' });
+  // An empty message.
+  response.writeHead(200, { 'content-type': 'application/grpc' }).end(Buffer.alloc(5));
 });
 let cluster: TestCluster;
 

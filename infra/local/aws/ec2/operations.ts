@@ -1,5 +1,4 @@
 /** The operations of the EC2 API. */
-import { account } from '../place.ts';
 import { AwsError, type Service } from '../wire/service.ts';
 import { type DescribeInput, describing } from './describing.ts';
 import { instanceAttributes } from './filters.ts';
@@ -31,7 +30,7 @@ export function ec2Operations(actions: Ec2Actions): Service['operations'] {
         notFound: 'InvalidInstanceID.NotFound',
         attributes: instanceAttributes,
       });
-      return { Reservations: items.map((instance) => ({ OwnerId: account, Instances: [toApi(instance)] })) };
+      return { Reservations: items.map((instance) => ({ Instances: [toApi(instance)] })) };
     },
     TerminateInstances: ({ InstanceIds = [] }: IdsInput) => {
       refuseUnknown(InstanceIds, find);

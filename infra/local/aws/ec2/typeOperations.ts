@@ -25,7 +25,13 @@ export function typeOperations(context: LocalContext): Service['operations'] {
         .filter((name) =>
           matches({ 'zone-name': [name], 'zone-type': ['availability-zone'], state: ['available'] }, Filters),
         )
-        .map((ZoneName) => ({ ZoneName, RegionName: region, State: 'available', ZoneType: 'availability-zone' })),
+        .map((ZoneName) => ({
+          ZoneName,
+          ZoneId: `local-${ZoneName}`,
+          RegionName: region,
+          State: 'available',
+          ZoneType: 'availability-zone',
+        })),
     }),
     DescribeInstanceTypes: (input: Input) => ({
       InstanceTypes: chosen(input).map((InstanceType) => {
