@@ -1,6 +1,13 @@
 /** The construct for CDK apps, and the entry point of the npm package. The standalone app uses it too. */
-import { type Environment, Stack, Stage, Tags, Token } from 'aws-cdk-lib';
-import { Connections, type IConnectable, type IVpc, Port, type SubnetSelection } from 'aws-cdk-lib/aws-ec2';
+import { Annotations, type Environment, Stack, Stage, Tags, Token } from 'aws-cdk-lib';
+import {
+  Connections,
+  type IConnectable,
+  type ISubnet,
+  type IVpc,
+  Port,
+  type SubnetSelection,
+} from 'aws-cdk-lib/aws-ec2';
 import { Grant, type IGrantable } from 'aws-cdk-lib/aws-iam';
 import { Construct } from 'constructs';
 import { clientPort } from '#etcd/addresses.ts';
@@ -8,7 +15,7 @@ import { Fault } from '#etcd/faults.ts';
 import { metricsPort } from '#etcd/monitoring.ts';
 import { stackNames } from './names.ts';
 import { bundlesContext, bundlesIn } from './operations/builtBundles.ts';
-import { type GivenSettings, parseSettings, type Settings } from './settings/settings.ts';
+import { type GivenSettings, parseSettings, returns, type Settings } from './settings/settings.ts';
 import type { ClusterStack } from './stacks/clusterStack.ts';
 import { createStacks, environmentOf } from './stacks/createStacks.ts';
 
@@ -27,7 +34,7 @@ export interface EtcdClusterProps extends GivenSettings {
  * never affects it. Deploy with `cdk deploy --all`.
  */
 export class EtcdCluster extends Construct implements IConnectable {
-  /** Access for clients: `connections.allowDefaultPortFrom(service)`. In two regions, to the home region's members. */
+  /** Access for clients (docs/clients.md). In two regions, to the members of the home region. */
   readonly connections: Connections;
   /** The domain with the SRV records of the members, for `--discovery-srv`. It is known at synthesis. */
   readonly discoveryDomain: string;
@@ -50,7 +57,7 @@ export class EtcdCluster extends Construct implements IConnectable {
       settings,
       bundles: bundlesIn(this.node.tryGetContext(bundlesContext)),
       env: this.#environment(settings),
-      ...(vpc && { given: { vpc, subnets: vpc.selectSubnets(vpcSubnets).subnets } }),
+      ...(vpc && { given: { vpc, subnets: this.#subnetsOf(vpc, vpcSubnets, settings) } }),
       hasMetricsClients: metricsClients.length > 0,
     });
     for (const [key, value] of Object.entries(settings.tags)) for (const one of stacks) Tags.of(one).add(key, value);
@@ -77,11 +84,32 @@ export class EtcdCluster extends Construct implements IConnectable {
     return arn;
   }
 
+  #subnetsOf(vpc: IVpc, selection: SubnetSelection | undefined, { members }: Settings): readonly ISubnet[] {
+    const subnets = selection === undefined ? vpc.privateSubnets : vpc.selectSubnets(selection).subnets;
+    if (subnets.length === 0)
+      throw refusal(
+        'vpc has no subnet with a route to a NAT or transit gateway; if other subnets have internet access, select them with vpcSubnets',
+      );
+    const zones = new Set(subnets.map(({ availabilityZone }) => availabilityZone)).size;
+    if (zones < Math.min(members, 3))
+      Annotations.of(this).addWarningV2(
+        'etcd-appliance:zones',
+        `The subnets are in ${zones} availability zones, so the loss of one zone can take the quorum. Use 3. A stack without env has only 2.`,
+      );
+    return subnets;
+  }
+
   /** Returns the environment of the enclosing stack, since references between stacks require the same one. */
-  #environment({ regions, home }: Settings): Environment {
+  #environment(settings: Settings): Environment {
+    const { regions, home } = settings;
     const outer = this.node.scopes.findLast((one) => Stack.isStack(one));
     if (outer === undefined) return environmentOf((regions ?? [home]).some(({ vpcId }) => vpcId !== undefined));
     const { account, region } = outer;
+    // The CDK only imports a bucket whose name is text in the template.
+    if (returns(settings) && Token.isUnresolved(account + region))
+      throw refusal(
+        `restoreFrom names this cluster, but the stack ${outer.stackName} has no env; set its account and region`,
+      );
     return { ...(!Token.isUnresolved(account) && { account }), ...(!Token.isUnresolved(region) && { region }) };
   }
 }

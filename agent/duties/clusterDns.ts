@@ -85,8 +85,8 @@ export async function awaitUnusedTarget(
     reason = message;
     return false;
   };
-  for (let waitedMs = 0; waitedMs < longestDrainMs; waitedMs += targetPollMs) {
-    if (await drainTarget(loadBalancer.targetGroupArn).catch(failed)) return log('target unused', { waitedMs });
+  for (const deadline = performance.now() + longestDrainMs; performance.now() < deadline; ) {
+    if (await drainTarget(loadBalancer.targetGroupArn).catch(failed)) return log('target unused', {});
     await wait(targetPollMs);
   }
   log('target not unused in time', { reason }, 'warn');

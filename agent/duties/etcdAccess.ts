@@ -1,6 +1,7 @@
 /** How the duties reach etcd. It is a parameter, so that tests can replace it. */
 import { factsOf } from '#etcd/minors.ts';
 import { createEtcdClient } from '../clients/etcd/etcdClient.ts';
+import { cancelDowngrade } from '../clients/etcd/etcdDowngrade.ts';
 import {
   createEtcdMembership,
   type EtcdMembership,
@@ -15,6 +16,8 @@ export interface EtcdAccess {
   databaseBytes(peer: Peer): Promise<number>;
   /** Whether a member serves the v2 API although its release does not by default (3.4 and 3.5). */
   servesV2(peer: Peer): Promise<boolean>;
+  /** Returns whether a downgrade was in progress. */
+  cancelDowngrade(peer: Peer): Promise<boolean>;
   /** Membership calls through one member. */
   membership(options: EtcdMembershipOptions): EtcdMembership;
 }
@@ -33,5 +36,6 @@ export const etcdOverHttp: EtcdAccess = {
     if (!enableV2 || v2ByDefault) return false;
     return (await createEtcdClient({ ...peer, timeoutMs: callTimeoutMs }).v2Keys()) !== null;
   },
+  cancelDowngrade,
   membership: createEtcdMembership,
 };

@@ -1,4 +1,5 @@
 /** Removes members whose instance is gone, and reports findings. Runs every few seconds in the leader's agent. */
+import { mayBeDowngrading } from '#etcd/hops.ts';
 import { housekeepingDecision } from '#etcd/housekeeping.ts';
 import { removalOf } from '#etcd/knownMembers.ts';
 import { pauseReason } from '#etcd/lockRules.ts';
@@ -50,9 +51,11 @@ export function createHousekeeping(options: HousekeepingOptions): Housekeeping {
     const held = pauseReason('changeMembers', lock);
     if (held !== null) return { ...paused(held), seen: pauseReason('dns', lock) === null ? view.seen : null };
     if (view.seen === null) return paused(view.reason);
-    await endDowngrade(view.seen.peers, options).catch((error: Error) =>
-      log('downgrade not checked', { error: error.message }, 'warn'),
-    );
+    const newer = view.seen.peers.find((peer) => peer.healthy && mayBeDowngrading(peer.version, peer.clusterVersion));
+    if (newer !== undefined)
+      await endDowngrade(newer, options).catch(({ message }: Error) =>
+        log('downgrade not checked', { error: message }, 'warn'),
+      );
     const { remove, findings } = decide(view.seen);
     if (remove !== null) {
       const taken = await turns.take(`remove ${remove.memberId}`, (turn) =>

@@ -191,7 +191,7 @@ async function change(
   const through = changesThrough(seen);
   if (through === undefined) return { changed: false, result: 'no member answers a linearizable read' };
   const membership = etcd.membership({ ...through, timeoutMs: changeTimeoutMs });
-  await endDowngrade(seen.peers, options);
+  await endDowngrade(through, options);
   if (decision.action === 'add') await recordPlace(options);
   turn.check();
   const before = seen.members.map(({ id, name }) => `${id} ${name}`);

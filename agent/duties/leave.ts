@@ -117,7 +117,7 @@ async function nextStep(options: LeaveOptions, leaving: Leaving): Promise<Step> 
     const reason = 'draining: clients use the other members';
     enter('leaving', reason);
     await clock.sleep(await drainMember({ drain, log }, first.seen));
-    await awaitUnusedTarget(options, first.seen, (ms) => clock.sleep(ms));
+    await awaitUnusedTarget(options, first.seen, (ms) => Promise.allSettled([clock.sleep(ms), record.noteLeaving()]));
     return { action: 'wait', reason };
   }
   const outside = foreignVoters(first.seen);

@@ -4,21 +4,31 @@ import { createTargetGroup } from '../clients/aws/targetGroup.ts';
 import { type Dns, type DnsOptions, lookAgainMs, type ReconcileFacts } from './dns.ts';
 import type { Reports } from './reports.ts';
 
+/**
+ * A deregistration resets the connections of the member's clients, so one missed probe must not cause it. A member that
+ * stops deregisters itself at once.
+ */
+const unwantedForMs = 30_000;
+
 /** @param address of this instance */
 export function withTargets(dns: Dns, address: string, options: DnsOptions & { readonly reports: Reports }): Dns {
   const { aws, log, reports, nowMs = () => performance.now() } = options;
   let checked = { members: '', atMs: 0 };
+  let unwantedSince = new Map<string, number>();
   let expiry: NodeJS.Timeout | undefined;
 
   async function reconcileTargets({ targetGroupArn, members }: ReconcileFacts): Promise<void> {
     const text = JSON.stringify(members);
     if (targetGroupArn === undefined || (text === checked.members && nowMs() - checked.atMs < lookAgainMs)) return;
     const group = createTargetGroup(aws, targetGroupArn);
-    const changes = targetChanges(members, await group.targets());
-    await group.register(changes.register);
-    await group.deregister(changes.deregister);
+    const { register, deregister: unwanted } = targetChanges(members, await group.targets());
+    const before = nowMs() - checked.atMs < unwantedForMs ? unwantedSince : null;
+    unwantedSince = new Map(unwanted.map((target) => [target, before?.get(target) ?? nowMs()]));
+    const deregister = unwanted.filter((target) => nowMs() - (unwantedSince.get(target) ?? 0) >= unwantedForMs);
+    await group.register(register);
+    await group.deregister(deregister);
     checked = { members: text, atMs: nowMs() };
-    if (changes.register.length + changes.deregister.length > 0) log('targets changed', { ...changes });
+    if (register.length + deregister.length > 0) log('targets changed', { register, deregister });
   }
 
   /** The report expires, because another agent continues after a change of the leader. */

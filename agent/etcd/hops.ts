@@ -148,6 +148,11 @@ export function previousMinor(minor: Minor): Minor | null {
   return minors[minors.indexOf(minor) - 1] ?? null;
 }
 
+/** Returns whether a member with this release can be in a cluster whose downgrade is in progress. */
+export function takesPartInDowngrades(version: string): boolean {
+  return compareVersions(version, hopInto('3.6').leastPatch?.value ?? '3.6.0') >= 0;
+}
+
 /** Returns whether a downgrade can be the reason that a member reports an older cluster version than its own. */
 export function mayBeDowngrading(version: string, clusterVersion: string | null): boolean {
   const minor = minorOf(version);

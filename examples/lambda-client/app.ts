@@ -6,7 +6,9 @@ import { NodejsFunction, OutputFormat } from 'aws-cdk-lib/aws-lambda-nodejs';
 import { EtcdCluster } from 'etcd-appliance';
 
 const app = new App();
-const stack = new Stack(app, 'Shop');
+// Without it, the VPC would have only two availability zones.
+const env = { account: process.env.CDK_DEFAULT_ACCOUNT, region: process.env.CDK_DEFAULT_REGION };
+const stack = new Stack(app, 'Shop', { env });
 const vpc = new Vpc(stack, 'Vpc', { restrictDefaultSecurityGroup: false });
 
 const etcd = new EtcdCluster(stack, 'Orders', { cluster: 'orders', vpc, members: 3 });

@@ -59,7 +59,7 @@ export function parseSettings(raw: unknown): Settings {
   refuseContradictions(settings);
   refuseLoadBalancer(parsed.output);
   refuseWithAdoption(parsed.output);
-  refuseCopyAtHome(settings.copyRegion, given?.[0]?.region ?? process.env.CDK_DEFAULT_REGION);
+  refuseCopyAtHome(settings.copyRegion, given?.[0]?.region);
   if (instanceType !== undefined) refuseArchitecture(instanceType, settings.architecture);
   if (given === undefined) {
     const existing = { vpcId, subnetIds, image, volumeKeyArn };

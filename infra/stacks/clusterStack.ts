@@ -50,7 +50,7 @@ export class ClusterStack extends RegionStack {
     this.network = network;
     if (home.vpcId !== undefined) this.preflight.useSubnets(network.subnets);
     const hostedZone = createHostedZone(this, network.vpc, settings);
-    const table = createRecordTable(this, settings);
+    const table = createRecordTable(this, cluster);
     const bucket = createBucket(this, settings);
     const metricsLog = createMetricsLog(this, cluster);
     const { restoreFrom, adopt, legacyNames } = settings;

@@ -3,7 +3,7 @@ import type { Environment, Stack, Stage } from 'aws-cdk-lib';
 import { Fault } from '#etcd/faults.ts';
 import { stackNames } from '../names.ts';
 import { connectNetworks } from '../network/network.ts';
-import { refuseOtherRegion } from '../settings/contradictions.ts';
+import { refuseCopyAtHome, refuseOtherRegion } from '../settings/contradictions.ts';
 import type { TwoRegions } from '../settings/regions.ts';
 import { ClusterStack, type ClusterStackProps } from './clusterStack.ts';
 import { CopyStack } from './copyStack.ts';
@@ -29,6 +29,7 @@ function inOneRegion(stage: Stage, props: Props): ClusterStack {
   const { cluster, home, alarmTopicArn, adopt } = props.settings;
   const arns = { volumeKeyArn: home.volumeKeyArn, alarmTopicArn, 'adopt.secretArn': adopt?.secretArn };
   refuseOtherRegion(props.env.region, arns);
+  refuseCopyAtHome(props.settings.copyRegion, props.env.region);
   return new ClusterStack(stage, stackNames.home(cluster), props);
 }
 

@@ -14,14 +14,15 @@ import type { Settings } from '../settings/settings.ts';
  * creation of the stack is rolled back, CloudFormation deletes the table. ClusterBootstrap therefore enables deletion
  * protection once the cluster is created.
  */
-export function createRecordTable(scope: Construct, { cluster, events }: Settings): Table {
+export function createRecordTable(scope: Construct, cluster: string): Table {
   return new Table(scope, 'ClusterRecord', {
     tableName: tableName(cluster),
     partitionKey: { name: 'cluster', type: AttributeType.STRING },
     sortKey: { name: 'item', type: AttributeType.STRING },
     billingMode: BillingMode.PAY_PER_REQUEST,
     encryption: TableEncryption.AWS_MANAGED,
-    ...(events && { stream: StreamViewType.NEW_IMAGE }),
+    // Also without the setting `events`: an import of the retained table could not add it.
+    stream: StreamViewType.NEW_IMAGE,
     pointInTimeRecoverySpecification: { pointInTimeRecoveryEnabled: true },
     removalPolicy: RemovalPolicy.RETAIN_ON_UPDATE_OR_DELETE,
   });

@@ -55,4 +55,13 @@ test('a downgrade is cancelled by a rollback, and again for a lost instance', as
   await succeeds(upgrade(cluster, { to: '3.5.36' }));
   await clients.wereServed();
   await expectUpgraded(cluster, '3.5.36', 3);
+
+  const events = (type: string) =>
+    cluster.localAws.services.eventBus
+      .received()
+      .flatMap((event) => (event['detail-type'] === type ? `${event.detail.what}` : []));
+  await eventually('the last event', async () => events('etcd Lock Change').includes('lock with token 5 released'));
+  expect(events('etcd Version Change').filter((what) => what === 'downgrade cancelled')).toHaveLength(1);
+  expect(events('etcd Version Change')).toContain('every member runs etcd 3.5.36');
+  expect(events('etcd Membership Change').join()).toMatch(/created.* removed.*added as a learner.*promoted/);
 });

@@ -7,7 +7,9 @@ import { promisify } from 'node:util';
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createdResources } from '../../infra/local/aws/cloudformation/resources.ts';
+import { zonesOf } from '../../infra/local/aws/ec2/index.ts';
 import { type LocalAws, openLocalAws } from '../../infra/local/aws/localAws.ts';
+import { account, homeRegion } from '../../infra/local/aws/place.ts';
 import { newFolder } from '../folders.ts';
 import { eventually } from './cluster.ts';
 
@@ -39,7 +41,11 @@ await install();
 beforeAll(async () => {
   // As `cdk init` sets them.
   const flags = readFileSync(join(app, 'node_modules/aws-cdk-lib/recommended-feature-flags.json'), 'utf8');
-  await run('npx', ['tsx', 'app.ts'], { CDK_OUTDIR: 'cdk.out', CDK_CONTEXT_JSON: JSON.stringify(JSON.parse(flags)) });
+  const zones = { [`availability-zones:account=${account}:region=${homeRegion}`]: zonesOf(homeRegion) };
+  await run('npx', ['tsx', 'app.ts'], {
+    ...{ CDK_DEFAULT_ACCOUNT: account, CDK_DEFAULT_REGION: homeRegion, CDK_OUTDIR: 'cdk.out' },
+    CDK_CONTEXT_JSON: JSON.stringify({ ...JSON.parse(flags), ...zones }),
+  });
   localAws = await openLocalAws({ folder: newFolder() });
   await localAws.deploy(join(app, 'cdk.out'));
 });

@@ -7,6 +7,7 @@ import { commonNames } from '#etcd/certificates.ts';
 import { factsOf } from '#etcd/minors.ts';
 import { compareVersions } from '#etcd/versions.ts';
 import { createEtcdClient, type EtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
+import { cancelDowngrade, enableDowngrade } from '../../agent/clients/etcd/etcdDowngrade.ts';
 import { presentToEtcd } from '../../agent/clients/etcd/etcdHttp.ts';
 import { createEtcdMembership, type EtcdMembership } from '../../agent/clients/etcd/etcdMembership.ts';
 import { snapshotOf } from '../../agent/clients/etcd/etcdSnapshot.ts';
@@ -115,6 +116,13 @@ describe.each(versions)('the agent with authentication in etcd %s', (version) =>
       await (await leader()).moveLeader(successor?.id ?? '').catch(() => undefined);
       return (await client.status()).leaderId === successor?.id;
     });
+  });
+
+  test.runIf(compareVersions(version, '3.6.0') >= 0)('enables and cancels a downgrade', async () => {
+    const member = { address, version };
+    expect(await cancelDowngrade(member)).toBe(false);
+    await enableDowngrade(member, `3.${Number(version.split('.')[1]) - 1}.0`);
+    expect([await cancelDowngrade(member), await cancelDowngrade(member)]).toEqual([true, false]);
   });
 
   /** Grants the role with the password of the user root. */

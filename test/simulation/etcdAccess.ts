@@ -99,6 +99,7 @@ export function etcdFor(world: World, life: Life): EtcdAccess {
     },
     databaseBytes: async () => 0,
     servesV2: async () => false,
+    cancelDowngrade: async () => false,
     membership: ({ address, timeoutMs }) => ({
       add: (peerUrl, asLearner) => change(address, timeoutMs, { kind: 'add', peerUrl, learner: asLearner }),
       async remove(memberId) {

@@ -83,6 +83,7 @@ export function createEtcdApi({ etcd }: World, requests: EtcdRequests, store: V3
         ...(leader !== null && { leader: decimal(leader) }),
         ...(compareVersions(version, '3.4.0') >= 0 && { dbSizeInUse: '16384', raftAppliedIndex: String(last) }),
         ...(etcd.memberOf(node)?.learner && { isLearner: true }),
+        ...(reportsDowngrade(version) && { downgradeInfo: { enabled: requests.downgrade !== null } }),
       };
     },
     '/maintenance/transfer-leadership': async ({ node }, { targetID }) => {
@@ -90,8 +91,9 @@ export function createEtcdApi({ etcd }: World, requests: EtcdRequests, store: V3
       if (!moved) throw new Refused('etcdserver: leader transfer failed');
       return {};
     },
-    '/maintenance/downgrade': async ({ node }, { action, version }) => {
+    '/maintenance/downgrade': async ({ node, version: runs }, { action, version }) => {
       await quorum(node);
+      if (action === 'CANCEL' && requests.downgrade === null && reportsDowngrade(runs)) return {};
       const refusal = downgradeRefusal(String(action), String(version), requests);
       if (refusal !== null) throw new Refused(refusal);
       if (action === 'VALIDATE') return {};
@@ -128,6 +130,11 @@ export function createEtcdApi({ etcd }: World, requests: EtcdRequests, store: V3
       return { header, ...answer };
     },
   };
+}
+
+/** These releases also answer every CANCEL with success. */
+function reportsDowngrade(version: string): boolean {
+  return compareVersions(version, '3.6.0') >= 0;
 }
 
 function decimal(id: string): string {

@@ -1,4 +1,5 @@
 /** etcd's downgrade protocol, from 3.6 on (etcd documentation: "Downgrade etcd from v3.6 to v3.5"). */
+import { compareVersions } from '#etcd/versions.ts';
 import { success } from './etcdAnswers.ts';
 import { callEtcd, type EtcdCall } from './etcdCall.ts';
 
@@ -16,12 +17,22 @@ export async function enableDowngrade(member: Member, clusterVersion: string): P
     success(await call(member, { action, version: clusterVersion }), `the downgrade to ${clusterVersion}`);
 }
 
-/** @returns whether a downgrade was in progress @throws Error with etcd's message */
+/** @returns whether a downgrade was in progress @throws Error if etcd does not answer, or has not cancelled it */
 export async function cancelDowngrade(member: Member): Promise<boolean> {
+  // From 3.6 on, etcd answers every CANCEL with success (etcdserver: downgradeCancel), but reports the downgrade.
+  const reports = compareVersions(member.version, '3.6.0') >= 0;
+  if (reports && !(await isDowngrading(member))) return false;
   const answer = await call(member, { action: 'CANCEL' });
   if (answer.body.includes('no inflight downgrade job')) return false;
   success(answer, 'the cancellation of the downgrade');
+  if (reports && (await isDowngrading(member))) throw new Error('etcd has not cancelled the downgrade');
   return true;
+}
+
+async function isDowngrading({ address, version }: Member): Promise<boolean> {
+  const status = await callEtcd({ address, version, path: '/maintenance/status', body: {}, timeoutMs });
+  const { downgradeInfo } = success(status, 'the status') as { downgradeInfo?: { enabled?: boolean } };
+  return downgradeInfo?.enabled === true;
 }
 
 function call({ address, version }: Member, body: object) {

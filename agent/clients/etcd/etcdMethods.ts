@@ -33,6 +33,7 @@ const status = {
   dbSizeInUse: integer(9),
   isLearner: bool(10),
   dbSizeQuota: integer(12),
+  downgradeInfo: one(13, { enabled: bool(1) }),
 };
 
 function method(name: string, request: Message, response: Message): EtcdMethod {

@@ -14,7 +14,10 @@ async function member(versions: { etcdcluster: string; storage: string }, parts 
     'GET /version': () => ({ etcdserver: '3.6.17', ...versions }),
     'POST /v3/kv/put': {},
     'POST /v3/kv/range': { kvs: [{ value: 'dg==' }] },
-    'POST /v3/maintenance/status': { raftIndex: '40' },
+    'POST /v3/maintenance/status': () => ({
+      raftIndex: '40',
+      downgradeInfo: { enabled: versions.etcdcluster === '3.5.0' },
+    }),
     'POST /v3/maintenance/downgrade': (body) => {
       const { action, version = '3.6.0' } = JSON.parse(body);
       actions.push(`${action} ${version}`);
@@ -65,18 +68,28 @@ test.each([
 });
 
 test.each([
-  ['3.6.17', '3.5.0', true, 1],
-  ['3.6.17', '3.5.0', false, 0],
-  ['3.6.17', '3.6.0', true, 0],
-  ['3.5.36', '3.4.0', true, 0],
+  ['3.6.17', '3.5.0', 1],
+  ['3.6.17', '3.6.0', 0],
+  ['3.5.36', '3.5.0', 1],
+  ['3.5.31', '3.5.0', 0],
 ])(
-  'a duty asks %s with the cluster version %s (healthy: %s) to cancel %i times',
-  async (version, clusterVersion, healthy, count) => {
+  'through %s with the cluster version %s, a duty cancels and records %i downgrades',
+  async (version, cluster, count) => {
     const audited: object[] = [];
-    const { actions, address, context } = await member(at('3.5.0'), {
+    const { actions, address, context } = await member(at(cluster), {
       record: { audit: (entry: object) => audited.push(entry) },
     });
-    await endDowngrade([{ address, version, clusterVersion, healthy } as Peer], context);
+    await endDowngrade({ address, version } as Peer, context);
     expect([actions.length, audited.length]).toEqual([count, count]);
   },
 );
+
+test('a cancellation that etcd only pretends is an error', async () => {
+  const { address } = await fakeEtcd({
+    'POST /v3/maintenance/status': { downgradeInfo: { enabled: true } },
+    'POST /v3/maintenance/downgrade': {},
+  });
+  await expect(endDowngrade({ address, version: '3.7.4' } as Peer, contextWith({}))).rejects.toThrow(
+    'has not cancelled',
+  );
+});

@@ -97,6 +97,7 @@ function surroundings(facts: Facts) {
       peers: async (addresses) => addresses.filter((one) => answering.includes(one) && !silent.includes(one)).map(peer),
       databaseBytes: async () => 0,
       servesV2: async () => false,
+      cancelDowngrade: async () => false,
       membership: () => {
         throw new Error('nothing is changed here');
       },

@@ -72,6 +72,7 @@ async function joined(joining: Joining = {}) {
     enter: boundedEnter((_, reason) => done.push(reason)),
     etcd: {
       servesV2: async () => false,
+      cancelDowngrade: async () => false,
       peers: async () => [{ list: { members } }],
       membership: () => ({ add: async () => done.push('added') && 'id', remove: async () => done.push('removed') }),
     },

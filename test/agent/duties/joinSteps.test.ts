@@ -31,6 +31,7 @@ async function step(
     },
     etcd: {
       servesV2: inOrder(false),
+      cancelDowngrade: async () => false,
       peers: inOrder([]),
       membership: membershipOf((address) => ({
         add: (url: string, learner: boolean) => call(`${address} adds`, 'new')(url, learner ? 'learner' : 'voter'),

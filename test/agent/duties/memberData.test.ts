@@ -236,6 +236,7 @@ describe('the agent of the member that differs', () => {
       peers: async () => [],
       databaseBytes: async () => 0,
       servesV2: async () => false,
+      cancelDowngrade: async () => false,
       membership: ({ address }) =>
         ({
           remove: async (id: string) => void world.done.push(`remove ${id} through ${address}`),

@@ -32,7 +32,7 @@ beforeEach(async () => {
   const options = { aws, reports, cluster: 'etcd', log: () => {}, audit: async () => {} };
   dns = withTargets({ reconcile: async () => ({ verdict: 'inSync' }) as DnsState }, '10.0.0.1', options);
   [problems, waitedMs] = [[], 0];
-  vi.useFakeTimers({ toFake: ['Date'] });
+  vi.useFakeTimers({ toFake: ['Date', 'performance'] });
 });
 afterEach(async () => {
   vi.useRealTimers();
@@ -54,11 +54,20 @@ test('a member waits for another healthy target, then until its own is unused, a
   await reconcileDns(dns, seen);
   await reconcileDns(dns, seen, { drained: 'i-1' });
   await drain();
-  expect([states(), waitedMs]).toEqual([['10.0.0.2 healthy'], 120_000]);
+  expect([states(), waitedMs]).toEqual([['10.0.0.2 healthy'], 21_000 + 120_000]);
   await createDraining(dns, 'i-1').undrain(seen);
   expect(states()).toEqual(['10.0.0.2 healthy', '10.0.0.1 initial']);
-  await drain();
-  expect(states()).toEqual(['10.0.0.2 healthy']);
+});
+
+test('a member is deregistered once it has not been healthy for 30 s without a break', async () => {
+  const sick = { ...seen, members: [knownMember('i-1', { healthy: false }), knownMember('i-2')] };
+  for (const round of [seen, seen, sick, sick, sick, seen, sick, sick, sick]) {
+    await reconcileDns(dns, round);
+    vi.advanceTimersByTime(10_000);
+  }
+  expect(states()).toContain('10.0.0.1 healthy');
+  await reconcileDns(dns, sick);
+  expect(states()).toContain('10.0.0.1 draining');
 });
 
 test('if the API fails, DNS is still updated, the agent reports it, and a restart waits for 5 minutes', async () => {

@@ -1,6 +1,6 @@
 /** The construct in an app. test/cluster/package.test.ts deploys one. */
 import { App, Stack, Stage } from 'aws-cdk-lib';
-import { Template } from 'aws-cdk-lib/assertions';
+import { Annotations, Match, Template } from 'aws-cdk-lib/assertions';
 import { type IVpc, SecurityGroup, Vpc } from 'aws-cdk-lib/aws-ec2';
 import { Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import { expect, test } from 'vitest';
@@ -35,12 +35,17 @@ test('the cluster has its own stack, to which the stack of its clients does not 
     'eu-west-3',
     'orders.etcd-orders.internal',
   ]);
+  const later = new Stack(Stage.of(stack), 'Service', { env: { region: 'eu-west-3' } });
+  new SecurityGroup(later, 'Client', { vpc }).connections.allowToDefaultPort(etcd);
+  later.addStackDependency(etcd.stack);
   const own = Template.fromStack(etcd.stack);
   own.resourceCountIs('AWS::EC2::VPC', 0);
   own.resourcePropertiesCountIs('AWS::Lambda::Alias', { Name: 'shop' }, 1);
   own.hasResourceProperties('Custom::ClusterSettings', { Monitoring: '{"metrics":true}' });
   own.resourcePropertiesCountIs('AWS::EC2::SecurityGroupEgress', { ToPort: 2379 }, 2);
   own.resourcePropertiesCountIs('AWS::EC2::SecurityGroupIngress', { ToPort: 9379 }, 1);
+  Template.fromStack(later).resourcePropertiesCountIs('AWS::EC2::SecurityGroupIngress', { ToPort: 2379 }, 2);
+  Annotations.fromStack(stack).hasWarning('*', Match.stringLikeRegexp('in 2 availability zones'));
   expect(stack.dependencies).toEqual([]);
   expect(JSON.stringify(Template.fromStack(stack))).toContain(':function:etcd-orders-client-certifier:shop"');
 
@@ -51,6 +56,8 @@ test('the cluster has its own stack, to which the stack of its clients does not 
 
 test.each<[EtcdClusterProps, string]>([
   [{ vpcId: 'vpc-12345678' }, 'vpcId is set together with vpc'],
+  [{ cluster: 'orders', restoreFrom: { cluster: 'orders' } }, 'has no env'],
+  [{ copyRegion: 'eu-west-3' }, 'the home region of the cluster'],
   [{ members: 4 as 3 }, 'members is 4; allowed: 1, 3, 5 or 7'],
   [{ loadBalancer: true, memberHealthyTimeoutSeconds: 309 }, 'allowed: 310 or more'],
   [{ endpointServicePrincipals: ['arn:aws:iam::123456789012:root'] }, 'only if loadBalancer and tls are true'],
