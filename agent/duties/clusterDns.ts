@@ -76,17 +76,18 @@ export async function drainMember(
 /** Waits until the member's target is unused: the load balancer sends it new connections for about 2 minutes. */
 export async function awaitUnusedTarget(
   { drainTarget, log }: Pick<Draining, 'drainTarget'> & { readonly log: Log },
-  { settings: { loadBalancer } }: ClusterState,
+  seen: ClusterState,
   wait: (ms: number) => Promise<unknown>,
 ): Promise<void> {
-  if (loadBalancer === undefined || drainTarget === undefined) return;
+  if (drainTarget === undefined || seen.settings.loadBalancer === undefined) return;
+  const { targetGroupArn: arn } = seen.settings.loadBalancer;
   let reason = 'it is still draining';
   const failed = ({ message }: Error) => {
     reason = message;
     return false;
   };
   for (const deadline = performance.now() + longestDrainMs; performance.now() < deadline; ) {
-    if (await drainTarget(loadBalancer.targetGroupArn).catch(failed)) return log('target unused', {});
+    if (await drainTarget(arn).catch(failed)) return log('target unused', {});
     await wait(targetPollMs);
   }
   log('target not unused in time', { reason }, 'warn');

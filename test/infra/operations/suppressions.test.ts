@@ -44,7 +44,7 @@ test('docs/security.md lists the accepted findings', async () => {
   const inTemplates = new Set([
     ...(await accepted({})),
     ...(await accepted(inTwoRegions)),
-    ...(await accepted(adopting)),
+    ...(await accepted({ ...adopting, loadBalancer: true })),
   ]);
   const rows = documented.matchAll(/^\| (AwsSolutions-\w+|CdkNag\w+) +\| (.*?) +\|$/gm);
   expect([...rows].map(([, rule, reason]) => `${rule}: ${reason}`).sort()).toEqual([...inTemplates].sort());

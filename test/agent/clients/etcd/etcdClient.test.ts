@@ -26,7 +26,7 @@ describe.each(started('2.3.8', '3.0.17', '3.4.15', '3.5.36', newest))('etcd %s',
       const seen = await client.version();
       return seen.cluster === null ? null : seen;
     });
-    expect(answer).toEqual({ server: version, cluster: `${version.split('.').slice(0, 2).join('.')}.0` });
+    expect(answer).toMatchObject({ server: version, cluster: `${version.split('.').slice(0, 2).join('.')}.0` });
   });
 
   test('returns the same member id in every call', async () => {

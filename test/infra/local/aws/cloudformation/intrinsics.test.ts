@@ -38,7 +38,7 @@ describe('evaluate', () => {
   });
 
   test('rejects an unknown function by name', () => {
-    expect(() => evaluate({ 'Fn::ImportValue': 'x' }, scope)).toThrow('Fn::ImportValue');
+    expect(() => evaluate({ 'Fn::Cidr': 'x' }, scope)).toThrow('Fn::Cidr');
   });
 });
 
