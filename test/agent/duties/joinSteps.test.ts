@@ -69,6 +69,12 @@ test.each([
   },
 );
 
+test('a downgrade in progress is cancelled before the instance is added', async () => {
+  const cancelDowngrade = vi.fn(async () => Promise.reject(new Error('no leader')));
+  const { done } = await step([viewOf(two)], { etcd: { cancelDowngrade } });
+  expect([cancelDowngrade.mock.calls.length, done.join()]).toEqual([1, expect.not.stringContaining('adds')]);
+});
+
 test('a member that has started before, and whose data is lost, is removed instead of started again', async () => {
   const disk = { registration: () => ({ ...registration, started: true }) };
   const { done, audited } = await step([viewOf([...two, own])], { disk });

@@ -137,8 +137,8 @@ test('certificates are renewed for the domain of the cluster, also if the record
   await transport.renew();
   expect([certificates.ensure.mock.calls, await schemes()]).toEqual([
     [
-      ['etcd.zone.internal', undefined],
-      [undefined, undefined],
+      [['etcd.zone.internal'], undefined],
+      [[], undefined],
     ],
     'https',
   ]);

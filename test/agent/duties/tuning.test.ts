@@ -36,6 +36,7 @@ beforeEach(() => {
     { address: `127.0.0.1:${(etcd.address() as AddressInfo).port}`, version: '3.5.36', healthy: true },
   ];
   options = {
+    identity: { cluster: 'etcd', instanceId: 'i-1', address: '10.0.0.1' },
     layout,
     record: { readSettings: async () => ({ quotaMiB, compactionHours: 0, regions: [] }), readTiming: async () => null },
     readClusterView: async () => ({
@@ -159,4 +160,11 @@ test.each([
   await tuning.refresh();
   expect([tuning.changesElections(), start().includes('--election-timeout=1500')]).toEqual([gets, gets]);
   expect(tuning.changesElections()).toBe(false);
+});
+
+test('etcd serves metrics at the address of its instance once the settings ask for them', async () => {
+  const readSettings = async () => ({ ...(await options.record.readSettings()), monitoring: { metrics: true } });
+  nextAgent({ readSettings });
+  await tuning.refresh();
+  expect(start()).toContain('--listen-metrics-urls=http://10.0.0.1:9379');
 });

@@ -95,7 +95,10 @@ describe('the response of /version', () => {
     ['{"etcdserver":"3.5.36","etcdcluster":"3.5.0"}', { server: '3.5.36', cluster: '3.5.0' }],
     ['{"etcdserver":"2.3.8","etcdcluster":"not_decided"}', { server: '2.3.8', cluster: null }],
     ['{"etcdserver":"2.1.3"}', { server: '2.1.3', cluster: null }],
-    ['{"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"}', { server: '3.7.4', cluster: '3.7.0', storage: '3.7.0' }],
+    [
+      '{"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"}',
+      { server: '3.7.4', cluster: '3.7.0', storage: '3.7.0' },
+    ],
     ['etcd unknown', null],
     ['{"etcdcluster":"3.5.0"}', null],
     ['{"etcdserver":7}', null],

@@ -155,7 +155,15 @@ describe('the signer', () => {
     });
     const { INSTANCE_ROLES } = found?.[1].Properties.Environment.Variables ?? {};
     const [signer] = ofType('AWS::Lambda::Function').filter(([id]) => id.startsWith('SignCertificates'));
-    const shared = ['AWS_MAX_ATTEMPTS', 'CLUSTER', 'TABLE', 'REGIONS', 'CERTIFICATE_KEYS', 'CERTIFICATE_GENERATION', 'CERTIFICATE_DAYS'];
+    const shared = [
+      'AWS_MAX_ATTEMPTS',
+      'CLUSTER',
+      'TABLE',
+      'REGIONS',
+      'CERTIFICATE_KEYS',
+      'CERTIFICATE_GENERATION',
+      'CERTIFICATE_DAYS',
+    ];
     expect(Object.keys(signer?.[1].Properties.Environment.Variables)).toEqual(shared);
     expect(JSON.stringify(INSTANCE_ROLES)).toMatch(/:sts::.*:assumed-role\/etcd-etcd-members-/);
   });
