@@ -1,11 +1,12 @@
-/** Clients that only know the load balancer. It takes 10 minutes, because each target drains for 2, as on AWS. */
+/** Clients that only know the load balancer. It takes 12 minutes, because each target drains for 2, as on AWS. */
 import { expect, onTestFinished, test } from 'vitest';
 import { startClients } from '../../infra/local/rehearse/clients.ts';
 import { createdCluster, eventually, succeeds } from './cluster.ts';
 import { upgrade } from './executions.ts';
-import { expectUpgraded } from './upgrade.ts';
+import { gone, terminate } from './group.ts';
+import { expectUpgraded, threeHealthy } from './upgrade.ts';
 
-test('during an upgrade, only writes on terminated connections fail', async () => {
+test('during an upgrade and a replacement, few writes fail and none is lost', async () => {
   const [from, to] = ['3.5.36', '3.6.17'];
   const settings = { loadBalancer: true, endpointServicePrincipals: ['arn:aws:iam::210987654321:root'] };
   const cluster = await createdCluster({ members: 3, etcd: from, tls: true, settings });
@@ -29,11 +30,18 @@ test('during an upgrade, only writes on terminated connections fail', async () =
   await eventually('the target is unused', isUnused, 300_000);
   expect(versions).not.toContain(to);
   await upgraded;
+  await expectUpgraded(cluster, to, 3);
+
+  const [{ instanceId = '', address = '' } = {}] = await cluster.members();
+  await terminate(cluster, instanceId);
+  await eventually('the leaving member drains', async () => targets('draining').includes(address));
+  await gone(cluster, instanceId, 300_000);
+  expect(targets('draining')).toEqual([]);
+  await threeHealthy(cluster, instanceId);
   const { offered, failed, cut, lost } = await clients.stop();
   expect(lost).toEqual([]);
   expect(offered).toBeGreaterThan(1_000);
   // Besides the cut ones, etcd drops writes when the leadership moves.
   expect(failed, `${cut} were cut`).toBeLessThan(offered / 500);
-  await expectUpgraded(cluster, to, 3);
   await eventually('three healthy targets', async () => targets('healthy').length === 3);
 });

@@ -4,6 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { clientUrl } from '#etcd/addresses.ts';
 import { commonNames } from '#etcd/certificates.ts';
+import { takesPartInDowngrades } from '#etcd/hops.ts';
 import { factsOf } from '#etcd/minors.ts';
 import { compareVersions } from '#etcd/versions.ts';
 import { createEtcdClient, type EtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
@@ -118,9 +119,10 @@ describe.each(versions)('the agent with authentication in etcd %s', (version) =>
     });
   });
 
-  test.runIf(compareVersions(version, '3.6.0') >= 0)('enables and cancels a downgrade', async () => {
+  test.runIf(takesPartInDowngrades(version))('enables and cancels a downgrade', async () => {
     const member = { address, version };
     expect(await cancelDowngrade(member)).toBe(false);
+    if (compareVersions(version, '3.6.0') < 0) return;
     await enableDowngrade(member, `3.${Number(version.split('.')[1]) - 1}.0`);
     expect([await cancelDowngrade(member), await cancelDowngrade(member)]).toEqual([true, false]);
   });

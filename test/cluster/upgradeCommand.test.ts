@@ -53,9 +53,13 @@ test('the upgrade continues after Ctrl-C, and --watch follows it again', async (
 
 test('EventBridge has the changes of the lock, the versions and the membership', async () => {
   const received = cluster.localAws.services.eventBus.received;
-  await eventually('the last event', async () => received().some(({ detail }) => /^lock .* released/.test(`${detail.what}`)));
+  await eventually('the last event', async () =>
+    received().some(({ detail }) => /^lock .* released/.test(`${detail.what}`)),
+  );
   const types = new Set(received().map((event) => `${event.source}: ${event['detail-type']}`));
-  expect([...types].sort()).toEqual(['Lock', 'Membership', 'Version'].map((kind) => `etcd-appliance: etcd ${kind} Change`));
+  expect([...types].sort()).toEqual(
+    ['Lock', 'Membership', 'Version'].map((kind) => `etcd-appliance: etcd ${kind} Change`),
+  );
   expect(received().map(({ detail }) => detail)).toContainEqual({
     ...{ cluster: 'etcd', id: expect.stringMatching(/^audit#/), who: expect.stringMatching(/^i-/) },
     ...{ what: expect.stringMatching(/changed from 3\.4\.15 to 3\.5\.36$/), why: 'a step of an upgrade' },

@@ -23,7 +23,7 @@ export type UpgradeRequest = Readonly<Partial<Record<keyof typeof optionOf, unkn
 export const usage = `Usage: npm run upgrade -- --to X.Y.Z [options]
 
 Upgrades a cluster to another etcd release, ${minors[0]} to ${minors.at(-1)}, one minor release and one member at a time. Starts RollingUpgrade
-and shows its progress. Ctrl-C stops watching, but not the upgrade.
+and shows its progress. Ctrl-C stops watching, but not the upgrade. From 3.7 and 3.6, it can also go back as far as 3.5.
 Exit code: 0 if it succeeded, 1 if it failed or was refused, 2 for invalid options.
 
   --to X.Y.Z        target release, such as ${exampleUpgrade.to}

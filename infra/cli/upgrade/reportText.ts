@@ -1,4 +1,5 @@
 /** Formats the report of an upgrade as text. Pure. */
+import { isOlderMinor } from '#etcd/versions.ts';
 import { durationText, table } from '../operator/text.ts';
 import type { Outcome } from './progress.ts';
 import type { Failure, HopReport, MemberReport, Report } from './report.ts';
@@ -30,7 +31,8 @@ const headlines: Readonly<Record<Outcome, string>> = {
 
 function headline({ outcome, plan, tookMs, failure }: Report): string {
   const way = plan === null ? '' : `: cluster ${plan.cluster}, ${plan.from} to ${plan.to}`;
-  const what = outcome === 'upgraded' ? `${headlines.upgraded}${way}` : headlines[outcome];
+  const done = plan !== null && isOlderMinor(plan.to, plan.from) ? 'Downgraded' : headlines.upgraded;
+  const what = outcome === 'upgraded' ? `${done}${way}` : headlines[outcome];
   return failure === null ? `${what}, in ${durationText(tookMs)}` : `${what}, after ${durationText(tookMs)}`;
 }
 

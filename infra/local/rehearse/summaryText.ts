@@ -1,4 +1,5 @@
 /** Formats a rehearsal for the terminal. Pure. */
+import { isOlderMinor } from '#etcd/versions.ts';
 import { durationText, table } from '../../cli/operator/text.ts';
 import type { Summary } from './summary.ts';
 
@@ -26,6 +27,6 @@ export function summaryText(summary: Summary): string {
 export function headlineOf({ succeeded, from, to, members, tookMs, problem }: Summary): string {
   const way = `${members} member${members === 1 ? '' : 's'} from ${from} to ${to}`;
   return succeeded
-    ? `Upgraded ${way} in ${durationText(tookMs)}`
+    ? `${isOlderMinor(to, from) ? 'Downgraded' : 'Upgraded'} ${way} in ${durationText(tookMs)}`
     : `The upgrade failed: ${way}, after ${durationText(tookMs)}: ${problem}`;
 }
