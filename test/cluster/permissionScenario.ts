@@ -94,7 +94,8 @@ const recovery: Step = async (cluster) => {
   const confirm = cluster.outputs.ClusterName;
   const to = new Date().toISOString();
   await stopAt(cluster, await startRecovery(cluster, { to, confirm }), 'Store the data of all members');
-  await succeeds(recover(cluster, {}));
+  // The member still serves if the execution was stopped before it got its command.
+  await succeeds(recover(cluster, { confirm }));
   await settled(cluster, 1, 300_000);
   await succeeds(recover(cluster, { action: 'undo', confirm }));
   await settled(cluster, 1, 300_000);
