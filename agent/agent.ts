@@ -57,7 +57,8 @@ import { supervisedChild } from './host/supervisedChild.ts';
 import { systemdUnit } from './host/systemdUnit.ts';
 import type { Description } from './protocol.ts';
 
-export const agentVersion = '0.1.0';
+/** The version of package.json, which is not imported, so that other changes of that file release no new agent. */
+export const agentVersion = '1.0.0';
 
 /** The status endpoint returns the last observation if a new one takes longer than this. */
 const patienceMs = 700;

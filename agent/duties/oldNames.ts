@@ -51,7 +51,6 @@ export function withOldNames(dns: Dns, options: DnsOptions & { readonly reports:
     }
   }
 
-  let expiry: NodeJS.Timeout | undefined;
   return {
     ...dns,
     reconcileOldNames,
@@ -61,10 +60,7 @@ export function withOldNames(dns: Dns, options: DnsOptions & { readonly reports:
         return dns.reconcile(facts);
       checked = { facts: text, atMs: nowMs() };
       const [state, problem] = await Promise.all([dns.reconcile(facts), problemOf(facts)]);
-      reports.set('old names', problem === '' ? [] : [{ text: problem, heading: 'old-names' }]);
-      // Another agent continues after a change of the leader.
-      clearTimeout(expiry);
-      expiry = setTimeout(() => reports.set('old names', []), 6 * lookAgainMs).unref();
+      reports.set('old names', problem === '' ? [] : [{ text: problem, heading: 'old-names' }], 6 * lookAgainMs);
       return state;
     },
   };

@@ -2,16 +2,25 @@
 import type { Problem } from '#etcd/problems.ts';
 
 export interface Reports {
-  /** Replaces the problems of this source; an empty list clears them. */
-  set(source: string, problems: readonly Problem[]): void;
+  /**
+   * Replaces the problems of this source; an empty list clears them.
+   * @param expiresAfterMs for a duty that moves to another agent when the leader changes
+   */
+  set(source: string, problems: readonly Problem[], expiresAfterMs?: number): void;
   /** The problems of all sources, in the order of their first report. */
   all(): readonly Problem[];
 }
 
 export function createReports(): Reports {
   const bySource = new Map<string, readonly Problem[]>();
+  const expiries = new Map<string, NodeJS.Timeout>();
   return {
-    set: (source, problems) => void bySource.set(source, problems),
+    set(source, problems, expiresAfterMs) {
+      bySource.set(source, problems);
+      clearTimeout(expiries.get(source));
+      if (expiresAfterMs === undefined) return;
+      expiries.set(source, setTimeout(() => bySource.set(source, []), expiresAfterMs).unref());
+    },
     all: () => [...bySource.values()].flat(),
   };
 }

@@ -15,7 +15,6 @@ export function withTargets(dns: Dns, address: string, options: DnsOptions & { r
   const { aws, log, reports, nowMs = () => performance.now() } = options;
   let checked = { members: '', atMs: 0 };
   let unwantedSince = new Map<string, number>();
-  let expiry: NodeJS.Timeout | undefined;
 
   async function reconcileTargets({ targetGroupArn, members }: ReconcileFacts): Promise<void> {
     const text = JSON.stringify(members);
@@ -31,12 +30,9 @@ export function withTargets(dns: Dns, address: string, options: DnsOptions & { r
     if (register.length + deregister.length > 0) log('targets changed', { register, deregister });
   }
 
-  /** The report expires, because another agent continues after a change of the leader. */
   function report({ message }: Error): void {
     const text = `the targets of the load balancer are not up to date: ${message}`;
-    reports.set('targets', [{ text, heading: 'load-balancer' }]);
-    clearTimeout(expiry);
-    expiry = setTimeout(() => reports.set('targets', []), 2 * lookAgainMs).unref();
+    reports.set('targets', [{ text, heading: 'load-balancer' }], 2 * lookAgainMs);
   }
 
   return {

@@ -1,10 +1,12 @@
 /** Deployments of a new agent release: one that works, and one that does not start. */
+
 import { createHash } from 'node:crypto';
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { bucketKeys } from '../../agent/protocol.ts';
 import { synthesizedAssembly } from '../../infra/local/start/assembly.ts';
+import manifest from '../../package.json' with { type: 'json' };
 import { createdCluster, eventually, type TestCluster } from './cluster.ts';
 
 const settings = { members: 3, etcdVersion: '3.5.36', recordTtlSeconds: 1, tls: false };
@@ -46,7 +48,7 @@ async function deployAgent(name: string, change: (bundle: string) => string): Pr
 test('all members install a new agent release, and etcd keeps running', async () => {
   const before = await etcds();
   const sha256 = await deployAgent('good', (bundle) => `${bundle}\n// Another release.\n`);
-  const version = `0.1.0+${sha256.slice(0, 7)}`;
+  const version = `${manifest.version}+${sha256.slice(0, 7)}`;
   await eventually('the new release on all members', async () => (await versions()).every((one) => one === version));
   await eventually('the same processes of etcd', async () => (await etcds()).join() === before.join());
 });

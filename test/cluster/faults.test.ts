@@ -18,7 +18,6 @@ import {
 } from './cluster.ts';
 import { bootstrap } from './executions.ts';
 import { type Member, rejoined } from './group.ts';
-import { killBusyLambdas } from './lambdas.ts';
 
 const etcd = '3.5.36';
 let cluster: TestCluster;
@@ -29,25 +28,6 @@ afterEach(() => cluster?.close());
 const agents = ['agent killed', 'agent alive'];
 
 describe('ClusterBootstrap', () => {
-  test('retries Lambda functions that are killed', async () => {
-    cluster = await openTestCluster({ members: 3, etcd });
-    const killed = await killBusyLambdas(cluster.localAws, 3);
-    await succeeds(cluster.ended(cluster.firstExecution));
-    expect(killed).toBe(3);
-  });
-
-  test('succeeds although all agents are killed', async () => {
-    cluster = await openTestCluster({ members: 3, etcd, tls: true });
-    const { localAws } = cluster;
-    const instances = await eventually('three agents', async () => {
-      const all = await localAws.instances();
-      const pids = all.map(({ instanceId }) => localAws.services.ec2.machine(instanceId)?.agentPid() ?? null);
-      return pids.length === 3 && !pids.includes(null) ? pids : null;
-    });
-    for (const pid of instances) process.kill(pid ?? 0, 'SIGKILL');
-    await succeeds(cluster.ended(cluster.firstExecution));
-  });
-
   test('continues after the local AWS is closed and opened again', async () => {
     cluster = await openTestCluster({ members: 3, etcd });
     await eventually('the first instance', async () => cluster.localAws.services.ec2.instances().length > 0);

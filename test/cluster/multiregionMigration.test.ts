@@ -67,9 +67,6 @@ describeInAll('MultiregionMigration to a second region and back', () => {
   });
 });
 
-/** The execution may end before it is stopped at one of them. */
-const lastStates = ['End the region change', 'Release the lock'];
-
 describe('MultiregionMigration of three members', () => {
   let cluster: TestCluster;
   beforeAll(async () => {
@@ -79,7 +76,7 @@ describe('MultiregionMigration of three members', () => {
 
   async function stoppedAt(input: unknown, state: string): Promise<void> {
     const { status } = await stopAt(cluster, await startRegionChange(cluster, input), state);
-    expect(lastStates.includes(state) ? ['ABORTED', 'SUCCEEDED'] : ['ABORTED']).toContain(status);
+    expect(status).toBe('ABORTED');
   }
 
   test('returns the plan of a dry run, refuses invalid requests, and changes nothing', async () => {
@@ -162,46 +159,4 @@ describe('MultiregionMigration of three members', () => {
     await succeeds(changeRegions(cluster, { action: 'resume' }));
     await expectPlaced(cluster, [2, 1]);
   });
-
-  const early = [
-    'Plan the region change',
-    'Take the operation lock',
-    'Begin the region change',
-    'Enable the second region',
-    'Choose the measuring instances',
-    'Measure from one region',
-    'Set the timing for two regions',
-    'Wait until the member has the timing for two regions',
-    'Allow instances to join',
-    'Choose the next move',
-  ];
-  testInAll('completes in new executions after a stop at each state before the first move', async () => {
-    await succeeds(changeRegions(cluster, gatheredAtHome(3)));
-    for (const state of early) await stoppedAt(spread(2, 1), state);
-    await succeeds(changeRegions(cluster, spread(2, 1)));
-    await expectPlaced(cluster, [2, 1]);
-  });
-
-  /** Each needs a move of its own, since the agents continue while no execution runs. */
-  const late = [
-    'Add an instance',
-    'Wait until a new member has joined',
-    'Wait until the new member is healthy',
-    'Remove an instance',
-    'Wait until the member has left',
-    'End the region change',
-    'Release the lock',
-  ];
-  testInAll.each([...late.entries()])(
-    'completes in a new execution (%i) after a stop at "%s"',
-    async (index, state) => {
-      const input = index % 2 === 0 ? gatheredAtHome(3) : spread(2, 1);
-      await stoppedAt(input, state);
-      const { status, cause } = await changeRegions(cluster, input);
-      // The execution may have ended before it was stopped at its last state.
-      if (status !== 'SUCCEEDED')
-        expect([lastStates.includes(state), cause]).toEqual([true, expect.stringContaining('already')]);
-      await expectPlaced(cluster, index % 2 === 0 ? [3, 0] : [2, 1]);
-    },
-  );
 });

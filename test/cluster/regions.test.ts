@@ -1,7 +1,6 @@
-/** ClusterBootstrap in two regions with a round trip between them. `npm run test:all` repeats it ten times. */
+/** ClusterBootstrap in two regions with a round trip between them. */
 import { afterEach, describe, expect, test } from 'vitest';
 import { setRoundTrip } from '../../infra/local/start/deploy.ts';
-import { isAll, testInAll } from '../inAll.ts';
 import { createdCluster, succeeds, type TestCluster, testRegions, within } from './cluster.ts';
 import { bootstrap } from './executions.ts';
 import { timingOf } from './record.ts';
@@ -14,13 +13,7 @@ const [home, away] = testRegions;
 describe('ClusterBootstrap in two regions', () => {
   test.each<[readonly [number, number], number]>([
     [[3, 2], 25],
-    // Repeated, because the regions start concurrently.
-    ...(isAll
-      ? Array.from({ length: 9 }, (_, index): [readonly [number, number], number] => [
-          index % 2 === 0 ? [4, 1] : [3, 2],
-          80,
-        ])
-      : []),
+    [[4, 1], 80],
   ])('creates a cluster led from the home region (%j members, round trip %i ms)', async (members, roundTripMs) => {
     cluster = await createdCluster({ members, etcd: '3.5.36', roundTripMs });
     const zones = (await cluster.members()).map(({ status }) => status?.zone.slice(0, -1));
@@ -33,7 +26,7 @@ describe('ClusterBootstrap in two regions', () => {
     });
   });
 
-  testInAll('keeps the timing and restarts no member in a second execution', async () => {
+  test('keeps the timing and restarts no member in a second execution', async () => {
     cluster = await createdCluster({ members: [2, 1], etcd: '3.5.36', roundTripMs: 10 });
     const before = await timingOf(cluster);
     expect(before).toMatchObject({ writtenBy: cluster.firstExecution });

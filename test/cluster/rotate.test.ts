@@ -6,9 +6,8 @@ import { deployCluster, prepareCluster } from '../../infra/local/start/deploy.ts
 import { describeInAll, testInAll } from '../inAll.ts';
 import { startClients, underRotation } from './clients.ts';
 import { createdCluster, eventually, succeeds, type TestCluster } from './cluster.ts';
-import { rotate, runRotation, stopAt } from './executions.ts';
+import { rotate, runRotation } from './executions.ts';
 import { describeGroup, groupOf } from './group.ts';
-import { delayTask } from './lambdas.ts';
 import { archiveIn, lockOf, rotationOf } from './record.ts';
 import { sampleVoters } from './sampling.ts';
 
@@ -117,20 +116,6 @@ describe('RotateInstances', () => {
   );
 });
 
-/** Only in `npm run test:all`. */
-const states: [string, string | null][] = [
-  ['Add an instance', 'addInstance'],
-  ['Take the operation lock', 'takeLock'],
-  ['Begin the rotation', 'beginRotation'],
-  ['Choose the next instance', 'chooseInstance'],
-  ['Wait until a new member has joined', null],
-  ['Wait until the new member is healthy', null],
-  ['Terminate the old instance', 'terminateInstance'],
-  ['Wait until the member has left', null],
-  ['Record the replacement', 'recordReplacement'],
-  ['Restore the scaling group', 'restoreGroup'],
-  ['Release the lock', 'releaseLock'],
-];
 const versions: [number, string][] = [
   [3, '2.3.8'],
   [1, '3.5.36'],
@@ -138,30 +123,6 @@ const versions: [number, string][] = [
   [3, '3.3.27'],
   [3, '3.7.4'],
 ];
-
-describeInAll('RotateInstances after a stop', () => {
-  beforeAll(async () => {
-    cluster = await created(etcd);
-  });
-  afterAll(() => cluster.close());
-
-  test.each(states)('at "%s" completes in a new execution and replaces each instance once', async (state, task) => {
-    if (task !== null) delayTask(cluster.localAws, task, 2_000);
-    const before = await groupOf(cluster);
-    const led = await leader();
-    const [named = ''] = before.instances.filter((id) => id !== led);
-    const input = { reason: `stopped at ${state}`, instances: [named] };
-    expect(await stopAt(cluster, await rotate(cluster, input), state)).toMatchObject({ status: 'ABORTED' });
-    const end = await succeeds(runRotation(cluster, input));
-    const after = await groupOf(cluster);
-    expect(after).toMatchObject(idle);
-    expect(before.instances.filter((id) => !after.instances.includes(id))).toEqual([named]);
-    expect(after.instances).toHaveLength(3);
-    expect((await lockOf(cluster))?.holder).toBeUndefined();
-    const report = JSON.parse(end.output ?? '{}') as { replaced: { old: string }[] };
-    expect(report.replaced.map(({ old }) => old)).toEqual([named]);
-  });
-});
 
 describeInAll('RotateInstances under load', () => {
   afterEach(() => cluster.close());

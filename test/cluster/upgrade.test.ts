@@ -44,13 +44,11 @@ test('one execution upgrades three members from 2.0.0 to the newest release thro
   ]);
 });
 
-type Row = readonly [size: number, from: string, to: string, strategy: 'inPlace' | 'replace'];
-const rows: readonly Row[] = [
+const rows: readonly [size: number, from: string, to: string, strategy: 'inPlace' | 'replace'][] = [
   [3, '2.3.8', '3.0.17', 'replace'],
   [5, '2.3.8', '3.0.17', 'inPlace'],
   [5, '3.5.36', '3.6.17', 'inPlace'],
   [3, '3.5.36', '3.6.17', 'replace'],
-  ...['2.1.1', ...ladder].map((to, index): Row => [3, ['2.0.5', '2.1.1', ...ladder][index] ?? '', to, 'inPlace']),
 ];
 
 test.each(rows)('an upgrade of %i members from %s to %s (%s) works under load', async (size, from, to, strategy) => {

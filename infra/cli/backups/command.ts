@@ -2,12 +2,12 @@
 import { S3Client } from '@aws-sdk/client-s3';
 import { locationOf, locationOptions, locationUsage } from '../operator/clusterLocation.ts';
 import { exitAfter } from '../operator/exit.ts';
-import { valuesOf } from '../operator/options.ts';
+import { commandLine, valuesOf } from '../operator/options.ts';
 import { explained, output, outputsOf } from '../operator/outputs.ts';
 import { archivedObjects } from './objects.ts';
 import { backupsText } from './text.ts';
 
-const usage = `Usage: npm run backups -- [options]
+const usage = `Usage: ${commandLine('backups')} [options]
 
 Lists the periods of which every second can be restored, with their size in the bucket.
 To restore the state of a time, start RecoverCluster with {"to": "TIME", "confirm": "CLUSTER"}.
@@ -17,7 +17,7 @@ ${locationUsage}
 `;
 
 async function main(): Promise<number> {
-  const values = valuesOf('npm run backups', process.argv.slice(2), locationOptions);
+  const values = valuesOf(commandLine('backups'), process.argv.slice(2), locationOptions);
   const of = locationOf(values);
   const text = values.help
     ? usage

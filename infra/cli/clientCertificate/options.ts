@@ -5,7 +5,7 @@ import {
   longestClientDays,
 } from '../../../tasks/certificates/decide/clientCertificate.ts';
 import { type ClusterLocation, locationOf, locationOptions, locationUsage } from '../operator/clusterLocation.ts';
-import { refusal, valuesOf } from '../operator/options.ts';
+import { commandLine, refusal, valuesOf } from '../operator/options.ts';
 
 export interface ClientCertificateOptions {
   readonly of: ClusterLocation;
@@ -18,7 +18,7 @@ export interface ClientCertificateOptions {
 
 const defaultDays = 30;
 
-export const usage = `Usage: npm run client-certificate -- --name NAME [options]
+export const usage = `Usage: ${commandLine('client-certificate')} --name NAME [options]
 
 Creates a key on this machine and requests a certificate for it from the cluster's certificate authority. Clients of etcd need such a
 certificate. If etcd authentication is enabled, its name is that of the etcd user (etcdctl user add NAME --no-password).
@@ -33,7 +33,7 @@ ${locationUsage}
 
 /** @throws Fault `InvalidInput`, with the option and the allowed values */
 export function parseClientCertificateOptions(args: readonly string[]): ClientCertificateOptions {
-  const values = valuesOf('npm run client-certificate', args, {
+  const values = valuesOf(commandLine('client-certificate'), args, {
     ...locationOptions,
     name: { type: 'string' },
     days: { type: 'string' },

@@ -16,7 +16,7 @@ export function valuesOf<const Options extends ParseArgsOptionsConfig>(
     const help = { type: 'boolean', short: 'h' } as const;
     return parseArgs({ args: [...args], options: { ...options, help } }).values;
   } catch (error) {
-    throw refusal(`${(error as Error).message}; '${command} -- --help' lists the options`);
+    throw refusal(`${(error as Error).message}; '${command} --help' lists the options`);
   }
 }
 
@@ -33,4 +33,9 @@ export function oneOf<Allowed extends string | number>(
 
 export function refusal(message: string): Fault {
   return new Fault('InvalidInput', message);
+}
+
+/** Returns what an operator types before the options of a command. The package has bundles in place of these sources. */
+export function commandLine(command: string): string {
+  return import.meta.url.endsWith('.ts') ? `npm run ${command} --` : `npx etcd-appliance ${command}`;
 }

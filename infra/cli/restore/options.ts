@@ -1,7 +1,7 @@
 /** Parses the options of `npm run restore`, with the same checks as the state machine. */
 import { exampleKeys, keysRefusal } from '../../../tasks/recovery/decide/keysRequest.ts';
 import { type ClusterLocation, locationOf, locationOptions, locationUsage } from '../operator/clusterLocation.ts';
-import { refusal, valuesOf } from '../operator/options.ts';
+import { commandLine, refusal, valuesOf } from '../operator/options.ts';
 
 export interface RestoreOptions {
   readonly of: ClusterLocation;
@@ -11,7 +11,7 @@ export interface RestoreOptions {
   readonly out: string | null;
 }
 
-export const usage = `Usage: npm run restore -- --prefix ${exampleKeys.prefix} --to TIME [options]
+export const usage = `Usage: ${commandLine('restore')} --prefix ${exampleKeys.prefix} --to TIME [options]
 
 Reads keys from the archive of a cluster, as JSON in the format of etcdctl get --write-out=json. Without --put, the cluster is not changed.
 
@@ -27,7 +27,7 @@ ${locationUsage}
 
 /** @returns null if the usage text is requested @throws Fault `InvalidInput`, with the option and the allowed values */
 export function parseRestoreOptions(args: readonly string[]): RestoreOptions | null {
-  const { help, key, prefix, to, revision, out, put, ...location } = valuesOf('npm run restore', args, {
+  const { help, key, prefix, to, revision, out, put, ...location } = valuesOf(commandLine('restore'), args, {
     ...locationOptions,
     key: { type: 'string' },
     prefix: { type: 'string' },

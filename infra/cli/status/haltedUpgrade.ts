@@ -1,6 +1,8 @@
 /** Tells the operator how to continue a halted upgrade or downgrade. Pure. */
+
 import type { UpgradeRecord } from '#etcd/record.ts';
 import { isOlderMinor } from '#etcd/versions.ts';
+import { commandLine } from '../operator/options.ts';
 import type { GroupFacts } from './facts.ts';
 
 export function haltedUpgradeText({ from, to, current }: UpgradeRecord, holder: string, group: GroupFacts): string {
@@ -9,7 +11,7 @@ export function haltedUpgradeText({ from, to, current }: UpgradeRecord, holder: 
   const what = `the ${isDown ? 'downgrade' : 'upgrade'} from ${from} to ${to} (${holder}) has stopped ${where}`;
   const limit = isDown ? '' : ', until the cluster version changes';
   const back = current === undefined ? '' : `, --roll-back reverses the hop${limit}`;
-  const usual = `npm run upgrade -- --resume continues${back}, --abandon releases the lock`;
+  const usual = `${commandLine('upgrade')} --resume continues${back}, --abandon releases the lock`;
   const lost = isDown && current !== undefined ? afterLoss(current.to, group) : null;
   return `${what} and still holds the lock: ${lost ?? usual}`;
 }
@@ -23,5 +25,5 @@ function afterLoss(target: string, { instances }: GroupFacts): string | null {
   const effect = running.every(({ etcd }) => etcd.version === target)
     ? `finishes it, since all other members run ${target}`
     : 'cancels it. Start it again after the new member has joined';
-  return `${lost.join(', ')} is lost, and no member can join during a downgrade. npm run upgrade -- --abandon ${effect}`;
+  return `${lost.join(', ')} is lost, and no member can join during a downgrade. ${commandLine('upgrade')} --abandon ${effect}`;
 }

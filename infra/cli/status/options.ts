@@ -1,7 +1,7 @@
 /** Parses the options of `npm run status`. */
 
 import { type ClusterLocation, locationOf, locationOptions, locationUsage } from '../operator/clusterLocation.ts';
-import { valuesOf } from '../operator/options.ts';
+import { commandLine, valuesOf } from '../operator/options.ts';
 
 export interface StatusOptions {
   readonly of: ClusterLocation;
@@ -9,7 +9,7 @@ export interface StatusOptions {
   readonly help: boolean;
 }
 
-export const usage = `Usage: npm run status -- [options]
+export const usage = `Usage: ${commandLine('status')} [options]
 
 Shows the state of a cluster: instances, members, lock, DNS, suspended processes and latest executions. On AWS it queries each member
 through Systems Manager, so it needs ssm:SendCommand in addition to read access.
@@ -25,6 +25,6 @@ ${locationUsage}
  * @throws Fault `InvalidInput`, with the option and the allowed values
  */
 export function parseStatusOptions(args: readonly string[]): StatusOptions {
-  const values = valuesOf('npm run status', args, { ...locationOptions, json: { type: 'boolean' } });
+  const values = valuesOf(commandLine('status'), args, { ...locationOptions, json: { type: 'boolean' } });
   return { of: locationOf(values), json: values.json ?? false, help: values.help ?? false };
 }

@@ -2,6 +2,7 @@
 
 import { locationArguments } from '../operator/clusterLocation.ts';
 import { exitAfter } from '../operator/exit.ts';
+import { commandLine } from '../operator/options.ts';
 import { explained, output, outputsOf } from '../operator/outputs.ts';
 import { parseUpgradeOptions, type UpgradeOptions, usage, type Wants } from './options.ts';
 import { reportOf } from './report.ts';
@@ -24,7 +25,7 @@ async function upgrade({ of, json }: UpgradeOptions, wants: Exclude<Wants, { wha
   const { executionOf } = await import('./execution.ts');
   const { watchUpgrade } = await import('./watch.ts');
   const states = new SFNClient({});
-  const again = (...more: string[]) => ['npm run upgrade --', ...locationArguments(of), ...more].join(' ');
+  const again = (...more: string[]) => [commandLine('upgrade'), ...locationArguments(of), ...more].join(' ');
   const screen = screenOn(json ? process.stderr : process.stdout);
   const shown = await executionOf(states, stateMachineArn, wants);
   const name = shown.arn.split(':').at(-1) ?? '';

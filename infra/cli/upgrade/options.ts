@@ -2,7 +2,7 @@
 import { minors } from '#etcd/versions.ts';
 import { exampleUpgrade, upgradeRefusal } from '../../../tasks/upgrade/decide/upgradeRequest.ts';
 import { type ClusterLocation, locationOf, locationOptions, locationUsage } from '../operator/clusterLocation.ts';
-import { refusal, valuesOf } from '../operator/options.ts';
+import { commandLine, refusal, valuesOf } from '../operator/options.ts';
 
 export interface UpgradeOptions {
   readonly of: ClusterLocation;
@@ -20,7 +20,7 @@ export type Wants =
 /** RollingUpgrade uses its defaults for absent fields. */
 export type UpgradeRequest = Readonly<Partial<Record<keyof typeof optionOf, unknown>>>;
 
-export const usage = `Usage: npm run upgrade -- --to X.Y.Z [options]
+export const usage = `Usage: ${commandLine('upgrade')} --to X.Y.Z [options]
 
 Upgrades a cluster to another etcd release, ${minors[0]} to ${minors.at(-1)}, one minor release and one member at a time. Starts RollingUpgrade
 and shows its progress. Ctrl-C stops watching, but not the upgrade. From 3.7 and 3.6, it can also go back as far as 3.5.
@@ -69,7 +69,7 @@ export function parseUpgradeOptions(args: readonly string[]): UpgradeOptions {
 }
 
 function parse(args: readonly string[]) {
-  return valuesOf('npm run upgrade', args, {
+  return valuesOf(commandLine('upgrade'), args, {
     ...locationOptions,
     to: { type: 'string' },
     strategy: { type: 'string' },

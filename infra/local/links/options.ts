@@ -80,7 +80,7 @@ function milliseconds(option: string, text: string, most: number): number {
 }
 
 function parse(args: readonly string[]) {
-  return valuesOf('npm run links', args, {
+  return valuesOf('npm run links --', args, {
     data: { type: 'string' },
     from: { type: 'string' },
     to: { type: 'string' },

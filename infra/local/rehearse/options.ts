@@ -51,7 +51,7 @@ The load writes through the v2 API up to 3.3 and through v3 from 3.4 on. An upgr
  * @throws Fault `InvalidInput` with the option and its allowed values
  */
 export function parseRehearseOptions(args: readonly string[]): RehearseOptions | null {
-  const values = valuesOf('npm run rehearse', args, {
+  const values = valuesOf('npm run rehearse --', args, {
     adopt: { type: 'boolean' },
     from: { type: 'string' },
     to: { type: 'string' },

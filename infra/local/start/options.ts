@@ -54,7 +54,7 @@ Ctrl-C stops all processes and keeps the data. The next start resumes the same c
  * @throws Fault `InvalidInput` with the option and its allowed values
  */
 export function parseStartOptions(args: readonly string[]): StartOptions {
-  const values = valuesOf('npm start', args, {
+  const values = valuesOf('npm start --', args, {
     members: { type: 'string' },
     etcd: { type: 'string' },
     regions: { type: 'string' },
