@@ -3,21 +3,6 @@ import type { HeldInvocations } from '../../infra/local/aws/lambda/index.ts';
 import type { LocalAws } from '../../infra/local/aws/localAws.ts';
 import { within } from './cluster.ts';
 
-/** Kills up to `count` processes of running functions, and returns how many. */
-export async function killBusyLambdas(localAws: LocalAws, count: number): Promise<number> {
-  const killed = new Set<number>();
-  const deadline = Date.now() + 60_000;
-  while (killed.size < count && Date.now() < deadline) {
-    for (const pid of localAws.services.lambda.busyPids(/./)) {
-      if (killed.has(pid) || killed.size >= count) continue;
-      process.kill(pid, 'SIGKILL');
-      killed.add(pid);
-    }
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-  return killed.size;
-}
-
 /** Kills the process that runs this task. @throws Error if the task does not run within 10 s */
 export async function killLambdaOf(localAws: LocalAws, task: string): Promise<void> {
   const running = async () => localAws.services.lambda.busyPids(eventOf(task))[0];

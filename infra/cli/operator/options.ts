@@ -4,7 +4,7 @@ import { Fault } from '#etcd/faults.ts';
 
 /**
  * Parses the arguments after `--`.
- * @param command as typed, such as `npm run status`
+ * @param command as typed, such as `npm run status --`
  * @throws Fault `InvalidInput` for an unknown option
  */
 export function valuesOf<const Options extends ParseArgsOptionsConfig>(
