@@ -5,12 +5,15 @@ const timeout = 1_800_000;
 const common = { testTimeout: timeout, hookTimeout: timeout, teardownTimeout: timeout };
 
 const clusters = ['test/cluster/**/*.test.ts', 'test/simulation/**/*.test.ts'];
+const background = ['test/simulation/schedules/eachState.test.ts'];
 
 export default defineConfig({
   test: {
     projects: [
-      // Clusters start first, because they take longest: Vitest starts isolated files before others.
-      { test: { ...common, name: 'clusters', include: clusters, isolate: true } },
+      // Vitest starts projects in the order of their names, so the longest files start first. This one has the lowest
+      // priority, and no time limit therefore.
+      { test: { name: 'background', include: background, testTimeout: 0 } },
+      { test: { ...common, name: 'clusters', include: clusters, exclude: background, isolate: true } },
       // Other files share the modules that they load, which halves their CPU time.
       {
         test: {

@@ -92,9 +92,10 @@ async function prepare(all: boolean): Promise<void> {
 /** @param args patterns of file names, or options of Vitest */
 async function vitest(args: readonly string[]): Promise<Count> {
   const folder = mkdtempSync(join(tmpdir(), 'tests-'));
-  // Tests of clusters wait for etcd a part of the time, so two cores run three at a time.
   const reporters = ['default', 'json', './test/failureReporter.ts'].map((name) => `--reporter=${name}`);
-  const options = ['run', '--maxWorkers=3', ...reporters, `--outputFile.json=${report}`];
+  // Tests of clusters wait for etcd a part of the time, so two cores run three at a time, and the background project.
+  const workers = args.some((arg) => arg.includes('eachState')) ? 4 : 3;
+  const options = ['run', `--maxWorkers=${workers}`, ...reporters, `--outputFile.json=${report}`];
   const code = await run([join('node_modules', 'vitest', 'vitest.mjs'), ...options, ...args], {
     ...process.env,
     TMPDIR: folder,

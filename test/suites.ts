@@ -56,6 +56,7 @@ const simulated = [
   'answers',
   'deletions',
   'migrationInterruptions',
+  'partition',
   'recoveryInterruptions',
   'rotateAuthorityInterruptions',
   'rotateFailures',

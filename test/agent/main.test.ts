@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { agentEnvironment } from '../../agent/host/layout.ts';
+import manifest from '../../package.json' with { type: 'json' };
 import { newFolder } from '../folders.ts';
 
 const root = newFolder();
@@ -13,11 +14,8 @@ function agent(...args: string[]) {
 }
 
 describe('etcd-agent', () => {
-  test('prints its version and its commands', () => {
-    expect(agent('--version')).toMatchObject({
-      status: 0,
-      stdout: expect.stringMatching(/^etcd-agent \d+\.\d+\.\d+\n$/),
-    });
+  test('prints the version of the package, and its commands', () => {
+    expect(agent('--version')).toMatchObject({ status: 0, stdout: `etcd-agent ${manifest.version}\n` });
     expect(agent('--help')).toMatchObject({ status: 0, stdout: expect.stringContaining('etcd-agent command BASE64') });
   });
 

@@ -71,6 +71,11 @@ test.each(['etcd-orders', 'etcd-locks'])('the command of the package finds %s he
   await eventually('no problems', () => run('npx', ['etcd-appliance', 'status', '--stack', stack], env));
 });
 
+test('the help of a command names the package', async () => {
+  const { stdout } = await run('npx', ['etcd-appliance', 'upgrade', '--help']);
+  expect(stdout).toMatch(/^Usage: npx etcd-appliance upgrade --to/);
+});
+
 test('the service gets a certificate by its role, and writes a key', async () => {
   const { lambda } = localAws.services;
   const { payload } = await lambda.invoke(ofService('AWS::Lambda::Function'), { key: 'a', value: 'b' });

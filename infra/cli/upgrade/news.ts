@@ -36,7 +36,8 @@ export const enteredNews: Readonly<Record<string, Text>> = {
   },
   'Upgrade the member': (progress) => {
     const member = currentMember(progress);
-    return member && `  ${member.member}${member.leads ? ', the leader' : ''}: upgrade${place(progress)}`;
+    const verb = currentHop(progress)?.kind === 'downgrade' ? 'downgrade' : 'upgrade';
+    return member && `  ${member.member}${member.leads ? ', the leader' : ''}: ${verb}${place(progress)}`;
   },
   'Add an instance': (progress) => `  ${currentMember(progress)?.member}: add a new instance first${place(progress)}`,
   // There is no backup before a patch release.

@@ -1,11 +1,14 @@
 /** Every fault at every state of every machine, in simulated time. `npm run simulate -- --each-state` does the same. */
-import { tmpdir } from 'node:os';
+import { constants, setPriority, tmpdir } from 'node:os';
 import { expect, test } from 'vitest';
 import { createWorker } from '../worker.ts';
 import { missedStates } from './coverage.ts';
 import { faultsOf } from './faults.ts';
 import { operationNames } from './scenarios.ts';
 import { atEachState, replayOf } from './schedule.ts';
+
+// Two busy threads would cause timeouts in the real clusters beside them. They get the time that those leave idle.
+setPriority(constants.priority.PRIORITY_LOW);
 
 const workers = [createWorker(tmpdir()), createWorker(tmpdir())];
 const counted: string[] = [];
