@@ -2,21 +2,23 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { startClients, underUpgrade } from './clients.ts';
 import { eventually, succeeds, type TestCluster } from './cluster.ts';
+import { faults, upgradeWithFaults } from './eachState.ts';
 import { entered, startUpgrade, stop, testRestore, upgrade } from './executions.ts';
 import { cutPower } from './instanceFaults.ts';
 import { sampleRunning } from './sampling.ts';
 import { createdWith, expectUpgraded, runs, threeHealthy } from './upgrade.ts';
 
 test.each([
-  [3, true],
-  [5, false],
-])('%i members go from 3.7 to 3.5 and back (TLS: %s)', async (size, tls) => {
+  [3, true, 'the function and all agents are killed'],
+  [5, false, 'the execution is stopped'],
+] as const)('%i members go from 3.7 to 3.5 and back (TLS: %s), although %s at each state', async (size, tls, fault) => {
   const cluster = await createdWith('3.7.4', size, 180, { tls });
   onTestFinished(cluster.close);
   const servers = sampleRunning(cluster);
   const clients = await startClients(cluster, underUpgrade('3.5.36'));
-  const { output } = await succeeds(upgrade(cluster, { to: '3.5.36' }));
-  expect(JSON.parse(output ?? '')).toMatchObject({ from: '3.7.4', hops: [{ to: '3.6.17' }, { to: '3.5.36' }] });
+  const struck = await upgradeWithFaults(cluster, '3.5.36', faults[fault]);
+  for (const from of ['3.7.4', '3.6.17']) expect(struck).toContain(`${from}: Upgrade the member`);
+  console.log(struck);
   await expectUpgraded(cluster, '3.5.36', size);
   // The newest backup is still one of 3.6.
   await succeeds(testRestore(cluster, {}));

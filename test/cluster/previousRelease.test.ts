@@ -1,6 +1,6 @@
 /**
- * Deploys these sources over a running cluster of the newest tagged release. `PREVIOUS_RELEASE` names another commit.
- * Without either, there is nothing to compare with.
+ * Deploys these sources over a running cluster of the newest release: the commit that added it to the changelog, since
+ * a clone can lack tags. `PREVIOUS_RELEASE` names another commit. Outside of Git, there is nothing to compare with.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { symlinkSync } from 'node:fs';
@@ -18,7 +18,7 @@ import { expectUpgraded } from './upgrade.ts';
 
 const project = join(import.meta.dirname, '../..');
 const git = (...args: string[]) => spawnSync('git', args, { cwd: project, encoding: 'utf8' }).stdout.trim();
-const previous = process.env.PREVIOUS_RELEASE ?? git('describe', '--tags', '--abbrev=0', '--match=v[0-9]*');
+const previous = process.env.PREVIOUS_RELEASE ?? git('log', '-1', '--format=%H', '-G^## [0-9]', 'CHANGELOG.md');
 const options = { members: 3, etcd: '3.5.31', tls: true };
 
 /** Synthesizes the previous release with the packages of this one. */

@@ -45,7 +45,7 @@ test('an interrupted command deletes its files', async () => {
 });
 
 test('the command exits with code 2 for invalid options and creates nothing', async () => {
-  const { code, text } = await rehearse('--from', '3.5.31', '--to', '3.5.30').ended;
-  expect([code, text]).toEqual([2, expect.stringContaining("--to is '3.5.30'; allowed: a later release")]);
+  const { code, text } = await rehearse('--from', '3.5.31', '--to', '3.4.15').ended;
+  expect([code, text]).toEqual([2, expect.stringContaining("--to is '3.4.15'; allowed: a later release")]);
   expect(readdirSync(folder)).toEqual([]);
 });
