@@ -17,8 +17,8 @@ test.each([
   const servers = sampleRunning(cluster);
   const clients = await startClients(cluster, underUpgrade('3.5.36'));
   const struck = await upgradeWithFaults(cluster, '3.5.36', faults[fault]);
-  for (const from of ['3.7.4', '3.6.17']) expect(struck).toContain(`${from}: Upgrade the member`);
-  console.log(struck);
+  const hops = ['3.7.4', '3.6.17'].map((from) => `${from}: Upgrade the member`);
+  expect(struck).toEqual(expect.arrayContaining([...hops, '3.5.36: Release the lock']));
   await expectUpgraded(cluster, '3.5.36', size);
   // The newest backup is still one of 3.6.
   await succeeds(testRestore(cluster, {}));

@@ -4,7 +4,6 @@ import type { InvokeResult } from '../../infra/local/aws/lambda/index.ts';
 import type { TaskEvent } from '../../tasks/shared/dispatch.ts';
 import { succeeds, type TestCluster } from './cluster.ts';
 import { startUpgrade, stop } from './executions.ts';
-import { lockOf } from './record.ts';
 
 /** Occurs after the task has acted, and before its state gets the result. @returns a result in place of the task's */
 type Fault = (cluster: TestCluster, execution: string) => Promise<InvokeResult | undefined>;
@@ -46,10 +45,13 @@ export async function upgradeWithFaults(cluster: TestCluster, to: string, fault:
     return (await fault(cluster, await execution)) ?? result;
   };
   try {
-    for (;;) {
-      execution = startUpgrade(cluster, (await lockOf(cluster))?.holder === undefined ? { to } : { action: 'resume' });
+    for (let input: object = { to }; ; ) {
+      execution = startUpgrade(cluster, input);
       const ended = await cluster.ended(await execution);
-      if (ended.status !== 'ABORTED') return await succeeds(ended).then(() => [...struck]);
+      if (ended.status === 'ABORTED') input = { action: 'resume' };
+      // It was stopped before it had begun, or after its end.
+      else if (ended.cause?.includes('there is no halted upgrade to resume')) input = { to };
+      else return await succeeds(ended).then(() => [...struck]);
     }
   } finally {
     lambda.invoke = invoke;
