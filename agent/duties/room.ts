@@ -1,6 +1,6 @@
 /** Keeps enough free space on the data volume for a recovery of the member, and reports if there is none. */
 import { removalOf } from '#etcd/knownMembers.ts';
-import { inMebibytes, mebibyte, roomToRun } from '#etcd/room.ts';
+import { inMebibytes, roomToRun } from '#etcd/room.ts';
 import type { Identity } from '../clients/aws/identity.ts';
 import type { ClusterRecord } from '../clients/aws/record.ts';
 import { type Copies, createCopies } from '../host/copies.ts';
@@ -23,8 +23,6 @@ export interface RoomOptions
 }
 
 const changeTimeoutMs = 7_000;
-/** etcd does not start with less. */
-const leastFree = 16 * mebibyte;
 
 /** Returns one round. */
 export function createRoom(options: RoomOptions): () => Promise<void> {
@@ -52,15 +50,18 @@ export function createRoom(options: RoomOptions): () => Promise<void> {
     report(isFree(layout, needed) ? null : needed);
   }
 
-  /** The leader's snapshot replaces everything in a learner's snapshot folder. */
+  /**
+   * A learner needs the rest of the leader's snapshot, which replaces everything in its snapshot folder, and the room
+   * without which it is not promoted.
+   */
   async function ofLearner(memberId: string): Promise<void> {
     const { seen } = await readClusterView();
     if (seen === null) return;
     const database = await databaseBytes(seen, etcd);
-    const needed = leastFree + Math.max(0, database - sizeOf(`${layout.dataDir}/member/snap`));
+    const needed = roomToRun(Math.max(0, database - sizeOf(`${layout.dataDir}/member/snap`)));
     makeRoom(needed);
     const lacks = !isFree(layout, needed);
-    report(lacks ? database : null);
+    report(lacks ? roomToRun(database) : null);
     if (confirmations.confirmed(memberId, lacks)) await withdraw(memberId, options);
   }
 
@@ -99,8 +100,8 @@ export async function databaseBytes({ peers }: Pick<ClusterState, 'peers'>, etcd
 }
 
 /**
- * Removes a learner that cannot store the leader's snapshot: it would never become a voter, and would block other
- * joins. Its etcd then exits, and the instance joins again once there is enough space.
+ * Removes a learner without room: it would never become a voter, and would block other joins. Its etcd then exits, and
+ * the instance joins again once there is enough space.
  */
 async function withdraw(memberId: string, options: RoomOptions): Promise<void> {
   const { turns, readClusterView, log, record, identity, etcd = etcdOverHttp } = options;

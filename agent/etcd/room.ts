@@ -6,11 +6,12 @@ const logFile = 64 * mebibyte;
 
 /**
  * Returns the space for a join: two log files, and twice the database. etcd writes the leader's snapshot beside the
- * existing one, and the database grows during the transfer.
+ * existing one, and the database grows during the transfer. Afterwards a log file must still fit, or the learner is not
+ * promoted.
  * @param database size at a healthy member
  */
 export function roomToJoin(database: number): number {
-  return 2 * logFile + Math.max(2 * database, logFile);
+  return 2 * logFile + database + Math.max(database, logFile);
 }
 
 /** Returns the space for normal operation: the next log file, and the leader's snapshot if this member falls behind. */

@@ -33,7 +33,7 @@ test.each([
   ['3.5.36', 2],
   ['3.7.4', 2],
 ])('etcd %s serves during %d renewals of its certificate', async (etcd, times) => {
-  const revised = (template: string) => template.replace('"CERTIFICATE_DAYS": "7"', `"CERTIFICATE_DAYS": "${days}"`);
+  const revised = (template: string) => template.replaceAll('"CERTIFICATE_DAYS": "7"', `"CERTIFICATE_DAYS": "${days}"`);
   const cluster = await createdCluster({ members: 3, etcd, settings: { tls: true }, revised });
   try {
     const identity = await clientIdentity(cluster);

@@ -4,6 +4,7 @@ import { createReports } from '../../../agent/duties/reports.ts';
 import { createRoom, hasRoomToRun, type RoomOptions } from '../../../agent/duties/room.ts';
 import { newFolder } from '../../folders.ts';
 import { healthyMember, knownMember } from '../etcd/members.ts';
+import { volumeWithRoom } from './volumeWithRoom.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
 afterEach(() => void vi.useRealTimers());
@@ -79,15 +80,26 @@ test('no copy is touched without the size of the database, the volume, or a view
 test.each([
   [100, 70],
   [20, 0],
-])('a learner with 30 of %i bytes needs room for the rest and 16 MiB, and stays', async (bytes, rest) => {
+])('a learner with 30 of %i bytes needs room for the rest and a log file, and stays', async (bytes, rest) => {
   const { round, copies, dataVolume, texts, done } = volume(bytes, learner);
   mkdirSync(`${dataVolume}/member/snap`, { recursive: true });
   writeFileSync(`${dataVolume}/member/snap/tmp`, Buffer.alloc(30));
   await round();
   vi.advanceTimersByTime(5_000);
   await round();
-  expect(copies.makeRoom).toHaveBeenCalledWith(16 * mebibyte + rest);
+  expect(copies.makeRoom).toHaveBeenCalledWith(64 * mebibyte + rest);
   expect([texts(), done, copies.release.mock.calls]).toEqual([[], [], []]);
+});
+
+test.each([39, 63, 64, 65])('a learner with the whole snapshot and %i MiB can be promoted, or leaves', async (free) => {
+  volumeWithRoom(() => free);
+  const { round, dataVolume, done } = volume(30, learner);
+  mkdirSync(`${dataVolume}/member/snap`, { recursive: true });
+  writeFileSync(`${dataVolume}/member/snap/db`, Buffer.alloc(30));
+  await round();
+  vi.advanceTimersByTime(5_000);
+  await round();
+  expect(done.includes('remove id-a')).toBe(!hasRoomToRun({ dataVolume }));
 });
 
 test.each<[string, (one: Volume) => unknown, string[]]>([
@@ -100,7 +112,7 @@ test.each<[string, (one: Volume) => unknown, string[]]>([
 ])('a learner without room %s', async (_, happen, expected) => {
   const one = volume(huge, learner);
   await one.round();
-  expect([one.texts(), one.done]).toEqual([[expect.stringContaining('needs 1073741824 MiB')], []]);
+  expect([one.texts(), one.done]).toEqual([[expect.stringContaining('needs 1073742080 MiB')], []]);
   vi.advanceTimersByTime(5_000);
   one.copies.makeRoom.mockImplementation(() => {
     happen(one);
