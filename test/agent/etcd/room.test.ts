@@ -3,7 +3,7 @@ import { inMebibytes, leastVolume, roomToJoin, roomToRun } from '#etcd/room.ts';
 
 const mib = 1024 ** 2;
 
-test('a join needs two log files of 64 MiB and twice the database, a running member one file and a snapshot', () => {
+test('a join needs room for the database and three log files, or twice the database and two', () => {
   expect([0, 20, 100].map((database) => roomToJoin(database * mib) / mib)).toEqual([192, 212, 328]);
   expect(roomToRun(100 * mib) / mib).toBe(164);
   expect(leastVolume(2048 * mib) / mib).toBe(6656);
