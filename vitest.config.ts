@@ -11,7 +11,7 @@ export default defineConfig({
   test: {
     projects: [
       // Vitest starts projects in the order of their names, so the longest files start first. This one has the lowest
-      // priority, and no time limit therefore.
+      // priority, and therefore no time limit.
       { test: { name: 'background', include: background, testTimeout: 0 } },
       { test: { ...common, name: 'clusters', include: clusters, exclude: background, isolate: true } },
       // Other files share the modules that they load, which halves their CPU time.

@@ -35,7 +35,7 @@ export function refusal(message: string): Fault {
   return new Fault('InvalidInput', message);
 }
 
-/** Returns what an operator types before the options of a command. The package has bundles in place of these sources. */
+/** Returns what an operator types before the options of a command. The package has bundles, not these sources. */
 export function commandLine(command: string): string {
   return import.meta.url.endsWith('.ts') ? `npm run ${command} --` : `npx etcd-appliance ${command}`;
 }

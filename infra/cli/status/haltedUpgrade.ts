@@ -1,5 +1,4 @@
 /** Tells the operator how to continue a halted upgrade or downgrade. Pure. */
-
 import type { UpgradeRecord } from '#etcd/record.ts';
 import { isOlderMinor } from '#etcd/versions.ts';
 import { commandLine } from '../operator/options.ts';

@@ -7,7 +7,7 @@ import { faultsOf } from './faults.ts';
 import { operationNames } from './scenarios.ts';
 import { atEachState, replayOf } from './schedule.ts';
 
-// Two busy threads would cause timeouts in the real clusters beside them. They get the time that those leave idle.
+// At the usual priority, two busy threads cause timeouts in the real clusters beside them.
 setPriority(constants.priority.PRIORITY_LOW);
 
 const workers = [createWorker(tmpdir()), createWorker(tmpdir())];
