@@ -157,8 +157,13 @@ export interface UpgradeRecord {
   readonly beganAt: string;
   /** ISO 8601; absent: in progress, or halted. */
   readonly endedAt?: string;
-  /** The releases of the current hop, for a rollback. `back`: a rollback has begun. */
-  readonly current?: { readonly from: string; readonly to: string; readonly back?: true };
+  /** The current hop, for a rollback or a resumption. `back`: a rollback has begun. */
+  readonly current?: {
+    readonly from: string;
+    readonly to: string;
+    readonly back?: true;
+    readonly deletesV2Keys?: true;
+  };
   readonly done: readonly { readonly to: string; readonly endedAt: string }[];
   /** When the cluster version last changed, and a later raft index. Older snapshots do not cover the change. */
   readonly versionChange?: { readonly clusterVersion: string; readonly raftIndex: number };

@@ -11,15 +11,17 @@ export type Job = Schedule | { readonly seed: number };
 
 /** Killed simulated processes leave files open, which only the end of the thread closes. */
 const jobsOfThread = 40;
+/** Schedules also leave objects on the heap. At 3 GB, the garbage collector took 40 % of the CPU time. */
+const largestHeapBytes = 768 * 1024 ** 2;
 /** Most objects of a simulation live only for a request. */
 const resourceLimits = { maxYoungGenerationSizeMb: 192 };
 
 /** @param folder for temporary files */
 export function createWorker(folder: string): (job: Job, keepTrace?: boolean) => Promise<Outcome> {
   let worker: Worker | undefined;
-  let count = 0;
+  let [count, heapBytes] = [0, 0];
   return async (job, keepTrace = false) => {
-    if (count++ % jobsOfThread === 0 || worker === undefined) {
+    if (count++ % jobsOfThread === 0 || heapBytes > largestHeapBytes || worker === undefined) {
       await worker?.terminate();
       const env = { ...process.env, TMPDIR: folder };
       worker = new Worker(new URL(import.meta.url), { env, execArgv: ['--no-deprecation'], resourceLimits });
@@ -27,6 +29,7 @@ export function createWorker(folder: string): (job: Job, keepTrace?: boolean) =>
     worker.ref();
     worker.postMessage({ job, keepTrace });
     const [outcome] = await once(worker, 'message');
+    heapBytes = (await worker.getHeapStatistics()).used_heap_size;
     worker.unref();
     return outcome;
   };

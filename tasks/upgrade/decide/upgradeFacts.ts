@@ -119,11 +119,14 @@ export function ladderFacts(
   const found = known.find((survey) => survey.v2Keys !== null)?.v2Keys ?? null;
   const isUnfinished = upgrade !== null && upgrade.endedAt === undefined;
   const deletes = v2Keys === 'delete' || (action !== 'upgrade' && isUnfinished && upgrade.v2Keys === 'delete');
+  const v2Api = known.some((survey) => survey.v2Api);
+  // A hop deletes the keys before it restarts members without the v2 API. They cannot list the keys afterwards.
+  const hasDeleted = upgrade?.v2Keys === 'deleted' || (upgrade?.current?.deletesV2Keys === true && !v2Api);
   const [createdWith, downgradedTo] = [bootstrap?.etcdVersion ?? versions[0] ?? '', upgrade?.downgradedTo ?? ''];
   return {
     v2Keys: found,
-    v2Api: known.some(({ v2Api }) => v2Api),
-    deletesV2Keys: deletes && !(isUnfinished && upgrade.v2Keys === 'deleted'),
+    v2Api,
+    deletesV2Keys: deletes && !(isUnfinished && hasDeleted),
     versions,
     bornAt: isOlderMinor(downgradedTo, createdWith) ? downgradedTo : createdWith,
     snapshotsCover:

@@ -47,9 +47,13 @@ function forwardAgain({ current }: UpgradeRecord, { hops, to }: UpgradePlan): Pa
   return { to, current: { from: current.from, to: current.to } };
 }
 
-export function withHop(record: UpgradeRecord, { kind, from, to }: Hop): UpgradeRecord {
+export function withHop(record: UpgradeRecord, hop: Hop): UpgradeRecord {
+  const { kind, from, to, deletesV2Keys } = hop;
   // During a rollback, the record keeps the original hop until the end, because the rollback may be halted as well.
   if (kind === 'rollBack') return record;
+  if (deletesV2Keys) return { ...record, current: { from, to, deletesV2Keys } };
+  // The hop that deleted the keys was stopped before it was recorded.
+  if (record.current?.deletesV2Keys) return withHop({ ...record, v2Keys: 'deleted', current: { from, to } }, hop);
   if (kind !== 'downgrade') return { ...record, current: { from, to } };
   // Also after a rollback, the log has entries of the older release that no raft snapshot covers.
   const { versionChange: _, downgradedTo = to, ...rest } = record;

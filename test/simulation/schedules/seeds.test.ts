@@ -20,6 +20,12 @@ test.for<[string, ScenarioName, number, string]>([
     1,
     'operatorRollsBack@Begin the rotation',
   ],
+  [
+    'a resumed upgrade does not restart the members to delete the v2 keys again',
+    'RollingUpgrade/inPlace',
+    1,
+    'operatorStops@Take a raft snapshot on the member',
+  ],
 ])('%s', ([, scenario, seed, faults], { signal }) =>
   keepsGuarantees({ scenario, seed, steps: stepsIn(faults) }, signal),
 );
