@@ -16,9 +16,12 @@ test.each([
   onTestFinished(cluster.close);
   const servers = sampleRunning(cluster);
   const clients = await startClients(cluster, underUpgrade('3.5.36'));
-  const struck = await upgradeWithFaults(cluster, '3.5.36', faults[fault]);
+  const { struck, report } = await upgradeWithFaults(cluster, '3.5.36', faults[fault]);
   const hops = ['3.7.4', '3.6.17'].map((from) => `${from}: Upgrade the member`);
   expect(struck).toEqual(expect.arrayContaining([...hops, '3.5.36: Release the lock']));
+  // After a stop at the last state, a new upgrade reports that nothing is left to do.
+  if (fault !== 'the execution is stopped')
+    expect(report).toMatchObject({ from: '3.7.4', hops: [{ to: '3.6.17' }, { to: '3.5.36' }] });
   await expectUpgraded(cluster, '3.5.36', size);
   // The newest backup is still one of 3.6.
   await succeeds(testRestore(cluster, {}));

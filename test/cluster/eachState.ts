@@ -2,6 +2,7 @@
 import { highestOf } from '#etcd/versions.ts';
 import type { InvokeResult } from '../../infra/local/aws/lambda/index.ts';
 import type { TaskEvent } from '../../tasks/shared/dispatch.ts';
+import { exited } from '../simulation/schedules/awsFaults.ts';
 import { succeeds, type TestCluster } from './cluster.ts';
 import { startUpgrade, stop } from './executions.ts';
 
@@ -18,16 +19,16 @@ export const faults = {
       const pid = localAws.services.ec2.machine(instanceId)?.agentPid();
       if (pid) process.kill(pid, 'SIGKILL');
     }
-    return { payload: { errorType: 'Runtime.ExitError', errorMessage: 'killed' }, functionError: 'Unhandled' };
+    return exited;
   },
 } satisfies Record<string, Fault>;
 
 /**
  * Resumes the upgrade after each stop.
- * @returns `RELEASE: STATE` for each fault, with the highest release that a member ran
+ * @returns `struck`: `RELEASE: STATE` for each fault, with the highest release that a member ran. `report`: the output
  * @throws Error if an execution fails
  */
-export async function upgradeWithFaults(cluster: TestCluster, to: string, fault: Fault): Promise<readonly string[]> {
+export async function upgradeWithFaults(cluster: TestCluster, to: string, fault: Fault) {
   const { lambda } = cluster.localAws.services;
   const { invoke } = lambda;
   const struck = new Set<string>();
@@ -51,7 +52,7 @@ export async function upgradeWithFaults(cluster: TestCluster, to: string, fault:
       if (ended.status === 'ABORTED') input = { action: 'resume' };
       // It was stopped before it had begun, or after its end.
       else if (ended.cause?.includes('there is no halted upgrade to resume')) input = { to };
-      else return await succeeds(ended).then(() => [...struck]);
+      else return { struck: [...struck], report: JSON.parse((await succeeds(ended)).output ?? '') as unknown };
     }
   } finally {
     lambda.invoke = invoke;

@@ -53,8 +53,8 @@ export function withHop(record: UpgradeRecord, hop: Hop): UpgradeRecord {
   if (kind === 'rollBack') return record;
   if (deletesV2Keys) return { ...record, current: { from, to, deletesV2Keys } };
   // The hop that deleted the keys was stopped before it was recorded.
-  if (record.current?.deletesV2Keys) return withHop({ ...record, v2Keys: 'deleted', current: { from, to } }, hop);
-  if (kind !== 'downgrade') return { ...record, current: { from, to } };
+  const v2Keys = record.current?.deletesV2Keys ? 'deleted' : record.v2Keys;
+  if (kind !== 'downgrade') return { ...record, v2Keys, current: { from, to } };
   // Also after a rollback, the log has entries of the older release that no raft snapshot covers.
   const { versionChange: _, downgradedTo = to, ...rest } = record;
   return { ...rest, current: { from, to }, downgradedTo: isOlderMinor(to, downgradedTo) ? to : downgradedTo };

@@ -5,7 +5,7 @@ import type { Operation } from '../../../infra/local/aws/wire/service.ts';
 import { eventOf } from '../../cluster/lambdas.ts';
 import { type Call, disturb, type Fault, type Moment } from './fault.ts';
 
-const exited: InvokeResult = {
+export const exited: InvokeResult = {
   payload: { errorType: 'Runtime.ExitError', errorMessage: 'Runtime exited without providing a reason' },
   functionError: 'Unhandled',
 };

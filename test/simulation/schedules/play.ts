@@ -2,8 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupRecord } from '#etcd/backups.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
+import type { Restoration } from '../../../tasks/rotation/decide/rotationRecord.ts';
 import { openTestCluster, prepareTestCluster, succeeds } from '../../cluster/cluster.ts';
-import { itemOf, itemsOf, lockOf } from '../../cluster/record.ts';
+import { auditTrail, itemOf, itemsOf, lockOf } from '../../cluster/record.ts';
 import { seeded } from '../random.ts';
 import type { Simulation } from '../simulatedMachine.ts';
 import { startClient } from './client.ts';
@@ -49,7 +50,8 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   await scenario.expected?.(stage);
   const starts = startsOf(scene) - startsBefore;
   const isGentle = schedule.steps.every(({ fault }) => tolerated.includes(fault) || fault === 'operatorStops');
-  if (isGentle && starts !== (scenario.starts ?? starts))
+  const extra = starts - (scenario.starts ?? starts);
+  if (isGentle && (extra < 0 || extra > (await discardedByResumption(scene, schedule))))
     throw new Error(`members have started etcd ${starts} times, not ${scenario.starts} times`);
   await checkEnd(scene, client, before);
   if (scenario.cluster.etcd.startsWith('3.')) await until(() => sleep(5_000).then(client.lostInArchive));
@@ -82,6 +84,13 @@ async function operate(scene: Scene, { scenario, steps }: Schedule, injection: I
 
 function startsOf({ serving }: Scene): number {
   return serving?.world.etcd.nodes.reduce((sum, { starts }) => sum + starts, 0) ?? 0;
+}
+
+/** Counts the new instances that a resumed upgrade has terminated. Each may have started etcd (docs/decisions.md). */
+async function discardedByResumption({ cluster }: Scene, { scenario, steps }: Schedule): Promise<number> {
+  if (scenario !== 'RollingUpgrade/replace' || !steps.some(({ fault }) => fault === 'operatorStops')) return 0;
+  return (await auditTrail(cluster)).filter(({ after }) => (after as Partial<Restoration> | undefined)?.terminate)
+    .length;
 }
 
 /** Waits for a cluster with an archive. @returns its record as JSON */

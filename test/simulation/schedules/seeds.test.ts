@@ -21,6 +21,12 @@ test.for<[string, ScenarioName, number, string]>([
     'operatorRollsBack@Begin the rotation',
   ],
   [
+    'an upgrade resumes while the group has an additional instance',
+    'RollingUpgrade/replace',
+    1,
+    'operatorStops@Add an instance',
+  ],
+  [
     'a resumed upgrade does not restart the members to delete the v2 keys again',
     'RollingUpgrade/inPlace',
     1,

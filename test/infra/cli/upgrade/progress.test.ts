@@ -148,3 +148,9 @@ describe('the states with special handling by name', () => {
     (name) => expect(states).toContain(name),
   );
 });
+
+test('the line of a member says that it is downgraded', () => {
+  const down = { ...minor, kind: 'downgrade', from: '3.6.17', to: '3.5.36' };
+  const { lines } = new SimulatedUpgrade().begun().hop(down, 0, 1).member(names[0], '3.5.36', 300, 5);
+  expect(lines.join('\n')).toContain(`${names[0]}: downgrade`);
+});
