@@ -17,7 +17,8 @@ const retryForMs = 20_000;
  * can take another 45 s. Together, this is shorter than the timeout of the Lambda function.
  */
 export const betweenStepsMs = 35_000;
-const pauseMs = 1_000;
+/** Each query is a Run Command for each member, so the pause grows by this much each time. */
+const pauseStepMs = 1_000;
 
 /** Returns one report for each member, also for a member whose agent does not answer. */
 export async function describeMembers(
@@ -55,10 +56,11 @@ export async function retryTransientProblems<Seen>(
   forMs = retryForMs,
 ): Promise<Seen> {
   const deadline = Date.now() + forMs;
-  for (;;) {
+  for (let pauseMs = pauseStepMs; ; pauseMs += pauseStepMs) {
     const { seen, passing } = await query();
-    if (passing.length === 0 || Date.now() > deadline) return seen;
-    await sleep(pauseMs);
+    const leftMs = deadline - Date.now();
+    if (passing.length === 0 || leftMs <= 0) return seen;
+    await sleep(Math.min(pauseMs, leftMs));
   }
 }
 
