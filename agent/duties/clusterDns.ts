@@ -28,12 +28,13 @@ export function dnsFacts(seen: ClusterState, { leaving = '', drained }: Exceptio
   const advertised = members.map((member) =>
     [drained, seen.drained].includes(member.name) || member.differs ? { ...member, healthy: false } : member,
   );
+  const listed = members.map(({ name }) => name);
   const zone = { zoneId: hostedZone.id, zoneName: hostedZone.name, ttlSeconds: recordTtlSeconds };
   return {
     ...zone,
     transport,
     securePort: securePort(version, transport, legacyNames !== undefined),
-    ...(legacyNames && adoption && writesOldNames(adoption) && { oldNames: { ...legacyNames, adoption } }),
+    ...(legacyNames && adoption && writesOldNames(adoption) && { oldNames: { ...legacyNames, adoption, listed } }),
     ...(loadBalancer && { targetGroupArn: loadBalancer.targetGroupArn }),
     members: dnsMembers(advertised, going, new Set([leaving]), addressOf),
     regions: regions.map(({ region }) => region),

@@ -37,7 +37,11 @@ export type ReconcileFacts = Omit<DnsFacts, 'cluster'> & {
   /** Absent: the cluster has no load balancer (targets.ts). */
   readonly targetGroupArn?: string;
   /** Absent: the agents do not change the names of an adopted cluster (oldNames.ts). */
-  readonly oldNames?: LegacyNames & { readonly adoption: AdoptionRecord };
+  readonly oldNames?: LegacyNames & {
+    readonly adoption: AdoptionRecord;
+    /** Names of all members, also the old ones. */
+    readonly listed: readonly string[];
+  };
 };
 
 export interface DnsState {

@@ -3,7 +3,7 @@ import { hasReached } from '#etcd/adoption.ts';
 import { changesBetween } from '#etcd/dns/dnsChanges.ts';
 import { canonicalName } from '#etcd/dns/dnsNames.ts';
 import { titleOf } from '#etcd/dns/dnsRecords.ts';
-import { foreignValues, oldSetsIn, setsOfMembers } from '#etcd/dns/oldNames.ts';
+import { foreignValues, oldSetsIn, setsBefore, setsOfMembers } from '#etcd/dns/oldNames.ts';
 import { createHostedZone } from '../clients/aws/hostedZone.ts';
 import { type Dns, type DnsOptions, lookAgainMs, type ReconcileFacts } from './dns.ts';
 import type { Reports } from './reports.ts';
@@ -23,8 +23,8 @@ export function withOldNames(dns: Dns, options: DnsOptions & { readonly reports:
 
   async function reconcileOldNames({ oldNames, ...facts }: ReconcileFacts): Promise<void> {
     if (oldNames === undefined) return;
-    const { domain, hostedZoneId, adoption } = oldNames;
-    const desired = hasReached(adoption, 'leaving') ? adoption.old.records : setsOfMembers(facts, domain);
+    const { domain, hostedZoneId, adoption, listed } = oldNames;
+    const desired = hasReached(adoption, 'leaving') ? setsBefore(adoption.old, listed) : setsOfMembers(facts, domain);
     if (desired === null) throw new Error('no member serves clients');
     // The preflight has not read the names, so a rollback cannot restore them.
     if (desired.length === 0) return;

@@ -123,7 +123,7 @@ export function officialUrl(version: string, arch: Arch): string {
   return `https://github.com/etcd-io/etcd/releases/download/v${version}/etcd-v${version}-linux-${arch}.tar.gz`;
 }
 
-/** Returns the URL of the release's SHA-256 list, 3.x only, for versions that are not pinned. */
+/** Returns the URL of the release's SHA-256 list, which exists since August 2019 (etcd pull request 11087). */
 export function officialSumsUrl(version: string): string {
   return `https://github.com/etcd-io/etcd/releases/download/v${version}/SHA256SUMS`;
 }

@@ -81,7 +81,7 @@ function subnetsIn(vpc: IVpc, { vpcId, subnetIds }: Place): readonly ISubnet[] {
   if (chosen.length === 0)
     throw new Fault(
       'InvalidInput',
-      `the VPC ${vpcId} has no subnet with a route to a NAT or transit gateway; if other subnets have internet access, list them in etcd-appliance.subnetIds`,
+      `the VPC ${vpcId} has no subnet with a route to a NAT or transit gateway; create such subnets, or list private subnets with other internet access in etcd-appliance.subnetIds`,
     );
   return chosen.filter(({ subnetId }) => !isKnown || (subnetIds?.includes(subnetId) ?? true));
 }

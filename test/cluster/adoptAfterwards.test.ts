@@ -3,14 +3,17 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { clientPort } from '#etcd/addresses.ts';
+import type { ClusterSettings } from '#etcd/clusterSettings.ts';
 import { presentToEtcd } from '../../agent/clients/etcd/etcdHttp.ts';
 import { read, write } from '../../infra/local/rehearse/kv.ts';
+import { deployCluster } from '../../infra/local/start/deploy.ts';
 import { ownAddress } from '../loopback.ts';
 import { adopted, besideOld, confirmed, oldInstances, oldNameAddresses } from './adoption.ts';
 import { clientIdentity } from './clientIdentity.ts';
-import { eventually, openTestCluster, succeeds, type TestCluster } from './cluster.ts';
+import { eventually, openTestCluster, prepareTestCluster, succeeds, type TestCluster } from './cluster.ts';
 import { migrate, recovered, runRotation, testRestore, upgrade } from './executions.ts';
 import { layoutOf } from './instanceFiles.ts';
+import { itemOf } from './record.ts';
 import { expectUpgraded } from './upgrade.ts';
 
 function plainClients(cluster: TestCluster, count: number, instanceId = ''): Promise<boolean> {
@@ -32,12 +35,27 @@ async function namesFollow(cluster: TestCluster): Promise<string> {
   );
 }
 
+/** docs/adopting.md#afterwards. The deployment starts ClusterBootstrap for the first time, which must keep the cluster. */
+async function deployWithoutAdopt(cluster: TestCluster): Promise<void> {
+  const clusterIds = async () => (await cluster.members()).map(({ status }) => status?.member?.clusterId);
+  const before = await clusterIds();
+  const { legacyNames } = (await itemOf<ClusterSettings>(cluster, 'settings')) ?? {};
+  const settings = { legacyNames, clientCidrs: ['127.0.0.0/8'], compactionHours: 24 };
+  const outputs = await deployCluster(
+    cluster.localAws,
+    await prepareTestCluster({ members: 3, etcd: '2.3.8', settings }),
+  );
+  await succeeds(cluster.ended(outputs.FirstExecutionArn ?? ''));
+  expect(await clusterIds()).toEqual(before);
+}
+
 test('every operation works on an adopted cluster, and the old names follow its members', async () => {
   const cluster = await openTestCluster(besideOld({ etcd: '2.3.8', oldMembers: 3 }));
   onTestFinished(cluster.close);
   await write(oldInstances(cluster)[0]?.address ?? '', '2.3.8', 'old', 'value');
   await adopted(cluster, confirmed);
   await adopted(cluster, { action: 'finish' });
+  await deployWithoutAdopt(cluster);
   await succeeds(upgrade(cluster, { to: '3.5.36' }));
   await expectUpgraded(cluster, '3.5.36', 3);
 

@@ -35,6 +35,16 @@ test('the command rehearses an upgrade under load and leaves only a self-contain
   expect(leftovers()).toEqual([]);
 });
 
+test('the command rehearses an adoption under load', async () => {
+  const report = join(folder, 'adoption.html');
+  const { code, text } = await rehearse('--adopt', '--members', '3', '--every', '50', '--report', report).ended;
+  expect([code, text]).toEqual([0, expect.stringMatching(/, 0 of \d{3,} acknowledged writes lost/)]);
+  const page = readFileSync(report, 'utf8');
+  for (const part of ['availability', 'steps', 'plan']) expect(page).toContain(`<section id="${part}">`);
+  expect(page).toContain('class="verdict good"');
+  expect(leftovers()).toEqual([]);
+});
+
 test('an interrupted command deletes its files', async () => {
   const args = ['--from', '3.5.31', '--to', '3.5.36', '--members', '1', '--report', join(folder, 'r.html')];
   const { child, ended, printed } = rehearse(...args);

@@ -17,6 +17,7 @@ import { resolveEtcdctl } from '../../infra/local/etcd/resolve.ts';
 import { read, write } from '../../infra/local/rehearse/kv.ts';
 import type { Endpoints } from '../../infra/local/start/endpoints.ts';
 import { chromiumOrInstall } from '../chromium.ts';
+import { testInAll } from '../inAll.ts';
 import { statusOf } from './cluster.ts';
 import { type Command, startCommand } from './commands.ts';
 
@@ -140,6 +141,15 @@ describe('npm start', () => {
     expect(fresh.operator).toBeUndefined();
     const [status] = await statuses(fresh);
     expect(before.map((old) => old?.member?.clusterId)).not.toContain(status?.member?.clusterId);
+  });
+
+  testInAll('with --legacy, starts an old cluster and instances that wait for its adoption', async () => {
+    const folder = dataFolder();
+    const started = npmStart('--data', folder, '--legacy', '3');
+    await ready(started, folder);
+    const [, first = ''] = await started.printed(/The old stack \S+ runs at (http:[^,]+),/);
+    await write(addressOf(first), '2.3.8', 'old', 'value');
+    expect(started.output()).toContain('AdoptCluster');
   });
 
   test('fails if another program uses the port', async () => {

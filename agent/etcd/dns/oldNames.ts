@@ -8,6 +8,7 @@
  *
  * Pure.
  */
+import type { OldCluster } from '../adoption.ts';
 import { canonicalName } from './dnsNames.ts';
 import { type DnsFacts, desiredRecords, kindOf, type RecordSet } from './dnsRecords.ts';
 import { targetOf } from './dnsValues.ts';
@@ -39,6 +40,21 @@ export function setsOfMembers(facts: Pick<DnsFacts, 'members' | 'ttlSeconds'>, d
   const serving = clients.values.map(targetOf);
   const values = all.filter(({ name }) => serving.includes(name)).flatMap((set) => set.values);
   return [...oldSetsIn(all, domain), { ...clients, name: canonicalName(`etcd-server.${domain}`), type: 'A', values }];
+}
+
+/**
+ * Returns the sets for a rollback: those that the preflight has read, without the old members that were removed since.
+ * @param listed names of the cluster's current members
+ */
+export function setsBefore({ records, members }: Pick<OldCluster, 'records' | 'members'>, listed: readonly string[]) {
+  const gone = members.filter(({ name }) => !listed.includes(name));
+  // The SRV records have EC2's private host names.
+  const isGone = (value: string) =>
+    gone.some(({ address }) => value === address || value.includes(` ip-${address.replaceAll('.', '-')}.`));
+  return records.map((set): RecordSet => {
+    const values = set.values.filter((value) => !isGone(value));
+    return values.length === 0 ? set : { ...set, values };
+  });
 }
 
 /** Returns the values that no agent has written: agents change all sets in one batch, so that they match each other. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { DnsMember } from '#etcd/dns/dnsRecords.ts';
-import { foreignValues, oldSetsIn, setsOfMembers } from '#etcd/dns/oldNames.ts';
+import type { DnsMember, RecordSet } from '#etcd/dns/dnsRecords.ts';
+import { foreignValues, oldSetsIn, setsBefore, setsOfMembers } from '#etcd/dns/oldNames.ts';
 
 const domain = 'release.example.org';
 const member = (n: number, healthy = true): DnsMember => ({
@@ -35,4 +35,16 @@ test('other records of the zone are not touched', () => {
 test('values that no agent has written are found', () => {
   const overwritten = sets.map((set) => (set.name.startsWith('etcd-server') ? { ...set, values: ['10.9.9.9'] } : set));
   expect([foreignValues(sets, domain), foreignValues(overwritten, domain)]).toEqual([[], ['10.9.9.9']]);
+});
+
+test('a rollback restores the names without a removed old member, but never empties one', () => {
+  const members = ['10.0.0.1', '10.0.0.11'].map((address, index) => ({ name: `i-${index}`, address }));
+  const targets = ['1 1 2379 ip-10-0-0-1.ec2.internal', '1 1 2379 ip-10-0-0-11.ec2.internal'];
+  const records = [members.map(({ address }) => address), targets].map((values) => ({
+    ...(sets[0] as RecordSet),
+    values,
+  }));
+  const restored = (...listed: string[]) => setsBefore({ records, members }, listed).map(({ values }) => values);
+  expect(restored('i-1')).toEqual([['10.0.0.11'], [targets[1]]]);
+  expect(restored()).toEqual(restored('i-0', 'i-1'));
 });
