@@ -38,7 +38,7 @@ export class EtcdCluster extends Construct implements IConnectable {
   readonly connections: Connections;
   /** The domain with the SRV records of the members, for `--discovery-srv`. It is known at synthesis. */
   readonly discoveryDomain: string;
-  /** Absent without the setting `loadBalancer`. */
+  /** Absent without the setting `loadBalancer`. Only a stack that follows the cluster can use it (docs/clients.md). */
   readonly loadBalancerDnsName: string | undefined;
   /** The stack of the home region. */
   readonly stack: Stack;

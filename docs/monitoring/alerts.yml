@@ -85,6 +85,7 @@ groups:
         annotations:
           summary: "etcd {{ $labels.cluster }}: members have run different versions for two hours"
           runbook: docs/runbook.md#version-skew
+      # With several clusters, add a rule for each: absent(up{job="etcd", cluster="NAME"}).
       - alert: MetricsMissing
         expr: |
           absent(up{job="etcd"})
@@ -92,5 +93,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "etcd {{ $labels.cluster }}: Prometheus finds no member"
+          summary: "etcd: Prometheus finds no member"
           runbook: docs/runbook.md#metrics-missing

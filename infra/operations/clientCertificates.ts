@@ -1,4 +1,5 @@
 /** Lets IAM principals request client certificates with one name each. */
+import { createHash } from 'node:crypto';
 import type { Stack } from 'aws-cdk-lib';
 import { CfnAlias, type Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
 import { Fault } from '#etcd/faults.ts';
@@ -17,7 +18,8 @@ export function clientAliases(scope: Stack, cluster: string, create: () => Lambd
     const refusal = clientNameRefusal(name) ?? (isAlias ? null : `is ${name}; allowed: no dots, and not only digits`);
     if (refusal !== null) throw new Fault('InvalidInput', `the name of a client certificate ${refusal}`);
     certifier ??= create();
-    const id = `Client-${name}`;
+    // A logical id drops `-` and `_`, so two names could get the same one.
+    const id = `Client${name}${createHash('sha256').update(name).digest('hex').slice(0, 8)}`;
     if (scope.node.tryFindChild(id) === undefined)
       new CfnAlias(scope, id, { name, functionName: certifier.functionName, functionVersion: '$LATEST' });
     // Built from names: a reference to this stack could be circular, because this stack refers to the client's VPC.

@@ -11,9 +11,14 @@ const pinned = { ...own.dependencies, ...own.devDependencies };
 
 /** The project's own manifest would make every user install the local AWS, the tests' tools and a Node binary. */
 const manifest = {
-  ...Object.fromEntries(['name', 'version', 'description', 'license', 'engines'].map((key) => [key, own[key]])),
+  ...Object.fromEntries(['name', 'version', 'description', 'license'].map((key) => [key, own[key]])),
+  // The commands use `Map.groupBy`.
+  engines: { node: '>=22' },
   // CommonJS, because `cdk init` creates such projects. ES modules can import it too.
   exports: { '.': { types: './types/infra/etcdCluster.d.ts', default: './index.cjs' } },
+  // For older projects, whose module resolution ignores `exports`.
+  main: 'index.cjs',
+  types: 'types/infra/etcdCluster.d.ts',
   imports: { '#etcd/*': './types/agent/etcd/*' },
   bin: { 'etcd-appliance': 'cli/main.mjs' },
   dependencies: { 'cdk-nag': pinned['cdk-nag'], valibot: pinned.valibot },

@@ -1,7 +1,7 @@
 import { Fault } from '#etcd/faults.ts';
 import type { Handler, UpgradePlan } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
-import { readBackup, readLock, readUpgrade } from '../shared/aws/record.ts';
+import { readBackup, readLock, readSettings, readUpgrade } from '../shared/aws/record.ts';
 import { lockProblems } from '../shared/decide/lock.ts';
 import { endedHolder } from '../shared/lockHolder.ts';
 import { settledFacts } from '../shared/queryAgents.ts';
@@ -19,8 +19,9 @@ export const handler: Handler<'planUpgrade'> = async ({ execution, request }) =>
   if (request.action === 'abandon') return abandonment(execution, cluster);
   const to = request.to === '' ? ((await readUpgrade())?.to ?? '') : request.to;
   const releases = await obtainableReleases([to]);
+  const hasLoadBalancer = (await readSettings())?.loadBalancer !== undefined;
   const { facts, problems } = await settledFacts(
-    async () => ({ ...(await readFacts(execution)), releases }),
+    async () => ({ ...(await readFacts(execution)), releases, hasLoadBalancer }),
     (seen) => upgradeProblems(seen, request),
   );
   // A resumed or reversed upgrade may start with an unhealthy member. Each agent checks the other members itself.

@@ -23,6 +23,8 @@ export interface Release {
 export interface UpgradeFacts extends ClusterFacts {
   /** Available releases. */
   readonly releases: readonly Release[];
+  /** Only for the estimated duration. */
+  readonly hasLoadBalancer?: boolean;
 }
 
 /** Twice the size of an archive and its contents, in bytes. */

@@ -18,6 +18,8 @@ export type Planned =
  * the health check (measured: 6 to 8).
  */
 const memberSeconds = 18;
+/** Added with a load balancer, until the member's target is unused (docs/benchmarks.md). */
+const targetSeconds = 130;
 /** Duration of a change of the cluster version in seconds (measured: 3 to 4). */
 const versionChangeSeconds = 5;
 const bytesPerSecond = 5 * 1024 ** 2;
@@ -46,7 +48,8 @@ export function planUpgrade(
   if (typeof releases === 'string') return refused(releases);
   const order = memberOrder(facts.surveys);
   const from = down?.from ?? [...ladder.versions].sort(compareVersions)[0] ?? to;
-  const perMember = memberSeconds + Math.ceil(ladder.dataBytes / bytesPerSecond);
+  const perMember =
+    memberSeconds + (facts.hasLoadBalancer ? targetSeconds : 0) + Math.ceil(ladder.dataBytes / bytesPerSecond);
   return {
     verdict: 'planned',
     plan: {

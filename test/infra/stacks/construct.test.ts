@@ -1,5 +1,5 @@
 /** The construct in an app. test/cluster/package.test.ts deploys one. */
-import { App, Stack, Stage } from 'aws-cdk-lib';
+import { App, CfnOutput, Stack, Stage } from 'aws-cdk-lib';
 import { Annotations, Match, Template } from 'aws-cdk-lib/assertions';
 import { type IVpc, SecurityGroup, Vpc } from 'aws-cdk-lib/aws-ec2';
 import { Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
@@ -29,7 +29,7 @@ test('the cluster has its own stack, to which the stack of its clients does not 
     loadBalancer: true,
   });
   etcd.connections.allowDefaultPortFrom(client);
-  for (const _ of [1, 2]) etcd.grantClientCertificate(role, 'shop');
+  for (const name of ['shop', 'shop', 'sh-op']) etcd.grantClientCertificate(role, name);
   expect([etcd.stack.stackName, etcd.stack.region, etcd.discoveryDomain]).toEqual([
     'etcd-orders',
     'eu-west-3',
@@ -37,7 +37,7 @@ test('the cluster has its own stack, to which the stack of its clients does not 
   ]);
   const later = new Stack(Stage.of(stack), 'Service', { env: { region: 'eu-west-3' } });
   new SecurityGroup(later, 'Client', { vpc }).connections.allowToDefaultPort(etcd);
-  later.addStackDependency(etcd.stack);
+  new CfnOutput(later, 'Endpoint', { value: etcd.loadBalancerDnsName ?? '' });
   const own = Template.fromStack(etcd.stack);
   own.resourceCountIs('AWS::EC2::VPC', 0);
   own.resourcePropertiesCountIs('AWS::Lambda::Alias', { Name: 'shop' }, 1);
@@ -47,6 +47,7 @@ test('the cluster has its own stack, to which the stack of its clients does not 
   Template.fromStack(later).resourcePropertiesCountIs('AWS::EC2::SecurityGroupIngress', { ToPort: 2379 }, 2);
   Annotations.fromStack(stack).hasWarning('*', Match.stringLikeRegexp('in 2 availability zones'));
   expect(stack.dependencies).toEqual([]);
+  expect(later.dependencies).toContain(etcd.stack);
   expect(JSON.stringify(Template.fromStack(stack))).toContain(':function:etcd-orders-client-certifier:shop"');
 
   expect(() => new EtcdCluster(stack, 'Again', { cluster: 'orders', vpc })).toThrow('as in another EtcdCluster');

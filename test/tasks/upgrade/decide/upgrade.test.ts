@@ -187,6 +187,7 @@ describe('the plan', () => {
     expect(plan.releases).toEqual([{ version: '3.6.17', from: 'bucket' }]);
     expect(plan.steps).toHaveLength(3);
     expect(plan.estimatedSeconds).toBe(62);
+    expect(planned({ hasLoadBalancer: true }, { to: '3.6.17' })).toMatchObject({ plan: { estimatedSeconds: 452 } });
   });
 
   test('uses releases for the members’ architecture, and releases that all members have installed', () => {
