@@ -1,7 +1,8 @@
+import { hasReached } from '#etcd/adoption.ts';
 import { Fault } from '#etcd/faults.ts';
 import type { Handler } from '../operations.ts';
 import { readGroups } from '../shared/aws/group.ts';
-import { readBootstrap, readSettings } from '../shared/aws/record.ts';
+import { readAdoption, readBootstrap, readSettings } from '../shared/aws/record.ts';
 import { stayingIds } from '../shared/decide/group.ts';
 import { isAbandoned } from './abandoned.ts';
 import { missingMembers, recordState } from './decide/recordState.ts';
@@ -9,7 +10,7 @@ import { missingMembers, recordState } from './decide/recordState.ts';
 /**
  * Returns the state of the bootstrap record. A record whose instances are all terminated counts as absent, if the
  * cluster was never created.
- * @throws Fault `PreflightFailed` if the instances wait for an adoption
+ * @throws Fault `PreflightFailed` if the instances wait for an adoption, or it is not complete
  * @throws Fault `BootstrapMemberMissing` if only some of its instances left the group before the cluster was created
  */
 export const handler: Handler<'readClusterRecord'> = async () => {
@@ -18,6 +19,11 @@ export const handler: Handler<'readClusterRecord'> = async () => {
     throw new Fault(
       'PreflightFailed',
       'the cluster has the setting adopt: start AdoptCluster, or remove the setting to create an empty cluster',
+    );
+  if (record?.adopted && !hasReached(await readAdoption(), 'adopted'))
+    throw new Fault(
+      'PreflightFailed',
+      'an adoption is under way, or was rolled back: start AdoptCluster with the setting adopt, or delete this stack',
     );
   const state = recordState(record);
   if (record === null || state.state !== 'written') return state;

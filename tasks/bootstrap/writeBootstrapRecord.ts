@@ -10,7 +10,7 @@ import { recordState } from './decide/recordState.ts';
 /**
  * Writes the record from which all members start. If there is one already, it is kept, unless all of its instances are
  * terminated.
- * @throws Fault `RecordConflict` if the existing record has no members
+ * @throws Fault `RecordConflict` if the existing record has no members, and is not that of an adopted cluster
  */
 export const handler: Handler<'writeBootstrapRecord'> = async ({ execution, found, isRestored, etcdVersion }) => {
   const cluster = environment('CLUSTER');
@@ -30,7 +30,7 @@ export const handler: Handler<'writeBootstrapRecord'> = async ({ execution, foun
   if (before === null) await writeBootstrapOnce(record);
   else if (await isAbandoned(before)) await replaceBootstrap(before, record);
   const kept = await readBootstrap();
-  if (kept === null || kept.members.length === 0) {
+  if (kept === null || (kept.members.length === 0 && !kept.adopted)) {
     throw new Fault(
       'RecordConflict',
       `the bootstrap record of cluster ${cluster} ${kept === null ? 'does not exist' : 'has no members'}`,

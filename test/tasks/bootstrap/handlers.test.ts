@@ -82,6 +82,14 @@ test('a missing record, or one without members, is a conflict', async () => {
   await expect(write('first')).rejects.toMatchObject(fault('RecordConflict', 'has no members'));
 });
 
+test('an adopted cluster counts as created, once its old members have left', async () => {
+  const bootstrap = { createdAt: at(0), members: [], adopted: true };
+  await record({ bootstrap, adoption: { phase: 'rolledBack' } });
+  await expect(tasks.read({})).rejects.toMatchObject(fault('PreflightFailed', 'was rolled back'));
+  await record({ adoption: { phase: 'adopted' } });
+  expect([await tasks.read({}), await write('first')]).toMatchObject([{ state: 'created' }, { state: 'created' }]);
+});
+
 test('a cluster is marked as created once', async () => {
   await record({ bootstrap: {} });
   for (const execution of ['first', 'second']) expect(await mark(execution)).toEqual({ createdAt: now });
