@@ -143,13 +143,12 @@ describe('npm start', () => {
     expect(before.map((old) => old?.member?.clusterId)).not.toContain(status?.member?.clusterId);
   });
 
-  testInAll('with --legacy, starts an old cluster and instances that wait for its adoption', async () => {
-    const folder = dataFolder();
-    const started = npmStart('--data', folder, '--legacy', '3');
-    await ready(started, folder);
+  testInAll('with --legacy, starts an old cluster and deploys the stack beside it', async () => {
+    const started = npmStart('--data', dataFolder(), '--legacy', '3');
+    await started.printed(/start AdoptCluster on the page/);
     const [, first = ''] = await started.printed(/The old stack \S+ runs at (http:[^,]+),/);
     await write(addressOf(first), '2.3.8', 'old', 'value');
-    expect(started.output()).toContain('AdoptCluster');
+    expect(await read(addressOf(first), '2.3.8', 'old')).toBe('value');
   });
 
   test('fails if another program uses the port', async () => {
