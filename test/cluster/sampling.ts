@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { peerPort } from '#etcd/addresses.ts';
 import { connects } from '../loopback.ts';
-import type { TestCluster } from './cluster.ts';
+import { allInstances, type TestCluster } from './cluster.ts';
 
 /** Calls `look` every few milliseconds until `stop` is called or the cluster is closed. */
 export function sample(
@@ -57,9 +57,9 @@ export const sampleVoters = (cluster: TestCluster) =>
 export const sampleRunning = (cluster: TestCluster) =>
   sampleFewest(cluster, 100, async () => (await running(cluster)).length);
 
-/** @returns the instances whose peer port is open */
-async function running({ localAws }: TestCluster) {
-  const instances = await localAws.instances();
+/** @returns the instances of all regions whose peer port is open */
+async function running(cluster: TestCluster) {
+  const instances = await allInstances(cluster);
   const open = await Promise.all(instances.map(({ address }) => connects(address, peerPort)));
   return instances.filter((_, index) => open[index]);
 }
