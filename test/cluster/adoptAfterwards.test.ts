@@ -35,7 +35,7 @@ async function namesFollow(cluster: TestCluster): Promise<string> {
   );
 }
 
-/** docs/adopting.md#afterwards. The deployment starts ClusterBootstrap for the first time, which must keep the cluster. */
+/** docs/adopting.md#afterwards. The deployment starts ClusterBootstrap, which must keep the cluster. */
 async function deployWithoutAdopt(cluster: TestCluster): Promise<void> {
   const clusterIds = async () => (await cluster.members()).map(({ status }) => status?.member?.clusterId);
   const before = await clusterIds();
