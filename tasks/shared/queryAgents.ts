@@ -59,7 +59,7 @@ export async function retryTransientProblems<Seen>(
   for (let pauseMs = pauseStepMs; ; pauseMs += pauseStepMs) {
     const { seen, passing } = await query();
     const leftMs = deadline - Date.now();
-    if (passing.length === 0 || leftMs <= 0) return seen;
+    if (passing.length === 0 || leftMs < 0) return seen;
     await sleep(Math.min(pauseMs, leftMs));
   }
 }
