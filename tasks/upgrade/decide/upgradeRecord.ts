@@ -47,8 +47,7 @@ function forwardAgain({ current }: UpgradeRecord, { hops, to }: UpgradePlan): Pa
   return { to, current: { from: current.from, to: current.to } };
 }
 
-export function withHop(record: UpgradeRecord, hop: Hop): UpgradeRecord {
-  const { kind, from, to, deletesV2Keys } = hop;
+export function withHop(record: UpgradeRecord, { kind, from, to, deletesV2Keys }: Hop): UpgradeRecord {
   // During a rollback, the record keeps the original hop until the end, because the rollback may be halted as well.
   if (kind === 'rollBack') return record;
   if (deletesV2Keys) return { ...record, current: { from, to, deletesV2Keys } };

@@ -86,9 +86,9 @@ function startsOf({ serving }: Scene): number {
   return serving?.world.etcd.nodes.reduce((sum, { starts }) => sum + starts, 0) ?? 0;
 }
 
-/** Counts the new instances that a resumed upgrade has terminated. Each may have started etcd (docs/decisions.md). */
+/** Counts the new instances that a resumption has terminated. */
 async function discardedByResumption({ cluster }: Scene, { scenario, steps }: Schedule): Promise<number> {
-  if (scenario !== 'RollingUpgrade/replace' || !steps.some(({ fault }) => fault === 'operatorStops')) return 0;
+  if (!scenarios[scenario].discardsOnResume || !steps.some(({ fault }) => fault === 'operatorStops')) return 0;
   return (await auditTrail(cluster)).filter(({ after }) => (after as Partial<Restoration> | undefined)?.terminate)
     .length;
 }

@@ -67,6 +67,7 @@ const operations = {
   'RollingUpgrade/replace': {
     ...upgrade('3.5.36', { to: '3.6.17', strategy: 'replace' }, 70),
     detours: [{ failsAt: ['Choose the next instance'] }],
+    discardsOnResume: true,
   },
   'RollingUpgrade/2.3': upgrade('2.3.8', { to: '3.0.17' }, 25),
   'RotateInstances/3.5': { ...rotation, detours: [refused, { failsAt: ['Add an instance'] }], calls: 38 },
