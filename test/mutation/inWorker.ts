@@ -20,6 +20,7 @@ function killAfter(ms: number): void {
   shared.watchdog.postMessage(ms);
 }
 
+const mostHits = 1_000_000;
 const setSwitch = (faultIsOn?: IsOn) => Object.assign(globalThis, { faultIsOn });
 const testName = () => expect.getState().currentTestName ?? '';
 
@@ -56,7 +57,12 @@ export interface Trial {
 /** Runs tests with a fault until one fails. */
 export async function withFault({ fault, tests, atImport, ms }: Trial, load: () => Promise<unknown>): Promise<void> {
   let failed = false;
-  setSwitch((id) => id === fault);
+  let hits = 0;
+  setSwitch((id) => {
+    // Ends most endless loops without the watchdog, which costs a new worker.
+    if (id === fault && ++hits > mostHits) throw new Error('the fault has timed out in a loop');
+    return id === fault;
+  });
   killAfter(15_000 + 6 * ms);
   // Many faults let a test wait for ever.
   vi.setConfig({ testTimeout: 1_500 + 3 * ms });

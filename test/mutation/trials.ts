@@ -74,11 +74,19 @@ function threeOf(names: readonly string[]): readonly string[] {
 
 /** @returns the trials in which a test has failed because of the fault */
 export function failedTrials(copy: string, trials: readonly Planned[], workers: number): readonly Planned[] {
-  function run(chosen: readonly Planned[], isolate: boolean, instead = {}) {
+  function run(chosen: readonly Planned[], isolate: boolean, instead = {}): Record<Outcome, Planned[]> {
     const calls = chosen.map(({ file, ...given }) => ({ file, call: 'withFault', given: { ...given, ...instead } }));
     const outcomes = calls.length === 0 ? [] : vitest(copy, calls, { isolate, maxWorkers: workers });
-    const { passed = [], failed = [], hung = [] } = Object.groupBy(chosen, (_, index) => outcomes[index] ?? 'hung');
-    return { passed, failed, hung };
+    const {
+      passed = [],
+      failed = [],
+      hung = [],
+      left = [],
+    } = Object.groupBy(chosen, (_, at) => outcomes[at] ?? 'left');
+    if (left.length === 0) return { passed, failed, hung };
+    if (left.length === chosen.length) throw new Error('Vitest has started no trial');
+    const rest = run(left, isolate, instead);
+    return { passed: [...passed, ...rest.passed], failed: [...failed, ...rest.failed], hung: [...hung, ...rest.hung] };
   }
   // Simulations change the environment of their worker.
   const groups = Map.groupBy(trials, ({ file }) => file.startsWith('test/simulation/'));
@@ -90,7 +98,10 @@ export function failedTrials(copy: string, trials: readonly Planned[], workers: 
   });
 }
 
-/** Runs each call of inWorker.ts as a test file. @returns their outcomes, in the same order */
+/**
+ * Runs each call of inWorker.ts as a test file.
+ * @returns their outcomes, in the same order. `left`: its worker was killed during an earlier call
+ */
 function vitest(copy: string, calls: readonly { file: string; call: string; given: unknown }[], options: object) {
   const [folder, report] = [join(copy, 'test', 'trials'), join(copy, 'report.json')];
   for (const path of [folder, report]) rmSync(path, { recursive: true, force: true });
@@ -98,8 +109,13 @@ function vitest(copy: string, calls: readonly { file: string; call: string; give
   for (const [index, { file, call, given }] of calls.entries()) {
     // With the query, a worker runs the file again, but not the modules that it imports.
     const load = `() => import(${JSON.stringify(`../../${file}?trial=${index}`)})`;
-    const text = `import { ${call} } from '../mutation/inWorker.ts';\nawait ${call}(${JSON.stringify(given)}, ${load});\n`;
-    writeFileSync(join(folder, `${index}.test.ts`), text);
+    const lines = [
+      `import { writeFileSync } from 'node:fs';`,
+      `import { ${call} } from '../mutation/inWorker.ts';`,
+      `writeFileSync(${JSON.stringify(join(folder, `${index}.began`))}, '');`,
+      `await ${call}(${JSON.stringify(given)}, ${load});`,
+    ];
+    writeFileSync(join(folder, `${index}.test.ts`), lines.join('\n'));
   }
   const test = {
     include: ['test/trials/*.test.ts'],
@@ -115,8 +131,13 @@ function vitest(copy: string, calls: readonly { file: string; call: string; give
     env: { ...process.env, TMPDIR: join(copy, 'tmp') },
   });
   const results: readonly Result[] = JSON.parse(readFileSync(report, 'utf8')).testResults;
-  return calls.map((_, index) => outcomeOf(results.find(({ name }) => basename(name) === `${index}.test.ts`)));
+  const byFile = new Map(results.map((result) => [basename(result.name), result]));
+  return calls.map((_, index) =>
+    existsSync(join(folder, `${index}.began`)) ? outcomeOf(byFile.get(`${index}.test.ts`)) : 'left',
+  );
 }
+
+type Outcome = 'passed' | 'failed' | 'hung';
 
 interface Result {
   readonly name: string;
@@ -126,7 +147,7 @@ interface Result {
 }
 
 /** `hung`: a test has timed out, or its worker was killed, which leaves no result or tests that have not ended. */
-function outcomeOf(result: Result | undefined): 'passed' | 'failed' | 'hung' {
+function outcomeOf(result: Result | undefined): Outcome {
   const { status, message = '', assertionResults: tests = [] } = result ?? {};
   const failures = [message, ...tests.flatMap(({ failureMessages }) => failureMessages)].filter(Boolean);
   if (failures.some((text) => !/timed out|STACK_TRACE_ERROR/.test(text))) return 'failed';
