@@ -76,6 +76,13 @@ export function createDisk(layout: Layout): Disk {
   const previousFile = join(state, 'previous-member.json');
   const failedFile = join(state, 'failed-swap.json');
   const member = () => readJson<MemberSpec>(memberFile) ?? readJson<MemberSpec>(memberCopy);
+  function moveData(why: string): string {
+    mkdirSync(setAside, { recursive: true, mode: 0o700 });
+    copies.limit(keptSetAside - 1);
+    const kept = join(setAside, `${new Date().toISOString().replaceAll(':', '')}-${why}`);
+    renameSync(dataDir, kept);
+    return kept;
+  }
   return rememberingRuns({
     hasMember: () => namesIn(join(dataDir, 'member', 'wal')).some((name) => name.endsWith('.wal')),
     hasRun: () => ran.some((file) => existsSync(file)),
@@ -113,14 +120,11 @@ export function createDisk(layout: Layout): Disk {
     noteFailedSwap: (failed) => writeDurably(failedFile, JSON.stringify(failed)),
     setAside(why) {
       const learners = isLearners(readJson<Registration>(registration), member());
-      const ofMember = [claim, owner, registration, ...ran, memberFile, memberCopy, previousFile];
-      for (const file of ofMember) rmSync(file, { force: true });
       if (learners) rmSync(dataDir, { recursive: true, force: true });
-      if (!existsSync(dataDir)) return null;
-      mkdirSync(setAside, { recursive: true, mode: 0o700 });
-      copies.limit(keptSetAside - 1);
-      const kept = join(setAside, `${new Date().toISOString().replaceAll(':', '')}-${why}`);
-      renameSync(dataDir, kept);
+      const kept = existsSync(dataDir) ? moveData(why) : null;
+      // After the data: without its notes, it would start as this instance's. While `ran` exists, a boot repeats this.
+      const ofMember = [claim, owner, registration, memberFile, memberCopy, previousFile, ...ran];
+      for (const file of ofMember) rmSync(file, { force: true });
       return kept;
     },
   });

@@ -130,12 +130,14 @@ function continuesElsewhere(seen: ClusterState): boolean {
   return wantedAtLeast(seen.regions, seen.members) === 0 && foreignVoters(seen) !== null;
 }
 
+/** A member has no name before its first start, and an operator can change its peer URL. */
+function memberOf({ instanceId, address }: LeaveOptions['identity'], { members }: ClusterState) {
+  return ownMembers(members).find(({ name, peerUrls }) => name === instanceId || isAt(peerUrls, address));
+}
+
 function decide({ identity }: LeaveOptions, seen: ClusterState, handedOver: boolean): LeaveDecision {
-  const own = ownMembers(seen.members).find(
-    ({ name, peerUrls }) => name === identity.instanceId || isAt(peerUrls, identity.address),
-  );
   return leaveDecision({
-    memberId: own?.id ?? null,
+    memberId: memberOf(identity, seen)?.id ?? null,
     members: seen.members,
     leaderId: seen.leaderId,
     wanted: wantedAtLeast(seen.regions, seen.members),
@@ -158,7 +160,7 @@ async function act(
   const { seen } = view;
   const decision = decide(options, seen, handedOver);
   const { members, peers, version } = seen;
-  const own = ownMembers(members).find(({ peerUrls }) => isAt(peerUrls, identity.address));
+  const own = memberOf(identity, seen);
   if (own === undefined || (decision.action !== 'handOver' && decision.action !== 'remove'))
     return { changed: false, result: decision };
   if (decision.action === 'handOver') {

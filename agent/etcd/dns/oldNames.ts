@@ -47,10 +47,10 @@ export function setsOfMembers(facts: Pick<DnsFacts, 'members' | 'ttlSeconds'>, d
  * @param listed names of the cluster's current members
  */
 export function setsBefore({ records, members }: Pick<OldCluster, 'records' | 'members'>, listed: readonly string[]) {
-  const gone = members.filter(({ name }) => !listed.includes(name));
+  const gone = members.filter(({ name }) => !listed.includes(name)).map(({ address }) => address.replace(/:\d+$/, ''));
   // The SRV records have EC2's private host names.
   const isGone = (value: string) =>
-    gone.some(({ address }) => value === address || value.includes(` ip-${address.replaceAll('.', '-')}.`));
+    gone.some((host) => value === host || value.includes(` ip-${host.replaceAll('.', '-')}.`));
   return records.map((set): RecordSet => {
     const values = set.values.filter((value) => !isGone(value));
     return values.length === 0 ? set : { ...set, values };

@@ -72,6 +72,16 @@ test('data that is set aside is kept, and only the failed release is remembered'
   expect(disk.setAside('wiped')).toBeNull();
 });
 
+test('data that cannot be moved keeps its notes, so that it does not start as that of a new member', () => {
+  const { layout, disk } = withData();
+  disk.own('i-1');
+  disk.noteRun();
+  disk.keepMember(spec);
+  writeFileSync(layout.setAside, '');
+  expect(() => disk.setAside('copied')).toThrow('EEXIST');
+  expect([disk.hasMember(), disk.hasRun(), disk.owner(), disk.member()]).toEqual([true, true, 'i-1', spec]);
+});
+
 test.each([
   ['a learner is deleted', { memberId: 'a', started: true }, spec, false],
   ['a founder is kept', null, spec, true],

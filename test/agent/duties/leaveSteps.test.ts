@@ -61,6 +61,12 @@ test('a follower is removed through the leader, before etcd stops and the hook i
   expect(reasons.at(-1)).toMatch(/^left: /);
 });
 
+test('a member whose peer URL was changed is found by its name', async () => {
+  const moved = three.map((one) => (one.name === 'i-1' ? { ...one, peerUrls: ['http://other:2380'] } : one));
+  const { done } = await leaving([viewOf(moved, { leaderId: 'id-i-3' })]);
+  expect(done).toEqual([...removal, ...end]);
+});
+
 test('a member leaves only once its instance is terminated and its open turns have ended', async () => {
   const targetLifecycleState = inOrder('InService', new Error('no answer'), 'Terminated');
   const settled = () => new Promise((resolve) => setTimeout(resolve, 3_000));
@@ -82,6 +88,36 @@ test('a member is drained once, and stays until clients no longer use it', async
   expect([done, reasons]).toEqual([[], ['leaving: draining: clients use the other members']]);
   await vi.advanceTimersByTimeAsync(1_000);
   expect([done, drain.mock.calls.length]).toEqual([[...removal, ...end], 1]);
+});
+
+test('a leader that had to wait still hands over, and each reason is logged once, a wait as a warning', async () => {
+  const log = vi.fn();
+  const { done } = await leaving([noView, noView, viewOf(three)], { log });
+  expect(done).toContain('i-1 hands over to id-i-2');
+  const steps = log.mock.calls.flatMap(([event, step, level]) =>
+    event === 'leaving' ? `${step.action} ${level}` : [],
+  );
+  expect(steps).toEqual(['wait warn', 'handOver info', 'go info']);
+});
+
+test('a member stays until its target is unused, and notes every 3 s that it is leaving', async () => {
+  const drainTarget = vi.fn(inOrder(false, false, true));
+  const view = { seen: { ...follows.seen, settings: { loadBalancer: { targetGroupArn: 'arn' } } } };
+  const { done, record } = await leaving([view], { drain: inOrder(1_000), drainTarget }, 7_499);
+  expect([done, drainTarget.mock.calls.flat()]).toEqual([[], ['arn', 'arn', 'arn']]);
+  expect(record.noteLeaving).toHaveBeenCalledTimes(3);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(done).toEqual([...removal, ...end]);
+});
+
+test('a member whose removal fails keeps its etcd and its instance', async () => {
+  const etcd = { membership: () => ({ remove: inOrder(new Error('unhealthy cluster')) }) };
+  const { done, reasons, record } = await leaving([follows], { etcd }, 0);
+  expect([done, reasons, record.audit.mock.calls]).toEqual([
+    ['turn: leave', 'check'],
+    ['leaving: unhealthy cluster'],
+    [],
+  ]);
 });
 
 const fragile = viewOf([...three.slice(0, 2), knownMember('i-3', { healthy: false })]);

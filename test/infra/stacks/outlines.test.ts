@@ -52,7 +52,7 @@ test.each<[string, () => Promise<Template>]>([
   ['peering', async () => (await stacksOfTwoRegions()).peering],
 ])('the template %s differs from the default as its outline shows', async (name, template) => {
   const [usual, lines] = [outlineOf(await synthesized()), outlineOf(await template())];
-  const idsOf = (some: readonly string[]) => new Set(some.map((line) => line.split(' ')[0]));
-  const absent = [...idsOf(usual).difference(idsOf(lines))];
+  const idsOf = (some: readonly string[]) => [...new Set(some.map((line) => line.split(' ')[0]))];
+  const absent = idsOf(usual).filter((id) => !idsOf(lines).includes(id));
   await hasOutline(name, [`without: ${absent.join(', ')}`, ...lines.filter((line) => !usual.includes(line))]);
 });

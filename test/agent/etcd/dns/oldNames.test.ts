@@ -48,3 +48,10 @@ test('a rollback restores the names without a removed old member, but never empt
   expect(restored('i-1')).toEqual([['10.0.0.11'], [targets[1]]]);
   expect(restored()).toEqual(restored('i-0', 'i-1'));
 });
+
+test('a rollback leaves out each of several removed members, whatever its client port', () => {
+  const hosts = [1, 2, 3].map((n) => member(n));
+  const members = hosts.map((one, index) => (index === 0 ? { ...one, address: `${one.address}:4001` } : one));
+  const records = [{ ...(sets[0] as RecordSet), values: hosts.map(({ address }) => address) }];
+  expect(setsBefore({ records, members }, [member(2).name])).toEqual([{ ...sets[0], values: ['10.0.0.2'] }]);
+});
