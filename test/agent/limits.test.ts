@@ -1,5 +1,8 @@
 /** Time limits as literals: a test that imports a constant would not notice a wrong unit. */
 import { expect, test } from 'vitest';
+import { acceptedAfterSeconds, provesItselfWithinMs, trialSeconds } from '#etcd/agentRelease.ts';
+import { mostLostWrites } from '#etcd/dormant.ts';
+import { maxCauseLength } from '#etcd/faults.ts';
 import { defragmentAgainMs } from '#etcd/fragmentation.ts';
 import { newMemberDeadlineMs } from '#etcd/housekeeping.ts';
 import { settleMs } from '#etcd/knownMembers.ts';
@@ -10,6 +13,7 @@ import { failuresThatProve } from '#etcd/replacement.ts';
 import { crashLoopExits, stableRunMs } from '#etcd/restarts.ts';
 import { leaseToleranceMs } from '#etcd/rotationRecord.ts';
 import { longestElectionMs } from '#etcd/timing.ts';
+import { longestPauseSeconds } from '#etcd/upgradeStep.ts';
 import { confirmMs, forgottenMs } from '../../agent/duties/confirmations.ts';
 import { turnMs } from '../../agent/duties/membershipTurns.ts';
 import { noteProgressEveryMs } from '../../agent/duties/progress.ts';
@@ -34,6 +38,12 @@ test.each([
   ['a relieved leader does not lead for 10 minutes', relievedForMs, 600_000],
   ['a lease of a rotation may be overdue by a minute', leaseToleranceMs, 60_000],
   ['etcd accepts election timeouts up to 50 s', longestElectionMs, 50_000],
+  ['a new agent release is accepted after 2 minutes', acceptedAfterSeconds, 120],
+  ['a new agent release exits unless it is accepted within 5 minutes', provesItselfWithinMs, 300_000],
+  ['the launcher kills a new agent release that hangs after 6 minutes', trialSeconds, 360],
+  ['20,000 writes can be missing after a loss', mostLostWrites, 20_000],
+  ['Step Functions accepts a cause of 32,768 characters', maxCauseLength, 32_768],
+  ['a pause between two members lasts a day at most', longestPauseSeconds, 86_400],
 ])('%s', (_, value, expected) => {
   expect(value).toBe(expected);
 });

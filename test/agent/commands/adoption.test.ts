@@ -6,9 +6,11 @@ import {
   switchOldNames,
   takeLeadership,
 } from '../../../agent/commands/adoption.ts';
-import type { AdoptionContext } from '../../../agent/commands/adoptionContext.ts';
+import { type AdoptionContext, adoptionOf } from '../../../agent/commands/adoptionContext.ts';
+import { noView } from '../duties/trace.ts';
 import { knownMember } from '../etcd/members.ts';
 import { resultAfter, useTimersWithSleep } from '../timersWithSleep.ts';
+import { failing } from './fakeMember.ts';
 
 beforeEach(useTimersWithSleep);
 const step = { round: 2, timeoutMs: 10_000 };
@@ -37,10 +39,11 @@ function cluster(names: string, phase = 'joining', version = '3.3.27') {
 }
 
 test.each([
-  ['o1 n1 n2', { round: 3, isDone: false }],
-  ['o1 n1 n2 n3', { round: 4, isDone: true }],
-])('with %s, the second round of joins ends', async (names, result) =>
-  expect(await awaitNewVoter(step, cluster(names).context)).toEqual(result),
+  ['o1 n1 n2', 2, { round: 3, isDone: false }],
+  ['o1 n1 n2 n3', 2, { round: 4, isDone: true }],
+  ['o1 n1 n2 n3', 5, { round: 4, isDone: true }],
+])('with %s, round %i of the joins ends', async (names, round, result) =>
+  expect(await awaitNewVoter({ ...step, round }, cluster(names).context)).toEqual(result),
 );
 
 test('a join that stalls names the members that are down', () =>
@@ -71,6 +74,60 @@ test.each([
   const { context } = cluster('n1', phase);
   expect(await resultAfter(100_000, switchOldNames(step, context).then(Date.now))).toBe(ms);
   expect(context.dns.reconcileOldNames).toHaveBeenCalledOnce();
+});
+
+test('without old names, the step neither writes nor waits', async () => {
+  const { context, seen } = cluster('n1', 'serving');
+  Object.assign(seen.settings, { legacyNames: undefined });
+  expect(await resultAfter(0, switchOldNames(step, context))).toEqual({});
+  expect(context.dns.reconcileOldNames).not.toHaveBeenCalled();
+});
+
+test.each([[[]], [[{ ttlSeconds: null }]]])('old records without a TTL need only the margin: %j', async (records) => {
+  const { context, seen } = cluster('n1', 'serving');
+  Object.assign(seen.adoption.old, { records });
+  expect(await resultAfter(3_000, switchOldNames(step, context).then(Date.now))).toBe(2_000);
+});
+
+test('a refused move of the leadership is repeated, and only the successful one is audited', async () => {
+  const { context, moveLeader } = cluster('o1 n1');
+  moveLeader.mockRejectedValueOnce(new Error('timed out'));
+  expect(await resultAfter(5_000, takeLeadership(step, context).then(Date.now))).toBe(2_000);
+  expect(vi.mocked(context.record.audit).mock.calls).toEqual([
+    [{ what: 'leadership moved to n1', why: 'AdoptCluster' }],
+  ]);
+});
+
+test('a new member that leads keeps the leadership', async () => {
+  const { context, moveLeader } = cluster('n1 n2 o1');
+  expect([await resultAfter(0, takeLeadership(step, context)), moveLeader.mock.calls]).toEqual([{}, []]);
+});
+
+test.each([
+  ['no new member is healthy', 'o1 n1-', {}],
+  ['there is no leader', 'o1 n1', { leaderId: null }],
+  ['the leader does not answer', 'o1 n1', { peers: [] }],
+])('the leadership stays if %s', async (_, names, more) => {
+  const { context, seen } = cluster(names);
+  Object.assign(seen, more);
+  const stalled = resultAfter(10_000, takeLeadership(step, context));
+  await expect(stalled).rejects.toThrow('within 10 s: no member can take over from the leader');
+});
+
+test.each<[string, () => Promise<object>]>([
+  ['throttled', failing('throttled')],
+  ['no member answers', async () => noView],
+])('a step retries each second, until its timeout after the receipt of the command: %s', async (reason, read) => {
+  const readClusterView = vi.fn(read);
+  const context = { ...cluster('o1').context, readClusterView, receivedAtMs: performance.now() - 7_000 } as never;
+  await expect(resultAfter(3_000, awaitNewVoter(step, context))).rejects.toThrow(`joined within 10 s: ${reason}`);
+  expect(readClusterView).toHaveBeenCalledTimes(4);
+});
+
+test('a step waits a minute for the record of the adoption', async () => {
+  const { context } = cluster('o1');
+  vi.spyOn(context.record, 'readAdoption').mockResolvedValue(null);
+  await expect(resultAfter(60_000, adoptionOf(context))).rejects.toThrow('within 60 s: it contains no adoption');
 });
 
 test('no member is removed before the confirmation', () =>

@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { awaitClusterVersion, takeRaftSnapshot } from '../../../agent/commands/clusterVersion.ts';
+import { useTimersWithSleep } from '../timersWithSleep.ts';
 import { type Answers, contextWith, fakeEtcd, putSnapshot, versionOf } from './fakeMember.ts';
 import { inFakeTime, startMs } from './fakeTime.ts';
 
@@ -64,4 +65,12 @@ test('without a raft snapshot, the fault has the last error', async () => {
   const message = expect.stringMatching(/i-1 took no raft snapshot within 1\.2 s: .*503/);
   const ended = await inFakeTime(() => takeRaftSnapshot({ timeoutMs }, context));
   expect(ended).toEqual({ fault: 'RaftSnapshotNotTaken', message, ms: 400 });
+});
+
+test('if the writes cause no raft snapshot in time, the fault has both indexes', async () => {
+  const { context } = await member({ 'POST /v3/kv/put': () => ({ slow: Boolean(vi.advanceTimersByTime(200)) }) });
+  putSnapshot(context, 39);
+  useTimersWithSleep();
+  const taken = takeRaftSnapshot({ timeoutMs }, { ...context, receivedAtMs: performance.now() });
+  await expect(taken).rejects.toThrow('its newest snapshot is at 39, and its log was at 40');
 });

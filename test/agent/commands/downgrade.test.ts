@@ -2,8 +2,9 @@ import { expect, test } from 'vitest';
 import { awaitClusterVersion, prepareDowngrade } from '../../../agent/commands/clusterVersion.ts';
 import { endDowngrade } from '../../../agent/duties/endDowngrade.ts';
 import type { Peer } from '../../../agent/duties/peers.ts';
-import { contextWith, fakeEtcd } from './fakeMember.ts';
+import { contextWith, failing, fakeEtcd } from './fakeMember.ts';
 import { inFakeTime } from './fakeTime.ts';
+import { fault } from './upgradeWorld.ts';
 
 const down = { clusterVersion: '3.5.0', timeoutMs: 5_000 };
 
@@ -41,10 +42,30 @@ test('the agent validates and enables a downgrade, once', async () => {
 });
 
 test('a member whose data is not converted is not ready', async () => {
-  const { context } = await member(at('3.6.0'), {}, false);
-  expect(JSON.stringify(await inFakeTime(() => prepareDowngrade(down, context)))).toMatch(
-    /storage version 3\.5\.0 within 5 s: .*storage version 3\.6\.0/,
-  );
+  const { actions, context } = await member(at('3.6.0'), {}, false);
+  expect(await inFakeTime(() => prepareDowngrade(down, context))).toEqual({
+    ...fault('ClusterVersionNotReached', /storage version 3\.5\.0 within 5 s: .*storage version 3\.6\.0/),
+    ms: 6_000,
+  });
+  expect(actions).toEqual(['VALIDATE 3.5.0', 'ENABLE 3.5.0']);
+});
+
+test('a member with the older storage version also needs the older cluster version', async () => {
+  const { actions, context } = await member({ etcdcluster: '3.6.0', storage: '3.5.0' });
+  expect(await inFakeTime(() => prepareDowngrade(down, context))).toEqual({ member: 'i-1', ms: 1_000 });
+  expect(actions).toEqual(['VALIDATE 3.5.0', 'ENABLE 3.5.0']);
+});
+
+test('an error is retried until the timeout, and the fault names it', async () => {
+  const { context } = await member(at('3.6.0'), { record: { readLock: failing('throttled') } });
+  const ended = await inFakeTime(() => prepareDowngrade(down, context));
+  expect(ended).toEqual({ ...fault('ClusterVersionNotReached', '5 s: throttled'), ms: 6_000 });
+});
+
+test('a wait for an even older version cancels no downgrade', async () => {
+  const { actions, context } = await member(at('3.5.0'));
+  await inFakeTime(() => awaitClusterVersion({ clusterVersion: '3.4.0', timeoutMs: 1 }, context));
+  expect(actions).toEqual([]);
 });
 
 test('a member with the older release is ready without an answer of its etcd', async () => {

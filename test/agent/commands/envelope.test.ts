@@ -89,6 +89,8 @@ describe('a command', () => {
       'the command has an unknown field input.all',
     ],
     ['a list', encode([1, 2, 3]), 'command'],
+    ['a number', encode(1), 'command is 1; allowed: '],
+    ['null', encode(null), 'command is null; allowed: '],
     ['a list as input', encode({ ...describeCommand, input: [] }), 'input is a list; allowed: an object'],
     ['a number as input', encode({ ...describeCommand, input: 1 }), 'input is 1; allowed: an object'],
     ['a long task token', encode({ ...awaiting, taskToken: 'a'.repeat(2_049) }), `is "${'a'.repeat(99)}; allowed: up`],
@@ -149,6 +151,8 @@ describe('a command', () => {
     ['reconfigureMember', (count) => ({ ...reconfiguring.input, trusted: Array(count).fill('a'.repeat(64)) }), 4, 5],
     ['measureRoundTrips', addresses, 15, 16],
     ['measureRoundTrips', (ms) => ({ ...addresses(1), timeoutMs: ms }), 60_000, 60_001],
+    ['awaitNewVoter', (round) => ({ round, timeoutMs }), 1_000, 1_001],
+    ['observeOldMembers', (seconds) => ({ seconds, timeoutMs }), 3_600, 3_601],
     ['awaitTiming', (ms) => timing(ms, 1_000), 10, 9],
     ['awaitTiming', (ms) => timing(ms, 1_000), 10_000, 10_001],
     ['awaitTiming', (ms) => timing(10, ms), 50, 49],
@@ -158,10 +162,19 @@ describe('a command', () => {
     expect([parsed(limit), parsed(beyond)]).toMatchObject([{ command }, { name: 'InvalidInput' }]);
   });
 
-  test.each([
+  test('can have 16,384 characters, and a task token of one character', () => {
+    const command = { ...describeCommand, taskToken: 'a' };
+    expect(parseEnvelope(Buffer.from(JSON.stringify(command).padEnd(12_288)).toString('base64'))).toEqual(command);
+  });
+
+  test.each<[string, object]>([
     ['upgradeMember', upgrading.input],
     ['deleteV2Keys', {}],
     ['storeMemberData', { timeoutMs }],
+    ['prepareDowngrade', { clusterVersion: '3.5.0', timeoutMs }],
+    ...['holdOldCluster', 'takeLeadership', 'switchOldNames', 'removeAdoptionMember', 'releaseOldCluster'].map(
+      (command): [string, object] => [command, { round: 1, timeoutMs }],
+    ),
   ])('%s needs a fencing token', (command, input) => {
     expect(() => parseEnvelope(encode({ command, id: 'a', input }))).toThrow('lacks the field fencingToken');
   });

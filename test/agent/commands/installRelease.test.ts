@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { installRelease } from '../../../agent/commands/installRelease.ts';
 import { contextWith, put } from './fakeMember.ts';
 
@@ -11,8 +11,13 @@ test.each([
 ])('an installation keeps %s', async (_, runs, previous, kept) => {
   const install = async (version: string) => put(join(context.layout.releases, version, 'etcd'));
   const disk = { member: () => runs && { version: runs }, previousMember: () => previous && { version: previous } };
-  const context = contextWith({ install, disk });
-  for (const version of ['3.2.32', '3.3.27', '3.4.45']) await install(version);
+  const context = contextWith({ install, disk, log: vi.fn() });
+  const before = ['3.2.32', '3.3.27', '3.4.45'];
+  for (const version of before) await install(version);
   expect(await installRelease({ version: '3.5.36' }, context)).toEqual({ version: '3.5.36' });
   expect(readdirSync(context.layout.releases).sort()).toEqual([...kept, '3.5.36']);
+  const removed = before.filter((version) => !kept.includes(version));
+  expect(vi.mocked(context.log).mock.calls).toEqual(
+    removed.length > 0 ? [['older releases removed', { removed }]] : [],
+  );
 });

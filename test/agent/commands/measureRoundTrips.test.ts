@@ -1,79 +1,60 @@
-/** Round trips to instances that start late, over loopback connections to etcd's ports. */
-import { createServer, type Server, type Socket } from 'node:net';
-import { afterEach, expect, test } from 'vitest';
-import { clientPort, peerPort } from '#etcd/addresses.ts';
+/** Round trips to instances that start late. */
+import { EventEmitter } from 'node:events';
+import net from 'node:net';
+import tls from 'node:tls';
+import { expect, test, vi } from 'vitest';
 import { measureRoundTrips } from '../../../agent/commands/measureRoundTrips.ts';
-import { ownAddress } from '../../loopback.ts';
+import { replace } from '../host/builtins.ts';
+import { useTimersWithSleep } from '../timersWithSleep.ts';
 
-const servers: Server[] = [];
-const sockets: Socket[] = [];
-afterEach(async () => {
-  for (const socket of sockets.splice(0)) socket.destroy();
-  await Promise.all(servers.splice(0).map((server) => new Promise((resolve) => server.close(resolve))));
-});
+/** Returns the milliseconds until a port responds, which takes two round trips; null if there is no route. */
+type Network = (address: string, port: number) => number | null;
 
-const identity = { instanceId: 'i-1' };
-/** The agent waits 30 timeouts for a silent instance. */
-const timeoutMs = 40;
-const patienceMs = 30 * timeoutMs;
-
-/** An instance that closes each connection, but only once it is up. */
-async function silentInstance(address: string, ports: readonly number[]): Promise<{ up(): void }> {
-  let isUp = false;
-  for (const port of ports) {
-    const server = createServer((socket) => {
-      sockets.push(socket);
-      socket.on('error', () => undefined);
-      if (isUp) socket.end();
-    });
-    servers.push(server);
-    await new Promise<void>((resolve) => server.listen(port, address, resolve));
-  }
-  return {
-    up() {
-      isUp = true;
-    },
+/** @returns the result, the elapsed time, and when each connection to the peer port began */
+async function measured(addresses: string[], network: Network, timeoutMs = 3_000, receivedBeforeMs = 0) {
+  useTimersWithSleep();
+  const attempts: string[] = [];
+  const connect = ({ host, port }: { host: string; port: number }) => {
+    const [socket, ms] = [Object.assign(new EventEmitter(), { destroy() {} }), network(host, port)];
+    if (port === 2380) attempts.push(`${host} ${Date.now()}`);
+    if (ms === null) queueMicrotask(() => socket.emit('error', { code: 'EHOSTUNREACH' }));
+    else setTimeout(() => socket.emit('data') || socket.emit('secureConnect'), ms);
+    return socket;
   };
+  replace(net, 'createConnection', connect);
+  replace(tls, 'connect', connect);
+  const context = { identity: { instanceId: 'i-1' }, receivedAtMs: performance.now() - receivedBeforeMs };
+  const ended = vi.fn((result: object) => ({ ...result, ms: Date.now(), attempts }));
+  const work = measureRoundTrips({ addresses, timeoutMs }, context).then(ended, ended);
+  while (ended.mock.calls.length === 0 && Date.now() < 10_000) {
+    await vi.dynamicImportSettled();
+    await vi.advanceTimersToNextTimerAsync();
+  }
+  return Promise.race([work, 'no result']);
 }
 
-async function measured(addresses: readonly string[], receivedAtMs = performance.now()) {
-  const beganAtMs = performance.now();
-  const { roundTrips } = await measureRoundTrips({ addresses, timeoutMs }, { identity, receivedAtMs });
-  return { roundTrips, tookMs: performance.now() - beganAtMs };
-}
+const trips = (times: object) => Object.entries(times).map(([address, ms]) => ({ address, ms }));
 
-test.each([
-  ['on both ports', 1, [peerPort, clientPort]],
-  ['on one port', 2, [clientPort]],
-] as const)('an instance that is silent %s at first is measured once it responds', async (_, host, ports) => {
-  const address = ownAddress(host);
-  const instance = await silentInstance(address, ports);
-  setTimeout(() => instance.up(), 300);
-  const { roundTrips, tookMs } = await measured([address]);
-  expect(roundTrips).toEqual([{ address, ms: expect.any(Number) }]);
-  expect(tookMs).toBeGreaterThanOrEqual(250);
+test('each address is measured in turn with six attempts, and the slower port counts', async () => {
+  const network: Network = (address, port) => (port === 2380 ? 10 : address === 'a' ? 25 : 4);
+  const attempts = (address: string, fromMs: number) => [0, 1, 2, 3, 4, 5].map((n) => `${address} ${fromMs + 60 * n}`);
+  expect(await measured(['a', 'b'], network)).toEqual({
+    ...{ member: 'i-1', roundTrips: trips({ a: 12.5, b: 5 }), ms: 710 },
+    attempts: [...attempts('a', 0), ...attempts('b', 400)],
+  });
 });
 
-test('an instance that stays silent is reported at the deadline, and the others are measured', async () => {
-  const [silent, there] = [ownAddress(3), ownAddress(4)];
-  await silentInstance(silent, [peerPort, clientPort]);
-  const { roundTrips, tookMs } = await measured([silent, there]);
-  expect(roundTrips).toEqual([
-    { address: silent, ms: null },
-    { address: there, ms: expect.any(Number) },
-  ]);
-  expect(tookMs).toBeGreaterThanOrEqual(patienceMs);
+test('an instance that is silent at first is retried each second until it responds', async () => {
+  const ended = await measured(['a'], () => (Date.now() < 2_000 ? null : 10));
+  expect(ended).toMatchObject({ roundTrips: trips({ a: 5 }), ms: 2_410 });
 });
 
-test('the deadline counts from the receipt of the command, also after a restart of the agent', async () => {
-  const silent = ownAddress(5);
-  await silentInstance(silent, [peerPort, clientPort]);
-  const { roundTrips, tookMs } = await measured([silent], performance.now() - patienceMs);
-  expect(roundTrips).toEqual([{ address: silent, ms: null }]);
-  expect(tookMs).toBeLessThan(patienceMs);
+test('an instance with a silent port is reported after 30 timeouts, and the others are measured', async () => {
+  const ended = await measured(['a', 'b'], (address, port) => (address === 'a' && port === 2379 ? null : 10), 40);
+  expect(ended).toMatchObject({ roundTrips: trips({ a: null, b: 5 }), ms: 1_320 });
 });
 
-test('the agent does not wait if all instances respond', async () => {
-  const { tookMs } = await measured([ownAddress(6)]);
-  expect(tookMs).toBeLessThan(patienceMs);
+test('silent instances are retried in parallel, until 90 s after the receipt of the command', async () => {
+  const ended = await measured(['a', 'b'], () => null, 3_000, 87_800);
+  expect(ended).toMatchObject({ roundTrips: trips({ a: null, b: null }), ms: 2_200 });
 });

@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { putKeys } from '../../../agent/commands/putKeys.ts';
+import { watchTimeouts } from '../duties/gatewayStub.ts';
 import { contextWith, fakeEtcd, versionOf } from './fakeMember.ts';
 
 const keys = Array.from({ length: 17 }, (_, index) => ({ key: `k${index}`, value: `v${index}` }));
@@ -22,4 +23,12 @@ test('the agent writes each key once, and skips keys with a lease', async () => 
 test('the command fails if the object is missing or a write fails', async () => {
   await expect(written('data/other', () => ({}))).rejects.toThrow('data/other cannot be read from the bucket');
   await expect(written('data/keys', (body) => (body.includes('k16') ? 503 : {}))).rejects.toThrow('503');
+});
+
+test('the agent has 16 writes in flight, and waits 3 s for the version', async () => {
+  watchTimeouts();
+  const calls = vi.mocked(AbortSignal.timeout).mock.calls;
+  const begun: number[] = [];
+  await written('data/keys', () => ({ count: begun.push(calls.length - 1) }));
+  expect([calls[0], begun]).toEqual([[3_000], [...Array(16).fill(16), 17]]);
 });

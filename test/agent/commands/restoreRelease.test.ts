@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { freeTurns } from '../duties/freeTurns.ts';
+import { createTrace } from '../duties/trace.ts';
 import { failing } from './fakeMember.ts';
 import { fault, newer, older, running, type World } from './upgradeWorld.ts';
 
@@ -64,6 +65,15 @@ test('the rollback retries while the record does not respond or another agent ha
   vi.spyOn(context.turns, 'take').mockResolvedValueOnce({ busy: 'i-2 has the turn' } as never);
   vi.spyOn(context.record, 'readLock').mockRejectedValueOnce(new Error('throttled'));
   expect(await upgrade({ timeoutMs: 50 })).toEqual({ ...restored, ms: 2_800 });
+});
+
+test('neither a rollback nor the wait for it counts as a change of the membership', async () => {
+  const { upgrade, context, world } = broken({ others: [true, false], reached: true });
+  const { done, turns } = createTrace();
+  const take: typeof turns.take = (...turn) => turns.take(...turn).finally(() => world.others.fill(true));
+  Object.assign(context, { turns: { take } });
+  expect(await upgrade({ timeoutMs: 50 })).toMatchObject(restored);
+  expect(done).toEqual(['turn: rolled back', 'unchanged', 'turn: rolled back', 'check', 'unchanged']);
 });
 
 test('the rollback stops nothing and is not retried if its turn has expired', async () => {

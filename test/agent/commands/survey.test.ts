@@ -1,10 +1,14 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { survey } from '../../../agent/commands/survey.ts';
+import { layoutBelow } from '../../../agent/host/layout.ts';
+import { newFolder } from '../../folders.ts';
+import { watchTimeouts } from '../duties/gatewayStub.ts';
 import { type Answers, contextWith, fakeEtcd, put, putSnapshot, versionOf } from './fakeMember.ts';
 
-async function surveyed(spec: object | null, answers: Answers = {}) {
+async function surveyed(spec: object | null, answers: Answers = {}, parts = {}) {
   const context = contextWith({
+    ...parts,
     address: (await fakeEtcd(answers)).address,
     describe: async () => ({ instanceId: 'i-1' }),
     disk: { member: () => spec },
@@ -25,7 +29,9 @@ const silent = { raftIndex: null, authEnabled: false, v2Keys: null };
 test('an instance without a member reports its disk', async () => {
   const member = { security: plain, snapshotCount: 0, v2Api: false, ...silent, v2Problem: '' };
   const arch = { x64: 'amd64', arm64: 'arm64' }[process.arch as string];
+  const longestTimeout = watchTimeouts();
   const found = await surveyed(null);
+  expect(longestTimeout()).toBe(1_500);
   expect(found).toMatchObject({ ...member, snapshotIndex: 30, releases: ['3.5.36'], arch });
   expect(Math.min(found.freeBytes, found.releasesFreeBytes, found.dataBytes)).toBeGreaterThan(0);
 });
@@ -54,4 +60,11 @@ test.each([
 ])('etcd %s trusts the authorities of its start, and serves the %s certificate', async (version, issuer) => {
   const { security } = await surveyed({ version, tls: {} });
   expect(security).toEqual({ transport: 'tls', trusted: ['old'], issuer, endsAt: 'tomorrow' });
+});
+
+test('copies of old data count as free space, except the one that is still needed', async () => {
+  const layout = { ...layoutBelow(newFolder()), dataVolume: join(newFolder(), 'not-mounted') };
+  put(join(layout.setAside, '1/db'), 'needed');
+  put(join(layout.setAside, '2/db'), 'spare');
+  expect(await surveyed(null, {}, { layout })).toMatchObject({ freeBytes: 5 });
 });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { MemberSpec } from '#etcd/arguments.ts';
 import { swapEtcd } from '../../../agent/commands/swapEtcd.ts';
+import { membershipOf } from '../duties/trace.ts';
 import { knownMember } from '../etcd/members.ts';
 import { contextWith } from './fakeMember.ts';
 import { elapsedMs, inFakeTime } from './fakeTime.ts';
@@ -18,9 +19,10 @@ const unknown = { seen: null, reason: 'no leader' };
 /** Swaps from plain HTTP and the new release. */
 async function swapped(to: MemberSpec, readView: () => object, refusal = '') {
   const events: string[] = [];
+  const audited: unknown[] = [];
   const context = contextWith({
     address: '10.0.0.1',
-    record: { audit: async () => {} },
+    record: { audit: async ({ event }: { event?: string }) => audited.push(event) },
     readClusterView: async () => readView(),
     supervisor: {
       async swap(next: () => Promise<unknown>) {
@@ -29,16 +31,16 @@ async function swapped(to: MemberSpec, readView: () => object, refusal = '') {
         events.push('start');
       },
     },
-    membership: ({ address }: { address: string }) => ({
+    membership: membershipOf((address) => ({
       async update(id: string, url: string) {
         if (refusal !== '') throw new Error(refusal);
         events.push(`${id} ${url} through ${address}`);
       },
-    }),
+    })),
   });
   const note = () => void events.push('note');
   const how = { from: plain, to, binary: 'etcd', what: 'changed', why: '', note } as const;
-  return { ...(await inFakeTime(() => swapEtcd(how, context))), events };
+  return { ...(await inFakeTime(() => swapEtcd(how, context))), events, audited };
 }
 
 const moved = `id-i-1 ${https} through i-2`;
@@ -50,7 +52,7 @@ test.each<[string, () => object, string[]]>([
   ['replaces a list of URLs', () => view([other, own(https, http)]), ['stop', moved]],
   ['is not changed twice', () => view([other, own(https)]), ['stop']],
 ])('the peer URL %s', async (_, readView, before) => {
-  expect(await swapped(secure, readView)).toMatchObject({ events: [...before, 'note', 'start'] });
+  expect(await swapped(secure, readView)).toMatchObject({ events: [...before, 'note', 'start'], audited: [undefined] });
 });
 
 test.each<[string, object, string?]>([
@@ -69,7 +71,10 @@ test.each<[string, string, () => object]>([
   ['an older minor on the only member', older, () => ({ ...unknown, alone: true })],
   ['an older minor once the others report its version', older, () => (elapsedMs() < 9_000 ? unknown : view())],
 ])('etcd starts with %s', async (_, version, readView) => {
-  expect(await swapped(specOf(version), readView)).toMatchObject({ events: ['stop', 'note', 'start'] });
+  expect(await swapped(specOf(version), readView)).toMatchObject({
+    events: ['stop', 'note', 'start'],
+    audited: ['version'],
+  });
 });
 
 test.each<[string, object, number]>([

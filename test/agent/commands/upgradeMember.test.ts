@@ -148,3 +148,31 @@ test('the step succeeds although DNS and the audit trail cannot be written', asy
   Object.assign(context, { undrain: failing('throttled'), record: { ...context.record, audit: failing('throttled') } });
   expect(await upgrade()).toMatchObject({ version: newer, waitedMs: 800 });
 });
+
+test.each<[string, Partial<World>]>([
+  ['another member is unhealthy', { others: [true, false] }],
+  ['the cluster is unknown', { viewFails: true }],
+])('the step takes no turn while %s', async (_, world) => {
+  const { upgrade, context } = running(older, world);
+  const take = vi.spyOn(context.turns, 'take');
+  await upgrade();
+  expect(take).not.toHaveBeenCalled();
+});
+
+test('the reason that prevents the stop of a drained member is logged once', async () => {
+  const { upgrade, context } = running(older, {}, { drain: { others: [true, false] } });
+  const log = vi.spyOn(context, 'log');
+  await upgrade();
+  const waits = log.mock.calls.filter(([what]) => what === 'restart waits');
+  expect(waits).toEqual([['restart waits', { reason: 'not healthy: i-3' }]]);
+});
+
+test('the downtime lasts until the member is healthy, not until its first answer', async () => {
+  const { upgrade, context, world } = running(older, { healthyAs: [older] });
+  const { observe } = context;
+  vi.spyOn(context, 'observe').mockImplementation(() => {
+    if (elapsedMs() >= 2_000) world.healthyAs = [newer];
+    return observe();
+  });
+  expect(await upgrade()).toMatchObject({ downMs: 2_000, waitedMs: 2_000 });
+});

@@ -1,6 +1,25 @@
 import { describe, expect, test } from 'vitest';
-import { addressOf, backwardPhases, forwardPhases, isMixed, isUnderWay, oldInstanceOf } from '#etcd/adoption.ts';
-import { lockKeyReason, lockValue, type MixedFacts, removalDecision, type Side } from '#etcd/adoptionSteps.ts';
+import {
+  type AdoptionRecord,
+  addressOf,
+  backwardPhases,
+  blocksJoining,
+  forwardPhases,
+  hasReached,
+  isMixed,
+  isUnderWay,
+  oldInstanceOf,
+  writesOldNames,
+} from '#etcd/adoption.ts';
+import {
+  healthyVoters,
+  lockKeyReason,
+  lockValue,
+  type MixedFacts,
+  membersOn,
+  removalDecision,
+  type Side,
+} from '#etcd/adoptionSteps.ts';
 import { clientCounts, requestsBetween } from '#etcd/clientRequests.ts';
 import { knownMember } from './members.ts';
 
@@ -9,6 +28,29 @@ test('the phases', () => {
   expect(phases.filter((phase) => isMixed({ phase }))).toEqual(['joining', 'serving', 'removing', 'leaving']);
   expect(phases.filter((phase) => !isUnderWay({ phase }))).toEqual(['adopted', 'finished', 'rolledBack']);
   expect(isUnderWay(null)).toBe(false);
+  expect(phases.filter((phase) => hasReached({ phase }, 'adopted'))).toEqual(['adopted', 'finished']);
+  expect(phases.filter((phase) => hasReached({ phase }, 'releasing'))).toEqual(['releasing', 'rolledBack']);
+});
+
+test('no instance joins during the preparation, or from the start of a rollback on', () => {
+  const blocking = [...forwardPhases, ...backwardPhases].filter((phase) => blocksJoining({ phase }));
+  expect(blocking).toEqual(['preparing', 'leaving', 'releasing', 'rolledBack']);
+  expect([null, undefined].map(blocksJoining)).toEqual([false, false]);
+});
+
+test.each([
+  [{ phase: 'serving', hasSwitched: true }, true],
+  [{ phase: 'releasing', hasSwitched: true }, true],
+  [{ phase: 'releasing' }, false],
+  [{ phase: 'rolledBack', hasSwitched: true }, false],
+])('with %j, the agents write the old DNS names: %s', (adoption, writes) =>
+  expect(writesOldNames(adoption as AdoptionRecord)).toBe(writes),
+);
+
+test('a member is new unless it is foreign, and a learner is no healthy voter', () => {
+  const members = [knownMember('a'), knownMember('b', { foreign: true, isLearner: true })];
+  expect([membersOn('new', members), membersOn('old', members)]).toEqual([[members[0]], [members[1]]]);
+  expect(healthyVoters(members)).toEqual([members[0]]);
 });
 
 test('an address has its port, unless that is the default of etcd', () => {
@@ -57,6 +99,11 @@ describe('the next removal', () => {
     expect(next('o1* n1 n2 n3', 'old', { version: '3.2.32' })).toBe('remove o1');
   });
 
+  test('hands over to a single member that stays, and not if none does', () => {
+    expect(next('o1 n1* n2', 'new', {}, 1)).toBe('hand over to o1');
+    expect(next('o1* o2- o3 n1-', 'old')).toBe('remove o2');
+  });
+
   test('keeps the quorum, and waits for the last change', () => {
     expect(next('o1* o2- o3- n1 n2', 'new', {}, 1)).toContain('without n1, the quorum would be lost');
     expect(next('o1 n1* n2 n3', 'old', { sinceChangeMs: 4_999 })).toContain('has to settle');
@@ -68,6 +115,7 @@ test('a member joins only after the old leader has read the lock key of this clu
   expect(lockKeyReason(null, 'etcd', 36_000)).toContain('does not exist');
   expect(lockKeyReason('i-1', 'etcd', 36_000)).toContain('i-1 holds the key /_upgrade_lock');
   expect(lockKeyReason(value, 'other', 36_000)).toContain('holds the key');
+  expect(lockKeyReason(value.replace('etcd-appliance', 'other'), 'etcd', 36_000)).toContain('holds the key');
   expect(lockKeyReason(value, 'etcd', 35_999)).toContain('may not have read');
   expect(lockKeyReason(value, 'etcd', 36_000)).toBeNull();
 });

@@ -47,6 +47,7 @@ test.each<[string, Partial<ReleaseFacts>, ReturnType<typeof nextReleaseStep>]>([
     { record: record({ taker: 'i-1', takenAtMs: 90 * minute }) },
     { action: 'take' },
   ],
+  ['this agent was interrupted for more than 20 minutes', { record: { ...overdue, taker: 'i-1' } }, { action: 'take' }],
   ['this agent runs it', { running: 'new', record: record({ taker: 'i-1' }) }, { action: 'finish' }],
   ['it did not start here', { givenUp: 'new', record: record({ taker: 'i-1' }) }, { action: 'giveUp' }],
   ['it did not start elsewhere', { record: record({ failedOn: 'i-2' }) }, reports],

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { clientUrl, initialCluster, peerUrl } from '#etcd/addresses.ts';
-import { etcdArguments, type MemberSpec } from '#etcd/arguments.ts';
+import { etcdArguments, keptPort, type MemberSpec, startedAs, startOf } from '#etcd/arguments.ts';
 import { factsOf } from '#etcd/minors.ts';
 import { minors } from '#etcd/versions.ts';
 import { forAll } from '../../forAll.ts';
@@ -98,9 +98,32 @@ describe('the command line', () => {
     expect(plain.filter((flag) => /cert|key-file|ca-file|https/.test(flag))).toEqual([]);
   });
 
+  test('admits any name of a peer only while the cluster has old members', () =>
+    expect(etcdArguments(spec('3.5.36', { tls, admitsOldPeers: true })).join()).not.toContain('allowed-cn'));
+
+  test('enables the v2 API on request, in the minors that have the flag', () => {
+    const enables = (minor: string) => etcdArguments(spec(`${minor}.5`, { v2Api: true })).includes('--enable-v2=true');
+    expect(minors.filter(enables)).toEqual(['3.2', '3.3', '3.4', '3.5']);
+  });
+
+  test.each([
+    [100, ['--snapshot-count=100']],
+    [0, []],
+  ])('of a restart with the snapshot count %i has %j', (snapshotCount, flags) => {
+    const before = spec('3.5.36', { tuning: { snapshotCount: 5_000 } });
+    const after = startedAs(before, { ...startOf(before), snapshotCount });
+    expect(etcdArguments(after).filter((flag) => flag.includes('snapshot'))).toEqual(flags);
+    expect(startOf(after)).toEqual({ version: '3.5.36', snapshotCount, v2Api: false, transport: 'plain' });
+  });
+
   test('has tuning flags only if they are set', () => {
     const tuning = { snapshotCount: 10_000 };
     expect(etcdArguments(spec('2.3.8', { tuning }))).toEqual(expect.arrayContaining(['--snapshot-count=10000']));
     expect(etcdArguments(spec('2.3.8')).join()).not.toContain('snapshot');
   });
+});
+
+test('an adopted cluster keeps the additional port with any release', () => {
+  expect(keptPort({ etcdVersion: '3.5.36', adopted: true })).toEqual({ keepsBeside: true });
+  expect(keptPort({ etcdVersion: '3.5.36' })).toEqual({});
 });

@@ -105,6 +105,16 @@ test('a last restore test of more than 36 hours ago is a problem', () => {
   expect(problems(now - 37 * hour)).toEqual(['restore-test-overdue']);
 });
 
+test('a cluster without a restore test is reported 36 hours after its creation', () => {
+  const problems = (createdAtMs: number | null) =>
+    backupProblems({ record: lastBefore(1), nowMs: now, createdAtMs, testedAtMs: null }).map(({ text }) => text);
+  expect([null, now - 36 * hour, now - 36 * hour - 1].map(problems)).toEqual([
+    [],
+    [],
+    ['no restore test has restored a state since 2026-01-08T11:59:59.999Z'],
+  ]);
+});
+
 describe('before a deleted cluster stops', () => {
   const current = { isCurrent: true, isLearner: false, differs: false, revision: 9 };
   const cutOff = { ...current, isCurrent: false };
@@ -145,6 +155,7 @@ describe('before a deleted cluster stops', () => {
     expect(step(cutOff, lastWith(8), 20 * second)).toBe('make');
     expect(step(cutOff, lastWith(9), 20 * second)).toBe('leave');
     expect(step(cutOff, null, 20 * second)).toBe('make');
+    expect(step({ ...cutOff, revision: 1 }, null, 20 * second)).toBe('make');
   });
 
   test('of several members without a quorum, the one with the newest data makes the remaining backup', () => {

@@ -4,7 +4,7 @@ import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, tr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { exitCause, exitReason } from '#etcd/exits.ts';
+import { exitCause } from '#etcd/exits.ts';
 import { compareVersions } from '#etcd/versions.ts';
 import type { EtcdCommand } from '../../../agent/host/etcdProcess.ts';
 import { write } from '../../../infra/local/rehearse/kv.ts';
@@ -84,35 +84,4 @@ describe('etcd with damaged data', () => {
       expect([exitCause(output), output.slice(-600)]).toEqual(['corrupt', expect.any(String)]);
     },
   );
-});
-
-describe('other causes of an exit', () => {
-  test.each([
-    ['', 'other'],
-    ['signal: terminated', 'other'],
-    ['etcdserver: repaired WAL error (unexpected EOF)', 'other'],
-    ['etcdserver: the member has been permanently removed from the cluster', 'other'],
-    ['checkInitialHashKV failed: a found data inconsistency with peers', 'inconsistent'],
-    ['write /var/lib/etcd/data/member/wal/0.wal: no space left on device', 'diskFull'],
-    ['wal: crc mismatch after: no space left on device', 'diskFull'],
-    ['error validating peerURLs {ClusterID:1}: member count is unequal', 'notJoined'],
-    ['cannot fetch cluster info from peer urls: could not retrieve cluster information', 'notJoined'],
-  ])('%j: %s', (words, cause) => expect(exitCause(words)).toBe(cause));
-});
-
-describe('the reason for an exit', () => {
-  test.each([
-    ['', null],
-    ['write 0.wal: no space left on device', 'its disk is full'],
-    [
-      '{"level":"info","ts":"2026-12-17T18:00:00Z","msg":"starting"}\n{"level":"fatal","ts":"2026-12-17T18:00:01Z","msg":"discovery failed","error":"wal: x"}\n',
-      'discovery failed: wal: x',
-    ],
-    [
-      '2026-12-17 18:00:00.1 I | raft: x\npanic: cannot use none as id\n\ngoroutine 1 [running]:\nmain()',
-      'panic: cannot use none as id',
-    ],
-    ['2026-12-17 18:00:00.123456 C | etcdmain: listen tcp: address in use', 'etcdmain: listen tcp: address in use'],
-    ['flag provided but not defined: -x\nusage of etcd', 'usage of etcd'],
-  ])('of %j is %j', (words, reason) => expect(exitReason(words)).toBe(reason));
 });

@@ -75,6 +75,11 @@ describe('a new member', () => {
     expect(join([member('b'), learner])).toMatchObject({ action: 'wait' });
   });
 
+  test('removes a registration at its own address that never started, even if that looks foreign', () => {
+    const unstarted = foreign('', { id: 'id-x', peerUrls: ['http://new:2380'], ...down });
+    expect(join([...ours, unstarted])).toMatchObject({ action: 'remove', memberId: 'id-x' });
+  });
+
   test('never removes a foreign member, even at its own address', () => {
     const sameAddress = foreign('x', { peerUrls: ['http://new:2380'], ...down });
     expect(join([...ours.slice(1), sameAddress])).toMatchObject({
@@ -88,6 +93,11 @@ describe('housekeeping', () => {
   test('removes no foreign member, and reports none as surplus or late', () => {
     const members = [...ours, foreign('x', down), foreign('y', { isLearner: true, ...down })];
     expect(keep(members)).toEqual({ remove: null, findings: [] });
+  });
+
+  test('names a late member of this cluster by its id and its URLs if it has not started', () => {
+    const text = 'the member id-x (http://x:2380, not started yet) was added over 120 s ago and is not a voter yet';
+    expect(keep([...ours, member('x', { name: '', ...down })]).findings).toEqual([{ kind: 'lateNewMember', text }]);
   });
 
   test('still removes a dead member of this cluster', () => {

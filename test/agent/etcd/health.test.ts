@@ -117,6 +117,7 @@ describe('an agent that boots', () => {
     [{}, 'awaitBootstrap', 'there is no bootstrap record yet'],
     [{ diskHasMember: true }, 'startExisting', 'the disk holds a member'],
     [{ bootstrap: { members: [member('i-1')] } }, 'formNew', 'names i-1'],
+    [{ bootstrap: { members: [member('i-2'), member('i-1')] } }, 'formNew', 'names i-1'],
     [{ bootstrap: { members: [member('i-1')], createdAt: 'X' } }, 'awaitJoin', 'created at X and this disk is empty'],
     [{ bootstrap: { members: [member('i-2')] } }, 'awaitJoin', 'does not name i-1'],
     [

@@ -41,6 +41,15 @@ describe('the 99th percentile', () => {
     expect(fsync(page([0, 0, 0]), page([0, 0, 0, 1]))).toBe(4);
   });
 
+  test('does not depend on the order of the buckets', () =>
+    expect(fsync(null, syncs(100, 0).split('\n').reverse().join('\n'))).toBe(4));
+
+  test('counts the syncs since a page without the histogram', () => {
+    expect(fsync('', page([1, 1, 1]))).toBe(1);
+    expect(fsync('', page([99, 100, 100]))).toBe(1);
+    expect(fsync(page([0, 0, 0]), page([0, 0, 0]))).toBeNull();
+  });
+
   test('covers all peers', () => {
     const name = 'etcd_network_peer_round_trip_time_seconds';
     const to = (peer: string, counts: readonly number[]) => page(counts, name).replaceAll('{', `{To="${peer}",`);

@@ -213,3 +213,9 @@ test.each([
     reason: expect.stringContaining(reason),
   });
 });
+
+test('an unknown region is neither preferred nor a reason to move the leadership', () => {
+  const spread = [member('a', 'home'), member('b', null), member('c', 'away')];
+  expect(preferredSuccessors(spread, spread)).toEqual(spread);
+  expect(leadershipDecision(facts({ members: [...split.slice(0, 3), member('d', null)] })).action).toBe('stay');
+});

@@ -31,6 +31,7 @@ describe('duties that run', () => {
       ['join', 'dns', 'replaceDamagedData'],
     ],
     ['while the operation changes settings', { ...held, allowsRestarts: true }, ['restart', 'serveRenewed']],
+    ['in the last millisecond of the lease: none', { ...held, leaseUntilMs: nowMs }, []],
     ['after the lease ended', { ...held, leaseUntilMs: nowMs - 1 }, ['serveRenewed', 'freeSpace']],
   ])('%s', (_, lock, expected) => {
     expect(duties.filter((duty) => pauseReason(duty, lock, nowMs) === null)).toEqual(expected);

@@ -114,6 +114,11 @@ describe('findings', () => {
     expect(recordedAfter(before, majority('cab'), listed).agreedVoters).toEqual(['a', 'b', 'c']);
   });
 
+  test('are stored without voters until hashes were compared', () => {
+    const none = { findings: [], agreedVoters: [] };
+    expect(recordedAfter(none, { verdict: 'unknown', reason: '' }, listed)).toEqual(none);
+  });
+
   test('are none for a split, which stays until its members agree or have left', () => {
     const first = recordedAfter({ findings: [], agreedVoters: [] }, split('ab', 60), listed);
     expect(first).toEqual({
@@ -193,6 +198,11 @@ describe('a member with other data', () => {
       reason: 'i-b must be replaced first: without i-c, no majority would hold the right data',
     });
     expect(leaveDecision({ ...leaving, memberId: 'id-b' }).action).toBe('remove');
+  });
+
+  test('waits for the replacement of another such member before it leaves', () => {
+    const members = [a, b, member('c', { differs: true })];
+    expect(leaveDecision({ ...leaving, members, memberId: 'id-b' }).reason).toMatch(/^i-c must be replaced first/);
   });
 
   test('lets a member of 5 leave, since 3 of the remaining 4 hold the right data', () => {

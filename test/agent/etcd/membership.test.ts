@@ -98,3 +98,11 @@ describe('the cluster after the change', () => {
     expect(safety.reasons.join('; ')).toContain(reason);
   });
 });
+
+test('a promotion makes a voter of that learner only', () =>
+  expect(project(members('a b? c?'), { kind: 'promote', name: 'b' })).toEqual(members('a b c?')));
+
+test('a learner that is added again is not reported as its own obstacle', () => {
+  const { reasons } = safetyOf(members('a d?'), { kind: 'add', name: 'd', learner: true });
+  expect(reasons).toEqual(['d is a member already']);
+});

@@ -134,6 +134,7 @@ describe('a cluster', () => {
       { lock: { ...freed, holder: 'arn:x', takenAt }, nowMs: 0 },
       { LockHeldFor: 0 },
     ],
+    ['with a voter that answers before it has a name', fourth({ name: '' }), { Voters: 4, HealthyVoters: 3 }],
     ['with members of two versions', { versions: ['3.5.36', '3.4.15', '3.5.36'] }, { VersionSkew: 1 }],
     ['with alarms', { alarms: ['NOSPACE', 'CORRUPT', 'NOSPACE'] }, { NoSpaceAlarms: 2, CorruptAlarms: 1 }],
     ['with a member that etcd calls corrupt', { alarms: ['CORRUPT'] }, { DifferingMembers: 1 }],
@@ -153,6 +154,11 @@ describe('a cluster', () => {
     ];
     const values = { DeadMembers: 2, TooFewMembers: 1, SurplusMembers: 0, LateNewMembers: 0 };
     expect(clusterValues({ ...three, findings })).toMatchObject(values);
+  });
+
+  test('omits the age of a lock without a time', () => {
+    const values = clusterValues({ ...three, lock: { ...freed, holder: 'arn:x' } });
+    expect([values.LockHeld, values.LockHeldFor]).toEqual([1, undefined]);
   });
 
   test('omits unknown values', () => {
@@ -215,6 +221,7 @@ test.each([
   [['--name=i-1', '--quota-backend-bytes=0'], 2 * 1024 ** 3],
   [['--quota-backend-bytes=8589934592', '--name=i-1'], 8_589_934_592],
   [['--quota-backend-bytes=1', '--quota-backend-bytes=4096'], 4096],
+  [['--quota-backend-bytes=1'], 1],
 ])('the quota of an etcd started with %j is %d', (args, bytes) => expect(quotaBytesOf(args)).toBe(bytes));
 
 test('records are published in the middle of each minute', () => {

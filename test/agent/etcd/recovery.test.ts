@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { lostForGood, type OtherMember, reachesFurther } from '#etcd/recovery.ts';
+import type { DormantRecord } from '#etcd/dormant.ts';
+import { isReplaced, lostForGood, type OtherMember, reachesFurther } from '#etcd/recovery.ts';
+import type { RecoveringRecord } from '#etcd/recoveryRecord.ts';
 
 const terminated: OtherMember = { name: 'i-2', state: 'terminated', gone: true, log: null };
 
@@ -32,5 +34,23 @@ describe('a quorum is permanently lost', () => {
     expect(lostForGood(null, [gone('i-2')])).not.toBeNull();
     expect(lostForGood(null, [gone('i-2'), gone('i-3'), silent])).toBeNull();
     expect(lostForGood(null, [])).toBeNull();
+  });
+});
+
+describe('RecoverCluster replaces the stored data', () => {
+  const data = { key: 'recovered/a', member: 'i-1' } as DormantRecord['data'];
+  const lock = { cluster: 'etcd', item: 'lock', holder: 'recovery', since: 4, token: 5 } as const;
+  test.each<[string, Partial<RecoveringRecord>, number, boolean]>([
+    ['until it has chosen data', { folder: 'other/' }, 0, true],
+    ['not if it has chosen that data', {}, 0, false],
+    ['not after one start that did not load it', {}, 1, false],
+    ['after two such starts', {}, 2, true],
+    ['if an earlier attempt did not load that member’s data', { notLoaded: ['i-1'] }, 0, true],
+    ['not if it has ended', { endedAt: 'then' }, 2, false],
+    ['under a lock that was taken over from it', { token: 4 }, 2, true],
+    ['not under the lock of a later operation', { token: 3 }, 2, false],
+  ])('%s', (_when, more, notLoaded, expected) => {
+    const recovering = { token: 5, folder: 'recovered/', ...more } as RecoveringRecord;
+    expect(isReplaced({ data, notLoaded }, recovering, lock)).toBe(expected);
   });
 });

@@ -27,6 +27,7 @@ describe('members wanted', () => {
 
   test('are unknown if a region does not respond', () => {
     expect(wantedInAll([home, { region: 'away', wanted: null }])).toBeNull();
+    expect(wantedInAll([{ region: 'away', wanted: null }, home])).toBeNull();
   });
 
   test('include the members of a silent region', () => {

@@ -130,6 +130,7 @@ describe('at the quota', () => {
       { compacted, members: [stored('a', 99, null, { sinceDefragmentedMs: 3_599_999 })] },
       wait(),
     ],
+    ['members get 30 s to free space, no more', { compacted: { ...compacted, sinceMs: 30_000 } }, wait(/no history/)],
     ['history is compacted to an hour ago', {}, { action: 'compact', revision: 500 }],
     [
       'history is not compacted if compactionHours is 0',
@@ -177,6 +178,20 @@ describe('at the quota', () => {
     expect(step?.says).toBe(
       'the alarm is from old-1, which this cluster did not start: raise its --quota-backend-bytes, defragment it, or remove it',
     );
+  });
+
+  test('a foreign member without a name is named by its id, also if it is one of several with the alarm', () => {
+    const members = [stored('a', 21, 20), stored('b', 21, 20, { name: '', foreign: true })];
+    expect(spaceStep({ ...full, members, sinceDisarmedMs: 0 })?.says).toMatch(/^the alarm is from b, /);
+  });
+
+  test.each([
+    [[stored('a', 21, 20), stored('c', 21, 20)], ' (bytes of the database and its quota: i-a 21 of 100)'],
+    [[stored('c', 99, 20)], ' (bytes of the database and its quota: i-c 99 of 100)'],
+    [[stored('a', 99, 20, { database: null })], ''],
+  ])('the problem has the known sizes of databases that are full or raised the alarm (%#)', (members, sizes) => {
+    const { text } = noSpaceProblem({ ...full, members }, { action: 'wait', says: 'x' });
+    expect(text).toBe(`writes are refused: NOSPACE${sizes}; x`);
   });
 
   test('the problem names the cause, the databases and the next step', () => {

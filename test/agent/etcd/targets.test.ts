@@ -20,6 +20,7 @@ test.each([
   ['a:healthy b:unhealthy', [], []],
   ['a:healthy b:draining c:draining', ['b'], []],
   ['a:healthy b:initial c:healthy d:initial e:unhealthy', [], ['c', 'd', 'e']],
+  ['a:healthy b:unused c:unused', ['b'], []],
   // Until another target is healthy, c may serve the clients.
   ['a:initial b:initial c:healthy e:unhealthy', [], ['e']],
 ])('with the targets "%s", the agent registers %j and deregisters %j', (targets, register, deregister) => {

@@ -3,6 +3,7 @@ import { etcdArguments, type MemberSpec, serving, startedAs, startOf, transportO
 import type { TransportRecord } from '#etcd/record.ts';
 import { sameStart, transports } from '#etcd/start.ts';
 import {
+  certificatesFit,
   clusterTransport,
   newMemberTransport,
   nextTransport,
@@ -63,6 +64,7 @@ describe('a member', () => {
     });
     expect(securePort(version, 'both')).toBe(beside.length > 0 ? 2381 : 2379);
     expect(securePort(version, 'tls')).toBe(2379);
+    expect(transports.map((transport) => securePort(version, transport, true))).toEqual([2379, 2381, 2379]);
   });
 
   test.each(transports)('that starts to serve %s has the arguments for it, regardless of its last transport', (to) => {
@@ -103,6 +105,7 @@ describe('a start', () => {
   const start = { version: '3.5.36', snapshotCount: 0, v2Api: false };
   test('differs if its transport or its certificates do, and both are known', () => {
     expect(sameStart(start, { ...start, transport: 'tls', read: 'a' })).toBe(true);
+    expect(sameStart({ ...start, transport: 'tls', read: 'a' }, start)).toBe(true);
     expect(sameStart({ ...start, transport: 'tls' }, { ...start, transport: 'both' })).toBe(false);
     expect(sameStart({ ...start, read: 'a' }, { ...start, read: 'b' })).toBe(false);
     expect(sameStart({ ...start, transport: 'tls', read: 'a' }, { ...start, transport: 'tls', read: 'a' })).toBe(true);
@@ -138,3 +141,12 @@ describe('a cluster', () => {
     }
   });
 });
+
+test.each([
+  [[], '', true],
+  [['bb', 'aa'], 'aa', true],
+  [['aa'], '', false],
+  [[], 'bb', false],
+])('certificates of aa that trust aa and bb fit the CAs %j and the issuer %j: %s', (trusted, issuer, fit) =>
+  expect(certificatesFit({ trusted: ['aa', 'bb'], issuer: 'aa' }, { trusted, issuer })).toBe(fit),
+);

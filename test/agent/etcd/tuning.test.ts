@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { type AgentSettings, agentSettings } from '#etcd/clusterSettings.ts';
 import { defragmentAgainMs, defragmentationDecision, type StoredMember } from '#etcd/fragmentation.ts';
 import { factsOf } from '#etcd/minors.ts';
-import { defaultTiming, longestElectionMs, timingArguments, timingFor, worstRoundTripMs } from '#etcd/timing.ts';
+import { longestElectionMs, timingArguments, timingFor, worstRoundTripMs } from '#etcd/timing.ts';
 import { type EtcdTuning, isTunedAs, retuned, tuningArguments } from '#etcd/tuning.ts';
 import { minors } from '#etcd/versions.ts';
 import { forAll } from '../../forAll.ts';
@@ -27,6 +27,11 @@ describe('tuning', () => {
     expect(tuningArguments(version, { quotaMiB: 8, compactionHours } as EtcdTuning)).toEqual(flags);
   });
 
+  test('has the flags of the timing', () => {
+    const flags = tuningArguments('2.3.8', { timing: timingFor(80) } as EtcdTuning);
+    expect(flags).toEqual(['--heartbeat-interval=150', '--election-timeout=1500']);
+  });
+
   test('replaces earlier tuning on a command line and keeps the rest', () => {
     forAll(fc.constantFrom(...versions), tuning, tuning, (version, first, second) => {
       const before = retuned(['--name=a', '--data-dir=/d'], version, first);
@@ -45,6 +50,8 @@ describe('timing', () => {
   test.each([
     [0, 100, 1000],
     [25, 100, 1000],
+    [60, 100, 1000],
+    [61, 150, 1500],
     [62, 150, 1500],
     [80, 150, 1500],
     [140, 250, 2500],
@@ -75,12 +82,13 @@ describe('timing', () => {
       '--election-timeout=1500',
       ...flags,
     ]);
-    expect(timingArguments(version, defaultTiming)).toEqual([]);
+    expect(timingArguments(version, { heartbeatIntervalMs: 100, electionTimeoutMs: 1_000 })).toEqual([]);
   });
 
   test('is unknown if a measurement is missing', () => {
     expect(worstRoundTripMs([3, 80, 25])).toBe(80);
     expect(worstRoundTripMs([3, null])).toBeNull();
+    expect(worstRoundTripMs([null, 3])).toBeNull();
     expect(worstRoundTripMs([])).toBe(0);
   });
 });
@@ -116,6 +124,11 @@ describe('defragmentation', () => {
     ['of no member if there is none', [], null],
   ])('%s', (_what, members, memberId) => {
     expect(defragmentationDecision(members, policy)?.memberId ?? null).toBe(memberId);
+  });
+
+  test('of no member with an unknown size, even without any threshold', () => {
+    const members = [stored('a', { database: null }), stored('b', { database: database(megabyte, null) })];
+    expect(defragmentationDecision(members, { ...policy, abovePercent: 0, fromBytes: 0 })).toBeNull();
   });
 
   test('has the free share as its reason', () => {

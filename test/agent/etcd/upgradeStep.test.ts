@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { KnownMember } from '#etcd/knownMembers.ts';
 import { quorum } from '#etcd/membership.ts';
 import { type StepFacts, stepDecision, stepTimeoutMs, unsafeToRestore, versionChangedPast } from '#etcd/upgradeStep.ts';
+import { minorRange } from '#etcd/versions.ts';
 import { forAll } from '../../forAll.ts';
 import { knownMember } from './members.ts';
 
@@ -44,6 +45,11 @@ describe('the upgrade step of a member', () => {
       'i-3 is still a learner',
     ],
     ['the others are no quorum', [member('1'), member('2')], '1 of 2 voters would be left, and 2 are needed'],
+    [
+      'a learner is down',
+      [member('1'), member('2'), member('3', { isLearner: true, healthy: false })],
+      'i-3 is still a learner',
+    ],
   ])('waits while %s', (_why, members, reason) => {
     expect(stepDecision(facts({ members }))).toEqual({ action: 'wait', reason });
   });
@@ -68,6 +74,7 @@ describe('the upgrade step of a member', () => {
   test.each([
     ['3.6.0', '3.5.36', 'the cluster version is 3.6 already: a member with 3.5.36 can no longer start'],
     ['3.4.0', '3.6.17', 'the cluster version is 3.4: 3.6.17 is more than one minor away'],
+    ['3.4.0', '9.0.0', `etcd 9.0.0 is not a version from ${minorRange}`],
   ])('rejects in a cluster of %s the release %s', (clusterVersion, version, reason) => {
     expect(stepDecision(facts({ clusterVersion, wanted: start(version) }))).toEqual({ action: 'refuse', reason });
   });
@@ -106,6 +113,7 @@ describe('the upgrade step of a member', () => {
     expect(versionChangedPast('3.4.45', ['3.4.0', '3.5.0'], false)).toContain('the cluster version is 3.5.0');
     expect(versionChangedPast('3.4.45', [], false)).toContain('no other member reports');
     expect(versionChangedPast('3.4.45', [], true)).toBeNull();
+    expect(versionChangedPast('3.4.45', ['3.4.0'], false)).toBeNull();
     expect(versionChangedPast('2.0.5', [null, null], false)).toBeNull();
     expect(versionChangedPast('2.0.5', ['2.1.0', null], false)).toContain('the cluster version is 2.1.0');
   });

@@ -2,7 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { factsOf, gatewayPrefix } from '#etcd/minors.ts';
 import {
+  clusterVersionOf,
   compareVersions,
+  isOlderMinor,
   isSupported,
   minorOf,
   minorRange,
@@ -100,6 +102,12 @@ describe('the response of /version', () => {
       { server: '3.7.4', cluster: '3.7.0', storage: '3.7.0' },
     ],
     ['etcd unknown', null],
+    ['{"releaseVersion":"2.0.5","internalVersion":"2"}', { server: '2.0.5', cluster: null }],
+    ['{"releaseVersion":"unknown"}', null],
+    ['{"releaseVersion":["2.0.5"]}', null],
+    ['{"etcdserver":"3.6.0-rc.1"}', null],
+    ['{"etcdserver":["3.5.36"]}', null],
+    ['{"etcdserver":"3.6.17","etcdcluster":["3.6.0"],"storage":"unknown"}', { server: '3.6.17', cluster: null }],
     ['{"etcdcluster":"3.5.0"}', null],
     ['{"etcdserver":7}', null],
     ['null', null],
@@ -112,3 +120,14 @@ describe('the response of /version', () => {
     forAll(fc.oneof(fc.string(), fc.json()), (body) => void parseVersionAnswer(body));
   });
 });
+
+test('the cluster version of a release is X.Y.0, and empty for 2.0 and for unknown releases', () =>
+  expect(['3.5.36', '2.1.3', '2.0.13', '9.0.0'].map(clusterVersionOf)).toEqual(['3.5.0', '2.1.0', '', '']));
+
+test.each([
+  ['3.4.45', '3.5.0', true],
+  ['3.5.0', '3.4.45', false],
+  ['3.5.0', '3.5.36', false],
+  ['3.5.0', '9.0.0', false],
+  ['', '3.5.0', false],
+])('%j is of an older supported minor than %j: %s', (a, b, older) => expect(isOlderMinor(a, b)).toBe(older));

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { crc32c } from '#etcd/crc32c.ts';
 import {
   entryPlace,
+  fieldsOf,
   hardStateIn,
   type LogRecord,
   lastRecordsIn,
@@ -11,8 +12,9 @@ import {
   recordBefore,
   recordKinds,
   recordsIn,
+  snapshotPlace,
 } from '#etcd/wal.ts';
-import { message } from '#etcd/walFile.ts';
+import { field, message } from '#etcd/walFile.ts';
 import { logFile } from '../logFile.ts';
 
 /** The start of a log of etcd 2.0.5 and 3.5.36: checksum, metadata, the empty snapshot. */
@@ -35,6 +37,9 @@ describe.each(Object.entries(beginnings))('a log of etcd %s', (version, hex) => 
     expect(metadata && metadataIn(metadata)).toEqual({ memberId: 'b82403f238c8d7e8', clusterId: '8779fee72b7aca24' });
   });
 
+  test('begins with the metadata and a snapshot', () =>
+    expect([metadata?.kind, snapshot?.kind]).toEqual([recordKinds.metadata, recordKinds.snapshot]));
+
   test('is encoded as by etcd', () => {
     const written = logFile([metadata, snapshot] as LogRecord[], version !== '2.0.5');
     expect(written.toString('hex')).toBe(file.toString('hex'));
@@ -55,6 +60,7 @@ describe('the last record', () => {
   test('is ignored if the file ends within it', () => {
     expect(indexes(file.subarray(0, -1))).toEqual([7]);
     expect(() => indexes(file.subarray(0, -1), false)).toThrow('the record at byte 144 is damaged');
+    expect(() => indexes(file.subarray(0, 152), false)).toThrow('the record at byte 144 is damaged');
   });
 
   test('is ignored if one of its sectors was never written', () => {
@@ -62,6 +68,13 @@ describe('the last record', () => {
     torn.fill(0, 1_024, 1_536);
     expect(indexes(torn)).toEqual([7]);
     expect(() => indexes(torn, false)).toThrow('damaged');
+    expect(indexes(Buffer.from(file).fill(0, 152, 512))).toEqual([7]);
+  });
+
+  test('of each kind is unknown if a sector of an earlier record was never written', () => {
+    const whole = logFile([entry(2, 7, 2_000), entry(2, 8, 100), entry(2, 9, 100)], true);
+    expect(lastRecordsIn(whole)).toMatchObject([{ kind: recordKinds.checksum }, entry(2, 9, 100)]);
+    expect(lastRecordsIn(whole.fill(0, 512, 1_024))).toBeNull();
   });
 
   test('is damaged if its checksum is wrong and no sector is missing', () => {
@@ -88,15 +101,88 @@ describe('a long log', () => {
     for (const end of [damaged, file.subarray(0, -1)]) expect(lastRecordsIn(end)).toBeNull();
   });
 
-  test.each([[1], [300], [701], [1_000], [2_000]])('is read from shortly before the entry %i', (index) => {
+  const indexBefore = (bytes: Buffer, index: number) => {
+    const before = recordBefore(bytes, index);
+    return before && entryPlace(before).index;
+  };
+
+  test.each([
+    [254, null],
+    [255, 254],
+    [510, 254],
+    [511, 510],
+    [2_000, 766],
+  ])('is read for the entry %i from the entry %s on', (index, found) => {
+    expect(indexBefore(file, index)).toBe(found);
     const before = recordBefore(file, index);
-    const found = before === null ? 0 : entryPlace(before).index;
-    expect(found).toBeLessThan(index);
-    expect(found).toBeGreaterThan(Math.min(index, 1_001) - 300);
-    if (before === null || found === 1_000) return;
-    expect(recordAt(file, before.end, before.checksum)).toHaveProperty('kind');
+    if (before !== null) expect(recordAt(file, before.end, before.checksum)).toHaveProperty('kind');
+  });
+
+  test('is skipped only up to an entry that a complete record follows', () => {
+    const short = logFile(entries.slice(0, 255), true);
+    const states = Array.from({ length: 300 }, () => hardState);
+    const files = [
+      short,
+      short.subarray(0, -1),
+      logFile(states, true),
+      logFile([...entries.slice(0, 9), ...states], true),
+    ];
+    expect(files.map((bytes) => indexBefore(bytes, 2_000))).toEqual([254, null, null, 9]);
   });
 });
+
+test('a later file continues the checksum of the one before', () => {
+  const data = Buffer.from('x');
+  const records = [message([4, 1_234]), message([2, crc32c(1_234, data), data])];
+  const file = Buffer.concat(records.flatMap((record) => [Buffer.alloc(8).fill(record.length, 0, 1), record]));
+  expect([...recordsIn(file, false)]).toMatchObject([{ kind: 4 }, { kind: 2, data }]);
+});
+
+test.each([
+  ['01000000 01000000', 9 + 2 ** 32],
+  ['01000000 00000087', 16],
+  ['01000000 00000007', 9],
+  ['00000000 00000081', 9],
+])('the frame with the length %s ends at byte %i', (hex, end) =>
+  expect(recordAt(Buffer.from(hex.replace(' ', ''), 'hex'), 0, null)).toEqual({ end }),
+);
+
+test('records of every size are read as they were padded', () => {
+  const records = Array.from({ length: 24 }, (_, size) => ({ kind: 2, data: Buffer.alloc(size, 'x') }));
+  expect([...recordsIn(logFile(records, true), false)].slice(1)).toMatchObject(records);
+});
+
+describe('a field of a message', () => {
+  test.each([
+    [1, 127, '087f'],
+    [1, 128, '088001'],
+    [15, 16_383, '78ff7f'],
+    [16, 1, '800101'],
+    [1, Number.MAX_SAFE_INTEGER, '08ffffffffffffff0f'],
+    [1, 2n ** 53n + 1n, '088180808080808010'],
+    [1, 2n ** 64n - 1n, '08ffffffffffffffffff01'],
+  ])('with the number %i and the value %s is %s', (number, value, hex) => {
+    expect(field(number, value).toString('hex')).toBe(hex);
+    expect(fieldsOf(Buffer.from(hex, 'hex'))[number]).toBe(value);
+  });
+
+  test.each([
+    ['has no value', '08', 'has no end'],
+    ['ends within its number', '0880', 'has no end'],
+    ['has a number of 11 bytes', `08${'80'.repeat(10)}01`, 'has no end'],
+    ['ends within its bytes', '0a0278', 'is truncated'],
+    ['has another type', '0d0178', 'is truncated'],
+  ])('is rejected if it %s', (_what, hex, error) => expect(() => fieldsOf(Buffer.from(hex, 'hex'))).toThrow(error));
+
+  test('is 0 if it is absent', () => {
+    const record = { kind: 0, data: message([10]) };
+    expect(metadataIn(record)).toEqual({ memberId: 'a', clusterId: '0' });
+    expect(hardStateIn(record)).toEqual({ term: 10, commit: 0 });
+  });
+});
+
+test('a snapshot has its index before its term', () =>
+  expect(snapshotPlace({ kind: recordKinds.snapshot, data: message([41, 7]) })).toEqual({ index: 41, term: 7 }));
 
 test('a hard state has a term and a commit index', () => {
   const data = message([3, 0xb82403f238c8d7e8n, 300]);
@@ -105,7 +191,7 @@ test('a hard state has a term and a commit index', () => {
 });
 
 test('the name of a file contains its sequence number and its first index', () => {
-  expect(parseLogName('000000000000000a-00000000000f4240.wal')).toEqual({ sequence: 10, index: 1_000_000 });
+  expect(parseLogName('000000000000001a-00000000000f4240.wal')).toEqual({ sequence: 26, index: 1_000_000 });
   expect(parseLogName('0.tmp')).toBeNull();
   expect(parseLogName('000000000000000a-00000000000f4240.wal.broken')).toBeNull();
 });
