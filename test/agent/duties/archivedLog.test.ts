@@ -159,3 +159,20 @@ test('8 MiB are stored at once, and no more is read while they wait', async () =
   await after(5_000, [put()]);
   expect([ranges(), upload.mock.calls[0]?.[3]]).toEqual([['3-3'], 60_000]);
 });
+
+test.each([
+  [null, []],
+  [{ ...old, clusterId: 'c0' }, ['the archive begins again']],
+])('a new archive is a warning only if it replaces another one (%#)', async (known, events) => {
+  const { after, log } = leader(known);
+  await after(0);
+  expect(log.mock.calls).toEqual(events.map((event) => [event, expect.objectContaining({ before: known }), 'warn']));
+});
+
+test('the age of a waiting write is not negative after the clock was set back', async () => {
+  const { after, state, world } = leader();
+  await after(0);
+  await after(1_000, [put()]);
+  world.nowMs -= 5_000;
+  expect(state()).toEqual([0]);
+});

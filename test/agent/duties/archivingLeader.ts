@@ -31,11 +31,12 @@ export function leader(archive: object | null = null) {
     parts.push({ ...(decodeParts(gunzipSync(await buffer(content)))[0] as LogPart), key, lockedUntil });
   });
   const agreedData = vi.fn((): object | null => null);
+  const log = vi.fn();
   const archiver = createArchiver({
     ...{ identity: { cluster: 'orders', instanceId: 'i-1' }, layout: { dataDir }, record, upload, agreedData, reports },
     archiveOfBackup: () => (world.backedUp ? world.archive?.id : null),
     nowMs: () => world.nowMs,
-    log: () => {},
+    log,
   } as unknown as ArchiverOptions);
   function append(content: Buffer): void {
     appendFileSync(fileAt(0), writer.add({ kind: 2, data: message([0, 3, ++world.commit, content]) }));
@@ -44,7 +45,7 @@ export function leader(archive: object | null = null) {
   appendFileSync(fileAt(0), writer.begin);
   [probe, probe].forEach(append);
   return {
-    ...{ world, parts, record, upload, agreedData, archiver, fileAt },
+    ...{ world, parts, record, upload, agreedData, archiver, fileAt, log },
     ranges: () => parts.map(({ key }) => `${logPartIn(key)?.first}-${logPartIn(key)?.last}`),
     state: () => [archiver.behindMs(), ...reports.all().map(({ heading, text }) => `${heading}: ${text}`)],
     /** Commits entries, and runs a round this time after the one before. */

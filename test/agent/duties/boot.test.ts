@@ -4,7 +4,9 @@ import { expect, test } from 'vitest';
 import { boot } from '../../../agent/duties/boot.ts';
 import { storedDataFile } from '../../../agent/duties/goDormant.ts';
 import { noteSetAside, setAsideData } from '../../../agent/duties/setAsideNote.ts';
+import { knownMember } from '../etcd/members.ts';
 import { bootstrap, files, type Instance, instance } from './bootedInstance.ts';
+import { inOrder, viewOf } from './trace.ts';
 
 // After RecoverCluster, the old members exist only as copies of their disks. No instance may start with one.
 test.each([
@@ -117,4 +119,38 @@ test('an instance backs off from 0.2 to 2 s while it waits, and retries an insta
     'installingRelease: etcd 3.5.36 is being installed',
     'installingRelease: throttled',
   ]);
+});
+
+test('the reason for waiting is logged when it changes, as an error if the instance cannot join', async () => {
+  const { outcome, record, clock, log } = instance();
+  record.readBootstrap.mockImplementation(inOrder(null, null, { members: [] }));
+  clock.sleep.mockImplementation(inOrder<null>(null, null, null, new Error('the instance waits')));
+  await outcome();
+  expect(log.mock.calls.map(([event, { phase, reason }, level]) => [event, phase, reason, level])).toEqual([
+    ['waiting', 'awaitingBootstrap', 'there is no bootstrap record yet', 'info'],
+    ['waiting', 'awaitingJoin', 'the bootstrap record does not name i-1', 'error'],
+  ]);
+});
+
+test.each([
+  ['before it has begun', null, { adopt: { endpoints: [] } }, /^awaitingAdoption: it is not prepared/],
+  ['after its rollback', { ...bootstrap, adopted: true }, null, /^awaitingAdoption: the adoption was rolled back/],
+])('an instance waits for an adoption %s', async (_, recorded, settings, phase) => {
+  const { outcome, record, transport } = instance();
+  Object.assign(transport, { trustOldCluster: inOrder(throttled) });
+  record.readBootstrap.mockResolvedValue(recorded);
+  record.readSettings.mockResolvedValue(settings);
+  expect(await outcome()).toMatch(phase);
+});
+
+test('an instance that has joined notes its member, and starts the release of the cluster', async () => {
+  const { outcome, record, disk, options } = instance();
+  record.readBootstrap.mockResolvedValue({ ...bootstrap, createdAt: 'Monday', adopted: true });
+  record.readAdoption.mockResolvedValue({ phase: 'joining' });
+  disk.register({ memberId: 'id-10.0.0.1', started: false });
+  const members = [knownMember('i-2'), knownMember('10.0.0.1', { name: '', healthy: false })];
+  const etcd = { peers: inOrder([]), servesV2: inOrder(false) };
+  Object.assign(options, { etcd, readClusterView: inOrder(viewOf(members, { version: '3.6.17' })) });
+  expect(await outcome()).toBe('/releases/3.6.17/etcd');
+  expect([disk.owner(), disk.member()]).toMatchObject(['i-1', { clusterState: 'existing', clusterToken: 'token' }]);
 });

@@ -24,6 +24,8 @@ export function instance(instanceId = 'i-1') {
       claimStart: stub(true),
       readLock: stub(),
       readDormant: stub(),
+      readSettings: stub(),
+      readAdoption: stub(),
     },
     transport: {
       files,
@@ -33,10 +35,11 @@ export function instance(instanceId = 'i-1') {
       secureWithNewCertificates: stub(),
     },
     releases: { installed: vi.fn((version): string | null => `/releases/${version}/etcd`), install: stub('/new/etcd') },
+    log: vi.fn(),
     clock: { sleep: vi.fn().mockRejectedValue(new Error('the instance waits')) },
   };
   const options = {
-    ...{ ...parts, identity: { instanceId, address: '10.0.0.1', zone: 'z' }, layout, disk, log: () => {} },
+    ...{ ...parts, identity: { instanceId, address: '10.0.0.1', zone: 'z' }, layout, disk },
     enter: (phase: string, reason: string) => expect(phases.push(`${phase}: ${reason}`)).toBeLessThan(30),
   } as unknown as BootOptions;
   function writeLog(): void {

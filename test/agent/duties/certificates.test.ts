@@ -5,7 +5,7 @@ import { hash, X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import {
   type CertificateRefusal,
   type CertificateRequest,
@@ -21,6 +21,7 @@ import { createTestAuthority, type TestAuthority } from '../../tasks/certificate
 type Answer = { certificates: Record<string, unknown>; trusted: string[] };
 
 const dayMs = 86_400_000;
+const print = (pem: string) => hash('sha256', new X509Certificate(pem).raw);
 let folder: string;
 let authority: TestAuthority;
 let nowMs: number;
@@ -174,13 +175,15 @@ test('an incomplete answer is an error, and leaves certificates of two issuers t
   expect(() => own.serverSerial()).toThrow('no server certificate');
   await own.ensure();
   const previous = authority.certificate;
-  const print = (pem: string) => hash('sha256', new X509Certificate(pem).raw);
   expect(own.onDisk()).toMatchObject({ issuer: print(previous), serials: { 0: own.serverSerial(), length: 3 } });
   const endsAtMs = own.endsAtMs() ?? 0;
   authority = await createTestAuthority();
   nowMs += dayMs;
-  changed = ({ certificates: { server }, trusted }) => ({ certificates: { server }, trusted: [...trusted, previous] });
-  await expect(own.renew()).rejects.toThrow('returned no certificate for peer');
+  changed = ({ certificates: { client: _, ...certificates }, trusted }) => ({
+    certificates,
+    trusted: [...trusted, previous],
+  });
+  await expect(own.renew()).rejects.toThrow('returned no certificate for client');
   expect(own.onDisk()).toMatchObject({ issuer: '', trusted: [previous, authority.certificate].map(print).sort() });
   // The certificate that ends first decides.
   expect(own.endsAtMs()).toBe(endsAtMs);
@@ -199,6 +202,14 @@ test.each(['client.crt', 'client.key', 'trusted.crt'])('the agent has no identit
   await own.ensure();
   rmSync(join(folder, 'tls', name));
   expect(() => own.identity()).toThrow('no client certificate');
+});
+
+test('missing certificates are not late, and those of an authority that is not trusted have no issuer', async () => {
+  const own = certificates();
+  expect(own.problems()).toEqual([]);
+  await own.ensure();
+  writeFileSync(own.files.trusted, (await createTestAuthority()).certificate);
+  expect(own.onDisk()?.issuer).toBe('');
 });
 
 test('a certificate that does not match its key is replaced', async () => {
@@ -237,6 +248,38 @@ test('certificates that are not renewed are a problem before they expire, with t
   refuses = null;
   await own.ensure();
   expect(own.problems()).toEqual([]);
+  // The error from before the renewal no longer counts.
+  nowMs += 6 * dayMs;
+  expect(own.problems()).toEqual([]);
+});
+
+test('the authority and the chain of an adopted cluster stay through restarts, until they are withdrawn', async () => {
+  const old = await createTestAuthority();
+  const trust = { authorities: old.certificate.trim(), chain: (await createTestAuthority()).certificate.trim() };
+  const own = certificates();
+  await own.ensure();
+  refuses = { refused: 'failed', why: 'the key is disabled' };
+  expect(await own.ensure([], trust)).toBe(false);
+  refuses = null;
+  expect([await own.ensure(), await own.ensure([], trust)]).toEqual([true, false]);
+  await certificates().renew();
+  const trusted = [print(authority.certificate)];
+  expect(own.onDisk()).toMatchObject({ trusted, issuer: trusted[0], trustedOld: [print(old.certificate)] });
+  const { certificate, authorities } = own.identity('peer');
+  expect([certificate, authorities]).toEqual(
+    [trust.chain, trust.authorities].map((pem) => expect.stringContaining(pem)),
+  );
+  expect(await own.ensure([], { authorities: '', chain: '' })).toBe(true);
+  expect(own.onDisk()).not.toHaveProperty('trustedOld');
+  expect(own.identity().authorities).toBe(authority.certificate);
+});
+
+test('the user of etcd can read the certificates, and only the agent can change them', async () => {
+  const umask = process.umask(0);
+  onTestFinished(() => void process.umask(umask));
+  await certificates().ensure();
+  const modes = ['', 'trusted.crt', 'peer.crt'].map((name) => statSync(join(folder, 'tls', name)).mode & 0o777);
+  expect(modes).toEqual([0o755, 0o644, 0o644]);
 });
 
 test('certificates with a lifetime of minutes are no problem while they are renewed', () => {

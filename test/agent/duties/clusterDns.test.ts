@@ -1,5 +1,11 @@
-import { expect, test } from 'vitest';
-import { createDraining, drainMember, reconcileDns } from '../../../agent/duties/clusterDns.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import {
+  awaitUnusedTarget,
+  createDraining,
+  dnsFacts,
+  drainMember,
+  reconcileDns,
+} from '../../../agent/duties/clusterDns.ts';
 import type { ClusterState } from '../../../agent/duties/clusterView.ts';
 import type { Dns, DnsState, ReconcileFacts } from '../../../agent/duties/dns.ts';
 import { knownMember } from '../etcd/members.ts';
@@ -64,3 +70,35 @@ test.each([
   await createDraining(dns, 'i-1').undrain(seen);
   expect(served()).toEqual(expected);
 });
+
+const legacyNames = { domain: 'old.internal', hostedZoneId: 'Z0' };
+const switched = { phase: 'serving', hasSwitched: true };
+test.each([
+  [
+    'are written after the switch',
+    legacyNames,
+    switched,
+    { ...legacyNames, adoption: switched, listed: ['i-1', 'i-2'] },
+  ],
+  ['stay before the switch', legacyNames, { phase: 'joining' }, undefined],
+  ['stay without an adoption', legacyNames, null, undefined],
+  ['stay without their setting', undefined, switched, undefined],
+])('the names of an adopted cluster %s', (_, legacyNames, adoption, oldNames) => {
+  const { seen } = cluster({ adoption });
+  expect(dnsFacts({ ...seen, settings: { ...seen.settings, legacyNames } } as ClusterState).oldNames).toEqual(oldNames);
+});
+
+test.each([
+  [{ targetGroupArn: 'arn' }, Array(100).fill(3_000), [['target not unused in time', { reason: 'throttled' }, 'warn']]],
+  [undefined, [], []],
+])(
+  'a target is polled every 3 s for 5 minutes, if there is a load balancer: %o',
+  async (loadBalancer, pauses, logged) => {
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const [log, wait] = [vi.fn(), vi.fn(async (ms: number) => vi.advanceTimersByTime(ms))];
+    const drainTarget = () => Promise.reject(new Error('throttled'));
+    await awaitUnusedTarget({ drainTarget, log }, cluster({ settings: { loadBalancer } }).seen, wait);
+    expect([wait.mock.calls.flat(), log.mock.calls]).toEqual([pauses, logged]);
+  },
+);

@@ -1,122 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { AwsCallError } from '../../../agent/clients/aws/awsErrors.ts';
 import { type Ec2Instance, type Group, NoSuchGroup } from '../../../agent/clients/aws/group.ts';
 import type { ListedMember } from '../../../agent/clients/etcd/etcdClient.ts';
-import { createClusterView, isAlone } from '../../../agent/duties/clusterView.ts';
+import { isAlone } from '../../../agent/duties/clusterView.ts';
 import type { Peer } from '../../../agent/duties/peers.ts';
 import { inOrder } from './trace.ts';
-
-const region = 'eu-west-1';
-const ids = ['i-00000001', 'i-00000002', 'i-00000003'];
-const listed = (name: string, address: string, more: Partial<ListedMember> = {}): ListedMember => ({
-  id: `id-${name}`,
-  name,
-  peerUrls: [`http://${address}:2380`],
-  clientUrls: [`http://${address}:2379`],
-  isLearner: false,
-  ...more,
-});
-const ours = ids.map((id, index) => listed(id, `10.0.0.${index + 1}`));
-const old = listed('old-1', '10.0.9.1');
-const instance = (instanceId: string, index: number): Ec2Instance => ({
-  instanceId,
-  state: 'running',
-  address: `10.0.0.${index + 1}`,
-  zone: `${region}a`,
-});
-const running = ids.map(instance);
-
-interface Facts {
-  readonly members?: readonly ListedMember[];
-  /** Lists by address, instead of the members' own. */
-  readonly lists?: Record<string, { clusterId?: string; members?: readonly ListedMember[]; leaderId?: string }>;
-  /** Differences from a healthy answer, by address. */
-  readonly answers?: Record<string, Partial<Peer>>;
-  readonly record?: object;
-  readonly group?: () => Promise<Partial<Group>>;
-  readonly silent?: readonly string[];
-  readonly instances?: readonly Ec2Instance[];
-  readonly claims?: readonly string[];
-  readonly newMember?: { readonly peerUrl: string; readonly instanceId: string };
-  readonly outside?: { readonly clusterId: string; readonly addresses: readonly string[] };
-}
-
-function surroundings(facts: Facts) {
-  const {
-    members = ours,
-    lists = {},
-    silent = [],
-    instances = running,
-    claims = ids,
-    newMember = null,
-    outside = null,
-  } = facts;
-  const clock = { nowMs: 0 };
-  const answering = members.flatMap(({ peerUrls, clientUrls = [] }) =>
-    peerUrls.map((url, index) => {
-      const { hostname = '' } = URL.parse(url) ?? {};
-      const { port = '2379' } = clientUrls[index] === undefined ? {} : new URL(clientUrls[index]);
-      return port === '2379' ? hostname : `${hostname}:${port}`;
-    }),
-  );
-  const peer = (address: string): Peer => ({
-    address,
-    version: '3.5.36',
-    clusterVersion: '3.5.0',
-    leaderId: lists[address]?.leaderId ?? 'id-i-00000001',
-    healthy: true,
-    list: { clusterId: lists[address]?.clusterId ?? 'c', members: lists[address]?.members ?? members },
-    ...facts.answers?.[address],
-  });
-  const group: Group = {
-    ...{ name: 'group', desiredCapacity: 3, suspendedProcesses: [], deleting: false },
-    instances: instances.map(({ instanceId, zone }) => ({ instanceId, zone, lifecycleState: 'InService' })),
-  };
-  const requested: string[] = [];
-  const readClusterView = createClusterView({
-    identity: { region, cluster: 'etcd', instanceId: 'i-00000001' } as never,
-    record: {
-      readSettings: async () => ({ groupName: 'group', regions: [] }),
-      relievedMembers: async () => [],
-      readData: async () => null,
-      readStarted: async (name: string) => (claims.includes(name) ? { claim: 'x', zone: `${region}a` } : null),
-      ...facts.record,
-    } as never,
-    instancesIn: () =>
-      ({
-        group: async () => ({ ...group, ...(await facts.group?.()) }),
-        withTag: async () => instances,
-        async byId(id: string) {
-          requested.push(id);
-          if (!/^i-[0-9a-f]+$/.test(id)) throw new AwsCallError('InvalidInstanceID.Malformed', id);
-          return null;
-        },
-      }) as never,
-    turns: { state: async () => ({ sinceChangeMs: 60_000, newMember, outside }) } as never,
-    etcd: {
-      peers: async (addresses) => addresses.filter((one) => answering.includes(one) && !silent.includes(one)).map(peer),
-      databaseBytes: async () => 0,
-      servesV2: async () => false,
-      cancelDowngrade: async () => false,
-      membership: () => {
-        throw new Error('nothing is changed here');
-      },
-    },
-    clock: { monotonicMs: () => clock.nowMs, epochMs: () => clock.nowMs, sleep: async () => {} },
-  });
-  return {
-    requested,
-    async seen() {
-      const { seen, ...rest } = await readClusterView();
-      if (seen === null) throw new Error(JSON.stringify(rest));
-      return seen;
-    },
-    readClusterView,
-    after: (ms: number) => {
-      clock.nowMs += ms;
-    },
-  };
-}
+import { type Facts, ids, listed, old, ours, running, surroundings } from './viewedCluster.ts';
 
 const statesOf = (members: readonly { name: string; instance: string; healthy: boolean; foreign?: boolean }[]) =>
   Object.fromEntries(
@@ -373,9 +261,9 @@ describe('without a healthy member', () => {
   test('a healthy answer restarts that minute', async () => {
     const answers = { '10.0.0.1': lost as Partial<Peer> };
     const cluster = surroundings({ members: ours.slice(0, 1), answers });
-    for (const answer of [lost, lost, {}, lost]) {
+    for (const answer of [lost, lost, lost, {}, lost]) {
       answers['10.0.0.1'] = answer;
-      cluster.after(20_000);
+      cluster.after(15_000);
       expect(await cluster.readClusterView()).not.toMatchObject({ leaderless: true });
     }
   });

@@ -41,6 +41,12 @@ test('all voters are hashed at the lowest revision, and the agreed data is that 
   expect(longestMs()).toBe(120_000);
 });
 
+test('a member has 1.5 s to report its revision', async () => {
+  const longestMs = watchTimeouts();
+  const { agreed, slowestMs } = await compared([{ fails: 'status' }, { fails: 'status' }]);
+  expect([agreed, slowestMs, longestMs()]).toEqual([null, 0, 1_500]);
+});
+
 test.each([
   [{ silent: true }, 52],
   [{ fails: 'status' }, 52],
@@ -51,7 +57,11 @@ test.each([
 });
 
 test.each<[string, Given[], object]>([
-  ['the only voter is its own majority', [{}, { isLearner: true }], { verdict: 'majority', agreeing: ['1'], odd: [] }],
+  [
+    'the only voter is its own majority',
+    [{}, { isLearner: true }],
+    { verdict: 'majority', revision: 0, agreeing: ['1'], odd: [] },
+  ],
   ['a release before 3.3 has no hash', [{}, { version: '3.2.32' }], { reason: expect.stringMatching(/3.2.32 has no/) }],
 ])('no member is hashed: %s', async (_, given, result) => {
   expect(await compared(given)).toMatchObject({ result, agreed: null, slowestMs: 0, hashed: [] });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { createDiskWatch } from '../../../agent/duties/diskWatch.ts';
 import type { Observation } from '../../../agent/duties/observe.ts';
+import { gatewayStub, watchTimeouts } from './gatewayStub.ts';
 
 /** Duration of the fsyncs since the last round by member, in ms; 0: there were none; absent: it does not answer. */
 type Disks = Record<string, number>;
@@ -42,12 +43,15 @@ const [fast, slow] = [
 const error = 'no answer within 1500 ms';
 test.each<[string, Disks[], string, object?]>([
   ['a disk is slow since the round before, compared with the voters that answer', [fast, slow, slow], '10000, b: 4'],
+  ['the first round has nothing to compare', [slow], '0'],
   ['100 ms are not slow', [fast, { ...slow, a: 100 }], '0'],
   ['a fast round resets the time', [fast, slow, fast, slow], '5000, b: 4'],
   ['a round in which all disks are slow resets the time', [fast, slow, { a: 700, b: 700 }, slow], '5000, b: 4'],
   ['a round without an fsync changes nothing', [fast, slow, { ...slow, a: 0 }], '5000, b: 4'],
   ['a round without metrics changes nothing', [fast, slow, { b: 4 }], '5000, b: 4'],
   ['a voter without a new fsync counts with its earlier ones', [fast, slow, { ...slow, b: 0 }], '10000, b: 4'],
+  ['a voter counts with its fsyncs since the last round', [{ a: 4, b: 700 }, slow, slow], '5000, b: 4'],
+  ['after a fast round, a voter counts since its start again', [{ a: 4, b: 700 }, slow, fast, slow], '0'],
   ['no disk is faster if the members cannot be listed', [fast, slow], '0', { lists: false }],
   ['a timeout of the leader counts as a slow disk', [fast, fast], '5000, b: 4', { error }],
   ['a timeout of a follower does not count', [fast, fast], '0', { error, isLeader: false }],
@@ -61,4 +65,20 @@ test.each([
   [[fast, slow, ...Array(12).fill(fast)], 4],
 ])('the latency needs two rounds, and is that of the last minute (%#)', async (rounds, fsyncMs) => {
   expect((await watched(rounds)).latency).toEqual(fsyncMs ? { fsyncMs, commitMs: null, roundTripMs: null } : null);
+});
+
+test.each([
+  [200, 4],
+  [503, null],
+])('the agent reads the metrics of etcd within 1.5 s, and only with the status 200: %i', async (status, fsyncMs) => {
+  let count = 0;
+  const bucket = (bound: string) => `etcd_disk_wal_fsync_duration_seconds_bucket{le="${bound}"} ${count}`;
+  const address = await gatewayStub(1, (path) => {
+    if (status !== 200 || path !== '/metrics') throw new Error('no', { cause: status });
+    return ['0.004', '+Inf'].map(bucket).join('\n');
+  });
+  const watch = createDiskWatch({ identity: { address }, observe: async () => ({}) as Observation });
+  const longestMs = watchTimeouts();
+  for (count of [1, 2]) await watch.round();
+  expect([watch.latency(), longestMs()]).toEqual([fsyncMs && { fsyncMs, commitMs: null, roundTripMs: null }, 1_500]);
 });

@@ -1,47 +1,64 @@
 /** Answers calls to etcd from a function, for duties that create their own clients. */
 import { once } from 'node:events';
-import { createServer as httpServer } from 'node:http';
+import { createServer as httpServer, type IncomingHttpHeaders } from 'node:http';
 import { createServer as http2Server } from 'node:http2';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
+import { type TlsOptions, createServer as tlsServer } from 'node:tls';
 import { onTestFinished, vi } from 'vitest';
 import { methodAt } from '../../../agent/clients/etcd/etcdMethods.ts';
+import { framed } from '../../../agent/clients/etcd/grpc.ts';
 import { decode, encode } from '../../../agent/clients/etcd/protobuf.ts';
 
 /** Returns the body of the response, or throws etcd's error. @param path without the gateway's prefix */
-type Answer = (path: string, body: Record<string, unknown>) => object | string;
+type Answer = (path: string, body: Record<string, unknown>, call: Call) => object | string;
 
-/** Serves HTTP, and `HashKV` by gRPC, until the test ends. @returns `127.0.0.HOST:PORT` */
-export async function gatewayStub(host: number, answer: Answer): Promise<string> {
+interface Call {
+  readonly request: { readonly method?: string | undefined; readonly headers: IncomingHttpHeaders };
+  readonly response: { setHeader(name: string, value: string): unknown };
+  /** The body of an HTTP request. */
+  readonly text?: string;
+}
+
+const byGrpc = [
+  ...['/maintenance/hashkv', '/maintenance/status', '/kv/range', '/cluster/member/list', '/auth/authenticate'],
+  ...['add', 'grant', 'delete', 'list'].map((verb) => `/auth/user/${verb}`),
+];
+
+/** Serves HTTP, and some methods by gRPC, until the test ends. @returns `127.0.0.HOST:PORT` */
+export async function gatewayStub(host: number, answer: Answer, tls?: TlsOptions): Promise<string> {
   const gateway = httpServer(async (request, response) => {
     const body = await text(request);
     try {
-      const result = answer(request.url?.replace(/^\/v3\w*/, '') ?? '', body.startsWith('{') ? JSON.parse(body) : {});
+      const path = request.url?.replace(/^\/v3\w*/, '') ?? '';
+      const result = answer(path, body.startsWith('{') ? JSON.parse(body) : {}, { request, response, text: body });
       response.end(typeof result === 'string' ? result : JSON.stringify(result));
     } catch (error) {
       response.writeHead(Number((error as Error).cause ?? 503)).end(JSON.stringify({ message: String(error) }));
     }
   });
   const grpc = http2Server(async (request, response) => {
-    const path = '/maintenance/hashkv';
+    const path = byGrpc.find((one) => methodAt(one).name === request.url) ?? '/maintenance/hashkv';
     const body = decode(methodAt(path).request, (await buffer(request)).subarray(5));
     try {
-      const message = encode(methodAt(path).response, answer(path, body) as never);
+      const message = encode(methodAt(path).response, answer(path, body, { request, response }) as never);
       response.addTrailers({ 'grpc-status': '0' });
-      response.end(Buffer.concat([Buffer.from([0, 0, 0, 0, message.length]), message]));
+      response.end(framed(message));
     } catch {
       response.writeHead(200, { 'grpc-status': '14' }).end();
     }
   });
   const sockets: Socket[] = [];
-  const server = createServer({ noDelay: true }, (socket) => {
+  const accept = (socket: Socket) => {
     sockets.push(socket);
     socket.once('readable', () => {
       const first: Buffer = socket.read() ?? Buffer.alloc(0);
       socket.unshift(first);
       (first.includes('PRI * HTTP/2') ? grpc : gateway).emit('connection', socket);
     });
-  });
+  };
+  const how = { noDelay: true, ALPNProtocols: ['h2', 'http/1.1'], ...tls };
+  const server = tls ? tlsServer(how, accept) : createServer(how, accept);
   await once(server.listen(0, `127.0.0.${host}`), 'listening');
   onTestFinished(() => {
     server.close();

@@ -8,6 +8,7 @@ import { message } from '#etcd/walFile.ts';
 import { createDormancy, type DormancyOptions } from '../../../agent/duties/goDormant.ts';
 import { newFolder } from '../../folders.ts';
 import { logFile } from '../logFile.ts';
+import { watchTimeouts } from './gatewayStub.ts';
 import { createTrace, inOrder } from './trace.ts';
 
 const sha256 = createHash('sha256').update('data').digest('hex');
@@ -57,6 +58,14 @@ test.each([
   expect(replaceDormant).toHaveBeenCalledWith(null, { data: { key, bytes: 4, sha256, ...known, ...more } });
 });
 
+test('etcd has 3 s to answer, and the upload and the download have an hour each', async () => {
+  const [upload, download] = [vi.fn(inOrder({ sha256 })), vi.fn(inOrder(Readable.from(['data'])))];
+  const longestMs = watchTimeouts();
+  await member({ upload, download }).store(isLast, true);
+  expect(upload).toHaveBeenCalledWith(key, expect.anything(), { 'etcd-version': '3.5.36' }, 3_600_000);
+  expect([download.mock.calls, longestMs()]).toEqual([[[key, 3_600_000]], 3_000]);
+});
+
 test('etcd runs again if members are wanted after the upload', async () => {
   const { store, isStored, done } = member();
   expect([await store(inOrder(false), true), isStored()]).toEqual(['wanted', false]);
@@ -82,6 +91,11 @@ test.each<[string, object, readonly string[]]>([
   ['names an object, the other one is written', { data: { key }, resumedAt: 'then' }, [otherKey, 'record', 'audit']],
   ['has this data already, it stays', { data: { member: 'i-1', storedAt } }, [key]],
   ['has older data of this member, it is replaced', { data: { member: 'i-1' } }, [key, 'record', 'audit']],
+  [
+    'has used data of another member from the same time, it is replaced',
+    { data: { member: 'i-2', storedAt }, resumedAt: 'then' },
+    [key, 'record', 'audit'],
+  ],
   ['has the data of another last member, it stays', { data: { member: 'i-2', storedAt } }, [key]],
 ])('if the record %s', async (_, before, [uploaded, ...calls]) => {
   const { store, done } = member({ record: { readDormant: inOrder(before) } });

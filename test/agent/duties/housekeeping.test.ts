@@ -140,3 +140,22 @@ test('a result is logged when it changes, as a warning if the round paused or ha
   for (const ms of [0, 1, 2, 3]) await roundAt(ms);
   expect(log.mock.calls.map(([, , level]) => level)).toEqual(['info', 'warn', 'warn']);
 });
+
+test('a removal is logged as postponed only if another agent has the turn', async () => {
+  const log = vi.fn();
+  for (const more of [{}, { turns: busyTurns }]) await leader([withDead('i-3')], null, { log, ...more }).roundAt(0);
+  const postponed = log.mock.calls.filter(([event]) => event === 'removal postponed');
+  expect(postponed).toEqual([['removal postponed', { reason: 'i-9 has the turn' }]]);
+});
+
+test.each<[string, string, object | null, readonly string[]]>([
+  ['is cancelled through a healthy member', '3.5.0', null, ['i-2']],
+  ['continues under the lock', '3.5.0', held, []],
+  ['is not checked if the cluster has the version of its members', '3.6.0', null, []],
+])('a downgrade %s, and no error of it pauses the round', async (_, clusterVersion, lock, through) => {
+  const peers = two.map(({ name }) => ({ address: name, healthy: name === 'i-2', version: '3.6.17', clusterVersion }));
+  const [cancelDowngrade, log] = [vi.fn().mockRejectedValue(new Error('no leader')), vi.fn()];
+  const { round } = await leader([viewOf(two, { peers })], lock, { etcd: { cancelDowngrade }, log }).roundAt(0);
+  expect(cancelDowngrade.mock.calls.map(([{ address }]) => address)).toEqual(through);
+  expect([round.paused === null, log.mock.calls.length]).toEqual([lock === null, through.length + 1]);
+});

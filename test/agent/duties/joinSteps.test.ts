@@ -5,6 +5,7 @@ import { type JoinOptions, join } from '../../../agent/duties/join.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';
 import { knownMember } from '../etcd/members.ts';
+import { gatewayStub } from './gatewayStub.ts';
 import { boundedEnter, busyTurns, createTrace, inOrder, membershipOf, noView, viewOf } from './trace.ts';
 import { volumeWithRoom } from './volumeWithRoom.ts';
 
@@ -88,6 +89,7 @@ test.each<[string, object, string]>([
   ['no member answers', noView, 'no member answers'],
   ['another instance has joined', full, 'one has to leave first'],
   ['a member has died', viewOf([...two, knownMember('i-3', { healthy: false, instance: 'gone' })]), 'i-3 is removed'],
+  ['the adoption is rolled back', viewOf(two, { adoption: { phase: 'leaving' } }), 'being rolled back'],
   ['no member is healthy', viewOf(two, { peers: [] }), 'no member answers a linearizable read'],
 ])('nothing changes if the second look, in the turn, shows that %s', async (_, second, reason) => {
   const { done, end } = await step([viewOf(two), second]);
@@ -100,12 +102,49 @@ test('nothing changes if an operation takes the lock while the release is instal
   expect([done.slice(2), end]).toEqual([['unchanged'], expect.stringContaining('holds the lock')]);
 });
 
+test('an instance that is being terminated ends its turn without a change', async () => {
+  const { done } = await step([viewOf(two)], { metadata: { targetLifecycleState: inOrder('Terminated') } });
+  expect(done.slice(2)).toEqual(['unchanged']);
+});
+
+test.each([[two], [[...two, own]]])('a change that etcd rejects is not registered or audited (%#)', async (members) => {
+  const rejects = inOrder(new Error('unhealthy cluster'));
+  const result = await step([viewOf(members)], { etcd: { membership: () => ({ add: rejects, remove: rejects }) } });
+  expect(result).toMatchObject({ end: 'unhealthy cluster', registered: undefined, audited: undefined });
+});
+
+test('an instance retries every 500 ms, and logs the reason when it changes', async () => {
+  const [log, sleep] = [vi.fn(), vi.fn(inOrder<null>(null, null, new Error('it waits')))];
+  await step([noView, noView, { seen: null, reason: 'two clusters' }], { log, clock: { sleep } });
+  expect(log.mock.calls).toEqual(['no member answers', 'two clusters'].map((reason) => ['joining', { reason }]));
+  expect(sleep.mock.calls).toEqual([[500], [500], [500]]);
+});
+
+test.each([
+  ['is not added before', [], 34_999, 'the old leader may not have read the key /_upgrade_lock yet'],
+  ['is added once', [], 35_000, 'added as a learner'],
+  ['removes its lost member before', [own], 0, expect.stringContaining('removed')],
+])('an instance %s the old leader has read the lock key', async (_, lost, nowMs, end) => {
+  const address = await gatewayStub(1, () => ({ node: { value: 'etcd-appliance etcd 1970-01-01T00:00:00Z' } }));
+  const peers = [{ address, healthy: true, version: '3.5.36' }];
+  const adoption = { phase: 'joining', old: { needsLockKey: true } };
+  const view = viewOf([...two, knownMember('old', { foreign: true }), ...lost], { peers, adoption });
+  expect((await step([view], { nowMs: () => nowMs })).end).toEqual(end);
+});
+
 test.each<[string, object, Record<string, unknown>, string | null]>([
   ['the cluster is dormant', viewOf(two), { record: { readDormant: inOrder({}) } }, null],
   ['the lock cannot be read', viewOf(two), { record: { readLock: inOrder(new Error('throttled')) } }, 'throttled'],
   ['the release cannot be installed', viewOf(two), { install: inOrder(new Error('no release')) }, 'no release'],
   ['another agent has the turn', viewOf(two), { turns: busyTurns, install: () => {} }, 'i-9 has the turn'],
   ['no member answers', noView, {}, 'no member answers'],
+  ['an adoption is not ready for it', viewOf(two, { adoption: { phase: 'preparing' } }), {}, null],
+  [
+    'an operation holds the lock',
+    viewOf(two),
+    { record: { readLock: inOrder({ holder: 'arn:up', purpose: 'RollingUpgrade' }) } },
+    'arn:up holds the lock (RollingUpgrade): no instance joins until it is released',
+  ],
   ['the region is full', full, {}, 'r has 3 members, but the desired capacity is 3: one has to leave first'],
 ])('an instance takes no turn if %s', async (_, view, more, end) => {
   expect(await step([view], more)).toMatchObject({ done: [], end });
@@ -114,7 +153,7 @@ test.each<[string, object, Record<string, unknown>, string | null]>([
 test('a join needs room for twice the database and two log files, and deletes spare copies for it', async () => {
   const layout = layoutBelow(newFolder());
   for (const name of ['1', '2']) mkdirSync(`${layout.setAside}/${name}`, { recursive: true });
-  const more = { layout, etcd: { databaseBytes: inOrder(96 * 2 ** 20) } };
+  const more = { layout, log: vi.fn(), etcd: { databaseBytes: inOrder(96 * 2 ** 20) } };
   let free = 319;
   volumeWithRoom(() => free);
   const end = expect.stringMatching(/has 319 MiB left, and this member needs 320 MiB to join: enlarge .*, or move/);
@@ -123,6 +162,10 @@ test('a join needs room for twice the database and two log files, and deletes sp
   expect((await step([viewOf([...two, own])], more)).done).toContain('i-1 removes id-i-5');
   free = 320;
   expect((await step([viewOf(two)], more)).end).toBe('added as a learner');
+  const warnings = more.log.mock.calls.filter(([, , level]) => level === 'warn');
+  expect(warnings).toEqual([
+    ['copies deleted for room', { deleted: [expect.any(String)], bytes: 320 * 2 ** 20 }, 'warn'],
+  ]);
 });
 
 describe('a registered member', () => {
@@ -151,6 +194,27 @@ describe('a registered member', () => {
     const more = { disk, etcd: { peers } };
     expect(await step([view], more)).toMatchObject({ end: 'i-2 does not list this member yet', registered: undefined });
     expect((await step([viewOf([...two, own], { odd: [{ address: 'i-2' }] })], more)).end.name).toBe('i-5');
+  });
+
+  test.each([
+    ['joining', 'both', true],
+    ['leaving', 'both', true],
+    ['joining', 'plain', undefined],
+    ['adopted', 'both', undefined],
+    [undefined, 'both', undefined],
+  ])(
+    'starts in the adoption phase %s with the transport %s, and admits old peers: %s',
+    async (phase, transport, admits) => {
+      const adopting = viewOf([...two, own], { adoption: phase && { phase } });
+      const { end } = await step([adopting], { disk, transport, files: 'files' });
+      expect([end.name, end.admitsOldPeers]).toEqual(['i-5', admits]);
+    },
+  );
+
+  test('does not start if its registration is deleted during the step', async () => {
+    const read = vi.fn().mockReturnValueOnce(registration).mockReturnValue(null);
+    const end = 'the registration of this member is gone from its disk';
+    expect(await step([view], { disk: { registration: read } })).toMatchObject({ end, registered: undefined });
   });
 
   test('waits for another member that has not started', async () => {

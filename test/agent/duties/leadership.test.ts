@@ -167,6 +167,34 @@ describe('a leader whose disk takes 700 ms', () => {
     expect([moves, audited]).toEqual([['a to b', 'a to c'], ['leadership moved to i-c']]);
   });
 
+  test('begins with the first member again after a move has succeeded', async () => {
+    agents.a = agentOf('a', { readClusterView: async () => ({ seen: null, reason: 'no answer' }) });
+    await pass(20, false);
+    leader = 'a';
+    await pass(15, false);
+    expect(moves).toEqual(['a to b', 'a to b']);
+  });
+
+  test('is recorded as relieved before the leadership moves', async () => {
+    const relieve = async (name: string) => {
+      await new Promise((resolve) => setImmediate(resolve));
+      moves.push(`${name} relieved`);
+    };
+    const audit = vi.fn();
+    agents.a = agentOf('a', { record: { audit, relieve } });
+    await pass(20);
+    expect(moves).toEqual(['i-a relieved', 'a to c']);
+    expect(audit.mock.calls).toEqual([
+      [{ what: 'leadership moved to i-c', why: 'the disk of i-a is slow, and it leads' }],
+    ]);
+  });
+
+  test('is compared with the slowest of the fast disks', async () => {
+    disks.b = 64;
+    await pass(20);
+    expect(reportsOf('a')).toEqual([expect.stringContaining('that of other members 64 ms')]);
+  });
+
   test('reads the cluster only while it is slow, or knows of two regions', async () => {
     const read = vi.fn(readClusterView);
     agents.a = agentOf('a', { readClusterView: read });
@@ -223,4 +251,17 @@ test('the 30 s begin only when a better member can lead, and each reason is logg
   unhealthy = [];
   await pass(30);
   expect([moves, log.mock.calls.length]).toEqual([[], 2]);
+});
+
+test.each([
+  ['its disk is fast, and the cluster is unknown', 0, '3.5.36', null],
+  ['its release is unknown', 15_000, null, null],
+  ['the view does not list it', 15_000, '3.5.36', { members: [], regions: [] }],
+])('a leader decides nothing if %s', async (_, slowForMs, serverVersion, known) => {
+  const log = vi.fn();
+  const { leadership } = agentOf('a', { log });
+  const observation = { seen: { serverVersion }, member: { id: 'a', isLeader: true } } as Observation;
+  const disk = { slowForMs, fsyncMs: 700, fast: [{ member: listed('c'), fsyncMs: 4 }] };
+  await leadership.round({ observation, disk, known: known as never });
+  expect([moves, log.mock.calls]).toEqual([[], []]);
 });

@@ -7,7 +7,7 @@ import { makeBackup, makeBase } from '../../../agent/duties/makeBackup.ts';
 import { createReports } from '../../../agent/duties/reports.ts';
 import { newFolder } from '../../folders.ts';
 import { healthyMember } from '../etcd/members.ts';
-import { gatewayStub } from './gatewayStub.ts';
+import { gatewayStub, watchTimeouts } from './gatewayStub.ts';
 
 afterEach(() => void vi.useRealTimers());
 
@@ -166,11 +166,24 @@ test('a backup does not count as the last one if another member has begun since'
   expect(backups.lastAt).toBe(ago(25));
 });
 
+test('the first backup of a cluster is recorded with the token of its claim', async () => {
+  const replaceBackup = vi.fn().mockResolvedValue(true);
+  await (await follower({ record: { readBackup: async () => null, replaceBackup } })).backups.round();
+  expect(replaceBackup.mock.calls.map(([before]) => before)).toEqual([null, { token: 1 }]);
+});
+
+test('at the deletion, a member waits 3 s for the revision of its etcd', async () => {
+  const longestMs = watchTimeouts();
+  await (await follower({ differs: true })).backups.makeLastBackup();
+  expect(longestMs()).toBe(3_000);
+});
+
 const leaderless = { leaderId: null };
 const failsOnce = vi.fn().mockRejectedValueOnce(new Error('throttled'));
 test.each([
   ['with all data makes the last backup', {}, 2, 0],
   ['makes it if the bootstrap cannot be read at first', { record: { readBootstrap: failsOnce } }, 2, 0],
+  ['makes it without a bootstrap record', { record: { readBootstrap: async () => null } }, 2, 0],
   ['without a quorum makes it after 15 s', { seen: leaderless }, 2, 15_000],
   ['whose etcd is down leaves after 15 s', { seen: leaderless, etcd: { '/version': refuse('down') } }, 0, 15_000],
   ['that is a learner leaves at once', { seen: { learner: true } }, 0, 0],

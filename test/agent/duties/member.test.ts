@@ -57,3 +57,13 @@ test.each([
   await vi.advanceTimersByTimeAsync(50);
   expect([one.disk.registration(), vi.getTimerCount()]).toEqual([after, 0]);
 });
+
+test('a note of the first write that keeps failing is logged once', async () => {
+  const one = instance();
+  await kept(one);
+  vi.spyOn(one.disk, 'noteRun').mockImplementation(() => expect.fail('no space'));
+  one.log.mockClear();
+  one.writeLog();
+  await vi.advanceTimersByTimeAsync(3_000);
+  expect(one.log.mock.calls).toEqual([['first start not recorded', { error: 'no space' }, 'error']]);
+});

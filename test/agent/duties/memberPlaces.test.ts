@@ -1,5 +1,5 @@
 /** Whether a member's instance is gone. The AWS API of each region does not know instances of the other region. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { Ec2Instance, Group, Instances } from '../../../agent/clients/aws/group.ts';
 import { createMemberPlaces } from '../../../agent/duties/memberPlaces.ts';
 import type { RegionView } from '../../../agent/duties/regionViews.ts';
@@ -161,4 +161,23 @@ test('an instance of unknown region is not gone while a region has no group', as
   const place = createMemberPlaces({ readStarted: async () => ({}) as never }, home);
   const regions = [view(home, {}), view(away, { silent: true })];
   expect(await place('i-1', regions, () => ({ byId: async () => null }) as never)).toMatchObject({ gone: false });
+});
+
+test('an instance that is shutting down is live only while its group lists it', async () => {
+  const listed = { 'i-1': 'shutting-down' };
+  expect(await seen({ [home]: { listed, group: waits } })).toMatchObject({ live: true });
+  expect(await seen({ [home]: { listed } })).toMatchObject({ live: false });
+});
+
+test('the claim of an instance is read once, also if it has no zone, and not for an unknown id', async () => {
+  const readStarted = vi.fn().mockResolvedValue({});
+  const place = createMemberPlaces({ readStarted }, home);
+  for (const id of ['i-1', 'i-1', null]) await place(id, [view(home, {})], () => ({ byId: async () => null }) as never);
+  expect(readStarted.mock.calls).toEqual([['i-1']]);
+});
+
+test('an instance that EC2 lists without a zone is not foreign, also without a claim', async () => {
+  const place = createMemberPlaces({ readStarted: async () => null }, home);
+  const regions = [{ ...view(home, {}), instances: [{ ...instance(home, 'i-1', 'running'), zone: '' }] }];
+  expect(await place('i-1', regions, () => ({}) as never)).toMatchObject({ foreign: false, live: true });
 });

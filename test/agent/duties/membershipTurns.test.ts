@@ -1,9 +1,9 @@
 /** Membership turns against a record in memory, with a simulated clock. */
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { MembershipTurn } from '#etcd/record.ts';
 import type { ClusterRecord } from '../../../agent/clients/aws/record.ts';
 import { EtcdRefusal } from '../../../agent/clients/etcd/etcdMembership.ts';
-import { createMembershipTurns } from '../../../agent/duties/membershipTurns.ts';
+import { createMembershipTurns, type TurnInHand } from '../../../agent/duties/membershipTurns.ts';
 import type { Clock } from '../../../agent/host/clock.ts';
 
 let turn: MembershipTurn | null;
@@ -123,6 +123,26 @@ test('of two agents that find the turn free, only one runs its work', async () =
   }
 });
 
+test('each renewal increases the token, and the record gets no undefined field', async () => {
+  const key = { cluster: 'c', item: 'membership' };
+  await turnsOf('i-a').take('restart', async ({ renew }) => {
+    nowMs += 5_000;
+    await renew();
+    expect(turn).toStrictEqual({ ...key, holder: 'i-a', purpose: 'restart', token: 2, untilMs: 1_035_000 });
+    return changesNothing();
+  });
+  expect(turn).toStrictEqual({ ...key, token: 2 });
+});
+
+test('the result of the work is returned even if the turn cannot be released', async () => {
+  const replaceTurn = vi.fn(record.replaceTurn);
+  const taken = await createMembershipTurns({ ...record, replaceTurn }, 'i-a', clock).take('join', () => {
+    replaceTurn.mockRejectedValue(new Error('throttled'));
+    return changes();
+  });
+  expect([taken, turn?.holder, trail]).toEqual([{ busy: null, result: 'done' }, 'i-a', []]);
+});
+
 test('a change may begin only while 10 s of the turn are left', async () => {
   await turnsOf('i-a').take('join', async ({ check }) => {
     expect(turn?.untilMs).toBe(nowMs + 30_000);
@@ -175,6 +195,16 @@ describe('a turn that restarts a member', () => {
     );
     expect((await b.state()).drained).toBeNull();
     expect(await b.take('join', changes)).toEqual({ busy: null, result: 'done' });
+  });
+
+  test.each([0, 1])('expires for its own agent, too, 30 s after its last write (renewals: %i)', async (renewals) => {
+    const a = turnsOf('i-a');
+    const work = async ({ renew }: TurnInHand) => {
+      if (renewals > 0) await renew();
+      nowMs += 30_000;
+      return { changed: false, result: (await a.state()).drained };
+    };
+    expect(await a.take('restart', work, { drains: true })).toEqual({ busy: null, result: null });
   });
 
   test('cannot be renewed once another agent has taken it', async () => {

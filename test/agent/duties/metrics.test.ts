@@ -1,15 +1,18 @@
-import { mkdirSync } from 'node:fs';
+import fs, { mkdirSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
-import { beforeEach, expect, test, vi } from 'vitest';
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Aws } from '../../../agent/clients/aws/aws.ts';
 import { AwsCallError } from '../../../agent/clients/aws/awsErrors.ts';
 import { createMetrics, keepPublishing, type Metrics } from '../../../agent/duties/metrics.ts';
+import { hexOf } from '../../../agent/host/connections.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { newFolder } from '../../folders.ts';
 import { quietAgent } from '../description.ts';
 import { knownMember } from '../etcd/members.ts';
 import { useTimersWithSleep } from '../timersWithSleep.ts';
+import { gatewayStub, watchTimeouts } from './gatewayStub.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -200,6 +203,63 @@ test.each<[string, object, object, Fields]>([
   await start({ identity: { ...identity, address: '127.0.0.1:1' }, record, readClusterView }).publish();
   expect(records.map(({ Member }) => Member)).toEqual(['i-00000001', undefined]);
   expect(Object.fromEntries(Object.keys(expected).map((name) => [name, last()[name]]))).toEqual(expected);
+});
+
+test('the leader publishes the alarms that its etcd reports within 1.5 s', async () => {
+  description = { ...description, member: { isLeader: true } } as Description;
+  const address = await gatewayStub(1, () => ({ errors: ['memberID:1 alarm:NOSPACE'] }));
+  const readClusterView = async () => ({ seen: { members: [], regions: [], peers: [], version: '3.5.36' } });
+  const record = { readSettings: async () => null, readLock: fails, readBootstrap: fails };
+  const longestMs = watchTimeouts();
+  await start({ identity: { ...identity, address }, record, readClusterView }).publish();
+  expect([last().NoSpaceAlarms, longestMs()]).toEqual([1, 1_500]);
+});
+
+test('the log gets the record even if the settings cannot be read', async () => {
+  await expect(start({ record: { readSettings: fails } }).publish()).rejects.toThrow('throttled');
+  expect([records.length, called]).toEqual([1, []]);
+});
+
+test('the first agent reports the crashes of etcd before its first record', async () => {
+  description = { ...description, etcd: { ...description.etcd, crashes: 1 } };
+  await start().publish();
+  expect(last()).toMatchObject({ AgentRestarts: 0, EtcdCrashes: 1 });
+});
+
+/** Makes the kernel list these hosts at the client port until the test ends. */
+function connected(hosts: () => readonly string[]): void {
+  const { readFileSync } = fs;
+  const row = (address: string) => `0: ${hexOf({ ...identity, port: 2379 })} ${hexOf({ address, port: 50_000 })}`;
+  const read = (path: string) => (path === '/proc/net/tcp' ? hosts().map(row).join('\n') : readFileSync(path, 'utf8'));
+  const spy = vi.spyOn(fs, 'readFileSync').mockImplementation(read as never);
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  });
+}
+
+const agents = { instances: [{ address: '10.0.0.2' }] };
+const none = undefined;
+test.each([
+  ['are the hosts other than agents since the last record', {}, 'both', agents, [none, 1, 0], [['10.9.0.1']]],
+  ['do not exist once the member serves only TLS', {}, 'tls', agents, [none, 0, 0], []],
+  ['are unknown without a view of the cluster', {}, 'plain', null, [none, none, none], []],
+  ['are not counted without the setting legacyNames', none, 'plain', agents, [none, none, none], []],
+])('clients without TLS %s', async (_, legacyNames, transport, seen, counts, logged) => {
+  description = { ...description, transport } as Description;
+  let hosts: readonly string[] = [];
+  connected(() => hosts);
+  const log = vi.fn();
+  const record = { readSettings: async () => ({ legacyNames }) };
+  const metrics = start({ record, readClusterView: async () => ({ seen }), log });
+  await metrics.publish();
+  for (hosts of [['10.9.0.1', '127.0.0.1'], ['10.9.0.1'], ['10.0.0.2']]) metrics.saw('b');
+  await metrics.publish();
+  await metrics.publish();
+  const fields = (event: string) => log.mock.calls.flatMap(([name, one]) => (name === event ? [one] : []));
+  expect(fields('metrics').map(({ PlainClients }) => PlainClients)).toEqual(counts);
+  expect(fields('clients without TLS').map(({ clients }) => clients)).toEqual(logged);
 });
 
 test('the agent publishes after 5 s and then in the middle of each minute, also after failures', async () => {

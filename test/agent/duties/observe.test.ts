@@ -1,10 +1,14 @@
 /** Observations of a fake gateway. It does not speak gRPC, so the probe of a new client fails. */
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import tls from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
+import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import { createDiskWatch } from '../../../agent/duties/diskWatch.ts';
 import { judge, observe } from '../../../agent/duties/observe.ts';
+import { answerRequests, replace } from '../host/builtins.ts';
+import { watchTimeouts } from './gatewayStub.ts';
 
 /** @param answers by the end of the path; others get 503 @returns its address */
 async function gateway(answers: Record<string, unknown>): Promise<string> {
@@ -54,8 +58,24 @@ test.each([
 ])('%s', async (_, answers, expected) => expect(await observed(answers)).toMatchObject(expected));
 
 test('a member of 2.3 is probed with a write and a read', async () => {
+  const longestMs = watchTimeouts();
   const { seen } = await observed({ 'i-1': {}, 'i-1?quorum=true': { node: { value: 'x' } } }, { version: '2.3.8' });
-  expect(seen.readAndWrite).toEqual({ ok: true });
+  expect([seen.readAndWrite, longestMs()]).toEqual([{ ok: true }, 1_500]);
+});
+
+test.each([
+  ['3.0.17', true],
+  ['2.3.8', null],
+])('only etcd 3.0 is checked for HTTP/2 over TLS: %s', async (release, offersHttp2) => {
+  answerRequests((url) => (url.endsWith('/version') ? [200, '{"etcdserver":"3.0.17","etcdcluster":"2.3.0"}'] : [503]));
+  replace(tls, 'connect', () => {
+    const socket = Object.assign(new EventEmitter(), { alpnProtocol: 'h2', getPeerCertificate: () => ({}) });
+    queueMicrotask(() => socket.emit('secureConnect'));
+    return Object.assign(socket, { setTimeout() {}, destroy() {} });
+  });
+  presentToEtcd({ certificate: '', key: '', authorities: '' });
+  onTestFinished(() => presentToEtcd(null));
+  expect((await observed({}, { version: release })).seen.offersHttp2).toBe(offersHttp2);
 });
 
 test('a check of TLS that fails counts as a refusal', async () => {

@@ -60,3 +60,8 @@ test('an instance that EC2 no longer knows is gone; a member without an instance
 test('a region that does not answer is reported, since it may have other members', async () => {
   expect(await othersOf({}, [], [])([])).toEqual({ others: [], silentRegions: ['far'] });
 });
+
+test('the other members are unknown until the deployment has written the settings', async () => {
+  const find = createOtherMembers({ identity, record: { readSettings: async () => null } } as never);
+  await expect(find([])).rejects.toThrow('the deployment has not written the settings of this cluster yet');
+});

@@ -2,6 +2,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { type OwnPeerUrlOptions, peerUrlFits } from '../../../agent/duties/ownPeerUrl.ts';
 import { freeTurns } from './freeTurns.ts';
+import { createTrace } from './trace.ts';
 
 interface World {
   readonly listed?: string;
@@ -55,6 +56,12 @@ describe('the peer URL of a member', () => {
     expect(await peerUrlFits(options)).toBe(true);
     expect(updates).toEqual([['10.0.0.2', 'a', 'http://10.0.0.1:2380', 7_000]]);
     expect(audit.mock.calls).toMatchObject([[{ what: 'peer URL of i-1 corrected', after: 'http://10.0.0.1:2380' }]]);
+  });
+
+  test('is no change of the membership, for which other agents would wait', async () => {
+    const { turns, done } = createTrace();
+    await peerUrlFits(agent({ listed: 'https://10.0.0.1:2380', more: { turns } }).options);
+    expect(done).toEqual(['turn: peer URL', 'check', 'unchanged']);
   });
 
   test('stays unchanged after the turn has expired', async () => {

@@ -5,9 +5,14 @@ import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { changesThrough, queryPeers } from '../../../agent/duties/peers.ts';
 import { knownMember } from '../etcd/members.ts';
+import { watchTimeouts } from './gatewayStub.ts';
 
-/** @param more responses by path; null: status 500 @returns the address */
-async function serve(more: Record<string, object | null> = {}, clusterId = 'c1'): Promise<string> {
+/** @param more responses by path; null: status 500 @param unshared gets the paths that use a new connection */
+async function serve(
+  more: Record<string, object | null> = {},
+  clusterId = 'c1',
+  unshared: string[] = [],
+): Promise<string> {
   const answers: Record<string, object | null> = {
     '/version': { etcdserver: '2.3.8', etcdcluster: '2.3.0' },
     '/v2/members': { members: [{ id: 'a1', name: 'i-1' }] },
@@ -15,7 +20,8 @@ async function serve(more: Record<string, object | null> = {}, clusterId = 'c1')
     read: {},
     ...more,
   };
-  const server = createServer(({ url = '' }, response) => {
+  const server = createServer(({ url = '', headers }, response) => {
+    if (headers.connection === 'close') unshared.push(url);
     const answer = answers[url.endsWith('quorum=true') ? 'read' : url];
     response.writeHead(answer ? 200 : 500, { 'x-etcd-cluster-id': clusterId, connection: 'close' });
     response.end(JSON.stringify(answer ?? {}));
@@ -51,4 +57,11 @@ test.each([
   const peers = [{ address: 'i-1' }, { address: 'i-2', healthy: true }, { address: 'i-3:32379', healthy }] as never;
   const members = ['i-1', 'i-2', 'i-3'].map((name) => knownMember(name));
   expect(changesThrough({ peers, members, leaderId: 'id-i-3' })?.address).toBe(address);
+});
+
+test('the linearizable read uses a new connection, as a new client does, and each call has 1.5 s', async () => {
+  const longestMs = watchTimeouts();
+  const unshared: string[] = [];
+  await queryPeers([await serve({}, 'c1', unshared)]);
+  expect([unshared, longestMs()]).toEqual([[expect.stringContaining('quorum=true')], 1_500]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { NoSuchGroup } from '../../../agent/clients/aws/group.ts';
-import { createRegionViews } from '../../../agent/duties/regionViews.ts';
+import { createRegionViews, regionsOf } from '../../../agent/duties/regionViews.ts';
 import { inOrder } from './trace.ts';
 
 let nowMs = 0;
@@ -30,4 +30,8 @@ test('another region that does not answer is unknown, and is queried again after
 
 test('there is no view if the agent’s own region does not answer', async () => {
   await expect(demands(inOrder(three), inOrder(new Error('timed out')))()).rejects.toThrow('timed out');
+});
+
+test('the agent’s own region is read once if the settings name it', () => {
+  expect(regionsOf({ regions: [{ region: 'own' }, { region: 'far' }] } as never, 'own')).toEqual(['own', 'far']);
 });

@@ -20,6 +20,7 @@ function cluster() {
     compare: vi.fn(async (): Promise<object> => ({ result: { verdict: 'majority', odd: ['id-a'], agreeing: [] } })),
     upload: vi.fn(async () => {}),
     check: vi.fn(),
+    log: vi.fn(),
     reports: createReports(),
   };
   const take = vi.fn(async (_, work): Promise<object> => {
@@ -31,7 +32,7 @@ function cluster() {
   const record = { readData, writeData: vi.fn(), readLock: vi.fn(), audit: vi.fn(), claimDataReplacement: () => true };
   const remove = (through: string) => (id: string) => world.removed.push(`${id} through ${through}`);
   const options = {
-    ...{ ...parts, record, identity: { instanceId: 'a', address: 'a' }, turns: { take }, log: () => {} },
+    ...{ ...parts, record, identity: { instanceId: 'a', address: 'a' }, turns: { take } },
     etcd: { membership: ({ address = '', timeoutMs = 0 }) => ({ remove: remove(`${address} in ${timeoutMs} ms`) }) },
     clock: { monotonicMs: () => world.nowMs },
   } as unknown as ReplaceOwnOptions & WatchDataOptions;
@@ -123,4 +124,30 @@ test.each([
   compare.mockResolvedValue({ result: { verdict: 'unknown' }, slowestMs });
   for (let count = 0; count < 3; count++, world.nowMs += 10_000) await watch.round(true);
   expect(compare).toHaveBeenCalledTimes(comparisons);
+});
+
+test('the reason why the member is not replaced is logged when it changes', async () => {
+  const { round, record, log } = cluster();
+  Object.assign(record, { claimDataReplacement: () => false, readDataReplacement: async () => null });
+  for (const _ of [1, 2]) await round('id-a');
+  record.readLock.mockReturnValue({ holder: 'arn:up', purpose: 'Upgrade' });
+  await round('id-a');
+  expect(log.mock.calls.map(([, { reason }]) => reason)).toEqual([
+    'one member a day is replaced automatically, and another member was; terminate a to replace it now',
+    'arn:up holds the lock (Upgrade)',
+  ]);
+});
+
+test('a comparison is logged when its result changes, and as an error if a member differs', async () => {
+  const { world, watch, compare, log } = cluster();
+  world.findings = [];
+  for (const odd of [[], [], [], ['id-a'], ['id-a']]) {
+    compare.mockResolvedValue({ result: { verdict: 'majority', odd, agreeing: [] }, slowestMs: 1.4 });
+    await watch.round(true);
+    world.nowMs += 10_000;
+  }
+  expect(log.mock.calls).toMatchObject([
+    ['data compared', { findings: [], slowestMs: 1 }, 'info'],
+    ['data compared', { findings: [{ name: 'a' }] }, 'error'],
+  ]);
 });

@@ -60,13 +60,15 @@ describe('a member of three', () => {
   const seen = { members, leaderId: 'id-i-0', version: '3.5.36' };
   const usual = {
     view: { seen } as object,
+    /** The view from the restart on. */
+    later: null as object | null,
     ...{ pid: 7 as number | null, stale: false, elections: false, lockedFromMs: 1e9, healthyFromMs: 0 },
   };
 
   /** @returns what happened at which second, and why there was no restart */
   async function restart(changes: Partial<typeof usual>): Promise<(string | null)[]> {
     useTimersWithSleep();
-    const { view, pid, stale, elections, lockedFromMs, healthyFromMs } = { ...usual, ...changes };
+    const { view, later, pid, stale, elections, lockedFromMs, healthyFromMs } = { ...usual, ...changes };
     const done: string[] = [];
     const note = (what: string) => async () => void done.push(`${what} ${Date.now() / 1_000}`);
     const readLock = async () => (Date.now() >= lockedFromMs ? { holder: 'upgrade-1', purpose: 'Upgrade' } : null);
@@ -77,7 +79,7 @@ describe('a member of three', () => {
       aws: { nowMs: () => 0 },
       turns: freeTurns(),
       log: () => {},
-      readClusterView: async () => view,
+      readClusterView: async () => (done.includes('restart 2') && later) || view,
       observe: async () => ({ seen: { alarms: [], readAndWrite: { ok: Date.now() >= healthyFromMs } } }),
       supervisor: { pid, restart: note('restart') },
       drain: () => note('drain')().then(() => 2_000),
@@ -98,6 +100,8 @@ describe('a member of three', () => {
   test.each<[string, Partial<typeof usual>, (string | null)[]]>([
     ['returns to DNS once it is healthy', { healthyFromMs: 60_000 }, [...restarted, 'undrain 60', null]],
     ['waits 10 s and 5 minutes for its health', { healthyFromMs: 1e9 }, [...restarted, 'undrain 312', null]],
+    ['is drained for certificates while there is a leader', { stale: true }, [...restarted, 'undrain 2', null]],
+    ['stays out of DNS if the cluster cannot be read afterwards', { later: view }, [...restarted, null]],
     ['is not drained under the lock', { lockedFromMs: 0 }, [locked]],
     ['does not stop if the lock is taken while it is drained', { lockedFromMs: 1 }, ['drain 0', 'undrain 2', locked]],
     ['restarts without a leader for another election timeout', { view, elections: true }, ['restart 0', null]],
@@ -169,6 +173,21 @@ describe('an only member', () => {
     expect(started?.arguments.join()).not.toContain('--snapshot-count');
     started = null;
     expect([await restart({}, false, false), started]).toEqual([null, null]);
+  });
+
+  test('stops accepting the certificates of the old members once the adoption has ended', async () => {
+    const { tuning: _, ...usual } = member;
+    member = { ...usual, admitsOldPeers: true };
+    const inPhase = (phase: string, isStale = false) => {
+      let why: unknown = null;
+      const audit = async (entry: { why: string }) => (why = entry.why);
+      const record = { readLock: async () => null, readAdoption: async () => ({ phase }), audit };
+      return restart({}, isStale, false, { record }).then(() => why);
+    };
+    expect([await inPhase('removing'), started]).toEqual([null, null]);
+    expect([await inPhase('adopted', true), started]).toEqual([expect.stringContaining('were renewed'), command]);
+    expect([await inPhase('adopted'), member]).toEqual(['it still accepts the certificates of the old members', usual]);
+    expect(await inPhase('adopted')).toBeNull();
   });
 
   test('keeps running if its disk is too full for the new snapshot count', async () => {

@@ -27,7 +27,8 @@ function restarted(
   more: Partial<RestartContext> = {},
 ): Promise<string | null> {
   const left = [...steps];
-  const view = { seen: { members: Array.from({ length: members }, () => ({})) } } as unknown as ClusterView;
+  const settings = { loadBalancer: { targetGroupArn: 'arn' } };
+  const view = { seen: { members: Array.from({ length: members }, () => ({})), settings } } as unknown as ClusterView;
   const note = (what: string) => async () => void done.push(what);
   const context = {
     identity: { address: '10.0.0.1' },
@@ -102,6 +103,7 @@ test.each([
 
 test.each([
   ['goes to the member that has run longest', [6, 9, 7], ['leader 1']],
+  ['goes to the preferred one of members with the same uptime', [9, 9], ['leader 0']],
   ['moves at once to a member that has run for 5 s', [null, null, 5], ['leader 2']],
   ['moves once a member has run for 5 s', [2, null, 1], ['renewed', 'leader 0']],
   ['stays, and etcd keeps running, if no member reports its uptime', [null], ['renewed']],
@@ -115,4 +117,29 @@ test.each([
   const moved = uptimes.length > 1;
   expect(done).toEqual(moved ? [...expected, 'restarted', 'healthy within 10000'] : expected);
   expect([progress.handedOver, reason]).toEqual([moved, moved ? null : expect.stringContaining('running for 5 s')]);
+});
+
+test('a member stops only once the load balancer no longer uses it, and renews its turn meanwhile', async () => {
+  const drainTarget = async (arn: string) => done.push(`${arn} at ${performance.now()}`) > 3;
+  await restarted([], 3, { drainTarget });
+  expect(done).toEqual([
+    'drained',
+    'renewed',
+    'arn at 1',
+    'renewed',
+    'arn at 3001',
+    'restarted',
+    'healthy within 10000',
+  ]);
+});
+
+test.each([
+  [2, [0, 3_000]],
+  [5, [0]],
+  [null, [0, 5_000]],
+])('with a successor that has run for %s s, its uptime is read at %j ms', async (seconds, expected) => {
+  const readAtMs: number[] = [];
+  const uptimeSeconds = async () => (readAtMs.push(performance.now()) > 1 ? 5 : seconds);
+  await restarted([handOver], 1, { uptimeSeconds });
+  expect(readAtMs).toEqual(expected);
 });

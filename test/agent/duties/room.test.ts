@@ -1,9 +1,15 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { createReports } from '../../../agent/duties/reports.ts';
-import { createRoom, hasRoomToRun, type RoomOptions } from '../../../agent/duties/room.ts';
+import {
+  createRoom,
+  hasRoomToRun,
+  databaseBytes as largestDatabase,
+  type RoomOptions,
+} from '../../../agent/duties/room.ts';
 import { newFolder } from '../../folders.ts';
 import { healthyMember, knownMember } from '../etcd/members.ts';
+import { membershipOf } from './trace.ts';
 import { volumeWithRoom } from './volumeWithRoom.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
@@ -21,8 +27,8 @@ function volume(bytes: number | null, registration: object | null = null, seenHe
     members: [knownMember('a', { isLearner: true }), knownMember('b'), knownMember('c')],
     peers: [...'bcd'].map((address) => ({ address, healthy: address !== 'c' })),
   };
-  const [readClusterView, check] = [vi.fn(async (): Promise<object> => ({ seen })), vi.fn()];
-  const copies = { release: vi.fn(), makeRoom: vi.fn(() => []), kept: vi.fn((): object | null => null) };
+  const [readClusterView, check, log] = [vi.fn(async (): Promise<object> => ({ seen })), vi.fn(), vi.fn()];
+  const copies = { release: vi.fn(), makeRoom: vi.fn((): string[] => []), kept: vi.fn((): object | null => null) };
   const databaseBytes = vi.fn(async ({ address }) => ({ b: bytes, c: 2 * huge })[address as 'b'] ?? 1);
   const take = async (_: string, work: (turn: object) => Promise<{ changed: boolean }>) =>
     (await work({ check })).changed && done.push('changed');
@@ -30,12 +36,12 @@ function volume(bytes: number | null, registration: object | null = null, seenHe
     ...{ identity: { instanceId: 'a' }, layout: { dataVolume, dataDir: dataVolume }, readClusterView, reports, copies },
     ...{ disk: { registration: () => registration, member: () => ({ version: '3.6.17' }) }, turns: { take } },
     observe: async () => ({ seen: { ...healthyMember, ...seenHere }, database: bytes && { bytes } }),
-    etcd: { databaseBytes, membership: () => ({ remove: (id: string) => done.push(`remove ${id}`) }) },
+    etcd: { databaseBytes, membership: membershipOf(() => ({ remove: (id: string) => done.push(`remove ${id}`) })) },
     record: { audit: ({ what = '' }) => done.push(what) },
-    log: () => {},
+    log,
   } as unknown as RoomOptions);
   const texts = () => reports.all().map(({ text }) => text);
-  return { round, dataVolume, seen, readClusterView, check, copies, databaseBytes, done, texts };
+  return { round, dataVolume, seen, readClusterView, check, copies, databaseBytes, done, texts, log };
 }
 type Volume = ReturnType<typeof volume>;
 
@@ -46,10 +52,11 @@ test.each([
 ])(
   '%s makes room for a log file and a snapshot; only health releases copies',
   async (_, registered, seen, released) => {
-    const { round, copies, texts } = volume(5, registered, seen);
+    const { round, copies, texts, readClusterView } = volume(5, registered, seen);
     await round();
     expect([copies.makeRoom.mock.calls, texts()]).toEqual([[[64 * mebibyte + 5]], []]);
     expect(copies.release).toHaveBeenCalledTimes(released);
+    expect(readClusterView).not.toHaveBeenCalled();
   },
 );
 
@@ -120,4 +127,18 @@ test.each<[string, (one: Volume) => unknown, string[]]>([
   });
   await one.round().catch(({ message }) => one.done.push(message));
   expect(one.done).toEqual(expected);
+});
+
+test('deleted copies are logged', async () => {
+  const { round, copies, log } = volume(5);
+  await round();
+  copies.makeRoom.mockReturnValue(['/copy']);
+  await round();
+  expect(log.mock.calls).toEqual([
+    ['copies deleted for room', { deleted: ['/copy'], bytes: 64 * mebibyte + 5 }, 'warn'],
+  ]);
+});
+
+test('without a healthy member, the size of the database is 0', async () => {
+  expect(await largestDatabase({ peers: [] }, {} as never)).toBe(0);
 });

@@ -38,6 +38,7 @@ describe('the leader’s agent', () => {
     suspendedProcesses: readonly string[],
     lock: LockRecord,
     begun: RotationRecord | null = rotation,
+    settings: object | null = { groupName: 'members', regions: [] },
   ) {
     const resumed: [string, string, readonly string[]][] = [];
     const audited: string[] = [];
@@ -45,7 +46,7 @@ describe('the leader’s agent', () => {
       record: {
         readRotation: async () => begun,
         readLock: async () => lock,
-        readSettings: async () => ({ groupName: 'members', regions: [] }) as never,
+        readSettings: async () => settings as never,
         audit: async ({ what }) => void audited.push(what),
       },
       instancesIn: (region) => ({
@@ -72,11 +73,13 @@ describe('the leader’s agent', () => {
     expect(resumed).toEqual([['other', 'members', ['AZRebalance']]]);
   });
 
-  test('does nothing if no process is suspended, or the execution still runs', async () => {
+  test('does nothing without suspended processes, an abandoned rotation, or settings', async () => {
     for (const none of [
       await round(['HealthCheck'], free),
       await round(['AZRebalance'], held),
       await round([], free, null),
+      await round(['AZRebalance'], free, { ...rotation, restoredAt: 'then' }),
+      await round(['AZRebalance'], free, rotation, null),
     ])
       expect(none).toEqual({ resumed: [], audited: [] });
   });

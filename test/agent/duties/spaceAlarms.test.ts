@@ -88,7 +88,8 @@ test('a full database is compacted once, then defragmented, and the alarm is dis
 test('the alarm of a removed member does not delay the next disarming', async () => {
   const { after, world } = await cluster();
   world.alarmOf = 9;
-  expect(await after(0)).toBe('alarm 9');
+  const longestMs = watchTimeouts();
+  expect([await after(0), longestMs()]).toEqual(['alarm 9', 1_500]);
   world.alarmOf = 1;
   expect(await after(0)).toBe('alarm 1');
 });
@@ -197,4 +198,22 @@ test('the full database of a foreign member is left to the operator', async () =
   const { after, seen, texts } = await cluster([10, 10], [95, 20]);
   Object.assign(seen.members[1] ?? {}, { foreign: true });
   expect([await after(0), texts()]).toEqual(['', expect.stringContaining('i-2, which this cluster did not start')]);
+});
+
+test('the revision is also recorded if only one hour of history is kept', async () => {
+  const { after, record, seen } = await cluster();
+  seen.settings.compactionHours = 1;
+  await after(0, quiet);
+  const marks = [
+    { atMs: 0, revision: 40 },
+    { atMs: 3_600_000, revision: 70 },
+  ];
+  expect(record.writeRevisions.mock.calls).toEqual([[{ clusterId: 'c', marks }]]);
+});
+
+test('the report of a full database stays while the cluster cannot be read', async () => {
+  const { after, texts, readClusterView } = await cluster([95, 95]);
+  await after(0);
+  readClusterView.mockResolvedValue({ seen: null });
+  expect([await after(300_000, { seen: null }), texts()]).toEqual(['', expect.stringContaining('revision 40')]);
 });

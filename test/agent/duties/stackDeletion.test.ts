@@ -61,9 +61,9 @@ test.each<[string, Facts, boolean]>([
   ['not if CloudFormation does not respond', { groups: { 'eu-west-1': 0 }, status: new Error('no answer') }, false],
 ])('%s', async (_what, facts, expected) => expect(await detection(facts)()).toBe(expected));
 
-test('not without settings', async () => {
+test('not without settings, which is no failure', async () => {
   const record = { readSettings: async () => null };
-  expect(await detection({ groups: {}, status: 'DELETE_IN_PROGRESS' }, { record })()).toBe(false);
+  expect(await detection({ groups: {}, status: 'DELETE_IN_PROGRESS' }, { record, log: expect.fail })()).toBe(false);
 });
 
 test('an answer is valid for 3 s', async () => {

@@ -183,3 +183,19 @@ test('the guard is not called if the agent leaves during the back-off', async ()
   await pass(60_000);
   expect(decide).toHaveBeenCalledTimes(2);
 });
+
+test('an exit of an etcd that is not supervised is no crash', async () => {
+  const { supervisor, done, crash } = supervised();
+  await crash();
+  expect([done, supervisor.supervision]).toEqual([[], { starts: 0, crashes: 0, lastExit: null }]);
+});
+
+test('each start and exit is logged, and an exit is an error only in a crash loop', async () => {
+  const { log, crash } = await running();
+  await crash(fiveTimes);
+  expect(log.mock.calls.slice(0, 2)).toEqual([
+    ['etcd started', { pid: 7, version: 'old' }],
+    ['etcd ended', { how: 'exit 1', why: 'panic: bad page', ranMs: 0, nextStartInMs: 0, crashLooping: false }, 'warn'],
+  ]);
+  expect(log.mock.lastCall).toMatchObject(['etcd ended', { nextStartInMs: 2_000, crashLooping: true }, 'error']);
+});

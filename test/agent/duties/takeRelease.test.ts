@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import fs, { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -7,6 +7,7 @@ import { createReports } from '../../../agent/duties/reports.ts';
 import { createReleaseTaking, type ReleaseTakingOptions, startTrial } from '../../../agent/duties/takeRelease.ts';
 import { namesIn } from '../../../agent/host/files.ts';
 import { newFolder } from '../../folders.ts';
+import { replace } from '../host/builtins.ts';
 
 afterEach(() => vi.useRealTimers());
 
@@ -40,6 +41,16 @@ function folderWith(...names: string[]): string {
   return folder;
 }
 
+/** Returns each flush from now on: `file` or `folder`, and the files in the folder at that time. */
+function flushesIn(folder: string): string[] {
+  const flushes: string[] = [];
+  replace(fs, 'fsyncSync', (file: number) => {
+    const name = fs.fstatSync(file).isDirectory() ? 'folder' : 'file';
+    flushes.push(`${name}: ${namesIn(folder).sort().join(' ')}`);
+  });
+  return flushes;
+}
+
 describe('the trial', () => {
   function started(program: string) {
     vi.useFakeTimers();
@@ -59,6 +70,14 @@ describe('the trial', () => {
     expect([trial.isOn(), exit.mock.calls]).toEqual([true, []]);
     vi.advanceTimersByTime(1);
     expect(exit.mock.calls).toEqual([[1]]);
+  });
+
+  test('flushes the acceptance to the disk, also if the launcher has counted no tries', () => {
+    const { trial, folder } = started('next.cjs');
+    rmSync(join(folder, 'tries'));
+    const flushes = flushesIn(folder);
+    trial.prove();
+    expect(flushes).toEqual(['folder: current.cjs']);
   });
 
   test.each([
@@ -99,6 +118,23 @@ describe('the release of the last deployment', () => {
     expect(written()[1]).toEqual({ sha256: wanted, working: 'old', taker: 'i-1', takenAtMs: 5 });
     expect([end.mock.calls, namesIn(folder)]).toEqual([[[0]], ['next.cjs']]);
     expect(readFileSync(join(folder, 'next.cjs'), 'utf8')).toBe('new');
+  });
+
+  test('is flushed to the disk before and after it gets the name that the launcher starts', async () => {
+    const { round, folder, end } = agent();
+    const flushes = flushesIn(folder);
+    end.mockImplementation(() => flushes.push('end'));
+    await round(false);
+    expect(flushes).toEqual(['file: next.cjs.part', 'folder: next.cjs', 'end']);
+  });
+
+  test('is recorded as working if a deployment returns to the running release', async () => {
+    const { round, record, written } = agent();
+    record.readLock.mockResolvedValue({ holder: 'upgrade-1' });
+    await round(false);
+    record.readSettings.mockResolvedValue({ agentSha256: 'old' });
+    await round(false);
+    expect(written()).toEqual([{ sha256: 'old', working: 'old' }]);
   });
 
   test.each([

@@ -17,10 +17,12 @@ const seen = {
   instances: [1, 2].map((host) => ({ instanceId: `i-${host}`, address: `10.0.0.${host}` })),
   ...{ regions: [], version: '3.5.36', transport: 'tls' },
 } as unknown as ClusterState;
+const sick = { ...seen, members: [knownMember('i-1', { healthy: false }), knownMember('i-2')] };
 let localAws: LocalAws;
 let dns: Dns;
 let problems: object[];
 let waitedMs: number;
+let logged: unknown[];
 
 beforeEach(async () => {
   localAws = await openLocalAws({ folder: newFolder() });
@@ -28,10 +30,11 @@ beforeEach(async () => {
   localAws.services.elb.groups.put(arn, group);
   const metadata = { credentials: async () => localAws.credentials } as unknown as Metadata;
   const aws = createAws(metadata, 'eu-west-1', localAws.endpoint);
-  const reports = { set: (_: string, now: readonly object[]) => problems.push(...now) } as never;
-  const options = { aws, reports, cluster: 'etcd', log: () => {}, audit: async () => {} };
+  const reports = { set: (_: string, [one]: object[], forMs: number) => problems.push({ ...one, forMs }) } as never;
+  const log = (_: string, fields: unknown) => void logged.push(fields);
+  const options = { aws, reports, cluster: 'etcd', log, audit: async () => {} };
   dns = withTargets({ reconcile: async () => ({ verdict: 'inSync' }) as DnsState }, '10.0.0.1', options);
-  [problems, waitedMs] = [[], 0];
+  [problems, logged, waitedMs] = [[], [], 0];
   vi.useFakeTimers({ toFake: ['Date', 'performance'] });
 });
 afterEach(async () => {
@@ -60,7 +63,6 @@ test('a member waits for another healthy target, then until its own is unused, a
 });
 
 test('a member is deregistered once it has not been healthy for 30 s without a break', async () => {
-  const sick = { ...seen, members: [knownMember('i-1', { healthy: false }), knownMember('i-2')] };
   for (const round of [seen, seen, sick, sick, sick, seen, sick, sick, sick]) {
     await reconcileDns(dns, round);
     vi.advanceTimersByTime(10_000);
@@ -68,12 +70,50 @@ test('a member is deregistered once it has not been healthy for 30 s without a b
   expect(states()).toContain('10.0.0.1 healthy');
   await reconcileDns(dns, sick);
   expect(states()).toContain('10.0.0.1 draining');
+  expect(logged).toEqual([
+    { register: ['10.0.0.1', '10.0.0.2'], deregister: [] },
+    { register: [], deregister: ['10.0.0.1'] },
+  ]);
 });
 
 test('if the API fails, DNS is still updated, the agent reports it, and a restart waits for 5 minutes', async () => {
   localAws.services.elb.groups.delete(arn);
   expect(await reconcileDns(dns, seen)).toEqual({ verdict: 'inSync' });
-  expect(problems).toEqual([{ heading: 'load-balancer', text: expect.stringContaining('TargetGroupNotFound') }]);
+  expect(problems).toEqual([
+    { heading: 'load-balancer', text: expect.stringContaining('TargetGroupNotFound'), forMs: 20_000 },
+  ]);
   await drain();
   expect(waitedMs).toBe(300_000);
+});
+
+test.each([
+  [29_999, 'draining'],
+  [30_000, 'healthy'],
+])(
+  'only a pause of 30 s between two checks starts the 30 s again: after %i ms, the target is %s',
+  async (ms, state) => {
+    for (const [round, pauseMs] of [
+      [seen, 20_000],
+      [sick, ms],
+      [sick, 10_000],
+      [sick, 0],
+    ] as const) {
+      await reconcileDns(dns, round);
+      vi.advanceTimersByTime(pauseMs);
+    }
+    expect(states()).toContain(`10.0.0.1 ${state}`);
+  },
+);
+
+test('the targets of unchanged members are read every 10 s, and never without a load balancer', async () => {
+  vi.advanceTimersByTime(60_000);
+  await reconcileDns(dns, seen);
+  localAws.services.elb.groups.delete(arn);
+  await reconcileDns(dns, { ...sick, settings: { hostedZone: seen.settings.hostedZone } } as never);
+  vi.advanceTimersByTime(9_999);
+  await reconcileDns(dns, seen);
+  expect(problems).toEqual([]);
+  vi.advanceTimersByTime(1);
+  await reconcileDns(dns, seen);
+  expect(problems).toHaveLength(1);
 });

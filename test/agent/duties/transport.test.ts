@@ -40,7 +40,7 @@ afterEach(() => presentToEtcd(null));
 const specs = { none: null, plain: {}, both: { tls: {}, alsoPlain: true }, tls: { tls: {} } };
 const signedBy = (issuer: string, serial = '1') => ({ trusted: [issuer], issuer, serials: [serial] });
 
-function agent(serves: keyof typeof specs, item: object | null = null, version = '3.5.36') {
+function agent(serves: keyof typeof specs, item: object | null = null, version = '3.5.36', more = {}) {
   const certificates = {
     files: 'the files',
     onDisk: vi.fn((): object | null => signedBy('a')),
@@ -52,12 +52,12 @@ function agent(serves: keyof typeof specs, item: object | null = null, version =
   };
   const record = {
     readTransport: vi.fn(async () => item),
-    readBootstrap: vi.fn(async () => ({ members: [{ peerUrl: 'https://10.0.0.1:2380' }] })),
-    readSettings: vi.fn(async () => ({ cluster: 'etcd', hostedZone: { name: 'zone.internal' } })),
+    readBootstrap: vi.fn(async (): Promise<object | null> => ({ members: [{ peerUrl: 'https://10.0.0.1:2380' }] })),
+    readSettings: vi.fn(async (): Promise<object> => ({ cluster: 'etcd', hostedZone: { name: 'zone.internal' } })),
   };
   const disk = { member: () => specs[serves] && { version, ...specs[serves] } };
   const state = newFolder();
-  const options = { certificates, record, disk, state, log: () => {} };
+  const options = { certificates, record, disk, state, log: vi.fn(), ...more };
   return { ...options, transport: createTransport(options as unknown as TransportOptions) };
 }
 
@@ -149,6 +149,7 @@ test('a member without TLS ignores the certificates on its disk', async () => {
   const { transport, certificates } = agent('plain');
   await transport.renew();
   transport.noteStart('3.5.36');
+  expect(transport.isStale()).toBe(false);
   expect([certificates.ensure.mock.calls, transport.state(), transport.problems()]).toEqual([[], null, []]);
   expect([transport.startedWith(), transport.read('3.5.36')]).toEqual([null, { started: '', onDisk: 'a' }]);
 });
@@ -167,4 +168,58 @@ test.each([
   // A full disk does not prevent the start.
   mkdirSync(join(state, 'started-with-certificates.json.new'));
   transport.noteStart(version);
+});
+
+test.each([
+  ['plain', 'tls'],
+  ['tls', 'plain'],
+] as const)('a start that serves %s has no certificates to compare once the member serves %s', (before, after) => {
+  const { transport, disk } = agent(before);
+  transport.noteStart('3.5.36');
+  disk.member = agent(after).disk.member;
+  expect([transport.startedWith(), transport.isStale()]).toEqual([null, false]);
+});
+
+test('an instance without a member shows no certificate', async () => {
+  const { transport, certificates } = agent('none');
+  Object.assign(certificates, { serverSerial: () => 'AB' });
+  expect(await transport.isShown()).toBe(false);
+});
+
+test('the transport of the cluster is logged when it changes', async () => {
+  const { transport, record, log } = agent('tls', { settled: 'both' });
+  for (const _ of [1, 2]) await transport.refresh();
+  record.readTransport.mockResolvedValue({ settled: 'tls' });
+  await transport.refresh();
+  expect(log.mock.calls.map(([, { settled }]) => settled)).toEqual(['both', 'tls']);
+});
+
+test.each<[string, string, object | null, object | null, string]>([
+  ['an old cluster with TLS', 'https', null, null, 'https'],
+  ['an old cluster without TLS', 'http', null, null, 'http'],
+  ['the record of the transport, not the old cluster', 'https', { settled: 'plain' }, null, 'http'],
+  ['the first members, not the old cluster', 'https', null, { members: [] }, 'http'],
+])('with the setting adopt, calls follow %s', async (_, scheme, item, born, expected) => {
+  const oldAccess = { trust: async () => 'old CA' };
+  const { transport, record, certificates } = agent('none', item, '3.5.36', { oldAccess });
+  record.readBootstrap.mockResolvedValue(born);
+  record.readSettings.mockResolvedValue({ adopt: { endpoints: [`${scheme}://old:2379`] } });
+  await transport.trustOldCluster();
+  const requested = expected === 'https' ? [[undefined, 'old CA']] : [];
+  expect([await schemes(), certificates.ensure.mock.calls]).toEqual([expected, requested]);
+});
+
+test('a renewal names the load balancer and the old CA, and continues if the old secret cannot be read', async () => {
+  const trust = vi.fn().mockResolvedValueOnce('old CA').mockRejectedValue(new Error('denied'));
+  const { transport, record, certificates } = agent('tls', null, '3.5.36', { oldAccess: { trust } });
+  const hostedZone = { name: 'zone.internal' };
+  record.readSettings.mockResolvedValue({ cluster: 'etcd', hostedZone, loadBalancer: { dnsName: 'nlb.aws' } });
+  for (const _ of [1, 2]) await transport.renew();
+  const names = ['etcd.zone.internal', 'nlb.aws'];
+  expect(certificates.ensure.mock.calls).toEqual([
+    [names, 'old CA'],
+    [names, undefined],
+  ]);
+  // Unchanged certificates are not presented again.
+  expect(await schemes()).toBe('http');
 });

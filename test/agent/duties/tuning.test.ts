@@ -8,6 +8,7 @@ import { createReports } from '../../../agent/duties/reports.ts';
 import { createTuning, type Tuning, type TuningOptions } from '../../../agent/duties/tuning.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';
+import { watchTimeouts } from './gatewayStub.ts';
 
 const mebibyte = 1024 ** 2;
 let etcd: Server;
@@ -85,8 +86,9 @@ test('a running member gets a lower quota only once every database has room in i
 
 test('a new member has room for the data of the others', async () => {
   quotaMiB = 2048;
+  const longestMs = watchTimeouts();
   await tuning.refresh();
-  expect(start()).toEqual([flag(3800)]);
+  expect([start(), longestMs()]).toEqual([[flag(3800)], 1_500]);
 });
 
 test('the first member has room for the data from which the cluster starts again', async () => {
@@ -167,4 +169,19 @@ test('etcd serves metrics at the address of its instance once the settings ask f
   nextAgent({ readSettings });
   await tuning.refresh();
   expect(start()).toContain('--listen-metrics-urls=http://10.0.0.1:9379');
+});
+
+test('etcd sends traces under the names of its cluster and instance, also without metrics', async () => {
+  const tracing = { address: 'collector:4317', samplesPerMillion: 5 };
+  nextAgent({ readSettings: async () => ({ ...(await options.record.readSettings()), monitoring: { tracing } }) });
+  await tuning.refresh();
+  expect(start().join(' ')).toMatch(/-address=collector:4317 .*-service-name=etcd-etcd .*-instance-id=i-1 /);
+});
+
+test('the settings are logged when they change', async () => {
+  const log = vi.fn();
+  nextAgent({}, { log });
+  for (quotaMiB of [4096, 4096, 8192]) await tuning.refresh();
+  const rest = { compactionHours: 0, twoRegions: false };
+  expect(log.mock.calls).toEqual([4096, 8192].map((size) => ['settings of etcd', { quotaMiB: size, ...rest }]));
 });

@@ -1,0 +1,123 @@
+/** All duties of the agent of i-1, with fake parts and fake timers. */
+import { mkdirSync } from 'node:fs';
+import { onTestFinished, vi } from 'vitest';
+import type { ReconcileFacts } from '../../../agent/duties/dns.ts';
+import { createReports } from '../../../agent/duties/reports.ts';
+import { type DutyOptions, startDuties } from '../../../agent/duties/startDuties.ts';
+import { layoutBelow } from '../../../agent/host/layout.ts';
+import { newFolder } from '../../folders.ts';
+import { healthyMember, knownMember } from '../etcd/members.ts';
+import { answerRequests } from '../host/builtins.ts';
+import { useTimersWithSleep } from '../timersWithSleep.ts';
+
+const second = () => Date.now() / 1_000;
+export const until = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1_000 - Date.now());
+
+/** The member leads three, unless a test changes `world`. Another agent always has the turn. */
+export function runningDuties(more: object = {}) {
+  useTimersWithSleep();
+  // The duties never end. They must not continue with real timers, so no fake may wait for real input.
+  onTestFinished(() => void vi.clearAllTimers());
+  const layout = layoutBelow(newFolder());
+  for (const folder of [layout.state, layout.dataVolume]) mkdirSync(folder, { recursive: true });
+  const world = {
+    ...{ leader: 'i-1', lifecycle: 'InService', answers: true, hasView: true, reason: 'busy', isPending: false },
+    ...{ own: {}, spec: {}, lock: null as object | null, adoption: null as object | null, findings: [] as object[] },
+    registration: null as object | null,
+    members: [1, 2, 3].map((n) => knownMember(`i-${n}`, { peerUrls: [`http://10.0.0.${n}:2380`] })),
+  };
+  const calls: { name: string; at: number; input: unknown[] }[] = [];
+  const note = (name: string, ...input: unknown[]) => void calls.push({ name, at: second(), input });
+  const noted =
+    (name: string, result = (): unknown => null) =>
+    async (...input: unknown[]) =>
+      note(name, ...input) ?? result();
+  answerRequests((url) => {
+    const buckets = ['0.004', '+Inf'].map(
+      (le) => `etcd_disk_wal_fsync_duration_seconds_bucket{le="${le}"} ${second()}`,
+    );
+    if (!world.answers || !url.includes('10.0.0.1')) return [503, '{}'];
+    if (url.endsWith('/metrics')) return [200, buckets.join('\n')];
+    const leader = world.leader.slice(2);
+    return [200, JSON.stringify({ header: { cluster_id: '12', member_id: '1' }, leader, raftIndex: 5, raftTerm: 2 })];
+  });
+  const seen = () => ({
+    ...{ members: world.members, leaderId: `id-${world.leader}`, adoption: world.adoption, version: '3.5.36' },
+    ...{ instances: [], odd: [], outside: null, sinceChangeMs: 60_000, group: { desiredCapacity: 3 } },
+    peers: [{ address: '10.0.0.2', version: '3.5.36', clusterVersion: '3.5.0', healthy: true }],
+    regions: [{ region: 'r', wanted: 3, group: null }],
+    settings: { hostedZone: {}, recordTtlSeconds: 6, compareDataSeconds: 600 },
+  });
+  const reads = [
+    'readDuties',
+    'readDormant',
+    'readSettings',
+    'readRotation',
+    'readArchive',
+    'noteDuties',
+    'noteLeaving',
+  ];
+  const record: Record<string, () => Promise<unknown>> = {
+    ...Object.fromEntries(reads.map((name) => [name, noted(name)])),
+    readLock: async () => world.lock,
+    readAdoption: async () => world.adoption,
+    readData: noted('readData', () => ({ findings: world.findings, agreedVoters: [] })),
+    writeData: async () => {},
+    // The archiver reads the record in each round until the cluster is created.
+    readBootstrap: async () => ({}),
+  };
+  const options = {
+    ...{
+      layout,
+      record,
+      log: note,
+      reports: createReports(),
+      enter: noted('enter'),
+      takeRelease: noted('takeRelease'),
+    },
+    identity: { instanceId: 'i-1', address: '10.0.0.1', region: 'r', homeRegion: 'r', cluster: 'etcd' },
+    aws: { nowMs: () => 1e12 + Date.now() },
+    metadata: { targetLifecycleState: async () => world.lifecycle },
+    supervisor: { pid: 7, version: '3.5.36' },
+    turns: { take: (purpose: string) => noted(`turn: ${purpose}`, () => ({ busy: world.reason }))(), settled() {} },
+    disk: {
+      registration: () => note('registration') ?? world.registration,
+      member: () => ({ version: '3.5.36', address: '10.0.0.1', ...world.spec }),
+      hasMember: () => true,
+    },
+    observe: async () => ({
+      ...{ pid: 7, seen: { ...healthyMember, ...world.own }, database: null },
+      member: { id: 'id-i-1', isLeader: world.leader === 'i-1', leaderId: `id-${world.leader}`, members: [] },
+    }),
+    readClusterView: async () => (world.hasView ? { seen: seen() } : { seen: null, reason: world.reason }),
+    describe: async () => ({ phase: 'member', etcd: { crashes: 0 }, member: null, database: null, latency: null }),
+    dns: {
+      async reconcile({ members }: ReconcileFacts) {
+        note('dns', ...members.filter(({ healthy }) => healthy).map(({ name }) => name));
+        return { verdict: 'inSync', reason: 'unchanged', records: [] };
+      },
+    },
+    notes: { progress: () => null, noteProgress: noted('noteProgress') },
+    tuning: { refresh: noted('tuning'), isPending: () => world.isPending, current: () => null },
+    transport: {
+      renew: noted('renew'),
+      refresh: noted('transport'),
+      isStale: () => false,
+      problems: (): object[] => [],
+    },
+    backups: { round: noted('backup') },
+    dormancy: { isStored: () => false },
+    instancesIn: () => ({}),
+    isDeleted: async () => false,
+    ...more,
+  };
+  const named = (wanted: string) => calls.filter(({ name }) => name === wanted);
+  return {
+    ...{ world, options, state: startDuties(options as unknown as DutyOptions) },
+    /** Returns the seconds of the calls or log messages with this name. */
+    times: (name: string) => named(name).map(({ at }) => at),
+    /** Returns each of them as its second and its arguments. */
+    calls: (name: string) => named(name).map(({ at, input }) => [at, ...input]),
+    headings: () => options.reports.all().map(({ heading }) => heading),
+  };
+}

@@ -1,0 +1,169 @@
+/** When the duties run, and what they pass to each other. */
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { knownMember } from '../etcd/members.ts';
+import { runningDuties, until } from './runningDuties.ts';
+
+test('each duty runs at its own interval, and continues after a failure, which is logged', async () => {
+  const fail = () => expect.fail('broken');
+  const broken = new Proxy({}, { get: () => async () => fail() });
+  const { world, calls } = runningDuties({
+    ...{
+      record: broken,
+      tuning: broken,
+      transport: { problems: fail, renew: async () => fail() },
+      backups: broken,
+      observe: async () => fail(),
+    },
+    ...{ reports: { set: fail }, disk: { registration: fail }, notes: { progress: fail } },
+    ...{ takeRelease: async () => fail(), layout: { state: '/nowhere', dataVolume: '/' } },
+  });
+  world.leader = 'i-2';
+  await until(120);
+  const failures = Map.groupBy(calls('duty failed') as [number, { duty: string }][], ([, { duty }]) => duty);
+  const intervals = [...failures].map(([duty, all]) => [duty, 120 - (all.at(-2)?.[0] ?? 0)]);
+  expect(Object.fromEntries(intervals)).toEqual({
+    ...{ promotion: 0.5, progress: 1, archive: 1, housekeeping: 5, leadership: 5, adoption: 5, data: 5, transport: 5 },
+    ...{ settings: 5, 'agent release': 5, room: 10, quorum: 10, backup: 10, 'idle leader': 30, certificates: 60 },
+  });
+  expect(calls('duty failed')[0]).toEqual([0.5, { duty: 'promotion', error: 'broken' }, 'warn']);
+});
+
+test('after a slow round, a duty waits at least half its interval, and for a multiple of it', async () => {
+  const [times, durations] = [[] as number[], [14_000, 16_000]];
+  const round = () => new Promise((resolve) => setTimeout(resolve, durations[times.push(Date.now()) - 1]));
+  runningDuties({ backups: { round } });
+  await until(60);
+  expect(times).toEqual([10_000, 30_000, 60_000]);
+});
+
+const foreign = knownMember('old', { foreign: true });
+const listed = [{ id: 'id-old', name: 'old', healthy: true }];
+const ofFollower = { round: null, dns: null, data: null, foreignMembers: [], archiveBehindMs: null };
+
+test('only the leader keeps house, updates DNS, compares the data and reports foreign members', async () => {
+  const { world, state, options, times, calls, headings } = runningDuties();
+  world.members.push(foreign);
+  await until(10);
+  expect({ ...state }).toMatchObject({ round: { paused: null }, data: { odd: [] }, latency: { fsyncMs: 4 } });
+  expect([state.dns, state.foreignMembers]).toEqual([{ verdict: 'inSync', reason: 'unchanged' }, listed]);
+  expect([headings(), times('leadership')]).toEqual([['foreign-member'], [5]]);
+  world.leader = 'i-2';
+  options.reports.set('space', [{ text: 'full', heading: 'database-near-quota' }]);
+  await until(30);
+  expect([{ ...state }, headings()]).toMatchObject([ofFollower, []]);
+  expect([times('dns'), times('readRotation'), times('duty failed')]).toEqual([[5, 10], [5, 10], []]);
+  expect(calls('backup')).toEqual([
+    [10, ['id-old']],
+    [20, []],
+    [30, []],
+  ]);
+  expect(calls('metrics')).toMatchObject([
+    [5, { LeaderChanges: 0 }],
+    [30, { LeaderChanges: 1 }],
+  ]);
+});
+
+test('DNS is updated although the rotation cannot be read, but not under the lock of an upgrade', async () => {
+  const { world, state, options, times } = runningDuties();
+  options.record.readRotation = () => Promise.reject(new Error('throttled'));
+  await until(5);
+  world.lock = { holder: 'arn:up', purpose: 'RollingUpgrade' };
+  await until(10);
+  expect([times('dns'), times('interrupted rotation not checked'), times('duty failed')]).toEqual([[5], [5, 10], []]);
+  expect(state.round?.paused).toBe('arn:up holds the lock (RollingUpgrade)');
+});
+
+test('the leader frees space only while etcd has an alarm', async () => {
+  const { world, calls } = runningDuties();
+  await until(5);
+  world.own = { alarms: ['NOSPACE'] };
+  await until(10);
+  // The view lacks this member, which the first step after an alarm needs.
+  expect(calls('database space not checked')).toEqual([
+    [10, { error: 'etcd on this instance does not answer' }, 'warn'],
+  ]);
+});
+
+test('during an adoption, a follower acts for an old leader, whose members are no problem', async () => {
+  const { world, state, times, headings } = runningDuties();
+  Object.assign(world, {
+    leader: 'old',
+    adoption: { phase: 'joining', old: {} },
+    members: [...world.members, foreign],
+  });
+  await until(10);
+  expect([state.foreignMembers, headings(), times('dns')]).toEqual([listed, [], [5, 10]]);
+});
+
+type Duties = ReturnType<typeof runningDuties>;
+test.each<[string, (duties: Duties) => unknown, number]>([
+  ['at once if another member leads', ({ world }) => (world.leader = 'i-2'), 2],
+  ['at once if etcd has restarted', ({ world, options }) => (world.answers = !++options.supervisor.pid), 2],
+  ['30 s after the last answer of etcd', ({ world }) => (world.answers = false), 32],
+])('the archiving ends %s', async (_, happen, last) => {
+  const duties = runningDuties();
+  await until(2);
+  happen(duties);
+  await until(35);
+  expect(duties.times('readArchive')).toEqual(Array.from({ length: last }, (_, index) => index + 1));
+  expect(duties.times('duty failed')).toEqual([]);
+});
+
+test('the agent shows the delay of a failing archive, and problems of the certificates', async () => {
+  const { state, options, headings } = runningDuties();
+  options.record.readArchive = () => Promise.reject(new Error('throttled'));
+  options.transport.problems = () => [{ heading: 'not renewed' }];
+  await until(5);
+  expect([state.archiveBehindMs, headings()]).toEqual([4_000, ['not renewed']]);
+});
+
+test('why a promotion or a restart waits is logged when the reason changes', async () => {
+  const { world, calls } = runningDuties();
+  Object.assign(world, { hasView: false, isPending: true, registration: { started: true } });
+  await until(10);
+  world.reason = 'other';
+  await until(20);
+  Object.assign(world, { isPending: false, registration: null });
+  await until(25);
+  const [busy, other] = [{ reason: 'busy' }, { reason: 'other' }];
+  expect(calls('not promoted yet')).toEqual([
+    [0.5, busy],
+    [10.5, other],
+  ]);
+  expect(calls('not restarted for new settings yet')).toEqual([
+    [5, busy],
+    [15, other],
+  ]);
+});
+
+test('the peer URL is checked until it is right for the first time', async () => {
+  const { world, times } = runningDuties();
+  for (const [spec, second] of [
+    [{ tls: {} }, 10],
+    [{}, 15],
+    [{ tls: {} }, 20],
+  ] as const) {
+    world.spec = spec;
+    await until(second);
+  }
+  expect([times('turn: peer URL'), times('transport')]).toEqual([
+    [5, 10],
+    [5, 10, 15, 20],
+  ]);
+});
+
+test.each([
+  ['answers reads', { own: { leaderId: null } }],
+  ['is listed with its peer URL', { spec: { tls: {} } }],
+])('a resumption ends within a second once the member %s', async (_, before) => {
+  const { world, options, times } = runningDuties();
+  const file = join(options.layout.dataVolume, 'resuming.json');
+  writeFileSync(file, '{}');
+  Object.assign(world, before);
+  await until(2);
+  Object.assign(world, { own: {}, spec: {} });
+  await until(4);
+  expect([times('readDormant'), existsSync(file)]).toEqual([[3], false]);
+});
