@@ -39,7 +39,9 @@ export function faultsIn(file: string, source: string): readonly Fault[] {
     if (type === 'CallExpression' && /^(\w+\.)?log$/.test(textOf(node.callee))) return;
     const isCondition = key === 'test' && ['IfStatement', 'ConditionalExpression'].includes(parent.type);
     if (isCondition && type !== 'LogicalExpression') for (const forced of [false, true]) force(node, forced);
-    if (parent?.type === 'LogicalExpression' && parent.operator !== '??' && node.operator !== parent.operator)
+    const isOperand = parent?.type === 'LogicalExpression' && parent.operator !== '??' && operator !== parent.operator;
+    // An object is true already, as in `...(has && { field })`.
+    if (isOperand && !(parent.operator === '&&' && /^(Object|Array)Expression$/.test(type)))
       force(node, parent.operator === '&&');
     if (type === 'Literal' && typeof value === 'boolean') force(node, !value);
     if (type === 'Literal' && typeof value === 'number') {
