@@ -153,7 +153,8 @@ function withUnfinished({ upgrade, surveys }: UpgradeFacts, hops: readonly Hop[]
   const swapped = known.every(({ description }) => description.etcd.version === open?.to);
   const [next, ...later] = hops;
   const again = next?.to === open?.to && (next?.kind !== 'restart' || open?.from === open?.to);
-  if (open === undefined || open.back === true || known.length === 0 || !swapped || again) return hops;
+  const goesBack = open?.back === true || next?.kind === 'rollBack';
+  if (open === undefined || goesBack || known.length === 0 || !swapped || again) return hops;
   const snapshotCount = Math.max(0, ...known.map((survey) => survey.snapshotCount));
   const finish: Hop = {
     ...plainHop('finish', open.from, open.to),

@@ -3,11 +3,15 @@ import { type AdoptionPhase, backwardPhases, forwardPhases, type OldCluster } fr
 import {
   actionRefusal,
   begunAdoption,
+  continuedPlan,
   isNewAdoption,
-  reportOf,
 } from '../../../tasks/adoption/decide/adoptionPhases.ts';
 import { adoptionPlan } from '../../../tasks/adoption/decide/adoptionPlan.ts';
-import { checkAdoptionInput } from '../../../tasks/adoption/decide/adoptionRequest.ts';
+import {
+  adoptionRefusal,
+  checkAdoptionInput,
+  exampleAdoption,
+} from '../../../tasks/adoption/decide/adoptionRequest.ts';
 import { adoptionChangeRefusal } from '../../../tasks/deploy/decide/adoptionDeployment.ts';
 import { adoptionObstacles } from '../../../tasks/recovery/decide/recoveryPlan.ts';
 import { factsWith } from './facts.ts';
@@ -40,6 +44,66 @@ describe('the actions of AdoptCluster', () => {
   test('an execution that has ended with the lock can be resumed in every phase', () =>
     expect(transitions({ action: 'resume' }, true)).toBe(['none>preparing', ...phases.slice(1)].join(' ')));
 
+  test.each([
+    ['adopt', true, ['none', 'rolledBack']],
+    ['resume', true, ['none']],
+    ['resume', false, []],
+    ['rollBack', true, []],
+    ['abandon', true, []],
+  ])('%s, with the lock of an ended execution: %s, needs the preflight in %j', (action, holdsLock, expected) =>
+    expect(phases.filter((phase) => isNewAdoption(inPhase(phase), request({ action }), holdsLock))).toEqual(expected),
+  );
+
+  test.each([
+    ['adopted', {}, false, 'the cluster is adopted already'],
+    ['adopted', {}, true, null],
+    [
+      'adopted',
+      { action: 'resume' },
+      false,
+      'no adoption is under way (phase adopted), so the action resume has nothing to do',
+    ],
+    ['serving', { action: 'finish' }, true, 'the old members have not left yet (phase serving)'],
+  ] as const)(
+    'in the phase %s, %j with the lock of an ended execution: %s, is refused with: %s',
+    (phase, input, holdsLock, text) => expect(actionRefusal(inPhase(phase), request(input), holdsLock)).toBe(text),
+  );
+
+  const { group: _, ...withoutGroup } = old;
+  test.each([
+    ['adopt', inPhase('serving'), 'Continue from the phase serving.'],
+    ['adopt', inPhase('leaving'), 'Reverse the rollback'],
+    ['resume', inPhase('leaving'), 'Continue from the phase leaving.'],
+    ['rollBack', inPhase('serving'), 'Restore the old names'],
+    ['abandon', null, 'Release the lock.'],
+    ['finish', inPhase('adopted'), 'Set the size of old-group to 0.'],
+    ['finish', { phase: 'adopted', old: withoutGroup, beganAt: '' }, 'End the adoption.'],
+  ] as const)('the plan to %s an adoption that has begun has one step (%#)', (action, adoption, step) =>
+    expect(continuedPlan('etcd', adoption, request({ action }))).toEqual({
+      ...{ cluster: 'etcd', warnings: [], old: null },
+      steps: [expect.stringContaining(step)],
+    }),
+  );
+
+  test('have defaults that confirm and ignore nothing, and the example changes nothing', () => {
+    const defaults = { action: 'adopt', isConfirmed: false, ignore: [], observeSeconds: 60, dryRun: false };
+    expect(request({})).toEqual(defaults);
+    expect(request({ action: 'resume', confirm: 'etcd' })).toEqual({
+      ...defaults,
+      action: 'resume',
+      isConfirmed: true,
+    });
+    expect(request(exampleAdoption)).toEqual({ ...defaults, dryRun: true });
+  });
+
+  test.each([{ observeSeconds: 1 }, { observeSeconds: 900 }, { ignore: ['clients', 'memory'] }])(
+    'accept %j',
+    (input) => {
+      expect(adoptionRefusal(input)).toBeNull();
+      expect(request(input)).toMatchObject(input);
+    },
+  );
+
   test('a rollback fails if another execution has confirmed since its plan', () =>
     expect(() => begunAdoption(inPhase('removing'), request({ action: 'rollBack' }), null)).toThrow('no way back'));
 
@@ -49,20 +113,12 @@ describe('the actions of AdoptCluster', () => {
     [{ action: 'undo' }, 'action must be'],
     [{ action: 'rollBack', confirm: 'etcd' }, 'confirm must be omitted with the action "rollBack"'],
     [{ ignore: ['quorum'] }, 'ignore must be a list with "clients" or "memory"'],
+    [{ ignore: ['clients', 'quorum'] }, 'ignore must be a list'],
+    [{ ignore: 'clients' }, 'ignore must be a list'],
+    [{ observeSeconds: 1.5 }, 'observeSeconds must be'],
     [{ observeSeconds: 0 }, 'observeSeconds must be a whole number from 1 to 900'],
     [{ observeSeconds: 901 }, 'observeSeconds must be'],
   ])('refuse %j', (input, message) => expect(() => request(input)).toThrow(message));
-});
-
-test('the report names the members with clients, and the next inputs', () => {
-  const inUse = [{ member: 'old1', address: '10.0.0.1', requests: 7, streams: 2 }];
-  const report = (phase: AdoptionPhase) =>
-    reportOf('etcd', { phase, old, beganAt: '', inUse }, request({}), factsWith().legacyNames);
-  expect(report('serving').inUse).toEqual([expect.stringMatching(/^old1 \(10.0.0.1\): 7 requests.* 2 open watches/)]);
-  expect(report('serving').next.join()).toMatch(/"ignore".*"confirm": "etcd".*"rollBack"/);
-  expect(report('adopted').inUse).toEqual([]);
-  expect(report('adopted').next.join()).toMatch(/"finish".*old-group.*etcdVersion to 3.2.32.*legacyNames/);
-  expect(report('finished').next.join()).not.toContain('"finish"');
 });
 
 test('RecoverCluster refuses the phases in which no instance would start with its data', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { lockValue } from '#etcd/adoptionSteps.ts';
 import { mebibyte } from '#etcd/room.ts';
-import { adoptionPlan } from '../../../tasks/adoption/decide/adoptionPlan.ts';
+import { adoptionPlan, adoptionTimeoutMs } from '../../../tasks/adoption/decide/adoptionPlan.ts';
 import { type AdoptionFacts, adoptionProblems } from '../../../tasks/adoption/decide/adoptionPreflight.ts';
 import { allowing, factsWith, group, oldMember, record } from './facts.ts';
 
@@ -30,6 +30,11 @@ describe('the preflight of an adoption', () => {
     ['data that fits the tmpfs', factsWith(third({ residentBytes: 640 * mebibyte }))],
     ['more data, if the operator says so', factsWith(large, { ignore: ['memory'] })],
     ['more data in a cluster without the v2 API', factsWith({ ...large, servesV2: false })],
+    ['a clock that is 3 s off', factsWith(third({ clockAheadMs: 3_000 }))],
+    ['a TTL of one hour', factsWith({ oldNames: { records: [{ ...record, ttlSeconds: 3_600 }], problem: '' } })],
+    ['no old names', factsWith({ oldNames: { records: [], problem: '' } }, { legacyNames: undefined })],
+    ['a group by its name', given({ adopt: { ...noGroup.adopt, group: 'old-group' } })],
+    ['a member without an IPv4 address', factsWith(third({}, { ipv4: '' }), noGroup)],
     ['one member of 3.4', alone('3.4.15')],
     ['users with TLS', withTls('3.2.0', 'withoutAgent')],
   ])('accepts %s', (_, facts) => expect(adoptionProblems(facts)).toEqual({ lasting: [], passing: [] }));
@@ -40,7 +45,7 @@ describe('the preflight of an adoption', () => {
     ["http://10.1.0.2:2379 of this stack's own", given({ adopt: { endpoints: ['http://10.1.0.2:2379'] } })],
     ['adopt.stack is old, but eu-west-1 has no stack', given({ oldGroups: [] })],
     ['adopt.group is g, but', given({ oldGroups: [], adopt: { ...noGroup.adopt, group: 'g' } })],
-    ['has several groups', given({ oldGroups: [group, group] })],
+    ['has several groups', given({ oldGroups: [group, { ...group, addresses: new Map() }] })],
     ['set clientCidrs', given({ admitsClients: false })],
     ['sg-1 does not allow the old members at 10.0.0.2, 10.0.0.3', given({ security: allowing('10.0.0.1/32') })],
     ['sg-1 does not allow the old members at 10.0.0.1,', given({ security: allowing('10.0.0.0/24', 2379) })],
@@ -48,7 +53,11 @@ describe('the preflight of an adoption', () => {
     ['versions 3.2 and 3.3', factsWith(third({ version: '3.3.27' }))],
     ['versions 3.2 and 3.1', factsWith(third({ clusterVersion: '3.1.0' }))],
     ['i-7 holds the key /_upgrade_lock', factsWith({ lockValue: 'i-7' })],
-    ['old3 (10.0.0.3) holds up to 641 MiB', factsWith(large)],
+    [
+      'old3 (10.0.0.3) holds up to 641 MiB, and its log needs up to 384 MiB, which may fill a tmpfs of 1024 MiB',
+      factsWith(large),
+    ],
+    ['holds up to 641 MiB', factsWith(third({ residentBytes: 641 * mebibyte }), { ignore: ['clients'] })],
     ['has 641 MiB, and quotaMiB is 700', factsWith(large, { quotaMiB: 700, ignore: ['memory'] })],
     ['must both use TLS, or neither', factsWith(third({}, { peerUrls: ['https://10.0.0.3:2380'] }))],
     ['2 old members share the host 10.0.0.2', factsWith(third({}, { address: '10.0.0.2:4001' }))],
@@ -61,6 +70,7 @@ describe('the preflight of an adoption', () => {
     ['Z1, which the agents cannot read: denied', factsWith({ oldNames: { records: [], problem: 'denied' } })],
     ['Z1 has no record such as', factsWith({ oldNames: { records: [], problem: '' } })],
     ['at most 3600 s', factsWith({ oldNames: { records: [{ ...record, ttlSeconds: 3_601 }], problem: '' } })],
+    ['must be a simple', factsWith({ oldNames: { records: [{ ...record, routing: 'other' }], problem: '' } })],
     ['must be a simple record', factsWith({ oldNames: { records: [{ ...record, ttlSeconds: null }], problem: '' } })],
   ])('refuses: %s', (text, facts) =>
     expect(adoptionProblems(facts)).toEqual({ lasting: [expect.stringContaining(text)], passing: [] }),
@@ -85,6 +95,11 @@ describe('the preflight of an adoption', () => {
     ['is not healthy: no leader', factsWith(third({ readProblem: 'no leader' }))],
     ['lists other members', factsWith(third({ listed: ['3'] }))],
     ['the alarm NOSPACE', factsWith(third({ alarms: ['NOSPACE'] }))],
+    [
+      'the client port of old1',
+      factsWith({ members: [oldMember(1, {}, { clientProblem: 'timeout', state: null })] }, noGroup),
+    ],
+    ['is 3 s off', factsWith(third({ clockAheadMs: 3_001 }))],
     ['is 4 s off', factsWith(third({ clockAheadMs: -4_000 }))],
   ])('waits, then refuses: %s', (text, facts) =>
     expect(adoptionProblems(facts)).toEqual({ lasting: [], passing: [expect.stringContaining(text)] }),
@@ -101,20 +116,45 @@ function withMore(instanceId: string) {
 
 describe('the plan of an adoption', () => {
   test('has the lowest release, and suspends only the processes that run', () => {
-    const { old, steps, warnings } = adoptionPlan(factsWith(third({ version: '3.2.1' })));
+    const { old, steps, warnings } = adoptionPlan(factsWith(third({ version: '3.2.1' }), { members: 5 }));
     expect(old).toMatchObject({ clusterId: 'c1', etcdVersion: '3.2.1', transport: 'plain', records: [record] });
-    expect(old).toMatchObject({ needsLockKey: true, needsUser: false, members: [{ instanceId: 'i-1' }, {}, {}] });
-    expect(old?.group?.suspends).toContain('Launch');
-    expect(old?.group?.suspends).not.toContain('AZRebalance');
-    expect(steps.at(-1)).toContain('the leader last');
+    const members = [1, 2, 3].map((n) => ({ name: `old${n}`, address: `10.0.0.${n}`, instanceId: `i-${n}` }));
+    const suspends = ['Launch', 'ReplaceUnhealthy', 'HealthCheck', 'AlarmNotification', 'ScheduledActions'];
+    expect(old).toMatchObject({
+      needsLockKey: true,
+      needsUser: false,
+      members,
+      group: { name: 'old-group', suspends },
+    });
+    expect(steps).toEqual([
+      `Suspend ${suspends.join(', ')} of old-group.`,
+      'Write /_upgrade_lock and /_self_maintenance_lock, so that an old leader removes no new member.',
+      'Add 5 members with etcd 3.2.1, one by one. All 3 old members stay.',
+      'Back up a new member to the archive.',
+      'Point the names below release.example.org to the new members, and wait for their TTL.',
+      'Show the old members that still serve clients.',
+      'Wait for the confirmation. From then on there is no way back.',
+      'Remove the old members, one by one, the leader last.',
+    ]);
     expect(warnings).toEqual([expect.stringContaining('may stay down'), expect.stringContaining('causes an election')]);
   });
 
   test('writes no lock key to a cluster with TLS', () => {
-    const { old, steps } = adoptionPlan(withTls('3.3.0', 'withoutAgent'));
+    const { old, steps, warnings } = adoptionPlan({ ...withTls('3.3.0', 'withoutAgent'), legacyNames: undefined });
     expect(old).toMatchObject({ transport: 'tls', needsLockKey: false, needsUser: true });
-    expect(steps).toContain('Move the leadership to a new member.');
+    expect(steps.map((step) => step.split(' ')[0]).join(' ')).toBe('Suspend Create Add Back Move Show Wait Remove');
+    expect(steps.at(-1)).toBe('Remove the old members, one by one.');
+    expect(warnings).toEqual([expect.stringContaining('may stay down')]);
   });
+
+  test('comes from an instance that has reached the old cluster', () => {
+    const { surveys } = factsWith({ members: [] });
+    expect(adoptionPlan(given({ surveys: [...surveys, ...factsWith().surveys] }))).toEqual(adoptionPlan(factsWith()));
+    expect(() => adoptionPlan(given({ surveys }))).toThrow('no instance has reached the old cluster');
+  });
+
+  test('gives each step 35 s more than a member has, and time for twice the quota at 5 MB/s', () =>
+    expect([adoptionTimeoutMs(900_000, 0), adoptionTimeoutMs(900_000, 625)]).toEqual([935_000, 1_197_144]));
 
   test('warns without a group, and without the old names', () =>
     expect(adoptionPlan(given({ ...noGroup, legacyNames: undefined })).warnings.join()).toMatch(

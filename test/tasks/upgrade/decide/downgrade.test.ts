@@ -7,7 +7,7 @@ import { begunUpgrade, withHop } from '../../../../tasks/upgrade/decide/upgradeR
 import { checkUpgradeInput } from '../../../../tasks/upgrade/decide/upgradeRequest.ts';
 import { factsOf, names, surveyOf } from '../../shared/decide/surveys.ts';
 
-const releases = ['3.5.31', '3.5.36', '3.6.17', '3.7.4'].map(
+const releases = ['3.5.31', '3.5.32', '3.5.36', '3.6.17', '3.7.4'].map(
   (version) => ({ version, from: 'official', arch: null }) as const,
 );
 
@@ -29,17 +29,26 @@ function planned(facts: UpgradeFacts, input: object): string {
 test.each([
   ['3.7.4', '3.5.36', '3.7.4: downgrade 3.7.4 3.6.17, downgrade 3.6.17 3.5.36'],
   ['3.6.17 3.5.36 3.6.17', '3.5.36', '3.6.17: downgrade 3.6.17 3.5.36'],
+  ['3.6.17', '3.5.32', '3.6.17: downgrade 3.6.17 3.5.32'],
   ['3.6.17', '3.5.31', /^a downgrade from 3\.6 needs etcd 3\.5\.32 or a later 3\.5/],
   ['3.7.4 3.6.0 3.7.4', '3.5.36', /^a downgrade from 3\.7 needs etcd 3\.6\.11/],
   ['3.6.17', '3.4.45', /does not support a downgrade from 3\.6 to 3\.4.* RecoverCluster with \{"to": TIME\}/],
 ])('from %s to %s: %s', (versions, to, expected) => expect(planned(running(versions), { to })).toMatch(expected));
 
 test('a downgrade is refused without a release in between, and with new instances', () => {
-  expect(planned(running('3.7.4', { releases: releases.slice(0, 2) }), { to: '3.5.36' })).toMatch(
+  expect(planned(running('3.7.4', { releases: releases.slice(0, 3) }), { to: '3.5.36' })).toMatch(
     /^no release of etcd 3\.6/,
   );
   expect(planned(running('3.6.17'), { to: '3.5.36', strategy: 'replace' })).toMatch(/must be "inPlace"/);
 });
+
+test('a downgrade waits for the storage version, and leaves the v2 store alone', () =>
+  expect(planUpgrade(running('3.6.17'), checkUpgradeInput({ to: '3.5.36' }), 'etcd')).toMatchObject({
+    plan: {
+      hops: [{ v2Api: false, checksV2Store: false, gates: [{ gate: 'storageVersion', state: 'planned' }] }],
+      steps: expect.arrayContaining([expect.stringContaining('after every member has the storage version 3.5.0:')]),
+    },
+  }));
 
 const hop = plainHop('downgrade', '3.6.17', '3.5.36');
 const begun = { to: '3.5.36', token: 7, done: [], versionChange: { clusterVersion: '3.6.0', raftIndex: 0 } };
@@ -66,4 +75,10 @@ test('a cluster that was created with 3.6 and has run 3.5 takes a raft snapshot 
     expect(planned({ ...facts, upgrade: { ...upgrade, endedAt: 'earlier' } }, { to: '3.7.4' })).toContain(
       'restart 3.6.17',
     );
+});
+
+test('the record keeps the oldest release of all downgrades, and no earlier change of the cluster version', () => {
+  const twice = withHop(withHop(begun as unknown as UpgradeRecord, plainHop('downgrade', '3.7.4', '3.6.17')), hop);
+  const current = { from: '3.6.17', to: '3.5.36' };
+  expect(twice).toEqual({ to: '3.5.36', token: 7, done: [], current, downgradedTo: '3.5.36' });
 });

@@ -232,3 +232,42 @@ test('the v2 keys of 3.3 stay served until they are deleted before 3.6', () => {
   expect(planned.map(({ v2Api }) => v2Api)).toEqual([true, true, false, false]);
   expect(planned.map(({ deletesV2Keys }) => deletesV2Keys)).toEqual([false, false, true, false]);
 });
+
+test.each([
+  [['1.9.0', '2.0.13'], '2.1.3'],
+  [['3.7.4', '9.0.0'], '3.7.4'],
+  [['3.7.4'], '9.0.0'],
+])('members with %j and the target %s are refused, because a release is not supported', (from, to) =>
+  expect(refusal(from, to)).toContain(`members run ${from.join(', ')}; supported releases are`),
+);
+
+test('a release in between is one that needs no patch after it, and the path is refused without any', () => {
+  const releaseOf = (_: Minor, least: string | null) => (least === '3.5.32' ? '3.5.33' : '3.5.10');
+  expect(path(three('3.4.45'), '3.6.17', { releaseOf })).toEqual(['minor 3.5.33', 'minor 3.6.17']);
+  expect(refusal(three('3.4.45'), '3.6.17', { releaseOf: () => null })).toMatch(/^no release of etcd 3.5 is available/);
+});
+
+test('a halted hop is finished without a patch or a restart before it', () => {
+  const more = { deletesV2Keys: true, bornAt: '3.4.45' };
+  expect(hops(['3.5.31', '3.6.17'], '3.6.17', more)).toMatchObject([
+    { kind: 'minor', gates: [{ gate: 'leastPatch', state: 'planned' }, {}, {}] },
+  ]);
+});
+
+test('no raft snapshot is taken before a hop that needs none', () =>
+  expect(hops(three('3.2.32'), '3.4.45', { bornAt: '2.3.8' })).toMatchObject([
+    { kind: 'minor', raftSnapshot: false, snapshotCount: 0, checksV2Store: false, gates: [] },
+    { kind: 'minor' },
+  ]));
+
+test('members keep the v2 API if they have it on', () => {
+  expect(hops(three('3.5.31'), '3.5.36', { v2Api: true, v2Keys: [] })).toMatchObject([{ v2Api: true, gates: [] }]);
+});
+
+test.each([
+  ['2.3.8', '3.0.17', ['swapOnly planned']],
+  ['3.0.17', '3.1.20', ['raftSnapshot planned', 'v3Key planned']],
+  ['3.4.45', '3.5.36', ['authOff met', 'raftSnapshot planned']],
+])('the hop from %s to %s has the gates %j', (from, to, gates) =>
+  expect(hops(three(from), to)[0]?.gates.map(({ gate, state }) => `${gate} ${state}`)).toEqual(gates),
+);

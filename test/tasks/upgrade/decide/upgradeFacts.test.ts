@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { UpgradeRecord } from '#etcd/record.ts';
-import { ladderFacts, type Release } from '../../../../tasks/upgrade/decide/upgradeFacts.ts';
-import { factsOf, silentSurvey, surveyOf } from '../../shared/decide/surveys.ts';
+import { ladderFacts, type Release, upgradeProblems } from '../../../../tasks/upgrade/decide/upgradeFacts.ts';
+import { factsOf, names, silentSurvey, surveyOf } from '../../shared/decide/surveys.ts';
 
 const surveys = [
   silentSurvey('i-3'),
@@ -54,3 +54,23 @@ test.each<[string, string[], string | null, string | null]>([
 
 test('a minor has no release if its latest patch is not available', () =>
   expect(factsFor(null).releaseOf('3.5', null)).toBeNull());
+
+test.each([
+  [{ deletesV2Keys: true }, false, false],
+  [{ deletesV2Keys: true }, true, true],
+  [{}, false, true],
+])('after a halted hop with %j and the v2 API on: %s, keys remain to be deleted: %s', (current, v2Api, expected) => {
+  const facts = factsOf([surveyOf('i-1', {}, { v2Api })], { upgrade: { v2Keys: 'delete', current } as UpgradeRecord });
+  expect(ladderFacts(facts, { action: 'resume', v2Keys: 'keep' }).deletesV2Keys).toBe(expected);
+});
+
+test.each([
+  [['3.5.36', '3.5.31', '3.5.36'], '3.5.0', 0],
+  [['3.6.17', '3.5.36', '3.6.17'], '3.5.0', 0],
+  [['3.6.17', '3.6.17', '3.6.17'], '3.5.0', 3],
+])('with the releases %j, the cluster version %s is a problem of %i members', (versions, clusterVersion, count) => {
+  const members = names.map((name, index) => surveyOf(name, { version: versions[index] ?? '' }));
+  for (const { survey } of members) Object.assign(survey?.description.member ?? {}, { clusterVersion });
+  const { passing } = upgradeProblems(factsOf(members), { strategy: 'inPlace', action: 'upgrade' });
+  expect(passing.filter((problem) => problem.includes('reports the cluster version'))).toHaveLength(count);
+});
