@@ -4,7 +4,7 @@ import { type IdentityProof, identityRequest, proofIn } from '#etcd/callerIdenti
 import { endpointOf, route53Endpoint } from '#etcd/endpoints.ts';
 import { exchange, type HttpAnswer, type HttpRequest } from '../http.ts';
 import { createAwsClock } from './awsClock.ts';
-import { jsonError, parsed, xmlError } from './awsErrors.ts';
+import { jsonError, xmlError } from './awsErrors.ts';
 import { createObjects, type Objects } from './awsObjects.ts';
 import type { Unsigned } from './awsRequest.ts';
 import { type UploadSettings, uploadSettings } from './awsUploads.ts';
@@ -132,7 +132,7 @@ export function createAws(
       const request = { service, base, path: '/', method: 'POST', headers, body: JSON.stringify(input) };
       const operation = `${service} ${target.split('.').at(-1)}`;
       const answer = await exchangeSigned(operation, request, timeoutMs);
-      if (answer.status === 200) return parsed(answer.body);
+      if (answer.status === 200) return resultOf(answer);
       throw jsonError(operation, answer);
     },
     query(service, region, action, input) {
@@ -174,7 +174,7 @@ export function createAws(
       };
       const operation = `lambda Invoke ${name}`;
       const answer = await exchangeSigned(operation, request, timeoutMs);
-      if (answer.status === 200 && answer.headers['x-amz-function-error'] === undefined) return parsed(answer.body);
+      if (answer.status === 200 && answer.headers['x-amz-function-error'] === undefined) return resultOf(answer);
       throw jsonError(operation, answer);
     },
     async proveIdentity(keysHash) {
@@ -201,4 +201,9 @@ async function answered(
   } catch (error) {
     throw operation === null ? error : new Error(`${operation}: ${(error as Error).message}`, { cause: error });
   }
+}
+
+/** @throws SyntaxError for a damaged response, which must not look like one without an item */
+function resultOf({ body }: HttpAnswer): Record<string, unknown> {
+  return body === '' ? {} : JSON.parse(body);
 }

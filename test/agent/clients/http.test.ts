@@ -4,7 +4,7 @@ import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { exchange } from '../../../agent/clients/http.ts';
+import { exchange, type HttpRequest } from '../../../agent/clients/http.ts';
 import { createTestAuthority } from '../../tasks/certificates/testAuthority.ts';
 
 const large = Buffer.alloc(2_000_000, 'a');
@@ -99,12 +99,43 @@ test('a read is retried on a new connection if the server closes the idle one at
   server.on('request', (request: IncomingMessage, response: ServerResponse) => {
     // The second request is the first one on a reused connection.
     if (++requests === 2) request.socket.resetAndDestroy();
-    else response.end('here');
+    else response.end(request.headers.connection);
   });
   const get = () => exchange({ method: 'GET', url: `http://127.0.0.1:${port}/`, timeoutMs: 20_000 });
-  expect((await get()).body).toBe('here');
-  expect((await get()).body).toBe('here');
+  expect((await get()).body).toBe('keep-alive');
+  expect((await get()).body).toBe('close');
   expect(requests).toBe(3);
+});
+
+const request = (more: Partial<HttpRequest> = {}) =>
+  exchange({ method: 'GET', url: `http://127.0.0.1:${port}/`, timeoutMs: 20_000, ...more });
+
+test('a write is never retried, and neither is a read on a new connection', async () => {
+  const methods: unknown[] = [];
+  server.on('request', ({ method, socket }: IncomingMessage, response: ServerResponse) =>
+    [2, 3].includes(methods.push(method)) ? socket.resetAndDestroy() : response.end(),
+  );
+  await request();
+  await expect(request({ method: 'POST' })).rejects.toThrow(`POST http://127.0.0.1:${port}/: read ECONNRESET`);
+  await expect(request()).rejects.toMatchObject({ name: 'Error', cause: { code: 'ECONNRESET' } });
+  expect(methods).toEqual(['GET', 'POST', 'GET']);
+});
+
+test('a connection is reused unless the caller requests a new one', async () => {
+  server.on('request', ({ socket }, response) => response.end(String(socket.remotePort)));
+  const [first, second, third] = [await request(), await request(), await request({ newConnection: true })];
+  expect([second.body === first.body, third.body === first.body]).toEqual([true, false]);
+});
+
+test.each([
+  [undefined, 4_194_304],
+  [10, 10],
+])('with the limit %s a response has at most %i bytes', async (longestAnswer, bytes) => {
+  let size = bytes;
+  server.on('request', (_, response) => response.end(Buffer.alloc(size++)));
+  const limit = longestAnswer === undefined ? {} : { longestAnswer };
+  expect((await request(limit)).body.length).toBe(bytes);
+  await expect(request(limit)).rejects.toThrow(`:${port}/: the answer is longer than ${bytes} bytes`);
 });
 
 describe('a proxy from the environment', () => {

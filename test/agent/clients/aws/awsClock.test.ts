@@ -35,6 +35,14 @@ describe("AWS's clock", () => {
     expect(clock.nowMs()).toBe(trueMs + 1_000);
   });
 
+  test('is corrected only by a difference of more than 2 s', () => {
+    const [clock, header] = [clockOf(), date(machineMs)];
+    monotonicMs += 2_000;
+    expect(clock.update(header)).toBe(false);
+    monotonicMs += 1;
+    expect([clock.update(header), clock.nowMs()]).toEqual([true, machineMs]);
+  });
+
   test('ignores rounding to whole seconds and an invalid date header', () => {
     machineMs += 900;
     const clock = clockOf();

@@ -72,8 +72,8 @@ const bounded = { numRuns: 200, interruptAfterTimeLimit: 10_000 };
 describe('instance metadata', () => {
   test('returns the identity and the credentials of the instance', async () => {
     answering({});
-    const expected = { ...place, instanceId: good['instance-id'], region: 'us-gov-west-1' };
-    expect(await metadata().identity()).toMatchObject(expected);
+    const at = { address: '10.42.3.7', zone: 'us-gov-west-1a', region: 'us-gov-west-1' };
+    expect(await metadata().identity()).toEqual({ ...place, ...at, instanceId: good['instance-id'] });
     const credentials = { accessKeyId: 'ASIAEXAMPLE', secretAccessKey: 'kept/secret+', sessionToken: 'session==' };
     expect(await metadata().credentials()).toEqual(credentials);
   });
@@ -94,6 +94,7 @@ describe('instance metadata', () => {
     ['bucket', 'a/../b', 'bucket; allowed: the name of an S3 bucket'],
     ['table', 'a b c', 'table; allowed: the name of a DynamoDB table'],
     ['signerArn', 'https://signer.example/', 'signerArn; allowed: the ARN of a function'],
+    ['table', undefined as never, 'has "undefined" as table'],
     ['homeRegion', 'home', 'homeRegion; allowed: a region such as eu-west-1'],
   ])('with the %s %j is rejected', async (path, value, message) => {
     answering({ [path]: value });

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { AwsCallError } from '../../../../agent/clients/aws/awsErrors.ts';
 import { type ClusterRecord, createRecord } from '../../../../agent/clients/aws/record.ts';
 
@@ -108,4 +108,17 @@ test('each note has its own item, also two audit entries of the same millisecond
   await Promise.all([record.writeArchive(next), record.writeData(next), record.audit(next), record.audit(next)]);
   const audit = expect.stringMatching(/^audit#1970-01-01T00:00:00.000Z#\w{8}$/);
   expect([...items.keys()]).toEqual(['revisions', 'duties', 'copy#i-1', 'archive', 'data', audit, audit]);
+});
+
+test('a conditional write names its table and attributes, and omits undefined fields', async () => {
+  const call = vi.fn(async () => ({}));
+  const record = createRecord({ call } as never, { cluster: 'etcd', table: 'table' } as never);
+  await record.replaceBackup(read, { last: { at: undefined } } as never);
+  expect(call).toHaveBeenCalledExactlyOnceWith('dynamodb', 'DynamoDB_20120810.PutItem', {
+    TableName: 'table',
+    Item: { cluster: { S: 'etcd' }, item: { S: 'backup' }, token: { N: '5' }, last: { M: {} } },
+    ConditionExpression: '#token = :token',
+    ExpressionAttributeNames: { '#token': 'token' },
+    ExpressionAttributeValues: { ':token': { N: '4' } },
+  });
 });

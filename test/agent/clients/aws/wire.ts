@@ -1,0 +1,62 @@
+/** Records the requests of a client as they would be sent, and answers them without a connection. */
+import { EventEmitter } from 'node:events';
+import http from 'node:http';
+import https from 'node:https';
+import { Readable } from 'node:stream';
+import { createAws } from '../../../../agent/clients/aws/aws.ts';
+import type { UploadSettings } from '../../../../agent/clients/aws/awsUploads.ts';
+import type { Metadata } from '../../../../agent/clients/aws/metadata.ts';
+import { type Answer, replace } from '../../host/builtins.ts';
+import { useTimersWithSleep } from '../../timersWithSleep.ts';
+
+export interface Sent {
+  /** `METHOD URL` */
+  readonly line: string;
+  /** Names are in lower case. */
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+  readonly timeoutMs: number;
+  readonly atMs: number;
+}
+
+interface Options {
+  readonly method: string;
+  readonly headers: object;
+  readonly signal: { readonly timeoutMs: number };
+}
+
+/** Also uses fake timers, which start at 0. @returns the requests so far */
+export function onWire(answer: (request: Sent, index: number) => Answer): Sent[] {
+  const sent: Sent[] = [];
+  function request(url: string, { method, headers: given, signal: { timeoutMs } }: Options) {
+    const outgoing = new EventEmitter();
+    const headers = Object.fromEntries(Object.entries(given).map(([name, text]) => [name.toLowerCase(), `${text}`]));
+    function end(content: string | Buffer = '') {
+      const one = { line: `${method} ${url}`, headers, body: String(content), timeoutMs, atMs: Date.now() };
+      const reply = answer(one, sent.push(one) - 1);
+      if (reply instanceof Error) return outgoing.emit('error', reply);
+      const [statusCode, body = '', more = {}] = reply;
+      const response = Object.assign(Readable.from([Buffer.from(body)]), { statusCode, headers: more });
+      return outgoing.emit('response', response);
+    }
+    queueMicrotask(() => outgoing.emit('continue'));
+    return Object.assign(outgoing, { end, writableEnded: true });
+  }
+  useTimersWithSleep();
+  replace(AbortSignal, 'timeout', (timeoutMs: number) => ({ timeoutMs }));
+  replace(http, 'request', request);
+  replace(https, 'request', request);
+  return sent;
+}
+
+export const credentials = { accessKeyId: 'ASIA1', secretAccessKey: 'secret', sessionToken: 'session' };
+
+/** A client in eu-west-1. AWS returns these responses in order, and then repeats the last one. */
+export function awsAnswering(answers: readonly Answer[], endpoint: string | null = null, uploads?: UploadSettings) {
+  const sent = onWire((_, index) => answers[index] ?? answers.at(-1) ?? [200]);
+  return { sent, aws: createAws({ credentials: async () => credentials } as Metadata, 'eu-west-1', endpoint, uploads) };
+}
+
+/** `xml('a/b', 'c')` returns `<a><b>c</b></a>`. */
+export const xml = (path: string, ...content: string[]) =>
+  path.split('/').reduceRight((inner, name) => `<${name}>${inner}</${name}>`, content.join(''));
