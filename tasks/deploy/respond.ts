@@ -1,6 +1,7 @@
 /** Sends the responses of custom resources to CloudFormation (AWS: custom resource response objects). */
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { onceGranted } from '../shared/aws/granted.ts';
 
 /** Types of the custom resources, without the prefix `Custom::`. */
@@ -34,24 +35,33 @@ export interface Outcome {
   readonly data?: Readonly<Record<string, string>>;
 }
 
+/** Between the attempts to send a response. */
+const pausesMs = [1_000, 2_000, 4_000];
+
 /**
  * Runs the work and sends its outcome. Without a response, CloudFormation waits for an hour.
  * @param work is retried while the role lacks a permission, because new policies take effect with a delay
  */
 export async function respondWith(event: CustomResourceEvent, work: () => Promise<Outcome>): Promise<void> {
-  const identity = { RequestId: event.RequestId, StackId: event.StackId, LogicalResourceId: event.LogicalResourceId };
+  const { RequestId, StackId, LogicalResourceId, ResponseURL } = event;
+  const response = { RequestId, StackId, LogicalResourceId, ...(await outcomeOf(event, work)) };
+  // The URL belongs to S3, which asks its clients to retry after an error 5xx (AWS: Amazon S3 error best practices).
+  for (const pauseMs of pausesMs)
+    try {
+      return await put(ResponseURL, response);
+    } catch {
+      await sleep(pauseMs);
+    }
+  await put(ResponseURL, response);
+}
+
+async function outcomeOf(event: CustomResourceEvent, work: () => Promise<Outcome>): Promise<object> {
   try {
     const { physicalId, data } = await (event.RequestType === 'Delete' ? work() : onceGranted(work, 60_000));
-    await put(event.ResponseURL, {
-      ...identity,
-      Status: 'SUCCESS',
-      PhysicalResourceId: physicalId,
-      ...(data && { Data: data }),
-    });
+    return { Status: 'SUCCESS', PhysicalResourceId: physicalId, ...(data && { Data: data }) };
   } catch (error) {
     const Reason = `${(error as Error).name}: ${(error as Error).message}`.slice(0, 1_000);
-    const PhysicalResourceId = event.PhysicalResourceId ?? `failed-${event.RequestId}`;
-    await put(event.ResponseURL, { ...identity, Status: 'FAILED', Reason, PhysicalResourceId });
+    return { Status: 'FAILED', Reason, PhysicalResourceId: event.PhysicalResourceId ?? `failed-${event.RequestId}` };
   }
 }
 
@@ -69,7 +79,9 @@ function put(url: string, response: object): Promise<void> {
     request.once('timeout', () => request.destroy(new Error('CloudFormation did not accept the response within 10 s')));
     request.once('response', (answer) => {
       answer.resume();
-      answer.once('end', resolve);
+      const { statusCode = 0 } = answer;
+      if (statusCode >= 500) reject(new Error(`CloudFormation did not accept the response: HTTP ${statusCode}`));
+      else answer.once('end', resolve);
     });
     request.end(body);
   });

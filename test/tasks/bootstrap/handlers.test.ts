@@ -1,23 +1,34 @@
 /** The tasks of ClusterBootstrap that read and write the record, against the local AWS. */
-import { beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test, vi } from 'vitest';
+import { documents } from '../../../infra/local/aws/wire/documents.ts';
 import {
   at,
   deny,
+  execution,
   fault,
   inGroup,
   instance,
   item,
   items,
+  localAws,
+  member,
   now,
   one,
   record,
+  sent,
   three,
   two,
   useLocalCluster,
 } from '../localCluster.ts';
 
-useLocalCluster({ TLS: 'true', REGION_MEMBERS: '2' });
+useLocalCluster({
+  TLS: 'true',
+  REGION_MEMBERS: '2',
+  INSTANCES_IN_SERVICE_TIMEOUT_SECONDS: '600',
+  MEMBER_HEALTHY_TIMEOUT_SECONDS: '900',
+});
 const load = async () => ({
+  dispatch: (await import('../../../tasks/bootstrap/index.ts')).handler,
   find: (await import('../../../tasks/bootstrap/findInstances.ts')).handler,
   read: (await import('../../../tasks/bootstrap/readClusterRecord.ts')).handler,
   write: (await import('../../../tasks/bootstrap/writeBootstrapRecord.ts')).handler,
@@ -34,6 +45,36 @@ const write = (execution: string, isRestored = false) =>
   tasks.write({ execution, found, isRestored, etcdVersion: '3.5.36' });
 const membership = { clusterId: 'c', etcdVersion: '3.5.36', members: [one], leader: one };
 const mark = (execution: string) => tasks.mark({ execution, membership });
+const run = (task: string, input: object) => {
+  vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  return tasks.dispatch({ task, input: { execution, ...input }, state: 'State', execution });
+};
+
+test('the deadline for the instances counts from the start of an execution for this cluster', async () => {
+  const check = (cluster: string) => run('checkRequest', { request: { cluster }, startTime: at(0) });
+  expect(await check('etcd')).toEqual({ cluster: 'etcd', instancesDeadline: at(600) });
+  await expect(check('other')).rejects.toMatchObject(fault('InvalidInput', 'not the cluster of this stack'));
+});
+
+test('the setting adopt prevents the creation of an empty cluster, but not the start of an existing one', async () => {
+  await record({ settings: { adopt: {} } });
+  await expect(tasks.read({})).rejects.toMatchObject(fault('PreflightFailed', 'start AdoptCluster'));
+  await record({ bootstrap: { createdAt: at(0), members: [] } });
+  expect(await tasks.read({})).toMatchObject({ state: 'created' });
+});
+
+test('the command that waits for a member is sent to its instance, and is looked up with the same id', async () => {
+  member(one);
+  const input = { attempt: 2, member: { name: 'first', instanceId: one } };
+  const wanted = { members: ['first', 'second'], etcdVersion: '3.5.36' };
+  const id = 'second/awaitHealthy/first/2';
+  expect(await run('awaitMemberHealth', { ...input, ...wanted, taskToken: 'task' })).toEqual({ commandId: id });
+  await run('describeMember', input);
+  expect(sent.commands).toEqual([
+    { instanceId: one, command: 'awaitHealthy', id, input: { ...wanted, timeoutMs: 900_000 }, taskToken: 'task' },
+    { instanceId: one, command: 'describe', id: `${id}/describe/${Date.now()}`, input: { commandId: id } },
+  ]);
+});
 
 test('the search waits until the deadline for the group, and for the address of each instance', async () => {
   const waiting = { verdict: 'waiting', instances: [] };
@@ -90,17 +131,36 @@ test('an adopted cluster counts as created, once its old members have left', asy
   expect([await tasks.read({}), await write('first')]).toMatchObject([{ state: 'created' }, { state: 'created' }]);
 });
 
+test('the table is protected against deletion only after the cluster was created', async () => {
+  const tables = documents<{ protected?: boolean }>(localAws.context.database, 'dynamodb_protection');
+  tables.put('etcd-etcd', { ...tables.get('etcd-etcd'), protected: false });
+  await expect(mark('first')).rejects.toThrow();
+  expect(tables.get('etcd-etcd')?.protected).toBe(false);
+  await record({ bootstrap: {} });
+  await mark('first');
+  expect(tables.get('etcd-etcd')?.protected).toBe(true);
+});
+
 test('a cluster is marked as created once', async () => {
   await record({ bootstrap: {} });
   for (const execution of ['first', 'second']) expect(await mark(execution)).toEqual({ createdAt: now });
-  expect([await items('audit#'), await items('deletion')]).toMatchObject([[{ who: 'first' }], []]);
+  expect([await items('audit#'), await items('deletion')]).toMatchObject([
+    [{ event: 'membership', who: 'first', after: membership }],
+    [],
+  ]);
 });
 
-test('a cluster that returns after the deletion of its stack no longer counts as deleted', async () => {
-  await record({ bootstrap: { createdAt: at(0) }, dormant: { token: 3 }, deletion: { dormantToken: 3 } });
-  expect(await mark('first')).toEqual({ createdAt: at(0) });
-  expect(await item('deletion')).toMatchObject({ dormantToken: 3, returnedAt: now });
-});
+test.each([
+  [3, { dormant: { token: 3 } }],
+  [0, {}],
+])(
+  'a cluster that returns after its deletion with token %d no longer counts as deleted',
+  async (dormantToken, more) => {
+    await record({ bootstrap: { createdAt: at(0) }, deletion: { dormantToken }, ...more });
+    expect(await mark('first')).toEqual({ createdAt: at(0) });
+    expect(await item('deletion')).toMatchObject({ dormantToken, returnedAt: now });
+  },
+);
 
 test('members are confirmed only if they report the same cluster', async () => {
   const report = (member: string) => ({

@@ -1,11 +1,13 @@
 /** Certificates, verified by OpenSSL and in a TLS handshake. */
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { createPrivateKey, generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { withoutDer } from '../../../tasks/certificates/certificate.ts';
+import { makeCertificate, withoutDer } from '../../../tasks/certificates/certificate.ts';
+import { contentsFor } from '../../../tasks/certificates/decide/certificateContents.ts';
+import { type Extension, X509Certificate as Parsed } from '../../../tasks/certificates/library.ts';
 import { forAll } from '../../forAll.ts';
 import { createTestAuthority, type KeyAndCertificate, type TestAuthority } from './testAuthority.ts';
 
@@ -56,6 +58,32 @@ describe('a certificate', () => {
     expect(new Set(serials).size).toBe(20);
     for (const serial of serials) expect(serial).toMatch(/^[0-9A-F]{26,32}$/);
   });
+});
+
+test('only the authority can sign certificates, and no other authority; these limits are critical', () => {
+  const extensions = (pem: string) => new Parsed(pem).extensions as Partial<Extension>[];
+  const limits = (ca: boolean, pathLength: number | undefined, usages: number) => [
+    { type: '2.5.29.19', critical: true, ca, pathLength },
+    { type: '2.5.29.15', critical: true, usages },
+  ];
+  const [uses, ownKey] = ['2.5.29.37', '2.5.29.14'].map((type) => ({ type, critical: false }));
+  const { keyId } = extensions(authority.certificate).at(-1) as { keyId: string };
+  const issuerKey = { type: '2.5.29.35', critical: false, keyId };
+  const [signsCertificatesAndLists, signsData] = [0x60, 0x01];
+  expect(extensions(authority.certificate)).toMatchObject([...limits(true, 0, signsCertificatesAndLists), ownKey]);
+  const leaf = [...limits(false, undefined, signsData), uses];
+  expect(extensions(client.certificate)).toMatchObject([...leaf, ownKey, issuerKey]);
+  const names = { type: '2.5.29.17', critical: true };
+  expect(extensions(server.certificate)).toMatchObject([...leaf, names, ownKey, issuerKey]);
+});
+
+test('a certificate with a single name and a single use is limited to them', async () => {
+  const contents = { ...contentsFor('client', instance, Date.now(), 1), dnsNames: ['only'] };
+  const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const spki = publicKey.export({ type: 'spki', format: 'der' });
+  const made = await makeCertificate(contents, spki, null, async (message) => sign('sha256', message, privateKey));
+  const { subjectAltName, keyUsage } = new X509Certificate(made.pem);
+  expect([subjectAltName, keyUsage]).toEqual(['DNS:only', ['1.3.6.1.5.5.7.3.2']]);
 });
 
 describe('a handshake', () => {
@@ -121,4 +149,15 @@ test('signatures are decoded from DER without loss', () => {
       expect((error as Error).message).toContain('not the DER');
     }
   });
+});
+
+test.each([
+  ['is no sequence', '3106020101020102'],
+  ['has a wrong length', '3007020101020102'],
+  ['has a byte after its integers', '300702010102010200'],
+  ['has a value that is no integer', '3006020101040102'],
+  ['ends within an integer', '3006020101020202'],
+  ['has an integer of 33 bytes', `30260201010221${'01'.repeat(33)}`],
+])('a signature that %s is rejected', (_what, hex) => {
+  expect(() => withoutDer(Buffer.from(hex, 'hex'))).toThrow('not the DER of two integers');
 });

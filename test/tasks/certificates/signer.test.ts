@@ -1,12 +1,14 @@
 /** The functions that sign certificates and change the certificate authority, against the local AWS. */
 import { hash, X509Certificate } from 'node:crypto';
 import { beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { signedKeys } from '#etcd/certificates.ts';
+import { type CertificateAnswer, signedKeys } from '#etcd/certificates.ts';
+import { authorityContents } from '../../../tasks/certificates/decide/certificateContents.ts';
+import type { ClientCertificateAnswer } from '../../../tasks/certificates/signClient.ts';
 import { awsAs, keysFor } from '../../cluster/certificateSigner.ts';
-import { testInAll } from '../../inAll.ts';
 import {
   at,
   deny,
+  execution,
   fault,
   held,
   inGroup,
@@ -26,8 +28,9 @@ useLocalCluster({ INSTANCE_ROLES: role, DOMAIN: 'etcd.internal', CERTIFICATE_DAY
 const load = async () => ({
   ...(await import('../../../tasks/certificates/authority.ts')),
   ...(await import('../../../tasks/certificates/moveAuthority.ts')),
-  ...(await import('../../../tasks/certificates/signClient.ts')),
-  certify: (await import('../../../tasks/certificates/certifyInstance.ts')).handler,
+  ...(await import('../../../tasks/certificates/certificate.ts')),
+  ...(await import('../../../tasks/certificates/index.ts')),
+  ...(await import('../../../tasks/shared/aws/keys.ts')),
 });
 let signer: Awaited<ReturnType<typeof load>>;
 let arns: readonly [string, string];
@@ -46,16 +49,19 @@ function deploy(generation: number, ...keys: readonly string[]): void {
 const { keys } = keysFor('server', 'peer');
 const open = (days = 30) => signer.openAuthority({ cluster: 'etcd', keys: [{ generation: 1, arn: arns[0] }], days });
 const signClient = (more: object = {}) =>
-  signer.signClient({ clientCertificate: { name: 'app', key: keys.peer, days: 30, askedBy: 'operator', ...more } });
+  signer.signCertificates({
+    clientCertificate: { name: 'app', key: keys.peer ?? '', days: 30, askedBy: 'operator', ...more },
+  });
 const move = (step: 'trust' | 'sign' | 'trustOnly', when: 'whenTrusted' | 'now' = 'whenTrusted') =>
   signer.moveAuthority({ ...held, step, generation: 2, when });
+const inDays = (days: number) => at(3_600 + days * 86_400);
 const putAuthorities = (certificates: readonly object[], revision = 1) =>
   record({ certificates: { cluster: 'etcd/authority', revision, certificates } });
 
 type Asked = { readonly caller?: string; readonly sent?: object; readonly signed?: object };
 async function certify({ caller = `${role}/${one}`, sent = keys, signed = sent }: Asked = {}) {
   const identity = await awsAs(localAws, caller).proveIdentity(hash('sha256', signedKeys(signed)));
-  return signer.certify({ keys: sent, identity });
+  return signer.certifyInstance({ keys: sent, identity });
 }
 
 test('an instance of the group gets certificates for its address, 60 times an hour', async () => {
@@ -71,6 +77,18 @@ test('an instance of the group gets certificates for its address, 60 times an ho
   expect(await certify()).toMatchObject({ refused: 'tooMany' });
 });
 
+test('a server certificate names its instance and the load balancer, for the configured days', async () => {
+  instance(one);
+  inGroup(one);
+  vi.stubEnv('LOAD_BALANCER', 'Etcd.ELB.example');
+  const answer = (await certify()) as CertificateAnswer;
+  const server = new X509Certificate(answer.certificates.server?.certificate ?? '');
+  const names = `DNS:${one}.etcd.internal, DNS:etcd.internal, DNS:etcd.elb.example, IP Address:10.0.0.1`;
+  expect([server.subjectAltName, server.validToDate.toISOString()]).toEqual([names, inDays(30)]);
+  expect(server.publicKey.export({ type: 'spki', format: 'pem' })).toBe(keys.server);
+  expect(server.verify(new X509Certificate(answer.trusted[0] ?? '').publicKey)).toBe(true);
+});
+
 test.each<[string, string, Asked, (() => unknown)?]>([
   ['no keys', 'malformed', { sent: {} }],
   ['a proof for other keys', 'wrongCaller', { signed: { peer: keys.server } }],
@@ -78,19 +96,56 @@ test.each<[string, string, Asked, (() => unknown)?]>([
   ['an invalid key', 'wrongKey', { sent: { peer: 'no key' } }],
   ['an unknown instance', 'notRunning', { caller: `${role}/i-00000009` }],
   ['an instance outside the group', 'notInCluster', {}],
+  ['an instance without a group', 'notInCluster', {}, () => instance(one, 'running', { tags: {} })],
   ['an error of KMS', 'failed', {}, () => [inGroup(one), deny('kms')]],
 ])('a request with %s is refused and counted', async (_what, refused, request, prepare) => {
   instance(one);
   prepare?.();
-  expect(await certify(request)).toMatchObject({ refused });
+  const answer = await certify(request);
+  expect(answer).toEqual({ refused, why: expect.any(String) });
+  const who = request.signed || refused === 'malformed' ? 'unknown' : (request.caller ?? `${role}/${one}`);
+  expect(console.log).toHaveBeenCalledExactlyOnceWith(JSON.stringify({ ...answer, who }));
+  expect(console.error).toHaveBeenCalledTimes(refused === 'failed' ? 1 : 0);
   expect(await items('audit#')).toMatchObject([{ refusals: 1, at: now }]);
 });
 
 test('a client certificate is recorded for rotations and audited, and an invalid request is not', async () => {
-  for (const wrong of [{ days: 0 }, { key: 'no key' }]) expect(await signClient(wrong)).toHaveProperty('refused');
+  expect(await signClient({ days: 0 })).toEqual({ refused: 'malformed', why: expect.stringContaining('days is 0') });
+  expect(await signClient({ key: 'no key' })).toMatchObject({ refused: 'wrongKey' });
   await signClient();
   expect(await items('client#')).toMatchObject([{ name: 'app', signedBy: arns[0], trusts: [arns[0]] }]);
   expect(await items('audit#')).toMatchObject([{ who: 'operator', what: 'issued a client certificate: app' }]);
+});
+
+test('a service gets a certificate for the alias that it invokes, whatever its payload requests', async () => {
+  const unqualified = 'arn:aws:lambda:eu-west-1:123456789012:function:signer';
+  const invokedFunctionArn = `${unqualified}:shop`;
+  const event = { key: keys.peer, name: 'root', days: 365 };
+  await expect(signer.certifyClient(event, { invokedFunctionArn: unqualified })).rejects.toThrow('ends with a name');
+  await expect(signer.certifyClient(null, { invokedFunctionArn })).rejects.toThrow('the request is invalid: key is');
+  const { certificate, notAfter } = await signer.certifyClient(event, { invokedFunctionArn });
+  expect([new X509Certificate(certificate).subject, notAfter]).toEqual(['CN=shop', inDays(30)]);
+  expect(await items('audit#')).toMatchObject([{ who: invokedFunctionArn, why: 'requested by a service' }]);
+});
+
+test('the state of the authorities lists the clients for which each step of a rotation would wait', async () => {
+  const { serial, notAfter, trusted } = (await signClient()) as ClientCertificateAnswer;
+  deploy(2, ...arns);
+  vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  const fingerprint = hash('sha256', new X509Certificate(trusted[0] ?? '').raw);
+  const [none, app] = [[], [{ name: 'app', serial, notAfter, renewed: false }]].map((first) => {
+    const clients = { count: first.length, first };
+    return { withoutNewAuthority: clients, withOldCertificate: clients };
+  });
+  expect(await signer.signCertificates({ task: 'readAuthorities', input: {}, state: 'State', execution })).toEqual({
+    authorities: [{ generation: 1, fingerprint, madeAt: now, notAfter: inDays(3_650) }],
+    deployed: [1, 2],
+    clients: [
+      { generation: 1, ...none },
+      { generation: 2, ...app },
+    ],
+  });
+  expect(console.log).not.toHaveBeenCalled();
 });
 
 test.each(['trust', 'sign'] as const)(
@@ -123,10 +178,17 @@ test('a certificate in the record is not trusted unless its key in KMS has signe
   const [own] = (await item('certificates'))?.certificates ?? [];
   const forged = Buffer.from(new X509Certificate(own.certificate).raw);
   forged.writeUInt8(forged.readUInt8(forged.length - 1) ^ 1, forged.length - 1);
-  const invalid = ['no PEM', new X509Certificate(forged).toString()].map((certificate) => ({ ...own, certificate }));
+  const leaf = { ...authorityContents('etcd', 1, Date.now()), ca: false };
+  const sign = (message: Uint8Array) => signer.signWith(arns[0], message);
+  const { pem: noAuthority } = await signer.makeCertificate(leaf, await signer.publicKeyOf(arns[0]), null, sign);
+  const invalid = ['no PEM', new X509Certificate(forged).toString(), noAuthority].map((certificate) => ({
+    ...own,
+    certificate,
+  }));
   await putAuthorities([...invalid, { ...own, keyArn: arns[1], generation: 2 }, own]);
   deploy(2, ...arns);
   expect((await signer.authorityState()).authorities).toMatchObject([{ generation: 1 }]);
+  expect(console.log).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('"leftOut":4'));
   deploy(2, arns[1]);
   await expect(signer.authorityState()).rejects.toThrow('generation 1, but this deployment does not have its key');
 });
@@ -138,7 +200,7 @@ test('a step of a rotation needs the lock, and cannot be skipped', async () => {
   await expect(move('sign')).rejects.toMatchObject(fault('RecordConflict', 'is not trusted yet'));
 });
 
-testInAll('a rotation waits for clients and audits each change once', async () => {
+test('a rotation waits for clients and audits each change once', async () => {
   await signClient();
   deploy(2, ...arns);
   await record({ lock });
@@ -148,9 +210,17 @@ testInAll('a rotation waits for clients and audits each change once', async () =
   expect(await move('trustOnly', 'now')).toMatchObject({ verdict: 'moved', trusted: [next] });
   const audited = await items(`audit#${now}#authority`);
   expect(audited.map(({ before, after }) => `${before} to ${after}`)).toEqual(['1 to 1,2', '1,2 to 2,1', '2,1 to 2']);
+  expect(audited.map(({ item, who, what }) => [item.split('#')[2], who, what])).toEqual([
+    ['authority-2', execution, 'the certificate authority of generation 2 is trusted in addition'],
+    ['authority-3', execution, 'the certificate authority of generation 2 signs from now on'],
+    ['authority-4', execution, 'the certificate authority of generation 2 is the only trusted one'],
+  ]);
 });
 
-testInAll('a record that changes during each attempt ends a step without an audit entry', async () => {
+test.each([
+  ['a step', () => move('trust')],
+  ['the renewal of an authority', () => open(3_650)],
+])('a record that changes during each of 5 attempts ends %s without an audit entry', async (_what, write) => {
   await open();
   deploy(2, ...arns);
   await record({ lock });
@@ -161,6 +231,6 @@ testInAll('a record that changes during each attempt ends a step without an audi
   vi.spyOn(operations, 'Sign').mockImplementation((...call) =>
     putAuthorities(certificates, ++revision).then(() => Sign?.(...call)),
   );
-  await expect(move('trust')).rejects.toThrow('changed during each of 5 attempts');
+  await expect(write()).rejects.toThrow('changed during each of 5 attempts');
   expect([revision, await items('audit#')]).toEqual([6, []]);
 });

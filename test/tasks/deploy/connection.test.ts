@@ -1,6 +1,7 @@
 /** Connects and disconnects two regions with the tasks' SDK clients, against the local EC2 and Route 53. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Pair } from '../../../tasks/deploy/connection.ts';
+import { skipTimers } from '../handlers/clock.ts';
 import { openTasksAws, type TasksAws } from '../localTasks.ts';
 
 let aws: TasksAws;
@@ -11,6 +12,11 @@ beforeAll(async () => {
   tasks = await import('../../../tasks/deploy/connection.ts');
 });
 afterAll(() => aws.close());
+beforeEach(() => skipTimers(2_000));
+afterEach(() => {
+  vi.restoreAllMocks();
+  vi.useRealTimers();
+});
 
 describe('disconnecting', () => {
   /** Creates a zone that is associated with a deleted VPC. */

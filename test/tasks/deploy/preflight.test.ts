@@ -1,8 +1,9 @@
 /** The preflight resource with its SDK clients, against the local AWS: which updates it allows. */
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { saveStack, stackOf } from '../../../infra/local/aws/cloudformation/stacks.ts';
 import { documents } from '../../../infra/local/aws/wire/documents.ts';
 import type { CustomResourceEvent } from '../../../tasks/deploy/respond.ts';
+import { skipTimers } from '../handlers/clock.ts';
 import {
   createGroup,
   openCustomResource,
@@ -22,6 +23,10 @@ beforeAll(async () => {
   sendEvent = await openCustomResource('Custom::Preflight');
 });
 afterAll(() => aws.close());
+afterEach(() => {
+  vi.restoreAllMocks();
+  vi.useRealTimers();
+});
 
 const chosen = 'm6i.large eu-west-1b eu-west-1c';
 
@@ -169,6 +174,7 @@ test("a VPC with another hosted zone of the cluster's name is refused, in each r
 });
 
 test('the plan of the account is read again while the new policy is not in effect', async () => {
+  skipTimers(2_000);
   const denied = vi.spyOn(globalThis, 'fetch');
   denied.mockResolvedValueOnce(Response.json({ __type: 'AccessDeniedException' }, { status: 400 }));
   aws.localAws.services.account.change({ plan: 'FREE' });
@@ -177,7 +183,6 @@ test('the plan of the account is read again while the new policy is not in effec
     Reason: expect.stringContaining("the account is on AWS's Free plan"),
   });
   expect(denied).toHaveBeenCalledTimes(2);
-  denied.mockRestore();
   aws.localAws.services.account.change({ plan: 'PAID' });
 });
 

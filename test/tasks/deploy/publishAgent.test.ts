@@ -28,7 +28,10 @@ beforeEach(async () => {
   store().createBucket(Bucket);
   for (const key of ['agent/old.cjs', 'agent/new.cjs', 'releases/etcd.tar.gz']) await put(key);
 });
-afterEach(() => aws.close());
+afterEach(() => {
+  vi.restoreAllMocks();
+  return aws.close();
+});
 
 const store = () => aws.localAws.services.s3.store;
 const put = (key: string) => aws.localAws.services.s3.store.put(Bucket, key, Readable.from('content'));
@@ -44,11 +47,20 @@ async function leftAfterDeletion(status: StackStatus) {
 }
 
 test('an update stores the running etcd release, and succeeds without GitHub', async () => {
-  await putItem(aws, 'bootstrap', { etcdVersion: '3.5.36' });
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
   stored.mockRejectedValue(new Error('GitHub does not answer'));
   const ResourceProperties = { SourceBucket: Bucket, SourceKey: 'agent/old.cjs', Bucket, Key: 'agent/new.cjs' };
-  expect(await sendEvent({ RequestType: 'Update', ResourceProperties })).toMatchObject({ Status: 'SUCCESS' });
-  expect(stored.mock.calls).toEqual([[{ version: '3.5.36' }]]);
+  for (const [item, content] of [
+    ['lock', {}],
+    ['bootstrap', { etcdVersion: '3.4.1' }],
+    ['upgrade', { from: '3.4.2', done: [] }],
+    ['upgrade', { from: '3.4.2', done: [{ to: '3.5.36' }, { to: '3.6.17' }] }],
+  ] as const) {
+    await putItem(aws, item, content);
+    expect(await sendEvent({ RequestType: 'Update', ResourceProperties })).toMatchObject({ Status: 'SUCCESS' });
+  }
+  expect(stored.mock.calls).toEqual(['3.4.1', '3.4.2', '3.6.17'].map((version) => [{ version }]));
+  expect(warn).toHaveBeenLastCalledWith('The deployment continues: GitHub does not answer');
 });
 
 test('a cluster that was never created leaves nothing behind', async () => {

@@ -1,5 +1,5 @@
 /** The records resource with its SDK client, against the local Route 53. */
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { desiredRecords } from '#etcd/dns/dnsRecords.ts';
 import { changedRecordSets } from '../../../infra/local/aws/route53/changes.ts';
 import type { CustomResourceEvent } from '../../../tasks/deploy/respond.ts';
@@ -133,6 +133,9 @@ describe('when the stack is deleted', () => {
     const denied = disturbances.add({ kind: 'error', service: 'route53', code: 'AccessDenied', statusCode: 403 });
     expect(await send('Delete')).toMatchObject({ Status: 'FAILED', Reason: expect.stringMatching(/^AccessDenied/) });
     denied.remove();
+    // The SDK's back-off is a random share of a growing pause.
+    const random = vi.spyOn(Math, 'random').mockReturnValue(0);
+    onTestFinished(() => random.mockRestore());
     const slow = disturbances.add({ kind: 'throttle', service: 'route53', times: 2 });
     expect((await send('Delete'))?.Status).toBe('SUCCESS');
     expect([slow.applied, names().length]).toEqual([2, 2]);

@@ -1,7 +1,20 @@
 /** The tasks of an adoption. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { commands, setAgents } from './agents.ts';
-import { changes, fails, given, groupIn, run, runTwice, setGroup, stored } from './localCluster.ts';
+import { now } from './clock.ts';
+import {
+  changes,
+  fails,
+  given,
+  groupIn,
+  held,
+  localAws,
+  refuse,
+  run,
+  runTwice,
+  setGroup,
+  stored,
+} from './localCluster.ts';
 
 const group = { name: 'etcd-etcd', suspends: ['Launch'] };
 const old = { etcdVersion: '3.2.32', transport: 'plain', members: [], group };
@@ -12,14 +25,43 @@ const unchanged = ['write lock', 'write adoption'];
 export function adoptionTests(): void {
   test('the start writes the adoption before the bootstrap record, so that no instance joins', async () => {
     await given();
-    expect(await run('beginAdoption', { request: { action: 'adopt' }, plan: { old } })).toMatchObject({
-      phase: 'preparing',
-      etcdVersion: '3.2.32',
-    });
+    const begin = () => run('beginAdoption', { request: { action: 'adopt' }, plan: { old } });
+    const beganAt = now();
+    const refusal = refuse('dynamodb', 'UpdateTable');
+    await fails(begin(), 'Refused');
     expect(changes).toEqual([...entered('preparing'), 'write transport', 'write bootstrap']);
-    expect(await stored('bootstrap')).toMatchObject({ adopted: true, members: [], etcdVersion: '3.2.32' });
-    expect(await stored('transport')).toMatchObject({ settled: 'plain' });
+    // The next attempt protects the table from deletion.
+    refusal.remove();
+    expect(await begin()).toEqual({ phase: 'preparing', etcdVersion: '3.2.32', round: 1 });
+    const own = { token: 3, execution: held.execution, beganAt };
+    expect(await stored('adoption')).toMatchObject({ ...own, old });
+    expect(await stored('transport')).toMatchObject({ ...own, settled: 'plain', endedAt: beganAt });
+    expect(await stored('bootstrap')).toMatchObject({
+      ...{ adopted: true, members: [], etcdVersion: '3.2.32', createdAt: beganAt },
+      clusterToken: expect.stringMatching(/^c\d+-[0-9a-f]{16}$/),
+    });
   });
+
+  test('abandoning records nothing if no adoption has begun', async () => {
+    await given();
+    const begun = await run('beginAdoption', { request: { action: 'abandon' }, plan: { old: null } });
+    expect([begun, changes]).toEqual([{ phase: 'none', etcdVersion: '', round: 1 }, ['write lock']]);
+  });
+
+  test('a repeated start keeps the phase that its own execution has reached', async () => {
+    await inPhase('removing');
+    const begun = await run('beginAdoption', { request: { action: 'rollBack' }, plan: { old: null } });
+    expect([begun.phase, changes]).toEqual(['removing', unchanged]);
+  });
+
+  test.each(['beginAdoption', 'recordAdoptionPhase', 'confirmAdoption', 'reportAdoption'] as const)(
+    '%s changes nothing with a stale token',
+    async (task) => {
+      await given({ adoption: { token: 3, phase: 'joining', old }, lock: { holder: 'other', token: 4 } });
+      await fails(run(task, { request: { action: 'resume' }, plan: {}, phase: 'serving', inUse: [] }), 'LockHeld');
+      expect(changes).toEqual([]);
+    },
+  );
 
   test('a rollback begins once', async () => {
     await inPhase('serving', 2);
@@ -28,7 +70,10 @@ export function adoptionTests(): void {
   });
 
   test('a phase does not go back', async () => {
-    await inPhase('joining');
+    await inPhase('preparing');
+    await run('recordAdoptionPhase', { phase: 'joining' });
+    expect(changes).toEqual(entered('joining'));
+    expect(await stored('adoption')).not.toHaveProperty('hasSwitched');
     await run('recordAdoptionPhase', { phase: 'serving' });
     expect(await run('recordAdoptionPhase', { phase: 'joining' })).toMatchObject({ phase: 'serving' });
     expect(await stored('adoption')).toMatchObject({ hasSwitched: true });
@@ -56,9 +101,47 @@ export function adoptionTests(): void {
     expect(groupIn().suspended).toEqual(['AZRebalance']);
   });
 
+  test.each([
+    ['suspend', 'SuspendProcesses', { ScalingProcesses: ['Launch'] }],
+    ['resume', 'ResumeProcesses', { ScalingProcesses: ['Launch'] }],
+    ['empty', 'UpdateAutoScalingGroup', { MinSize: 0, MaxSize: 0, DesiredCapacity: 0 }],
+  ])('the change %s goes to the old group, and fails with its request', async (change, operation, input) => {
+    await given({ adoption: { token: 3, old: { ...old, group: { ...group, name: 'old-group' } } } });
+    const sent = vi.spyOn(localAws.services.autoscaling.operations, operation).mockReturnValue({});
+    expect(await run('changeOldGroup', { change })).toEqual({ group: 'old-group' });
+    expect(sent.mock.calls.map(([one]) => one)).toEqual([{ AutoScalingGroupName: 'old-group', ...input }]);
+    refuse('autoscaling', operation);
+    await fails(run('changeOldGroup', { change }), 'Refused');
+  });
+
+  test('no group is changed if the old cluster has none', async () => {
+    await given({ adoption: { token: 3, old: {} } });
+    expect([await run('changeOldGroup', { change: 'empty' }), changes]).toEqual([{ group: null }, ['write lock']]);
+  });
+
+  test('the report has the recorded phase, and the old names of the settings', async () => {
+    await given({ adoption: { phase: 'finished', old }, settings: { legacyNames: { domain: 'example.org' } } });
+    const { phase, next } = await run('reportAdoption', { request: { action: 'finish' } });
+    expect(phase).toBe('finished');
+    expect(next).toContain('Keep the setting legacyNames as long as clients use the names below example.org.');
+  });
+
+  test.each([
+    ['backUp', { operation: 'adoption' }],
+    ['observeOldMembers', { seconds: 45 }],
+    ['holdOldCluster', { round: 2 }],
+  ])('%s is sent with %j, an id for its round, and a timeout that grows with the quota', async (command, own) => {
+    await given({ settings: { quotaMiB: 625 } });
+    setGroup(['i-2']);
+    const id = `own/${command}/i-2/2`;
+    expect(await run('commandAdoption', { command, round: 2, seconds: 45, taskToken: 't' })).toEqual({ commandId: id });
+    const input = { ...own, timeoutMs: 1_197_144 };
+    expect(commands).toEqual([{ to: 'i-2', command, id, input, taskToken: 't', fencingToken: 3 }]);
+  });
+
   test('only the holder of the lock changes the old group', async () => {
     await given({ adoption: { token: 3, phase: 'adopted', old }, lock: { holder: 'other', token: 4 } });
-    await expect(run('changeOldGroup', { change: 'empty' })).rejects.toThrow();
+    await fails(run('changeOldGroup', { change: 'empty' }), 'LockHeld');
     expect(groupIn().desired).toBe(3);
   });
 

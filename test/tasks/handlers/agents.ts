@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import https from 'node:https';
 import { syncBuiltinESMExports } from 'node:module';
 import { vi } from 'vitest';
-import type { CommandEnvelope, Survey } from '../../../agent/protocol.ts';
+import type { CommandEnvelope, OldClusterSurvey, Survey } from '../../../agent/protocol.ts';
 import { AwsError } from '../../../infra/local/aws/wire/service.ts';
 import type { Seen } from '../rotation/decide/rotationFacts.ts';
 import { surveyOf } from '../shared/decide/surveys.ts';
@@ -13,6 +13,7 @@ export interface Agent extends Seen, Partial<Survey> {
   readonly silent?: boolean;
   /** Afterwards, the agent reports the same as all others. Absent: never. */
   readonly forMs?: number;
+  readonly surveyOldCluster?: OldClusterSurvey;
 }
 
 let agentOf: (instanceId: string) => Agent;
@@ -34,7 +35,7 @@ export function runCommand(isInRegion: (instanceId: string) => boolean) {
       if (agent.silent || !isInRegion(to)) throw new AwsError('InvalidInstanceId', 'not in a valid state');
       const envelope: CommandEnvelope = JSON.parse(Buffer.from(Parameters.payload[0], 'base64').toString());
       const { survey } = surveyOf(to, agent, { clockMs: Date.now(), ...agent });
-      const results: Readonly<Record<string, unknown>> = { survey, describe: survey?.description };
+      const results: Readonly<Record<string, unknown>> = { ...agent, survey, describe: survey?.description };
       const result = results[envelope.command];
       if (result === undefined) commands.push({ to, ...envelope });
       const reply = { accepted: true, id: envelope.id, entry: { outcome: { status: 'succeeded', result } } };

@@ -1,6 +1,7 @@
 /** The tasks of the operations, against one local AWS: opening it takes longer than the tests of an operation. */
 import { describe } from 'vitest';
 import { adoptionTests } from './adoption.ts';
+import { adoptionPlanTests } from './adoptionPlan.ts';
 import { awsTests } from './aws.ts';
 import { commandTests } from './commands.ts';
 import { fencingTests } from './fencing.ts';
@@ -21,4 +22,5 @@ describe('regions', regionTests);
 describe('upgrade', upgradeTests);
 describe('TLS', tlsTests);
 describe('adoption', adoptionTests);
+describe('adoption plan', adoptionPlanTests);
 describe('AWS', awsTests);

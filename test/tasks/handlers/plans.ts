@@ -60,6 +60,14 @@ export function planTests(): void {
     expect(await plan(task)).toHaveProperty('steps');
   });
 
+  test('a new upgrade looks for its own release, and its estimate includes the load balancer', async () => {
+    await created({}, { upgrade: { ...halted.upgrade, endedAt: 'then' }, settings: { loadBalancer: {} } });
+    expect(await plan('planUpgrade', { to: '3.5.34' })).toMatchObject({
+      releases: [{ version: '3.5.34', from: 'official' }],
+      estimatedSeconds: 154,
+    });
+  });
+
   test('an upgrade resumes with an unhealthy member, to the recorded release', async () => {
     await created(failed, { upgrade: halted.upgrade, backup: { last: { key: 'backup', at: 'then' } } });
     setMember({ unwell: 'i-2 lags' });

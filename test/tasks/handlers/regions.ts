@@ -1,5 +1,5 @@
 /** The tasks of a region change. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { changeRecord } from '../regions/decide/regionFacts.ts';
 import { setAgents } from './agents.ts';
 import { now, pass } from './clock.ts';
@@ -10,6 +10,7 @@ import {
   given,
   groupIn,
   home,
+  localAws,
   refuse,
   run,
   runTwice,
@@ -29,7 +30,78 @@ const measuredAt = (ms: number | null) => [{ member: 'i-1', roundTrips: [{ addre
 const slow = { heartbeatIntervalMs: 500, electionTimeoutMs: 5_000 };
 const ended = (how: string) => ['write regions', `audit: region change ${how}: ${home} 2, ${second} 1`];
 
+/** Gives a region the VPC `vpc-N` with one subnet, or no subnet. Returns the queries for peering connections. */
+async function setNetwork(region: string, n: number, exists = true) {
+  const { operations } = (await localAws.region(region)).services.ec2;
+  const answer = (name: string, output: object) => vi.spyOn(operations, name).mockReturnValue(output);
+  const VpcId = `vpc-${n}`;
+  answer('DescribeSubnets', { Subnets: exists ? [{ SubnetId: 'subnet-a', VpcId, CidrBlock: `10.${n}.1.0/24` }] : [] });
+  answer('DescribeVpcs', { Vpcs: [{ VpcId, CidrBlock: `10.${n}.0.0/16` }] });
+  answer('DescribeRouteTables', { RouteTables: [{ RouteTableId: `rtb-${n}`, Associations: [{ Main: true }] }] });
+  for (const name of ['DescribeLaunchTemplateVersions', 'DescribeInstances']) answer(name, {});
+  return answer('DescribeVpcPeeringConnections', {});
+}
+
 export function regionTests(): void {
+  test('a region is added only if its network is connected, and the refusal names each problem', async () => {
+    await given({ bootstrap: { createdAt: 'then' }, lock: null, settings: { hostedZone: { id: 'Z1' } } });
+    setGroup(['i-2']);
+    setGroup([], { region: second });
+    setAgents({ lists: ['i-2'], leader: 'i-2' });
+    const request = { action: 'add', region: second, homeMembers: 2, secondMembers: 1, maxRoundTripMs: 200 };
+    const problems = () =>
+      run('planRegionChange', { request }).catch(({ message }) =>
+        message
+          .split(/cannot be changed: |; /)
+          .slice(1)
+          .map((problem: string) => problem.split(':')[0]),
+      );
+    const [peerings] = await Promise.all([setNetwork(home, 1), setNetwork(second, 2)]);
+    expect(await problems()).toEqual([
+      `there is no peering connection between vpc-1 in ${home} and vpc-2 in ${second}`,
+      `the route table rtb-1 in ${home} has no route to 10.2.1.0/24 (members in ${second})`,
+      `the route table rtb-2 in ${second} has no route to 10.1.1.0/24 (members in ${home})`,
+      `members in ${home} have no security group`,
+      `members in ${second} have no security group`,
+      'the hosted zone Z1 does not exist',
+    ]);
+    expect(peerings).toHaveBeenCalledTimes(2);
+    for (const missing of [home, second]) {
+      await Promise.all([setNetwork(home, 1, missing !== home), setNetwork(second, 2, missing !== second)]);
+      expect(await problems()).toEqual([`the VPC of the members in ${missing} does not exist`]);
+    }
+  });
+
+  test('round trips are not measured without instances, and the error names each empty region', async () => {
+    for (const region of [home, second]) setGroup([], { region });
+    await fails(run('chooseMeasuringInstances'), 'InstanceNotReachable', `in service yet in ${home}, ${second}`);
+  });
+
+  test('a new cluster in two regions waits until each region has its number of instances with addresses', async () => {
+    const { handler } = await import('../../../tasks/bootstrap/findInstances.ts');
+    const find = () => {
+      vi.stubEnv('REGION_MEMBERS', '2,1');
+      return handler({ deadline: '2999-01-01T00:00:00Z' }).finally(vi.unstubAllEnvs);
+    };
+    const setAddresses = async (region: string, ...ids: string[]) => {
+      const Instances = ids.map((InstanceId) => ({ InstanceId, PrivateIpAddress: `10.0.0.${InstanceId.at(-1)}` }));
+      const { operations } = (await localAws.region(region)).services.ec2;
+      vi.spyOn(operations, 'DescribeInstances').mockReturnValue({ Reservations: [{ Instances }] });
+    };
+    await Promise.all([setAddresses(home, 'i-1', 'i-2'), setAddresses(second)]);
+    for (const instances of [[], ['i-8']]) {
+      setGroup(instances, { region: second });
+      expect(await find()).toMatchObject({ verdict: 'waiting', instances: [] });
+    }
+    await setAddresses(second, 'i-8');
+    const instances = [1, 2, 8].map((n) => ({ instanceId: `i-${n}`, address: `10.0.0.${n}` }));
+    expect(await find()).toMatchObject({ verdict: 'ready', instances });
+  });
+
+  test('there is no change to abandon in a cluster that never had one', async () => {
+    await fails(run('planRegionChange', { request: { action: 'abandon' } }), 'PreflightFailed', 'no halted region');
+  });
+
   test('the start and the end of a change are recorded once', async () => {
     await given({ regions: { ...record, token: 2, endedAt: 'then' } });
     const plan = { ...record, cluster: process.env.CLUSTER, action: 'add' };
@@ -59,7 +131,8 @@ export function regionTests(): void {
     expect(changes).toEqual(['write lock', 'write timing', expect.stringMatching(/^audit: heartbeat of/)]);
     expect(await stored('timing')).toMatchObject({ heartbeatIntervalMs, electionTimeoutMs, roundTripMs: 200 });
     expect(await stored('lock')).toMatchObject({ allowsRestarts: true });
-    await run('allowJoining');
+    expect(await stored(`audit#${now()}#timing-3`)).toMatchObject({ why: 'a round trip takes 200 ms' });
+    expect(await run('allowJoining')).toEqual({ open: true });
     const { allowsJoining, allowsRestarts } = (await stored('lock')) ?? {};
     expect([allowsJoining, allowsRestarts]).toEqual([true, undefined]);
   });
@@ -70,7 +143,8 @@ export function regionTests(): void {
   ])('back in one region, etcd %s gets an election timeout of %d ms', async (version, electionTimeoutMs, why) => {
     await given({ timing: slow });
     setAgents({ version });
-    expect(await run('changeTiming', { measured: [], maxRoundTripMs: 200 })).toMatchObject({ electionTimeoutMs });
+    const timing = await run('changeTiming', { measured: [], maxRoundTripMs: 200 });
+    expect(timing).toMatchObject({ electionTimeoutMs, roundTripMs: 0 });
     expect(await stored(`audit#${now()}#timing-3`)).toMatchObject({ why });
   });
 
@@ -185,7 +259,7 @@ export function regionTests(): void {
     const [terminate, lower] = [[{ region: second, instanceId: 'i-8' }], [{ region: second, capacity: 1 }]];
     await fails(terminateUnjoined({ terminate, lower: [] }, late), 'Error', 'was not terminated');
     await fails(terminateUnjoined({ terminate: [], lower }, late), 'Error', 'is still above 1');
-    await terminateUnjoined({ terminate: [], lower: [{ region: second, capacity: 3 }] });
+    for (const capacity of [2, 3]) await terminateUnjoined({ terminate: [], lower: [{ region: second, capacity }] });
     expect(changes).toEqual([]);
   });
 }

@@ -55,8 +55,17 @@ export function tlsTests(): void {
       setAgents(serving(all), { 'i-1': serving(one) });
       expect(await run('chooseTransport', input)).toEqual({ step, wanted: { transport, trusted: [], issuer: '' } });
       expect(await stored('transport')).toMatchObject({ settled });
+      expect(changes).toEqual(settled === 'plain' ? ['write lock'] : ['write lock', 'write transport']);
     },
   );
+
+  test('a transport that clients use already is not recorded again', async () => {
+    await given({ transport: { ...record, settled: 'both' } });
+    setGroup(['i-2']);
+    setAgents(serving('both'));
+    await run('chooseTransport', input);
+    expect(changes).toEqual(['write lock']);
+  });
 
   test('a transport is chosen after a transient problem, but not while a member does not answer', async () => {
     await given({ transport: record });

@@ -50,6 +50,22 @@ export function upgradeTests(): void {
     expect(changes).toEqual(['write lock']);
   });
 
+  test('the chosen hop is recorded, with the strategy of the record and a member that serves the v2 API', async () => {
+    await upgrading({ strategy: 'replace' });
+    setGroup(['i-2']);
+    setAgents({ version: from, v2Keys: [] });
+    expect(await run('chooseHop', { request })).toMatchObject({ strategy: 'replace', v2Member: 'i-2' });
+    expect(await stored('upgrade')).toHaveProperty('current', { from, to });
+  });
+
+  test('a rollback that is no longer possible fails, and does not go forward', async () => {
+    await upgrading({ to: '2.3.8', current: { from: '2.3.8', to: '3.0.17', back: true } });
+    setAgents({ version: '3.0.17' });
+    setGroup(['i-2']);
+    const back = run('chooseHop', { request: { ...request, action: 'rollBack', to: '' } });
+    await fails(back, 'UpgradeNotPossible', 'etcd 2.3 panics');
+  });
+
   test('a member is backed up before a minor hop', async () => {
     await upgrading({ to: '3.6.17' });
     const next = await run('chooseHop', { request: { ...request, to: '3.6.17' } });
@@ -100,7 +116,7 @@ export function upgradeTests(): void {
     await given({ upgrade: record, rotation: { reason: 'upgrade of then to etcd 3.5.36', beganAt: 'earlier' } });
     expect(await run('allowJoiningAs', { hop })).toMatchObject({ token: 3, plan: { resumedFrom: 'earlier' } });
     expect(await stored('lock')).toMatchObject({ allowsJoining: true, joinAs: { version: to } });
-    await run('stopJoining');
+    expect(await run('stopJoining')).toEqual({ closed: true });
     const keys = Object.keys((await stored('lock')) ?? {});
     expect(keys.sort()).toEqual(['cluster', 'holder', 'item', 'leaseUntilMs', 'token']);
   });

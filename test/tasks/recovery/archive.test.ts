@@ -1,18 +1,24 @@
 /** Times and revisions of the archive that can be restored, with objects in the S3 of the local AWS. */
+import fs from 'node:fs';
+import timers from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
-import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { recordKinds } from '#etcd/wal.ts';
 import { message } from '#etcd/walFile.ts';
 import type { ArchivedState } from '../../../tasks/recovery/decide/archivedState.ts';
-import { at, deny, execution, fault, ms, record } from '../localCluster.ts';
-import { backup, bucket, part, put, remove, shortArchive, useLocalArchive } from './localArchive.ts';
+import { replace } from '../../agent/host/builtins.ts';
+import { at, deny, execution, fault, localAws, ms, record } from '../localCluster.ts';
+import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
+import { backup, bucket, exists, part, put, remove, shortArchive, useLocalArchive } from './localArchive.ts';
 
 useLocalArchive();
 let archive: typeof import('../../../tasks/recovery/archive.ts');
 let points: typeof import('../../../tasks/recovery/restorePoints.ts');
 let leftOut: typeof import('../../../tasks/recovery/leftOut.ts');
 let keys: typeof import('../../../tasks/recovery/keys.ts');
+let getObject: typeof import('../../../tasks/shared/aws/objects.ts').getObject;
 beforeAll(async () => {
+  ({ getObject } = await import('../../../tasks/shared/aws/objects.ts'));
   archive = await import('../../../tasks/recovery/archive.ts');
   points = await import('../../../tasks/recovery/restorePoints.ts');
   leftOut = await import('../../../tasks/recovery/leftOut.ts');
@@ -55,6 +61,7 @@ describe('with a gap in the log', () => {
   test('there is no state before the first backup, and none of the future', async () => {
     expect(await stateAt(at(-day))).toBeNull();
     await expect(stateAt(at(3_601))).rejects.toThrow('is in the future');
+    await expect(stateAt(at(3_600))).rejects.toThrow('has no state');
   });
 });
 
@@ -70,6 +77,8 @@ test('a cluster reads only the archive of its own token', async () => {
   await shortArchive();
   await record({ bootstrap: { clusterToken: 'another' } });
   expect(await points.findState(null)).toBeNull();
+  // The bucket of another cluster has another token.
+  expect(await stateAt(null)).toMatchObject({ atMs: ms(20) });
 });
 
 test('a restore ends at the last mark before its time, but not within the backup', async () => {
@@ -102,6 +111,7 @@ test('a backup with another SHA-256 is reported only if the state ends earlier w
   expect(await points.intactState(state)).toMatchObject({ state: { atMs: ms(10) }, damagedObject: newest.key });
   await put(data, 'DATA');
   expect(await points.intactState(state, true)).toEqual({ state: null, damagedObject: newest.key });
+  await expect(points.intactState(state)).rejects.toMatchObject(fault('PreflightFailed', newest.key));
 });
 
 test.each([/\.json$/, /\d\.gz$/])('an error of S3 for %s does not count as damage', async (objects) => {
@@ -141,11 +151,11 @@ test('the state of a revision has the last backup before it, and one part more t
 
 test('the writes that a restore omits are those of clients after the last restored mark', async () => {
   await shortArchive();
-  const entries = [entry(25, Buffer.from('a')), entry(26, Buffer.from('a')), entry(27, Buffer.alloc(0))];
+  const entries = [...[20, 21, 25, 26].map((index) => entry(index, Buffer.from('a'))), entry(27, Buffer.alloc(0))];
   await part(21, 30, 20, { entries });
   const state = await stateAt(at(15));
   const ends = [at(14), at(15), { revision: 24 }, { revision: 25 }];
-  expect(await Promise.all(ends.map((to) => leftOut.laterWrites(400, state, to)))).toEqual([102, 101, 102, 101]);
+  expect(await Promise.all(ends.map((to) => leftOut.laterWrites(400, state, to)))).toEqual([103, 101, 103, 101]);
   expect(await leftOut.laterWrites(400, { ...state, parts: [] }, at(1))).toBe(350);
   expect(leftOut.newestUntilMs({ to: at(15) }, state, null)).toBe(ms(15));
 });
@@ -153,4 +163,124 @@ test('the writes that a restore omits are those of clients after the last restor
 test('keys are not read from a state that the archive does not have', async () => {
   const read = keys.readKeys({ execution, request: { key: 'a', to: at(5), put: false } });
   await expect(read).rejects.toMatchObject(fault('PreflightFailed', `no state from ${at(5)} or before`));
+});
+
+test('a backup whose data or description is deleted is not intact', async () => {
+  const { key, data } = await shortArchive();
+  const { base } = await stateAt(null);
+  for (const object of [data, key]) {
+    remove(object);
+    expect(await archive.isIntact(base)).toBe(false);
+  }
+});
+
+test('the log is listed until two parts after a time, since a new leader repeats entries', async () => {
+  await shortArchive();
+  for (const first of [31, 41]) await part(first, first + 9, first - 1);
+  const { base } = await stateAt(null);
+  expect((await archive.partsSince(base, ms(10))).map(({ last }) => last)).toEqual([20, 30, 40]);
+  expect(await archive.newestPart(base)).toMatchObject({ last: 50 });
+});
+
+test.each([
+  ['the end of the log after an upgrade', '3.4.15', '3.4.0', '3.5.36'],
+  ['the backup after a downgrade', '3.6.1', '3.6.0', '3.6.1'],
+  ['the end of the log if the cluster version was lowered before the backup', '3.6.1', '3.5.0', '3.5.36'],
+])('a state is loaded by the release of %s', async (_what, etcdVersion, clusterVersion, expected) => {
+  await Promise.all([backup(10, 1, { etcdVersion, clusterVersion }), part(11, 20, 10)]);
+  expect(await archive.releaseOf(await stateAt(null))).toBe(expected);
+});
+
+test('parts are merged in their order, and another object begins after 8 MiB', async () => {
+  const all = [await part(11, 20, 10), await part(21, 30, 20), await part(31, 40, 30), await part(41, 50, 40)];
+  await backup(10, 1);
+  const [first, second, ...rest] = (await Promise.all(all.map((key) => getObject(key)))) as [Buffer, Buffer];
+  // gzip ignores zeros at the end.
+  await put(all[0] as string, Buffer.concat([first], 8 * 1024 ** 2 - second.length));
+  const merged = await archive.mergeLog((await stateAt(null)).parts, 'log-');
+  expect(merged).toEqual(['log-000000.gz', 'log-000001.gz']);
+  const [large, small] = await Promise.all(merged.map((key) => getObject(key)));
+  expect([large?.length, large?.subarray(-second.length), small]).toEqual([8_388_608, second, Buffer.concat(rest)]);
+});
+
+test('the rate of writes is that of the last part, over at least a second, and unknown without two parts', async () => {
+  const { first } = await shortArchive();
+  const short = await stateAt(null);
+  await part(31, 40, 20.5);
+  const rates = [short, await stateAt(null), { ...short, parts: short.parts.slice(1) }, null];
+  expect(await Promise.all(rates.map(leftOut.writesPerSecond))).toEqual([10, 100, null, null]);
+  await put(first, 'damaged');
+  expect(await leftOut.writesPerSecond(short)).toBeNull();
+});
+
+test('the entry of a revision is estimated from the backup or the marks, and confirmed by a restore', async () => {
+  await restorableArchive({ lastRevision: 12 });
+  const { starts } = fakeEtcd();
+  const timeout = vi.spyOn(AbortSignal, 'timeout');
+  const state = await stateAt(null);
+  expect([await points.lastEntryOf(state, { revision: 13 }), await points.entryOfRevision(state, 26)]).toEqual([
+    13, 26,
+  ]);
+  expect(starts.map(({ revision }) => revision)).toEqual([13, 26]);
+  expect(timeout).toHaveBeenLastCalledWith(60_000);
+  await expect(points.entryOfRevision(state, 31)).rejects.toMatchObject(
+    fault('PreflightFailed', 'the archive does not contain revision 31'),
+  );
+});
+
+describe('RestoreKeys', () => {
+  const object = 'data/keys/second.json';
+  const read = (to: string | null = null) => keys.readKeys({ execution, request: { prefix: 'a', to, put: true } });
+
+  test('stores the keys of a time as etcdctl prints them, with exact numbers', async () => {
+    await restorableArchive();
+    const first = { key: 'YQ==', create_revision: '2', mod_revision: '3', version: '1', lease: '9007199254740993' };
+    const { starts, requests } = fakeEtcd({ kvs: [first, { key: 'YWI=', value: '1234' }] });
+    expect(await read(at(7))).toEqual({ object, keys: 2, at: at(5) });
+    expect(String(await getObject(object)).split('\n')).toEqual([
+      '{"kvs":[',
+      '{"key":"YQ==","create_revision":2,"mod_revision":3,"version":1,"lease":9007199254740993},',
+      '{"key":"YWI=","value":"1234"}',
+      '],"count":2}',
+      '',
+    ]);
+    expect([starts, requests.at(-1)]).toMatchObject([
+      [{ revision: 15 }],
+      expect.stringContaining('"range_end":"Yg=="'),
+    ]);
+  });
+
+  test('refuses the data of etcd 2', async () => {
+    await restorableArchive({ etcdVersion: '2.3.8' });
+    fakeEtcd();
+    await expect(read()).rejects.toMatchObject(fault('PreflightFailed', 'etcd 2.3.8 has only the v2 API'));
+  });
+
+  test('refuses more than 5 GB', async () => {
+    await restorableArchive();
+    fakeEtcd();
+    const { stat } = fs.promises;
+    replace(fs.promises, 'stat', async (path: string) => (path.endsWith('keys.json') ? { size: 5e9 + 1 } : stat(path)));
+    await expect(read()).rejects.toMatchObject(fault('PreflightFailed', 'the keys have more than 5 GB'));
+  });
+
+  test.each([
+    [2, 'stored'],
+    [3, 'denied'],
+  ])('tries the upload three times, two seconds apart: after %i failures it is %s', async (failures, expected) => {
+    await restorableArchive();
+    fakeEtcd();
+    deny('s3', /^PUT /);
+    // The SDK logs each failed stream.
+    vi.spyOn(console, 'warn').mockImplementation(() => {});
+    const pauses: number[] = [];
+    replace(timers, 'setTimeout', async (pauseMs: number) => {
+      if (pauses.push(pauseMs) === failures) localAws.services.disturbances.removeAll();
+    });
+    const result = await read().then(
+      () => exists(object) && 'stored',
+      ({ message }) => message,
+    );
+    expect([result, pauses]).toEqual([expected, [2_000, 2_000]]);
+  });
 });

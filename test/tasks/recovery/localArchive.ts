@@ -16,9 +16,11 @@ const store = () => localAws.services.s3.store;
 /** Registers the hooks of a test file. @returns the temporary folder of the tasks */
 export function useLocalArchive(environment: Readonly<Record<string, string>> = {}): string {
   const TMPDIR = newFolder();
-  // A restore finds this release installed. It fails before it starts etcd, because the backups are not real.
-  mkdirSync(join(TMPDIR, 'etcd-releases', '3.5.36'), { recursive: true });
-  writeFileSync(join(TMPDIR, 'etcd-releases', '3.5.36', 'etcd'), '');
+  // A restore finds these releases installed. It starts etcd only with the backup of fakeEtcd.ts.
+  for (const version of ['2.3.8', '3.5.36']) {
+    mkdirSync(join(TMPDIR, 'etcd-releases', version), { recursive: true });
+    writeFileSync(join(TMPDIR, 'etcd-releases', version, 'etcd'), '');
+  }
   useLocalCluster({ BUCKET: bucket, TMPDIR, ...environment });
   beforeEach(() => {
     vi.spyOn(globalThis, 'fetch').mockImplementation(async () => new Response('', { status: 404 }));
@@ -26,10 +28,15 @@ export function useLocalArchive(environment: Readonly<Record<string, string>> = 
       store().createBucket(name);
       for (const { key } of store().list(name, '', '', 1_000)) store().delete(name, key);
     }
-    const release = 'releases/etcd-v3.5.36-linux-amd64.tar.gz';
-    store().offer(bucket, { keys: () => [release, `${release}.sha256`], produce: async () => {} });
+    offerRelease('3.5.36');
   });
   return TMPDIR;
+}
+
+/** Makes this release the only one in the bucket. */
+export function offerRelease(version: string): void {
+  const release = `releases/etcd-v${version}-linux-amd64.tar.gz`;
+  store().offer(bucket, { keys: () => [release, `${release}.sha256`], produce: async () => {} });
 }
 
 export async function put(key: string, content: Buffer | string = 'data', into = bucket): Promise<string> {

@@ -1,5 +1,8 @@
 /** The tasks that record, stop and terminate the members of the old cluster. */
-import { beforeAll, expect, test } from 'vitest';
+import timers from 'node:timers/promises';
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { replace } from '../../agent/host/builtins.ts';
 import {
   at,
   deny,
@@ -8,6 +11,7 @@ import {
   inGroup,
   instance,
   item,
+  localAws,
   lock,
   member,
   now,
@@ -33,7 +37,9 @@ import {
 useLocalArchive();
 let tasks: typeof import('../../../tasks/recovery/members.ts');
 let keys: typeof import('../../../tasks/recovery/keys.ts');
+let find: typeof import('../../../tasks/recovery/findInstances.ts');
 beforeAll(async () => {
+  find = await import('../../../tasks/recovery/findInstances.ts');
   tasks = await import('../../../tasks/recovery/members.ts');
   keys = await import('../../../tasks/recovery/keys.ts');
 });
@@ -80,12 +86,54 @@ test.each<[string, () => unknown, object]>([
   ['the cluster answers reads and writes again', () => member(one, { answersReads: true }), {}],
   ['another recovery has ended', () => record({ recovering: { ...recovering, token: 4 } }), {}],
   [`the archive no longer has the state of ${at(5)}`, () => {}, { to: at(5) }],
+  [`the archive no longer has the state of ${at(900)}`, () => backup(10, 1), { to: at(900) }],
   ['the archive cannot be read: denied', () => deny('s3'), { to: at(5) }],
 ])('a recovery does not begin if %s', async (text, prepare, more) => {
   await record({ lock });
   await prepare();
   await expect(begin(more)).rejects.toMatchObject(fault('PreflightFailed', text));
   expect((await item('recovering'))?.token).not.toBe(5);
+});
+
+test.each([
+  ['pending', 'is queried for 45 seconds', [1_000, 2_000, 3_000, 0]],
+  ['running', 'is queried until its agent answers', [1_000]],
+  ['stopped', 'is not queried again', []],
+])('a %s instance with data %s', async (state, _what, expected) => {
+  member(one, {}, { state });
+  await record(started(one));
+  deny('ssm');
+  const pauses: number[] = [];
+  replace(timers, 'setTimeout', async (pauseMs: number) => {
+    pauses.push(pauseMs);
+    vi.setSystemTime(Date.now() + 15_000);
+    localAws.services.disturbances.removeAll();
+  });
+  const { instances } = await find.findInstances(held.execution);
+  expect([instances, pauses]).toMatchObject([[{ instanceId: one }], expected]);
+});
+
+test('instances are wanted while the group has a capacity', async () => {
+  const setCapacity = (desiredCapacity: number) =>
+    void localAws.services.autoscaling.updateGroup('etcd-etcd', { desiredCapacity });
+  setCapacity(1);
+  onTestFinished(() => setCapacity(0));
+  expect(await find.findInstances(held.execution)).toEqual({ instances: [], reports: [], isUnwanted: false });
+});
+
+test('foreign members are taken from the record only if no instance lists members', async () => {
+  await record({ membership: { outside: { clusterId: 'c', names: ['b', 'a', one] } }, ...started(one) });
+  const found = [find.foreignMembers([]), find.foreignMembers([], 'd'), find.foreignMembers(['x', 'x'], 'c')];
+  expect(await Promise.all(found)).toEqual([['a', 'b'], [], ['x']]);
+});
+
+test('a recovery is recorded before it reads the stored data, so that no instance starts with it since', async () => {
+  await record({ lock });
+  const send = vi.spyOn(DynamoDBClient.prototype, 'send');
+  await begin();
+  const calls = send.mock.calls.map(([{ input }]) => JSON.stringify(input));
+  const order = calls.flatMap((call) => /"dormant"|recovered-5/.exec(call)?.[0] ?? []);
+  expect(order).toEqual(['recovered-5', '"dormant"', 'recovered-5']);
 });
 
 const halted = { ...recovering, token: 4, members: [one, two], differing: [one, two] };

@@ -1,12 +1,13 @@
 /** What RecoverCluster finds out before it takes the lock, and when it refuses to change the cluster. */
 import { beforeAll, beforeEach, expect, test } from 'vitest';
-import { testInAll } from '../../inAll.ts';
 import { at, deny, execution, fault, instance, lock, member, now, one, record, three, two } from '../localCluster.ts';
+import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import {
   archived,
   backup,
   copyOf,
   folder,
+  offerRelease,
   part,
   put,
   recovering,
@@ -39,7 +40,7 @@ const stopped = { etcd: { pid: null, version: '3.5.36' } };
 const haltedLock = { ...lock, holder: execution.replace('second', 'first') };
 const halted = { ...recovering, to: at(15), until: 25, number: 3, writes: 7, laterWrites: 9, newestUntil: at(15) };
 
-testInAll('without members, the plan restores the whole archive and estimates the lost writes', async () => {
+test('without members, the plan restores the whole archive and estimates the lost writes', async () => {
   await record({ archive: archived, recovering: { ...recovering, number: 2, endedAt: at(0) } });
   expect(await plan()).toEqual({
     ...{ cluster: 'etcd', to: null, until: null, from: null, folder: null, members: [] },
@@ -67,6 +68,7 @@ test.each<[string, () => unknown]>([
   ['is missing or damaged in the bucket', () => remove(objects.data)],
   ['old is a member, but no instance', () => member(one, { member: { members: [{ name: '' }, { name: 'old' }] } })],
   ['changed: old is a member', () => record({ archive: archived, membership: { outside } })],
+  ['only the old cluster has members', () => record({ adoption: { phase: 'preparing' } })],
   ['etcd 3.4.99 for', () => member(one, { etcd: { pid: 7, version: '3.4.99' } })],
   ['etcd 3.3.99 for', () => Promise.all([member(one), backup(10, 1, { etcdVersion: '3.3.99' }), put(objects.last)])],
   ['etcd 3.6.99 for', () => part(31, 40, 30, { etcdVersion: '3.6.99' })],
@@ -75,29 +77,29 @@ test.each<[string, () => unknown]>([
   await refuses(text);
 });
 
-testInAll('the archive and the foreign members of another cluster id do not stop a recovery', async () => {
+test('the archive and the foreign members of another cluster id do not stop a recovery', async () => {
   await record({ archive: { ...archived, id: 'later', clusterId: 'd' }, membership: { outside } });
   expect(await plan()).toMatchObject({ archived: { at: at(20) } });
 });
 
-testInAll('with a confirmation, a damaged archive is restored until the damaged part', async () => {
+test('with a confirmation, a damaged archive is restored until the damaged part', async () => {
   await put(objects.last, 'damaged');
   expect(await plan({ confirm })).toMatchObject({ archived: { at: at(10) } });
 });
 
-testInAll('a damaged archive from before the last start does not stop a recovery', async () => {
+test('a damaged archive from before the last start does not stop a recovery', async () => {
   await put(objects.last, 'damaged');
   await record({ dormant: { token: 1, data: storedData(), resumedAt: at(21) } });
   expect(await plan()).toMatchObject({ members: [] });
 });
 
-testInAll('a dry run does not store releases', async () => {
+test('a dry run does not store releases', async () => {
   member(one, { etcd: { pid: 7, version: '3.4.99' } });
   expect(await plan({ dryRun: true })).toMatchObject({ members: [one] });
 });
 
 test.each<[string, () => unknown]>([
-  ['a member', () => member(one)],
+  ['one of two members', () => [member(one), member(two, { holdsData: false })]],
   [
     'an unfinished recovery',
     () => storeCopies([copyOf(one)]).then(() => record({ recovering: { ...recovering, members: [one] } })),
@@ -108,7 +110,7 @@ test.each<[string, () => unknown]>([
   expect(await plan()).toMatchObject({ archived: null });
 });
 
-testInAll("a member's note of its log counts for a minute", async () => {
+test("a member's note of its log counts for a minute", async () => {
   for (const name of [one, two]) member(name);
   const note = (age: number, voter: string) => ({ lastIndex: 33, voters: [one, voter], readAt: at(3_600 - age) });
   await record({ [`log#${one}`]: note(59, 'new'), [`log#${two}`]: note(60, 'old'), [`started#${one}`]: {} });
@@ -119,15 +121,44 @@ testInAll("a member's note of its log counts for a minute", async () => {
 
 test.each([
   [3_590, `the archive lacks the writes since ${at(3_590)}`],
+  [3_600, 'the archive lacks the writes since'],
   [3_589, 'the archive has no state of'],
   [3_601, 'is in the future'],
 ])('while the archive is 10 s behind, second %i is refused: %s', async (seconds, text) => {
   member(one, { archiveBehindMs: 10_000 });
+  member(two);
   await refuses(text, { to: at(seconds), confirm });
 });
 
 test('an earlier state is restored as a test before any member stops', async () => {
   await refuses(`state of ${at(15)} cannot be restored from the backup ${objects.key}`, { to: at(15), confirm });
+});
+
+test.each([
+  [at(17), 25, 15, 105],
+  [{ revision: 22 }, 22, 20, 110],
+])('the plan for %j has the last entry to restore, and counts the later writes', async (to, until, seconds, later) => {
+  await restorableArchive();
+  const { starts } = fakeEtcd();
+  await record({ archive: { ...archived, last: { index: 99 }, writes: 400 } });
+  const expected = { to, until, archived: { at: at(seconds) }, newestUntil: at(seconds), laterWrites: later };
+  const { steps, ...result } = await plan({ to, confirm });
+  expect([result, starts.at(-1)?.revision]).toMatchObject([{ ...expected, number: 1, writes: 400 }, until]);
+  expect(steps.join()).not.toContain('missing or damaged');
+});
+
+test('only the restore of an earlier state requires the release that raises the revisions', async () => {
+  offerRelease('3.4.15');
+  await part(21, 30, 20, { etcdVersion: '3.4.15' });
+  expect(await plan()).toMatchObject({ number: 1, writes: 0, laterWrites: 0 });
+  await refuses('etcd 3.5.36 for', { to: at(15), confirm });
+});
+
+test('the copies of an unfinished recovery do not count after the cluster has started from stored data', async () => {
+  remove(objects.data);
+  await storeCopies([copyOf(one)]);
+  await record({ recovering: { ...recovering, members: [one] }, dormant: { ...dormant, data: storedData() } });
+  await refuses('is missing or damaged in the bucket');
 });
 
 test('a halted restore continues with its own time and numbers, without another confirmation', async () => {
@@ -138,7 +169,7 @@ test('a halted restore continues with its own time and numbers, without another 
 });
 
 test.each<[string, () => unknown, object]>([
-  ['etcd runs again', () => member(one), {}],
+  ['one etcd runs again', () => [member(one), member(two, stopped)], {}],
   ['the archive has later writes', () => record({ archive: { ...archived, at: at(301) } }), {}],
   ['the request has another time', () => {}, { to: at(16) }],
 ])('a halted restore needs another confirmation if %s', async (_what, prepare, more) => {
@@ -151,6 +182,7 @@ const dormant = { token: 1, data: storedData(`${folder}data.tar.gz`), resumedAt:
 
 test('a halted recovery whose new cluster serves only waits for it', async () => {
   member(one, { answersReads: true, etcd: { pid: 7, version: '3.4.99' } });
+  member(two);
   await record({ lock: haltedLock, recovering: halted, dormant });
   expect(await plan({ to: at(15) })).toMatchObject({ folder, members: [], laterWrites: 9 });
 });
@@ -166,18 +198,20 @@ test.each<[string, Record<string, object>]>([
 
 const ended = { ...halted, members: [one, two, three], chosenAt: at(16), endedAt: at(17) };
 
-testInAll.each<[string, object, string[]]>([
+test.each<[string, object, string[]]>([
   ['omits data that differed or was not loaded', { differing: [one], notLoaded: [two] }, [three]],
   ['uses data that differed if there is no other', { differing: [one, two, three] }, [one, two, three]],
 ])('an undo %s', async (_what, more, names) => {
   member('i-00000004', { answersReads: true, etcd: { pid: 7, version: '3.4.99' } });
   await storeCopies([one, two, three].map((name) => copyOf(name)));
+  // An undo needs neither the release of the members nor that of the archive.
+  await part(21, 30, 20, { etcdVersion: '3.6.99' });
   await record({ recovering: { ...ended, ...more }, archive: archived });
   const from = names.map((name) => copyOf(name));
   expect(await plan(undo)).toMatchObject({ from, laterWrites: 293, newestUntil: at(17), number: 4 });
 });
 
-testInAll.each<[string, object, string]>([
+test.each<[string, object, string]>([
   ['the last recovery halted before it replaced data', { chosenAt: undefined }, 'there is nothing to undo'],
   ['the release of the data is unavailable', {}, 'etcd 3.4.99 for'],
 ])('an undo is refused if %s', async (_what, more, text) => {
@@ -185,4 +219,13 @@ testInAll.each<[string, object, string]>([
   await storeCopies([copyOf(one, 30, { etcdVersion: '3.4.99' })]);
   await record({ recovering: { ...ended, ...more } });
   await refuses(text, undo);
+});
+
+test('a halted undo continues with its own data, but an undo does not continue a halted restore', async () => {
+  const from = [copyOf(one)];
+  await record({ lock: haltedLock, recovering: { ...halted, to: null, from } });
+  expect(await plan({ action: 'undo' })).toMatchObject({ from, folder, number: 3 });
+  await storeCopies([copyOf(two)]);
+  await record({ recovering: { ...halted, members: [two] } });
+  expect(await plan(undo)).toMatchObject({ to: null, from: [copyOf(two)], folder: null, number: 4 });
 });

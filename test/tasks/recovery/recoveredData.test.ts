@@ -1,6 +1,5 @@
 /** The data with which a cluster starts after a recovery, or with the setting `restoreFrom`. */
 import { beforeAll, expect, test, vi } from 'vitest';
-import { testInAll } from '../../inAll.ts';
 import { at, deny, fault, held, item, lock, now, one, record, two } from '../localCluster.ts';
 import {
   backup,
@@ -53,6 +52,14 @@ test.each<[string, object, object, ((objects: Objects) => unknown)?]>([
     { dormantToken: 1, resumedAt: at(20), startedWith: storedData() },
     fromArchive,
   ],
+  ['a member if the backup is damaged', onlySecond, { member: two }, ({ data }) => put(data, 'DATA')],
+  ['a member if etcd did not load the archive', { ...onlySecond, notLoaded: ['archive'] }, { member: two }],
+  ['an archive from before the last start if that has no data', { members: [], resumedAt: at(21) }, fromArchive],
+  [
+    'a time before the last start',
+    { to: at(15), resumedAt: at(21), startedWith: storedData() },
+    { member: 'archive', until: 25 },
+  ],
   ['the archive until a time', { to: at(15), until: 20 }, { member: 'archive', until: 25 }],
   ['the archive until the entry of a revision', { to: { revision: 22 }, until: 23 }, { member: 'archive', until: 23 }],
   [
@@ -79,6 +86,11 @@ test.each<[object, string]>([
   expect(await store(held)).toMatchObject({ source });
 });
 
+test('an undo chooses its own data, also if the archive and the data of the last member are newer', async () => {
+  await prepare({ members: [], from: [copyOf(two, 25)] }, { dormant: { token: 1, data: storedData() } });
+  expect(await store(held)).toMatchObject({ source: two });
+});
+
 test.each<[string, object, Record<string, object>?]>([
   [`etcd could not load any data (${one}, ${two}, archive)`, { notLoaded: [one, two, 'archive'] }],
   ['there is no data to restore', { to: at(0) }],
@@ -88,6 +100,25 @@ test.each<[string, object, Record<string, object>?]>([
   await prepare(more, items);
   await expect(store(held)).rejects.toThrow(text);
   expect(await item('dormant')).toBeUndefined();
+});
+
+test.each<[string, object, (data: string) => unknown]>([
+  ['deleted, and no member has data', { members: [] }, remove],
+  ['damaged, and no member has data', { members: [] }, (data) => put(data, 'DATA')],
+  ['deleted, for a restore to a time', { to: at(15) }, remove],
+])('the error names the backup if it is %s', async (_what, more, change) => {
+  const objects = await prepare(more);
+  await change(objects.data);
+  await expect(store(held)).rejects.toMatchObject(fault('PreflightFailed', objects.key));
+});
+
+test.each([{}, { notLoaded: [two] }])('the chosen copy is recorded, reported and audited: %j', async (more) => {
+  await prepare({ laterWrites: 7, ...more });
+  const stored = [copyOf(one, 31), copyOf(two, 25)];
+  expect(await store(held)).toStrictEqual({ cluster: 'etcd', source: one, to: now, stored, laterWrites: 7, ...more });
+  const after = { ...storedData(key, one), storedAt: now, raisesRevisionsTo: 1e12 };
+  expect(await dormantData()).toEqual(after);
+  expect(await item('audit#')).toMatchObject({ at: now, who: held.execution, why: 'RecoverCluster', after });
 });
 
 test.each([
@@ -113,12 +144,18 @@ test.each<[string, object, object, (number | undefined)[]]>([
   ['3.5 with the v2 API', { v2Api: true }, {}, [2e12, 40_007]],
   ['2.3, whose health checks are writes', { etcdVersion: '2.3.8' }, {}, [undefined, 40_207]],
   ['3.1 from after the last start', old, { before: before(at(3_499)) }, [undefined, 40_037]],
+  ['3.1 from the time of the last start', old, { before: before(at(3_500)) }, [undefined, 40_037]],
   ['3.1 from before the last start', old, { before: before(at(3_501)) }, [undefined, 40_507]],
   ['3.1 after an undo', old, { before: before(at(3_499)), from: [] }, [undefined, 40_507]],
 ])('revisions continue above all that clients have seen: %s', async (_what, data, more, expected) => {
   if ('before' in more) await record({ dormant: { token: 1 } });
   const { raisesRevisionsTo, passesRevisions } = await stored(data, more);
   expect([raisesRevisionsTo, passesRevisions]).toEqual(expected);
+});
+
+test('the release that raises the revisions is downloaded for the new instances', async () => {
+  await stored({ etcdVersion: '3.6.99' });
+  expect(String(vi.mocked(fetch).mock.calls[0]?.[0])).toContain('v3.6.99');
 });
 
 test('a changed item `dormant` is accepted only if it has the same data', async () => {
@@ -150,18 +187,24 @@ test.each<[string, Record<string, object>, string, boolean]>([
 test("a clone gets the state of its time, the log's release, and revisions above those of its source", async () => {
   await backup(10, 1, { ...into, revision: 3e12 + 1, v2Api: true });
   await part(11, 20, 10, { ...into, etcdVersion: '3.6.99' });
+  await part(21, 30, 3_000, into);
   expect(await clone({ ...other, to: at(5) })).toEqual({ etcdVersion: '3.6.99', isRestored: true });
   const data = { key: 'data/restored/4/data.tar.gz', until: 15, raisesRevisionsTo: 4e12, v2Api: false };
   expect(await dormantData()).toMatchObject(data);
-  expect(await item('recovering')).toMatchObject({ number: 4, token: 0, dormantToken: 0, writes: 0, endedAt: now });
+  expect(await item('recovering')).toEqual({
+    ...{ ...recovering, cluster: 'etcd', item: 'recovering', folder: 'data/restored/4/' },
+    ...{ to: at(5), until: 15, number: 4, token: 0, endedAt: now },
+  });
 });
 
-testInAll('a deleted cluster returns with its whole archive, which counts as another recovery', async () => {
+test('a deleted cluster returns with its whole archive, which counts as another recovery', async () => {
   await record({ ...deleted, lock, recovering: { ...recovering, number: 2 } });
   await shortArchive();
+  await backup(10, 1, { v2Api: true });
   await clone({});
   const data = await dormantData();
   expect([data.storedAt, data.until, data.raisesRevisionsTo]).toEqual([at(20), undefined, 3e12]);
+  expect([data.v2Api, data.passesRevisions, (await item('recovering'))?.token]).toEqual([true, 60_000, 5]);
 });
 
 test.each<[string, object, () => unknown]>([
@@ -170,11 +213,19 @@ test.each<[string, object, () => unknown]>([
   [`has no backup from ${at(0)} or before`, { to: at(0) }, () => {}],
   ['denied. If another account owns the bucket', other, () => deny('s3')],
   [`until ${at(21)}, but lacks a part of the log after ${at(20)}`, {}, () => part(41, 50, 21)],
+  [`lacks a part of the log after ${at(22)}`, {}, () => backup(35, 22).then(() => part(41, 50, 30))],
   [`set "to": "${at(20)}"`, other, () => shortArchive(into).then(() => part(41, 50, 921, into))],
 ])('restoreFrom is refused: %s', async (text, source, change) => {
   await shortArchive();
   await change();
   await expect(clone(source)).rejects.toMatchObject(fault('PreflightFailed', text));
+});
+
+test('only an error of S3 names the setting, and only a denied access names the permission', async () => {
+  await expect(clone({ to: at(3_601) })).rejects.toThrow(/^\S+ is in the future/);
+  deny('s3', /./, 'NoSuchBucket');
+  const text = 'the bucket other in the setting restoreFrom cannot be read: denied (runbook';
+  await expect(clone(other)).rejects.toMatchObject(fault('PreflightFailed', text));
 });
 
 test('a gap in the last 15 minutes of a copy is accepted, since S3 copies in any order', async () => {

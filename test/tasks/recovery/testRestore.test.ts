@@ -1,8 +1,9 @@
-/** TestRestore: what it reports before etcd starts, and what it deletes afterwards. */
+/** TestRestore: what it reports, and what it deletes afterwards. */
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test, vi } from 'vitest';
-import { at, deny, fault, item, localAws, lock, record } from '../localCluster.ts';
+import { at, deny, fault, item, localAws, lock, now, record } from '../localCluster.ts';
+import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import {
   archived,
   backup,
@@ -52,11 +53,74 @@ test.each<[string, object, string, ((objects: Awaited<ReturnType<typeof shortArc
   expect(await item('restore-test')).toBeUndefined();
 });
 
+test('an error of S3 is passed on, and does not count as a failed restore test', async () => {
+  deny('s3');
+  await expect(testRestore({})).rejects.toMatchObject({ name: 'AccessDenied' });
+});
+
 test('a failed restore deletes its folder, and that of an attempt that timed out', async () => {
   mkdirSync(join(temporary, 'restored-earlier'));
   await shortArchive();
   await expect(testRestore({})).rejects.toThrow(restores);
   expect(readdirSync(temporary).filter((name) => /^(restored|etcd)-/.test(name))).toEqual(['etcd-releases']);
+});
+
+const checkpoint = { index: 25, at: at(15), revision: 25, hash: 1_025, compactRevision: 5 };
+test.each<[string, Record<string, object>, object]>([
+  ["the members' hash", { archive: { ...archived, checkpoint } }, { state: at(15), revision: 25, hashIsEqual: true }],
+  [
+    'a compaction after the comparison',
+    { archive: { ...archived, checkpoint: { ...checkpoint, hash: 1, compactRevision: 4 } } },
+    { state: at(15), revision: 25, hashIsEqual: false },
+  ],
+  [
+    'a comparison within the backup',
+    { archive: { ...archived, checkpoint: { ...checkpoint, index: 11, at: at(5), revision: 11, hash: 1_011 } } },
+    { state: at(5), revision: 12, hashIsEqual: true },
+  ],
+  ['no members', { dormant: { token: 1, data: storedData() } }, { state: now, revision: 30, hashIsEqual: false }],
+])('the restore test passes and is recorded with %s', async (_what, items, expected) => {
+  const { key } = await restorableArchive();
+  await record(items);
+  const { starts } = fakeEtcd();
+  const timeout = vi.spyOn(AbortSignal, 'timeout');
+  const result = { cluster: 'etcd', item: 'restore-test', at: now, base: key, ...expected };
+  expect([await testRestore({}), await item('restore-test')]).toEqual([result, result]);
+  expect(timeout).toHaveBeenCalledWith(120_000);
+  expect(starts[0]?.command).not.toContain('--enable-v2=true');
+});
+
+test.each<[string, object | null]>([
+  ['its revision is 30, but the members had 31', null],
+  ['its revision is 25, but the members had 26', { revision: 26 }],
+  ['it was compacted at 5, but the members at 6', { compactRevision: 6 }],
+  ['its hash at revision 25 is 1025, but that of the members was 7', { hash: 7 }],
+])('the restore test fails if %s', async (text, more) => {
+  await restorableArchive({ revision: 31 });
+  await record({ archive: { ...archived, ...(more && { checkpoint: { ...checkpoint, ...more } }) } });
+  fakeEtcd();
+  await expect(testRestore({})).rejects.toMatchObject(fault('RestoreTestFailed', `${restores}: ${text}`));
+  expect(await item('restore-test')).toBeUndefined();
+});
+
+test('the restore test also reads the log after the comparison', async () => {
+  await restorableArchive();
+  const damaged = await put(await part(31, 40, 30), 'damaged');
+  await record({ archive: { ...archived, checkpoint } });
+  fakeEtcd();
+  await expect(testRestore({})).rejects.toMatchObject(fault('RestoreTestFailed', `${at(30)} failed: ${damaged}`));
+});
+
+test.each([
+  ['3.5.36', 30, 32, true],
+  ['2.3.8', null, 31, false],
+])('etcd %s runs for ten minutes, without auth for v3 data', async (etcdVersion, revision, lastIndex, hasFlag) => {
+  await restorableArchive({ etcdVersion, v2Api: true });
+  const { starts } = fakeEtcd();
+  expect(await testRestore({})).toMatchObject({ revision, state: at(20) });
+  const command = expect.stringContaining(` 660 ${join(temporary, 'etcd-releases', etcdVersion, 'etcd')} `);
+  expect(starts).toEqual([{ revision: 30, lastIndex, command }]);
+  expect(starts[0]?.command.includes('--enable-v2=true')).toBe(hasFlag);
 });
 
 const daysAgo = (days: number) => 3_600 - days * 86_400;

@@ -1,8 +1,9 @@
 /** A release is stored in the cluster's bucket once, and only with the SHA-256 that the etcd project publishes. */
 import { createHash } from 'node:crypto';
 import { text } from 'node:stream/consumers';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import type { Tasks } from '../../../tasks/operations.ts';
+import { skipTimers } from '../handlers/clock.ts';
 import { openTasksAws, type TasksAws } from '../localTasks.ts';
 
 /** A version without a pinned SHA-256. */
@@ -41,6 +42,8 @@ beforeEach(() => {
 });
 afterEach(() => {
   globalThis.fetch = fetch;
+  vi.restoreAllMocks();
+  vi.useRealTimers();
   for (const { key } of stored()) store().delete('releases-of-etcd', key);
 });
 
@@ -54,7 +57,15 @@ test('a release is stored once, for both architectures', async () => {
   expect(await handler({ version })).toEqual({ stored: [] });
 });
 
+test('a release without support for arm64 is stored for amd64 only, within 60 s', async () => {
+  const [name, timeout] = [nameOf('amd64', '3.3.999'), vi.spyOn(AbortSignal, 'timeout')];
+  published.set('SHA256SUMS', `${sha256('old etcd')}  ${name}\n`).set(name, 'old etcd');
+  expect(await handler({ version: '3.3.999' })).toEqual({ stored: [`releases/${name}`] });
+  expect(timeout.mock.calls).toEqual([[60_000]]);
+});
+
 test('a release is requested again later if GitHub fails', async () => {
+  skipTimers(500, 1_000);
   globalThis.fetch = async () => new Response('', { status: 503 });
   await expect(handler({ version })).rejects.toMatchObject({
     name: 'ReleaseNotReachable',

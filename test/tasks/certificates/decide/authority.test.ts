@@ -57,6 +57,7 @@ describe('the certificate authority that signs', () => {
       keys,
       { use: known(1, 40, 'b') },
     ],
+    ['is not replaced by the next one if it expires soon', [known(1, 36), known(2)], keys, { make: key(1) }],
     ['is created again with the key of the expired one', [known(1, -1)], keys, { make: key(1) }],
   ])('%s', (_what, certificates, deployed, expected) => {
     expect(issuing(certificates, deployed, now, 7)).toEqual(expected);

@@ -15,6 +15,8 @@ const good = { keys: { server: 's', client: 'c' }, identity };
 describe('a request for certificates', () => {
   test('has keys by use, and a proof of identity', () => {
     expect(judgeRequest(good, nowMs)).toEqual(good);
+    const longest = { keys: { peer: 'x'.repeat(1_000) }, identity };
+    expect(judgeRequest(longest, nowMs)).toEqual(longest);
   });
 
   test.each<[string, unknown]>([
@@ -28,6 +30,7 @@ describe('a request for certificates', () => {
     ['another use', { ...good, keys: { admin: 'x' } }],
     ['a use of the prototype', JSON.parse(JSON.stringify(good).replace('server', '__proto__'))],
     ['a key that is no text', { ...good, keys: { server: 1 } }],
+    ['a key that is a list', { ...good, keys: { server: ['s'] } }],
     ['a key that is too long', { ...good, keys: { server: 'x'.repeat(1_001) } }],
     ['a lifetime', { ...good, days: 3650 }],
     ["an operator's request", { clientCertificate: { name: 'root' } }],

@@ -77,6 +77,13 @@ describe('a move', () => {
     });
   });
 
+  test('halts if the agent of the member that is next to be removed does not answer', () => {
+    expect(chosen(gathered, { home: five, away: ['i-9'], silent: ['i-9'] })).toEqual({
+      verdict: 'halted',
+      problems: [expect.stringContaining('the agent of i-9 does not answer')],
+    });
+  });
+
   test.each<[string, readonly string[], Partial<Seen>, string]>([
     ['from the zone with the most members', ['i-2', 'i-3', 'i-1', 'i-5'], { leader: 'i-3' }, 'i-2'],
     ['with the lowest id', ['i-3', 'i-2', 'i-4'], { leader: 'i-9' }, 'i-2'],

@@ -63,6 +63,12 @@ describe('problems of security groups', () => {
     expect(problems([tcp(0, 65_535, '10.43.3.0/24')], [everything], [tcp(2379, 2380, '10.43.4.0/24')])).toEqual([]);
   });
 
+  test('include members without a security group', () => {
+    expect(securityProblems({ region: 'eu-west-1', groups: [] }, other)).toEqual([
+      "members in eu-west-1 have no security group: deploy that region's stack again",
+    ]);
+  });
+
   test('name the groups, the blocked members and ports, and the solution', () => {
     const said = 'sg-1, sg-2 in eu-west-1 does not allow connections from members in eu-central-1';
     expect(problems([])).toEqual([`${said} (tcp 2379 and 2380, 10.43.3.0/24, 10.43.4.0/24): add that inbound rule`]);

@@ -54,6 +54,8 @@ describe('two regions', () => {
     const current = { old: 'i-4', known: ['i-1', 'i-2', 'i-3', 'i-4', 'i-5'], beganAt: now };
     const record = recordOf({ region: 'away', desiredCapacity: 2, current });
     expect(settledInAll(record, [home, grown])).toEqual(['i-1', 'i-2', 'i-3', 'i-4', 'i-5']);
+    const replaced = { ...home, instances: [...home.instances.slice(1), instance('i-7', 'a')] };
+    expect(settledInAll(record, [replaced, grown])).toEqual(['i-2', 'i-3', 'i-7', 'i-4', 'i-5']);
   });
 
   test('a replacement in one region does not affect the checks or the plan of the other', () => {

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
-import { clockProblems } from '../../../../tasks/shared/decide/clusterProblems.ts';
-import { surveyOf } from './surveys.ts';
+import type { UpgradeRecord } from '#etcd/record.ts';
+import { clockProblems, operationProblems } from '../../../../tasks/shared/decide/clusterProblems.ts';
+import { recordOf } from '../../rotation/decide/rotationFacts.ts';
+import { factsOf, names, surveyOf } from './surveys.ts';
 
 test.each([
   [89_999, ['the clock of i-1 is 10 s off: check its time synchronization (chronyd)']],
@@ -11,4 +13,18 @@ test.each([
 ])('a slow answer is not a wrong clock: query from 100 s to 140 s, clock at %i ms', (clockMs, problems) => {
   const survey = { ...surveyOf('i-1', {}, { clockMs }), askedAtMs: 100_000, answeredAtMs: 140_000 };
   expect(clockProblems(survey)).toEqual(problems);
+});
+
+test.each([
+  [4_000, []],
+  [3_999, ['i-1 is 1001 raft entries behind']],
+])('a member may lag behind by 1,000 raft entries: index %i of 5,000', (index, passing) => {
+  const surveys = names.map((name) => surveyOf(name, {}, { raftIndex: name === 'i-1' ? index : 5_000 }));
+  expect(operationProblems(factsOf(surveys), 'upgraded')).toEqual({ lasting: [], passing });
+});
+
+test('an upgrade and a rotation that have ended prevent no operation', () => {
+  const ended = { upgrade: { endedAt: 'then' } as UpgradeRecord, rotation: recordOf({ restoredAt: 'then' }) };
+  const surveys = names.map((name) => surveyOf(name));
+  expect(operationProblems(factsOf(surveys, ended), 'upgraded')).toEqual({ lasting: [], passing: [] });
 });

@@ -17,3 +17,7 @@ test('a cause is truncated to 4,000 characters', () =>
   expect(explain({ Error: 'States.TaskFailed', Cause: 'x'.repeat(4_001) }).cause).toBe(
     `${'x'.repeat(4_000)} ${general}`,
   ));
+
+test.each(['{"ExecutionArn":"inner","Error":"Other"}', 'null'])('the cause %s of another error is kept', (Cause) =>
+  expect(explain({ Error: 'Throttled', Cause })).toEqual({ error: 'Throttled', cause: `${Cause} ${general}` }),
+);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isIpv4Block, overlap } from '../../../../tasks/shared/decide/ipv4Blocks.ts';
+import { covered, isIpv4Block, overlap } from '../../../../tasks/shared/decide/ipv4Blocks.ts';
 
 test('a block has a valid address, a prefix, and no bits after the prefix', () => {
   const texts = ['10.42.0.0/16', '10.42.0.1/16', '10.256.0.0/16', '10.42.0.0'];
@@ -9,4 +9,10 @@ test('a block has a valid address, a prefix, and no bits after the prefix', () =
 test('adjacent blocks do not overlap', () => {
   const others = ['10.41.0.0/16', '10.42.255.255/32', '10.43.0.0/16', '10.0.0.0/8'];
   expect(others.map((other) => overlap('10.42.0.0/16', other))).toEqual([false, true, false, true]);
+});
+
+test('two halves cover a block in any order', () => {
+  const halves = ['10.42.0.0/17', '10.42.128.0/17'];
+  const others = [halves, halves.toReversed(), halves.slice(1)];
+  expect(others.map((blocks) => covered('10.42.0.0/16', blocks))).toEqual([true, true, false]);
 });

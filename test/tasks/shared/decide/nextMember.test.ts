@@ -18,7 +18,10 @@ describe('the next member', () => {
     expect(next([surveyOf('i-1', done), surveyOf('i-2', done), surveyOf('i-3')])).toMatchObject({
       next: { member: 'i-3', leads: true },
     });
-    expect(next(names.map((name) => surveyOf(name, done)))).toMatchObject({ next: { step: 'done', members: names } });
+    expect(next(names.map((name) => surveyOf(name, done)))).toEqual({
+      verdict: 'chosen',
+      next: { step: 'done', member: '', leads: false, remaining: 0, members: names },
+    });
   });
 
   test('is one that runs the release with other flags', () => {

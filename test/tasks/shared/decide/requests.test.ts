@@ -107,6 +107,7 @@ test.each<[Machine, object, string]>([
   ['RotateCertificateAuthority', { sign: true }, 'sign must be "whenTrusted" or "now"'],
   ['RotateCertificateAuthority', { drop: 'whenTrusted' }, 'drop must be "whenUnused" or "now"'],
   ['MultiregionMigration', {}, 'addRegion is missing'],
+  ['MultiregionMigration', { ...leave, homeMembers: 9 }, 'homeMembers must be a whole number from 1 to 7'],
   ['MultiregionMigration', { ...add, addRegion: 'Ireland' }, 'addRegion must be the name of a region'],
   ['MultiregionMigration', { ...add, ...leave }, 'addRegion must be omitted with leaveRegion'],
   ['MultiregionMigration', { addRegion: 'eu-west-1', secondMembers: 1 }, 'homeMembers is missing'],

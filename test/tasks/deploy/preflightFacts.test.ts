@@ -1,0 +1,138 @@
+/** What the preflight resource reads about an account, and in which status of the stack each fact counts. */
+import { beforeEach, expect, test, vi } from 'vitest';
+import { handler } from '../../../tasks/deploy/preflight.ts';
+import {
+  answer,
+  awsError,
+  changes,
+  eventOf,
+  home,
+  inputsOf,
+  pauses,
+  recordWith,
+  type Script,
+  second,
+  useScriptedAws,
+} from '../scriptedAws.ts';
+
+useScriptedAws();
+
+const types = ['m7i.large', 'm6i.large'];
+const zones = ['a', 'b', 'c'];
+const hardware = { VCpuInfo: { DefaultVCpus: 2 }, ProcessorInfo: { SupportedArchitectures: ['x86_64'] } };
+const noTable = awsError('ResourceNotFoundException');
+const inStatus = (StackStatus: string) => ({ DescribeStacks: { Stacks: [{ StackStatus }] } });
+const [vCpus, addresses, vpcs] = ['L-1216C47A', 'L-0263D0A3', 'L-F678F1CE'];
+const quota = (Value: number, ...codes: string[]) => ({
+  GetServiceQuota: ({ QuotaCode = '' }) => ({ Quota: { Value: codes.includes(QuotaCode) ? Value : 100 } }),
+});
+const withZone = { ListHostedZonesByVPC: { HostedZoneSummaries: [{ Name: 'etcd.internal.', HostedZoneId: 'Z1' }] } };
+const inVpc = { VpcId: 'vpc-1', HostedZoneName: 'etcd.internal' };
+const member = { SubnetId: 'old', Tags: [{ Key: 'etcd-appliance:cluster', Value: 'etcd' }] };
+const memberIn = (VpcId: string) => ({ DescribeInstances: { Reservations: [{ Instances: [{ ...member, VpcId }] }] } });
+
+beforeEach(() => {
+  vi.spyOn(globalThis, 'fetch').mockImplementation(async () => Response.json({ accountPlanType: 'PAID' }));
+  const offerings = types.flatMap((InstanceType) => zones.map((Location) => ({ InstanceType, Location })));
+  answer({
+    ...inStatus('CREATE_IN_PROGRESS'),
+    DescribeInstanceTypes: { InstanceTypes: types.map((InstanceType) => ({ InstanceType, ...hardware })) },
+    DescribeInstanceTypeOfferings: { InstanceTypeOfferings: offerings },
+    DescribeAvailabilityZones: { AvailabilityZones: zones.toReversed().map((ZoneName) => ({ ZoneName })) },
+    ...{ DescribeAddresses: { Addresses: [{}, {}, {}] }, DescribeVpcs: { Vpcs: [{}, {}, {}, {}] } },
+    ...{ DescribeTable: noTable, GetItem: noTable },
+    ...{ GetBucketLocation: awsError('NoSuchBucket'), GetRole: awsError('NoSuchEntityException') },
+  });
+});
+
+const properties = {
+  ...{ Members: '3', InstanceTypes: 'm7i.large', Architecture: 'x86_64', ZoneCount: '2', NatGateways: '2' },
+  ...{ Table: 'T', Bucket: 'B', Role: 'R', Regions: home },
+};
+const create = (more = {}) => handler(eventOf('Create', { ...properties, ...more }));
+const unnamed = { Table: '', Bucket: '' };
+const Other = JSON.stringify({ ...properties, ...unnamed, Region: second });
+const roleOfSecond = { GetRole: [awsError('NoSuchEntityException'), {}] };
+const group = { AutoScalingGroups: [{ MinSize: 0, MaxSize: 1, DesiredCapacity: 1 }] };
+
+test('a new stack gets the first offered type, and the first zones or those of its subnets', async () => {
+  const data = { InstanceType: 'm7i.large', Zone1: 'a', Zone2: 'b' };
+  expect(await create()).toEqual({ physicalId: 'm7i.large a b', data });
+  expect((await create({ Zones: 'c,a,b' })).physicalId).toBe('m7i.large c a b');
+  expect(inputsOf('DescribeInstanceTypes')[0]).toEqual({ Filters: [{ Name: 'instance-type', Values: ['m7i.large'] }] });
+  expect([inputsOf('ListHostedZonesByVPC'), inputsOf('DescribeVpcAttribute'), changes()]).toEqual([[], [], []]);
+});
+
+const formerZone = { ...withZone, ...recordWith({ settings: { hostedZone: { id: 'Z1' } } }) };
+
+test.each<[string, Script, object, string]>([
+  ['too few addresses', quota(4, addresses), {}, 'addresses is 4. 3 are in use, and the cluster needs 2:'],
+  ['too few VPCs', quota(4, vpcs), {}, 'VPCs is 4. 4 are in use, and the cluster needs 1:'],
+  ['names in use', { GetBucketLocation: {}, GetRole: {} }, {}, `${home}: the bucket B and the role R already exist:`],
+  ['a name that cannot be checked', { GetRole: awsError('Throttling') }, {}, 'refused by AWS'],
+  ['a role of the second region', roleOfSecond, { Other }, `${second}: the role R already exists:`],
+  ['a problem in each region', quota(4, vpcs), { Other }, `deploy again; ${second}: the account's quota of VPCs`],
+  ["a zone in its VPC before the home region's table exists", withZone, inVpc, 'already has a private hosted zone'],
+  ['a zone in its VPC and an unreadable record', { ...withZone, GetItem: awsError('Denied') }, inVpc, 'refused by AWS'],
+  ['its former zone, if the settings name another', formerZone, { ...inVpc, HostedZoneId: 'Z2' }, 'already has a'],
+])('a new stack is refused because of %s', async (_what, script, more, message) => {
+  answer(script);
+  await expect(create(more)).rejects.toThrow(message);
+});
+
+const update = { ...inStatus('UPDATE_IN_PROGRESS'), GetItem: {} };
+
+test.each<[string, Script, object]>([
+  ['an existing VPC needs no quota of addresses and VPCs', quota(1, addresses, vpcs), inVpc],
+  ['an update needs no quota of addresses and VPCs', { ...quota(1, addresses, vpcs), ...update }, {}],
+  ['an update does not judge the second region', { ...update, GetRole: {} }, { Other }],
+  ['a second region with a group is not judged', { ...roleOfSecond, DescribeAutoScalingGroups: group }, { Other }],
+  ['a second region has no table and no bucket', { DescribeTable: {}, GetBucketLocation: {} }, unnamed],
+  ['a second region does not compare the regions', inStatus('UPDATE_IN_PROGRESS'), { Regions: '' }],
+  ['a VPC without a zone needs no record', { GetItem: awsError('Denied') }, { ...inVpc, HostedZoneId: 'Z2' }],
+  ['a new stack has no adoption under way', {}, { Adoption: '{"adopt":{"group":"old"}}' }],
+  ['an adoption allows other changes', { ...update, ...recordWith({ adoption: { phase: 'serving' } }) }, {}],
+  ["the members' subnets are only checked in two regions", memberIn('vpc-1'), inVpc],
+  ['the subnets of members in another VPC are not checked', memberIn('vpc-2'), { ...inVpc, SubnetIds: 'new' }],
+])('%s', async (_what, script, more) => {
+  answer(script);
+  expect((await create(more)).physicalId).toBe('m7i.large a b');
+});
+
+test('a rollback is not refused, keeps the zones and drops the type of the failed update', async () => {
+  answer({ ...inStatus('UPDATE_ROLLBACK_IN_PROGRESS'), ...quota(1, vCpus) });
+  const failed = { PhysicalResourceId: 'm6i.large b c', OldResourceProperties: { InstanceType: 'm6i.large' } };
+  expect((await handler(eventOf('Update', properties, failed))).physicalId).toBe('m7i.large b c');
+});
+
+test('a rollback without an earlier choice is judged as an update', async () => {
+  answer({ ...inStatus('UPDATE_ROLLBACK_IN_PROGRESS'), GetItem: {}, ...quota(1, vCpus) });
+  await expect(create()).rejects.toThrow('quota of vCPUs');
+});
+
+test('a deletion keeps the id and the termination protection', async () => {
+  answer(inStatus('UPDATE_COMPLETE_CLEANUP_IN_PROGRESS'));
+  const outcome = await handler(eventOf('Delete', properties, { PhysicalResourceId: 'old' }));
+  expect([outcome, changes()]).toEqual([{ physicalId: 'old' }, []]);
+});
+
+const unchecked = 'could not be read and is not checked';
+
+test('a quota that is denied for 15 s is not checked', async () => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+  answer({ GetServiceQuota: ({ QuotaCode = '' }) => (QuotaCode === vpcs ? awsError('AccessDenied') : {}) });
+  await create();
+  expect(pauses).toEqual(Array(8).fill(2_000));
+  expect(warn.mock.calls).toEqual([[`the quota ${vpcs} of vpc ${unchecked}: AccessDenied: refused by AWS`]]);
+});
+
+test.each([
+  [{ __type: 'com.amazonaws#ValidationException', message: 'no plan' }, 'ValidationException: no plan'],
+  [{ message: 'no plan' }, 'HTTP 400: no plan'],
+])('after the error %j, the plan is not checked', async (body, reason) => {
+  const [warn, timeout] = [vi.spyOn(console, 'warn').mockImplementation(() => {}), vi.spyOn(AbortSignal, 'timeout')];
+  vi.mocked(fetch).mockResolvedValue(Response.json(body, { status: 400 }));
+  await create();
+  expect(warn.mock.calls).toEqual([[`the account's plan ${unchecked}: ${reason}`]]);
+  expect(timeout.mock.calls).toEqual([[10_000]]);
+});

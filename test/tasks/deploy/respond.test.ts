@@ -1,0 +1,72 @@
+/** The responses to CloudFormation. */
+import { EventEmitter } from 'node:events';
+import https from 'node:https';
+import { syncBuiltinESMExports } from 'node:module';
+import { Readable } from 'node:stream';
+import { expect, test, vi } from 'vitest';
+import { respondWith } from '../../../tasks/deploy/respond.ts';
+import { awsError, eventOf, pauses, useScriptedAws } from '../scriptedAws.ts';
+
+useScriptedAws();
+
+/** Returns the requests that CloudFormation receives. @param ends their statuses or events; the last one repeats */
+function cloudFormation(...ends: readonly (number | 'timeout' | 'error')[]) {
+  const received: { url: string; options: object; body: string }[] = [];
+  const request = (url: string, options: object) => {
+    const sent = new EventEmitter();
+    const end = (body: string) => {
+      const statusCode = ends[received.push({ url, options, body }) - 1] ?? ends.at(-1) ?? 200;
+      if (typeof statusCode === 'string') setImmediate(() => sent.emit(statusCode, new Error('reset')));
+      else setImmediate(() => sent.emit('response', Object.assign(Readable.from('ok'), { statusCode })));
+    };
+    return Object.assign(sent, { end, destroy: (error: Error) => sent.emit('error', error) });
+  };
+  vi.spyOn(https, 'request').mockImplementation(request as never);
+  syncBuiltinESMExports();
+  return received;
+}
+
+const created = eventOf('Create', {});
+const identity = { RequestId: 'request', StackId: created.StackId, LogicalResourceId: 'Resource' };
+
+test('the outcome is sent to the signed URL, with its length in bytes and an empty content type', async () => {
+  const received = cloudFormation();
+  await respondWith(created, async () => ({ physicalId: 'id', data: { Name: 'é' } }));
+  const body = JSON.stringify({ ...identity, Status: 'SUCCESS', PhysicalResourceId: 'id', Data: { Name: 'é' } });
+  const headers = { 'content-type': '', 'content-length': body.length + 1 };
+  expect(received).toEqual([{ url: created.ResponseURL, options: { method: 'PUT', headers, timeout: 10_000 }, body }]);
+});
+
+test.each([
+  ['Create', 31],
+  ['Update', 31],
+  ['Delete', 0],
+] as const)('denied work is retried for 60 s, except in a deletion: %s', async (type, retries) => {
+  const received = cloudFormation();
+  await respondWith(eventOf(type, {}), () => Promise.reject(awsError('AccessDenied')));
+  const failed = { Status: 'FAILED', Reason: 'AccessDenied: refused by AWS', PhysicalResourceId: 'failed-request' };
+  expect(received.map(({ body }) => JSON.parse(body))).toEqual([{ ...identity, ...failed }]);
+  expect(pauses).toEqual(Array(retries).fill(2_000));
+});
+
+test('a reason is truncated to 1,000 characters, because the size of a response is limited', async () => {
+  const received = cloudFormation();
+  await respondWith(created, () => Promise.reject(new Error('x'.repeat(5_000))));
+  expect(received.map(({ body }) => JSON.parse(body).Reason)).toEqual([`Error: ${'x'.repeat(993)}`]);
+});
+
+test('a response that was not accepted is sent again, and still reports the success', async () => {
+  const received = cloudFormation('error', 500, 200);
+  await respondWith(created, async () => ({ physicalId: 'id' }));
+  expect(received.map(({ body }) => JSON.parse(body).Status)).toEqual(['SUCCESS', 'SUCCESS', 'SUCCESS']);
+});
+
+test.each([
+  [503, 'CloudFormation did not accept the response: HTTP 503'],
+  ['timeout', 'CloudFormation did not accept the response within 10 s'],
+  ['error', 'reset'],
+] as const)('the function fails if four attempts to respond end with %s', async (event, message) => {
+  cloudFormation(event);
+  await expect(respondWith(created, async () => ({ physicalId: 'id' }))).rejects.toThrow(message);
+  expect(pauses).toEqual([1_000, 2_000, 4_000]);
+});

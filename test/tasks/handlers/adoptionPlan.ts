@@ -1,0 +1,93 @@
+/** The task that checks whether an adoption can start. It changes nothing. */
+import { beforeEach, expect, test, vi } from 'vitest';
+import type { OldClusterSurvey } from '../../../agent/protocol.ts';
+import { adoptionPlan } from '../../../tasks/adoption/decide/adoptionPlan.ts';
+import { factsWith, group } from '../adoption/facts.ts';
+import { type Agent, setAgents } from './agents.ts';
+import { changes, executionThat, fails, given, localAws, run, setGroup } from './localCluster.ts';
+
+const { adopt, legacyNames, surveys } = factsWith();
+const { endpoints } = adopt;
+const surveyOldCluster = surveys[0]?.result as OldClusterSurvey;
+const settings = { members: 1, quotaMiB: 2_048, adopt, legacyNames };
+const deployed = (items: object = {}) => given({ lock: null, settings, ...items });
+const adopting = (more: object) => ({ settings: { ...settings, adopt: { endpoints, ...more } } });
+const setAgent = (agent: Agent = {}) => setAgents({ surveyOldCluster }, { 'i-7': agent });
+const plan = (action = 'adopt', admitsClients = true) =>
+  run('planAdoption', { request: { action, ignore: [] }, admitsClients });
+
+/** The stack `old` has the group of the facts, and the new instances admit its members. */
+function setOldStack(): void {
+  const { autoscaling, ec2 } = localAws.services;
+  const Instances = [...group.addresses].map(([InstanceId, PrivateIpAddress]) => ({ InstanceId, PrivateIpAddress }));
+  const oldGroup = {
+    ...{ AutoScalingGroupName: 'old-group', MinSize: 3, MaxSize: 3, DesiredCapacity: 3 },
+    SuspendedProcesses: [{ ProcessName: 'AZRebalance' }],
+    Instances: Instances.map(({ InstanceId }) => ({ InstanceId, LifecycleState: 'InService' })),
+  };
+  const describeGroups = autoscaling.operations.DescribeAutoScalingGroups;
+  vi.spyOn(autoscaling.operations, 'DescribeAutoScalingGroups').mockImplementation((input, caller) =>
+    input.AutoScalingGroupNames?.[0] === 'old-group' || input.Filters?.[0].Values[0] === 'old'
+      ? { AutoScalingGroups: [oldGroup] }
+      : describeGroups?.(input, caller),
+  );
+  const IpPermissions = [{ IpProtocol: '-1', IpRanges: [{ CidrIp: '10.0.0.0/24' }] }];
+  for (const [operation, output] of Object.entries({
+    DescribeInstances: { Reservations: [{ Instances }] },
+    DescribeLaunchTemplateVersions: { LaunchTemplateVersions: [{ LaunchTemplateData: { SecurityGroupIds: ['sg'] } }] },
+    DescribeSecurityGroups: { SecurityGroups: [{ GroupId: 'sg', IpPermissions }] },
+  }))
+    vi.spyOn(ec2.operations, operation).mockReturnValue(output);
+}
+
+export function adoptionPlanTests(): void {
+  beforeEach(() => {
+    setGroup(['i-7']);
+    setAgent();
+    setOldStack();
+  });
+
+  test.each([
+    [{ stack: 'old' }, [group]],
+    [{ group: 'old-group' }, [group]],
+    [{}, []],
+  ])('the plan has the old group that %j names, also after a rollback', async (named, oldGroups) => {
+    await deployed({ ...adopting(named), adoption: { phase: 'rolledBack' }, bootstrap: { adopted: true } });
+    const facts = factsWith({}, { cluster: process.env.CLUSTER ?? '', members: 1, oldGroups });
+    expect([await plan(), changes]).toEqual([adoptionPlan(facts), []]);
+  });
+
+  test('the plan waits for a transient problem, and is refused while it lasts', async () => {
+    await deployed();
+    setAgent({ silent: true, forMs: 30_000 });
+    await fails(plan(), 'PreflightFailed', 'has changed nothing: on i-7, the agent cannot query the old cluster');
+    expect(await plan()).toHaveProperty('old.clusterId', 'c1');
+  });
+
+  test('the refusal has all lasting problems', async () => {
+    await deployed(adopting({ group: 'other' }));
+    await fails(plan('adopt', false), 'PreflightFailed', 'has no such Auto Scaling group; no client may connect');
+  });
+
+  test.each([
+    ['adopt', 'PreflightFailed', 'has held the operation lock', { lock: { holder: executionThat('RUNNING') } }],
+    ['resume', 'PreflightFailed', 'no adoption is under way', {}],
+    ['adopt', 'PreflightFailed', 'ClusterBootstrap has created cluster', { bootstrap: {} }],
+    ['adopt', 'Error', 'does not have the setting adopt', { settings: {} }],
+  ] as const)('%s fails with %s: %s', async (action, fault, message, items) => {
+    await deployed(items);
+    await fails(plan(action), fault, message);
+  });
+
+  test('the adoption of an ended execution continues without the preflight', async () => {
+    await deployed({ lock: { holder: executionThat('FAILED') }, adoption: { phase: 'adopted', old: {} } });
+    setAgent({ silent: true });
+    expect(await plan('resume')).toMatchObject({ steps: ['Continue from the phase adopted.'], old: null });
+  });
+
+  test('only the name of this cluster confirms the adoption', async () => {
+    const check = (confirm = process.env.CLUSTER) => run('checkAdoption', { request: { confirm } });
+    expect(await check()).toMatchObject({ isConfirmed: true });
+    await fails(check('other'), 'InvalidInput');
+  });
+}

@@ -1,0 +1,136 @@
+/** The limits of the decisions in a recovery, and the exact texts of its plan. */
+import { expect, test } from 'vitest';
+import { archivedBaseKey, logPartKey } from '#etcd/archive.ts';
+import type { DormantRecord } from '#etcd/dormant.ts';
+import type { StoredMemberData } from '#etcd/recoveryRecord.ts';
+import * as archive from '../../../../tasks/recovery/decide/archivedState.ts';
+import { expiredBases, isExpired } from '../../../../tasks/recovery/decide/expiredBackups.ts';
+import { checkKeysInput } from '../../../../tasks/recovery/decide/keysRequest.ts';
+import * as plan from '../../../../tasks/recovery/decide/recoveryPlan.ts';
+import { restorePoint } from '../../../../tasks/recovery/decide/recoveryRequest.ts';
+import { recoverySteps } from '../../../../tasks/recovery/decide/recoverySteps.ts';
+import { indexOfRevision } from '../../../../tasks/recovery/decide/revisionSearch.ts';
+
+const place = (atMs: number, name = 'a') => ({ archive: name, from: 10, upTo: 12, beganMs: atMs - 10, atMs });
+const baseKey = (atMs: number, name = 'a') => archivedBaseKey('t', place(atMs, name));
+const base = (atMs: number) => ({ ...place(atMs), key: baseKey(atMs) });
+const part = (first: number, last: number, atMs: number, name = 'a') =>
+  logPartKey('t', { archive: name, first, last, term: 2, atMs });
+const state = (log: string[], toMs: number | null = null) => archive.stateSince(base(100), archive.partsIn(log), toMs);
+
+test.each<[string, string[], number | null, number, boolean]>([
+  ['no log', [], null, 10, false],
+  ['a part with a single entry', [part(11, 11, 200)], null, 11, false],
+  ['a log that lacks the first entry after the backup', [part(12, 20, 200)], null, 10, true],
+  ['a part that ends exactly at the time', [part(11, 20, 200), part(21, 30, 300)], 200, 20, false],
+])('the end of a state with %s', (_what, log, toMs, last, endsAtGap) =>
+  expect([archive.lastEntry(state(log, toMs)), state(log, toMs).endsAtGap]).toEqual([last, endsAtGap]),
+);
+
+test('backups are ordered by their time, and one at the end of a period continues it', () =>
+  expect(archive.restorablePeriods([baseKey(200), baseKey(100), part(11, 20, 200)])).toEqual([
+    { fromMs: 100, toMs: 200, bases: 2 },
+  ]));
+
+test('a daily backup and the log of an earlier archive expire only after their time', () => {
+  const day = 86_400_000;
+  const expired = (nowMs: number) =>
+    expiredBases([baseKey(day)], base(2 * day), nowMs, { restoreDays: 1, backupDays: 3 });
+  expect([expired(4 * day), expired(4 * day + 1)]).toEqual([[], [base(day)]]);
+  expect([99, 100].map((atMs) => isExpired(part(1, 2, atMs, 'z'), base(100)))).toEqual([true, false]);
+});
+
+test('RestoreKeys converts a time to UTC, and by default reads the newest state', () => {
+  const input = { key: 'a', to: '2026-12-17T15:02+01:00', put: true };
+  expect(checkKeysInput(input)).toEqual({ ...input, to: '2026-12-17T14:02:00.000Z' });
+  expect(checkKeysInput({ key: 'a' })).toEqual({ key: 'a', to: null, put: false });
+});
+
+test.each([[['2026-12-17T14:02Z']], [{ revision: 1.5 }], [{ revision: '7' }]])('%j is no restore point', (to) =>
+  expect(restorePoint(to)).toMatch(/^must be a time/),
+);
+
+test.each<[string, number, (index: number) => number, number[], number | null]>([
+  ['tries the earliest possible entry first', 105, (index) => 90 + index, [15], 15],
+  ['alternates with halving', 103, (index) => (index < 18 ? 100 : 83 + index), [13, 33, 16, 25, 19, 22, 20], 20],
+  ['ends if the revision is skipped', 103, (index) => (index < 12 ? 100 : 104), [13, 12, 11], null],
+])('the search for a revision %s', async (_what, revision, revisionAt, expected, index) => {
+  const restored: number[] = [];
+  const found = await indexOfRevision(revision, { index: 10, revision: 100 }, 50, async (until) => {
+    restored.push(until);
+    return revisionAt(until);
+  });
+  expect([restored, found]).toEqual([expected, index]);
+});
+
+test.each([
+  [null, []],
+  ['joining', []],
+  ['preparing', ['only the old cluster has members (the adoption is in the phase preparing)']],
+  ['leaving', ['an adoption is being rolled back: reverse that with {"action": "adopt"} as the input of AdoptCluster']],
+] as const)('the obstacles of an adoption in the phase %s', (phase, obstacles) =>
+  expect(plan.adoptionObstacles(phase && { phase })).toEqual(obstacles),
+);
+
+test('stored data counts as the last start only after the cluster has started with it', () => {
+  expect(plan.lastStart(null, { token: 7, data: { key: 'a' } } as DormantRecord)).toEqual({ dormantToken: 7 });
+  expect(plan.isOlder(null, {})).toBe(false);
+});
+
+test('without an archive, a member with an empty log is chosen', () => {
+  const copy = { member: 'i-1', log: { lastTerm: 0, lastIndex: 0 } } as StoredMemberData;
+  expect(plan.bestCopy(null, [copy], null)).toBe(copy);
+});
+
+const report = (instanceId: string, description: object | null) => ({ instanceId, description });
+const member = report('i-1', { holdsData: true, answersReads: false });
+const facts = (more: object, to: string | null = null) =>
+  ({
+    ...{ cluster: 'orders', request: { to, confirm: to && 'orders', stopped: [], dryRun: false } },
+    ...{ held: [], instances: [], reports: [], copies: [], foreign: [], differing: [], logEnds: new Map() },
+    ...{ archived: state([part(11, 20, 200)]), from: null, dormant: null, newestAt: '2027', damagedObject: null },
+    ...{ incompleteUntil: null, laterWrites: null, writesPerSecond: null, ...more },
+  }) as unknown as plan.RecoveryFacts;
+
+test('the instance with the claim is replaced only if its agent answers', () =>
+  expect(plan.oldMembers(facts({ reports: [report('i-1', null)], dormant: { claim: member } }))).toEqual([]));
+
+test.each<[string, object, string | null, string]>([
+  ['one of two members serves', { reports: [member, report('i-2', { answersReads: true })] }, null, 'it answers reads'],
+  [
+    'only members have data, for a time',
+    { reports: [member], archived: null },
+    '2026',
+    'the archive has no state from',
+  ],
+  ['the archive has only a log', { archived: null, incompleteUntil: '2026' }, null, 'the archive has no data'],
+])('a recovery is refused if %s', (_what, more, to, reason) =>
+  expect(plan.recoveryRefusals(facts(more, to))).toEqual([expect.stringContaining(reason)]),
+);
+
+const stop = 'Stop etcd on i-1 and store its data in the bucket.';
+const terminate = 'Terminate i-1. The Auto Scaling group launches new instances.';
+const start = (source: string) => `Start a new cluster with the data of ${source}. The other instances join it.`;
+const end = '1970-01-01T00:00:00.200Z';
+const fromArchive = start(`the archive until ${end} (entry 20 of the log)`);
+test.each<[string, object, string | null, string[]]>([
+  [
+    'the archive alone',
+    { differing: ['i-1'] },
+    null,
+    [fromArchive, `Writes after ${end} are lost: usually those of less than 5 seconds.`],
+  ],
+  ['a time without members', {}, '2026', [fromArchive]],
+  [
+    'members without an archive',
+    { reports: [member], archived: null, newestAt: null, laterWrites: 2, differing: ['i-1'] },
+    null,
+    [
+      ...[stop, 'Leave out about 2 newer writes. They stay in the bucket.', terminate],
+      start('the member whose log reaches furthest'),
+      'The data of i-1 differs from that of the other members, and is only used if there is no other.',
+    ],
+  ],
+])('the steps of a recovery from %s', (_what, more, to, steps) =>
+  expect(recoverySteps(facts(more, to))).toEqual(steps),
+);

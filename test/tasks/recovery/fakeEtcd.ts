@@ -1,0 +1,84 @@
+/** A backup that can be restored, and a fake of the etcd process that runs with the restored data. */
+import childProcess from 'node:child_process';
+import { hash } from 'node:crypto';
+import { EventEmitter } from 'node:events';
+import { readdirSync, readFileSync } from 'node:fs';
+import http from 'node:http';
+import http2 from 'node:http2';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { vi } from 'vitest';
+import { methodAt } from '../../../agent/clients/etcd/etcdMethods.ts';
+import { framed } from '../../../agent/clients/etcd/grpc.ts';
+import { decode, encode } from '../../../agent/clients/etcd/protobuf.ts';
+import { archiveMember } from '../../../agent/host/dataArchive.ts';
+import { readLogState } from '../../../agent/host/etcdLog.ts';
+import { answerRequests, replace } from '../../agent/host/builtins.ts';
+import { entry, hardState, logName, metadata, snapshot, writeIn, writeSnapshot } from '../../agent/host/logRecords.ts';
+import { logFile } from '../../agent/logFile.ts';
+import { newFolder } from '../../folders.ts';
+import { backup, part, put } from './localArchive.ts';
+
+const write = 'a write of a client';
+const writes = (first: number, count: number) =>
+  Array.from({ length: count }, (_, index) => entry(2, first + index, Buffer.from(write)));
+
+/** As `shortArchive`, with a real log. The revision after each entry is its index. */
+export async function restorableArchive({ etcdVersion = '3.5.36', ...more }: Record<string, unknown> = {}) {
+  const dataDir = newFolder();
+  const log = [metadata, snapshot(2, 10), ...writes(11, 2), hardState(2, 12)];
+  writeIn(dataDir, `wal/${logName(0)}`, logFile(log, etcdVersion !== '2.3.8'));
+  writeSnapshot(dataDir, 2, 10);
+  const content = await buffer(archiveMember(dataDir));
+  const base = await backup(10, 1, { sha256: hash('sha256', content), etcdVersion, ...more });
+  await put(base.data, content);
+  const from = (first: number) => ({ entries: writes(first, 10), etcdVersion: String(etcdVersion) });
+  return { ...base, first: await part(11, 20, 10, from(11)), last: await part(21, 30, 20, from(21)) };
+}
+
+interface Start {
+  /** Revision of the restored data. */
+  readonly revision: number;
+  /** Index of the last entry, including those that the restore has added. */
+  readonly lastIndex: number | undefined;
+  readonly command: string;
+}
+
+/** Replaces etcd until the test ends. @param kvs the answer to each range */
+export function fakeEtcd({ kvs = [] as readonly object[], compactRevision = 5 } = {}) {
+  const starts: Start[] = [];
+  replace(childProcess, 'spawn', (_program: string, args: string[]) => {
+    const command = args.join(' ');
+    const [, dataDir = ''] = /--data-dir=(\S+)/.exec(command) ?? [];
+    const folder = join(dataDir, 'member', 'wal');
+    const log = readdirSync(folder).map((name) => readFileSync(join(folder, name), 'latin1'));
+    starts.push({ revision: 9 + log.join().split(write).length, lastIndex: readLogState(dataDir)?.lastIndex, command });
+    const etcd = new EventEmitter();
+    return Object.assign(etcd, { stderr: new EventEmitter(), exitCode: null, kill: () => etcd.emit('exit') });
+  });
+  const real = http.request;
+  const header = () => ({ revision: String(starts.at(-1)?.revision) });
+  const requests = answerRequests(() => [200, JSON.stringify({ header: header(), kvs })]);
+  const fake = http.request;
+  // The AWS SDK passes no URL.
+  replace(http, 'request', (...call: Parameters<typeof real>) => (typeof call[0] === 'string' ? fake : real)(...call));
+  replace(http2, 'connect', () => {
+    const session = { setTimeout: vi.fn(), unref: vi.fn(), closed: true, request: () => hashStream(compactRevision) };
+    return Object.assign(new EventEmitter(), session);
+  });
+  return { starts, requests };
+}
+
+/** Answers `HashKV`. The hash is 1,000 more than the requested revision. */
+function hashStream(compact_revision: number) {
+  const { request, response } = methodAt('/maintenance/hashkv');
+  const stream = new PassThrough();
+  function end(sent: Buffer): void {
+    const { revision } = decode(request, sent.subarray(5));
+    stream.push(framed(encode(response, { hash: 1_000 + Number(revision), compact_revision })));
+    stream.push(null);
+    stream.emit('trailers', { 'grpc-status': '0' });
+  }
+  return Object.assign(stream, { end });
+}

@@ -1,0 +1,98 @@
+/** How long and how often the tasks query agents, and how much they do at the same time. */
+import { expect, test, vi } from 'vitest';
+import { sendToAgent } from '../../../tasks/shared/aws/runCommand.ts';
+import type { MemberChange } from '../../../tasks/shared/decide/nextMember.ts';
+import { dispatch } from '../../../tasks/shared/dispatch.ts';
+import { nextMember } from '../../../tasks/shared/nextMember.ts';
+import { inParallel } from '../../../tasks/shared/parallel.ts';
+import { retryTransientProblems } from '../../../tasks/shared/queryAgents.ts';
+import {
+  answer,
+  awsError,
+  home,
+  inputsOf,
+  pauses,
+  recordWith,
+  requests,
+  second,
+  startedAt,
+  useScriptedAws,
+} from '../scriptedAws.ts';
+
+useScriptedAws();
+
+const send = (instanceId = 'i-1') => sendToAgent(instanceId, { command: 'describe', id: 'id', input: {} });
+const groupWith = (InstanceId: string) => ({
+  AutoScalingGroups: [
+    { MinSize: 0, MaxSize: 1, DesiredCapacity: 1, Instances: [{ InstanceId, LifecycleState: 'InService' }] },
+  ],
+});
+
+test('Run Command has 30 s for the delivery, and is polled for 45 s with pauses that double up to 1 s', async () => {
+  answer({ GetCommandInvocation: { Status: 'InProgress' } });
+  await expect(send()).rejects.toMatchObject({ name: 'InstanceNotReachable' });
+  expect(inputsOf('SendCommand')).toMatchObject([{ DocumentName: 'agent', InstanceIds: ['i-1'], TimeoutSeconds: 30 }]);
+  expect(pauses).toEqual([50, 100, 200, 400, 800, ...Array(44).fill(1_000)]);
+});
+
+test('a failed command reports the last 500 characters of its stderr', async () => {
+  answer({ GetCommandInvocation: { Status: 'Failed', StandardErrorContent: `start${'x'.repeat(500)}` } });
+  await expect(send()).rejects.toThrow(/stderr: x{500} /);
+});
+
+test('the region of an instance is read once, and an unknown instance is expected in the home region', async () => {
+  vi.stubEnv('REGIONS', `${home},${second}`);
+  answer({
+    DescribeAutoScalingGroups: (_: object, region: string) => groupWith(`i-of-${region}`),
+    GetCommandInvocation: { Status: 'Success', StandardOutputContent: '{"accepted":true}' },
+  });
+  for (const id of ['i-unknown', `i-of-${second}`]) await send(id);
+  const sequence = (region: string) => [`SendCommand ${region}`, `GetCommandInvocation ${region}`];
+  const made = requests.slice(2).map(([operation, region]) => `${operation} ${region}`);
+  expect(made).toEqual([...sequence(home), ...sequence(second)]);
+});
+
+test('a transient problem is queried again with growing pauses, for the last time after 20 s', async () => {
+  const query = async () => {
+    const seen = Date.now() - Date.parse(startedAt);
+    vi.setSystemTime(Date.now() + 100);
+    return { seen, passing: ['election'] };
+  };
+  expect([await retryTransientProblems(query), pauses]).toEqual([20_000, [1_000, 2_000, 3_000, 4_000, 5_000, 4_400]]);
+});
+
+test('between two steps, an operation waits 35 s for a silent member', async () => {
+  const SendCommand = () => {
+    vi.setSystemTime(Date.now() + 1);
+    return awsError('InvalidInstanceId');
+  };
+  const lock = { holder: 'own', token: 1 };
+  answer({ ...recordWith({ lock }), DescribeAutoScalingGroups: groupWith('i-1'), SendCommand });
+  const input = { execution: 'own', token: 1, leaseSeconds: 60, previous: '' };
+  await expect(nextMember(input, {} as MemberChange)).rejects.toMatchObject({ name: 'MemberNotHealthy' });
+  expect(Date.now() - Date.parse(startedAt)).toBe(35_001);
+});
+
+test('the log line of a task has its duration', async () => {
+  const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(1_000);
+  const about = { execution: 'own', state: 'State', task: 'work' };
+  const handlers = { work: () => void clock.mockReturnValue(1_250.4) };
+  await dispatch<never>(handlers, { ...about, input: { old: { name: 'i-1' } } });
+  const line = { at: startedAt, ...about, member: 'i-1', ms: 250, outcome: 'succeeded' };
+  expect(write.mock.calls).toEqual([[`${JSON.stringify(line)}\n`]]);
+});
+
+test('parallel work is limited, and its results and errors keep the order of the items', async () => {
+  const events: string[] = [];
+  const results = inParallel([1, 2, 3, 4, 5], 2, async (item) => {
+    events.push(`start ${item}`);
+    if (item === 3) throw new Error('the third fails first');
+    return item;
+  });
+  const consume = async () => {
+    for await (const result of results) events.push(`result ${await new Promise((end) => setImmediate(end, result))}`);
+  };
+  await expect(consume()).rejects.toThrow('the third fails first');
+  expect(events).toEqual(['start 1', 'start 2', 'result 1', 'start 3', 'result 2', 'start 4']);
+});
