@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { entryPlace, type LogRecord, recordKinds } from '#etcd/wal.ts';
@@ -6,6 +6,7 @@ import { message } from '#etcd/walFile.ts';
 import { createLogTail, LogGap, type LogTail } from '../../../agent/host/logTail.ts';
 import { newFolder } from '../../folders.ts';
 import { logFile } from '../logFile.ts';
+import { openFilesIn } from './openFiles.ts';
 
 let dataDir: string;
 beforeEach(() => {
@@ -37,6 +38,7 @@ test('each committed entry is returned once, across files, and never one that a 
   write(4, commit(3), entry(4, 2));
   write(5, commit(4), entry(5, 2));
   expect([await read(tail, 9), await read(tail, 9), tail.next]).toEqual([['4.2', '5.2'], [], 6]);
+  expect(openFilesIn(dataDir)).toEqual([]);
 });
 
 test('a record that is half written is returned once it is complete', async () => {
@@ -64,6 +66,24 @@ test('entries that are not in the log are a gap', async () => {
   await expect(tail.read(9)).rejects.toEqual(new LogGap('the log lacks the entry 6'));
   rmSync(pathOf(5));
   await expect(behind.read(9)).rejects.toEqual(new LogGap('the log lacks the entry 6'));
+});
+
+test('a file that cannot be opened is no gap', async () => {
+  symlinkSync(pathOf(0), pathOf(0));
+  await expect(createLogTail(dataDir, 1).read(1)).rejects.toMatchObject({ code: 'ELOOP' });
+});
+
+test('records long before the first entry are skipped without verification', async () => {
+  const file = logFile([entry(1, 1, 20), ...Array.from({ length: 600 }, (_, at) => entry(2 + at))], true);
+  file[file.indexOf(Buffer.alloc(20, 1)) + 10] = 2;
+  writeFileSync(pathOf(0), file);
+  expect(await read(createLogTail(dataDir, 590), 590)).toEqual(['590.1']);
+});
+
+test('a call continues beyond 8 MiB until an entry is committed', async () => {
+  const large = (...indexes: number[]) => indexes.map((index) => entry(index, 1, 1_100_000));
+  write(0, ...large(1, 2, 3, 4, 5, 6, 7, 8, 9), commit(1), ...large(10, 11), commit(11));
+  expect(await read(createLogTail(dataDir, 1), 11)).toEqual(['1.1']);
 });
 
 test('a call stops after about 8 MiB, and then returns only entries that the rest cannot replace', async () => {

@@ -1,10 +1,12 @@
 import { spawn } from 'node:child_process';
-import { rmSync, writeFileSync } from 'node:fs';
+import fs, { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { argumentsOf, endProcess, processOf, startTimeOf } from '../../../agent/host/processes.ts';
 import { eventually } from '../../cluster/cluster.ts';
 import { newFolder } from '../../folders.ts';
+import { resultAfter, useTimersWithSleep } from '../timersWithSleep.ts';
+import { replace } from './builtins.ts';
 
 test('the arguments of a process include empty ones', async () => {
   // The child process waits for its standard input.
@@ -25,7 +27,7 @@ describe('pid files', () => {
       [`${process.pid} ${startTime}\n`, process.pid],
       [`${process.pid} ${Number(startTime) + 1}\n`, undefined],
       [`${process.pid}`, undefined],
-      ['1 1', undefined],
+      [`1 ${startTimeOf(1)}`, undefined],
       ['', undefined],
     ] as const) {
       writeFileSync(file, content);
@@ -45,5 +47,47 @@ describe('pid files', () => {
     const ended = new Promise((resolve) => child.once('exit', (_code, signal) => resolve(signal)));
     await endProcess({ pid, startTime: startTimeOf(pid) ?? '' }, 100);
     expect(await ended).toBe('SIGKILL');
+  });
+});
+
+describe('a process in /proc', () => {
+  const pid = 2 ** 30;
+  function listed(state: string, threads: number) {
+    const entry = { startTime: '777' };
+    const real = fs.readFileSync;
+    const stat = () => `${pid} (a) Z (b) ${state} ${'0 '.repeat(16)}${threads} 0 ${entry.startTime} 9`;
+    replace(fs, 'readFileSync', (path: string, how: never) =>
+      path === `/proc/${pid}/stat` ? stat() : real(path, how),
+    );
+    return entry;
+  }
+
+  test.each([
+    ['S', 1, '777'],
+    ['Z', 2, '777'],
+    ['Z', 1, null],
+  ])('in the state %s with %d threads has the start time %s', (state, threads, startTime) => {
+    listed(state, threads);
+    expect(startTimeOf(pid)).toBe(startTime);
+  });
+
+  test.each([
+    [undefined, 5_010],
+    [200, 210],
+  ])('with the grace period %s gets one SIGKILL after %d ms, and is awaited', async (graceMs, killedAtMs) => {
+    useTimersWithSleep();
+    const [entry, signals] = [listed('S', 1), [] as unknown[]];
+    const kill = vi.spyOn(process, 'kill').mockImplementation((...sent) => {
+      signals.push([...sent, Date.now()]);
+      throw new Error('ESRCH');
+    });
+    onTestFinished(() => kill.mockRestore());
+    setTimeout(() => (entry.startTime = 'of the next process'), 5_995);
+    const endedAt = endProcess({ pid, startTime: '777' }, graceMs).then(() => Date.now());
+    expect(await resultAfter(7_000, endedAt)).toBe(6_000);
+    expect(signals).toEqual([
+      [pid, 'SIGTERM', 0],
+      [pid, 'SIGKILL', killedAtMs],
+    ]);
   });
 });

@@ -1,11 +1,13 @@
+import { once } from 'node:events';
 import { chmodSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
-import { connect, type Server } from 'node:net';
+import net, { connect, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { PassThrough } from 'node:stream';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { listenOnSocket, sendToAgent } from '../../../agent/host/socket.ts';
 import { newFolder } from '../../folders.ts';
 import { resultAfter, useTimersWithSleep } from '../timersWithSleep.ts';
-import { finished } from './builtins.ts';
+import { finished, replace } from './builtins.ts';
 
 const before = process.cwd();
 let folder: string;
@@ -46,7 +48,23 @@ describe('the socket of the agent', () => {
   });
 
   test('responds to a line with a line', async () => {
+    process.chdir(before);
     expect(await sendToAgent(folder, 'who', 5_000)).toBe('received who');
+  });
+
+  test('creates its folder', async () => {
+    server.close();
+    server = await listenOnSocket(join(folder, 'a/b'), async () => 'new');
+    expect(await sendToAgent(join(folder, 'a/b'), 'who', 5_000)).toBe('new');
+  });
+
+  test('joins a character that arrives in two parts, runs its line once, and survives a reset', async () => {
+    const client = connect('agent.sock').on('error', () => undefined);
+    const [accepted] = (await once(server, 'connection')) as [Socket];
+    for (const part of ['hang\xc3', '\xa4\n', 'more']) accepted.push(Buffer.from(part, 'latin1'));
+    accepted.emit('error', new Error('ECONNRESET'));
+    expect([received, accepted.destroyed]).toEqual([['hangä'], true]);
+    client.destroy();
   });
 
   test('responds only to the first line', async () => {
@@ -54,8 +72,8 @@ describe('the socket of the agent', () => {
     expect(received).toEqual(['one']);
   });
 
-  test('closes the connection on an endless line, and continues to serve', async () => {
-    expect(await send('A'.repeat(70_000))).toBe('');
+  test('closes the connection on a line above 64 KiB, and continues to serve', async () => {
+    expect(await send(`${'A'.repeat(65_536)}\n`)).toBe('');
     expect(received).toEqual([]);
     expect(await sendToAgent(folder, 'still there', 5_000)).toBe('received still there');
   });
@@ -84,6 +102,21 @@ describe('a client', () => {
     const failed = finished(sendToAgent(folder, 'hang', 5_000));
     await expect(failed).rejects.toThrow(`the agent does not answer on ${folder}/agent.sock: no answer in time`);
     expect(Date.now()).toBe(5_000);
+  });
+
+  test('repeats its line after a truncated answer within the same timeout, and leaves no timer', async () => {
+    useTimersWithSleep();
+    const answers = ['trunc', 'whole\n'];
+    replace(net, 'connect', () => {
+      const [socket, answer] = [new PassThrough(), answers.shift()];
+      if (answer) setTimeout(() => socket.end(answer), 300);
+      return socket;
+    });
+    const answered = sendToAgent(folder, 'who', 5_000).then((answer) => [answer, Date.now()]);
+    expect([await resultAfter(1_000, answered), vi.getTimerCount()]).toEqual([['whole', 700], 0]);
+    answers.push('trunc');
+    const failedAt = sendToAgent(folder, 'who', 1_000).catch(() => Date.now());
+    expect(await resultAfter(2_000, failedAt)).toBe(2_000);
   });
 
   test('retries until its timeout if the folder does not exist', async () => {

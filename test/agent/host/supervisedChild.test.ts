@@ -5,6 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { argumentsOf, endProcess, processOf, startTimeOf } from '../../../agent/host/processes.ts';
 import { supervisedChild } from '../../../agent/host/supervisedChild.ts';
 import { newFolder } from '../../folders.ts';
+import { openFilesIn } from './openFiles.ts';
 
 function setUp() {
   const dataDir = newFolder();
@@ -19,12 +20,16 @@ function setUp() {
 }
 
 test('an exit is reported with its code, and the output is the last 16 KiB of that run', async () => {
-  const { etcd, run } = setUp();
+  const { etcd, run, dataDir, pidFile, logFile } = setUp();
   expect(await etcd.lastOutput()).toBe('');
   expect([await run('printf %20000s end; exit 3'), etcd.pid()]).toEqual(['exit 3', null]);
   expect(await etcd.lastOutput()).toBe('end'.padStart(16_384));
   await run('echo second >&2');
   expect(await etcd.lastOutput()).toBe('second\n');
+  await run('');
+  expect([await etcd.lastOutput(), openFilesIn(dataDir)]).toEqual(['', []]);
+  writeFileSync(logFile, 'of an earlier agent');
+  expect(await supervisedChild(pidFile, logFile).lastOutput()).toBe('of an earlier agent');
 });
 
 test('a log above 50 MiB is renamed at the next start', async () => {
@@ -36,6 +41,12 @@ test('a log above 50 MiB is renamed at the next start', async () => {
   await run('echo new');
   expect(readFileSync(logFile, 'utf8')).toBe('new\n');
   rmSync(`${logFile}.1`);
+});
+
+test('etcd runs in the folder of its binary, without the environment of the agent', async () => {
+  const { etcd, run } = setUp();
+  await run('[ . -ef /bin ] && cat /proc/$$/environ; :');
+  expect(await etcd.lastOutput()).toBe('PATH=/usr/bin:/bin\0');
 });
 
 test('a missing binary fails the start', async () => {

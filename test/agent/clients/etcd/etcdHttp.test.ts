@@ -5,7 +5,7 @@ import { createServer as createSecureServer } from 'node:https';
 import { createServer as createSocketServer } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { callEtcd } from '../../../../agent/clients/etcd/etcdCall.ts';
-import { exchangeWithEtcd, presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
+import { exchangeWithEtcd, presentToEtcd, reachEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
 import type { TlsIdentity } from '../../../../agent/clients/http.ts';
 import { ownAddress } from '../../../loopback.ts';
 import { createTestAuthority } from '../../../tasks/certificates/testAuthority.ts';
@@ -77,6 +77,12 @@ describe('an agent', () => {
     expect(await responseOf(plainly)).toBe('plain');
     expect(await responseOf(socketOnly)).toBe('rude');
     expect(requested).toEqual(['tls /a', 'plain /a', 'rude']);
+  });
+
+  test('during a migration does not repeat a request that may have been sent', async () => {
+    presentToEtcd(identity, true);
+    const reached = reachEtcd(securely, (origin) => Promise.reject(new Error(origin)));
+    await expect(reached).rejects.toThrow(`https://${securely}:2379`);
   });
 
   test('during a migration reports a member that is down, and one that rejects its certificate', async () => {

@@ -60,6 +60,19 @@ describe('a message', () => {
     expect(decode(message, Buffer.from('08ffffffffffffffffff01', 'hex'))).toEqual({ count: String(2n ** 64n - 1n) });
   });
 
+  test('is decoded past fields of fixed length, and keeps the number of an unknown enum value', () => {
+    const bytes = Buffer.from(`31${'ff'.repeat(8)}35${'ff'.repeat(4)}28091000`, 'hex');
+    expect(decode(message, bytes)).toEqual({ what: 9, on: false });
+  });
+
+  test.each([
+    ['1a0261', 'the message is truncated'],
+    [`08${'ff'.repeat(10)}01`, 'a number of the message has no end'],
+    ['0b', 'the message has a field of the wire type 3'],
+  ])('of the bytes %s is rejected: %s', (hex, error) => {
+    expect(() => decode(message, Buffer.from(hex, 'hex'))).toThrow(error);
+  });
+
   test('with an unknown field is rejected', () => {
     expect(() => encode(message, { other: 1 })).toThrow('the message has no field other');
   });

@@ -1,0 +1,105 @@
+/** When a call uses gRPC instead of the gateway, and the calls that always do. */
+import { describe, expect, test } from 'vitest';
+import { commonNames } from '#etcd/certificates.ts';
+import { message } from '#etcd/walFile.ts';
+import { callEtcd } from '../../../../agent/clients/etcd/etcdCall.ts';
+import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
+import { hashAt } from '../../../../agent/clients/etcd/etcdHash.ts';
+import { presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
+import { addAgentUser, authenticate, deleteAgentUser } from '../../../../agent/clients/etcd/etcdUsers.ts';
+import { address, deadlines, frame, grpcReplies, httpReplies, identity } from './wire.ts';
+
+const target = { address, version: '3.5.36' };
+const call = { ...target, path: '/kv/range', body: {}, timeoutMs: 60_000 };
+const empty = Buffer.alloc(0);
+const sent = (...texts: string[]) => frame(message(texts.map((text) => Buffer.from(text))));
+
+test.each([
+  [400, 'CommonName of client sending a request against gateway will be ignored', identity, 1],
+  [400, 'etcdserver: user name is empty', identity, 1],
+  [400, 'etcdserver: user name not found', identity, 1],
+  [500, 'auth: user not found', identity, 1],
+  [403, 'etcdserver: permission denied', identity, 1],
+  [403, 'etcdserver: permission denied', null, 0],
+  [503, 'etcdserver: no leader', identity, 0],
+  [200, 'permission denied', identity, 0],
+])('after %d "%s" with the identity %j, a call is repeated %d times by gRPC', async (status, body, tls, count) => {
+  const [{ requests }, { calls }] = [httpReplies([status, body]), grpcReplies(empty)];
+  presentToEtcd(tls);
+  expect(await callEtcd(call)).toEqual({ headers: {}, ...(count ? { status: 200, body: '{}' } : { status, body }) });
+  expect([requests.length, calls.length]).toEqual([1, count]);
+});
+
+test('a rejection by gRPC is a response in the format of the gateway, and a lost connection is an error', async () => {
+  grpcReplies([7, 'denied'], (stream) => stream.destroy(new Error('reset')));
+  const once = () => callEtcd({ ...call, newConnection: true });
+  expect(await once()).toEqual({ status: 400, headers: {}, body: '{"code":7,"message":"denied"}' });
+  await expect(once()).rejects.toThrow('http://10.0.0.1:2379/etcdserverpb.KV/Range: reset');
+});
+
+test('a client with credentials sends its token, or shows its own certificate, on a shared connection', async () => {
+  const { calls, sessions } = grpcReplies(empty, empty, empty);
+  presentToEtcd(identity);
+  for (const credentials of [{ token: 't' }, { identity: { ...identity, certificate: 'ROOT' } }, { token: 'u' }])
+    await createEtcdClient({ ...call, credentials }).probeAsRoot();
+  expect(calls.map(({ headers }) => headers.token)).toEqual(['t', undefined, 'u']);
+  expect(sessions).toMatchObject([{ options: { cert: 'CERTIFICATE' } }, { options: { cert: 'ROOT' } }]);
+});
+
+test('the probe of a new client opens a connection only for its read', async () => {
+  const [{ requests }, { sessions }] = [httpReplies({}), grpcReplies(empty)];
+  await createEtcdClient({ ...call, newConnection: true }).probe('m');
+  expect(sessions).toMatchObject([{ destroyed: true }]);
+  expect(requests).toEqual([expect.stringMatching(/^POST \/v3\/kv\/deleterange json \S+$/)]);
+});
+
+test.each([
+  [[null, 5, 6], { hash: 5, compactRevision: 6 }],
+  [[null, 5, 2n ** 64n - 1n], { hash: 5, compactRevision: -1 }],
+  [[], { hash: 0, compactRevision: 0 }],
+])('a hash is read with its compact revision, which is signed (%#)', async (fields, hash) => {
+  const [{ calls }, { requestedMs }] = [grpcReplies(message(fields), [11, 'future revision']), deadlines()];
+  expect([await hashAt(target, 8, 700), calls[0]?.body, requestedMs()]).toEqual([hash, frame(message([8])), [700]]);
+  await expect(hashAt(target, 9, 700)).rejects.toThrow(/^\/maintenance\/hashkv: 400 .*future revision/);
+});
+
+describe('the user of the agents', () => {
+  const name = commonNames.client;
+  function add() {
+    let count = 0;
+    return addAgentUser(target, async () => ({ token: `t${++count}` }));
+  }
+
+  test('gets a random password and the role root, with a new token for each change, also if it exists', async () => {
+    const { calls } = grpcReplies([9, 'etcdserver: user name already exists'], empty, empty, empty);
+    const { requestedMs } = deadlines();
+    await add();
+    await add();
+    const passwords = [0, 2].map((at) => String(calls[at]?.body).slice(-48));
+    expect(calls.slice(0, 2).map(({ headers, body }) => [headers[':path'], headers.token, body])).toEqual([
+      ['/etcdserverpb.Auth/UserAdd', 't1', sent(name, passwords[0] ?? '')],
+      ['/etcdserverpb.Auth/UserGrantRole', 't2', sent(name, 'root')],
+    ]);
+    expect([new Set(passwords).size, requestedMs()]).toEqual([2, [3_000]]);
+  });
+
+  test('is not added if etcd rejects the user or the role', async () => {
+    grpcReplies([7, 'first'], empty, [9, 'second']);
+    for (const why of ['first', 'second']) await expect(add()).rejects.toThrow(`the user ${name}: 400 ${why}`);
+  });
+
+  test('is deleted also if it does not exist, and other rejections are errors', async () => {
+    const { calls } = grpcReplies([9, 'etcdserver: user name not found'], [14, 'no leader']);
+    await deleteAgentUser(target, { token: 't' });
+    expect(calls).toMatchObject([
+      { headers: { ':path': '/etcdserverpb.Auth/UserDelete', token: 't' }, body: sent(name) },
+    ]);
+    await expect(deleteAgentUser(target, { token: 't' })).rejects.toThrow('400 no leader');
+  });
+});
+
+test('a password is exchanged for a token, and an error names only the user', async () => {
+  const { calls } = grpcReplies(message([null, Buffer.from('t')]), [3, 'failed']);
+  expect([await authenticate(target, 'root', 'secret'), calls[0]?.body]).toEqual(['t', sent('root', 'secret')]);
+  await expect(authenticate(target, 'root', 'wrong')).rejects.toThrow(/^the user root: 400 failed$/);
+});

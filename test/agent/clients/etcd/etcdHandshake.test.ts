@@ -1,0 +1,32 @@
+import { EventEmitter } from 'node:events';
+import tls from 'node:tls';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { presentToEtcd, shakeHands } from '../../../../agent/clients/etcd/etcdHttp.ts';
+import { replace } from '../../host/builtins.ts';
+import { address, identity } from './wire.ts';
+
+test.each([
+  ['secureConnect', 'h2', { serial: '0A', offersHttp2: true }],
+  ['secureConnect', 'http/1.1', { serial: '0A', offersHttp2: false }],
+  ['error', false, null],
+  ['timeout', false, null],
+])('a handshake that ends with %s and the protocol %s is %j, and is closed', async (event, alpnProtocol, result) => {
+  const socket = Object.assign(new EventEmitter(), {
+    alpnProtocol,
+    destroy: vi.fn(),
+    getPeerCertificate: () => ({ serialNumber: '0A' }),
+    setTimeout: vi.fn((_: number, listener: () => void): unknown => socket.once('timeout', listener)),
+  });
+  const connect = vi.fn(() => {
+    setImmediate(() => socket.emit(event));
+    return socket;
+  });
+  replace(tls, 'connect', connect);
+  expect(await shakeHands(address, 700)).toBeNull();
+  presentToEtcd(identity);
+  onTestFinished(() => presentToEtcd(null));
+  expect(await shakeHands(address, 700)).toEqual(result);
+  const shown = { cert: 'CERTIFICATE', key: 'KEY', ca: 'CA', ALPNProtocols: ['h2', 'http/1.1'] };
+  expect(connect.mock.calls).toEqual([[{ host: address, port: 2379, ...shown }]]);
+  expect([socket.setTimeout.mock.lastCall?.[0], socket.destroy.mock.calls.length]).toEqual([700, 1]);
+});

@@ -1,0 +1,98 @@
+import { Readable } from 'node:stream';
+import { describe, expect, test } from 'vitest';
+import { type GrpcRequest, grpcMessage, grpcMessages } from '../../../../agent/clients/etcd/grpc.ts';
+import { deadlines, frame, type GrpcReply, grpcReplies, identity, streamed } from './wire.ts';
+
+const [url, ok] = ['https://10.0.0.1:2379', Buffer.from('ok')];
+const request = { url, tls: identity, method: '/a.B/C', message: ok, timeoutMs: 700, newConnection: false };
+const call = (change: Partial<GrpcRequest> = {}) => grpcMessage({ ...request, ...change });
+
+test('a call sends one frame with the headers of gRPC, over TLS 1.2 or later', async () => {
+  const [{ calls, sessions }, { requestedMs }] = [grpcReplies(Buffer.from('answer')), deadlines()];
+  expect([`${await call({ metadata: { token: 't' } })}`, requestedMs()]).toEqual(['answer', [700]]);
+  const headers = { ':method': 'POST', ':path': '/a.B/C', 'content-type': 'application/grpc', te: 'trailers' };
+  expect(calls).toEqual([{ headers: { ...headers, token: 't' }, body: Buffer.from('00000000026f6b', 'hex') }]);
+  expect(sessions).toMatchObject([{ url }]);
+  expect(sessions[0]?.options).toEqual({ cert: 'CERTIFICATE', key: 'KEY', ca: 'CA', minVersion: 'TLSv1.2' });
+});
+
+test.each([1, 6, 100])('messages are reassembled from chunks of %d bytes', async (size) => {
+  const messages = ['first', 'second', ''].map((one) => Buffer.from(one));
+  const all = Buffer.concat(messages.map(frame));
+  const chunks = [...all.keys()].filter((at) => at % size === 0).map((at) => all.subarray(at, at + size));
+  grpcReplies(streamed(0, ...chunks));
+  expect(await Readable.from(grpcMessages(request)).toArray()).toEqual(messages);
+});
+
+const failure = (why: string) => ({ name: 'Error', message: `${url}/a.B/C: ${why}` });
+test.each<[object, GrpcReply]>([
+  [{ name: 'GrpcError', status: 7, message: 'permission denied' }, [7, 'permission denied']],
+  [{ name: 'GrpcError', status: 1, message: '' }, streamed(1, frame(ok))],
+  [failure('there was no message in the answer'), streamed(0)],
+  [failure('the response was truncated'), streamed(0, frame(ok), Buffer.alloc(1))],
+  [failure('the connection ended before the answer'), streamed(null, frame(ok))],
+  [failure('reset'), (stream) => stream.destroy(new Error('reset'))],
+])('a call fails with %j', async (error, reply) => {
+  grpcReplies(reply);
+  await expect(call()).rejects.toMatchObject(error);
+});
+
+test('a call without a response fails at its deadline', async () => {
+  grpcReplies(deadlines().expire);
+  await expect(call()).rejects.toMatchObject(failure('no answer within 700 ms'));
+});
+
+describe('a connection', () => {
+  test('is shared by the calls of one identity to one member', async () => {
+    const { sessions } = grpcReplies(...Array(8).fill(ok));
+    const changes = [{}, { url: 'https://other' }, { tls: { ...identity } }, { tls: null }];
+    for (const change of [...changes, ...changes]) await call(change);
+    expect(sessions.map(({ options }) => options !== undefined)).toEqual([true, true, true, false]);
+  });
+
+  test('does not keep the process alive, and is closed after an idle minute', async () => {
+    const { sessions } = grpcReplies(ok, ok);
+    await call();
+    const [idleMs, onIdle] = sessions[0]?.setTimeout.mock.lastCall ?? [];
+    expect([idleMs, sessions[0]?.unref.mock.calls.length]).toEqual([60_000, 1]);
+    onIdle();
+    await call();
+    expect(sessions.map(({ closed }) => closed)).toEqual([true, false]);
+  });
+
+  test.each(['goaway', 'error', 'close', 'destroy'])('is replaced after %s, and only once', async (event) => {
+    const { sessions } = grpcReplies(ok, ok, ok);
+    await call();
+    if (event === 'destroy') sessions[0]?.destroy();
+    else sessions[0]?.emit(event, new Error('reset'));
+    await call();
+    expect(sessions).toHaveLength(2);
+    sessions[0]?.emit('close');
+    await call();
+    expect(sessions).toHaveLength(2);
+  });
+
+  test('for one call is destroyed afterwards, also after a rejection, and the shared one stays', async () => {
+    const { sessions } = grpcReplies(ok, ok, [7, 'denied']);
+    await call();
+    await call({ newConnection: true });
+    await expect(call({ newConnection: true })).rejects.toThrow('denied');
+    expect(sessions.map(({ destroyed }) => destroyed)).toEqual([false, true, true]);
+  });
+
+  test.each([
+    ['during TLS is a failed handshake', identity, 'read', { name: 'HandshakeFailed', message: `${url}: failed` }],
+    ['before TLS is no failed handshake', identity, 'connect', failure('failed')],
+    ['without TLS is no failed handshake', null, 'read', failure('failed')],
+  ])('that fails %s', async (_, tls, syscall, error) => {
+    grpcReplies().connecting.outcome = (session) => session.destroy(Object.assign(new Error('failed'), { syscall }));
+    await expect(call({ tls, newConnection: true })).rejects.toMatchObject(error);
+  });
+
+  test('that is not established at the deadline is destroyed, and is no failed handshake', async () => {
+    const { connecting, sessions } = grpcReplies();
+    connecting.outcome = deadlines().expire;
+    await expect(call({ newConnection: true })).rejects.toMatchObject(failure('no answer within 700 ms'));
+    expect(sessions[0]?.destroyed).toBe(true);
+  });
+});

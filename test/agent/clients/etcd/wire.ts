@@ -1,0 +1,109 @@
+/** Answers HTTP and gRPC calls to etcd in order, without a connection, and records them until the test ends. */
+import { EventEmitter } from 'node:events';
+import http from 'node:http';
+import http2 from 'node:http2';
+import https from 'node:https';
+import { addAbortSignal, Duplex, Readable } from 'node:stream';
+import { onTestFinished, vi } from 'vitest';
+import { presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
+import { replace } from '../../host/builtins.ts';
+
+export const address = '10.0.0.1';
+export const identity = { certificate: 'CERTIFICATE', key: 'KEY', authorities: 'CA' };
+export const base64 = (text: string) => Buffer.from(text).toString('base64');
+
+/** An object is a JSON body with the status 200. A list as the body is sent in these chunks. */
+export type Reply = Record<string, unknown> | [status: number, body?: unknown, headers?: object] | Error;
+
+const types: Record<string, string> = { 'application/json': 'json', 'application/x-www-form-urlencoded': 'form' };
+
+/** Requests are recorded as `METHOD PATH TYPE BODY`, followed by `new` on a connection of their own. */
+export function httpReplies(...replies: Reply[]) {
+  const [requests, responses] = [[] as string[], [] as Readable[]];
+  function request(url: string, how: { method: string; headers: Record<string, string>; agent: object }) {
+    const outgoing = new EventEmitter();
+    function end(sent?: string) {
+      const isNew = 'keepAlive' in how.agent && !how.agent.keepAlive;
+      const type = types[how.headers['content-type'] ?? ''];
+      const path = url.replace(`http://${address}:2379`, '');
+      requests.push([how.method, path, type, sent, isNew && 'new'].filter(Boolean).join(' '));
+      const reply = replies.shift() ?? new Error('unexpected request');
+      if (reply instanceof Error) return outgoing.emit('error', reply);
+      const [statusCode, body = '', headers = {}] = Array.isArray(reply) ? reply : [200, reply];
+      const chunks = [body].flat().map((one) => Buffer.from(typeof one === 'string' ? one : JSON.stringify(one)));
+      responses.push(Object.assign(Readable.from(chunks), { statusCode, headers }));
+      return outgoing.emit('response', responses.at(-1));
+    }
+    return Object.assign(outgoing, { end });
+  }
+  for (const module of [http, https]) replace(module, 'request', request);
+  onTestFinished(() => presentToEtcd(null));
+  return { requests, responses };
+}
+
+/** Replaces the timeouts of calls. `expire` ends all of them. */
+export function deadlines() {
+  const controller = new AbortController();
+  const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(controller.signal);
+  onTestFinished(() => timeout.mockRestore());
+  return { requestedMs: () => [...new Set(timeout.mock.calls.flat())], expire: () => controller.abort() };
+}
+
+/** A message, a rejection without a body, or a function that writes the response. */
+export type GrpcReply = Buffer | [status: number, message: string] | ((stream: Duplex) => void);
+
+export const frame = (bytes: Buffer) => Buffer.concat([Buffer.from([0, 0, 0, 0, bytes.length]), bytes]);
+
+/** Sends these chunks, and then the status in the trailers; null: no trailers. */
+export const streamed = (status: number | null, ...chunks: Buffer[]) => {
+  return async (stream: Duplex) => {
+    stream.emit('response', { ':status': 200 });
+    for (const chunk of chunks) await new Promise((resolve) => setImmediate(resolve, stream.push(chunk)));
+    if (status !== null) stream.emit('trailers', { 'grpc-status': String(status) });
+    stream.push(null);
+  };
+};
+
+export function grpcReplies(...replies: GrpcReply[]) {
+  const calls: { headers: Record<string, string>; body: Buffer }[] = [];
+  function request(headers: Record<string, string>, { signal }: { signal: AbortSignal }) {
+    const stream: Duplex = new Duplex({
+      read() {},
+      write(body: Buffer, _, done) {
+        calls.push({ headers, body });
+        done();
+        const reply = replies.shift() ?? [2, 'unexpected call'];
+        if (typeof reply === 'function') return reply(stream);
+        if (Buffer.isBuffer(reply)) return void streamed(0, frame(reply))(stream);
+        stream.emit('response', { 'grpc-status': String(reply[0]), 'grpc-message': encodeURIComponent(reply[1]) });
+        stream.push(null);
+      },
+    });
+    return addAbortSignal(signal, stream);
+  }
+  class Session extends EventEmitter {
+    closed = false;
+    destroyed = false;
+    request = request;
+    setTimeout = vi.fn();
+    unref = vi.fn();
+    close = () => (this.closed = true);
+    destroy(error?: Error) {
+      this.destroyed = true;
+      if (error) this.emit('error', error);
+    }
+  }
+  const sessions: (Session & { url: string; options?: object | undefined })[] = [];
+  const connecting = { outcome: (session: Session): unknown => session.emit('connect') };
+  replace(http2, 'connect', (url: string, options?: object) => {
+    const session = Object.assign(new Session(), { url, options });
+    sessions.push(session);
+    setImmediate(() => connecting.outcome(session));
+    return session;
+  });
+  onTestFinished(() => {
+    presentToEtcd(null);
+    for (const session of sessions) session.emit('close');
+  });
+  return { calls, sessions, connecting };
+}
