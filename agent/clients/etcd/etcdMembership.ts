@@ -99,8 +99,8 @@ export function createEtcdMembership({ address, version, timeoutMs }: EtcdMember
 
 /** A refusal waits for no other member. */
 const refusesWithinMs = 3_000;
-/** Errors of etcd for a proposal that may still be committed. */
-const uncertain = /timed out|leader changed|deadline exceeded|cancell?ed/i;
+/** Errors for a proposal that may still be committed (etcd: `configure` in etcdserver/server.go), or its connection. */
+const uncertain = /timed out|leader changed|deadline exceeded|cancell?ed|server stopped|transport is closing/i;
 
 /** Returns an EtcdRefusal, or a plain Error if the change may still be committed. */
 function refusal(message: string): Error {

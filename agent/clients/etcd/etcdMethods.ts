@@ -29,6 +29,7 @@ const status = {
   leader: integer(4),
   raftIndex: integer(5),
   raftTerm: integer(6),
+  raftAppliedIndex: integer(7),
   errors: texts(8),
   dbSizeInUse: integer(9),
   isLearner: bool(10),

@@ -52,6 +52,8 @@ test.each<[string, Change, string, Reply]>([
 test.each([
   'etcdserver: request timed out',
   'etcdserver: leader changed',
+  'etcdserver: server stopped',
+  'transport is closing',
   'context deadline exceeded',
   'context canceled',
   'Cancelled',

@@ -15,9 +15,9 @@ const member = { ID: '7', name: 'a', peerURLs: ['p'], clientURLs: ['c'], isLearn
 const memberFields = [7, 'a', 'p', 'c', 1];
 const [key, value] = ['YQ==', 'Yg=='];
 const sizes = { dbSize: '3', dbSizeInUse: '9', dbSizeQuota: '12' };
-const raft = { leader: '4', raftIndex: '5', raftTerm: '6', isLearner: true };
+const raft = { leader: '4', raftIndex: '5', raftTerm: '6', raftAppliedIndex: '7', isLearner: true };
 const status = { version: '3.6.0', ...sizes, ...raft, errors: ['e'], downgradeInfo: { enabled: true } };
-const statusFields = ['3.6.0', 3, 4, 5, 6, null, 'e', 9, 1, '3.6.0', 12, [1, '3.5.0']];
+const statusFields = ['3.6.0', 3, 4, 5, 6, 7, 'e', 9, 1, '3.6.0', 12, [1, '3.5.0']];
 const alarm = { memberID: '7', alarm: 'CORRUPT' };
 const [user, version] = [{ name: 'u', password: 'p' }, '3.5.0'];
 
