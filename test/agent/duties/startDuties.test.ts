@@ -2,6 +2,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { newFolder } from '../../folders.ts';
 import { knownMember } from '../etcd/members.ts';
 import { runningDuties, until } from './runningDuties.ts';
 
@@ -17,7 +18,7 @@ test('each duty runs at its own interval, and continues after a failure, which i
       observe: async () => fail(),
     },
     ...{ reports: { set: fail }, disk: { registration: fail }, notes: { progress: fail } },
-    ...{ takeRelease: async () => fail(), layout: { state: '/nowhere', dataVolume: '/' } },
+    ...{ takeRelease: async () => fail(), layout: { state: newFolder(), dataVolume: '/' } },
   });
   world.leader = 'i-2';
   await until(120);
