@@ -88,6 +88,8 @@ export function createDisk(layout: Layout): Disk {
     hasRun: () => ran.some((file) => existsSync(file)),
     noteRun() {
       for (const file of ran) if (!existsSync(file)) writeDurably(file, `${new Date().toISOString()}\n`);
+      // A full volume would have no room for it later.
+      mkdirSync(setAside, { recursive: true, mode: 0o700 });
     },
     // With a damaged note, the data would count as another instance's.
     owner: () => /^i-\w+$/.exec(readIfThere(owner)?.trim() ?? '')?.[0] ?? null,
@@ -152,8 +154,9 @@ export function rememberingRuns(disk: Disk): Disk {
       disk.noteRun();
     },
     setAside(why) {
+      const kept = disk.setAside(why);
       seen = false;
-      return disk.setAside(why);
+      return kept;
     },
   };
 }

@@ -81,7 +81,7 @@ function put(url: string, response: object): Promise<void> {
       answer.resume();
       const { statusCode = 0 } = answer;
       if (statusCode >= 500) reject(new Error(`CloudFormation did not accept the response: HTTP ${statusCode}`));
-      else answer.once('end', resolve);
+      else resolve();
     });
     request.end(body);
   });

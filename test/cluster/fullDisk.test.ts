@@ -1,7 +1,7 @@
 /**
  * Full data volumes of a member and of new instances: the agent reports them, keeps the data and waits for free space.
  */
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { readJson } from '../../agent/host/files.ts';
 import { read } from '../../infra/local/rehearse/kv.ts';
@@ -10,7 +10,7 @@ import { createdCluster, eventually, statusOf, type TestCluster, within } from '
 import { type DataVolume, mountDataVolume, whyNoDataVolumes } from './dataVolumes.ts';
 import { settled, updateGroup } from './group.ts';
 import { delayNewMembers, type LastingFault } from './instanceFaults.ts';
-import { layoutOf } from './instanceFiles.ts';
+import { layoutOf, setAsideBy } from './instanceFiles.ts';
 import { type MemberWatch, watchMembers } from './memberLists.ts';
 import { expectNoLoss, startTraffic } from './traffic.ts';
 
@@ -61,7 +61,7 @@ if (why !== null) process.stderr.write(`Full disks are not tested: ${why}\n`);
     const full = before.find(({ instanceId }) => volumes.has(instanceId));
     const other = before.find((member) => member !== full);
     if (full === undefined || other === undefined) throw new Error('no member has a volume');
-    const { dataDir, setAside, agentLog } = layoutOf(cluster, full.instanceId);
+    const { dataDir, agentLog } = layoutOf(cluster, full.instanceId);
     const { ino } = statSync(dataDir);
     const members = await listed(other.address);
     const traffic = startTraffic({ cluster, etcd });
@@ -75,12 +75,12 @@ if (why !== null) process.stderr.write(`Full disks are not tested: ${why}\n`);
     expect(looping.health.verdict).not.toBe('healthy');
     expect(readFileSync(agentLog, 'utf8')).toMatch(/"event":"etcd ended".*"why":"its disk is full"/);
     expect(await listed(other.address)).toEqual(members);
-    expect([existsSync(setAside), statSync(dataDir).ino]).toEqual([false, ino]);
+    expect([setAsideBy(cluster, full.instanceId), statSync(dataDir).ino]).toEqual([[], ino]);
 
     fault?.end();
     const after = await settled(cluster, 3);
     expect(after.map(({ status }) => status?.member?.id)).toEqual(before.map(({ status }) => status?.member?.id));
-    expect([existsSync(setAside), statSync(dataDir).ino]).toEqual([false, ino]);
+    expect([setAsideBy(cluster, full.instanceId), statSync(dataDir).ino]).toEqual([[], ino]);
     await expectNoLoss(traffic, etcd, [full]);
   });
 

@@ -132,7 +132,7 @@ export function createAws(
       const request = { service, base, path: '/', method: 'POST', headers, body: JSON.stringify(input) };
       const operation = `${service} ${target.split('.').at(-1)}`;
       const answer = await exchangeSigned(operation, request, timeoutMs);
-      if (answer.status === 200) return resultOf(answer);
+      if (answer.status === 200) return resultOf(operation, answer);
       throw jsonError(operation, answer);
     },
     query(service, region, action, input) {
@@ -174,7 +174,8 @@ export function createAws(
       };
       const operation = `lambda Invoke ${name}`;
       const answer = await exchangeSigned(operation, request, timeoutMs);
-      if (answer.status === 200 && answer.headers['x-amz-function-error'] === undefined) return resultOf(answer);
+      if (answer.status === 200 && answer.headers['x-amz-function-error'] === undefined)
+        return resultOf(operation, answer);
       throw jsonError(operation, answer);
     },
     async proveIdentity(keysHash) {
@@ -203,7 +204,12 @@ async function answered(
   }
 }
 
-/** @throws SyntaxError for a damaged response, which must not look like one without an item */
-function resultOf({ body }: HttpAnswer): Record<string, unknown> {
-  return body === '' ? {} : JSON.parse(body);
+/** @throws Error for a damaged response, which must not look like one without an item */
+function resultOf(operation: string, { body }: HttpAnswer): Record<string, unknown> {
+  try {
+    return body === '' ? {} : JSON.parse(body);
+  } catch {
+    // The parser's message quotes the body, which can be a secret.
+    throw new Error(`${operation}: the response is not JSON`);
+  }
 }

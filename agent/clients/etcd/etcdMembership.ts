@@ -100,7 +100,8 @@ export function createEtcdMembership({ address, version, timeoutMs }: EtcdMember
 /** A refusal waits for no other member. */
 const refusesWithinMs = 3_000;
 /** Errors for a proposal that may still be committed (etcd: `configure` in etcdserver/server.go), or its connection. */
-const uncertain = /timed out|leader changed|deadline exceeded|cancell?ed|server stopped|transport is closing/i;
+const uncertain =
+  /timed out|leader changed|deadline exceeded|cancell?ed|server stopped|is closing|error reading from server/i;
 
 /** Returns an EtcdRefusal, or a plain Error if the change may still be committed. */
 function refusal(message: string): Error {

@@ -77,6 +77,8 @@ test('data that cannot be moved keeps its notes, so that it does not start as th
   disk.own('i-1');
   disk.noteRun();
   disk.keepMember(spec);
+  // The first run has created that folder. Only the agent's memory knows of the run.
+  for (const path of [layout.setAside, ...layout.ran]) rmSync(path, { recursive: true });
   writeFileSync(layout.setAside, '');
   expect(() => disk.setAside('copied')).toThrow('EEXIST');
   expect([disk.hasMember(), disk.hasRun(), disk.owner(), disk.member()]).toEqual([true, true, 'i-1', spec]);

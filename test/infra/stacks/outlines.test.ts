@@ -14,7 +14,7 @@ const plain = (value: unknown) =>
   JSON.stringify(value)
     .replace(/\\*"/g, '')
     .replace(/,(?! )/g, ', ')
-    .replace(/\d+\.\d+\.\d+\+\w+|[0-9a-f]{32,}/g, '#')
+    .replace(/\d+\.\d+\.\d+\+\w+|[0-9a-f]{32,}|(?<=etcd-agent-)[0-9a-f]{16}/g, '#')
     .replace(/(?<=[A-Za-z]\d*)[0-9A-F]{8}\b/g, '');
 
 /** Writes references as in `Fn::Sub`, and the properties of a resource beside its type. */

@@ -45,6 +45,8 @@ export function createMachine(
     },
     proc(operation, path) {
       if (path === '/proc' && operation === 'readdirSync') return [...processes.keys()].map(String);
+      // The real table would make a run depend on this machine.
+      if (path === '/proc/net/tcp') return '';
       const [, pid, file = ''] = /^\/proc\/(\d+)\/(\w+)$/.exec(path) ?? [];
       if (pid === undefined) return undefined;
       const found = processes.get(Number(pid));

@@ -175,7 +175,7 @@ test.each<[Call, string]>([
 });
 
 test.each<Call>(['dynamodb', 'lambda'])('a response of %s that is not JSON is an error, not an empty result', (call) =>
-  expect(calls[call](awsAnswering([[200, '{"Item":{']]).aws)).rejects.toThrow('JSON'),
+  expect(calls[call](awsAnswering([[200, '{"Item":{']]).aws)).rejects.toThrow(/: the response is not JSON$/),
 );
 
 test('a truncated XML response is an error, not a shorter list', async () => {

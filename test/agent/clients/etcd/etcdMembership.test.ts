@@ -54,6 +54,7 @@ test.each([
   'etcdserver: leader changed',
   'etcdserver: server stopped',
   'transport is closing',
+  'error reading from server: EOF',
   'context deadline exceeded',
   'context canceled',
   'Cancelled',
