@@ -1,19 +1,13 @@
-import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';
 import { onTestFinished, vi } from 'vitest';
+import { replace } from './host/builtins.ts';
 
 /** Uses fake timers until the test ends, also for `setTimeout` of `node:timers/promises`. The time starts at 0. */
 export function useTimersWithSleep(): void {
-  const real = timers.setTimeout;
   vi.useFakeTimers({ now: 0 });
   const sleep = (ms: number, value: unknown) => new Promise((resolve) => setTimeout(resolve, ms, value));
-  Object.assign(timers, { setTimeout: sleep });
-  syncBuiltinESMExports();
-  onTestFinished(() => {
-    vi.useRealTimers();
-    Object.assign(timers, { setTimeout: real });
-    syncBuiltinESMExports();
-  });
+  replace(timers, 'setTimeout', sleep);
+  onTestFinished(() => void vi.useRealTimers());
 }
 
 /** Lets fake time pass, and returns the result of work that ends in this time. */

@@ -1,10 +1,9 @@
 /** Answers the requests of all SDK clients from a script, for exact requests, rare responses and long waits. */
-import { syncBuiltinESMExports } from 'node:module';
-import timers from 'node:timers/promises';
 import { __Client } from '@aws-sdk/client-dynamodb';
 import { marshall } from '@aws-sdk/util-dynamodb';
-import { afterEach, beforeEach, vi } from 'vitest';
+import { afterEach, aroundEach, beforeEach, vi } from 'vitest';
 import type { CustomResourceEvent } from '../../tasks/deploy/respond.ts';
+import { withPauses } from './pauses.ts';
 
 /** By operation: an output, an error, a function that returns one, or a list of them whose last entry repeats. */
 export type Script = Readonly<Record<string, object>>;
@@ -31,6 +30,10 @@ export const recordWith = (items: Readonly<Record<string, object>>): Script => (
   GetItem: ({ Key }: { Key: { item: { S: string } } }) => ({ Item: items[Key.item.S] && marshall(items[Key.item.S]) }),
 });
 
+export const groupWith = (DesiredCapacity: number, ...Instances: object[]) => ({
+  AutoScalingGroups: [{ MinSize: 0, MaxSize: 1, DesiredCapacity, Instances }],
+});
+
 export const eventOf = (
   RequestType: CustomResourceEvent['RequestType'],
   ResourceProperties: CustomResourceEvent['ResourceProperties'],
@@ -53,13 +56,13 @@ async function send(this: { config: { region(): Promise<string> } }, command: { 
   return output ?? {};
 }
 
-function pause(end: () => void, ms = 0) {
+function pause(ms: number): void {
   pauses.push(ms);
   vi.setSystemTime(Date.now() + ms);
-  return setImmediate(end);
 }
 
 export function useScriptedAws(): void {
+  aroundEach((runTest) => withPauses(runTest, pause, true));
   beforeEach(() => {
     [script, requests.length, pauses.length] = [{}, 0, 0];
     const names = { CLUSTER: 'etcd', TABLE: 'records', GROUP: 'members', BUCKET: 'bucket', DOCUMENT: 'agent' };
@@ -67,14 +70,10 @@ export function useScriptedAws(): void {
     for (const [name, value] of Object.entries({ ...names, ...account })) vi.stubEnv(name, value);
     vi.useFakeTimers({ toFake: ['Date'], now: Date.parse(startedAt) });
     vi.spyOn(__Client.prototype, 'send').mockImplementation(send as never);
-    vi.spyOn(globalThis, 'setTimeout').mockImplementation(pause as never);
-    vi.spyOn(timers, 'setTimeout').mockImplementation((ms) => new Promise<void>((end) => pause(end, ms)));
-    syncBuiltinESMExports();
   });
   afterEach(() => {
     vi.restoreAllMocks();
     vi.useRealTimers();
     vi.unstubAllEnvs();
-    syncBuiltinESMExports();
   });
 }

@@ -3,14 +3,13 @@ import { EventEmitter } from 'node:events';
 import https from 'node:https';
 import { expect, test, vi } from 'vitest';
 import { type HttpRequest, open } from '../../../agent/clients/http.ts';
-import { replace } from '../host/builtins.ts';
+import { deadlines, replace } from '../host/builtins.ts';
 import { useTimersWithSleep } from '../timersWithSleep.ts';
 
 /** Starts a request whose events and deadline the test controls. */
 async function started(more: Partial<HttpRequest> = {}, reusedSocket = false) {
   useTimersWithSleep();
-  const deadline = new AbortController();
-  replace(AbortSignal, 'timeout', () => deadline.signal);
+  const deadline = deadlines();
   const outgoing = Object.assign(new EventEmitter(), {
     reusedSocket,
     writableEnded: false,
@@ -34,7 +33,7 @@ test.each([
   ['Error', '', true, 'EPROTO'],
 ])('only a failed handshake allows a fallback to HTTP: %s after "%s" (%#)', async (name, events, reused, why) => {
   const { outgoing, deadline, result } = await started({}, reused);
-  const socket = new EventEmitter().on('timeout', () => deadline.abort());
+  const socket = new EventEmitter().on('timeout', () => deadline.expire());
   outgoing.emit('socket', socket);
   for (const event of events.split(' ')) socket.emit(event);
   const cause = Object.assign(new Error(), { code: 'EPROTO' });

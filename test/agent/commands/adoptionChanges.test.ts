@@ -16,7 +16,7 @@ test.each([
 ])('in the phase %s, the user of the agents is created if it is needed (%s)', async (phase, needsUser, calls) => {
   const { context, done, timeouts } = await mixedCluster('o1- o2', phase, { needsUser });
   expect([await inFakeTime(() => holdOldCluster(step, context)), done]).toEqual([{ ms: 0 }, calls]);
-  expect(timeouts()).toEqual(calls.length > 0 ? [1_500, 3_000] : []);
+  expect(timeouts().sort()).toEqual(calls.length > 0 ? [1_500, 3_000] : []);
 });
 
 test('the old cluster is held once its leader has had 35 s to read the lock key', async () => {

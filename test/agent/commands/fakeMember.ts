@@ -9,6 +9,7 @@ import { message } from '#etcd/walFile.ts';
 import type { CommandContext } from '../../../agent/commands/commandContext.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';
+import { deadlines } from '../host/builtins.ts';
 import { startMs } from './fakeTime.ts';
 
 /** By method and path: the body of the response, or its status alone. */
@@ -18,8 +19,9 @@ export const versionOf = (etcdserver: string, etcdcluster = '3.5.0') => ({
   'GET /version': { etcdserver, etcdcluster },
 });
 
-/** Starts an etcd that ends with the test. It returns 404 for other requests. */
+/** Starts an etcd that ends with the test. It returns 404 for other requests. Calls do not time out. */
 export async function fakeEtcd(answers: Answers): Promise<{ address: string; requests: string[] }> {
+  deadlines();
   const requests: string[] = [];
   const server = createServer(async (request, response) => {
     const name = `${request.method} ${request.url}`;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { observeOldMembers } from '../../../agent/commands/observeOldMembers.ts';
 import { gatewayStub } from '../duties/gatewayStub.ts';
-import { recordTimeouts } from '../duties/mixedCluster.ts';
 import { knownMember } from '../etcd/members.ts';
+import { deadlines } from '../host/builtins.ts';
 import { contextWith } from './fakeMember.ts';
 import { inFakeTime } from './fakeTime.ts';
 
@@ -30,8 +30,8 @@ test.each<[string, (reading: number) => Counts, number]>([
   ['only answers the checks of the agents', (reading) => ({ reads: 15 * reading }), 10_000],
   ['loses its last client during the first observation', (reading) => ({ puts: Math.min(reading, 1) }), 20_000],
 ])('an old member that %s is not in use', async (_, countsAt, ms) => {
-  const timeouts = recordTimeouts();
-  expect([(await observed(countsAt)).ended, timeouts()]).toEqual([{ inUse: [], ms }, [3_000]]);
+  const { requestedMs } = deadlines();
+  expect([(await observed(countsAt)).ended, requestedMs()]).toEqual([{ inUse: [], ms }, [3_000]]);
 });
 
 test.each<[string, (reading: number) => Counts, number | null, number]>([

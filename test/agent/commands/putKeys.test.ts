@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { putKeys } from '../../../agent/commands/putKeys.ts';
-import { watchTimeouts } from '../duties/gatewayStub.ts';
+import { deadlines } from '../host/builtins.ts';
 import { contextWith, fakeEtcd, versionOf } from './fakeMember.ts';
 
 const keys = Array.from({ length: 17 }, (_, index) => ({ key: `k${index}`, value: `v${index}` }));
@@ -26,9 +26,8 @@ test('the command fails if the object is missing or a write fails', async () => 
 });
 
 test('the agent has 16 writes in flight, and waits 3 s for the version', async () => {
-  watchTimeouts();
-  const calls = vi.mocked(AbortSignal.timeout).mock.calls;
+  const { allMs } = deadlines();
   const begun: number[] = [];
-  await written('data/keys', () => ({ count: begun.push(calls.length - 1) }));
-  expect([calls[0], begun]).toEqual([[3_000], [...Array(16).fill(16), 17]]);
+  await written('data/keys', () => ({ count: begun.push(allMs().length - 1) }));
+  expect([allMs()[0], begun]).toEqual([3_000, [...Array(16).fill(16), 17]]);
 });

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { survey } from '../../../agent/commands/survey.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';
-import { watchTimeouts } from '../duties/gatewayStub.ts';
+import { deadlines } from '../host/builtins.ts';
 import { type Answers, contextWith, fakeEtcd, put, putSnapshot, versionOf } from './fakeMember.ts';
 
 async function surveyed(spec: object | null, answers: Answers = {}, parts = {}) {
@@ -29,9 +29,9 @@ const silent = { raftIndex: null, authEnabled: false, v2Keys: null };
 test('an instance without a member reports its disk', async () => {
   const member = { security: plain, snapshotCount: 0, v2Api: false, ...silent, v2Problem: '' };
   const arch = { x64: 'amd64', arm64: 'arm64' }[process.arch as string];
-  const longestTimeout = watchTimeouts();
+  const { longestMs } = deadlines();
   const found = await surveyed(null);
-  expect(longestTimeout()).toBe(1_500);
+  expect(longestMs()).toBe(1_500);
   expect(found).toMatchObject({ ...member, snapshotIndex: 30, releases: ['3.5.36'], arch });
   expect(Math.min(found.freeBytes, found.releasesFreeBytes, found.dataBytes)).toBeGreaterThan(0);
 });

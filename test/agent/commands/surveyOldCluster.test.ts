@@ -1,18 +1,15 @@
+import dns from 'node:dns';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { parseXml } from '../../../agent/clients/aws/xml.ts';
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import { surveyOldCluster } from '../../../agent/commands/surveyOldCluster.ts';
 import { createTestAuthority } from '../../tasks/certificates/testAuthority.ts';
+import { last, page, set } from '../clients/aws/listings.ts';
 import { gatewayStub } from '../duties/gatewayStub.ts';
-import { recordTimeouts } from '../duties/mixedCluster.ts';
+import { deadlines, replace } from '../host/builtins.ts';
 import { useTimersWithSleep } from '../timersWithSleep.ts';
 import { contextWith, failing } from './fakeMember.ts';
 
-let timeouts: () => number[];
-beforeEach(() => {
-  useTimersWithSleep();
-  timeouts = recordTimeouts();
-});
+beforeEach(useTimersWithSleep);
 
 /** By path: the body, or a status. Other paths return 404. */
 type Answers = Record<string, object | string | number | ((token: unknown) => object)>;
@@ -61,7 +58,10 @@ async function surveyed(each: Answers[], parts: object = {}, { isSecure = false,
   return { urls, found: await surveyOldCluster(context as never) };
 }
 
-test.each(['127.0.0.1', 'localhost'])('the survey describes the old cluster at %s', async (host) => {
+test.each(['127.0.0.1', 'old.example.org'])('the survey describes the old cluster at %s', async (host) => {
+  const [own, { requestedMs }] = [{ address: '127.0.0.1', family: 4 }, deadlines()];
+  replace(dns, 'lookup', (_name: string, _how: object, done: () => void) => process.nextTick(done, null, [own]));
+  replace(dns.promises, 'lookup', async (name: string, family: number) => (name === host && family === 4 ? own : null));
   vi.setSystemTime(100_200);
   const { urls, found } = await surveyed([v2, {}], {}, { host });
   const state = {
@@ -77,7 +77,7 @@ test.each(['127.0.0.1', 'localhost'])('the survey describes the old cluster at %
     })),
     oldNames: { records: [], problem: '' },
   });
-  expect(timeouts()).toEqual([1_500, 3_000]);
+  expect(requestedMs().sort()).toEqual([1_500, 3_000]);
 });
 
 test('members that fail are reported with their errors, and the others are surveyed', async () => {
@@ -135,9 +135,7 @@ test.each([
 });
 
 test('the survey has the records of the old names, or 300 characters of the error', async () => {
-  const set = (label: string) => `<ResourceRecordSet><Name>${label}.v1.org.</Name><Type>A</Type></ResourceRecordSet>`;
-  const sets = `<ResourceRecordSets>${set('etcd-server')}${set('www')}</ResourceRecordSets>`;
-  const route53 = vi.fn(async () => parseXml(`<r>${sets}<IsTruncated>false</IsTruncated></r>`));
+  const route53 = vi.fn(async () => page(last, set('etcd-server.v1.org.'), set('www.v1.org.')));
   const more = { legacyNames: { hostedZoneId: 'Z1', domain: 'v1.org' } };
   const read = async () => (await surveyed([], { aws: { route53 } }, { more })).found.oldNames;
   expect(await read()).toMatchObject({ records: [{ name: 'etcd-server.v1.org.' }], problem: '' });

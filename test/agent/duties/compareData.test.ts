@@ -2,7 +2,8 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { ClusterState } from '../../../agent/duties/clusterView.ts';
 import { type CompareData, compareData, withDataComparison } from '../../../agent/duties/compareData.ts';
 import { knownMember } from '../etcd/members.ts';
-import { gatewayStub, watchTimeouts } from './gatewayStub.ts';
+import { deadlines } from '../host/builtins.ts';
+import { gatewayStub } from './gatewayStub.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
 afterEach(() => void vi.useRealTimers());
@@ -31,7 +32,7 @@ async function compared(given: readonly Given[], agreedVoters: string[] = []) {
 }
 
 test('all voters are hashed at the lowest revision, and the agreed data is that of the majority', async () => {
-  const longestMs = watchTimeouts();
+  const { longestMs } = deadlines();
   expect(await compared([{ hash: 8 }, {}, {}, { isLearner: true }])).toEqual({
     result: { verdict: 'majority', revision: 51, agreeing: ['2', '3'], odd: ['1'] },
     agreed: { hash: 7, compactRevision: 5, revision: 51, index: 92 },
@@ -42,7 +43,7 @@ test('all voters are hashed at the lowest revision, and the agreed data is that 
 });
 
 test('a member has 1.5 s to report its revision', async () => {
-  const longestMs = watchTimeouts();
+  const { longestMs } = deadlines();
   const { agreed, slowestMs } = await compared([{ fails: 'status' }, { fails: 'status' }]);
   expect([agreed, slowestMs, longestMs()]).toEqual([null, 0, 1_500]);
 });

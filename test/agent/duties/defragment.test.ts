@@ -4,8 +4,9 @@ import type { StoredMember } from '#etcd/fragmentation.ts';
 import type { ClusterState } from '../../../agent/duties/clusterView.ts';
 import { createDefragmentation, type DefragmentationOptions } from '../../../agent/duties/defragment.ts';
 import { knownMember } from '../etcd/members.ts';
+import { deadlines } from '../host/builtins.ts';
 import { useTimersWithSleep } from '../timersWithSleep.ts';
-import { gatewayStub, watchTimeouts } from './gatewayStub.ts';
+import { gatewayStub } from './gatewayStub.ts';
 import { busyTurns, createTrace, inOrder } from './trace.ts';
 
 const member = { memberId: 'id-i-1', name: 'i-1', database: null } as StoredMember;
@@ -25,7 +26,7 @@ async function cluster(more: object = {}) {
 
 test('only an alarm makes the agent read the quota from etcd and include foreign members', async () => {
   const { stored, seen } = await cluster();
-  const longestMs = watchTimeouts();
+  const { longestMs } = deadlines();
   const own = { ...member, healthy: true, isLeader: true, sinceDefragmentedMs: Number.POSITIVE_INFINITY };
   const withQuota = (quotaBytes: number) => ({ ...own, database: { bytes: 9, inUseBytes: 5, quotaBytes } });
   const old = { ...own, memberId: 'id-old', name: 'old', healthy: false, isLeader: false, foreign: true };

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { createDiskWatch } from '../../../agent/duties/diskWatch.ts';
 import type { Observation } from '../../../agent/duties/observe.ts';
-import { gatewayStub, watchTimeouts } from './gatewayStub.ts';
+import { deadlines } from '../host/builtins.ts';
+import { gatewayStub } from './gatewayStub.ts';
 
 /** Duration of the fsyncs since the last round by member, in ms; 0: there were none; absent: it does not answer. */
 type Disks = Record<string, number>;
@@ -78,7 +79,7 @@ test.each([
     return ['0.004', '+Inf'].map(bucket).join('\n');
   });
   const watch = createDiskWatch({ identity: { address }, observe: async () => ({}) as Observation });
-  const longestMs = watchTimeouts();
+  const { longestMs } = deadlines();
   for (count of [1, 2]) await watch.round();
   expect([watch.latency(), longestMs()]).toEqual([fsyncMs && { fsyncMs, commitMs: null, roundTripMs: null }, 1_500]);
 });

@@ -3,18 +3,14 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { RecordSet } from '#etcd/dns/dnsRecords.ts';
 import { AwsCallError } from '../../../agent/clients/aws/awsErrors.ts';
 import { createDns, type DnsOptions, type ReconcileFacts } from '../../../agent/duties/dns.ts';
-
-const listed = ({ name, type, ttlSeconds, values }: RecordSet) => ({
-  ...{ Name: [name], Type: [type], TTL: [`${ttlSeconds}`] },
-  ResourceRecords: [{ ResourceRecord: values.map((value) => ({ Value: [value] })) }],
-});
+import { last, listed, page } from '../clients/aws/listings.ts';
 
 /** A zone that has the desired records after each change. It rejects latency records. */
 function zone() {
   const world = { nowMs: 0, sets: [] as readonly RecordSet[] };
   const route53 = vi.fn(async (_method: string, _path: string, batch = '') => {
     if (batch.includes('<Region>')) throw new AwsCallError('InvalidChangeBatch', 'no');
-    return { IsTruncated: ['false'], ResourceRecordSets: [{ ResourceRecordSet: world.sets.map(listed) }] };
+    return page(last, ...world.sets.map(listed));
   });
   const options = { aws: { route53 }, cluster: 'etcd', log: () => {}, audit: async () => {}, nowMs: () => world.nowMs };
   const dns = createDns(options as unknown as DnsOptions);

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { etcdOverHttp } from '../../../agent/duties/etcdAccess.ts';
 import type { Peer } from '../../../agent/duties/peers.ts';
-import { gatewayStub, watchTimeouts } from './gatewayStub.ts';
+import { deadlines } from '../host/builtins.ts';
+import { gatewayStub } from './gatewayStub.ts';
 
 /** @param answer a number: the status of an error */
 async function peer(version: string, answer: object | number): Promise<Peer> {
@@ -17,7 +18,7 @@ test.each([
   [{}, 0],
   [503, 0],
 ])('a member that answers %o within 1.5 s has a database of %i bytes', async (answer, bytes) => {
-  const longestMs = watchTimeouts();
+  const { longestMs } = deadlines();
   expect([await etcdOverHttp.databaseBytes(await peer('3.5.36', answer)), longestMs()]).toEqual([bytes, 1_500]);
 });
 

@@ -5,10 +5,11 @@ import { createServer as http2Server } from 'node:http2';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import { type TlsOptions, createServer as tlsServer } from 'node:tls';
-import { onTestFinished, vi } from 'vitest';
+import { onTestFinished } from 'vitest';
 import { methodAt } from '../../../agent/clients/etcd/etcdMethods.ts';
 import { framed } from '../../../agent/clients/etcd/grpc.ts';
 import { decode, encode } from '../../../agent/clients/etcd/protobuf.ts';
+import { deadlines } from '../host/builtins.ts';
 
 /** Returns the body of the response, or throws etcd's error. @param path without the gateway's prefix */
 type Answer = (path: string, body: Record<string, unknown>, call: Call) => object | string;
@@ -25,8 +26,9 @@ const byGrpc = [
   ...['add', 'grant', 'delete', 'list'].map((verb) => `/auth/user/${verb}`),
 ];
 
-/** Serves HTTP, and some methods by gRPC, until the test ends. @returns `127.0.0.HOST:PORT` */
+/** Serves HTTP, and some methods by gRPC, until the test ends. Calls do not time out. @returns `127.0.0.HOST:PORT` */
 export async function gatewayStub(host: number, answer: Answer, tls?: TlsOptions): Promise<string> {
+  deadlines();
   const gateway = httpServer(async (request, response) => {
     const body = await text(request);
     try {
@@ -65,11 +67,4 @@ export async function gatewayStub(host: number, answer: Answer, tls?: TlsOptions
     for (const socket of sockets) socket.destroy();
   });
   return `127.0.0.${host}:${(server.address() as AddressInfo).port}`;
-}
-
-/** @returns a function that returns the longest timeout of the calls from now on, in milliseconds */
-export function watchTimeouts(): () => number {
-  const timeout = vi.spyOn(AbortSignal, 'timeout');
-  onTestFinished(() => timeout.mockRestore());
-  return () => Math.max(...timeout.mock.calls.flat());
 }

@@ -7,8 +7,8 @@ import { recordKinds } from '#etcd/wal.ts';
 import { message } from '#etcd/walFile.ts';
 import { createDormancy, type DormancyOptions } from '../../../agent/duties/goDormant.ts';
 import { newFolder } from '../../folders.ts';
+import { deadlines } from '../host/builtins.ts';
 import { logFile } from '../logFile.ts';
-import { watchTimeouts } from './gatewayStub.ts';
 import { createTrace, inOrder } from './trace.ts';
 
 const sha256 = createHash('sha256').update('data').digest('hex');
@@ -60,7 +60,7 @@ test.each([
 
 test('etcd has 3 s to answer, and the upload and the download have an hour each', async () => {
   const [upload, download] = [vi.fn(inOrder({ sha256 })), vi.fn(inOrder(Readable.from(['data'])))];
-  const longestMs = watchTimeouts();
+  const { longestMs } = deadlines();
   await member({ upload, download }).store(isLast, true);
   expect(upload).toHaveBeenCalledWith(key, expect.anything(), { 'etcd-version': '3.5.36' }, 3_600_000);
   expect([download.mock.calls, longestMs()]).toEqual([[[key, 3_600_000]], 3_000]);

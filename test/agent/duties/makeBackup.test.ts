@@ -7,7 +7,8 @@ import { makeBackup, makeBase } from '../../../agent/duties/makeBackup.ts';
 import { createReports } from '../../../agent/duties/reports.ts';
 import { newFolder } from '../../folders.ts';
 import { healthyMember } from '../etcd/members.ts';
-import { gatewayStub, watchTimeouts } from './gatewayStub.ts';
+import { deadlines } from '../host/builtins.ts';
+import { gatewayStub } from './gatewayStub.ts';
 
 afterEach(() => void vi.useRealTimers());
 
@@ -173,7 +174,7 @@ test('the first backup of a cluster is recorded with the token of its claim', as
 });
 
 test('at the deletion, a member waits 3 s for the revision of its etcd', async () => {
-  const longestMs = watchTimeouts();
+  const { longestMs } = deadlines();
   await (await follower({ differs: true })).backups.makeLastBackup();
   expect(longestMs()).toBe(3_000);
 });

@@ -1,16 +1,11 @@
 /** The notes of a member survive a power cut, and cost few writes. */
 import fs from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
-import { afterEach, expect, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { createMemberNotes } from '../../../agent/duties/memberNotes.ts';
 import { newFolder } from '../../folders.ts';
+import { replace } from '../host/builtins.ts';
 import { createTrace } from './trace.ts';
-
-afterEach(() => {
-  vi.restoreAllMocks();
-  syncBuiltinESMExports();
-});
 
 const progress = { memberId: 'a', clusterId: 'c', term: 3, commit: 7 };
 
@@ -24,8 +19,7 @@ test.each([
   expect(fs.statSync(join(state, 'progress.json')).size).toBe(256);
   const { done, call } = createTrace();
   const file = { write: () => call('write')(), datasync: call('sync', failure), close: call('close') };
-  vi.spyOn(fs.promises, 'open').mockResolvedValue(file as never);
-  syncBuiltinESMExports();
+  replace(fs.promises, 'open', async () => file);
   done.push(
     await notes.noteProgress(progress).then(
       () => 'noted',
@@ -38,8 +32,8 @@ test.each([
 test('the deletion of the notes is synced, and unchanged notes are not written again', () => {
   const notes = createMemberNotes(newFolder());
   notes.noteVoters(['i-1', 'i-2']);
-  const fsync = vi.spyOn(fs, 'fsyncSync');
-  syncBuiltinESMExports();
+  const fsync = vi.fn(fs.fsyncSync);
+  replace(fs, 'fsyncSync', fsync);
   notes.noteVoters(['i-2', 'i-1']);
   expect(fsync).not.toHaveBeenCalled();
   notes.forgetMember();

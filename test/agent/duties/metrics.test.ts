@@ -1,7 +1,6 @@
 import fs, { mkdirSync } from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
-import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { beforeEach, expect, test, vi } from 'vitest';
 import type { Aws } from '../../../agent/clients/aws/aws.ts';
 import { AwsCallError } from '../../../agent/clients/aws/awsErrors.ts';
 import { createMetrics, keepPublishing, type Metrics } from '../../../agent/duties/metrics.ts';
@@ -11,8 +10,9 @@ import type { Description } from '../../../agent/protocol.ts';
 import { newFolder } from '../../folders.ts';
 import { quietAgent } from '../description.ts';
 import { knownMember } from '../etcd/members.ts';
+import { deadlines, replace } from '../host/builtins.ts';
 import { useTimersWithSleep } from '../timersWithSleep.ts';
-import { gatewayStub, watchTimeouts } from './gatewayStub.ts';
+import { gatewayStub } from './gatewayStub.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -210,7 +210,7 @@ test('the leader publishes the alarms that its etcd reports within 1.5 s', async
   const address = await gatewayStub(1, () => ({ errors: ['memberID:1 alarm:NOSPACE'] }));
   const readClusterView = async () => ({ seen: { members: [], regions: [], peers: [], version: '3.5.36' } });
   const record = { readSettings: async () => null, readLock: fails, readBootstrap: fails };
-  const longestMs = watchTimeouts();
+  const { longestMs } = deadlines();
   await start({ identity: { ...identity, address }, record, readClusterView }).publish();
   expect([last().NoSpaceAlarms, longestMs()]).toEqual([1, 1_500]);
 });
@@ -231,12 +231,7 @@ function connected(hosts: () => readonly string[]): void {
   const { readFileSync } = fs;
   const row = (address: string) => `0: ${hexOf({ ...identity, port: 2379 })} ${hexOf({ address, port: 50_000 })}`;
   const read = (path: string) => (path === '/proc/net/tcp' ? hosts().map(row).join('\n') : readFileSync(path, 'utf8'));
-  const spy = vi.spyOn(fs, 'readFileSync').mockImplementation(read as never);
-  syncBuiltinESMExports();
-  onTestFinished(() => {
-    spy.mockRestore();
-    syncBuiltinESMExports();
-  });
+  replace(fs, 'readFileSync', read);
 }
 
 const agents = { instances: [{ address: '10.0.0.2' }] };

@@ -1,18 +1,12 @@
 /** A cluster with old and new members, seen by the agent of n1. Its members and parts record their calls in order. */
-import { expect, onTestFinished, vi } from 'vitest';
+import { expect, vi } from 'vitest';
 import type { AdoptionContext } from '../../../agent/commands/adoptionContext.ts';
 import type { AdoptionOptions } from '../../../agent/duties/adoption.ts';
 import type { ClusterState } from '../../../agent/duties/clusterView.ts';
 import { knownMember } from '../etcd/members.ts';
+import { deadlines } from '../host/builtins.ts';
 import { gatewayStub } from './gatewayStub.ts';
 import { createTrace } from './trace.ts';
-
-/** Calls no longer time out until the test ends. @returns a function that returns their different timeouts */
-export function recordTimeouts(): () => number[] {
-  const timeout = vi.spyOn(AbortSignal, 'timeout').mockImplementation(() => new AbortController().signal);
-  onTestFinished(() => timeout.mockRestore());
-  return () => [...new Set(timeout.mock.calls.flat())].sort((a, b) => a - b);
-}
 
 /** @param names `o1` is an old member, `n1` a new one. With `-` it is down. The first one leads. Ids count from 1 */
 export async function mixedCluster(names: string, phase: string, old: object = {}) {
@@ -59,5 +53,5 @@ export async function mixedCluster(names: string, phase: string, old: object = {
     oldAccess: { credentials: async () => ({ token: 'root-token' }) },
     instances: { byId: async () => ({ state: 'running' }) },
   } as unknown as AdoptionContext & AdoptionOptions;
-  return { context, seen, done, keys, audited, readClusterView, timeouts: recordTimeouts() };
+  return { context, seen, done, keys, audited, readClusterView, timeouts: deadlines().requestedMs };
 }

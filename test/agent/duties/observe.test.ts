@@ -7,11 +7,11 @@ import { expect, onTestFinished, test } from 'vitest';
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import { createDiskWatch } from '../../../agent/duties/diskWatch.ts';
 import { judge, observe } from '../../../agent/duties/observe.ts';
-import { answerRequests, replace } from '../host/builtins.ts';
-import { watchTimeouts } from './gatewayStub.ts';
+import { answerRequests, deadlines, replace } from '../host/builtins.ts';
 
 /** @param answers by the end of the path; others get 503 @returns its address */
 async function gateway(answers: Record<string, unknown>): Promise<string> {
+  deadlines();
   const server = createServer(({ url = '' }, response) => {
     const answer = answers[url.split('/').at(-1) ?? ''];
     response.writeHead(answer ? 200 : 503).end(typeof answer === 'string' ? answer : JSON.stringify(answer ?? {}));
@@ -58,7 +58,7 @@ test.each([
 ])('%s', async (_, answers, expected) => expect(await observed(answers)).toMatchObject(expected));
 
 test('a member of 2.3 is probed with a write and a read', async () => {
-  const longestMs = watchTimeouts();
+  const { longestMs } = deadlines();
   const { seen } = await observed({ 'i-1': {}, 'i-1?quorum=true': { node: { value: 'x' } } }, { version: '2.3.8' });
   expect([seen.readAndWrite, longestMs()]).toEqual([{ ok: true }, 1_500]);
 });

@@ -1,8 +1,8 @@
 /** The DNS names of an adopted cluster. */
 import { expect, test, vi } from 'vitest';
-import { parseXml } from '../../../agent/clients/aws/xml.ts';
 import type { ReconcileFacts } from '../../../agent/duties/dns.ts';
 import { withOldNames } from '../../../agent/duties/oldNames.ts';
+import { last, listed, page } from '../clients/aws/listings.ts';
 
 const domain = 'v1.example.org';
 const host = `i-00000001.${domain}.`;
@@ -19,8 +19,8 @@ const ofNew: Sets = {
 
 const setsOf = (sets: Sets) =>
   Object.entries(sets).map(([title, values]) => {
-    const [name, type] = title.split(' ');
-    return { name, type, ttlSeconds: 5, values, routing: 'simple' };
+    const [name = '', type = ''] = title.split(' ');
+    return { name, type, ttlSeconds: 5, values, routing: 'simple' } as const;
   });
 
 function facts(phase: string, { healthy = true, before = ofOld } = {}): ReconcileFacts {
@@ -37,14 +37,7 @@ function names(sets: Sets) {
     if (method === 'GET') world.reads++;
     for (const [, action, name] of body.matchAll(/<Action>(\w+).*?<Name>([^.]+)/g))
       world.changes.push(`${action} ${name}`);
-    const listed = setsOf({ ...world.sets, [`www.${domain}. A`]: ['10.8.0.1'] }).map(({ name, type, values }) => {
-      const records = values.map((value) => `<ResourceRecord><Value>${value}</Value></ResourceRecord>`).join('');
-      const head = `<Name>${name}</Name><Type>${type}</Type><TTL>5</TTL>`;
-      return `<ResourceRecordSet>${head}<ResourceRecords>${records}</ResourceRecords></ResourceRecordSet>`;
-    });
-    return parseXml(
-      `<r><ResourceRecordSets>${listed.join('')}</ResourceRecordSets><IsTruncated>false</IsTruncated></r>`,
-    );
+    return page(last, ...setsOf({ ...world.sets, [`www.${domain}. A`]: ['10.8.0.1'] }).map(listed));
   });
   const [audit, set] = [vi.fn(), vi.fn()];
   const options = { aws: { route53 }, cluster: 'main', audit, log() {}, reports: { set }, nowMs: () => world.nowMs };

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { changesThrough, queryPeers } from '../../../agent/duties/peers.ts';
 import { knownMember } from '../etcd/members.ts';
-import { watchTimeouts } from './gatewayStub.ts';
+import { deadlines } from '../host/builtins.ts';
 
 /** @param more responses by path; null: status 500 @param unshared gets the paths that use a new connection */
 async function serve(
@@ -20,6 +20,7 @@ async function serve(
     read: {},
     ...more,
   };
+  deadlines();
   const server = createServer(({ url = '', headers }, response) => {
     if (headers.connection === 'close') unshared.push(url);
     const answer = answers[url.endsWith('quorum=true') ? 'read' : url];
@@ -60,7 +61,7 @@ test.each([
 });
 
 test('the linearizable read uses a new connection, as a new client does, and each call has 1.5 s', async () => {
-  const longestMs = watchTimeouts();
+  const { longestMs } = deadlines();
   const unshared: string[] = [];
   await queryPeers([await serve({}, 'c1', unshared)]);
   expect([unshared, longestMs()]).toEqual([[expect.stringContaining('quorum=true')], 1_500]);

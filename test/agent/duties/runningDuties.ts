@@ -9,6 +9,7 @@ import { newFolder } from '../../folders.ts';
 import { healthyMember, knownMember } from '../etcd/members.ts';
 import { answerRequests } from '../host/builtins.ts';
 import { useTimersWithSleep } from '../timersWithSleep.ts';
+import { volumeWithRoom } from './volumeWithRoom.ts';
 
 const second = () => Date.now() / 1_000;
 export const until = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1_000 - Date.now());
@@ -18,6 +19,7 @@ export function runningDuties(more: object = {}) {
   useTimersWithSleep();
   // The duties never end. They must not continue with real timers, so no fake may wait for real input.
   onTestFinished(() => void vi.clearAllTimers());
+  volumeWithRoom(() => 10_000);
   const layout = layoutBelow(newFolder());
   for (const folder of [layout.state, layout.dataVolume]) mkdirSync(folder, { recursive: true });
   const world = {

@@ -3,7 +3,8 @@ import type { ClusterState } from '../../../agent/duties/clusterView.ts';
 import { createReports } from '../../../agent/duties/reports.ts';
 import { createSpace, type SpaceOptions } from '../../../agent/duties/space.ts';
 import { knownMember } from '../etcd/members.ts';
-import { gatewayStub, watchTimeouts } from './gatewayStub.ts';
+import { deadlines } from '../host/builtins.ts';
+import { gatewayStub } from './gatewayStub.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
 afterEach(() => void vi.useRealTimers());
@@ -69,7 +70,7 @@ const audited = ({ record }: Cluster) => record.audit.mock.calls.map(([{ what }]
 test('a full database is compacted once, then defragmented, and the alarm is disarmed', async () => {
   const one = await cluster([95, 95]);
   const { after, world, texts } = one;
-  const longestMs = watchTimeouts();
+  const { longestMs } = deadlines();
   expect([await after(1_000), await after(29_999)]).toEqual(['compaction 40', '']);
   expect(longestMs()).toBe(60_000);
   expect(texts()).toContain('compacted to revision 40, waiting for the members to free it');
@@ -88,7 +89,7 @@ test('a full database is compacted once, then defragmented, and the alarm is dis
 test('the alarm of a removed member does not delay the next disarming', async () => {
   const { after, world } = await cluster();
   world.alarmOf = 9;
-  const longestMs = watchTimeouts();
+  const { longestMs } = deadlines();
   expect([await after(0), longestMs()]).toEqual(['alarm 9', 1_500]);
   world.alarmOf = 1;
   expect(await after(0)).toBe('alarm 1');
@@ -188,7 +189,7 @@ test.each([
   [1_000, 104_858],
 ])('the turn is held while a member with %i MiB in use is defragmented, within %i ms', async (inUse, timeoutMs) => {
   const one = await cluster([10, 10], [3_000, inUse]);
-  const longestMs = watchTimeouts();
+  const { longestMs } = deadlines();
   one.world.metrics = 'etcd_server_quota_backend_bytes 2e9';
   one.take.mockImplementation(async (_, work) => work(one).then(() => ({ busy: audited(one)[0] ?? expect.fail() })));
   expect([await one.after(0), longestMs()]).toEqual(['defragment 2', timeoutMs]);

@@ -18,7 +18,7 @@ test('each duty runs at its own interval, and continues after a failure, which i
       observe: async () => fail(),
     },
     ...{ reports: { set: fail }, disk: { registration: fail }, notes: { progress: fail } },
-    ...{ takeRelease: async () => fail(), layout: { state: newFolder(), dataVolume: '/' } },
+    ...{ takeRelease: async () => fail(), layout: { state: newFolder(), dataVolume: newFolder() } },
   });
   world.leader = 'i-2';
   await until(120);

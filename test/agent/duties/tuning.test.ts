@@ -8,7 +8,7 @@ import { createReports } from '../../../agent/duties/reports.ts';
 import { createTuning, type Tuning, type TuningOptions } from '../../../agent/duties/tuning.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';
-import { watchTimeouts } from './gatewayStub.ts';
+import { deadlines } from '../host/builtins.ts';
 
 const mebibyte = 1024 ** 2;
 let etcd: Server;
@@ -29,6 +29,7 @@ let tuning: Tuning;
 let options: TuningOptions;
 const reports = createReports();
 beforeEach(() => {
+  deadlines();
   [quotaMiB, answers, databaseMiB] = [4096, true, 1900];
   layout = layoutBelow(newFolder());
   isDown = false;
@@ -86,7 +87,7 @@ test('a running member gets a lower quota only once every database has room in i
 
 test('a new member has room for the data of the others', async () => {
   quotaMiB = 2048;
-  const longestMs = watchTimeouts();
+  const { longestMs } = deadlines();
   await tuning.refresh();
   expect([start(), longestMs()]).toEqual([[flag(3800)], 1_500]);
 });

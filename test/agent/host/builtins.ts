@@ -16,6 +16,18 @@ export function replace<Module extends object>(module: Module, name: keyof Modul
   onTestFinished(() => use(real));
 }
 
+/** Until the test ends, calls time out only by `expire`. The lists have the timeouts that are requested from now on. */
+export function deadlines() {
+  const controller = new AbortController();
+  const signal = (timeoutMs: number) => Object.assign(AbortSignal.any([controller.signal]), { timeoutMs });
+  const timeout = vi.spyOn(AbortSignal, 'timeout').mockImplementation(signal);
+  onTestFinished(() => timeout.mockRestore());
+  const earlier = timeout.mock.calls.length;
+  const allMs = () => timeout.mock.calls.slice(earlier).flat();
+  const [requestedMs, longestMs] = [() => [...new Set(allMs())], () => Math.max(...allMs())];
+  return { allMs, requestedMs, longestMs, expire: () => controller.abort() };
+}
+
 export type Answer = readonly [status: number, body?: string | Buffer, headers?: object] | Error;
 
 /** Answers all HTTP and HTTPS requests without a connection. @returns the requests so far, as `METHOD URL BODY` */

@@ -1,12 +1,11 @@
 /**
  * The bootstrap record of a cluster that was never created is replaced only when all of its instances are terminated.
  */
-import { syncBuiltinESMExports } from 'node:module';
-import timers from 'node:timers/promises';
-import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { documents } from '../../../infra/local/aws/wire/documents.ts';
 import type { Handler } from '../../../tasks/operations.ts';
 import { createGroup, openTasksAws, putItem, type TasksAws } from '../localTasks.ts';
+import { withPauses } from '../pauses.ts';
 
 let aws: TasksAws;
 let read: Handler<'readClusterRecord'>;
@@ -21,22 +20,6 @@ beforeAll(async () => {
   ({ readBootstrap } = await import('../../../tasks/shared/aws/record.ts'));
 });
 afterAll(() => aws.close());
-afterEach(() => {
-  vi.restoreAllMocks();
-  syncBuiltinESMExports();
-});
-
-/** Runs `work` instead of each pause. Returns the requested pauses in milliseconds. */
-function duringPauses(work = () => {}): readonly unknown[] {
-  const pauses: unknown[] = [];
-  vi.spyOn(timers, 'setTimeout').mockImplementation(async (ms, value) => {
-    pauses.push(ms);
-    work();
-    return value;
-  });
-  syncBuiltinESMExports();
-  return pauses;
-}
 
 /** EC2 no longer knows the first instance. */
 const [unknown, known, another] = ['i-00000001', 'i-00000002', 'i-00000003'] as const;
@@ -78,14 +61,14 @@ test('new instances form the cluster when all instances of the record are termin
   for (const instanceId of [unknown, known])
     listed.put(instanceId, { instanceId, group: 'etcd-etcd', lifecycleState: 'Terminating:Wait', launchTemplate: {} });
   await putItem(aws, 'bootstrap', old);
-  const pauses = duringPauses();
-  expect(await read({})).toEqual({ state: 'absent', members: [], names: [], etcdVersion: null });
-  expect([await membersAfterWriting(), pauses]).toEqual([[another], [5_000, 5_000]]);
+  const [found, pauses] = await withPauses(async () => [await read({}), await membersAfterWriting()]);
+  expect(found).toEqual([{ state: 'absent', members: [], names: [], etcdVersion: null }, [another]]);
+  expect(pauses).toEqual([5_000, 5_000]);
 });
 
 test('the record is kept if EC2 reports a running instance when it is queried again', async () => {
   setState('terminated');
   await putItem(aws, 'bootstrap', old);
-  duringPauses(() => setState('running'));
-  expect(await membersAfterWriting()).toEqual([unknown, known]);
+  const [members] = await withPauses(membersAfterWriting, () => setState('running'));
+  expect(members).toEqual([unknown, known]);
 });

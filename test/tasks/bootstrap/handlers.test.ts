@@ -134,7 +134,7 @@ test('an adopted cluster counts as created, once its old members have left', asy
 test('the table is protected against deletion only after the cluster was created', async () => {
   const tables = documents<{ protected?: boolean }>(localAws.context.database, 'dynamodb_protection');
   tables.put('etcd-etcd', { ...tables.get('etcd-etcd'), protected: false });
-  await expect(mark('first')).rejects.toThrow();
+  await expect(mark('first')).rejects.toMatchObject(fault('RecordConflict', 'does not exist'));
   expect(tables.get('etcd-etcd')?.protected).toBe(false);
   await record({ bootstrap: {} });
   await mark('first');

@@ -3,7 +3,17 @@ import { beforeEach, expect, test } from 'vitest';
 import { pairOf } from '../../../tasks/deploy/connection.ts';
 import { handler as peering } from '../../../tasks/deploy/connectRegions.ts';
 import { handler as registerVpc } from '../../../tasks/deploy/registerVpc.ts';
-import { answer, awsError, eventOf, home, inputsOf, pauses, second, useScriptedAws } from '../scriptedAws.ts';
+import {
+  answer,
+  awsError,
+  eventOf,
+  groupWith,
+  home,
+  inputsOf,
+  pauses,
+  second,
+  useScriptedAws,
+} from '../scriptedAws.ts';
 import { changeLines, peeredNetworks } from './peeredNetworks.ts';
 
 useScriptedAws();
@@ -73,14 +83,10 @@ test.each([
   expect(changeLines()).toEqual(expected);
 });
 
-const groupWith = (...Instances: object[]) => ({
-  AutoScalingGroups: [{ MinSize: 0, MaxSize: 1, DesiredCapacity: 0, Instances }],
-});
-
 test.each([
   ['without a second group disconnects the regions', {}, {}, [dissociate, ...disconnect]],
-  ['with an empty second group disconnects the regions', groupWith(), {}, [dissociate, ...disconnect]],
-  ['keeps the connection for the last instance', groupWith({}), {}, [dissociate]],
+  ['with an empty second group disconnects the regions', groupWith(0), {}, [dissociate, ...disconnect]],
+  ['keeps the connection for the last instance', groupWith(0, {}), {}, [dissociate]],
   ["keeps the operator's zone in the operator's VPC", {}, { ZoneStays: 'true' }, disconnect],
 ])('a deletion %s', async (_what, group, more, expected) => {
   connected();

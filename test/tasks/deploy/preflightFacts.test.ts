@@ -1,6 +1,7 @@
 /** What the preflight resource reads about an account, and in which status of the stack each fact counts. */
 import { beforeEach, expect, test, vi } from 'vitest';
 import { handler } from '../../../tasks/deploy/preflight.ts';
+import { deadlines } from '../../agent/host/builtins.ts';
 import {
   answer,
   awsError,
@@ -130,9 +131,9 @@ test.each([
   [{ __type: 'com.amazonaws#ValidationException', message: 'no plan' }, 'ValidationException: no plan'],
   [{ message: 'no plan' }, 'HTTP 400: no plan'],
 ])('after the error %j, the plan is not checked', async (body, reason) => {
-  const [warn, timeout] = [vi.spyOn(console, 'warn').mockImplementation(() => {}), vi.spyOn(AbortSignal, 'timeout')];
+  const [warn, { allMs }] = [vi.spyOn(console, 'warn').mockImplementation(() => {}), deadlines()];
   vi.mocked(fetch).mockResolvedValue(Response.json(body, { status: 400 }));
   await create();
   expect(warn.mock.calls).toEqual([[`the account's plan ${unchecked}: ${reason}`]]);
-  expect(timeout.mock.calls).toEqual([[10_000]]);
+  expect(allMs()).toEqual([10_000]);
 });

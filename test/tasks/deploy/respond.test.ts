@@ -1,10 +1,10 @@
 /** The responses to CloudFormation. */
 import { EventEmitter } from 'node:events';
 import https from 'node:https';
-import { syncBuiltinESMExports } from 'node:module';
 import { Readable } from 'node:stream';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { respondWith } from '../../../tasks/deploy/respond.ts';
+import { replace } from '../../agent/host/builtins.ts';
 import { awsError, eventOf, pauses, useScriptedAws } from '../scriptedAws.ts';
 
 useScriptedAws();
@@ -21,8 +21,7 @@ function cloudFormation(...ends: readonly (number | 'timeout' | 'error')[]) {
     };
     return Object.assign(sent, { end, destroy: (error: Error) => sent.emit('error', error) });
   };
-  vi.spyOn(https, 'request').mockImplementation(request as never);
-  syncBuiltinESMExports();
+  replace(https, 'request', request);
   return received;
 }
 

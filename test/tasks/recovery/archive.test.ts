@@ -1,13 +1,13 @@
 /** Times and revisions of the archive that can be restored, with objects in the S3 of the local AWS. */
 import fs from 'node:fs';
-import timers from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { recordKinds } from '#etcd/wal.ts';
 import { message } from '#etcd/walFile.ts';
 import type { ArchivedState } from '../../../tasks/recovery/decide/archivedState.ts';
-import { replace } from '../../agent/host/builtins.ts';
+import { deadlines, replace } from '../../agent/host/builtins.ts';
 import { at, deny, execution, fault, localAws, ms, record } from '../localCluster.ts';
+import { withPauses } from '../pauses.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import { backup, bucket, exists, part, put, remove, shortArchive, useLocalArchive } from './localArchive.ts';
 
@@ -216,13 +216,13 @@ test('the rate of writes is that of the last part, over at least a second, and u
 test('the entry of a revision is estimated from the backup or the marks, and confirmed by a restore', async () => {
   await restorableArchive({ lastRevision: 12 });
   const { starts } = fakeEtcd();
-  const timeout = vi.spyOn(AbortSignal, 'timeout');
+  const { allMs } = deadlines();
   const state = await stateAt(null);
   expect([await points.lastEntryOf(state, { revision: 13 }), await points.entryOfRevision(state, 26)]).toEqual([
     13, 26,
   ]);
   expect(starts.map(({ revision }) => revision)).toEqual([13, 26]);
-  expect(timeout).toHaveBeenLastCalledWith(60_000);
+  expect(allMs().at(-1)).toBe(60_000);
   await expect(points.entryOfRevision(state, 31)).rejects.toMatchObject(
     fault('PreflightFailed', 'the archive does not contain revision 31'),
   );
@@ -273,14 +273,11 @@ describe('RestoreKeys', () => {
     deny('s3', /^PUT /);
     // The SDK logs each failed stream.
     vi.spyOn(console, 'warn').mockImplementation(() => {});
-    const pauses: number[] = [];
-    replace(timers, 'setTimeout', async (pauseMs: number) => {
-      if (pauses.push(pauseMs) === failures) localAws.services.disturbances.removeAll();
-    });
-    const result = await read().then(
-      () => exists(object) && 'stored',
-      ({ message }) => message,
-    );
-    expect([result, pauses]).toEqual([expected, [2_000, 2_000]]);
+    const upload = () =>
+      read()
+        .then(() => exists(object) && 'stored')
+        .catch(({ message }) => message);
+    const allow = (_: number, count: number) => count === failures && localAws.services.disturbances.removeAll();
+    expect(await withPauses(upload, allow)).toEqual([expected, [2_000, 2_000]]);
   });
 });

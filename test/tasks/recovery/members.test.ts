@@ -1,8 +1,6 @@
 /** The tasks that record, stop and terminate the members of the old cluster. */
-import timers from 'node:timers/promises';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { replace } from '../../agent/host/builtins.ts';
 import {
   at,
   deny,
@@ -21,6 +19,7 @@ import {
   three,
   two,
 } from '../localCluster.ts';
+import { withPauses } from '../pauses.ts';
 import {
   backup,
   copyOf,
@@ -103,13 +102,11 @@ test.each([
   member(one, {}, { state });
   await record(started(one));
   deny('ssm');
-  const pauses: number[] = [];
-  replace(timers, 'setTimeout', async (pauseMs: number) => {
-    pauses.push(pauseMs);
+  const query = () => find.findInstances(held.execution);
+  const [{ instances }, pauses] = await withPauses(query, () => {
     vi.setSystemTime(Date.now() + 15_000);
     localAws.services.disturbances.removeAll();
   });
-  const { instances } = await find.findInstances(held.execution);
   expect([instances, pauses]).toMatchObject([[{ instanceId: one }], expected]);
 });
 

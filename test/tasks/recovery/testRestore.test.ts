@@ -2,6 +2,7 @@
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test, vi } from 'vitest';
+import { deadlines } from '../../agent/host/builtins.ts';
 import { at, deny, fault, item, localAws, lock, now, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import {
@@ -83,10 +84,10 @@ test.each<[string, Record<string, object>, object]>([
   const { key } = await restorableArchive();
   await record(items);
   const { starts } = fakeEtcd();
-  const timeout = vi.spyOn(AbortSignal, 'timeout');
+  const { allMs } = deadlines();
   const result = { cluster: 'etcd', item: 'restore-test', at: now, base: key, ...expected };
   expect([await testRestore({}), await item('restore-test')]).toEqual([result, result]);
-  expect(timeout).toHaveBeenCalledWith(120_000);
+  expect(allMs()).toContain(120_000);
   expect(starts[0]?.command).not.toContain('--enable-v2=true');
 });
 

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { text } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import type { Tasks } from '../../../tasks/operations.ts';
+import { deadlines } from '../../agent/host/builtins.ts';
 import { skipTimers } from '../handlers/clock.ts';
 import { openTasksAws, type TasksAws } from '../localTasks.ts';
 
@@ -58,10 +59,10 @@ test('a release is stored once, for both architectures', async () => {
 });
 
 test('a release without support for arm64 is stored for amd64 only, within 60 s', async () => {
-  const [name, timeout] = [nameOf('amd64', '3.3.999'), vi.spyOn(AbortSignal, 'timeout')];
+  const [name, { allMs }] = [nameOf('amd64', '3.3.999'), deadlines()];
   published.set('SHA256SUMS', `${sha256('old etcd')}  ${name}\n`).set(name, 'old etcd');
   expect(await handler({ version: '3.3.999' })).toEqual({ stored: [`releases/${name}`] });
-  expect(timeout.mock.calls).toEqual([[60_000]]);
+  expect(allMs()).toEqual([60_000]);
 });
 
 test('a release is requested again later if GitHub fails', async () => {

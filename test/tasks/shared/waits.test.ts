@@ -9,6 +9,7 @@ import { retryTransientProblems } from '../../../tasks/shared/queryAgents.ts';
 import {
   answer,
   awsError,
+  groupWith,
   home,
   inputsOf,
   pauses,
@@ -22,11 +23,7 @@ import {
 useScriptedAws();
 
 const send = (instanceId = 'i-1') => sendToAgent(instanceId, { command: 'describe', id: 'id', input: {} });
-const groupWith = (InstanceId: string) => ({
-  AutoScalingGroups: [
-    { MinSize: 0, MaxSize: 1, DesiredCapacity: 1, Instances: [{ InstanceId, LifecycleState: 'InService' }] },
-  ],
-});
+const serving = (InstanceId: string) => groupWith(1, { InstanceId, LifecycleState: 'InService' });
 
 test('Run Command has 30 s for the delivery, and is polled for 45 s with pauses that double up to 1 s', async () => {
   answer({ GetCommandInvocation: { Status: 'InProgress' } });
@@ -43,7 +40,7 @@ test('a failed command reports the last 500 characters of its stderr', async () 
 test('the region of an instance is read once, and an unknown instance is expected in the home region', async () => {
   vi.stubEnv('REGIONS', `${home},${second}`);
   answer({
-    DescribeAutoScalingGroups: (_: object, region: string) => groupWith(`i-of-${region}`),
+    DescribeAutoScalingGroups: (_: object, region: string) => serving(`i-of-${region}`),
     GetCommandInvocation: { Status: 'Success', StandardOutputContent: '{"accepted":true}' },
   });
   for (const id of ['i-unknown', `i-of-${second}`]) await send(id);
@@ -67,7 +64,7 @@ test('between two steps, an operation waits 35 s for a silent member', async () 
     return awsError('InvalidInstanceId');
   };
   const lock = { holder: 'own', token: 1 };
-  answer({ ...recordWith({ lock }), DescribeAutoScalingGroups: groupWith('i-1'), SendCommand });
+  answer({ ...recordWith({ lock }), DescribeAutoScalingGroups: serving('i-1'), SendCommand });
   const input = { execution: 'own', token: 1, leaseSeconds: 60, previous: '' };
   await expect(nextMember(input, {} as MemberChange)).rejects.toMatchObject({ name: 'MemberNotHealthy' });
   expect(Date.now() - Date.parse(startedAt)).toBe(35_001);

@@ -1,26 +1,15 @@
 import { expect, test, vi } from 'vitest';
 import type { Aws } from '../../../../agent/clients/aws/aws.ts';
 import { createHostedZone } from '../../../../agent/clients/aws/hostedZone.ts';
-import { parseXml } from '../../../../agent/clients/aws/xml.ts';
+import { fields, last, page, records, set } from './listings.ts';
 import { xml } from './wire.ts';
 
 /** Route 53 returns these pages in order, and then repeats the last one. */
-function answering(...pages: string[]) {
-  const route53 = vi.fn<Aws['route53']>(async () =>
-    parseXml(xml('r', (pages.length > 1 ? pages.shift() : pages[0]) ?? '')),
-  );
+function answering(...pages: ReturnType<typeof page>[]) {
+  const route53 = vi.fn<Aws['route53']>(async () => (pages.length > 1 ? pages.shift() : pages[0]) ?? {});
   const { recordSets, change } = createHostedZone({ route53 } as never);
   return { route53, change, list: () => recordSets('Z1', 'etcd.') };
 }
-const fields = (of: Record<string, string>) =>
-  Object.entries(of)
-    .map(([name, text]) => xml(name, text))
-    .join('');
-const set = (Name: string, more = {}) => fields({ Name, Type: 'A', ...more });
-const page = (end: Record<string, string>, ...sets: string[]) =>
-  xml('ResourceRecordSets', ...sets.map((one) => xml('ResourceRecordSet', one))) + fields(end);
-const records = (...values: string[]) => values.map((value) => xml('ResourceRecord/Value', value)).join('');
-const last = { IsTruncated: 'false' };
 const next = { IsTruncated: 'true', NextRecordName: 'b.etcd.', NextRecordType: 'SRV' };
 const latency = { SetIdentifier: 'home', Region: 'eu-west-1' };
 const routing = { setIdentifier: 'home', region: 'eu-west-1' };

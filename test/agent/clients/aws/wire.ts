@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { createAws } from '../../../../agent/clients/aws/aws.ts';
 import type { UploadSettings } from '../../../../agent/clients/aws/awsUploads.ts';
 import type { Metadata } from '../../../../agent/clients/aws/metadata.ts';
-import { type Answer, replace } from '../../host/builtins.ts';
+import { type Answer, deadlines, replace } from '../../host/builtins.ts';
 import { useTimersWithSleep } from '../../timersWithSleep.ts';
 
 export interface Sent {
@@ -43,7 +43,7 @@ export function onWire(answer: (request: Sent, index: number) => Answer): Sent[]
     return Object.assign(outgoing, { end, writableEnded: true });
   }
   useTimersWithSleep();
-  replace(AbortSignal, 'timeout', (timeoutMs: number) => ({ timeoutMs }));
+  deadlines();
   replace(http, 'request', request);
   replace(https, 'request', request);
   return sent;

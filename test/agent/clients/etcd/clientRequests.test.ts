@@ -2,7 +2,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { clientAt, firstAnswering } from '../../../../agent/clients/etcd/currentClient.ts';
 import { createEtcdClient, type EtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
-import { address, base64, deadlines, httpReplies, type Reply } from './wire.ts';
+import { deadlines } from '../../host/builtins.ts';
+import { address, base64, httpReplies, type Reply } from './wire.ts';
 
 const now = '2026-01-02T03:04:05.000Z';
 const post = (path: string, body = {}) => `POST ${path} json ${JSON.stringify(body)}`;

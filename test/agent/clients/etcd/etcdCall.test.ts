@@ -7,7 +7,8 @@ import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { hashAt } from '../../../../agent/clients/etcd/etcdHash.ts';
 import { presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
 import { addAgentUser, authenticate, deleteAgentUser } from '../../../../agent/clients/etcd/etcdUsers.ts';
-import { address, deadlines, frame, grpcReplies, httpReplies, identity } from './wire.ts';
+import { deadlines } from '../../host/builtins.ts';
+import { address, frame, grpcReplies, httpReplies, identity } from './wire.ts';
 
 const target = { address, version: '3.5.36' };
 const call = { ...target, path: '/kv/range', body: {}, timeoutMs: 60_000 };

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createEtcdMembership } from '../../../../agent/clients/etcd/etcdMembership.ts';
-import { address, deadlines, httpReplies, type Reply } from './wire.ts';
+import { deadlines } from '../../host/builtins.ts';
+import { address, httpReplies, type Reply } from './wire.ts';
 
 const [id, decimal, url] = ['fffffffffffffffe', '18446744073709551614', 'http://new:2380'];
 const at = (version: string) => createEtcdMembership({ address, version, timeoutMs: 5_000 });

@@ -4,7 +4,8 @@ import { expect, test } from 'vitest';
 import { message } from '#etcd/walFile.ts';
 import { presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
 import { snapshotOf } from '../../../../agent/clients/etcd/etcdSnapshot.ts';
-import { address, deadlines, frame, grpcReplies, httpReplies, identity, type Reply, streamed } from './wire.ts';
+import { deadlines } from '../../host/builtins.ts';
+import { address, frame, grpcReplies, httpReplies, identity, type Reply, streamed } from './wire.ts';
 
 const hash = createHash('sha256').update('database').digest();
 const line = (blob: string | Buffer, remaining_bytes?: string) =>

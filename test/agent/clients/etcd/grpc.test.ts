@@ -1,7 +1,8 @@
 import { Readable } from 'node:stream';
 import { describe, expect, test } from 'vitest';
 import { type GrpcRequest, grpcMessage, grpcMessages } from '../../../../agent/clients/etcd/grpc.ts';
-import { deadlines, frame, type GrpcReply, grpcReplies, identity, streamed } from './wire.ts';
+import { deadlines } from '../../host/builtins.ts';
+import { frame, type GrpcReply, grpcReplies, identity, streamed } from './wire.ts';
 
 const [url, ok] = ['https://10.0.0.1:2379', Buffer.from('ok')];
 const request = { url, tls: identity, method: '/a.B/C', message: ok, timeoutMs: 700, newConnection: false };

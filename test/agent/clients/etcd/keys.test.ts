@@ -3,7 +3,8 @@ import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { type KeyRange, keysOf, putKey } from '../../../../agent/clients/etcd/etcdKeys.ts';
 import { deleteV2KeyWith, readV2Key, v2StateAt, writeV2Key } from '../../../../agent/clients/etcd/etcdLockKeys.ts';
-import { address, base64, deadlines, httpReplies, type Reply } from './wire.ts';
+import { deadlines } from '../../host/builtins.ts';
+import { address, base64, httpReplies, type Reply } from './wire.ts';
 
 const place = { address, version: '3.5.36' };
 const pagesOf = (range: KeyRange) => Readable.from(keysOf(place, range)).toArray();

@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { cancelDowngrade, enableDowngrade } from '../../../../agent/clients/etcd/etcdDowngrade.ts';
 import { etcdQuotaBytes, etcdUptimeSeconds } from '../../../../agent/clients/etcd/etcdMetrics.ts';
 import { progressOf } from '../../../../agent/clients/etcd/etcdProgress.ts';
-import { address, deadlines, httpReplies, type Reply } from './wire.ts';
+import { deadlines } from '../../host/builtins.ts';
+import { address, httpReplies, type Reply } from './wire.ts';
 
 const status = 'POST /v3/maintenance/status json {}';
 const down: Reply = [503, { message: 'no leader' }];

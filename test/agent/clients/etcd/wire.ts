@@ -41,14 +41,6 @@ export function httpReplies(...replies: Reply[]) {
   return { requests, responses };
 }
 
-/** Replaces the timeouts of calls. `expire` ends all of them. */
-export function deadlines() {
-  const controller = new AbortController();
-  const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(controller.signal);
-  onTestFinished(() => timeout.mockRestore());
-  return { requestedMs: () => [...new Set(timeout.mock.calls.flat())], expire: () => controller.abort() };
-}
-
 /** A message, a rejection without a body, or a function that writes the response. */
 export type GrpcReply = Buffer | [status: number, message: string] | ((stream: Duplex) => void);
 
