@@ -1,4 +1,4 @@
-/** The definitions of all state machines in two regions, without a synthesis of the whole app. */
+/** The definitions of all state machines with all their optional states, without a synthesis of the whole app. */
 import { App, Stack } from 'aws-cdk-lib';
 import { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
 import type { CfnStateMachine } from 'aws-cdk-lib/aws-stepfunctions';
@@ -41,7 +41,7 @@ export interface Definition {
   readonly States: Readonly<Record<string, State>>;
 }
 
-export const settings = parseSettings(inTwoRegions);
+export const settings = parseSettings({ ...inTwoRegions, restoreFrom: { cluster: 'other' } });
 
 const stack = new Stack(new App(), 'Stack');
 const functionOf = (name: string) =>

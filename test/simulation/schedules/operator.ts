@@ -9,7 +9,7 @@ import { scenarios } from './scenarios.ts';
 import { hostsOf, type Scene } from './scene.ts';
 import { converged, execute, failureOf } from './waits.ts';
 
-type Operation = Pick<Scenario, 'machine' | 'request' | 'actions' | 'reached'>;
+type Operation = Pick<Scenario, 'machine' | 'request' | 'actions' | 'reached' | 'deployedLater'>;
 
 /** Attempts without a new fault, after which the runbook counts as insufficient. */
 const attempts = 3;
@@ -55,7 +55,8 @@ export async function complete(stage: Stage, scenario: Operation, failed: string
       if (reached?.(members, first, scene.cluster) ?? (failure === null || isRecovered)) return;
     }
     if (left < 0) throw new Error(`the runbook does not complete the operation: ${failure ?? 'it has no result'}`);
-    if (!exists && /bootstrap-member-missing|disk that no longer exists/.test(failure ?? '')) await startOver(stage);
+    if (!exists && /bootstrap-member-missing|disk that no longer exists/.test(failure ?? ''))
+      await startOver(stage, scenario);
     if (adoption !== undefined) await repairOldCluster(scene);
     await sleep((attempts - left) * 15_000);
     const halted = purpose === machine ? scenario : scenarios['RotateInstances/3.5'];
@@ -67,12 +68,13 @@ export async function complete(stage: Stage, scenario: Operation, failed: string
 }
 
 /** docs/runbook.md#bootstrap-member-missing. No client uses a cluster before it is created. */
-async function startOver({ scene, client }: Stage): Promise<void> {
+async function startOver({ scene, client }: Stage, { deployedLater }: Operation): Promise<void> {
   scene.watch.say('OPERATOR', 'terminates all instances');
   Object.assign(scene, { mayRestart: true, struckAtMs: Date.now() });
   await Promise.all(hostsOf(scene).map(({ region, instanceId }) => region.services.ec2.lose(instanceId)));
   await sleep(10_000);
-  client.mayLose(Number.POSITIVE_INFINITY);
+  // The writes before a later deployment are in the archive.
+  if (deployedLater === undefined) client.mayLose(Number.POSITIVE_INFINITY);
 }
 
 /** docs/runbook.md#lock-held @param resumes false: abandons the operation */

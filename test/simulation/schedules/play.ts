@@ -30,7 +30,8 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   scene.checks.add(oneCluster(scene)).add(quorumKept(scene));
   clocksIgnored(scene);
   const client = startClient(scene);
-  const before = /ClusterBootstrap|AdoptCluster/.test(scenario.machine) ? '' : await prepare(scene, scenario);
+  const isFirst = /ClusterBootstrap|AdoptCluster/.test(scenario.machine) && scenario.deployedLater === undefined;
+  const before = isFirst ? '' : await prepare(scene, scenario);
   const stage = { scene, client, random: seeded(schedule.seed) };
   await scenario.story?.(stage);
   const first = hostsOf(scene).map(({ instanceId }) => instanceId);
@@ -70,7 +71,7 @@ async function operate(scene: Scene, { scenario, steps }: Schedule, injection: I
       throw new Error(`the execution had to fail at "${failsAt}" and name a section of the runbook: ${failure}`);
     return failure;
   }
-  if (machine === 'ClusterBootstrap') expected(await failureOf(scene, scene.cluster.firstExecution));
+  if (machine === 'ClusterBootstrap') expected(await failureOf(scene, scene.cluster.outputs.FirstExecutionArn ?? ''));
   // Its plan is in the transcript.
   const dryRuns = steps.length === 0 && hasDryRun ? [{ input: { ...request, dryRun: true } }] : [];
   for (const detour of [...dryRuns, ...detours]) {

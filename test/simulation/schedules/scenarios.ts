@@ -41,6 +41,7 @@ const regionChange = (members: readonly [number, number], request: object, moved
 });
 
 const bootstrap: Scenario = { machine: 'ClusterBootstrap', cluster, request: { cluster: 'etcd' }, calls: 10 };
+const returning = { ...cluster, settings: { ...settings, ...stories.returning.settings } };
 const recovery: Scenario = { machine: 'RecoverCluster', cluster, request: {}, hasDryRun: true, calls: 14 };
 const restoreTest: Scenario = { machine: 'TestRestore', cluster, request: {}, calls: 2 };
 const comparing = { ...restoreTest, cluster: { ...cluster, settings: { ...settings, compareDataSeconds: 10 } } };
@@ -125,6 +126,7 @@ const operations = {
     ...upgrade('3.6.17', { to: '3.5.36' }, 45),
     detours: [{ failsAt: ['Upgrade the member'] }, { input: { action: 'rollBack' } }],
   },
+  'ClusterBootstrap/returning': { ...bootstrap, story: stories.stackReturns(returning), deployedLater: returning },
 } satisfies Record<string, Scenario>;
 
 /** Sequences that lose data or stop a cluster if it heals in the obvious way. */

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { saveStack } from '../../../infra/local/aws/cloudformation/stacks.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
-import { prepareTestCluster } from '../../cluster/cluster.ts';
+import { prepareTestCluster, type TestClusterOptions } from '../../cluster/cluster.ts';
 import { terminate } from '../../cluster/group.ts';
 import { disturb } from './fault.ts';
 import { ofHost, setCut } from './hostFaults.ts';
@@ -130,6 +130,19 @@ export const creationFails: Story = async ({ scene, client }) => {
     Object.assign(outputs, await deployCluster(localAws, prepared, { importExisting: true }));
   });
 };
+
+/** The stack is deleted and deployed again. Its bootstrap, which restores the archive, is the operation. */
+export const stackReturns =
+  (options: TestClusterOptions): Story =>
+  async ({ scene, client }) => {
+    const { localAws, outputs } = scene.cluster;
+    const prepared = await prepareTestCluster(options);
+    client.stop();
+    Object.assign(scene, { mayRestart: true, struckAtMs: Number.POSITIVE_INFINITY });
+    await localAws.destroyStack(stack);
+    scene.struckAtMs = Date.now();
+    Object.assign(outputs, await deployCluster(localAws, prepared, { importExisting: true }));
+  };
 
 /** Two foreign voters are down, so the quorum needs all three members, and none of them may leave. */
 export const foreignVotersAreDown: Story = async ({ scene }) => {
