@@ -62,13 +62,16 @@ function pause(ms: number): void {
 }
 
 export function useScriptedAws(): void {
-  aroundEach((runTest) => withPauses(runTest, pause, true));
+  aroundEach((runTest) => {
+    // Before the pauses are replaced: the first call in a worker starts a timer.
+    vi.useFakeTimers({ toFake: ['Date'], now: Date.parse(startedAt) });
+    return withPauses(runTest, pause, true);
+  });
   beforeEach(() => {
     [script, requests.length, pauses.length] = [{}, 0, 0];
     const names = { CLUSTER: 'etcd', TABLE: 'records', GROUP: 'members', BUCKET: 'bucket', DOCUMENT: 'agent' };
     const account = { AWS_REGION: home, REGIONS: home, AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
     for (const [name, value] of Object.entries({ ...names, ...account })) vi.stubEnv(name, value);
-    vi.useFakeTimers({ toFake: ['Date'], now: Date.parse(startedAt) });
     vi.spyOn(__Client.prototype, 'send').mockImplementation(send as never);
   });
   afterEach(() => {
