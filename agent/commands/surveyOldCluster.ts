@@ -2,7 +2,7 @@
 import { lookup } from 'node:dns/promises';
 import { isIPv4 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { clientAddressesOf } from '#etcd/addresses.ts';
+import { clientAddressesOf, hostOf } from '#etcd/addresses.ts';
 import { addressOf, type LegacyNames } from '#etcd/adoption.ts';
 import { oldLockKeys } from '#etcd/adoptionSteps.ts';
 import { canonicalName } from '#etcd/dns/dnsNames.ts';
@@ -69,7 +69,7 @@ async function connect(address: string, { oldAccess }: AdoptionContext) {
 async function surveyMember(member: ListedMember, context: AdoptionContext): Promise<SurveyedMember> {
   const { id, name, peerUrls, isLearner } = member;
   const [address = ''] = clientAddressesOf(member);
-  const host = address.replace(/:\d+$/, '');
+  const host = hostOf(address);
   const tls = presentedToEtcd() === null ? null : context.transport.peerIdentity();
   // Any response shows that the port is open, and that it accepts the certificate.
   const peerPort = exchange({ method: 'GET', url: `${peerUrls[0]}/version`, timeoutMs, ...(tls && { tls }) });

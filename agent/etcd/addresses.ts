@@ -51,3 +51,8 @@ export function initialCluster(members: readonly { readonly name: string; readon
     .sort()
     .join(',');
 }
+
+/** Returns the host of `HOST` or `HOST:PORT`. */
+export function hostOf(address: string): string {
+  return address.replace(/:\d+$/, '');
+}

@@ -49,7 +49,7 @@ export function jsonError(operation: string, { status, headers, body }: HttpAnsw
 /** Returns the parsed JSON, or an object with the text as its message. */
 function parsed(body: string): Record<string, unknown> {
   try {
-    return body === '' ? {} : (JSON.parse(body) as Record<string, unknown>);
+    return JSON.parse(body);
   } catch {
     return { message: body };
   }

@@ -8,6 +8,7 @@
  *
  * Pure.
  */
+import { hostOf } from '../addresses.ts';
 import type { OldCluster } from '../adoption.ts';
 import { canonicalName } from './dnsNames.ts';
 import { type DnsFacts, desiredRecords, kindOf, type RecordSet } from './dnsRecords.ts';
@@ -47,7 +48,7 @@ export function setsOfMembers(facts: Pick<DnsFacts, 'members' | 'ttlSeconds'>, d
  * @param listed names of the cluster's current members
  */
 export function setsBefore({ records, members }: Pick<OldCluster, 'records' | 'members'>, listed: readonly string[]) {
-  const gone = members.filter(({ name }) => !listed.includes(name)).map(({ address }) => address.replace(/:\d+$/, ''));
+  const gone = members.filter(({ name }) => !listed.includes(name)).map(({ address }) => hostOf(address));
   // The SRV records have EC2's private host names.
   const isGone = (value: string) =>
     gone.some((host) => value === host || value.includes(` ip-${host.replaceAll('.', '-')}.`));

@@ -1,5 +1,5 @@
 /** The checks of the old members. Each returns one clause for each problem. Pure. */
-import { areSecure } from '#etcd/addresses.ts';
+import { areSecure, hostOf } from '#etcd/addresses.ts';
 import { hasRoom } from '#etcd/fragmentation.ts';
 import { factsOf } from '#etcd/minors.ts';
 import { mebibyte } from '#etcd/room.ts';
@@ -59,7 +59,7 @@ export function healthProblems(members: Members): readonly string[] {
 
 /** @param isSecure whether the endpoints use TLS */
 export function layoutProblems(members: Members, isSecure: boolean): readonly string[] {
-  const hosts = Map.groupBy(members, ({ address }) => address.replace(/:\d+$/, ''));
+  const hosts = Map.groupBy(members, ({ address }) => hostOf(address));
   const [version] = versionsOf(members);
   const isAlone = members.length === 1 && version !== undefined && !factsOf(version).learners;
   return [

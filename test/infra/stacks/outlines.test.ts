@@ -53,6 +53,7 @@ test.each<[string, () => Promise<Template>]>([
 ])('the template %s differs from the default as its outline shows', async (name, template) => {
   const [usual, lines] = [outlineOf(await synthesized()), outlineOf(await template())];
   const idsOf = (some: readonly string[]) => [...new Set(some.map((line) => line.split(' ')[0]))];
-  const absent = idsOf(usual).filter((id) => !idsOf(lines).includes(id));
+  const present = idsOf(lines);
+  const absent = idsOf(usual).filter((id) => !present.includes(id));
   await hasOutline(name, [`without: ${absent.join(', ')}`, ...lines.filter((line) => !usual.includes(line))]);
 });
