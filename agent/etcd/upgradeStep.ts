@@ -36,6 +36,8 @@ export type StepDecision =
 
 export function stepDecision(facts: StepFacts): StepDecision {
   const { runs, wanted, ownHealthy, members, ownId, leaderId, handedOver } = facts;
+  if (hasInitialVersion(facts))
+    return { action: 'wait', reason: `the leader has not raised the cluster version ${facts.clusterVersion} yet` };
   const wrong = wrongVersion(facts);
   if (wrong !== null) return { action: 'refuse', reason: wrong };
   const others = members.filter(({ id, isLearner }) => id !== ownId && !isLearner);
@@ -51,6 +53,15 @@ export function stepDecision(facts: StepFacts): StepDecision {
   if (leads && !handedOver && compareVersions(runs.version, moveLeaderFrom) >= 0)
     return { action: 'handOver', to: preferredSuccessors(others, members) };
   return { action: 'swap' };
+}
+
+/**
+ * A new cluster has etcd's minimum version until its leader reaches every member (etcdserver: monitorVersions). At no
+ * other time does a member run a release that is more than one minor ahead.
+ */
+function hasInitialVersion({ clusterVersion, runs }: StepFacts): boolean {
+  const [cluster, own] = [minorOf(clusterVersion ?? ''), minorOf(runs.version)];
+  return cluster !== null && own !== null && minors.indexOf(own) - minors.indexOf(cluster) > 1;
 }
 
 /** Returns why the cluster version does not allow the wanted release, as a clause; null if it does. */

@@ -54,6 +54,15 @@ describe('the upgrade step of a member', () => {
     expect(stepDecision(facts({ members }))).toEqual({ action: 'wait', reason });
   });
 
+  test.each([
+    ['3.0.0', { action: 'wait', reason: 'the leader has not raised the cluster version 3.0.0 yet' }],
+    ['3.3.0', { action: 'wait', reason: 'the leader has not raised the cluster version 3.3.0 yet' }],
+    ['3.4.0', { action: 'swap' }],
+  ])('of 3.5 waits only while a new cluster has its initial version: %s', (clusterVersion, decision) => {
+    const restart = { runs: start('3.5.36'), wanted: start('3.5.36', 100) };
+    expect(stepDecision(facts({ ...restart, clusterVersion }))).toEqual(decision);
+  });
+
   test('stops the only member of a cluster of one', () => {
     expect(stepDecision(facts({ members: [member('1')], leaderId: '1' }))).toEqual({ action: 'swap' });
   });
