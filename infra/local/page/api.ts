@@ -120,7 +120,7 @@ const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/events',
-    says: 'server-sent events: "hello" {server}, "change" {executions: [ARN], instances: [id]}, "members" as /api/members, "links" as /api/links',
+    says: 'server-sent events: "hello" {server}, "change" {executions: [ARN], instances: [id]}, "members" as /api/members, "links" as /api/links; the last two at first and after each change',
     answer: ({ events, response }) => events.open(response),
   },
 ];

@@ -12,6 +12,10 @@ const membersPollMs = 2000;
 const heartbeatMs = 15_000;
 
 export interface EventStream {
+  /**
+   * Starts with the current links and members. The page does not request them itself, because a late response would
+   * replace a newer event.
+   */
   open(response: ServerResponse): void;
   changed(change: Change): void;
   close(): void;
@@ -63,8 +67,10 @@ export function openEventStream(server: string, { members, links }: Views): Even
   return {
     open(response) {
       response.writeHead(200, { ...securityHeaders, 'content-type': 'text/event-stream; charset=utf-8' });
-      response.write(`retry: 1000\n\n${frame('hello', { server })}`);
+      response.write(`retry: 1000\n\n${frame('hello', { server })}${frame('links', links())}`);
       watching.add(response);
+      lastMembers = '';
+      void pollMembers();
       response.once('close', () => watching.delete(response));
     },
     changed({ topic, id }) {

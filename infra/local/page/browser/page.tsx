@@ -96,21 +96,9 @@ function useServer() {
   const [links, setLinks] = useState<LinksView | null>(null);
   const [connected, setConnected] = useState(true);
   const [refresh] = useState(() => () => setVersion((before) => before + 1));
-  useEffect(() => {
-    // If the server is not ready yet, it pushes the members later.
-    getJson<MembersView>('/api/members').then(setMembers, () => undefined);
-    const loadLinks = (): void => void getJson<LinksView>('/api/links').then(setLinks, () => undefined);
-    loadLinks();
-    return watch({
-      changed: refresh,
-      members: setMembers,
-      links: setLinks,
-      connected(isConnected) {
-        setConnected(isConnected);
-        // Loads the changes that were pushed while the connection was down.
-        if (isConnected) loadLinks();
-      },
-    });
-  }, [refresh]);
+  useEffect(
+    () => watch({ changed: refresh, members: setMembers, links: setLinks, connected: setConnected }),
+    [refresh],
+  );
   return { version, refresh, members, links, connected };
 }

@@ -11,8 +11,6 @@ const executable = chromiumOrInstall();
 const screenshots = new URL('../../../../test-output/page/', import.meta.url).pathname;
 /** Timeout for every wait of these tests. A condition that is not met by then never will be. */
 const deadlineMs = 600_000;
-/** Timeout for one test with several waits. */
-const testMs = 60_000;
 
 /** The page of a cluster with three members, in its own browser window. */
 export interface Stage {
@@ -49,9 +47,9 @@ export function describeInChromium(title: string, tests: (see: See) => void): vo
     beforeAll(async () => {
       mkdirSync(screenshots, { recursive: true });
       browser = await chromium.launch({ executablePath: executable ?? '', args: ['--no-sandbox'] });
-    }, testMs);
+    });
     afterAll(() => browser.close());
-    tests((what, body, options) => test(what, () => visit(browser, body, options), testMs));
+    tests((what, body, options) => test(what, () => visit(browser, body, options)));
   });
 }
 

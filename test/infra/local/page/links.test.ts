@@ -55,7 +55,7 @@ describe('/api/links', () => {
     const reader = stream.body?.pipeThrough(new TextDecoderStream()).getReader();
     await put({ from: home, to: away, jitterMs: 7 });
     let heard = '';
-    while (!heard.includes('event: links\n')) heard += (await reader?.read())?.value ?? '';
+    while (!heard.includes('"jitterMs":7')) heard += (await reader?.read())?.value ?? '';
     expect(heard).toContain(`"links":[{"from":"${home}","to":"${away}","delayMs":0,"jitterMs":7,"cut":false}`);
     await reader?.cancel();
   });

@@ -25,7 +25,7 @@ describeInChromium('the links of the page in Chromium', (see) => {
       await link.getByLabel('Jitter (ms)').press('Tab');
       await link.getByText('40 to 45 ms').waitFor();
       await link.getByRole('button', { name: 'Cut' }).click();
-      await link.getByText('cut').waitFor();
+      await link.getByText('✕ cut').waitFor();
       expect(links.all()[0]).toEqual({ from: home, to: away, delayMs: 40, jitterMs: 5, cut: true });
       await links.set({ from: `${home}a`, to: away, cut: true });
       const other = page.getByRole('listitem', { name: `${home}a to ${away}` });

@@ -260,9 +260,11 @@ describe('a response', () => {
     });
   });
 
-  test('events: first hello, then collected changes', async () => {
+  test('events: first hello, the links and the members, then collected changes', async () => {
     const stream = await openStream(page.host);
     expect(await stream.next('hello')).toEqual({ server: expect.stringMatching(/^[0-9a-f]{16}$/) });
+    expect(await stream.next('links')).toEqual(await json('/api/links'));
+    expect(await stream.next('members')).toEqual(await json('/api/members'));
     rehearsal.start('first');
     for (let events = 0; events < 500; events++) rehearsal.event(arn, { type: 'TaskScheduled', previousEventId: 0 });
     expect(await stream.next('change')).toEqual({ executions: [arn], instances: [] });
@@ -270,5 +272,14 @@ describe('a response', () => {
     expect(await stream.next('change')).toEqual({ executions: [], instances: ['i-0'] });
     expect(await stream.next('members')).toMatchObject({ members: [{ name: 'etcd-1' }] });
     stream.close();
+  });
+
+  test('events: a second page gets the members although they have not changed', async () => {
+    for (const _ of ['first', 'second']) {
+      const stream = await openStream(page.host);
+      for (const event of ['hello', 'links']) await stream.next(event);
+      expect(await stream.next('members')).toEqual(await json('/api/members'));
+      stream.close();
+    }
   });
 });
