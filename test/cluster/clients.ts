@@ -2,6 +2,7 @@
 import { expect } from 'vitest';
 import type { TestCluster } from './cluster.ts';
 import { followDns } from './dns.ts';
+import { stayingMembers } from './group.ts';
 import { type RegistersResult, startRegisters } from './registers.ts';
 
 interface ClientOptions {
@@ -26,7 +27,7 @@ export async function startClients(
   return {
     async wereServed() {
       stop();
-      const result = await registers.stop(await cluster.members());
+      const result = await registers.stop(await stayingMembers(cluster));
       const { ok, unknown, failed } = result.counts;
       expect((unknown + failed) / ok).toBeLessThan(mostLost);
       return result;

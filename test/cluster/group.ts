@@ -47,6 +47,19 @@ export async function groupOf(cluster: TestCluster) {
   };
 }
 
+/**
+ * Returns the members of all regions that their group does not terminate. An operation ends once a replaced member is
+ * removed, and its instance may then still wait for the lifecycle hook.
+ */
+export async function stayingMembers(cluster: TestCluster): Promise<readonly Member[]> {
+  const terminating = cluster.localAws
+    .regions()
+    .flatMap(({ services }) => services.ec2.instances())
+    .filter(({ targetLifecycleState }) => targetLifecycleState === 'Terminated')
+    .map(({ instanceId }) => instanceId);
+  return (await cluster.members()).filter(({ instanceId }) => !terminating.includes(instanceId));
+}
+
 export async function updateGroup(cluster: TestCluster, bounds: GroupBounds): Promise<void> {
   await withGroup(cluster, (client, AutoScalingGroupName) =>
     client.send(new UpdateAutoScalingGroupCommand({ AutoScalingGroupName, ...bounds })),

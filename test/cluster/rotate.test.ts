@@ -7,7 +7,7 @@ import { describeInAll, testInAll } from '../inAll.ts';
 import { startClients, underRotation } from './clients.ts';
 import { createdCluster, eventually, succeeds, type TestCluster } from './cluster.ts';
 import { rotate, runRotation } from './executions.ts';
-import { describeGroup, groupOf } from './group.ts';
+import { describeGroup, groupOf, stayingMembers } from './group.ts';
 import { archiveIn, lockOf, rotationOf } from './record.ts';
 import { sampleVoters } from './sampling.ts';
 
@@ -43,6 +43,13 @@ describe('RotateInstances', () => {
     const before = await groupOf(cluster);
     const [clusterId] = await clusterIds();
     const led = await leader();
+    // The execution then ends before the last old instance does.
+    cluster.localAws.services.disturbances.add({
+      kind: 'delay',
+      service: 'autoscaling',
+      operation: 'CompleteLifecycleAction',
+      delayMs: 4_000,
+    });
     const sampling = sampleVoters(cluster);
     const clients = await startClients(cluster, underRotation(etcd));
     const execution = await rotate(cluster, { reason: 'new image' });
@@ -64,7 +71,7 @@ describe('RotateInstances', () => {
     expect(await archiveIn(cluster)).toBe(archive);
 
     expect((await lockOf(cluster))?.holder).toBeUndefined();
-    const members = (await cluster.members()).filter(({ instanceId }) => after.instances.includes(instanceId));
+    const members = await stayingMembers(cluster);
     expect(new Set(members.map(({ status }) => status?.member?.clusterId))).toEqual(new Set([clusterId]));
     for (const { status } of members) expect(status?.member?.members).toHaveLength(3);
     const events = await historyOf(cluster.states, execution);
@@ -140,7 +147,7 @@ describeInAll('RotateInstances under load', () => {
     const after = await groupOf(cluster);
     expect(after).toMatchObject({ ...idle, desired: size });
     for (const id of before.instances) expect(after.instances).not.toContain(id);
-    const members = (await cluster.members()).filter(({ instanceId }) => after.instances.includes(instanceId));
+    const members = await stayingMembers(cluster);
     expect(new Set(members.map(({ status }) => status?.member?.clusterId))).toEqual(new Set([clusterId]));
     for (const { status } of members) expect(status?.etcd.version).toBe(version);
   });

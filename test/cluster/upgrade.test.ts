@@ -6,6 +6,7 @@ import { ladder, newest } from '../etcdVersions.ts';
 import { startClients, underUpgrade } from './clients.ts';
 import { succeeds, type TestCluster, within } from './cluster.ts';
 import { startUpgrade, upgrade } from './executions.ts';
+import { stayingMembers } from './group.ts';
 import { sampleRunning } from './sampling.ts';
 import { createdWith, expectUpgraded, runs } from './upgrade.ts';
 
@@ -64,7 +65,7 @@ test.each(rows)('an upgrade of %i members from %s to %s (%s) works under load', 
   expect(samples).toBeGreaterThan(50);
   expect(fewest).toBeGreaterThanOrEqual(size - 1);
   await expectUpgraded(cluster, to, size);
-  const kept = (await cluster.localAws.instances()).filter(({ instanceId }) =>
+  const kept = (await stayingMembers(cluster)).filter(({ instanceId }) =>
     before.some((one) => one.instanceId === instanceId),
   );
   expect(kept).toHaveLength(strategy === 'replace' ? 0 : size);

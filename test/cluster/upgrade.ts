@@ -4,6 +4,7 @@ import { expect } from 'vitest';
 import type { Transport } from '#etcd/start.ts';
 import type { Description } from '../../agent/protocol.ts';
 import { createdCluster, type TestCluster, type TestClusterOptions, within } from './cluster.ts';
+import { stayingMembers } from './group.ts';
 import { lockOf } from './record.ts';
 
 /** @param memberHealthyTimeoutSeconds time after which an operation gives up a member */
@@ -37,7 +38,7 @@ export async function expectUpgraded(cluster: TestCluster, version: string, size
   const isNew = ({ etcd, member }: Description) =>
     etcd.version === version && member?.clusterVersion === clusterVersion;
   const members = await within(30_000, `all members report ${version}`, async () => {
-    const all = await cluster.members();
+    const all = await stayingMembers(cluster);
     return all.every(({ status }) => status !== null && isNew(status)) && all;
   });
   expect(members).toHaveLength(size);
