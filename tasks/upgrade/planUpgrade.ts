@@ -17,8 +17,9 @@ import { obtainableReleases } from './obtainableReleases.ts';
 export const handler: Handler<'planUpgrade'> = async ({ execution, request }) => {
   const cluster = environment('CLUSTER');
   if (request.action === 'abandon') return abandonment(execution, cluster);
-  const to = request.to === '' ? ((await readUpgrade())?.to ?? '') : request.to;
-  const releases = await obtainableReleases([to]);
+  const halted = request.to === '' ? await readUpgrade() : null;
+  // A rollback returns to the release before the current hop, which a new instance has not installed.
+  const releases = await obtainableReleases([halted?.to ?? request.to, halted?.current?.from ?? '']);
   const hasLoadBalancer = (await readSettings())?.loadBalancer !== undefined;
   const { facts, problems } = await settledFacts(
     async () => ({ ...(await readFacts(execution)), releases, hasLoadBalancer }),

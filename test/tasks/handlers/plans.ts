@@ -77,6 +77,13 @@ export function planTests(): void {
     });
   });
 
+  test('a rollback looks for the previous release if a member has not installed it', async () => {
+    await created(failed, { upgrade: { ...halted.upgrade, to: '3.5.36', current: { from: '3.5.35', to: '3.5.36' } } });
+    expect(await plan('planUpgrade', { action: 'rollBack', to: '' })).toMatchObject({
+      releases: [{ version: '3.5.35', from: 'official' }],
+    });
+  });
+
   test.each([
     ['planUpgrade', { from: '3.5.35', to: '3.5.37' }],
     ['planTlsMigration', { from: 'both', to: 'tls', transports: [] }],
