@@ -78,11 +78,14 @@ export async function read(
   const { longestAnswer = usualAnswer } = request;
   const chunks: Buffer[] = [];
   let size = 0;
-  for await (const chunk of response) {
-    size += (chunk as Buffer).length;
-    if (size > longestAnswer)
-      throw new Error(`${request.method} ${request.url}: the answer is longer than ${longestAnswer} bytes`);
-    chunks.push(chunk as Buffer);
+  try {
+    for await (const chunk of response) {
+      size += (chunk as Buffer).length;
+      if (size > longestAnswer) throw new Error(`the answer is longer than ${longestAnswer} bytes`);
+      chunks.push(chunk as Buffer);
+    }
+  } catch (error) {
+    throw new Error(`${request.method} ${request.url}: ${(error as Error).message}`, { cause: error });
   }
   return { status: response.statusCode ?? 0, headers: response.headers, body: Buffer.concat(chunks).toString('utf8') };
 }

@@ -41,9 +41,10 @@ export function createObjects({ signed, exchangeSigned, clock, placeOf }: Signin
       }
       if (response.statusCode === 200) return response;
       const { status, body } = await read(asked, response);
-      // Without permission to list the bucket, S3 returns 403 for a missing key.
-      if (status === 404 || status === 403) return null;
-      throw xmlError(`s3://${bucket}/${key}`, status, body);
+      const error = xmlError(`s3://${bucket}/${key}`, status, body);
+      // Without permission to list the bucket, S3 returns AccessDenied for a missing key (API reference: GetObject).
+      if (status === 404 || error.code === 'AccessDenied') return null;
+      throw error;
     },
     putObject(bucket, key, content, metadata, timeoutMs, lockedUntil) {
       const about = {

@@ -32,6 +32,9 @@ export class GrpcError extends Error {
 const idleMs = 60_000;
 const sessions = new WeakMap<TlsIdentity | typeof anonymous, Map<string, ClientHttp2Session>>();
 const anonymous = {};
+const pendingCalls = new WeakMap<ClientHttp2Session, number>();
+/** Connections that take no further calls, and are destroyed after their pending ones. */
+const draining = new WeakSet<ClientHttp2Session>();
 
 /** Loads node:http2 on first use. */
 async function connectTo({ url, tls }: GrpcRequest): Promise<ClientHttp2Session> {
@@ -60,7 +63,7 @@ async function sessionAt(request: GrpcRequest): Promise<ClientHttp2Session> {
   const known = sessions.get(tls ?? anonymous) ?? new Map<string, ClientHttp2Session>();
   sessions.set(tls ?? anonymous, known);
   const open = known.get(url);
-  if (open !== undefined && !open.closed && !open.destroyed) return open;
+  if (open !== undefined && !open.closed && !open.destroyed && !draining.has(open)) return open;
   const session = await connectTo(request);
   known.set(url, session);
   const forget = () => {
@@ -87,6 +90,7 @@ export async function* grpcMessages(request: GrpcRequest): AsyncGenerator<Buffer
   let session: ClientHttp2Session | null = null;
   try {
     session = newConnection ? await newSession(request, signal) : await sessionAt(request);
+    pendingCalls.set(session, (pendingCalls.get(session) ?? 0) + 1);
     const stream = session.request({ ...headers, ...request.metadata }, { signal });
     const status = statusOf(stream);
     status.catch(() => undefined);
@@ -99,8 +103,17 @@ export async function* grpcMessages(request: GrpcRequest): AsyncGenerator<Buffer
     const why = signal.aborted ? `no answer within ${timeoutMs} ms` : (error as Error).message;
     throw new Error(`${url}${method}: ${why}`, { cause: error });
   } finally {
-    if (newConnection) session?.destroy();
+    // After a partition, TCP may take two minutes to retransmit (TCP_RTO_MAX), while a new connection works at once.
+    if (session !== null) endCall(session, newConnection || signal.aborted);
   }
+}
+
+/** Does not use `close`, which keeps the socket open until the server responds. */
+function endCall(session: ClientHttp2Session, drains: boolean): void {
+  const left = (pendingCalls.get(session) ?? 1) - 1;
+  pendingCalls.set(session, left);
+  if (drains) draining.add(session);
+  if (left === 0 && draining.has(session)) session.destroy();
 }
 
 /** Returns the only message of a unary call. @throws as grpcMessages */

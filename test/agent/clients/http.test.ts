@@ -138,6 +138,11 @@ test.each([
   await expect(request(limit)).rejects.toThrow(`:${port}/: the answer is longer than ${bytes} bytes`);
 });
 
+test('the error of a truncated response names the request', async () => {
+  server.on('request', (_, response) => response.write('half', () => response.socket?.end()));
+  await expect(request()).rejects.toThrow(`GET http://127.0.0.1:${port}/: aborted`);
+});
+
 describe('a proxy from the environment', () => {
   const tunnels: string[] = [];
   beforeEach(() => {

@@ -126,8 +126,12 @@ test.each<[Call, number, number, string[]]>([
   },
 );
 
-test.each([404, 403])('an object does not exist if S3 returns %i', async (status) => {
-  expect(await calls.s3(awsAnswering([[status]]).aws)).toBeNull();
+const s3Fails = (status: number, code: string) =>
+  calls.s3(awsAnswering([[status, xml('Error', xml('Code', code))]]).aws);
+
+test('an object does not exist if S3 returns 404 or AccessDenied, but invalid credentials are an error', async () => {
+  expect([await s3Fails(404, 'NoSuchKey'), await s3Fails(403, 'AccessDenied')]).toEqual([null, null]);
+  await expect(s3Fails(403, 'InvalidAccessKeyId')).rejects.toThrow('s3://bucket/a/key: InvalidAccessKeyId');
 });
 
 const error = xml('Code', 'Busy') + xml('Message', 'why');

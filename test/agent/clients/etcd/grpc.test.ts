@@ -1,4 +1,4 @@
-import { Readable } from 'node:stream';
+import { type Duplex, Readable } from 'node:stream';
 import { describe, expect, test } from 'vitest';
 import { type GrpcRequest, grpcMessage, grpcMessages } from '../../../../agent/clients/etcd/grpc.ts';
 import { deadlines } from '../../host/builtins.ts';
@@ -71,6 +71,20 @@ describe('a connection', () => {
     sessions[0]?.emit('close');
     await call();
     expect(sessions).toHaveLength(2);
+  });
+
+  test('is replaced after a timeout, and destroyed after its other calls', async () => {
+    const slow = Promise.withResolvers<Duplex>();
+    const { sessions } = grpcReplies(slow.resolve, () => first.expire(), ok);
+    const pending = call({ timeoutMs: 600_000 });
+    const stream = await slow.promise;
+    const first = deadlines();
+    await expect(call()).rejects.toThrow('no answer');
+    deadlines();
+    await call();
+    expect(sessions.map(({ destroyed }) => destroyed)).toEqual([false, false]);
+    await streamed(0, frame(ok))(stream);
+    expect([await pending, ...sessions.map(({ destroyed }) => destroyed)]).toEqual([ok, true, false]);
   });
 
   test('for one call is destroyed afterwards, also after a rejection, and the shared one stays', async () => {
