@@ -34,7 +34,7 @@ beforeAll(async () => {
   s3 = createServer((request, response) => {
     requests.push(request);
     const found = objects.get(request.url ?? '');
-    response.writeHead(found === undefined ? 403 : 200).end(found);
+    response.writeHead(found === undefined ? 403 : 200).end(found ?? '<Error><Code>AccessDenied</Code></Error>');
   });
   await new Promise<void>((resolve) => s3.listen(4566, address, resolve));
   metadata = createMetadata(`http://${address}:${metadataPort}`, 'none');

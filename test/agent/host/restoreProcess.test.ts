@@ -72,7 +72,7 @@ test.each<[string, object, Answer?]>([
 });
 
 test.each<[string, Answer]>([
-  ['log cannot be read from the bucket', [403]],
+  ['log cannot be read from the bucket', [403, '<Error><Code>AccessDenied</Code></Error>']],
   ['SlowDown', [503, '<Error><Code>SlowDown</Code></Error>']],
   ['reset', Object.assign(new Error('reset'), { code: 'ECONNRESET' })],
 ])('an error of S3 or the network does not count as damaged data: %s', async (reason, log) => {
