@@ -22,11 +22,12 @@ export const handler: Handler<'testRestore'> = async () => {
   const [known, dormant] = await Promise.all([readArchive(), readDormant()]);
   if (known !== null && !isDormant(dormant) && Date.now() - Date.parse(known.at) > stoppedAfterMs)
     throw new Fault('RestoreTestFailed', `the archive of cluster ${cluster} has no writes since ${known.at}`);
-  const checkpoint = known === null ? null : freshCheckpoint(known);
+  const backups = await listKeys(`base/${await clusterToken()}/`);
+  const checkpoint = known === null ? null : usableCheckpoint(known, backups);
   const archived = await stateAt(checkpoint?.at ?? null).catch((error: Error) => {
     throw error instanceof DamagedLog ? new Fault('RestoreTestFailed', error.message) : error;
   });
-  const newest = newestBase(await listKeys(`base/${await clusterToken()}/`), null);
+  const newest = newestBase(backups, null);
   // A recovery would use an older one. Its log must not expire.
   if (newest !== null && !(await hasData(newest)))
     throw new Fault('RestoreTestFailed', `the data of the backup ${newest.key} is missing in the bucket`);
@@ -60,9 +61,12 @@ const stoppedAfterMs = 3_600_000;
  */
 const staleAfterMs = 8 * 3_600_000;
 
-function freshCheckpoint({ at, checkpoint }: ArchiveRecord): Checkpoint | null {
-  const isFresh = checkpoint !== undefined && Date.parse(at) - Date.parse(checkpoint.at) < staleAfterMs;
-  return isFresh ? checkpoint : null;
+/** The members of a new cluster can compare their data before its first backup. That state cannot be restored. */
+function usableCheckpoint({ id, at, checkpoint }: ArchiveRecord, backups: readonly string[]): Checkpoint | null {
+  if (checkpoint === undefined) return null;
+  const comparedAtMs = Date.parse(checkpoint.at);
+  const isFresh = Date.parse(at) - comparedAtMs < staleAfterMs;
+  return isFresh && newestBase(backups, comparedAtMs)?.archive === id ? checkpoint : null;
 }
 
 const callMs = 120_000;

@@ -30,6 +30,8 @@ beforeAll(async () => {
 /** The test has passed all checks of the archive. */
 const restores = `with the log until ${at(20)} failed`;
 const compared = (seconds: number) => ({ ...archived, checkpoint: { index: 25, at: at(seconds) } });
+/** Stores a backup that is eight hours older than this second. The log does not continue it. */
+const early = (seconds: number) => () => backup(5, seconds - 8 * 3_600);
 test.each<[string, object, string, ((objects: Awaited<ReturnType<typeof shortArchive>>) => unknown)?]>([
   ['no writes for more than an hour', { ...archived, at: at(-1) }, `has no writes since ${at(-1)}`],
   ['no writes for an hour', { ...archived, at: at(0) }, restores],
@@ -44,8 +46,10 @@ test.each<[string, object, string, ((objects: Awaited<ReturnType<typeof shortArc
   ['a gap in the log', archived, 'lacks the entry 21', ({ last }) => remove(last)],
   ['a log that has begun again', { ...archived, id: 'later', last: { index: 99 } }, restores],
   ['a damaged log at the comparison', compared(15), '.gz: incorrect header check', ({ last }) => put(last)],
-  ['a comparison before the first backup', compared(21 - 8 * 3_600), 'has no backup yet'],
-  ['a comparison that is eight hours old', compared(20 - 8 * 3_600), restores],
+  ['a comparison before the first backup', compared(0), restores],
+  ['a comparison before the first backup of this log', compared(0), restores, () => backup(5, -1, { archive: '1' })],
+  ['a comparison that is almost eight hours old', compared(21 - 8 * 3_600), 'lacks the entry 6', early(21)],
+  ['a comparison that is eight hours old', compared(20 - 8 * 3_600), restores, early(20)],
 ])('the restore test of an archive with %s', async (_what, archive, text, change) => {
   const objects = await shortArchive();
   await change?.(objects);
