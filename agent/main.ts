@@ -52,7 +52,7 @@ async function install(version: string): Promise<number> {
 }
 
 async function restore(): Promise<number> {
-  const { restoreForAgent } = await import('./host/restoreProcess.ts');
+  const { restoreForAgent } = await import('./restore/restoreProcess.ts');
   await restoreForAgent(agentEnvironment(process.env));
   // The standard input is still open.
   process.exit(0);

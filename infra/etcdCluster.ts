@@ -3,10 +3,10 @@ import { Annotations, type Environment, Lazy, Stack, Stage, Tags, Token } from '
 import { Connections, type IConnectable, type IMachineImage, type IVpc, Port } from 'aws-cdk-lib/aws-ec2';
 import { Grant, type IGrantable } from 'aws-cdk-lib/aws-iam';
 import { Construct } from 'constructs';
-import { clientPort } from '#etcd/addresses.ts';
+import { clientPort } from '#etcd/dns/addresses.ts';
 import { endpointUrls } from '#etcd/dns/endpointNames.ts';
-import { Fault } from '#etcd/faults.ts';
-import { metricsPort } from '#etcd/monitoring.ts';
+import { metricsPort } from '#etcd/process/monitoring.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { EtcdClusterProps } from './etcdClusterProps.ts';
 import { stackNames } from './names.ts';
 import { givenNetwork, vpcOf } from './network/givenNetwork.ts';

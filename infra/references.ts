@@ -1,7 +1,7 @@
 /** Converts references to other constructs in the properties of the construct to the text of the settings. */
 import { Lazy, Token } from 'aws-cdk-lib';
 import { Construct } from 'constructs';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { isPlainObject, type Settings } from './settings/settings.ts';
 
 /**

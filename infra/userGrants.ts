@@ -4,7 +4,7 @@ import { Names, Token } from 'aws-cdk-lib';
 import type { IGrantable } from 'aws-cdk-lib/aws-iam';
 import { Construct } from 'constructs';
 import * as v from 'valibot';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { keyPrefix, userName } from './settings/clientSettings.ts';
 
 export interface UserOptions {

@@ -32,6 +32,7 @@ const rules: readonly Rule[] = [
     who: /^agent\/(host|clients)\//,
     may: within(pure, 'agent/(host/|clients/|protocol)', 'node:', 'modern-tar', 'valibot$'),
   },
+  { who: /^agent\/restore\//, may: within(pure, 'agent/(restore/|host/|clients/)', 'node:', 'modern-tar') },
   { who: /^agent\//, may: within('agent/', 'node:', 'valibot$') },
   {
     who: decisions,
@@ -48,7 +49,7 @@ const rules: readonly Rule[] = [
   // Restores run a separate etcd, with the agent's code.
   {
     who: /^tasks\/recovery\/(?!decide)/,
-    may: within(pure, 'tasks/', 'agent/(protocol|host/|clients/etcd/)', 'node:'),
+    may: within(pure, 'tasks/', 'agent/(protocol|restore/|host/|clients/etcd/)', 'node:'),
   },
   { who: /^tasks\//, may: within(pure, 'tasks/', 'agent/protocol', 'node:') },
   { who: /^workflows\//, may: within(pure, 'workflows/', 'tasks/operations.ts', 'aws-cdk-lib', 'constructs') },

@@ -1,18 +1,18 @@
 /** The steps of AdoptCluster. Each one derives its work from the members and the record, so any agent can repeat it. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type AdoptionRecord, hasReached } from '#etcd/adoption.ts';
-import { healthyVoters, membersOn, removalDecision } from '#etcd/adoptionSteps.ts';
-import { called, type KnownMember } from '#etcd/knownMembers.ts';
-import { moveLeaderFrom } from '#etcd/leadership.ts';
-import { compareVersions } from '#etcd/versions.ts';
+import { type AdoptionRecord, hasReached } from '#etcd/record/adoption.ts';
+import { healthyVoters, membersOn, removalDecision } from '#etcd/rules/adoptionSteps.ts';
+import { called, type KnownMember } from '#etcd/rules/knownMembers.ts';
+import { moveLeaderFrom } from '#etcd/rules/leadership.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
 import { firstAnswering } from '../clients/etcd/currentClient.ts';
 import { addAgentUser, deleteAgentUser } from '../clients/etcd/etcdUsers.ts';
-import { removeForAdoption } from '../duties/adoption.ts';
-import { dnsFacts } from '../duties/clusterDns.ts';
-import type { ClusterState } from '../duties/clusterView.ts';
-import { handOver } from '../duties/handOver.ts';
-import { holdLockKeys, oldLeaderReason, releaseLockKeys } from '../duties/oldLockKeys.ts';
-import { peerOf } from '../duties/peers.ts';
+import { dnsFacts } from '../duties/dns/clusterDns.ts';
+import { removeForAdoption } from '../duties/membership/adoption.ts';
+import { holdLockKeys, oldLeaderReason, releaseLockKeys } from '../duties/membership/oldLockKeys.ts';
+import { handOver } from '../duties/upkeep/handOver.ts';
+import type { ClusterState } from '../duties/view/clusterView.ts';
+import { peerOf } from '../duties/view/peers.ts';
 import type { AdoptionStep, Round } from '../protocol.ts';
 import { type AdoptionContext, adoptionOf, retry, withView } from './adoptionContext.ts';
 

@@ -1,13 +1,13 @@
 /** What the commands of AdoptCluster share. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { AdoptionRecord } from '#etcd/adoption.ts';
-import { Fault } from '#etcd/faults.ts';
+import type { AdoptionRecord } from '#etcd/record/adoption.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { Aws } from '../clients/aws/aws.ts';
 import type { ClusterRecord } from '../clients/aws/record.ts';
-import type { ClusterState } from '../duties/clusterView.ts';
-import type { OldAccess } from '../duties/oldAccess.ts';
-import type { DnsWithOldNames } from '../duties/oldNames.ts';
-import type { Transport } from '../duties/transport.ts';
+import type { DnsWithOldNames } from '../duties/dns/oldNames.ts';
+import type { OldAccess } from '../duties/process/oldAccess.ts';
+import type { Transport } from '../duties/process/transport.ts';
+import type { ClusterState } from '../duties/view/clusterView.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
 
 export interface AdoptionParts {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Fault } from '#etcd/faults.ts';
-import { type AgentPhase, phaseText } from '#etcd/phase.ts';
-import { judge, type Observation } from '../duties/observe.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { type AgentPhase, phaseText } from '#etcd/reports/phase.ts';
+import { judge, type Observation } from '../duties/view/observe.ts';
 import type { AwaitHealthyInput, HealthyMember } from '../protocol.ts';
 
 export interface AwaitHealthyContext {

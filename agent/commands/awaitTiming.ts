@@ -1,9 +1,9 @@
 /** Waits until this agent has restarted its member for a new timing (`restartForSettings.ts`). */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Fault } from '#etcd/faults.ts';
-import { sameTiming } from '#etcd/timing.ts';
-import { judge } from '../duties/observe.ts';
-import type { Tuning } from '../duties/tuning.ts';
+import { sameTiming } from '#etcd/process/timing.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import type { Tuning } from '../duties/process/tuning.ts';
+import { judge } from '../duties/view/observe.ts';
 import type { AwaitTimingInput, TimedMember } from '../protocol.ts';
 import type { AwaitHealthyContext } from './awaitHealthy.ts';
 import type { CommandContext } from './commandContext.ts';

@@ -1,11 +1,11 @@
 /** Backs up this member to the cluster's bucket, so that the cluster can be restored as it was before an operation. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { BackupFile } from '#etcd/backups.ts';
-import { Fault } from '#etcd/faults.ts';
-import { called } from '#etcd/knownMembers.ts';
-import type { ClusterState } from '../duties/clusterView.ts';
-import { compareData } from '../duties/compareData.ts';
-import { type BackupAccess, clusterTokenOf, makeBackup, makeBase, store } from '../duties/makeBackup.ts';
+import type { BackupFile } from '#etcd/data/backups.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { called } from '#etcd/rules/knownMembers.ts';
+import { type BackupAccess, clusterTokenOf, makeBackup, makeBase, store } from '../duties/archive/makeBackup.ts';
+import { compareData } from '../duties/upkeep/compareData.ts';
+import type { ClusterState } from '../duties/view/clusterView.ts';
 import { archiveMember } from '../host/dataArchive.ts';
 import { type BackedUp, type BackUpInput, bucketKeys } from '../protocol.ts';
 import type { CommandContext } from './commandContext.ts';

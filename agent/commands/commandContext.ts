@@ -1,6 +1,6 @@
 /** What the commands of an upgrade need from the agent. */
-import { Fault } from '#etcd/faults.ts';
-import { holdsLock } from '#etcd/lockRules.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { holdsLock } from '#etcd/rules/lockRules.ts';
 import type { Aws } from '../clients/aws/aws.ts';
 import type { Identity } from '../clients/aws/identity.ts';
 import type { ClusterRecord } from '../clients/aws/record.ts';
@@ -11,12 +11,12 @@ import {
 } from '../clients/etcd/etcdMembership.ts';
 import { etcdUptimeSeconds } from '../clients/etcd/etcdMetrics.ts';
 import type { AgentParts } from '../duties/agentParts.ts';
-import { createDraining, type Draining } from '../duties/clusterDns.ts';
-import type { Disk } from '../duties/disk.ts';
-import type { Dns } from '../duties/dns.ts';
-import type { Upload } from '../duties/makeBackup.ts';
-import type { Transport } from '../duties/transport.ts';
-import type { Download } from '../host/storedData.ts';
+import type { Upload } from '../duties/archive/makeBackup.ts';
+import { createDraining, type Draining } from '../duties/dns/clusterDns.ts';
+import type { Dns } from '../duties/dns/dns.ts';
+import type { Disk } from '../duties/process/disk.ts';
+import type { Transport } from '../duties/process/transport.ts';
+import type { Download } from '../host/download.ts';
 import type { Description } from '../protocol.ts';
 
 export interface CommandContext

@@ -1,8 +1,8 @@
 /** Receives commands, runs each of them once, and delivers its outcome. */
 import { join } from 'node:path';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { TaskTokens } from '../clients/aws/taskToken.ts';
-import type { Tuning } from '../duties/tuning.ts';
+import type { Tuning } from '../duties/process/tuning.ts';
 import type { Log } from '../host/log.ts';
 import { markersOnRoot } from '../host/markers.ts';
 import type { CommandEnvelope, CommandName, CommandReply, Commands, Description, Outcome } from '../protocol.ts';

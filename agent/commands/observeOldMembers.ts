@@ -1,13 +1,13 @@
 /** Finds the old members that still serve clients. These clients fail when the member is removed. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { clientAddressesOf } from '#etcd/addresses.ts';
-import type { OldRequests } from '#etcd/adoption.ts';
-import { membersOn } from '#etcd/adoptionSteps.ts';
-import { type ClientCounts, clientCounts, requestsBetween } from '#etcd/clientRequests.ts';
-import { called, type KnownMember } from '#etcd/knownMembers.ts';
+import { clientAddressesOf } from '#etcd/dns/addresses.ts';
+import type { OldRequests } from '#etcd/record/adoption.ts';
+import { type ClientCounts, clientCounts, requestsBetween } from '#etcd/reports/clientRequests.ts';
+import { membersOn } from '#etcd/rules/adoptionSteps.ts';
+import { called, type KnownMember } from '#etcd/rules/knownMembers.ts';
 import { metricsAt } from '../clients/etcd/etcdMetrics.ts';
-import type { ClusterState } from '../duties/clusterView.ts';
-import { peerOf } from '../duties/peers.ts';
+import type { ClusterState } from '../duties/view/clusterView.ts';
+import { peerOf } from '../duties/view/peers.ts';
 import type { Commands, InUse } from '../protocol.ts';
 import { type AdoptionContext, withView } from './adoptionContext.ts';
 

@@ -1,11 +1,11 @@
 /** Changes the peer URL of this member in the member list when its scheme changes. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isAt } from '#etcd/addresses.ts';
-import { type MemberSpec, peerUrlOf } from '#etcd/arguments.ts';
+import { isAt } from '#etcd/dns/addresses.ts';
+import { type MemberSpec, peerUrlOf } from '#etcd/process/arguments.ts';
 import { changeTimeoutMs } from '../clients/etcd/etcdMembership.ts';
-import { type ClusterState, isAlone } from '../duties/clusterView.ts';
-import { changesThrough } from '../duties/peers.ts';
+import { type ClusterState, isAlone } from '../duties/view/clusterView.ts';
+import { changesThrough } from '../duties/view/peers.ts';
 import type { CommandContext } from './commandContext.ts';
 
 /** If this member led, the others elect a new leader first. */

@@ -1,8 +1,8 @@
 /** Writes keys from the archive back to the cluster, as a client does. */
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { Fault } from '#etcd/faults.ts';
-import { type KeyOutcome, keepsCurrent, outcomeOver, type PutOptions } from '#etcd/restoredKeys.ts';
+import { type KeyOutcome, keepsCurrent, outcomeOver, type PutOptions } from '#etcd/data/restoredKeys.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { clientAt } from '../clients/etcd/currentClient.ts';
 import { createKey, hasLease, type Place, putKey, readKey, type StoredKey } from '../clients/etcd/etcdKeys.ts';
 import type { Commands } from '../protocol.ts';

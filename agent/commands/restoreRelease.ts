@@ -3,14 +3,14 @@
  * allows it.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type MemberSpec, startedAs } from '#etcd/arguments.ts';
-import { Fault } from '#etcd/faults.ts';
-import { noWayBack } from '#etcd/hops.ts';
-import { type Start, sameStart } from '#etcd/start.ts';
-import { unsafeToRestore } from '#etcd/upgradeStep.ts';
-import { isAlone } from '../duties/clusterView.ts';
-import type { TurnInHand } from '../duties/membershipTurns.ts';
-import { judge } from '../duties/observe.ts';
+import { type MemberSpec, startedAs } from '#etcd/process/arguments.ts';
+import { type Start, sameStart } from '#etcd/record/start.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { noWayBack } from '#etcd/versions/hops.ts';
+import { unsafeToRestore } from '#etcd/versions/upgradeStep.ts';
+import type { TurnInHand } from '../duties/membership/membershipTurns.ts';
+import { isAlone } from '../duties/view/clusterView.ts';
+import { judge } from '../duties/view/observe.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
 import { startedNow } from './stepActions.ts';
 import { swapEtcd } from './swapEtcd.ts';

@@ -1,12 +1,12 @@
 /** The actions of a member's upgrade step; `upgradeMember.ts` decides which one is next. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type MemberSpec, startedAs, startOf } from '#etcd/arguments.ts';
-import { Fault } from '#etcd/faults.ts';
-import { noHttp2 } from '#etcd/health.ts';
-import type { Start } from '#etcd/start.ts';
-import type { ClusterView } from '../duties/clusterView.ts';
-import { judge, type Observation } from '../duties/observe.ts';
-import type { RestartProgress } from '../duties/restartMember.ts';
+import { type MemberSpec, startedAs, startOf } from '#etcd/process/arguments.ts';
+import type { Start } from '#etcd/record/start.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { noHttp2 } from '#etcd/rules/health.ts';
+import type { RestartProgress } from '../duties/process/restartMember.ts';
+import type { ClusterView } from '../duties/view/clusterView.ts';
+import { judge, type Observation } from '../duties/view/observe.ts';
 import type { CommandContext } from './commandContext.ts';
 import { swapEtcd } from './swapEtcd.ts';
 

@@ -2,13 +2,13 @@
 import { lookup } from 'node:dns/promises';
 import { isIPv4 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { clientAddressesOf, hostOf } from '#etcd/addresses.ts';
-import { addressOf, type LegacyNames } from '#etcd/adoption.ts';
-import { oldLockKeys } from '#etcd/adoptionSteps.ts';
+import { clientAddressesOf, hostOf } from '#etcd/dns/addresses.ts';
 import { canonicalName } from '#etcd/dns/dnsNames.ts';
 import { oldSetsIn } from '#etcd/dns/oldNames.ts';
-import { Fault } from '#etcd/faults.ts';
-import { compareVersions } from '#etcd/versions.ts';
+import { addressOf, type LegacyNames } from '#etcd/record/adoption.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { oldLockKeys } from '#etcd/rules/adoptionSteps.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
 import { createHostedZone } from '../clients/aws/hostedZone.ts';
 import { clientAt } from '../clients/etcd/currentClient.ts';
 import { createEtcdClient, type ListedMember } from '../clients/etcd/etcdClient.ts';

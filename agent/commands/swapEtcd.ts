@@ -3,10 +3,10 @@
  * the cluster version.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type MemberSpec, startOf } from '#etcd/arguments.ts';
-import { versionChangedPast } from '#etcd/upgradeStep.ts';
-import { isOlderMinor } from '#etcd/versions.ts';
-import { isAlone } from '../duties/clusterView.ts';
+import { type MemberSpec, startOf } from '#etcd/process/arguments.ts';
+import { versionChangedPast } from '#etcd/versions/upgradeStep.ts';
+import { isOlderMinor } from '#etcd/versions/versions.ts';
+import { isAlone } from '../duties/view/clusterView.ts';
 import { commandOf } from '../host/etcdProcess.ts';
 import type { CommandContext } from './commandContext.ts';
 import { movePeerUrl } from './peerUrl.ts';

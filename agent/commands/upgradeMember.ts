@@ -3,13 +3,14 @@
  * waits until all members are healthy. Each iteration decides from the current state, so that a restarted agent resumes
  * the step.
  */
-import { Fault } from '#etcd/faults.ts';
-import { sameStart } from '#etcd/start.ts';
-import { type StepDecision, stepDecision, stepTimeoutMs } from '#etcd/upgradeStep.ts';
-import { highestOf } from '#etcd/versions.ts';
-import { type ClusterState, type ClusterView, isAlone } from '../duties/clusterView.ts';
-import { judge } from '../duties/observe.ts';
-import { type RestartStep, restartMember } from '../duties/restartMember.ts';
+
+import { sameStart } from '#etcd/record/start.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { type StepDecision, stepDecision, stepTimeoutMs } from '#etcd/versions/upgradeStep.ts';
+import { highestOf } from '#etcd/versions/versions.ts';
+import { type RestartStep, restartMember } from '../duties/process/restartMember.ts';
+import { type ClusterState, type ClusterView, isAlone } from '../duties/view/clusterView.ts';
+import { judge } from '../duties/view/observe.ts';
 import { dataSize } from '../host/etcdFiles.ts';
 import type { UpgradedMember } from '../protocol.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';

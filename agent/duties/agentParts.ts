@@ -1,5 +1,5 @@
-import type { AgentPhase } from '#etcd/phase.ts';
-import type { ReasonCode } from '#etcd/reasons.ts';
+import type { AgentPhase } from '#etcd/reports/phase.ts';
+import type { ReasonCode } from '#etcd/reports/reasons.ts';
 import type { Instances } from '../clients/aws/group.ts';
 import type { Identity } from '../clients/aws/identity.ts';
 import type { Metadata } from '../clients/aws/metadata.ts';
@@ -7,13 +7,13 @@ import type { ClusterRecord } from '../clients/aws/record.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Layout } from '../host/layout.ts';
 import type { Log } from '../host/log.ts';
-import type { ReadClusterView } from './clusterView.ts';
-import type { Disk } from './disk.ts';
-import type { EtcdAccess } from './etcdAccess.ts';
-import type { MembershipTurns } from './membershipTurns.ts';
-import type { Observation } from './observe.ts';
+import type { MembershipTurns } from './membership/membershipTurns.ts';
+import type { Disk } from './process/disk.ts';
+import type { Supervisor } from './process/supervise.ts';
 import type { Reports } from './reports.ts';
-import type { Supervisor } from './supervise.ts';
+import type { ReadClusterView } from './view/clusterView.ts';
+import type { EtcdAccess } from './view/etcdAccess.ts';
+import type { Observation } from './view/observe.ts';
 
 /** What the duties of an agent have in common. The options of each duty pick what it uses. */
 export interface AgentParts {

@@ -1,46 +1,51 @@
 /** Runs the duties of an agent, each at its own interval. */
-import { isMixed } from '#etcd/adoption.ts';
-import { answersReads } from '#etcd/health.ts';
-import { memberProblems } from '#etcd/memberViews.ts';
+import { isMixed } from '#etcd/record/adoption.ts';
+import { answersReads } from '#etcd/rules/health.ts';
+import { memberProblems } from '#etcd/rules/memberViews.ts';
 import { createEtcdMembership } from '../clients/etcd/etcdMembership.ts';
 import { etcdUptimeSeconds } from '../clients/etcd/etcdMetrics.ts';
 import { releasesByChild } from '../host/installProcess.ts';
 import { installedIn } from '../host/releases.ts';
 import type { Description, DifferingData, HousekeepingRound } from '../protocol.ts';
-import { createAdoptionWatch } from './adoption.ts';
 import type { AgentParts } from './agentParts.ts';
-import type { Backups } from './backups.ts';
-import { createDraining, drainedAfterMs, reconcileDns } from './clusterDns.ts';
-import type { ClusterState } from './clusterView.ts';
-import { withDataComparison } from './compareData.ts';
-import { createDiskWatch } from './diskWatch.ts';
-import type { Dns, DnsState } from './dns.ts';
-import { createHousekeeping, type Housekept } from './housekeeping.ts';
-import { createIdleLeaderWatch } from './idleLeader.ts';
-import { createLeadership } from './leadership.ts';
-import { leaveWhenTerminated } from './leave.ts';
-import type { LeaveOptions } from './leaveOptions.ts';
-import type { Upload } from './makeBackup.ts';
-import type { MemberNotes } from './memberNotes.ts';
-import { createMetrics, keepPublishing, type MetricsOptions } from './metrics.ts';
-import { readPauseReason } from './operationLock.ts';
-import { createPeerUrlWatch, peerUrlFits } from './ownPeerUrl.ts';
-import { keepReleaseInstalled } from './ownRelease.ts';
-import { createPromotion } from './promote.ts';
-import { createQuorumLost } from './quorumLost.ts';
+import type { Backups } from './archive/backups.ts';
+import type { Upload } from './archive/makeBackup.ts';
+import { endResumption } from './archive/resume.ts';
+import { startArchiving } from './archive/startArchiving.ts';
+import { createDraining, drainedAfterMs, reconcileDns } from './dns/clusterDns.ts';
+import type { Dns, DnsState } from './dns/dns.ts';
+import { createAdoptionWatch } from './membership/adoption.ts';
+import { createHousekeeping, type Housekept } from './membership/housekeeping.ts';
+import { leaveWhenTerminated } from './membership/leave.ts';
+import type { LeaveOptions } from './membership/leaveOptions.ts';
+import { createPeerUrlWatch, peerUrlFits } from './membership/ownPeerUrl.ts';
+import { createPromotion } from './membership/promote.ts';
+import { createQuorumLost } from './membership/quorumLost.ts';
+import { createReplacement } from './membership/replaceOwn.ts';
+import type { MemberNotes } from './process/memberNotes.ts';
+import { keepReleaseInstalled } from './process/ownRelease.ts';
+import { restartForSettings } from './process/restartForSettings.ts';
+import type { Transport } from './process/transport.ts';
+import type { Tuning } from './process/tuning.ts';
+import {
+  createVolumeWatch,
+  type VolumeWatchOptions,
+  watchRootVolume,
+  watchVolumeEveryMs,
+} from './process/volumeWatch.ts';
 import { repeat } from './repeat.ts';
-import { createReplacement } from './replaceOwn.ts';
-import { restartForSettings } from './restartForSettings.ts';
-import { endResumption } from './resume.ts';
-import { createRoom } from './room.ts';
-import { resumeLeftovers } from './rotationLeftovers.ts';
-import { createSpace } from './space.ts';
-import { startArchiving } from './startArchiving.ts';
-import type { Transport } from './transport.ts';
-import type { Tuning } from './tuning.ts';
-import { createUserKeeping } from './users.ts';
-import { createVolumeWatch, type VolumeWatchOptions, watchRootVolume, watchVolumeEveryMs } from './volumeWatch.ts';
-import { createDataWatch } from './watchData.ts';
+import { withDataComparison } from './upkeep/compareData.ts';
+import { createSpace } from './upkeep/databaseSpace.ts';
+import { createDiskWatch } from './upkeep/diskWatch.ts';
+import { createIdleLeaderWatch } from './upkeep/idleLeader.ts';
+import { createLeadership } from './upkeep/leadership.ts';
+import { createMetrics, keepPublishing, type MetricsOptions } from './upkeep/metrics.ts';
+import { resumeLeftovers } from './upkeep/rotationLeftovers.ts';
+import { createUserKeeping } from './upkeep/users.ts';
+import { createRoom } from './upkeep/volumeSpace.ts';
+import { createDataWatch } from './upkeep/watchData.ts';
+import type { ClusterState } from './view/clusterView.ts';
+import { readPauseReason } from './view/operationLock.ts';
 
 export interface DutyOptions extends AgentParts, LeaveOptions, MetricsOptions, VolumeWatchOptions {
   readonly tuning: Tuning;

@@ -1,7 +1,6 @@
 /** Reads the end of the write-ahead log in a data directory. etcd may be stopped. */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
-import { largestRequestBytes } from '#etcd/flags.ts';
 import {
   type EntryPlace,
   entryPlace,
@@ -13,7 +12,8 @@ import {
   recordKinds,
   recordsIn,
   snapshotPlace,
-} from '#etcd/wal.ts';
+} from '#etcd/formats/wal.ts';
+import { largestRequestBytes } from '#etcd/process/flags.ts';
 import { namesIn } from './files.ts';
 
 export interface LogState {

@@ -2,7 +2,7 @@
  * etcd as a process of this host. It outlives the agent. test/agent/host/supervisorContract.ts has the behaviour that
  * both implementations share.
  */
-import { etcdArguments, type MemberSpec } from '#etcd/arguments.ts';
+import { etcdArguments, type MemberSpec } from '#etcd/process/arguments.ts';
 
 export interface EtcdCommand {
   readonly binary: string;

@@ -1,8 +1,8 @@
 /** The paths on an instance, below the agent's root (`/` on EC2). */
 import { isIPv4 } from 'node:net';
 import { join } from 'node:path';
-import { acceptedAfterSeconds } from '#etcd/agentRelease.ts';
-import { volumeWaitSeconds } from '#etcd/volumeFault.ts';
+import { acceptedAfterSeconds } from '#etcd/record/agentRelease.ts';
+import { volumeWaitSeconds } from '#etcd/rules/volumeFault.ts';
 
 export interface Layout {
   readonly root: string;

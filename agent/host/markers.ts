@@ -3,14 +3,14 @@
  * too, so names and formats stay. An emptied or damaged file has no value, but it exists.
  */
 import { join } from 'node:path';
-import type { MemberSpec } from '#etcd/arguments.ts';
-import type { StoredData } from '#etcd/dormant.ts';
-import type { FlagFacts, FlagsRecord } from '#etcd/flagTrial.ts';
-import type { MemberProgress } from '#etcd/progress.ts';
-import type { StoredMemberData } from '#etcd/recoveryRecord.ts';
-import type { Start } from '#etcd/start.ts';
-import type { CertificateFiles } from '#etcd/transport.ts';
-import type { EtcdTuning } from '#etcd/tuning.ts';
+import type { MemberProgress } from '#etcd/data/progress.ts';
+import type { MemberSpec } from '#etcd/process/arguments.ts';
+import type { FlagFacts, FlagsRecord } from '#etcd/process/flagTrial.ts';
+import type { EtcdTuning } from '#etcd/process/tuning.ts';
+import type { StoredData } from '#etcd/record/dormant.ts';
+import type { StoredMemberData } from '#etcd/record/recoveryRecord.ts';
+import type { Start } from '#etcd/record/start.ts';
+import type { CertificateFiles } from '#etcd/security/transport.ts';
 import type { Description } from '../protocol.ts';
 import type { EtcdCommand } from './etcdProcess.ts';
 import { isThere, readIfThere, readJson, removeDurably, writeDurably } from './files.ts';

@@ -3,16 +3,16 @@ import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { Fault } from '#etcd/faults.ts';
-import { officialSha256, officialSumsUrl, officialUrl, sumIn } from '#etcd/releases.ts';
-import { isSupported } from '#etcd/versions.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { officialSha256, officialSumsUrl, officialUrl, sumIn } from '#etcd/versions/releases.ts';
+import { isSupported } from '#etcd/versions/versions.ts';
 import { open } from '../clients/http.ts';
 import { bucketKeys } from '../protocol.ts';
 import { unpackVerified } from './checksums.ts';
+import type { Download } from './download.ts';
 import { makeFolder, removeDurably, renameDurably, syncTree } from './files.ts';
 import type { Log } from './log.ts';
 import { startTimeOf } from './processes.ts';
-import type { Download } from './storedData.ts';
 
 /** The releases below a folder. */
 export interface Installed {

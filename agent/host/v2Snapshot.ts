@@ -3,7 +3,7 @@
  * Unlike a listing, it also has the hidden keys, which begin with an underscore.
  */
 import { readFileSync } from 'node:fs';
-import { bytesIn, fieldsOf } from '#etcd/protobuf.ts';
+import { bytesIn, fieldsOf } from '#etcd/formats/protobuf.ts';
 import { type EtcdClient, v2Folder } from '../clients/etcd/etcdClient.ts';
 import { newestSnapshot } from './etcdFiles.ts';
 

@@ -1,14 +1,14 @@
 /** What an agent reports about its member, and how its commands ended. */
 
-import type { FaultName } from '#etcd/faults.ts';
-import type { HealthVerdict } from '#etcd/health.ts';
-import type { Finding } from '#etcd/housekeeping.ts';
-import type { LatencyP99 } from '#etcd/latency.ts';
-import type { DatabaseSize } from '#etcd/metrics.ts';
-import type { AgentPhase } from '#etcd/phase.ts';
-import type { Problem } from '#etcd/problems.ts';
-import type { ReasonCode } from '#etcd/reasons.ts';
-import type { Transport } from '#etcd/start.ts';
+import type { Transport } from '#etcd/record/start.ts';
+import type { FaultName } from '#etcd/reports/faults.ts';
+import type { LatencyP99 } from '#etcd/reports/latency.ts';
+import type { DatabaseSize } from '#etcd/reports/metrics.ts';
+import type { AgentPhase } from '#etcd/reports/phase.ts';
+import type { Problem } from '#etcd/reports/problems.ts';
+import type { ReasonCode } from '#etcd/reports/reasons.ts';
+import type { HealthVerdict } from '#etcd/rules/health.ts';
+import type { Finding } from '#etcd/rules/housekeeping.ts';
 
 export interface PhaseReport {
   readonly phase: AgentPhase;

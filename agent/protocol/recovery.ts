@@ -1,6 +1,7 @@
 /** The commands of RecoverCluster and RestoreKeys, with input and result. */
-import type { StoredMemberData } from '#etcd/recoveryRecord.ts';
-import type { KeyOutcome, PutOptions } from '#etcd/restoredKeys.ts';
+
+import type { KeyOutcome, PutOptions } from '#etcd/data/restoredKeys.ts';
+import type { StoredMemberData } from '#etcd/record/recoveryRecord.ts';
 
 /** name -> input and result */
 export interface RecoveryCommands {

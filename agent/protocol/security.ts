@@ -1,7 +1,7 @@
 /** The commands that change a member's transport and certificates, their inputs and results. */
 
-import type { Transport } from '#etcd/start.ts';
-import type { WantedCertificates } from '#etcd/transport.ts';
+import type { Transport } from '#etcd/record/start.ts';
+import type { WantedCertificates } from '#etcd/security/transport.ts';
 
 /** name -> input and result */
 export interface SecurityCommands {

@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import type { CfnCustomResource, Stack } from 'aws-cdk-lib';
 import { Asset } from 'aws-cdk-lib/aws-s3-assets';
-import { authorityPartition } from '#etcd/authorityRecord.ts';
+import { authorityPartition } from '#etcd/record/authorityRecord.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
 import type { SettingsProperties } from '../../tasks/deploy/decide/clusterSettings.ts';
 import { unusedFolders } from '../../tasks/deploy/decide/unusedFolders.ts';

@@ -1,6 +1,6 @@
 /** The script `etcd-agent`, with which systemd, Run Command and operators start the agent. */
 
-import { trialSeconds } from '#etcd/agentRelease.ts';
+import { trialSeconds } from '#etcd/record/agentRelease.ts';
 import { mountGuard, mountUnit } from './agentUnit.ts';
 
 export interface LauncherOptions {

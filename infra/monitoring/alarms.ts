@@ -14,7 +14,7 @@ import { FilterPattern, MetricFilter } from 'aws-cdk-lib/aws-logs';
 import { Topic } from 'aws-cdk-lib/aws-sns';
 import type { StateMachine } from 'aws-cdk-lib/aws-stepfunctions';
 import type { Construct } from 'constructs';
-import { metricNamespace } from '#etcd/metrics.ts';
+import { metricNamespace } from '#etcd/reports/metrics.ts';
 import { type RefusingMachine, refusedStates } from '../../workflows/request.ts';
 import { machinesLog } from '../operations/machines.ts';
 import type { Settings } from '../settings/settings.ts';

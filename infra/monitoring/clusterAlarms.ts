@@ -2,10 +2,10 @@
 import { Duration } from 'aws-cdk-lib';
 import { Alarm, ComparisonOperator, type IMetric, MathExpression, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
 import type { Construct } from 'constructs';
-import { untestedAfterSeconds } from '#etcd/backups.ts';
-import { lateShare } from '#etcd/certificates.ts';
-import { clientEndsHeading } from '#etcd/clientCertificates.ts';
-import { slowFsyncMs } from '#etcd/latency.ts';
+import { untestedAfterSeconds } from '#etcd/data/backups.ts';
+import { slowFsyncMs } from '#etcd/reports/latency.ts';
+import { lateShare } from '#etcd/security/certificates.ts';
+import { clientEndsHeading } from '#etcd/security/clientCertificates.ts';
 import type { Settings } from '../settings/settings.ts';
 import { alarmText } from './alarmText.ts';
 import { agentMetric, endingClientsMetric } from './metrics.ts';

@@ -12,7 +12,7 @@ import {
 } from 'aws-cdk-lib/aws-cloudwatch';
 import type { StateMachine } from 'aws-cdk-lib/aws-stepfunctions';
 import type { Construct } from 'constructs';
-import { type ClusterMetric, type MemberMetric, metricNamespace, metricPeriodSeconds } from '#etcd/metrics.ts';
+import { type ClusterMetric, type MemberMetric, metricNamespace, metricPeriodSeconds } from '#etcd/reports/metrics.ts';
 import { agentMetric } from './metrics.ts';
 
 export interface DashboardProps {

@@ -2,7 +2,7 @@
 import type { Stack } from 'aws-cdk-lib';
 import type { Table } from 'aws-cdk-lib/aws-dynamodb';
 import { FilterCriteria, FilterRule, StartingPosition } from 'aws-cdk-lib/aws-lambda';
-import { eventSource } from '#etcd/audit.ts';
+import { eventSource } from '#etcd/record/audit.ts';
 import { createFunction, type FunctionDefaults } from '../operations/functions.ts';
 import { allowing, joined, onAnything } from '../operations/grants.ts';
 

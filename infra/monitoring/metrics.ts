@@ -9,7 +9,7 @@ import {
   type MemberMetric,
   metricNamespace,
   metricPeriodSeconds,
-} from '#etcd/metrics.ts';
+} from '#etcd/reports/metrics.ts';
 import { metricsLogName } from '../names.ts';
 
 /** Creates the log group for the metrics of all regions, in the home region. */

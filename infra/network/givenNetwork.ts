@@ -2,7 +2,7 @@
 import { Annotations, Token } from 'aws-cdk-lib';
 import type { ISubnet, IVpc } from 'aws-cdk-lib/aws-ec2';
 import type { Construct } from 'constructs';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { EtcdClusterProps } from '../etcdClusterProps.ts';
 import type { GivenNetwork } from './network.ts';
 

@@ -14,11 +14,11 @@ import {
   Vpc,
 } from 'aws-cdk-lib/aws-ec2';
 import { LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs';
-import { clientPort, peerPort } from '#etcd/addresses.ts';
-import { Fault } from '#etcd/faults.ts';
-import { factsOf } from '#etcd/minors.ts';
-import { metricsPort } from '#etcd/monitoring.ts';
-import { besidePort } from '#etcd/transport.ts';
+import { clientPort, peerPort } from '#etcd/dns/addresses.ts';
+import { metricsPort } from '#etcd/process/monitoring.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { besidePort } from '#etcd/security/transport.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
 import { clusterTag } from '../../agent/protocol.ts';
 import { overlap } from '../../tasks/shared/decide/ipv4Blocks.ts';
 import { acceptFinding } from '../operations/wildcards.ts';

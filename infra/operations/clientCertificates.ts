@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { Stack } from 'aws-cdk-lib';
 import { CfnAlias, type Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { clientNameRefusal } from '../../tasks/certificates/decide/clientCertificate.ts';
 import { clientCertifierName, namedArn } from '../names.ts';
 

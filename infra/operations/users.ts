@@ -3,7 +3,7 @@ import { Annotations, Lazy, Stack } from 'aws-cdk-lib';
 import { Grant, type IGrantable, PolicyStatement, type Role } from 'aws-cdk-lib/aws-iam';
 import { CfnSecret } from 'aws-cdk-lib/aws-secretsmanager';
 import { type DeclaredUser, firstWithUsers, passwordSecretName } from '#etcd/users/declaredUsers.ts';
-import { isOlderMinor } from '#etcd/versions.ts';
+import { isOlderMinor } from '#etcd/versions/versions.ts';
 import type { SettingsProperties } from '../../tasks/deploy/decide/clusterSettings.ts';
 import { namedArn } from '../names.ts';
 import type { Settings } from '../settings/settings.ts';

@@ -1,7 +1,7 @@
 /** The settings for the adoption of a running cluster. */
 import { isIPv4 } from 'node:net';
 import * as v from 'valibot';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { domainName, zoneId } from '../../tasks/shared/decide/readers.ts';
 import { cidr, names, orToken, resource, setting } from './settingFields.ts';
 import { isToken } from './tokens.ts';

@@ -1,7 +1,7 @@
 /** Reads the settings of a CDK app from its context, and refuses those in places where they would have no effect. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { nearest } from '../../tasks/shared/decide/readers.ts';
 import { settingNames, wordOf } from './refusal.ts';
 import { isPlainObject, settingsFromContext } from './settings.ts';

@@ -1,6 +1,7 @@
 /** Checks settings that are valid individually but not in combination. Pure. */
-import { Fault } from '#etcd/faults.ts';
-import { leastVolume, mebibyte } from '#etcd/room.ts';
+
+import { leastVolume, mebibyte } from '#etcd/data/volumeSpace.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { type DataVolume, volumeProblem } from '../members/volumes.ts';
 import { isOfOtherRegion } from './tokens.ts';
 

@@ -2,8 +2,9 @@
  * Reads the setting `etcdFlags`. Only the flags of `settableFlags` pass, with values of their type, so that no spelling
  * reaches another flag, and no value has a meaning for systemd. Pure.
  */
-import { Fault } from '#etcd/faults.ts';
-import { type Flags, partsOf, type SettableFlag, settableFlags } from '#etcd/flags.ts';
+
+import { type Flags, partsOf, type SettableFlag, settableFlags } from '#etcd/process/flags.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 
 type Entry = readonly [name: string, value: string];
 

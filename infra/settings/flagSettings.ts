@@ -1,7 +1,7 @@
 /** The settings that are flags of etcd: their fields, and the flags that they stand for. */
 import * as v from 'valibot';
-import { Fault } from '#etcd/faults.ts';
-import { type Flags, largestRequestBytes, unfitFlags } from '#etcd/flags.ts';
+import { type Flags, largestRequestBytes, unfitFlags } from '#etcd/process/flags.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { choice, whole } from '../../tasks/shared/decide/readers.ts';
 import { duration } from '../../tasks/shared/decide/timeReaders.ts';
 import { parseEtcdFlags } from './etcdFlags.ts';

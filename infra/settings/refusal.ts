@@ -1,6 +1,6 @@
 /** Turns the issues of the settings' schema into a message with the field, the cause and the nearest right form. Pure. */
 import type * as v from 'valibot';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { nearest, shown } from '../../tasks/shared/decide/readers.ts';
 import { schema } from './settingsSchema.ts';
 import { isToken } from './tokens.ts';

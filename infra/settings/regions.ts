@@ -1,5 +1,5 @@
 /** Checks the setting `regions`, which contains the two regions of a cluster. The home region is first. */
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { mostMembers } from '../../tasks/regions/decide/regionLayout.ts';
 import { overlap } from '../../tasks/shared/decide/ipv4Blocks.ts';
 import { refuseSubnetsAlone } from './contradictions.ts';

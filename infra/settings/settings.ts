@@ -3,8 +3,8 @@
  * etcd-appliance.FIELD=VALUE`).
  */
 import * as v from 'valibot';
-import { Fault } from '#etcd/faults.ts';
-import { factsOf, firstWithTls, servesTls } from '#etcd/minors.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { factsOf, firstWithTls, servesTls } from '#etcd/versions/minors.ts';
 import { refuseWithAdoption } from './adoptionSettings.ts';
 import { refuseContradictions, refuseCopyAtHome, refuseLoadBalancer, refuseSubnetsAlone } from './contradictions.ts';
 import { refuseFlags } from './flagSettings.ts';

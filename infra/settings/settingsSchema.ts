@@ -3,7 +3,7 @@
  * A text ends with "Default: ..." where the default is no constant.
  */
 import * as v from 'valibot';
-import { leaseChoices } from '#etcd/leases.ts';
+import { leaseChoices } from '#etcd/data/leases.ts';
 import { snapshotPlace, snapshotUrlForm } from '../../tasks/recovery/decide/snapshotRules.ts';
 import { mostMembers } from '../../tasks/regions/decide/regionLayout.ts';
 import {

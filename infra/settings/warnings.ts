@@ -1,5 +1,5 @@
 /** Finds settings that are unwise or have no effect. Release 1.0 deployed them, so they are not refused. Pure. */
-import { knownBad } from '#etcd/hops.ts';
+import { knownBad } from '#etcd/versions/hops.ts';
 import { shown } from '../../tasks/shared/decide/readers.ts';
 import { ruleQuota, rulesOf } from './contradictions.ts';
 import type { GivenSettings, Settings } from './settings.ts';

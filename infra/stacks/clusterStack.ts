@@ -1,7 +1,7 @@
 /** The stack of the cluster in its home region. A cluster in one region has no other stack. */
 import type { Construct } from 'constructs';
-import type { AgentSettings } from '#etcd/clusterSettings.ts';
-import type { Monitoring } from '#etcd/monitoring.ts';
+import type { Monitoring } from '#etcd/process/monitoring.ts';
+import type { AgentSettings } from '#etcd/record/clusterSettings.ts';
 import { groupNameOf } from '../../agent/protocol.ts';
 import { agentProperties } from '../../tasks/deploy/decide/clusterSettings.ts';
 import { publishAgent, publishSettings, startBootstrap, stopOperations } from '../customResources/deployment.ts';

@@ -1,6 +1,6 @@
 /** Creates the stacks of one cluster. */
 import type { Environment, Stack, Stage } from 'aws-cdk-lib';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { stackNames } from '../names.ts';
 import { connectNetworks } from '../network/network.ts';
 import { refuseCopyAtHome, refuseOtherRegion } from '../settings/contradictions.ts';

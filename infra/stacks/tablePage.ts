@@ -1,4 +1,4 @@
-/** Writes docs/table.md from the comments of agent/etcd/items.ts: `npm run docs`. */
+/** Writes docs/table.md from the comments of agent/etcd/record/items.ts: `npm run docs`. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -6,12 +6,12 @@ const project = join(import.meta.dirname, '../..');
 
 const introduction = `# The table
 
-<!-- Written by \`npm run docs\` from agent/etcd/items.ts: change the texts there. -->
+<!-- Written by \`npm run docs\` from agent/etcd/record/items.ts: change the texts there. -->
 
-Agents and tasks coordinate through one DynamoDB table, the output \`TableName\`. The partition key \`cluster\` is the name of the cluster, or \`CLUSTER/authority\` for the certificate authority. The sort key is \`item\`. \`agent/etcd/items.ts\` leads to the fields of each item.`;
+Agents and tasks coordinate through one DynamoDB table, the output \`TableName\`. The partition key \`cluster\` is the name of the cluster, or \`CLUSTER/authority\` for the certificate authority. The sort key is \`item\`. \`agent/etcd/record/items.ts\` leads to the fields of each item.`;
 
 /** Returns the whole text of docs/table.md. @throws Error if the comment of an item lacks its content or its writers */
-export function tablePage(source = readFileSync(join(project, 'agent/etcd/items.ts'), 'utf8')): string {
+export function tablePage(source = readFileSync(join(project, 'agent/etcd/record/items.ts'), 'utf8')): string {
   const bodies = [...source.matchAll(/^export interface \w+ \{\n(.*?)^\}/gms)].map(([, body]) => body);
   const groups = bodies.join('').split('  // ').slice(1);
   return `${[introduction, ...groups.map(section)].join('\n\n')}\n`;

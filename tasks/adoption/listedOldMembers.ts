@@ -1,5 +1,5 @@
 /** Checks the member list before old instances are terminated: the phase in the record does not prove that they left. */
-import type { OldCluster } from '#etcd/adoption.ts';
+import type { OldCluster } from '#etcd/record/adoption.ts';
 import { readGroups } from '../shared/aws/group.ts';
 import { read } from '../shared/aws/record.ts';
 import { stayingIds } from '../shared/decide/group.ts';

@@ -1,7 +1,7 @@
 /** The tasks that change the record of the adoption, and the old group. */
 import { hash } from 'node:crypto';
-import { type AdoptionRecord, hasReached } from '#etcd/adoption.ts';
-import { Fault } from '#etcd/faults.ts';
+import { type AdoptionRecord, hasReached } from '#etcd/record/adoption.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { Handler, Held, Progress } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { emptyGroup, resumeProcesses, suspendProcesses } from '../shared/aws/group.ts';

@@ -1,5 +1,5 @@
-import type { AdoptSetting } from '#etcd/adoption.ts';
-import { Fault } from '#etcd/faults.ts';
+import type { AdoptSetting } from '#etcd/record/adoption.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { Handler } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { findGroup, groupsOfStack, readGroup, readPlacement } from '../shared/aws/group.ts';

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { BootstrapRecord } from '#etcd/record.ts';
+import type { BootstrapRecord } from '#etcd/record/record.ts';
 import { findInstance } from '../shared/aws/instances.ts';
 
 /** EC2's answers are eventually consistent, so it has to repeat that the instances are gone. */

@@ -1,4 +1,4 @@
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { FoundInstance, Handler, Tasks } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { readGroups } from '../shared/aws/group.ts';

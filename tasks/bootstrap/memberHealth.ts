@@ -1,5 +1,5 @@
 /** Tasks that check whether all members are healthy and in the same cluster. */
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { Handler } from '../operations.ts';
 import { memberHealthyTimeoutMs } from '../shared/aws/environment.ts';
 import { sendToAgent, startCommand } from '../shared/aws/runCommand.ts';

@@ -1,5 +1,5 @@
-import { hasReached } from '#etcd/adoption.ts';
-import { Fault } from '#etcd/faults.ts';
+import { hasReached } from '#etcd/record/adoption.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { Handler } from '../operations.ts';
 import { readGroups } from '../shared/aws/group.ts';
 import { readAdoption, readBootstrap, readSettings } from '../shared/aws/record.ts';

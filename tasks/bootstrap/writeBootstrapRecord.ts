@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { Handler } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { audit, readBootstrap, replaceBootstrap, writeBootstrapOnce } from '../shared/aws/record.ts';

@@ -1,5 +1,10 @@
 import { hash } from 'node:crypto';
-import { type CertificateAnswer, type CertificateUse, type PublicKeys, signedKeys } from '#etcd/certificates.ts';
+import {
+  type CertificateAnswer,
+  type CertificateUse,
+  type PublicKeys,
+  signedKeys,
+} from '#etcd/security/certificates.ts';
 import { callerOf } from '../shared/aws/callerIdentity.ts';
 import { countRefusal, countRequest } from '../shared/aws/certificateRecord.ts';
 import { environment } from '../shared/aws/environment.ts';

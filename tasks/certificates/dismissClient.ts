@@ -1,4 +1,4 @@
-import type { CertifiedClient } from '#etcd/clientCertificates.ts';
+import type { CertifiedClient } from '#etcd/security/clientCertificates.ts';
 import { readCertifiedClients, recordDismissal } from '../shared/aws/authorityRecord.ts';
 import { audit } from '../shared/aws/record.ts';
 import { isRefused, type Refused } from './decide/certificateRefusal.ts';

@@ -2,8 +2,8 @@
  * Tasks of the signer for RotateCertificateAuthority: it reads the authorities, and moves the cluster to another one
  * step by step.
  */
-import type { CertificateAuthority } from '#etcd/authorityRecord.ts';
-import { Fault } from '#etcd/faults.ts';
+import type { CertificateAuthority } from '#etcd/record/authorityRecord.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { AuthorityAfterMove, AuthorityState, MoveAuthorityInput, WaitedClient } from '../operations.ts';
 import { readClients, replaceAuthority } from '../shared/aws/authorityRecord.ts';
 import { environment } from '../shared/aws/environment.ts';

@@ -1,5 +1,5 @@
 /** Signs certificates for clients of etcd. */
-import type { IssuedCertificate } from '#etcd/certificates.ts';
+import type { IssuedCertificate } from '#etcd/security/certificates.ts';
 import { passwordSecretName } from '#etcd/users/declaredUsers.ts';
 import { completeIndex, indexClient, recordClient } from '../shared/aws/authorityRecord.ts';
 import { environment } from '../shared/aws/environment.ts';

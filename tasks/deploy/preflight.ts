@@ -1,4 +1,4 @@
-import { isUnderWay } from '#etcd/adoption.ts';
+import { isUnderWay } from '#etcd/record/adoption.ts';
 import { isOnFreePlan, quotaOf } from '../shared/aws/account.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { findGroup } from '../shared/aws/group.ts';

@@ -1,4 +1,4 @@
-import { isUnderWay } from '#etcd/adoption.ts';
+import { isUnderWay } from '#etcd/record/adoption.ts';
 import { stopExecutions } from '../shared/aws/executions.ts';
 import { readAdoption } from '../shared/aws/record.ts';
 import { isBeingDeleted, stackStatus } from '../shared/aws/stacks.ts';

@@ -1,5 +1,5 @@
 /** The Lambda function that sends entries of the audit trail from the table's stream to EventBridge. */
-import { type AuditRecord, eventSource, eventTypes } from '#etcd/audit.ts';
+import { type AuditRecord, eventSource, eventTypes } from '#etcd/record/audit.ts';
 import { putEvents } from '../shared/aws/events.ts';
 
 /** The fields that events contain are all strings. */

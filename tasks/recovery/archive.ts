@@ -3,6 +3,8 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
+import type { LastBackup } from '#etcd/data/backups.ts';
+import { type End, timelineOf } from '#etcd/data/timeline.ts';
 import {
   type ArchivedBaseKey,
   decodeParts,
@@ -11,11 +13,9 @@ import {
   logPartIn,
   logPartsAfter,
   logPrefix,
-} from '#etcd/archive.ts';
-import type { LastBackup } from '#etcd/backups.ts';
-import { Fault } from '#etcd/faults.ts';
-import { type End, timelineOf } from '#etcd/timeline.ts';
-import { isOlderMinor } from '#etcd/versions.ts';
+} from '#etcd/formats/archive.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { isOlderMinor } from '#etcd/versions/versions.ts';
 import { healthKeys } from '../../agent/clients/etcd/etcdClient.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { getObject, listKeys, openObject, putObject } from '../shared/aws/objects.ts';
@@ -24,7 +24,7 @@ import { inParallel } from '../shared/parallel.ts';
 import { type ArchivedState, basesIn, newestBase, partsIn, stateSince } from './decide/archivedState.ts';
 import { endOrRefusal, placeIn, type Refusal } from './decide/archivedTimes.ts';
 
-/** The archive or its record reach a time within this long (agent/duties/archiver.ts). */
+/** The archive or its record reach a time within this long (agent/duties/archive/archiver.ts). */
 const reachedWithinMs = 20_000;
 const pollMs = 2_000;
 

@@ -1,6 +1,6 @@
 /** The data that old members have stored in the bucket. */
-import type { StoredData } from '#etcd/dormant.ts';
-import type { RecoveringRecord, StoredMemberData } from '#etcd/recoveryRecord.ts';
+import type { StoredData } from '#etcd/record/dormant.ts';
+import type { RecoveringRecord, StoredMemberData } from '#etcd/record/recoveryRecord.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { copyFrom, listKeys } from '../shared/aws/objects.ts';

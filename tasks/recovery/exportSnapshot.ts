@@ -1,9 +1,9 @@
 /** Writes a state of the archive in the format of `etcdctl snapshot save`. */
 import { stat } from 'node:fs/promises';
-import { Fault } from '#etcd/faults.ts';
-import { factsOf, needsV2Flag, servesV2Api } from '#etcd/minors.ts';
-import { appendChecksum, databaseIn } from '../../agent/host/database.ts';
-import { hasV2Keys } from '../../agent/host/raiseRevisions.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { factsOf, needsV2Flag, servesV2Api } from '#etcd/versions/minors.ts';
+import { appendChecksum, databaseIn } from '../../agent/restore/database.ts';
+import { hasV2Keys } from '../../agent/restore/raiseRevisions.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import { dataOf, withData } from './restored.ts';
 import { largestUploadBytes, upload } from './workspace.ts';

@@ -1,7 +1,7 @@
 /** Estimates which writes the cluster does not have after a recovery. */
-import { isOfClients, type LogPartKey, type Mark } from '#etcd/archive.ts';
-import type { RecoveringRecord, RestorePoint } from '#etcd/recoveryRecord.ts';
-import { entryPlace, type LogRecord } from '#etcd/wal.ts';
+import { isOfClients, type LogPartKey, type Mark } from '#etcd/formats/archive.ts';
+import { entryPlace, type LogRecord } from '#etcd/formats/wal.ts';
+import type { RecoveringRecord, RestorePoint } from '#etcd/record/recoveryRecord.ts';
 import { healthKeys } from '../../agent/clients/etcd/etcdClient.ts';
 import type { CheckedRecovery } from '../operations.ts';
 import { readBase, readPart } from './archive.ts';

@@ -1,7 +1,7 @@
 /** The tasks that stop and replace the members of the old cluster. */
-import { isDormant } from '#etcd/dormant.ts';
-import { Fault } from '#etcd/faults.ts';
-import { hasChosen, loadAttempts } from '#etcd/recovery.ts';
+import { isDormant } from '#etcd/record/dormant.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { hasChosen, loadAttempts } from '#etcd/rules/recovery.ts';
 import type { Handler, RecoveryPlan } from '../operations.ts';
 import { clusterInstances, terminateInstances } from '../shared/aws/instances.ts';
 import { endBackup, readData, readDormant, readLock, readRecovering } from '../shared/aws/record.ts';
@@ -58,7 +58,7 @@ export const beginRecovery: Handler<'beginRecovery'> = async (input) => {
   const about = { cluster, to, until, number, writes, laterWrites, newestUntil, from, token, folder } as const;
   const earlier = { members, differing, dormantToken, resumedAt, startedWith };
   const record = { ...begun, ...about, ...earlier, leases: plan.leases, item: 'recovering' } as const;
-  // From then on, no instance starts the cluster with other stored data (agent/duties/resume.ts).
+  // From then on, no instance starts the cluster with other stored data (agent/duties/archive/resume.ts).
   await writeOwnRecord(record);
   const dormant = await readDormant();
   const isChosen = begun !== null && hasChosen(begun, dormant);

@@ -1,6 +1,6 @@
 /** Reads the release and the leases of the data that a recovery will probably choose (storeRecoveredData.ts). */
-import { leaseRule, type RevokedLeases } from '#etcd/leases.ts';
-import type { Stored } from '../../agent/host/storedData.ts';
+import { leaseRule, type RevokedLeases } from '#etcd/data/leases.ts';
+import type { Stored } from '../../agent/restore/storedData.ts';
 import { DamagedLog, releaseOf } from './archive.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import { type Outlook, revokedOfArchive, revokedOfCopy, revokedOfStart } from './decide/clientEffects.ts';

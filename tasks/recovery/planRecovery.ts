@@ -1,7 +1,7 @@
-import { isDormant } from '#etcd/dormant.ts';
-import { Fault } from '#etcd/faults.ts';
-import type { RestorePoint } from '#etcd/recoveryRecord.ts';
-import { raisingRelease } from '../../agent/host/raiseRevisions.ts';
+import { isDormant } from '#etcd/record/dormant.ts';
+import type { RestorePoint } from '#etcd/record/recoveryRecord.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { raisingRelease } from '../../agent/restore/raiseRevisions.ts';
 import type { Handler } from '../operations.ts';
 import { handler as storeRelease } from '../shared/storeRelease.ts';
 import type { ArchivedState } from './decide/archivedState.ts';

@@ -1,6 +1,7 @@
 /** Reads what a recovery needs to know about the instances and the record, whatever the request is. */
-import { Fault } from '#etcd/faults.ts';
-import type { LogEndRecord } from '#etcd/recoveryRecord.ts';
+
+import type { LogEndRecord } from '#etcd/record/recoveryRecord.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { environment } from '../shared/aws/environment.ts';
 import {
   readAdoption,

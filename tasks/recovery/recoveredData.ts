@@ -1,9 +1,10 @@
 /** Stores data in the bucket, from which a new instance starts the cluster. */
-import { type DormantRecord, mostLostWrites, type StoredData } from '#etcd/dormant.ts';
-import { type LeaseChoice, leaseRule } from '#etcd/leases.ts';
-import { factsOf, needsV2Flag, servesV2Api } from '#etcd/minors.ts';
-import type { RecoveringRecord, StoredMemberData } from '#etcd/recoveryRecord.ts';
-import { raisingRelease } from '../../agent/host/raiseRevisions.ts';
+
+import { type LeaseChoice, leaseRule } from '#etcd/data/leases.ts';
+import { type DormantRecord, mostLostWrites, type StoredData } from '#etcd/record/dormant.ts';
+import type { RecoveringRecord, StoredMemberData } from '#etcd/record/recoveryRecord.ts';
+import { factsOf, needsV2Flag, servesV2Api } from '#etcd/versions/minors.ts';
+import { raisingRelease } from '../../agent/restore/raiseRevisions.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { copyFrom } from '../shared/aws/objects.ts';
 import { audit, readDormant, replaceDormant } from '../shared/aws/record.ts';

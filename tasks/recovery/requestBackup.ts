@@ -1,6 +1,6 @@
 /** The tasks of TestRestore that make a backup due: after a failed test, and for an operator. */
-import { isDormant } from '#etcd/dormant.ts';
-import { Fault } from '#etcd/faults.ts';
+import { isDormant } from '#etcd/record/dormant.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { Handler } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { putBackupRequest, putRestoreTest, readBackup, readDormant, readRestoreTest } from '../shared/aws/record.ts';

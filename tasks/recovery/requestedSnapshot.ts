@@ -1,6 +1,6 @@
 /** Prepares the snapshot file in a request of RecoverCluster, before any member is stopped. */
-import { clusterTransport } from '#etcd/transport.ts';
-import { compareVersions } from '#etcd/versions.ts';
+import { clusterTransport } from '#etcd/security/transport.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
 import type { CheckedRecovery } from '../operations.ts';
 import { readBackup, readBootstrap, readTransport } from '../shared/aws/record.ts';

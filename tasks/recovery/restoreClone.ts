@@ -1,6 +1,6 @@
-import { isDormant, type StoredData } from '#etcd/dormant.ts';
-import { Fault } from '#etcd/faults.ts';
-import type { LeaseChoice } from '#etcd/leases.ts';
+import type { LeaseChoice } from '#etcd/data/leases.ts';
+import { isDormant, type StoredData } from '#etcd/record/dormant.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
 import type { Handler } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';

@@ -1,8 +1,9 @@
 /** Finds the state of a time or of a revision in the archive. */
-import type { ArchivedBaseKey, LogPartKey } from '#etcd/archive.ts';
-import { Fault } from '#etcd/faults.ts';
-import type { RestorePoint } from '#etcd/recoveryRecord.ts';
-import { exactMs } from '#etcd/timeline.ts';
+
+import { exactMs } from '#etcd/data/timeline.ts';
+import type { ArchivedBaseKey, LogPartKey } from '#etcd/formats/archive.ts';
+import type { RestorePoint } from '#etcd/record/recoveryRecord.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
 import { listKeys } from '../shared/aws/objects.ts';
 import {

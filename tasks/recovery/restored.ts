@@ -1,13 +1,13 @@
 /** Restores a state of the archive in a temporary folder, and runs a separate etcd with it. */
 import { join } from 'node:path';
-import { peerUrl } from '#etcd/addresses.ts';
-import type { LogPartKey } from '#etcd/archive.ts';
-import type { LastBackup } from '#etcd/backups.ts';
-import { factsOf, needsV2Flag } from '#etcd/minors.ts';
-import type { LogRecord } from '#etcd/wal.ts';
-import { databaseIn, leasesIn } from '../../agent/host/database.ts';
-import { runAlone } from '../../agent/host/runAlone.ts';
-import { openStored, restoreStored, type Stored, type StoredContent } from '../../agent/host/storedData.ts';
+import type { LastBackup } from '#etcd/data/backups.ts';
+import { peerUrl } from '#etcd/dns/addresses.ts';
+import type { LogPartKey } from '#etcd/formats/archive.ts';
+import type { LogRecord } from '#etcd/formats/wal.ts';
+import { factsOf, needsV2Flag } from '#etcd/versions/minors.ts';
+import { databaseIn, leasesIn } from '../../agent/restore/database.ts';
+import { runAlone } from '../../agent/restore/runAlone.ts';
+import { openStored, restoreStored, type Stored, type StoredContent } from '../../agent/restore/storedData.ts';
 import { openObject } from '../shared/aws/objects.ts';
 import { inParallel } from '../shared/parallel.ts';
 import { partsAtOnce, readBase, readPart, releaseOf } from './archive.ts';

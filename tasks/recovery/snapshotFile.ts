@@ -6,7 +6,7 @@ import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
 import { sha256Of } from '../../agent/host/checksums.ts';
-import { valuesIn } from '../../agent/host/database.ts';
+import { valuesIn } from '../../agent/restore/database.ts';
 import { checksumBytes, type FileKind, formRefusal, kindOfFile, type SnapshotFacts } from './decide/snapshotRules.ts';
 
 /** The file itself is at fault, so another attempt does not help. */

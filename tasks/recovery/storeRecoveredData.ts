@@ -1,6 +1,6 @@
-import { type DormantRecord, isDormant, type StoredData } from '#etcd/dormant.ts';
-import { hasChosen, loadAttempts } from '#etcd/recovery.ts';
-import type { RecoveringRecord, StoredMemberData } from '#etcd/recoveryRecord.ts';
+import { type DormantRecord, isDormant, type StoredData } from '#etcd/record/dormant.ts';
+import type { RecoveringRecord, StoredMemberData } from '#etcd/record/recoveryRecord.ts';
+import { hasChosen, loadAttempts } from '#etcd/rules/recovery.ts';
 import type { Handler } from '../operations.ts';
 import { readArchive, readDormant } from '../shared/aws/record.ts';
 import { renewLease } from '../shared/lease.ts';

@@ -1,8 +1,8 @@
 /** The tasks of RecoverCluster, RestoreKeys and TestRestore, and of the setting `restoreFrom`. */
-import type { RestoreTestRecord } from '#etcd/backups.ts';
-import type { LeaseChoice } from '#etcd/leases.ts';
-import type { RecoveringRecord, RestorePoint, StoredMemberData } from '#etcd/recoveryRecord.ts';
-import type { PutOptions } from '#etcd/restoredKeys.ts';
+import type { RestoreTestRecord } from '#etcd/data/backups.ts';
+import type { LeaseChoice } from '#etcd/data/leases.ts';
+import type { PutOptions } from '#etcd/data/restoredKeys.ts';
+import type { RecoveringRecord, RestorePoint, StoredMemberData } from '#etcd/record/recoveryRecord.ts';
 import { commandAccess, lockAccess, type Permissions } from '../shared/permissions.ts';
 import type { AgentTask, Caught, Held } from '../shared/tasks.ts';
 

@@ -1,6 +1,6 @@
-import type { ArchiveRecord, Checkpoint } from '#etcd/archive.ts';
-import { isDormant } from '#etcd/dormant.ts';
-import { Fault } from '#etcd/faults.ts';
+import type { ArchiveRecord, Checkpoint } from '#etcd/formats/archive.ts';
+import { isDormant } from '#etcd/record/dormant.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
 import { hashAt } from '../../agent/clients/etcd/etcdHash.ts';
 import type { Handler } from '../operations.ts';

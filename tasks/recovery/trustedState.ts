@@ -1,7 +1,7 @@
 /** Reads a state of the archive together with the evidence that `flawOf` needs. */
-import type { ArchiveRecord } from '#etcd/archive.ts';
-import { Fault } from '#etcd/faults.ts';
-import type { RestorePoint } from '#etcd/recoveryRecord.ts';
+import type { ArchiveRecord } from '#etcd/formats/archive.ts';
+import type { RestorePoint } from '#etcd/record/recoveryRecord.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { readArchive } from '../shared/aws/record.ts';
 import { newestPart, readBase, readPart, stateAt } from './archive.ts';
 import type { ArchivedState } from './decide/archivedState.ts';

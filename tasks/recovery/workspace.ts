@@ -5,7 +5,7 @@ import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { createReleases, type Tool } from '../../agent/host/releases.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { openObject, putObject } from '../shared/aws/objects.ts';

@@ -1,4 +1,4 @@
-import type { RegionChangeRecord } from '#etcd/record.ts';
+import type { RegionChangeRecord } from '#etcd/record/record.ts';
 import type { Handler, RegionChangeReport } from '../operations.ts';
 import { audit } from '../shared/aws/record.ts';
 import { renewLease } from '../shared/lease.ts';

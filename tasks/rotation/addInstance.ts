@@ -1,4 +1,4 @@
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { Handler } from '../operations.ts';
 import { readGroups, setDesiredCapacity } from '../shared/aws/group.ts';
 import { withinBounds } from '../shared/decide/group.ts';

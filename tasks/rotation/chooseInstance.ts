@@ -1,5 +1,5 @@
-import { Fault } from '#etcd/faults.ts';
-import type { RotationRecord } from '#etcd/rotationRecord.ts';
+import type { RotationRecord } from '#etcd/record/rotationRecord.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { Handler } from '../operations.ts';
 import { readGroups, suspendProcesses } from '../shared/aws/group.ts';
 import type { GroupState } from '../shared/decide/group.ts';

@@ -1,4 +1,4 @@
-import type { RotationRecord } from '#etcd/rotationRecord.ts';
+import type { RotationRecord } from '#etcd/record/rotationRecord.ts';
 import type { Handler } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { readGroup, readGroups, resumeProcesses, setDesiredCapacity, terminateInstance } from '../shared/aws/group.ts';

@@ -1,5 +1,5 @@
-import { Fault } from '#etcd/faults.ts';
-import type { LockRecord } from '#etcd/record.ts';
+import type { LockRecord } from '#etcd/record/record.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { CommandEnvelope, CommandName } from '../../agent/protocol.ts';
 import { environment } from './aws/environment.ts';
 import { readLock, replaceLock } from './aws/record.ts';

@@ -1,4 +1,4 @@
-import type { LockRecord } from '#etcd/record.ts';
+import type { LockRecord } from '#etcd/record/record.ts';
 import { hasEnded } from './aws/executions.ts';
 import { mayTakeOver } from './decide/lock.ts';
 

@@ -1,4 +1,4 @@
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { readGroups } from './aws/group.ts';
 import { stayingIds } from './decide/group.ts';
 import { chooseMember, type MemberChange } from './decide/nextMember.ts';

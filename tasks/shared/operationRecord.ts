@@ -1,6 +1,7 @@
 /** The record of an operation, which only the holder of the lock changes. */
-import { Fault } from '#etcd/faults.ts';
-import type { Items } from '#etcd/items.ts';
+
+import type { Items } from '#etcd/record/items.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { type OperationRecord, read, writeOperation } from './aws/record.ts';
 
 type Item = OperationRecord['item'];

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { Fault } from '#etcd/faults.ts';
-import { factsOf } from '#etcd/minors.ts';
-import { officialSha256, officialSumsUrl, officialUrl, sumIn } from '#etcd/releases.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
+import { officialSha256, officialSumsUrl, officialUrl, sumIn } from '#etcd/versions/releases.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
 import type { Handler } from '../operations.ts';
 import { listReleases, putObject } from './aws/objects.ts';

@@ -1,6 +1,7 @@
 /** The tasks that every operation under the lock has. */
-import { Fault } from '#etcd/faults.ts';
-import type { LockRecord } from '#etcd/record.ts';
+
+import type { LockRecord } from '#etcd/record/record.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { Handler } from '../operations.ts';
 import { environment } from './aws/environment.ts';
 import { audit, readLock, replaceLock } from './aws/record.ts';

@@ -1,4 +1,4 @@
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { Handler } from '../operations.ts';
 import { readGroups } from '../shared/aws/group.ts';
 import { stayingIds } from '../shared/decide/group.ts';

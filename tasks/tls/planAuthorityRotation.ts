@@ -1,4 +1,4 @@
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { AuthorityRotationPlan, AuthorityState, Handler } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { readLock } from '../shared/aws/record.ts';

@@ -1,5 +1,5 @@
-import { Fault } from '#etcd/faults.ts';
-import { clusterTransport } from '#etcd/transport.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { clusterTransport } from '#etcd/security/transport.ts';
 import type { Handler, MigrationPlan } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { readBootstrap, readLock, readTransport } from '../shared/aws/record.ts';

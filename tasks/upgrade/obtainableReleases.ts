@@ -1,6 +1,6 @@
-import { hopInto, nextMinor } from '#etcd/hops.ts';
-import { factsOf } from '#etcd/minors.ts';
-import { compareVersions, isSupported, type Minor, minorOf, minors } from '#etcd/versions.ts';
+import { hopInto, nextMinor } from '#etcd/versions/hops.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
+import { compareVersions, isSupported, type Minor, minorOf, minors } from '#etcd/versions/versions.ts';
 import { listReleases } from '../shared/aws/objects.ts';
 import { officialReleases } from '../shared/aws/officialReleases.ts';
 import type { Release } from './decide/upgradeFacts.ts';

@@ -1,22 +1,22 @@
 /** Time limits as literals: a test that imports a constant would not notice a wrong unit. */
 import { expect, test } from 'vitest';
-import { acceptedAfterSeconds, provesItselfWithinMs, trialSeconds } from '#etcd/agentRelease.ts';
-import { mostLostWrites } from '#etcd/dormant.ts';
-import { maxCauseLength } from '#etcd/faults.ts';
-import { defragmentAgainMs } from '#etcd/fragmentation.ts';
-import { newMemberDeadlineMs } from '#etcd/housekeeping.ts';
-import { settleMs } from '#etcd/knownMembers.ts';
-import { slowFsyncMs } from '#etcd/latency.ts';
-import { awayAllowedMs, betweenMovesMs, idleAllowedMs, relievedForMs, slowAllowedMs } from '#etcd/leadership.ts';
-import { confirmations } from '#etcd/memberData.ts';
-import { failuresThatProve } from '#etcd/replacement.ts';
-import { crashLoopExits, stableRunMs } from '#etcd/restarts.ts';
-import { leaseToleranceMs } from '#etcd/rotationRecord.ts';
-import { longestElectionMs } from '#etcd/timing.ts';
-import { longestPauseSeconds } from '#etcd/upgradeStep.ts';
-import { confirmMs, forgottenMs } from '../../agent/duties/confirmations.ts';
-import { turnMs } from '../../agent/duties/membershipTurns.ts';
-import { noteProgressEveryMs } from '../../agent/duties/progress.ts';
+import { defragmentAgainMs } from '#etcd/data/fragmentation.ts';
+import { confirmations } from '#etcd/data/memberData.ts';
+import { crashLoopExits, stableRunMs } from '#etcd/process/restarts.ts';
+import { longestElectionMs } from '#etcd/process/timing.ts';
+import { acceptedAfterSeconds, provesItselfWithinMs, trialSeconds } from '#etcd/record/agentRelease.ts';
+import { mostLostWrites } from '#etcd/record/dormant.ts';
+import { leaseToleranceMs } from '#etcd/record/rotationRecord.ts';
+import { maxCauseLength } from '#etcd/reports/faults.ts';
+import { slowFsyncMs } from '#etcd/reports/latency.ts';
+import { newMemberDeadlineMs } from '#etcd/rules/housekeeping.ts';
+import { settleMs } from '#etcd/rules/knownMembers.ts';
+import { awayAllowedMs, betweenMovesMs, idleAllowedMs, relievedForMs, slowAllowedMs } from '#etcd/rules/leadership.ts';
+import { failuresThatProve } from '#etcd/rules/replacement.ts';
+import { longestPauseSeconds } from '#etcd/versions/upgradeStep.ts';
+import { turnMs } from '../../agent/duties/membership/membershipTurns.ts';
+import { noteProgressEveryMs } from '../../agent/duties/process/progress.ts';
+import { confirmMs, forgottenMs } from '../../agent/duties/view/confirmations.ts';
 
 test.each([
   ['a claim that an instance is gone has to hold for 5 s', confirmMs, 5_000],

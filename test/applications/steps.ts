@@ -1,6 +1,6 @@
 /** What happens to the cluster while the applications run. Each step works on a new cluster, and after any other. */
 import { expect } from 'vitest';
-import { clientPort } from '#etcd/addresses.ts';
+import { clientPort } from '#etcd/dns/addresses.ts';
 import { deployCluster } from '../../infra/local/start/deploy.ts';
 import { clientIdentity } from '../cluster/clientIdentity.ts';
 import { prepareTestCluster, succeeds, type TestCluster, type TestClusterOptions, within } from '../cluster/cluster.ts';

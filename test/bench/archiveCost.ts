@@ -24,11 +24,11 @@ const monthSeconds = 30 * 86_400;
 /** S3 keeps deleted objects of the archive for another 7 days. */
 const keptDays = 14;
 const daySeconds = 86_400;
-/** With constant writes, there is one part every two seconds (agent/duties/archiver.ts). */
+/** With constant writes, there is one part every two seconds (agent/duties/archive/archiver.ts). */
 const partsPerSecond = 1 / 2;
 /** As in ArchiveRecord: a small entry counts 256 bytes, and a part 16 KiB. */
 const [entryBytes, partBytes] = [256, 16 * 1024];
-/** As in agent/etcd/backups.ts: the log between two backups is limited. */
+/** As in agent/etcd/data/backups.ts: the log between two backups is limited. */
 const [leastLogBytes, mostLogBytes] = [64 * 1024 ** 2, 256 * 1024 ** 2];
 const sizesMiB = [100, 2_048];
 const snapshotEveryMs = 900_000;

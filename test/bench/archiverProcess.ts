@@ -4,10 +4,10 @@
  */
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ArchiveRecord } from '#etcd/archive.ts';
-import { createMarkBook } from '#etcd/markBook.ts';
+import { createMarkBook } from '#etcd/data/markBook.ts';
+import type { ArchiveRecord } from '#etcd/formats/archive.ts';
 import { progressOf } from '../../agent/clients/etcd/etcdProgress.ts';
-import { createArchiver } from '../../agent/duties/archiver.ts';
+import { createArchiver } from '../../agent/duties/archive/archiver.ts';
 
 export interface ArchivedMember {
   readonly address: string;

@@ -3,7 +3,7 @@
  * differences are meaningful, since the figures depend on the machine.
  */
 import { parseArgs } from 'node:util';
-import { isSupported } from '#etcd/versions.ts';
+import { isSupported } from '#etcd/versions/versions.ts';
 import { rotate } from '../cluster/executions.ts';
 import { reportAdoption } from './adoption.ts';
 import { reportDelay, reportRecovery } from './archive.ts';

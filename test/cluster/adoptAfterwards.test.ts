@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { clientPort } from '#etcd/addresses.ts';
-import type { ClusterSettings } from '#etcd/clusterSettings.ts';
+import { clientPort } from '#etcd/dns/addresses.ts';
+import type { ClusterSettings } from '#etcd/record/clusterSettings.ts';
 import { presentToEtcd } from '../../agent/clients/etcd/etcdHttp.ts';
 import { read, write } from '../../infra/local/rehearse/kv.ts';
 import { deployCluster } from '../../infra/local/start/deploy.ts';

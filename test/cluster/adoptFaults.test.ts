@@ -1,7 +1,7 @@
 /** AdoptCluster with real etcd, when its input is wrong or the old cluster fails. The simulation has all other faults. */
 import { expect, onTestFinished, test } from 'vitest';
-import { clientUrl } from '#etcd/addresses.ts';
-import { oldLockKeys } from '#etcd/adoptionSteps.ts';
+import { clientUrl } from '#etcd/dns/addresses.ts';
+import { oldLockKeys } from '#etcd/rules/adoptionSteps.ts';
 import { callV2, membersAt } from '../../infra/local/aws/predecessor/appliance.ts';
 import { startOldClients } from '../../infra/local/rehearse/oldClients.ts';
 import {

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { CreateSecretCommand, PutSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
 import { expect, onTestFinished, test } from 'vitest';
-import { clientUrl } from '#etcd/addresses.ts';
-import { commonNames } from '#etcd/certificates.ts';
+import { clientUrl } from '#etcd/dns/addresses.ts';
+import { commonNames } from '#etcd/security/certificates.ts';
 import { argumentsOf } from '../../agent/host/processes.ts';
 import { account, homeRegion } from '../../infra/local/aws/place.ts';
 import { adopt, adopted, confirmed } from './adoption.ts';

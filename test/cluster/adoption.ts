@@ -1,6 +1,6 @@
 /** Deploys the product beside an old cluster of the STUPS appliance. */
-import { clientUrl } from '#etcd/addresses.ts';
-import { oldLockKeys } from '#etcd/adoptionSteps.ts';
+import { clientUrl } from '#etcd/dns/addresses.ts';
+import { oldLockKeys } from '#etcd/rules/adoptionSteps.ts';
 import type { LocalAws } from '../../infra/local/aws/localAws.ts';
 import { callV2, membersAt, oldImage } from '../../infra/local/aws/predecessor/appliance.ts';
 import { adoptionSettings, type OldStack, oldNames, openOldStack } from '../../infra/local/aws/predecessor/stack.ts';

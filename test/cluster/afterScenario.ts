@@ -1,6 +1,6 @@
 /** Checks after a fault or an operation that members, group, DNS and audit trail agree. */
 import { expect } from 'vitest';
-import type { AuditRecord } from '#etcd/audit.ts';
+import type { AuditRecord } from '#etcd/record/audit.ts';
 import { type TestCluster, within } from './cluster.ts';
 import { resolved } from './dns.ts';
 import { type Member, settled } from './group.ts';

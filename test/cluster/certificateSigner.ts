@@ -1,6 +1,6 @@
 /** Calls the deployed certificate signer as an instance or another principal. */
 import { generateKeyPairSync, hash } from 'node:crypto';
-import { type CertificateUse, signedKeys } from '#etcd/certificates.ts';
+import { type CertificateUse, signedKeys } from '#etcd/security/certificates.ts';
 import { type Aws, createAws } from '../../agent/clients/aws/aws.ts';
 import type { Metadata } from '../../agent/clients/aws/metadata.ts';
 import { createdResources } from '../../infra/local/aws/cloudformation/resources.ts';

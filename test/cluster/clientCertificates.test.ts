@@ -5,9 +5,9 @@ import { CloudWatchLogsClient, paginateFilterLogEvents } from '@aws-sdk/client-c
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { marshall } from '@aws-sdk/util-dynamodb';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { clientUrl } from '#etcd/addresses.ts';
-import { authorityPartition } from '#etcd/authorityRecord.ts';
-import { commonNames } from '#etcd/certificates.ts';
+import { clientUrl } from '#etcd/dns/addresses.ts';
+import { authorityPartition } from '#etcd/record/authorityRecord.ts';
+import { commonNames } from '#etcd/security/certificates.ts';
 import { resolveEtcdctl } from '../../infra/local/etcd/resolve.ts';
 import { metricsLogName } from '../../infra/names.ts';
 import { listed } from '../../tasks/shared/aws/pages.ts';

@@ -2,7 +2,7 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import type { Problem } from '#etcd/problems.ts';
+import type { Problem } from '#etcd/reports/problems.ts';
 import { dnsEndpoint, writeEndpoints } from '../../infra/local/start/endpoints.ts';
 import { type TestCluster, within } from './cluster.ts';
 

@@ -3,7 +3,7 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { clientPort, clientUrl } from '#etcd/addresses.ts';
+import { clientPort, clientUrl } from '#etcd/dns/addresses.ts';
 import { exchange, type TlsIdentity } from '../../agent/clients/http.ts';
 import { dnsAgrees } from './afterScenario.ts';
 import { createdCluster, type TestCluster } from './cluster.ts';

@@ -1,7 +1,7 @@
 /** A cluster with capacity 0 stores its data in the bucket, and starts with it when the capacity is raised again. */
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { DormantRecord } from '#etcd/dormant.ts';
+import type { DormantRecord } from '#etcd/record/dormant.ts';
 import { readFolder, write } from '../../infra/local/rehearse/kv.ts';
 import { testInAll } from '../inAll.ts';
 import { createdCluster, eventually, type TestCluster, within } from './cluster.ts';

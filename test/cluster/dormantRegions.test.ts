@@ -1,6 +1,6 @@
 /** The groups of two regions get capacity 0, and a capacity again later. The cluster keeps every acknowledged write. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { DormantRecord } from '#etcd/dormant.ts';
+import type { DormantRecord } from '#etcd/record/dormant.ts';
 import { allInstances, createdCluster, eventually, type TestCluster, testRegions, within } from './cluster.ts';
 import { expectPlaced } from './multiregion.ts';
 import { itemOf } from './record.ts';

@@ -2,7 +2,7 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { clientUrl, peerUrl } from '#etcd/addresses.ts';
+import { clientUrl, peerUrl } from '#etcd/dns/addresses.ts';
 import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
 import { createEtcdMembership } from '../../agent/clients/etcd/etcdMembership.ts';
 import { layoutBelow } from '../../agent/host/layout.ts';

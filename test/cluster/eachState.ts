@@ -1,5 +1,5 @@
 /** Runs RollingUpgrade with real etcd and a fault at each state of each hop. The simulation has all other faults. */
-import { highestOf } from '#etcd/versions.ts';
+import { highestOf } from '#etcd/versions/versions.ts';
 import type { InvokeResult } from '../../infra/local/aws/lambda/index.ts';
 import type { TaskEvent } from '../../tasks/shared/dispatch.ts';
 import { exited } from '../simulation/schedules/awsFaults.ts';

@@ -7,7 +7,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clientPort } from '#etcd/addresses.ts';
+import { clientPort } from '#etcd/dns/addresses.ts';
 import { identityFiles } from '../../infra/cli/clientCertificate/issue.ts';
 import { resolveEtcd, resolveEtcdctl } from '../../infra/local/etcd/resolve.ts';
 import { connects } from '../loopback.ts';

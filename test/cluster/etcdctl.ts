@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { clientUrl } from '#etcd/addresses.ts';
+import { clientUrl } from '#etcd/dns/addresses.ts';
 import type { TlsIdentity } from '../../agent/clients/http.ts';
 import { resolveEtcdctl } from '../../infra/local/etcd/resolve.ts';
 import { newFolder } from '../folders.ts';

@@ -1,7 +1,7 @@
 /** Flags of etcd through the life of one cluster: refused, corrected, restored, inherited and downgraded. */
 import { expect, onTestFinished, test } from 'vitest';
-import { hasCheckpoints } from '#etcd/flags.ts';
-import type { FlagsRecord } from '#etcd/flagTrial.ts';
+import { hasCheckpoints } from '#etcd/process/flags.ts';
+import type { FlagsRecord } from '#etcd/process/flagTrial.ts';
 import { argumentsOf } from '../../agent/host/processes.ts';
 import { write } from '../../infra/local/rehearse/kv.ts';
 import { deployCluster } from '../../infra/local/start/deploy.ts';

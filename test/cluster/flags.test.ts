@@ -1,9 +1,9 @@
 /** Compares the arguments of the agent with the flags in etcd's own help text. */
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { etcdArguments } from '#etcd/arguments.ts';
-import { type AgentSettings, agentSettings } from '#etcd/clusterSettings.ts';
-import { tuningArguments } from '#etcd/tuning.ts';
+import { etcdArguments } from '#etcd/process/arguments.ts';
+import { tuningArguments } from '#etcd/process/tuning.ts';
+import { type AgentSettings, agentSettings } from '#etcd/record/clusterSettings.ts';
 import { resolveEtcd } from '../../infra/local/etcd/resolve.ts';
 
 test.each(['2.0.5', '2.1.1', '2.3.8', '3.0.17', '3.2.32', '3.3.27', '3.4.15', '3.5.36', '3.6.17', '3.7.4'])(

@@ -1,5 +1,5 @@
 /** Clients and peers that a cluster with TLS must reject on all ports. */
-import type { CertificateUse } from '#etcd/certificates.ts';
+import type { CertificateUse } from '#etcd/security/certificates.ts';
 import {
   createTestAuthority,
   type KeyAndCertificate,

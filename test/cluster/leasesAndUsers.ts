@@ -1,6 +1,6 @@
 /** Leases and users of etcd, through the v2 API up to 2.3 and the v3 API from 3.0 on. */
 import { expect } from 'vitest';
-import { factsOf } from '#etcd/minors.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
 import { callEtcd } from '../../agent/clients/etcd/etcdCall.ts';
 import { exchangeWithEtcd } from '../../agent/clients/etcd/etcdHttp.ts';
 

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
-import { clientPort } from '#etcd/addresses.ts';
+import { clientPort } from '#etcd/dns/addresses.ts';
 import { ownAddress } from '../loopback.ts';
 import type { TestCluster } from './cluster.ts';
 

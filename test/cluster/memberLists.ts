@@ -1,6 +1,6 @@
 /** Records the member lists of a cluster during a test. */
-import { isAt } from '#etcd/addresses.ts';
-import { quorum } from '#etcd/membership.ts';
+import { isAt } from '#etcd/dns/addresses.ts';
+import { quorum } from '#etcd/rules/membership.ts';
 import { createEtcdClient, type ListedMember } from '../../agent/clients/etcd/etcdClient.ts';
 import type { TestCluster } from './cluster.ts';
 import { sample } from './sampling.ts';

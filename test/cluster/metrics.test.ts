@@ -1,7 +1,7 @@
 /** The metrics that the agents of a running cluster send to CloudWatch. */
 import { CloudWatchLogsClient, paginateFilterLogEvents } from '@aws-sdk/client-cloudwatch-logs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { ClusterMetric, MemberMetric } from '#etcd/metrics.ts';
+import type { ClusterMetric, MemberMetric } from '#etcd/reports/metrics.ts';
 import { metricsLogName } from '../../infra/names.ts';
 import { listed } from '../../tasks/shared/aws/pages.ts';
 import { createdCluster, eventually, sdkOptions, type TestCluster, within } from './cluster.ts';

@@ -1,7 +1,7 @@
 /** MigrateToTls moves a cluster from plain HTTP to TLS under load, through members that serve both. */
 
 import { expect, test } from 'vitest';
-import { factsOf } from '#etcd/minors.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
 import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
 import { presentToEtcd } from '../../agent/clients/etcd/etcdHttp.ts';
 import { exchange } from '../../agent/clients/http.ts';

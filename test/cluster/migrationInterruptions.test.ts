@@ -5,7 +5,7 @@
 
 import { rmSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import type { Transport } from '#etcd/start.ts';
+import type { Transport } from '#etcd/record/start.ts';
 import { createdCluster, succeeds, type TestCluster } from './cluster.ts';
 import { entered, migrate, startMigration, stopAt } from './executions.ts';
 import { layoutOf } from './instanceFiles.ts';

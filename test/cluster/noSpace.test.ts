@@ -1,6 +1,6 @@
 /** A database at its quota: the agents report one problem, disarm alarms of removed members and free old history. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { keptHistoryMs } from '#etcd/revisions.ts';
+import { keptHistoryMs } from '#etcd/data/revisions.ts';
 import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
 import { read, write } from '../../infra/local/rehearse/kv.ts';
 import { createdCluster, type TestCluster, within } from './cluster.ts';

@@ -2,7 +2,7 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { appendFileSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clientUrl, peerUrl } from '#etcd/addresses.ts';
+import { clientUrl, peerUrl } from '#etcd/dns/addresses.ts';
 import type { TlsIdentity } from '../../agent/clients/http.ts';
 import { resolveEtcd } from '../../infra/local/etcd/resolve.ts';
 import { newFolder } from '../folders.ts';

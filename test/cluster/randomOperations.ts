@@ -1,6 +1,6 @@
 /** Random faults and operations on a real cluster, chosen by a seed. The cluster can survive each of them. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { quorum } from '#etcd/membership.ts';
+import { quorum } from '#etcd/rules/membership.ts';
 import type { Disturbance } from '../../infra/local/aws/wire/disturbanceRules.ts';
 import type { DisturbanceHandle } from '../../infra/local/aws/wire/disturbances.ts';
 import { type Random, seeded } from '../simulation/random.ts';

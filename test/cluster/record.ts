@@ -1,10 +1,10 @@
 /** Reads and writes items of the cluster record. */
 import { GetItemCommand, PutItemCommand, paginateQuery, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
-import type { ArchiveRecord } from '#etcd/archive.ts';
-import type { AuditRecord } from '#etcd/audit.ts';
-import type { LockRecord, TimingRecord } from '#etcd/record.ts';
-import type { RotationRecord } from '#etcd/rotationRecord.ts';
+import type { ArchiveRecord } from '#etcd/formats/archive.ts';
+import type { AuditRecord } from '#etcd/record/audit.ts';
+import type { LockRecord, TimingRecord } from '#etcd/record/record.ts';
+import type { RotationRecord } from '#etcd/record/rotationRecord.ts';
 import { listed } from '../../tasks/shared/aws/pages.ts';
 import { eventually, type TestCluster } from './cluster.ts';
 

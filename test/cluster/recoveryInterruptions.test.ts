@@ -3,11 +3,11 @@
  * join.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { BackupRecord } from '#etcd/backups.ts';
-import { mostLostWrites } from '#etcd/dormant.ts';
-import type { LockRecord } from '#etcd/record.ts';
+import type { BackupRecord } from '#etcd/data/backups.ts';
+import { mostLostWrites } from '#etcd/record/dormant.ts';
+import type { LockRecord } from '#etcd/record/record.ts';
 import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
-import { createMemberNotes } from '../../agent/duties/memberNotes.ts';
+import { createMemberNotes } from '../../agent/duties/process/memberNotes.ts';
 import { historyOf } from '../../infra/cli/executions/follow.ts';
 import { read, readFolder, write } from '../../infra/local/rehearse/kv.ts';
 import { calledTasks } from '../workflows/definitions.ts';

@@ -1,5 +1,5 @@
 /** Moves the members of a cluster between two regions, and finds where they are. */
-import { regionOfZone } from '#etcd/regions.ts';
+import { regionOfZone } from '#etcd/rules/regions.ts';
 import type { Description } from '../../agent/protocol.ts';
 import { type TestCluster, testRegions, within } from './cluster.ts';
 import { runnerOf, starterOf } from './executions.ts';

@@ -1,7 +1,7 @@
 /** Renews short-lived certificates under an open-loop load. From etcd 3.2 on, no request fails. */
 
 import { expect, test } from 'vitest';
-import { factsOf } from '#etcd/minors.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
 import type { TlsIdentity } from '../../agent/clients/http.ts';
 import { startLoad } from '../../infra/local/rehearse/load.ts';
 import { certificateOf } from './authority.ts';

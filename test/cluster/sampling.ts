@@ -1,6 +1,6 @@
 /** Samples a cluster in the background while an operation changes it. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { peerPort } from '#etcd/addresses.ts';
+import { peerPort } from '#etcd/dns/addresses.ts';
 import { connects } from '../loopback.ts';
 import { allInstances, type TestCluster } from './cluster.ts';
 

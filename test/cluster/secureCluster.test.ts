@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { clientPort, peerPort } from '#etcd/addresses.ts';
+import { clientPort, peerPort } from '#etcd/dns/addresses.ts';
 import { tokenHeader } from '../../infra/local/page/guard.ts';
 import { startPage } from '../../infra/local/page/server.ts';
 import { sourceOfLocalAws } from '../../infra/local/page/sourceOfLocalAws.ts';

@@ -1,7 +1,7 @@
 /** Upgrades of a cluster with TLS from 2.x through 3.0, whose v3 API fails over TLS in common builds. */
 
 import { afterEach, expect, test } from 'vitest';
-import { besidePort } from '#etcd/transport.ts';
+import { besidePort } from '#etcd/security/transport.ts';
 import { presentToEtcd } from '../../agent/clients/etcd/etcdHttp.ts';
 import { publishRelease } from '../../infra/local/aws/regions/publish.ts';
 import { write } from '../../infra/local/rehearse/kv.ts';

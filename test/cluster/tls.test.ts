@@ -2,9 +2,9 @@
 import { X509Certificate } from 'node:crypto';
 import type { SecureVersion } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { clientPort, clientUrl, peerPort } from '#etcd/addresses.ts';
-import { factsOf } from '#etcd/minors.ts';
-import { compareVersions } from '#etcd/versions.ts';
+import { clientPort, clientUrl, peerPort } from '#etcd/dns/addresses.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
 import {
   createTestAuthority,
   type KeyAndCertificate,

@@ -2,11 +2,11 @@
 
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { clientUrl } from '#etcd/addresses.ts';
-import { commonNames } from '#etcd/certificates.ts';
-import { takesPartInDowngrades } from '#etcd/hops.ts';
-import { factsOf } from '#etcd/minors.ts';
-import { compareVersions } from '#etcd/versions.ts';
+import { clientUrl } from '#etcd/dns/addresses.ts';
+import { commonNames } from '#etcd/security/certificates.ts';
+import { takesPartInDowngrades } from '#etcd/versions/hops.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
 import { createEtcdClient, type EtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
 import { cancelDowngrade, enableDowngrade } from '../../agent/clients/etcd/etcdDowngrade.ts';
 import { presentToEtcd } from '../../agent/clients/etcd/etcdHttp.ts';

@@ -1,7 +1,7 @@
 /** Creates clusters for upgrades and migrations, and checks their members afterwards. */
 
 import { expect } from 'vitest';
-import type { Transport } from '#etcd/start.ts';
+import type { Transport } from '#etcd/record/start.ts';
 import type { Description } from '../../agent/protocol.ts';
 import { createdCluster, type TestCluster, type TestClusterOptions, within } from './cluster.ts';
 import { stayingMembers } from './group.ts';

@@ -5,7 +5,7 @@ import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { minorRange } from '#etcd/versions.ts';
+import { minorRange } from '#etcd/versions/versions.ts';
 import { read, write } from '../../infra/local/rehearse/kv.ts';
 import { newFolder } from '../folders.ts';
 import { eventually, succeeds, type TestCluster } from './cluster.ts';

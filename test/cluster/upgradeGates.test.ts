@@ -1,6 +1,6 @@
 /** Conditions between two minors, which RollingUpgrade fulfils itself or reports. */
 import { afterEach, expect, test } from 'vitest';
-import type { ArchiveRecord } from '#etcd/archive.ts';
+import type { ArchiveRecord } from '#etcd/formats/archive.ts';
 import { exchangeWithEtcd } from '../../agent/clients/etcd/etcdHttp.ts';
 import { read, write } from '../../infra/local/rehearse/kv.ts';
 import { eventually, succeeds, type TestCluster } from './cluster.ts';

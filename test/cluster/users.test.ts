@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { GetSecretValueCommand, PutSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { clientUrl } from '#etcd/addresses.ts';
-import type { ArchiveRecord } from '#etcd/archive.ts';
+import { clientUrl } from '#etcd/dns/addresses.ts';
+import type { ArchiveRecord } from '#etcd/formats/archive.ts';
 import { createEtcdAuth } from '../../agent/clients/etcd/etcdAuth.ts';
 import { callByGrpc } from '../../agent/clients/etcd/etcdCall.ts';
 import type { TlsIdentity } from '../../agent/clients/http.ts';

@@ -22,7 +22,7 @@ Without a FILE, it uses the folders in which a fault can cost data. A FILE can b
   --reach          only prints the faults that no test reaches, which takes one run of the tests
   --workers N      tests in parallel (${availableParallelism()})
 `;
-const risky = ['agent/{clients,commands,duties,etcd,host}/**/*.ts', 'tasks/**/*.ts', 'workflows/*.ts'];
+const risky = ['agent/{clients,commands,duties,etcd,host,restore}/**/*.ts', 'tasks/**/*.ts', 'workflows/*.ts'];
 /** They run the code in other processes, read it as text, or do not use it. */
 const unsuitable = /^test\/(cluster|infra|bench|mutation|linearizability)\/|^test\/architecture/;
 

@@ -1,9 +1,9 @@
 /** The disks of one instance, and what a wipe deletes. */
 
-import type { MemberSpec } from '#etcd/arguments.ts';
-import type { MemberProgress } from '#etcd/progress.ts';
-import type { Disk } from '../../agent/duties/disk.ts';
-import type { MemberNotes } from '../../agent/duties/memberNotes.ts';
+import type { MemberProgress } from '#etcd/data/progress.ts';
+import type { MemberSpec } from '#etcd/process/arguments.ts';
+import type { Disk } from '../../agent/duties/process/disk.ts';
+import type { MemberNotes } from '../../agent/duties/process/memberNotes.ts';
 import type { Registration, Replaced } from '../../agent/host/markers.ts';
 import type { EtcdNode } from './etcdNode.ts';
 import type { World } from './world.ts';

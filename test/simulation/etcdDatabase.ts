@@ -1,9 +1,9 @@
 /**
  * The v3 database of a simulated etcd: three small pages of bbolt with the index of the last applied entry, which agents
- * read and raise (agent/host/database.ts), then the keys as a line of JSON. In a snapshot, its SHA-256 follows.
+ * read and raise (agent/restore/database.ts), then the keys as a line of JSON. In a snapshot, its SHA-256 follows.
  */
 import { readFileSync } from 'node:fs';
-import { valuesIn } from '../../agent/host/database.ts';
+import { valuesIn } from '../../agent/restore/database.ts';
 import type { SavedKeys } from './etcdV3Store.ts';
 
 const pageBytes = 128;

@@ -2,11 +2,11 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { bytesIn, fieldsOf, message, numberIn } from '#etcd/protobuf.ts';
-import { changeTypes, membershipChangeIn } from '#etcd/soleMember.ts';
-import { compareVersions } from '#etcd/versions.ts';
-import { type LogRecord, metadataIn, recordKinds, recordsIn, snapshotPlace } from '#etcd/wal.ts';
-import { logWriter } from '#etcd/walFile.ts';
+import { bytesIn, fieldsOf, message, numberIn } from '#etcd/formats/protobuf.ts';
+import { changeTypes, membershipChangeIn } from '#etcd/formats/soleMember.ts';
+import { type LogRecord, metadataIn, recordKinds, recordsIn, snapshotPlace } from '#etcd/formats/wal.ts';
+import { logWriter } from '#etcd/formats/walFile.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
 import { logFilesIn } from '../../agent/host/etcdLog.ts';
 import { type Cluster, createCluster } from './etcdCluster.ts';
 import { databaseIn, databaseOf } from './etcdDatabase.ts';

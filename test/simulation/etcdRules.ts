@@ -1,7 +1,7 @@
 /** Membership changes that etcd rejects, by version (etcdserver: mayAddMember, mayRemoveMember, promoteMember). */
-import { quorum } from '#etcd/membership.ts';
-import { factsOf } from '#etcd/minors.ts';
-import { compareVersions } from '#etcd/versions.ts';
+import { quorum } from '#etcd/rules/membership.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
 
 export interface ConfigMember {
   /** Lower-case hex. */

@@ -2,7 +2,7 @@
 
 import validate from 'asl-validator';
 import { describe, expect, test } from 'vitest';
-import { isFaultName } from '#etcd/faults.ts';
+import { isFaultName } from '#etcd/reports/faults.ts';
 import { type Operation, operations } from '../../tasks/operations.ts';
 import {
   type Definition,

@@ -1,6 +1,6 @@
 /** Guarantees of single state machines. For those of all machines, see machines.test.ts. */
 import { describe, expect, test } from 'vitest';
-import { stepTimeoutMs } from '#etcd/upgradeStep.ts';
+import { stepTimeoutMs } from '#etcd/versions/upgradeStep.ts';
 import type { MachineName } from '../../infra/operations/machines.ts';
 import { longestSeconds } from '../../workflows/clusterBootstrap.ts';
 import { longestMeasuringSeconds } from '../../workflows/measureRoundTrips.ts';

@@ -1,5 +1,5 @@
 /** The targets of the load balancer. */
-import type { Target } from '#etcd/targets.ts';
+import type { Target } from '#etcd/dns/targets.ts';
 import type { Aws } from './aws.ts';
 
 /** Each call throws an AwsCallError with AWS's error code. */

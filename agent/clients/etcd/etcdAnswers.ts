@@ -3,9 +3,9 @@
  * etcdctl.
  */
 
-import { commonNames } from '#etcd/certificates.ts';
-import { withCode } from '#etcd/reasons.ts';
-import type { RaisedAlarm } from '#etcd/space.ts';
+import type { RaisedAlarm } from '#etcd/data/databaseSpace.ts';
+import { withCode } from '#etcd/reports/reasons.ts';
+import { commonNames } from '#etcd/security/certificates.ts';
 import type { HttpAnswer } from '../http.ts';
 import { authRefusal } from './etcdCall.ts';
 

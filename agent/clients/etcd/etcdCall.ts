@@ -3,8 +3,9 @@
  * certificate as the user name (documentation: Role-based access control, "Using TLS Common Name"). The gateway does
  * not support that: it rejects certificates with a common name (3.4 on), or treats the request as anonymous (before).
  */
-import { factsOf } from '#etcd/minors.ts';
-import { decode, encode } from '#etcd/protobuf.ts';
+
+import { decode, encode } from '#etcd/formats/protobuf.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
 import { type HttpAnswer, read, type TlsIdentity } from '../http.ts';
 import { etcdUrl, exchangeWithEtcd, openEtcd, presentedToEtcd, reachEtcd } from './etcdHttp.ts';
 import { methodAt } from './etcdMethods.ts';

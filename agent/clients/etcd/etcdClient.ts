@@ -2,10 +2,11 @@
  * A client for etcd of every minor: `/v2` up to 2.3, then the JSON gateway under `/v3alpha`, `/v3beta` or `/v3`. Each
  * call has a timeout. Ids are lower-case hex without leading zeros, as etcdctl prints them.
  */
-import { type DatabaseSize, quotaBytesOf } from '#etcd/metrics.ts';
-import { dataApiOf } from '#etcd/minors.ts';
-import type { RaisedAlarm } from '#etcd/space.ts';
-import { compareVersions, parseVersionAnswer, type VersionAnswer } from '#etcd/versions.ts';
+
+import type { RaisedAlarm } from '#etcd/data/databaseSpace.ts';
+import { type DatabaseSize, quotaBytesOf } from '#etcd/reports/metrics.ts';
+import { dataApiOf } from '#etcd/versions/minors.ts';
+import { compareVersions, parseVersionAnswer, type VersionAnswer } from '#etcd/versions/versions.ts';
 import {
   alarmsIn,
   hex,

@@ -2,7 +2,7 @@
  * Reads the hash of a member's keys with `Maintenance/HashKV`, which exists from 3.3 on, and in the JSON gateway from
  * 3.6 on.
  */
-import type { DataHash } from '#etcd/memberData.ts';
+import type { DataHash } from '#etcd/data/memberData.ts';
 import { callByGrpc } from './etcdCall.ts';
 
 /**

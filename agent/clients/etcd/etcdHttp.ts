@@ -3,7 +3,7 @@
  * members. `presentToEtcd` sets which of them is used.
  */
 import type { IncomingMessage } from 'node:http';
-import { clientPort } from '#etcd/addresses.ts';
+import { clientPort } from '#etcd/dns/addresses.ts';
 import { exchange, HandshakeFailed, type HttpAnswer, type HttpRequest, open, type TlsIdentity } from '../http.ts';
 import { type Handshake, handshakeWith } from './etcdHandshake.ts';
 

@@ -1,7 +1,8 @@
 /** Reads term and commit index of a member. Learners and members without a quorum answer too. */
-import { clientAddressesOf } from '#etcd/addresses.ts';
-import type { MemberProgress } from '#etcd/progress.ts';
-import { compareVersions } from '#etcd/versions.ts';
+
+import type { MemberProgress } from '#etcd/data/progress.ts';
+import { clientAddressesOf } from '#etcd/dns/addresses.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
 import { clientAt } from './currentClient.ts';
 import { hex, nonZero, trimmed } from './etcdAnswers.ts';
 import { callEtcd } from './etcdCall.ts';

@@ -13,9 +13,10 @@
  * clients find both names. In two regions each service for clients is two sets with latency routing: a client gets all
  * healthy voters, those in its own region with priority 0 and the others with priority 10. Pure.
  */
-import { clientPort, peerPort } from '../addresses.ts';
-import { type KnownMember, ownMembers } from '../knownMembers.ts';
-import type { Transport } from '../start.ts';
+
+import type { Transport } from '../record/start.ts';
+import { type KnownMember, ownMembers } from '../rules/knownMembers.ts';
+import { clientPort, peerPort } from './addresses.ts';
 import { canonicalName } from './dnsNames.ts';
 import { identifierOf, type Routing } from './dnsRouting.ts';
 

@@ -1,5 +1,5 @@
 /** The names for clients with a fixed list of endpoints. They last as long as the cluster. Pure. */
-import { clientUrl } from '../addresses.ts';
+import { clientUrl } from './addresses.ts';
 
 /** Three, whatever the number of members: a silent member then delays only a third of a client's requests. */
 const labels = ['endpoint-1', 'endpoint-2', 'endpoint-3'] as const;

@@ -8,8 +8,9 @@
  *
  * Pure.
  */
-import { hostOf } from '../addresses.ts';
-import type { OldCluster } from '../adoption.ts';
+
+import type { OldCluster } from '../record/adoption.ts';
+import { hostOf } from './addresses.ts';
 import { canonicalName } from './dnsNames.ts';
 import { type DnsFacts, desiredRecords, kindOf, type RecordSet } from './dnsRecords.ts';
 import { targetOf } from './dnsValues.ts';

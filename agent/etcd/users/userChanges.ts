@@ -12,7 +12,7 @@
  * | `etcd-appliance:password` | the agents gave this user the password of its secret |
  * | `etcd-appliance:root` | the agents gave this user the role `root` |
  */
-import { commonNames } from '../certificates.ts';
+import { commonNames } from '../security/certificates.ts';
 import { type DeclaredUser, type DeclaredUsers, root } from './declaredUsers.ts';
 
 /** As in etcd's JSON gateway: the keys are base64. */

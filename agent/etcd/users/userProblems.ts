@@ -1,9 +1,9 @@
 /** Decides whether the agents may change users, and whether auth may be enabled. Pure. */
-import { type AdoptionRecord, isMixed } from '../adoption.ts';
-import type { CertifiedClient } from '../clientCertificates.ts';
-import type { Problem } from '../problems.ts';
-import type { ClusterTransport } from '../transport.ts';
-import { compareVersions } from '../versions.ts';
+import { type AdoptionRecord, isMixed } from '../record/adoption.ts';
+import type { Problem } from '../reports/problems.ts';
+import type { CertifiedClient } from '../security/clientCertificates.ts';
+import type { ClusterTransport } from '../security/transport.ts';
+import { compareVersions } from '../versions/versions.ts';
 import { firstWithUsers } from './declaredUsers.ts';
 import { isMadeByAgents, type UserFacts } from './userChanges.ts';
 

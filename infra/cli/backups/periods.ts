@@ -1,7 +1,7 @@
 /** Finds the periods of which a restore accepts every second. */
 import { gunzipSync } from 'node:zlib';
-import { archivedBaseIn, decodeParts, type LogPartKey } from '#etcd/archive.ts';
-import { joined, type Stretch, timelineOf } from '#etcd/timeline.ts';
+import { joined, type Stretch, timelineOf } from '#etcd/data/timeline.ts';
+import { archivedBaseIn, decodeParts, type LogPartKey } from '#etcd/formats/archive.ts';
 import { healthKeys } from '../../../agent/clients/etcd/etcdClient.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
 import { type RestorablePeriod, restorablePeriods } from '../../../tasks/recovery/decide/archivedState.ts';

@@ -1,8 +1,8 @@
 /** Invokes the cluster's signer. */
 import { InvokeCommand, LambdaClient, type LambdaClientConfig } from '@aws-sdk/client-lambda';
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts';
-import type { CertifiedClient } from '#etcd/clientCertificates.ts';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import type { CertifiedClient } from '#etcd/security/clientCertificates.ts';
 import type { JudgedClient } from '../../../tasks/certificates/decide/clientCertificate.ts';
 import type { ClientCertificateAnswer } from '../../../tasks/certificates/signClient.ts';
 

@@ -1,5 +1,5 @@
 /** What `etcd-appliance client-certificate` prints. Pure. */
-import type { CertifiedClient } from '#etcd/clientCertificates.ts';
+import type { CertifiedClient } from '#etcd/security/clientCertificates.ts';
 import type { ClientCertificateAnswer } from '../../../tasks/certificates/signClient.ts';
 import { jsonText } from '../operator/invocation.ts';
 import type { Outputs } from '../operator/outputs.ts';

@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { clientUrl } from '#etcd/addresses.ts';
+import { clientUrl } from '#etcd/dns/addresses.ts';
 import { readTransport } from '../../../tasks/shared/aws/record.ts';
 import { type IdentityFiles, identityFiles } from '../clientCertificate/issue.ts';
 import { type ClusterLocation, commandFor } from '../operator/clusterLocation.ts';

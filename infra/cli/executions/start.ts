@@ -1,7 +1,7 @@
 /** Starts an execution of a state machine, or finds one by name or ARN. */
 import { randomBytes } from 'node:crypto';
 import { DescribeExecutionCommand, type SFNClient, StartExecutionCommand } from '@aws-sdk/client-sfn';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { Request } from '../operations/request.ts';
 
 export interface Shown {

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DescribeRegionsCommand, EC2Client } from '@aws-sdk/client-ec2';
-import type { Problem } from '#etcd/problems.ts';
+import type { Problem } from '#etcd/reports/problems.ts';
 import { readItem } from '../../../tasks/shared/aws/items.ts';
 import { inParallel } from '../../../tasks/shared/parallel.ts';
 import { callerArn } from '../clientCertificate/ask.ts';

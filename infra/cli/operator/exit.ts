@@ -1,5 +1,5 @@
 /** Sets the exit code of a command: its result, 2 for invalid options, or 1 after a failure. */
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 
 /** Sets the exit code instead of exiting, so that all output reaches a pipe. */
 export function exitAfter(command: Promise<number>): void {

@@ -1,6 +1,6 @@
 /** Parses the options of commands. All refusals name the option and the allowed values. */
 import { type ParseArgsOptionsConfig, parseArgs } from 'node:util';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { nearest } from '../../../tasks/shared/decide/readers.ts';
 import { refuseSwallowed } from './swallowed.ts';
 

@@ -1,7 +1,7 @@
 /** Reads the outputs of a cluster's stack, and configures the AWS SDK for it. */
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { Account, ClusterLocation } from './clusterLocation.ts';
 import { say } from './invocation.ts';
 

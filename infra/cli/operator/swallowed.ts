@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { nearest } from '../../../tasks/shared/decide/readers.ts';
 
 /** npm always sets `prefix`. `npx --yes` agrees to an installation, and is no answer to a question of a command. */

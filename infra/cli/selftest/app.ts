@@ -4,7 +4,7 @@ import { CfnOutput, type Stack } from 'aws-cdk-lib';
 import { Rule } from 'aws-cdk-lib/aws-events';
 import { SfnStateMachine } from 'aws-cdk-lib/aws-events-targets';
 import { DefinitionBody, StateMachine, Succeed } from 'aws-cdk-lib/aws-stepfunctions';
-import { eventSource } from '#etcd/audit.ts';
+import { eventSource } from '#etcd/record/audit.ts';
 import { stackNames } from '../../names.ts';
 import { acceptFinding } from '../../operations/wildcards.ts';
 import { createApp } from '../../synthesize.ts';

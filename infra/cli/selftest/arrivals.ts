@@ -1,8 +1,8 @@
 /** Checks that the cluster's metrics and events reach the services in which an operator uses them. */
 import { CloudWatchClient, GetMetricStatisticsCommand } from '@aws-sdk/client-cloudwatch';
 import { DescribeExecutionCommand, paginateListExecutions, SFNClient } from '@aws-sdk/client-sfn';
-import { eventTypes } from '#etcd/audit.ts';
-import { type ClusterMetric, type MemberMetric, metricNamespace } from '#etcd/metrics.ts';
+import { eventTypes } from '#etcd/record/audit.ts';
+import { type ClusterMetric, type MemberMetric, metricNamespace } from '#etcd/reports/metrics.ts';
 import { listed } from '../../../tasks/shared/aws/pages.ts';
 import { output } from '../operator/outputs.ts';
 import { patient } from './account.ts';

@@ -1,6 +1,6 @@
 /** Parses the options of `npm run selftest`. */
 
-import { regionName } from '#etcd/regions.ts';
+import { regionName } from '#etcd/rules/regions.ts';
 import { usualCdkJson } from '../../package/packaged.ts';
 import { refusal, valuesOf } from '../operator/options.ts';
 import { selftestName } from './names.ts';

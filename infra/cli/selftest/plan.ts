@@ -1,7 +1,7 @@
 /** Decides what the selftest deploys. */
 import { readFileSync } from 'node:fs';
 import * as v from 'valibot';
-import { factsOf } from '#etcd/minors.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
 import { type GivenSettings, parseSettings, settingsFromContext } from '../../settings/settings.ts';
 import { refusal } from '../operator/options.ts';
 

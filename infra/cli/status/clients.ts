@@ -1,6 +1,7 @@
 /** The client certificates in the status. Pure. */
-import { clientEndsHeading, endingClients } from '#etcd/clientCertificates.ts';
-import type { Problem } from '#etcd/problems.ts';
+
+import type { Problem } from '#etcd/reports/problems.ts';
+import { clientEndsHeading, endingClients } from '#etcd/security/clientCertificates.ts';
 import { table } from '../operator/text.ts';
 import type { StatusFacts } from './facts.ts';
 

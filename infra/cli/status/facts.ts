@@ -1,11 +1,12 @@
 /** Data of `npm run status`, which `--json` prints unchanged. Types only. */
-import type { AdoptionPhase } from '#etcd/adoption.ts';
-import type { RestoreTestItem } from '#etcd/backups.ts';
-import type { CertifiedClient } from '#etcd/clientCertificates.ts';
+
+import type { RestoreTestItem } from '#etcd/data/backups.ts';
 import type { RecordSet } from '#etcd/dns/dnsRecords.ts';
 import type { LastingName } from '#etcd/dns/lastingRecords.ts';
-import type { DormantRecord } from '#etcd/dormant.ts';
-import type { BootstrapRecord, LockRecord, RegionChangeRecord, UpgradeRecord } from '#etcd/record.ts';
+import type { AdoptionPhase } from '#etcd/record/adoption.ts';
+import type { DormantRecord } from '#etcd/record/dormant.ts';
+import type { BootstrapRecord, LockRecord, RegionChangeRecord, UpgradeRecord } from '#etcd/record/record.ts';
+import type { CertifiedClient } from '#etcd/security/clientCertificates.ts';
 import type { Description } from '../../../agent/protocol.ts';
 
 export interface StatusFacts {

@@ -1,6 +1,6 @@
 /** Tells the operator how to continue a halted upgrade or downgrade. Pure. */
-import type { UpgradeRecord } from '#etcd/record.ts';
-import { isOlderMinor } from '#etcd/versions.ts';
+import type { UpgradeRecord } from '#etcd/record/record.ts';
+import { isOlderMinor } from '#etcd/versions/versions.ts';
 import { commandLine } from '../operator/options.ts';
 import type { GroupFacts } from './facts.ts';
 

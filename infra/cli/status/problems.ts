@@ -1,13 +1,13 @@
 /** Finds the problems of a cluster from its status. Pure. */
 
-import { type DormantRecord, isDormant } from '#etcd/dormant.ts';
-import type { Heading } from '#etcd/headings.ts';
-import { quorum } from '#etcd/membership.ts';
-import { phaseText, verdictText } from '#etcd/phase.ts';
-import type { Problem } from '#etcd/problems.ts';
-import { codeOfOld, healthReasons } from '#etcd/reasons.ts';
-import type { RegionChangeRecord, UpgradeRecord } from '#etcd/record.ts';
-import { regionOfZone } from '#etcd/regions.ts';
+import { type DormantRecord, isDormant } from '#etcd/record/dormant.ts';
+import type { RegionChangeRecord, UpgradeRecord } from '#etcd/record/record.ts';
+import type { Heading } from '#etcd/reports/headings.ts';
+import { phaseText, verdictText } from '#etcd/reports/phase.ts';
+import type { Problem } from '#etcd/reports/problems.ts';
+import { codeOfOld, healthReasons } from '#etcd/reports/reasons.ts';
+import { quorum } from '#etcd/rules/membership.ts';
+import { regionOfZone } from '#etcd/rules/regions.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { awaitsAdoption, ofAdoption } from './adoption.ts';
 import { type Found, once, reportedBy, withRestoreTest } from './agentProblems.ts';

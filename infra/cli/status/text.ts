@@ -1,9 +1,9 @@
 /** Formats the status as text. Pure. */
 
-import { phaseText, verdictText } from '#etcd/phase.ts';
-import type { Problem } from '#etcd/problems.ts';
-import { alarmOf, healthReasons } from '#etcd/reasons.ts';
-import type { UpgradeRecord } from '#etcd/record.ts';
+import type { UpgradeRecord } from '#etcd/record/record.ts';
+import { phaseText, verdictText } from '#etcd/reports/phase.ts';
+import type { Problem } from '#etcd/reports/problems.ts';
+import { alarmOf, healthReasons } from '#etcd/reports/reasons.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { archiveState, bytesText, durationText, table } from '../operator/text.ts';
 import { clientLines } from './clients.ts';

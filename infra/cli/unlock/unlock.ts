@@ -1,7 +1,7 @@
 /** Releases the operation lock for an operator. */
 import { isDeepStrictEqual } from 'node:util';
 import { SFNClient } from '@aws-sdk/client-sfn';
-import type { LockRecord } from '#etcd/record.ts';
+import type { LockRecord } from '#etcd/record/record.ts';
 import { hasEnded } from '../../../tasks/shared/aws/executions.ts';
 import { readLock } from '../../../tasks/shared/aws/record.ts';
 import { freeLock } from '../../../tasks/shared/underLock.ts';

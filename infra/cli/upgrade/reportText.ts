@@ -1,5 +1,5 @@
 /** Formats the report of an upgrade as text. Pure. */
-import { isOlderMinor } from '#etcd/versions.ts';
+import { isOlderMinor } from '#etcd/versions/versions.ts';
 import { durationText, table } from '../operator/text.ts';
 import type { Outcome } from './progress.ts';
 import type { Failure, HopReport, MemberReport, Report } from './report.ts';

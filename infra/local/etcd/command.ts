@@ -1,7 +1,7 @@
 /** `npm run etcd -- 3.0.17`: downloads or builds any version of etcd and prints the path. */
 import { existsSync } from 'node:fs';
-import { officialVersions } from '#etcd/releases.ts';
-import { compareVersions } from '#etcd/versions.ts';
+import { officialVersions } from '#etcd/versions/releases.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
 import { readOption } from '../../../tasks/shared/decide/readers.ts';
 import { release } from '../../../tasks/shared/decide/versionReaders.ts';
 import { exitAfter } from '../../cli/operator/exit.ts';

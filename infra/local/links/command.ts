@@ -2,7 +2,7 @@
  * `npm run links`: shows and changes the links between the regions of a running local AWS, through the API of its page.
  */
 import { resolve } from 'node:path';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { exitAfter } from '../../cli/operator/exit.ts';
 import { localPage } from '../../cli/operator/outputs.ts';
 import { tokenHeader } from '../page/guard.ts';

@@ -7,7 +7,7 @@
  *
  * Clients reach the instances of a single region without a proxy, unless `always` is set.
  */
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { documents } from '../aws/wire/documents.ts';
 import type { LocalContext } from '../aws/wire/service.ts';
 import { hiddenAddress, type ProxiedInstance } from './configuration.ts';

@@ -1,5 +1,5 @@
 /** Delays between regions, and cuts between regions, zones and instances. Pure. */
-import { regionOfZone } from '#etcd/regions.ts';
+import { regionOfZone } from '#etcd/rules/regions.ts';
 
 /** One direction between two places. */
 export interface Link {

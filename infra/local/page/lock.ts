@@ -1,6 +1,6 @@
 /** Reads the operation lock from the cluster record. */
 import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
-import type { LockRecord } from '#etcd/record.ts';
+import type { LockRecord } from '#etcd/record/record.ts';
 import { readItem } from '../../../tasks/shared/aws/items.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** Combines the status of the leader's agent and the lock. Pure. */
-import type { LockRecord } from '#etcd/record.ts';
+import type { LockRecord } from '#etcd/record/record.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { basesIn } from '../../../tasks/recovery/decide/archivedState.ts';
 import { problemsOfAgents } from '../../cli/status/agentProblems.ts';

@@ -4,7 +4,7 @@
  * every acknowledged write is still there.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { compareVersions } from '#etcd/versions.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import type { RehearsalCluster } from './cluster.ts';
 import { type Followed, followDns } from './discovery.ts';

@@ -1,7 +1,7 @@
 /** `npm run rehearse`: runs a whole upgrade or adoption on this machine under load and writes a report. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { type Screen, screenOn } from '../../cli/upgrade/screen.ts';
 import { adoptionText, adoptUnderLoad } from './adoption.ts';
 import { openCluster, type RehearsalCluster } from './cluster.ts';

@@ -1,5 +1,5 @@
 /** The options of `npm run rehearse`, checked before anything starts. */
-import { compareVersions, minorRange, minors } from '#etcd/versions.ts';
+import { compareVersions, minorRange, minors } from '#etcd/versions/versions.ts';
 import { choice, readOption } from '../../../tasks/shared/decide/readers.ts';
 import { duration } from '../../../tasks/shared/decide/timeReaders.ts';
 import { release } from '../../../tasks/shared/decide/versionReaders.ts';

@@ -1,5 +1,5 @@
 /** Formats a rehearsal for the terminal. Pure. */
-import { isOlderMinor } from '#etcd/versions.ts';
+import { isOlderMinor } from '#etcd/versions/versions.ts';
 import { durationText, table } from '../../cli/operator/text.ts';
 import type { Summary } from './summary.ts';
 

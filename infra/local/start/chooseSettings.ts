@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { refusal } from '../../cli/operator/options.ts';
 import { type GivenSettings, parseSettings, readFields } from '../../settings/settings.ts';
 import { schema } from '../../settings/settingsSchema.ts';

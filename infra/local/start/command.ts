@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { IdentityFiles } from '../../cli/clientCertificate/issue.ts';
 import { type LocalAws, openLocalAws } from '../aws/localAws.ts';
 import { makeFolder } from '../aws/regions/folder.ts';

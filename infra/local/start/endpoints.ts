@@ -1,7 +1,7 @@
 /** `DIR/endpoints.json`: the endpoints and credentials of this local AWS, for other tools. */
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { areSecure } from '#etcd/addresses.ts';
+import { areSecure } from '#etcd/dns/addresses.ts';
 import { clusterDomain } from '#etcd/dns/dnsRecords.ts';
 import type { IdentityFiles } from '../../cli/clientCertificate/issue.ts';
 import type { DnsServer } from '../aws/dns/index.ts';

@@ -1,6 +1,6 @@
 /** The endpoints of a local cluster that outlast its members: the three names, their ports, and the load balancer. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { clientPort, clientUrl } from '#etcd/addresses.ts';
+import { clientPort, clientUrl } from '#etcd/dns/addresses.ts';
 import { endpointNames, endpointUrls } from '#etcd/dns/endpointNames.ts';
 import type { DnsServer } from '../aws/dns/index.ts';
 import type { Endpoints } from './endpoints.ts';

@@ -3,8 +3,8 @@
  * operator's commands. A start renews it when it is due.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { clientUrl } from '#etcd/addresses.ts';
-import { isRenewalDue } from '#etcd/certificates.ts';
+import { clientUrl } from '#etcd/dns/addresses.ts';
+import { isRenewalDue } from '#etcd/security/certificates.ts';
 import { exchange, type TlsIdentity } from '../../../agent/clients/http.ts';
 import { readIfThere, writeDurably } from '../../../agent/host/files.ts';
 import { type IdentityFiles, identityFiles, issueClient } from '../../cli/clientCertificate/issue.ts';

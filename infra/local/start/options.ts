@@ -1,5 +1,5 @@
 /** The options of `npm start`, checked before anything starts. */
-import { minors } from '#etcd/versions.ts';
+import { minors } from '#etcd/versions/versions.ts';
 import { layoutRefusal } from '../../../tasks/regions/decide/regionLayout.ts';
 import { choice, readOption, whole } from '../../../tasks/shared/decide/readers.ts';
 import { duration } from '../../../tasks/shared/decide/timeReaders.ts';

@@ -1,6 +1,12 @@
 /** Decides what an action does in each phase of an adoption, and what the operator does next. Pure. */
-import { type AdoptionRecord, hasReached, isUnderWay, type LegacyNames, type OldRequests } from '#etcd/adoption.ts';
-import { Fault } from '#etcd/faults.ts';
+import {
+  type AdoptionRecord,
+  hasReached,
+  isUnderWay,
+  type LegacyNames,
+  type OldRequests,
+} from '#etcd/record/adoption.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { AdoptionPlan, AdoptionReport, AdoptionRequest } from '../../operations.ts';
 import { emptiesGroup, groupSteps, type OldSettings } from './oldGroup.ts';
 

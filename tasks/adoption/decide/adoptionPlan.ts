@@ -1,11 +1,12 @@
 /** Plans an adoption that has passed the preflight. Pure. */
-import { areSecure } from '#etcd/addresses.ts';
-import type { OldCluster } from '#etcd/adoption.ts';
-import { oldLockKeys, oldRoundMs } from '#etcd/adoptionSteps.ts';
-import { moveLeaderFrom } from '#etcd/leadership.ts';
-import { mebibyte } from '#etcd/room.ts';
-import { stepTimeoutMs } from '#etcd/upgradeStep.ts';
-import { compareVersions } from '#etcd/versions.ts';
+
+import { mebibyte } from '#etcd/data/volumeSpace.ts';
+import { areSecure } from '#etcd/dns/addresses.ts';
+import type { OldCluster } from '#etcd/record/adoption.ts';
+import { oldLockKeys, oldRoundMs } from '#etcd/rules/adoptionSteps.ts';
+import { moveLeaderFrom } from '#etcd/rules/leadership.ts';
+import { stepTimeoutMs } from '#etcd/versions/upgradeStep.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
 import type { AdoptionPlan, AdoptionRequest } from '../../operations.ts';
 import { type AdoptionFacts, firstSurvey, isOfAppliance } from './adoptionPreflight.ts';
 import { emptiesGroup, groupSteps } from './oldGroup.ts';

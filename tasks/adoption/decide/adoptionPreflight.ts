@@ -1,7 +1,7 @@
 /** Finds everything that prevents an adoption. Pure. */
-import { areSecure, clientPort, peerPort } from '#etcd/addresses.ts';
-import type { AdoptSetting, LegacyNames } from '#etcd/adoption.ts';
-import { lockedAtMs, oldLockKeys } from '#etcd/adoptionSteps.ts';
+import { areSecure, clientPort, peerPort } from '#etcd/dns/addresses.ts';
+import type { AdoptSetting, LegacyNames } from '#etcd/record/adoption.ts';
+import { lockedAtMs, oldLockKeys } from '#etcd/rules/adoptionSteps.ts';
 import type { OldClusterSurvey } from '../../../agent/protocol.ts';
 import type { AdoptionRequest } from '../../operations.ts';
 import { admits, type MemberSecurity } from '../../regions/decide/securityRules.ts';

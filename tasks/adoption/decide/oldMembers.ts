@@ -1,9 +1,10 @@
 /** The checks of the old members. Each returns one clause for each problem. Pure. */
-import { areSecure, hostOf } from '#etcd/addresses.ts';
-import { hasRoom } from '#etcd/fragmentation.ts';
-import { factsOf } from '#etcd/minors.ts';
-import { mebibyte } from '#etcd/room.ts';
-import { compareVersions, minorOf } from '#etcd/versions.ts';
+
+import { hasRoom } from '#etcd/data/fragmentation.ts';
+import { mebibyte } from '#etcd/data/volumeSpace.ts';
+import { areSecure, hostOf } from '#etcd/dns/addresses.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
+import { compareVersions, minorOf } from '#etcd/versions/versions.ts';
 import type { OldClusterSurvey, SurveyedMember } from '../../../agent/protocol.ts';
 import type { GroupState } from '../../shared/decide/group.ts';
 

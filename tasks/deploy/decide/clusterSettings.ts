@@ -4,7 +4,7 @@ import {
   agentSettings,
   type ClusterSettings,
   type RegionOfCluster,
-} from '#etcd/clusterSettings.ts';
+} from '#etcd/record/clusterSettings.ts';
 import type { AdoptionSettings } from './adoptionDeployment.ts';
 
 /** `unchanged` if the operator has not set a value, and the schema has no default. */

@@ -1,5 +1,5 @@
 /** Finds the base and the parts of the log that restore a state from the archive. Pure. */
-import { type ArchivedBaseKey, archivedBaseIn, type LogPartKey, logPartIn } from '#etcd/archive.ts';
+import { type ArchivedBaseKey, archivedBaseIn, type LogPartKey, logPartIn } from '#etcd/formats/archive.ts';
 
 export interface ArchivedState {
   readonly base: ArchivedBaseKey;

@@ -1,5 +1,5 @@
 /** Decides which times of the archive can be restored. Reads as few parts of the log as possible. Pure. */
-import type { ArchiveRecord, LogPartKey } from '#etcd/archive.ts';
+
 import {
   type End,
   exactMs,
@@ -10,7 +10,8 @@ import {
   type Stretch,
   stretchesIn,
   type Timeline,
-} from '#etcd/timeline.ts';
+} from '#etcd/data/timeline.ts';
+import type { ArchiveRecord, LogPartKey } from '#etcd/formats/archive.ts';
 import { type ArchivedState, basesIn, lastEntry, partsIn, type RestorablePeriod, stateSince } from './archivedState.ts';
 
 export type ReadTimeline = (part: LogPartKey) => Promise<Timeline>;

@@ -1,8 +1,9 @@
 /** Decides which leases a recovery revokes, and describes what clients will see. Pure. */
-import type { StoredData } from '#etcd/dormant.ts';
-import { keptFromSeconds, type RevokedLeases } from '#etcd/leases.ts';
-import { factsOf } from '#etcd/minors.ts';
-import type { RestorePoint, StoredMemberData } from '#etcd/recoveryRecord.ts';
+
+import { keptFromSeconds, type RevokedLeases } from '#etcd/data/leases.ts';
+import type { StoredData } from '#etcd/record/dormant.ts';
+import type { RestorePoint, StoredMemberData } from '#etcd/record/recoveryRecord.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
 import type { ArchivedState } from './archivedState.ts';
 
 /** Returns the rule for a state of the archive, also for its newest one. Without writes, it lasted until `to`. */

@@ -1,5 +1,5 @@
 /** Finds the backups and parts of the log that have expired. Pure. */
-import { type ArchivedBaseKey, logPartIn } from '#etcd/archive.ts';
+import { type ArchivedBaseKey, logPartIn } from '#etcd/formats/archive.ts';
 import { basesIn, newestBase } from './archivedState.ts';
 
 export interface Retention {

@@ -1,9 +1,9 @@
 /** Finds the phase of the last recovery, and what a request does in that phase. Pure. */
-import type { ArchiveRecord } from '#etcd/archive.ts';
-import type { DormantRecord } from '#etcd/dormant.ts';
-import type { LockRecord } from '#etcd/record.ts';
-import { hasChosen, recoveryUnderLock } from '#etcd/recovery.ts';
-import type { RecoveringRecord, StoredMemberData } from '#etcd/recoveryRecord.ts';
+import type { ArchiveRecord } from '#etcd/formats/archive.ts';
+import type { DormantRecord } from '#etcd/record/dormant.ts';
+import type { LockRecord } from '#etcd/record/record.ts';
+import type { RecoveringRecord, StoredMemberData } from '#etcd/record/recoveryRecord.ts';
+import { hasChosen, recoveryUnderLock } from '#etcd/rules/recovery.ts';
 import type { CheckedRecovery } from '../../operations.ts';
 import type { MemberReport } from '../../shared/decide/memberReports.ts';
 import { hasResumed, lastStart, pointText } from './recoveryPlan.ts';

@@ -1,11 +1,12 @@
 /** Decides whether a cluster may be recovered, and from which data. Pure. */
-import { type AdoptionRecord, blocksJoining } from '#etcd/adoption.ts';
-import type { ArchiveRecord } from '#etcd/archive.ts';
-import { type DormantRecord, isDormant } from '#etcd/dormant.ts';
-import { confirmations, type DataRecord } from '#etcd/memberData.ts';
-import { type Choice, hasChosen, reachesFurther } from '#etcd/recovery.ts';
-import type { RecoveringRecord, RestorePoint, StoredMemberData } from '#etcd/recoveryRecord.ts';
-import { volumeFaultHeading } from '#etcd/volumeFault.ts';
+
+import { confirmations, type DataRecord } from '#etcd/data/memberData.ts';
+import type { ArchiveRecord } from '#etcd/formats/archive.ts';
+import { type AdoptionRecord, blocksJoining } from '#etcd/record/adoption.ts';
+import { type DormantRecord, isDormant } from '#etcd/record/dormant.ts';
+import type { RecoveringRecord, RestorePoint, StoredMemberData } from '#etcd/record/recoveryRecord.ts';
+import { type Choice, hasChosen, reachesFurther } from '#etcd/rules/recovery.ts';
+import { volumeFaultHeading } from '#etcd/rules/volumeFault.ts';
 import type { CheckedRecovery, RecoveryPlan } from '../../operations.ts';
 import type { ClusterInstance } from '../../shared/decide/group.ts';
 import type { MemberReport } from '../../shared/decide/memberReports.ts';

@@ -1,6 +1,6 @@
 /** The input of RecoverCluster. Pure. */
-import { leaseChoices } from '#etcd/leases.ts';
-import type { RestorePoint } from '#etcd/recoveryRecord.ts';
+import { leaseChoices } from '#etcd/data/leases.ts';
+import type { RestorePoint } from '#etcd/record/recoveryRecord.ts';
 import type { CheckedRecovery } from '../../operations.ts';
 import { dryRun, field, machineInput, refuseWith } from '../../shared/decide/machineInput.ts';
 import { choice, didYouMean, list, name, reader, Wrong, wholeIn } from '../../shared/decide/readers.ts';

@@ -4,7 +4,7 @@ import { obstacles, oldMembers, pointText, type RecoveryFacts } from './recovery
 import { mayServeText } from './serving.ts';
 import { snapshotAmong } from './snapshotRules.ts';
 
-/** agent/duties/archiver.ts archives each write in this time. */
+/** agent/duties/archive/archiver.ts archives each write in this time. */
 const archivedWithinSeconds = 5;
 
 /** One sentence for each step. */

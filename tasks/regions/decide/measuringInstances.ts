@@ -1,5 +1,5 @@
 /** Chooses the instances that measure the round trips between two regions. Pure. */
-import { regionOfZone } from '#etcd/regions.ts';
+import { regionOfZone } from '#etcd/rules/regions.ts';
 import type { FoundInstance, MeasuringInstance } from '../../operations.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** Plans a region change from the current members and the request. Pure. */
-import type { RegionChangeRecord } from '#etcd/record.ts';
+import type { RegionChangeRecord } from '#etcd/record/record.ts';
 import type { CheckedRegionChange, RegionChangePlan, RegionMembers } from '../../operations.ts';
 import { type GroupState, stayingInstances } from '../../shared/decide/group.ts';
 import { layoutRefusal, lossTexts, type Move, moved, movesBetween, toleranceOf } from './regionLayout.ts';

@@ -1,5 +1,5 @@
 /** Checks the security groups between the members of two regions. Pure. */
-import { clientPort, peerPort } from '#etcd/addresses.ts';
+import { clientPort, peerPort } from '#etcd/dns/addresses.ts';
 import { covered } from '../../shared/decide/ipv4Blocks.ts';
 
 /** A rule for IPv4 addresses. Rules for security groups or prefix lists do not apply to another region's members. */

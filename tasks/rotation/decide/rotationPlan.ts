@@ -1,5 +1,5 @@
 /** Plans a rotation, which is the output of a dry run. Pure. */
-import type { RotationRecord } from '#etcd/rotationRecord.ts';
+import type { RotationRecord } from '#etcd/record/rotationRecord.ts';
 import type { CheckedRotation, RotationPlan } from '../../operations.ts';
 import { type GroupState, withinBounds } from '../../shared/decide/group.ts';
 import { leaderOf } from '../../shared/decide/memberReports.ts';

@@ -1,5 +1,5 @@
 /** The record of RotateInstances, and the state of the group that follows from it. Pure. */
-import type { CurrentReplacement, RotationRecord } from '#etcd/rotationRecord.ts';
+import type { CurrentReplacement, RotationRecord } from '#etcd/record/rotationRecord.ts';
 import type { CheckedRotation } from '../../operations.ts';
 import { type GroupState, stayingIds, withinBounds } from '../../shared/decide/group.ts';
 

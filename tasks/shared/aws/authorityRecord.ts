@@ -15,9 +15,14 @@ import {
   type ClientItemPrefix,
   clientItemsQuery,
   indexComplete,
-} from '#etcd/authorityRecord.ts';
-import { type CertifiedClient, certifiedClients, isCertificate, unindexedFrom } from '#etcd/clientCertificates.ts';
-import type { AuthorityItems, Fields } from '#etcd/items.ts';
+} from '#etcd/record/authorityRecord.ts';
+import type { AuthorityItems, Fields } from '#etcd/record/items.ts';
+import {
+  type CertifiedClient,
+  certifiedClients,
+  isCertificate,
+  unindexedFrom,
+} from '#etcd/security/clientCertificates.ts';
 import { environment } from './environment.ts';
 import { unlessConditionFails } from './record.ts';
 

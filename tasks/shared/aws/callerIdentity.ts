@@ -1,6 +1,7 @@
 /** Verifies the identity of an instance with a request to STS that the instance has signed. */
-import { type IdentityProof, identityRequest, proofHeaders } from '#etcd/callerIdentity.ts';
-import { endpointOf } from '#etcd/endpoints.ts';
+
+import { endpointOf } from '#etcd/dns/endpoints.ts';
+import { type IdentityProof, identityRequest, proofHeaders } from '#etcd/security/callerIdentity.ts';
 import type { Refused } from '../../certificates/decide/certificateRefusal.ts';
 
 const timeoutMs = 5_000;

@@ -1,7 +1,7 @@
 /** Counters of the certificate signer in the cluster record. */
 import { DynamoDBClient, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { marshall } from '@aws-sdk/util-dynamodb';
-import type { ItemName } from '#etcd/items.ts';
+import type { ItemName } from '#etcd/record/items.ts';
 import { environment } from './environment.ts';
 import { unlessConditionFails } from './record.ts';
 

@@ -1,7 +1,7 @@
 /** Reads an item of the cluster record with any client: for tasks, the operator's commands and the local page. */
 import { type DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
-import type { ItemName, Items } from '#etcd/items.ts';
+import type { ItemName, Items } from '#etcd/record/items.ts';
 
 /** Returns null if the item does not exist. The read is consistent. */
 export async function readItem<Name extends ItemName>(

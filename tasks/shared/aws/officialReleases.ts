@@ -1,7 +1,7 @@
 /** Checks and downloads the releases that the etcd project publishes. */
 import { request } from 'node:https';
-import { Fault } from '#etcd/faults.ts';
-import { officialUrl } from '#etcd/releases.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { officialUrl } from '#etcd/versions/releases.ts';
 
 const timeoutMs = 3_000;
 /** A download that makes progress may take longer. */

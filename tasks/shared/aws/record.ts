@@ -7,13 +7,13 @@ import {
   UpdateTableCommand,
 } from '@aws-sdk/client-dynamodb';
 import { marshall } from '@aws-sdk/util-dynamodb';
-import type { AuditRecord } from '#etcd/audit.ts';
-import type { RestoreTestItem } from '#etcd/backups.ts';
-import type { ClusterSettings } from '#etcd/clusterSettings.ts';
-import type { DormantRecord } from '#etcd/dormant.ts';
-import type { Fields, ItemName, Items } from '#etcd/items.ts';
-import type { BootstrapRecord, DeletionRecord, LockRecord, TimingRecord } from '#etcd/record.ts';
-import type { CopyRecord } from '#etcd/recoveryRecord.ts';
+import type { RestoreTestItem } from '#etcd/data/backups.ts';
+import type { AuditRecord } from '#etcd/record/audit.ts';
+import type { ClusterSettings } from '#etcd/record/clusterSettings.ts';
+import type { DormantRecord } from '#etcd/record/dormant.ts';
+import type { Fields, ItemName, Items } from '#etcd/record/items.ts';
+import type { BootstrapRecord, DeletionRecord, LockRecord, TimingRecord } from '#etcd/record/record.ts';
+import type { CopyRecord } from '#etcd/record/recoveryRecord.ts';
 import { environment } from './environment.ts';
 import { readItem } from './items.ts';
 import { homeRegion, perRegion } from './regions.ts';

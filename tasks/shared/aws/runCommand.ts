@@ -5,7 +5,7 @@ import {
   SendCommandCommand,
   SSMClient,
 } from '@aws-sdk/client-ssm';
-import { Fault } from '#etcd/faults.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import { type CommandEnvelope, type CommandName, type CommandReply, encodeCommand } from '../../../agent/protocol.ts';
 import { environment } from './environment.ts';
 import { readGroup } from './group.ts';

@@ -1,6 +1,7 @@
 /** Decides who gets the operation lock. Pure. */
-import { Fault } from '#etcd/faults.ts';
-import type { LockRecord } from '#etcd/record.ts';
+
+import type { LockRecord } from '#etcd/record/record.ts';
+import { Fault } from '#etcd/reports/faults.ts';
 import type { TakeLockInput } from '../tasks.ts';
 
 export interface LockRequest extends Readonly<TakeLockInput> {

@@ -1,7 +1,7 @@
 /** Defines the input of a state machine. Its first task, the commands, the page and the docs use that definition. Pure. */
 import * as v from 'valibot';
-import { Fault } from '#etcd/faults.ts';
-import { longestPauseSeconds } from '#etcd/upgradeStep.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { longestPauseSeconds } from '#etcd/versions/upgradeStep.ts';
 import { boolean, didYouMean, nearest, shortened, shown } from './readers.ts';
 import { duration } from './timeReaders.ts';
 

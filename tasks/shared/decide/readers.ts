@@ -3,8 +3,8 @@
  * schema. The message of its issue continues "allowed: ", and ends with the cause and the nearest right form. Pure.
  */
 import * as v from 'valibot';
-import { Fault } from '#etcd/faults.ts';
-import { regionName } from '#etcd/regions.ts';
+import { Fault } from '#etcd/reports/faults.ts';
+import { regionName } from '#etcd/rules/regions.ts';
 
 /** Characters of a value that a message repeats. */
 const longestShown = 100;

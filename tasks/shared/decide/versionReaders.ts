@@ -1,6 +1,6 @@
 /** Reads versions of etcd as people type them, and as etcd prints them. Pure. */
-import { factsOf } from '#etcd/minors.ts';
-import { isSupported, minorRange, minors } from '#etcd/versions.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
+import { isSupported, minorRange, minors } from '#etcd/versions/versions.ts';
 import { didYouMean, reader, Wrong } from './readers.ts';
 
 const exact = `X.Y.Z of a minor from ${minorRange}`;

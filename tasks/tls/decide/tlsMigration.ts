@@ -1,9 +1,10 @@
 /** Plans MigrateToTls from the members' transports, and finds the reasons against it. Pure. */
-import { firstWithTls, servesTls } from '#etcd/minors.ts';
-import type { TransportRecord } from '#etcd/record.ts';
-import type { Transport } from '#etcd/start.ts';
-import { nextTransport } from '#etcd/transport.ts';
-import { isSupported } from '#etcd/versions.ts';
+
+import type { TransportRecord } from '#etcd/record/record.ts';
+import type { Transport } from '#etcd/record/start.ts';
+import { nextTransport } from '#etcd/security/transport.ts';
+import { firstWithTls, servesTls } from '#etcd/versions/minors.ts';
+import { isSupported } from '#etcd/versions/versions.ts';
 import type { CheckedTlsMigration, MigrationPlan } from '../../operations.ts';
 import { type ClusterFacts, type MemberSurvey, memberOrder } from '../../shared/decide/clusterFacts.ts';
 import { operationProblems, type Problems } from '../../shared/decide/clusterProblems.ts';

@@ -1,5 +1,5 @@
 /** The input of MigrateToTls. Pure. */
-import { type Transport, transports } from '#etcd/start.ts';
+import { type Transport, transports } from '#etcd/record/start.ts';
 import type { CheckedTlsMigration } from '../../operations.ts';
 import {
   dryRun,

@@ -1,9 +1,10 @@
 /** Replacement of instances within a hop: the release of new members, and the rotation to start or resume. Pure. */
-import { hopInto } from '#etcd/hops.ts';
-import type { UpgradeRecord } from '#etcd/record.ts';
-import type { RotationRecord } from '#etcd/rotationRecord.ts';
-import type { Start } from '#etcd/start.ts';
-import { minorOf } from '#etcd/versions.ts';
+
+import type { UpgradeRecord } from '#etcd/record/record.ts';
+import type { RotationRecord } from '#etcd/record/rotationRecord.ts';
+import type { Start } from '#etcd/record/start.ts';
+import { hopInto } from '#etcd/versions/hops.ts';
+import { minorOf } from '#etcd/versions/versions.ts';
 import type { Admission, Hop } from '../../operations.ts';
 
 /**

@@ -2,8 +2,8 @@
  * Plans the hops from the current release to the target, one minor release at a time, with the conditions of each hop.
  * Pure.
  */
-import { hopInto, knownBad, ladderSnapshotCount, nextMinor, type Sourced } from '#etcd/hops.ts';
-import { factsOf } from '#etcd/minors.ts';
+import { hopInto, knownBad, ladderSnapshotCount, nextMinor, type Sourced } from '#etcd/versions/hops.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
 import {
   clusterVersionOf,
   compareVersions,
@@ -12,7 +12,7 @@ import {
   type Minor,
   minorOf,
   minorRange,
-} from '#etcd/versions.ts';
+} from '#etcd/versions/versions.ts';
 import type { Gate, Hop } from '../../operations.ts';
 import type { Ladder, LadderFacts } from './hop.ts';
 import { planLadderDown } from './ladderDown.ts';

@@ -1,9 +1,10 @@
 /** Combines the members' surveys, and finds all reasons against an upgrade. Pure. */
-import type { Flags } from '#etcd/flags.ts';
-import { knownBad } from '#etcd/hops.ts';
-import { factsOf } from '#etcd/minors.ts';
-import { roomToRun } from '#etcd/room.ts';
-import { compareVersions, isOlderMinor, type Minor, minorOf } from '#etcd/versions.ts';
+
+import { roomToRun } from '#etcd/data/volumeSpace.ts';
+import type { Flags } from '#etcd/process/flags.ts';
+import { knownBad } from '#etcd/versions/hops.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
+import { compareVersions, isOlderMinor, type Minor, minorOf } from '#etcd/versions/versions.ts';
 import type { Survey } from '../../../agent/protocol.ts';
 import type { CheckedUpgrade } from '../../operations.ts';
 import { preflightProblems } from '../../rotation/decide/rotationPreflight.ts';

@@ -1,7 +1,7 @@
 /** Plans an upgrade: hops, order, releases, duration and steps. Pure. */
-import { unfitFlags } from '#etcd/flags.ts';
-import { noWayBack } from '#etcd/hops.ts';
-import { compareVersions, isOlderMinor, minorOf } from '#etcd/versions.ts';
+import { unfitFlags } from '#etcd/process/flags.ts';
+import { noWayBack } from '#etcd/versions/hops.ts';
+import { compareVersions, isOlderMinor, minorOf } from '#etcd/versions/versions.ts';
 import type { CheckedUpgrade, Hop, NextHop, UpgradePlan } from '../../operations.ts';
 import { memberOrder } from '../../shared/decide/clusterFacts.ts';
 import { changesMinor, type Ladder, type LadderFacts, plainHop } from './hop.ts';

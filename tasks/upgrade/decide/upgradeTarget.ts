@@ -1,6 +1,6 @@
 /** Chooses the release for a target such as `3.6` or `latest`. Pure. */
-import { knownBad } from '#etcd/hops.ts';
-import { compareVersions, highestOf, isSupported, minorOf } from '#etcd/versions.ts';
+import { knownBad } from '#etcd/versions/hops.ts';
+import { compareVersions, highestOf, isSupported, minorOf } from '#etcd/versions/versions.ts';
 import { knownRelease } from '../../shared/decide/versionReaders.ts';
 import { releasesFor, type UpgradeFacts } from './upgradeFacts.ts';
 

@@ -1,7 +1,7 @@
 /** The steps of AdoptCluster that change the old cluster. */
 import { expect, test } from 'vitest';
 import { holdOldCluster, releaseOldCluster, removeAdoptionMember } from '../../../agent/commands/adoption.ts';
-import { mixedCluster } from '../duties/mixedCluster.ts';
+import { mixedCluster } from '../duties/membership/mixedCluster.ts';
 import { busyTurns, noView } from '../duties/trace.ts';
 import { elapsedMs, inFakeTime } from './fakeTime.ts';
 import { fault } from './upgradeWorld.ts';

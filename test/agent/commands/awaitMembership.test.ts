@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { awaitMemberGone, awaitNewMember } from '../../../agent/commands/awaitMembership.ts';
-import type { Observation } from '../../../agent/duties/observe.ts';
+import type { Observation } from '../../../agent/duties/view/observe.ts';
 import { healthyMember } from '../etcd/members.ts';
 import { inFakeTime, startMs } from './fakeTime.ts';
 

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { backUp, knownState, storeStopped, uploadReplaced } from '../../../agent/commands/backUp.ts';
-import * as comparison from '../../../agent/duties/compareData.ts';
+import * as comparison from '../../../agent/duties/upkeep/compareData.ts';
 import { knownMember } from '../etcd/members.ts';
 import { contextWith, failing, fakeEtcd, versionOf } from './fakeMember.ts';
 import { elapsedMs, inFakeTime } from './fakeTime.ts';

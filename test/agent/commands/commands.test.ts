@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { TaskTokens } from '../../../agent/clients/aws/taskToken.ts';
 import { type CommandReceiver, type CommandsOptions, createCommands } from '../../../agent/commands/index.ts';
-import type { Observation } from '../../../agent/duties/observe.ts';
+import type { Observation } from '../../../agent/duties/view/observe.ts';
 import { type CommandEnvelope, type Description, encodeCommand, type Outcome } from '../../../agent/protocol.ts';
 import { eventually } from '../../cluster/cluster.ts';
 import { newFolder } from '../../folders.ts';

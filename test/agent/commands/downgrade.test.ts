@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { awaitClusterVersion, prepareDowngrade } from '../../../agent/commands/clusterVersion.ts';
-import { endDowngrade } from '../../../agent/duties/endDowngrade.ts';
-import type { Peer } from '../../../agent/duties/peers.ts';
+import { endDowngrade } from '../../../agent/duties/upkeep/endDowngrade.ts';
+import type { Peer } from '../../../agent/duties/view/peers.ts';
 import { contextWith, failing, fakeEtcd } from './fakeMember.ts';
 import { inFakeTime } from './fakeTime.ts';
 import { fault } from './upgradeWorld.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { MemberSpec } from '#etcd/arguments.ts';
-import type { Transport } from '#etcd/start.ts';
+import type { MemberSpec } from '#etcd/process/arguments.ts';
+import type { Transport } from '#etcd/record/start.ts';
 import { reconfigureMember } from '../../../agent/commands/reconfigureMember.ts';
 import { failing } from './fakeMember.ts';
 import { elapsedMs, inFakeTime } from './fakeTime.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { MemberSpec } from '#etcd/arguments.ts';
+import type { MemberSpec } from '#etcd/process/arguments.ts';
 import { swapEtcd } from '../../../agent/commands/swapEtcd.ts';
 import { membershipOf } from '../duties/trace.ts';
 import { knownMember } from '../etcd/members.ts';

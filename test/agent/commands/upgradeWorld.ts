@@ -1,10 +1,10 @@
 /** The member i-1 in a cluster of three, for the tests of an upgrade step. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
-import type { MemberSpec } from '#etcd/arguments.ts';
+import type { MemberSpec } from '#etcd/process/arguments.ts';
 import type { StepInput } from '../../../agent/commands/stepActions.ts';
 import { upgradeMember } from '../../../agent/commands/upgradeMember.ts';
-import { createDisk } from '../../../agent/duties/disk.ts';
+import { createDisk } from '../../../agent/duties/process/disk.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';
 import { freeTurns } from '../duties/freeTurns.ts';

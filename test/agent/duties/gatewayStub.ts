@@ -6,7 +6,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import { type TlsOptions, createServer as tlsServer } from 'node:tls';
 import { onTestFinished } from 'vitest';
-import { decode, encode } from '#etcd/protobuf.ts';
+import { decode, encode } from '#etcd/formats/protobuf.ts';
 import { methodAt } from '../../../agent/clients/etcd/etcdMethods.ts';
 import { framed } from '../../../agent/clients/etcd/grpc.ts';
 import { deadlines } from '../host/builtins.ts';

@@ -1,8 +1,8 @@
 /** All duties of the agent of i-1, with fake parts and fake timers. */
 import { mkdirSync } from 'node:fs';
 import { onTestFinished, vi } from 'vitest';
-import { createDisk } from '../../../agent/duties/disk.ts';
-import type { ReconcileFacts } from '../../../agent/duties/dns.ts';
+import type { ReconcileFacts } from '../../../agent/duties/dns/dns.ts';
+import { createDisk } from '../../../agent/duties/process/disk.ts';
 import { createReports } from '../../../agent/duties/reports.ts';
 import { type DutyOptions, startDuties } from '../../../agent/duties/startDuties.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';

@@ -2,8 +2,8 @@
 import { AwsCallError } from '../../../agent/clients/aws/awsErrors.ts';
 import type { Ec2Instance, Group } from '../../../agent/clients/aws/group.ts';
 import type { ListedMember } from '../../../agent/clients/etcd/etcdClient.ts';
-import { createClusterView } from '../../../agent/duties/clusterView.ts';
-import type { Peer } from '../../../agent/duties/peers.ts';
+import { createClusterView } from '../../../agent/duties/view/clusterView.ts';
+import type { Peer } from '../../../agent/duties/view/peers.ts';
 
 const region = 'eu-west-1';
 export const ids = ['i-00000001', 'i-00000002', 'i-00000003'];

@@ -1,12 +1,12 @@
 /** Without its data volume, a member is neither started nor taken for wiped, and it continues when the volume returns. */
 import { readdirSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
-import { createDisk, mayHoldMember } from '../../../agent/duties/disk.ts';
-import { readInstanceFacts } from '../../../agent/duties/leaveFacts.ts';
+import { readInstanceFacts } from '../../../agent/duties/membership/leaveFacts.ts';
+import { createDisk, mayHoldMember } from '../../../agent/duties/process/disk.ts';
+import { createStartGuard, type StartGuardOptions } from '../../../agent/duties/process/startGuard.ts';
 import { createReports } from '../../../agent/duties/reports.ts';
-import { createStartGuard, type StartGuardOptions } from '../../../agent/duties/startGuard.ts';
 import { mountedVolume } from '../host/mountedVolume.ts';
-import { instance } from './bootedInstance.ts';
+import { instance } from './process/bootedInstance.ts';
 
 type Host = ReturnType<typeof mountedVolume>;
 const faults: [string, (host: Host) => void, (host: Host) => void][] = [

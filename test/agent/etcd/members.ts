@@ -1,6 +1,6 @@
 /** Healthy members, to be modified by tests. */
-import type { MemberObservation } from '#etcd/health.ts';
-import type { KnownMember } from '#etcd/knownMembers.ts';
+import type { MemberObservation } from '#etcd/rules/health.ts';
+import type { KnownMember } from '#etcd/rules/knownMembers.ts';
 
 /** A member as the other members see it. */
 export function knownMember(name: string, more: Partial<KnownMember> = {}): KnownMember {

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { releasesByChild } from '../../../agent/host/installProcess.ts';
 import { runProgram } from '../../../agent/host/program.ts';
 import { installedIn } from '../../../agent/host/releases.ts';
-import { restoreByChild } from '../../../agent/host/restoreProcess.ts';
+import { restoreByChild } from '../../../agent/restore/restoreProcess.ts';
 import { newFolder } from '../../folders.ts';
 
 function childRuns(script: string): void {

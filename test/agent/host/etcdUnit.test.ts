@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { etcdArguments } from '../../../agent/etcd/arguments.ts';
+import { etcdArguments } from '../../../agent/etcd/process/arguments.ts';
 import type { EtcdCommand } from '../../../agent/host/etcdProcess.ts';
 import { unitText } from '../../../agent/host/etcdUnit.ts';
 

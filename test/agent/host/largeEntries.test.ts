@@ -1,6 +1,6 @@
 /** The largest request that the settings allow, in the code that reads etcd's log and its keys. */
 import { expect, onTestFinished, test } from 'vitest';
-import { largestRequestBytes } from '#etcd/flags.ts';
+import { largestRequestBytes } from '#etcd/process/flags.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { keysOf, putKey, type StoredKey } from '../../../agent/clients/etcd/etcdKeys.ts';
 import { readLogState } from '../../../agent/host/etcdLog.ts';

@@ -1,9 +1,9 @@
 /** Writes the log and the raft snapshots of a data directory. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { crc32c } from '#etcd/crc32c.ts';
-import { message } from '#etcd/protobuf.ts';
-import { type LogRecord, recordKinds } from '#etcd/wal.ts';
+import { crc32c } from '#etcd/formats/crc32c.ts';
+import { message } from '#etcd/formats/protobuf.ts';
+import { type LogRecord, recordKinds } from '#etcd/formats/wal.ts';
 
 export const metadata: LogRecord = { kind: recordKinds.metadata, data: message([0xa1, 0xc1]) };
 export const hardState = (term: number, commit: number) => ({

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { message } from '#etcd/protobuf.ts';
+import { message } from '#etcd/formats/protobuf.ts';
 import { v2KeysInSnapshot, v2KeysOf } from '../../../agent/host/v2Snapshot.ts';
 import { newFolder } from '../../folders.ts';
 

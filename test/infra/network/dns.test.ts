@@ -7,7 +7,7 @@ import { PublicHostedZone } from 'aws-cdk-lib/aws-route53';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { dnsDecision } from '#etcd/dns/dnsChanges.ts';
 import { clusterDomain } from '#etcd/dns/dnsRecords.ts';
-import { transports } from '#etcd/start.ts';
+import { transports } from '#etcd/record/start.ts';
 import { createCustomResources } from '../../../infra/customResources/customResources.ts';
 import { creationOrder } from '../../../infra/local/aws/cloudformation/order.ts';
 import { recordStatements, removeRecordsOnDeletion } from '../../../infra/network/dns.ts';

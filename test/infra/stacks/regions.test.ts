@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { authorityPartition } from '#etcd/authorityRecord.ts';
+import { authorityPartition } from '#etcd/record/authorityRecord.ts';
 import { synthesizedAssembly } from '../../../infra/local/start/assembly.ts';
 import { runbookAnchors } from '../../runbook.ts';
 import { userDataOf } from '../members/firstBoot.ts';

@@ -1,9 +1,9 @@
 /** The old cluster of an adoption: its faults, what its operator does, and what must hold at the end. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { clientUrl, isAt } from '#etcd/addresses.ts';
-import { type AdoptionRecord, hasReached } from '#etcd/adoption.ts';
-import { oldLockKeys } from '#etcd/adoptionSteps.ts';
-import type { ClusterSettings } from '#etcd/clusterSettings.ts';
+import { clientUrl, isAt } from '#etcd/dns/addresses.ts';
+import { type AdoptionRecord, hasReached } from '#etcd/record/adoption.ts';
+import type { ClusterSettings } from '#etcd/record/clusterSettings.ts';
+import { oldLockKeys } from '#etcd/rules/adoptionSteps.ts';
 import { callV2, membersAt } from '../../../infra/local/aws/predecessor/appliance.ts';
 import { oldNameAddresses, oldState } from '../../cluster/adoption.ts';
 import { crash } from '../../cluster/instanceFaults.ts';

@@ -1,6 +1,6 @@
 /** Plays one schedule. This file and what it imports run in a simulated process. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { BackupRecord } from '#etcd/backups.ts';
+import type { BackupRecord } from '#etcd/data/backups.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import type { Restoration } from '../../../tasks/rotation/decide/rotationRecord.ts';
 import { openTestCluster, prepareTestCluster, succeeds } from '../../cluster/cluster.ts';

@@ -1,5 +1,5 @@
 /** The simulated cluster of a schedule, as faults and invariants see it. */
-import { quorum } from '#etcd/membership.ts';
+import { quorum } from '#etcd/rules/membership.ts';
 import type { Instance } from '../../../infra/local/aws/ec2/instance.ts';
 import type { Machine } from '../../../infra/local/aws/ec2/machine.ts';
 import type { LocalRegion } from '../../../infra/local/aws/localAws.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { lockValue } from '#etcd/adoptionSteps.ts';
-import { mebibyte } from '#etcd/room.ts';
+import { mebibyte } from '#etcd/data/volumeSpace.ts';
+import { lockValue } from '#etcd/rules/adoptionSteps.ts';
 import { adoptionPlan, adoptionTimeoutMs } from '../../../tasks/adoption/decide/adoptionPlan.ts';
 import { type AdoptionFacts, adoptionProblems } from '../../../tasks/adoption/decide/adoptionPreflight.ts';
 import { allowing, factsWith, group, oldMember, record } from './facts.ts';

@@ -1,7 +1,7 @@
 /** The functions that sign certificates and change the certificate authority, against the local AWS. */
 import { hash, X509Certificate } from 'node:crypto';
 import { beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { type CertificateAnswer, signedKeys } from '#etcd/certificates.ts';
+import { type CertificateAnswer, signedKeys } from '#etcd/security/certificates.ts';
 import { authorityContents } from '../../../tasks/certificates/decide/certificateContents.ts';
 import type { ClientCertificateAnswer } from '../../../tasks/certificates/signClient.ts';
 import { awsAs, keysFor } from '../../cluster/certificateSigner.ts';

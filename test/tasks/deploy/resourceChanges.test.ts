@@ -1,8 +1,8 @@
 /** The changes that the custom resources request from AWS. */
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { expect, test } from 'vitest';
-import { type AgentSettings, agentSettings } from '#etcd/clusterSettings.ts';
 import { desiredRecords } from '#etcd/dns/dnsRecords.ts';
+import { type AgentSettings, agentSettings } from '#etcd/record/clusterSettings.ts';
 import { agentProperties } from '../../../tasks/deploy/decide/clusterSettings.ts';
 import { handler as publishAgent } from '../../../tasks/deploy/publishAgent.ts';
 import { handler as publishSettings } from '../../../tasks/deploy/publishSettings.ts';

@@ -1,6 +1,6 @@
 /** The calls of AWS that tasks share: conditions of writes, and which errors are answers. */
 import { expect, test, vi } from 'vitest';
-import type { BootstrapRecord } from '#etcd/record.ts';
+import type { BootstrapRecord } from '#etcd/record/record.ts';
 import { documents } from '../../../infra/local/aws/wire/documents.ts';
 import { skipTimers } from './clock.ts';
 import { changes, fails, given, home, localAws, refuse, run, second, setGroup, stored } from './localCluster.ts';

@@ -2,8 +2,8 @@
 import fs from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { message } from '#etcd/protobuf.ts';
-import { recordKinds } from '#etcd/wal.ts';
+import { message } from '#etcd/formats/protobuf.ts';
+import { recordKinds } from '#etcd/formats/wal.ts';
 import type { ArchivedState } from '../../../tasks/recovery/decide/archivedState.ts';
 import { deadlines, replace } from '../../agent/host/builtins.ts';
 import { at, deny, execution, fault, localAws, ms, record } from '../localCluster.ts';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { vi } from 'vitest';
-import { decode, encode } from '#etcd/protobuf.ts';
+import { decode, encode } from '#etcd/formats/protobuf.ts';
 import { methodAt } from '../../../agent/clients/etcd/etcdMethods.ts';
 import { framed } from '../../../agent/clients/etcd/grpc.ts';
 import { archiveMember } from '../../../agent/host/dataArchive.ts';

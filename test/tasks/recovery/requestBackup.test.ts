@@ -1,6 +1,6 @@
 /** A failed restore test and an operator's request make a backup due, which the next test restores. */
 import { beforeAll, expect, test, vi } from 'vitest';
-import { backupIsDue } from '#etcd/backups.ts';
+import { backupIsDue } from '#etcd/data/backups.ts';
 import { at, fault, item, ms, now, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import { archived, backup, storedData, useLocalArchive } from './localArchive.ts';

@@ -1,7 +1,7 @@
 /** Which times of an archive are restored, refused and listed. The parts are as 1.0 wrote them. */
 import { beforeAll, beforeEach, expect, test } from 'vitest';
-import { field, message } from '#etcd/protobuf.ts';
-import { recordKinds } from '#etcd/wal.ts';
+import { field, message } from '#etcd/formats/protobuf.ts';
+import { recordKinds } from '#etcd/formats/wal.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
 import { restorableIn } from '../../../infra/cli/backups/periods.ts';
 import { at, localAws, ms, record } from '../localCluster.ts';

@@ -2,7 +2,7 @@ import { DynamoDBClient, paginateScan } from '@aws-sdk/client-dynamodb';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import type { LockRecord } from '#etcd/record.ts';
+import type { LockRecord } from '#etcd/record/record.ts';
 import type { Tasks } from '../../../tasks/operations.ts';
 import { listed } from '../../../tasks/shared/aws/pages.ts';
 import { lockFor } from '../../../tasks/shared/decide/lock.ts';

@@ -1,6 +1,6 @@
 /** The regions with their members, and the links between them. */
 import { useState } from 'preact/hooks';
-import { regionOfZone } from '#etcd/regions.ts';
+import { regionOfZone } from '#etcd/rules/regions.ts';
 import type { LinksView, MemberView } from '../views.ts';
 import { putJson } from './api.ts';
 import { Mark } from './mark.tsx';

@@ -1,7 +1,7 @@
 /** When a call uses gRPC instead of the gateway, and the calls that always do. */
 import { describe, expect, test } from 'vitest';
-import { commonNames } from '#etcd/certificates.ts';
-import { message } from '#etcd/protobuf.ts';
+import { message } from '#etcd/formats/protobuf.ts';
+import { commonNames } from '#etcd/security/certificates.ts';
 import { callEtcd } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { hashAt } from '../../../../agent/clients/etcd/etcdHash.ts';

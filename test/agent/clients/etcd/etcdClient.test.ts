@@ -1,6 +1,6 @@
 import { createServer, type Server } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { compareVersions } from '#etcd/versions.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
 import { callEtcd } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { createEtcdClient, type EtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { eventually } from '../../../cluster/cluster.ts';

@@ -1,6 +1,6 @@
 /** Names and field numbers are those of etcd's api/etcdserverpb/rpc.proto. */
 import { expect, test } from 'vitest';
-import { message } from '#etcd/protobuf.ts';
+import { message } from '#etcd/formats/protobuf.ts';
 import { callByGrpc } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { methodAt } from '../../../../agent/clients/etcd/etcdMethods.ts';
 import { address, frame, grpcReplies } from './wire.ts';

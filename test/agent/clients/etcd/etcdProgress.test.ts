@@ -1,6 +1,6 @@
 /** etcd's API and the log on its disk report the same progress. */
 import { expect, test } from 'vitest';
-import { missingFrom } from '#etcd/progress.ts';
+import { missingFrom } from '#etcd/data/progress.ts';
 import { createProgressOfMember, progressOf } from '../../../../agent/clients/etcd/etcdProgress.ts';
 import { readLogState } from '../../../../agent/host/etcdLog.ts';
 import { write } from '../../../../infra/local/rehearse/kv.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import { message } from '#etcd/protobuf.ts';
+import { message } from '#etcd/formats/protobuf.ts';
 import { presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
 import { snapshotOf } from '../../../../agent/clients/etcd/etcdSnapshot.ts';
 import { deadlines } from '../../host/builtins.ts';

@@ -1,10 +1,10 @@
-/** The cases that test/agent/duties/users.test.ts does not set up with real etcd. */
+/** The cases that test/agent/duties/upkeep/users.test.ts does not set up with real etcd. */
 import { expect, test } from 'vitest';
-import type { AdoptionRecord } from '#etcd/adoption.ts';
-import type { CertifiedClient } from '#etcd/clientCertificates.ts';
+import type { AdoptionRecord } from '#etcd/record/adoption.ts';
+import type { CertifiedClient } from '#etcd/security/clientCertificates.ts';
 import { type UserFacts, userChanges } from '#etcd/users/userChanges.ts';
 import { authWaits, type RunningCluster, unfitForUsers } from '#etcd/users/userProblems.ts';
-import { certified } from '../../duties/usersBench.ts';
+import { certified } from '../../duties/upkeep/usersBench.ts';
 
 const fit: RunningCluster = { clusterVersion: '3.5.0', transport: { settled: 'tls', moving: false }, adoption: null };
 const deployedAt = '2026-12-02T00:00:00.000Z';

@@ -1,11 +1,11 @@
 /** The diagnosis depends on the codes of reasons. It depends on their words only for agents of 1.0. */
 import { describe, expect, test } from 'vitest';
-import { healthReasons, type ReasonCode } from '#etcd/reasons.ts';
+import { healthReasons, type ReasonCode } from '#etcd/reports/reasons.ts';
 import { createRecord } from '../../../../agent/clients/aws/record.ts';
 import { success } from '../../../../agent/clients/etcd/etcdAnswers.ts';
-import { createClusterView } from '../../../../agent/duties/clusterView.ts';
-import { createHousekeeping } from '../../../../agent/duties/housekeeping.ts';
-import { join } from '../../../../agent/duties/join.ts';
+import { createHousekeeping } from '../../../../agent/duties/membership/housekeeping.ts';
+import { join } from '../../../../agent/duties/membership/join.ts';
+import { createClusterView } from '../../../../agent/duties/view/clusterView.ts';
 import type { Description } from '../../../../agent/protocol.ts';
 import type { StatusFacts } from '../../../../infra/cli/status/facts.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems.ts';

@@ -1,8 +1,8 @@
 /** The limits of the decisions in a recovery, and the exact texts of its plan. */
 import { expect, test } from 'vitest';
-import { archivedBaseKey, logPartKey } from '#etcd/archive.ts';
-import type { DormantRecord } from '#etcd/dormant.ts';
-import type { StoredMemberData } from '#etcd/recoveryRecord.ts';
+import { archivedBaseKey, logPartKey } from '#etcd/formats/archive.ts';
+import type { DormantRecord } from '#etcd/record/dormant.ts';
+import type { StoredMemberData } from '#etcd/record/recoveryRecord.ts';
 import * as archive from '../../../../tasks/recovery/decide/archivedState.ts';
 import { expiredBases, isExpired } from '../../../../tasks/recovery/decide/expiredBackups.ts';
 import { keysInput } from '../../../../tasks/recovery/decide/keysRequest.ts';

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { type ArchiveRecord, archivedBaseKey, type LogPartKey, logPartKey } from '#etcd/archive.ts';
-import type { DormantRecord, StoredData } from '#etcd/dormant.ts';
-import type { DataRecord } from '#etcd/memberData.ts';
-import type { LockRecord } from '#etcd/record.ts';
-import { isReplaced, recoveryUnderLock } from '#etcd/recovery.ts';
-import type { RecoveringRecord, StoredMemberData } from '#etcd/recoveryRecord.ts';
+import type { DataRecord } from '#etcd/data/memberData.ts';
+import { type ArchiveRecord, archivedBaseKey, type LogPartKey, logPartKey } from '#etcd/formats/archive.ts';
+import type { DormantRecord, StoredData } from '#etcd/record/dormant.ts';
+import type { LockRecord } from '#etcd/record/record.ts';
+import type { RecoveringRecord, StoredMemberData } from '#etcd/record/recoveryRecord.ts';
+import { isReplaced, recoveryUnderLock } from '#etcd/rules/recovery.ts';
 import { bucketKeys } from '../../../../agent/protocol.ts';
 import {
   type ArchivedState,

@@ -2,9 +2,9 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { quorum } from '#etcd/membership.ts';
-import type { RegionChangeRecord } from '#etcd/record.ts';
-import { timingFor } from '#etcd/timing.ts';
+import { timingFor } from '#etcd/process/timing.ts';
+import type { RegionChangeRecord } from '#etcd/record/record.ts';
+import { quorum } from '#etcd/rules/membership.ts';
 import type { CheckedRegionChange, RegionMembers } from '../../../../tasks/operations.ts';
 import { measuringInstancesOf } from '../../../../tasks/regions/decide/measuringInstances.ts';
 import {

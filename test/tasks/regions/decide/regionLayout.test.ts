@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { quorum } from '#etcd/membership.ts';
+import { quorum } from '#etcd/rules/membership.ts';
 import {
   layoutRefusal,
   lossTexts,

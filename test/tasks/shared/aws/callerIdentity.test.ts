@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts';
 import aws4 from 'aws4';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { type IdentityProof, identityRequest, proofIn } from '#etcd/callerIdentity.ts';
+import { type IdentityProof, identityRequest, proofIn } from '#etcd/security/callerIdentity.ts';
 import { type LocalAws, openLocalAws } from '../../../../infra/local/aws/localAws.ts';
 import { callerOf } from '../../../../tasks/shared/aws/callerIdentity.ts';
 import { awsAs } from '../../../cluster/certificateSigner.ts';

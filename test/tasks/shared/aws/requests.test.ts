@@ -1,7 +1,7 @@
 /** The exact requests of the tasks, their pages, and the responses that count as errors. */
 import { marshall } from '@aws-sdk/util-dynamodb';
 import { expect, test, vi } from 'vitest';
-import type { RestoreTestRecord } from '#etcd/backups.ts';
+import type { RestoreTestRecord } from '#etcd/data/backups.ts';
 import { readClients } from '../../../../tasks/shared/aws/authorityRecord.ts';
 import { environment } from '../../../../tasks/shared/aws/environment.ts';
 import { putEvents } from '../../../../tasks/shared/aws/events.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { UpgradeRecord } from '#etcd/record.ts';
+import type { UpgradeRecord } from '#etcd/record/record.ts';
 import { clockProblems, operationProblems } from '../../../../tasks/shared/decide/clusterProblems.ts';
 import { recordOf } from '../../rotation/decide/rotationFacts.ts';
 import { factsOf, names, surveyOf } from './surveys.ts';

@@ -2,8 +2,8 @@
 import fc from 'fast-check';
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
-import { knownBad } from '#etcd/hops.ts';
-import { minorOf, minors } from '#etcd/versions.ts';
+import { knownBad } from '#etcd/versions/hops.ts';
+import { minorOf, minors } from '#etcd/versions/versions.ts';
 import {
   boolean,
   choice,

@@ -3,8 +3,8 @@
 import { DynamoDB, paginateQuery } from '@aws-sdk/client-dynamodb';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { type AgentSettings, agentSettings } from '#etcd/clusterSettings.ts';
-import type { BootstrapRecord, LockRecord } from '#etcd/record.ts';
+import { type AgentSettings, agentSettings } from '#etcd/record/clusterSettings.ts';
+import type { BootstrapRecord, LockRecord } from '#etcd/record/record.ts';
 import { type ClusterRecord, createRecord } from '../../../../../agent/clients/aws/record.ts';
 import { savedEnvironment } from '../../../../environment.ts';
 import { createTable } from '../tables.ts';

@@ -1,0 +1,151 @@
+/**
+ * Stores the data of the last member in the bucket before its instance is terminated: when no region wants members, or
+ * all other members are lost. etcd is stopped first, so that no write is acknowledged after the copy was made.
+ */
+import { isSuperseded, mostLostWrites, type StoredData } from '#etcd/record/dormant.ts';
+import { reachesFurther } from '#etcd/rules/recovery.ts';
+import type { Identity } from '../../clients/aws/identity.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { clientAt } from '../../clients/etcd/currentClient.ts';
+import { sha256Of } from '../../host/checksums.ts';
+import { archiveMember } from '../../host/dataArchive.ts';
+import type { Download } from '../../host/download.ts';
+import { readLogState } from '../../host/etcdLog.ts';
+import type { Layout } from '../../host/layout.ts';
+import type { Log } from '../../host/log.ts';
+import { markersOnRoot } from '../../host/markers.ts';
+import { bucketKeys } from '../../protocol.ts';
+import type { Disk } from '../process/disk.ts';
+import type { Supervisor } from '../process/supervise.ts';
+import { clusterTokenOf, type Upload } from './makeBackup.ts';
+
+export interface Dormancy {
+  /** Whether the data is stored for a later start. etcd must not run again then. */
+  isStored(): boolean;
+  /**
+   * Stops etcd, stores its data, and writes the record. Resumes after a failure.
+   * @param isLast whether this is still the last member; called before the record is written
+   * @param hasQuorum whether this member has all writes that clients have seen
+   * @returns `wanted` if it is not, and `behind` if the archive has newer writes: etcd runs again
+   * @throws Error with the reason why the data is not stored; etcd runs again unless `isStored`
+   */
+  store(isLast: () => Promise<boolean>, hasQuorum: boolean): Promise<'stored' | 'wanted' | 'behind'>;
+}
+
+export interface DormancyOptions {
+  readonly identity: Identity;
+  readonly layout: Pick<Layout, 'dataDir' | 'state'>;
+  readonly disk: Pick<Disk, 'member'>;
+  readonly record: ClusterRecord;
+  readonly supervisor: Pick<Supervisor, 'swap' | 'version'>;
+  readonly upload: Upload;
+  readonly download: Download;
+  readonly nowMs: () => number;
+  readonly log: Log;
+}
+
+const callTimeoutMs = 3_000;
+/** An archive of 8 GiB takes a few minutes. The lifecycle hook is renewed during the upload. */
+const transferTimeoutMs = 3_600_000;
+
+export function createDormancy(options: DormancyOptions): Dormancy {
+  const { layout, record, supervisor, log } = options;
+  const note = markersOnRoot(layout.state).storedData;
+
+  async function writeRecord(): Promise<void> {
+    const data = note.read();
+    if (data === null)
+      throw new Error(`${note.path} is damaged; the data itself is complete in ${layout.dataDir}: copy it elsewhere`);
+    const before = await record.readDormant();
+    // An earlier write succeeded, but its response was lost.
+    if (before?.data.storedAt === data.storedAt && before.data.member === data.member) return;
+    // Another member was the last one, and has stored its data since this one checked.
+    if (isSuperseded(before, data.member)) return log('stored data is superseded', { data, by: before?.data }, 'warn');
+    if (!(await record.replaceDormant(before, { data }))) throw new Error('the record was changed concurrently');
+    log('cluster is dormant', { data });
+    await record.audit({
+      what: `the data of ${data.member} is stored in ${data.key}`,
+      why: 'it was the last member, and its instance is terminated',
+      after: data,
+    });
+  }
+
+  return {
+    isStored: note.exists,
+    async store(isLast, hasQuorum) {
+      if (!note.exists()) {
+        const known = await knownOf(options);
+        let against: 'wanted' | 'behind' | null = null;
+        const stored = supervisor.swap(async () => {
+          // This member was partitioned before the others were lost.
+          if (await isBehind(options)) against = 'behind';
+          if (against !== null) throw new Error('the archive has newer writes');
+          const data = {
+            ...(await storeData(options, known)),
+            // The watches of old clients end then, instead of missing events.
+            ...(!hasQuorum && { passesRevisions: mostLostWrites }),
+          };
+          if (!(await isLast())) against = 'wanted';
+          if (against !== null) throw new Error('members are wanted again');
+          note.write(data);
+          return null;
+        });
+        await stored.catch((error: Error) => {
+          if (against === null) throw error;
+        });
+        if (against !== null) return against;
+      }
+      await writeRecord();
+      return 'stored';
+    },
+  };
+}
+
+/** Returns whether the archive has entries that this member lacks, or cannot read. etcd must be stopped. */
+async function isBehind({ layout, record }: DormancyOptions): Promise<boolean> {
+  const [archive, backup] = await Promise.all([record.readArchive(), record.readBackup()]);
+  const { last } = backup ?? {};
+  if (archive === null || last === undefined) return false;
+  try {
+    const own = readLogState(layout.dataDir);
+    if (own === null || own.clusterId !== archive.clusterId) return false;
+    // An archive that has just begun again has no backup before its log. Only the last backup can be restored then.
+    if (last.archive !== archive.id) return last.clusterId === own.clusterId && last.raftIndex > own.lastIndex;
+    return reachesFurther({ lastTerm: archive.last.term, lastIndex: archive.last.index }, own);
+  } catch {
+    return true;
+  }
+}
+
+type Known = Pick<StoredData, 'clusterId' | 'raftIndex'>;
+
+/** Reads what only a running etcd reports. */
+async function knownOf({ identity }: DormancyOptions): Promise<Known> {
+  try {
+    const { client } = await clientAt(identity.address, callTimeoutMs);
+    const [{ clusterId }, raftIndex] = await Promise.all([client.members(), client.raftIndex()]);
+    return { clusterId, raftIndex };
+  } catch {
+    return { clusterId: null, raftIndex: null };
+  }
+}
+
+/** Downloads the copy again: S3 verified the checksum, but not that an instance may read the object. */
+async function storeData(options: DormancyOptions, known: Known): Promise<StoredData> {
+  const { identity, layout, disk, record, supervisor, upload, download, nowMs } = options;
+  const member = disk.member();
+  const etcdVersion = supervisor.version ?? member?.version;
+  if (etcdVersion === undefined) throw new Error('the etcd release that wrote the data is unknown');
+  const [clusterToken, before] = await Promise.all([clusterTokenOf(options), record.readDormant()]);
+  // The object that the record names is not overwritten before the record names the new one.
+  const keys = bucketKeys.dormant(clusterToken);
+  const key = before?.data.key === keys[0] ? keys[1] : keys[0];
+  const file = await upload(key, archiveMember(layout.dataDir), { 'etcd-version': etcdVersion }, transferTimeoutMs);
+  const copy = await download(key, transferTimeoutMs);
+  if (copy === null) throw new Error(`${key} cannot be read from the bucket after it was uploaded`);
+  const sha256 = await sha256Of(copy);
+  if (sha256 !== file.sha256) throw new Error(`${key} has the SHA-256 ${sha256}, expected ${file.sha256}`);
+  const storedAt = new Date(nowMs()).toISOString();
+  const v2Api = member?.v2Api === true;
+  return { key, ...file, etcdVersion, v2Api, member: identity.instanceId, ...known, storedAt };
+}

@@ -1,0 +1,166 @@
+/** Uploads backups of this member to the cluster's bucket. */
+import { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { BackupFile, LastBackup } from '#etcd/data/backups.ts';
+import { archivedBaseKey } from '#etcd/formats/archive.ts';
+import { factsOf, needsV2Flag, servesV2Api } from '#etcd/versions/minors.ts';
+import type { Aws } from '../../clients/aws/aws.ts';
+import type { Identity } from '../../clients/aws/identity.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { clientAt } from '../../clients/etcd/currentClient.ts';
+import { snapshotOf } from '../../clients/etcd/etcdSnapshot.ts';
+import { archiveMember } from '../../host/dataArchive.ts';
+import type { Layout } from '../../host/layout.ts';
+import type { Log } from '../../host/log.ts';
+import { bucketKeys } from '../../protocol.ts';
+
+export interface BackupAccess {
+  readonly identity: Identity;
+  readonly layout: Pick<Layout, 'dataDir'>;
+  readonly record: Pick<ClusterRecord, 'readBootstrap' | 'readArchive' | 'readSettings'>;
+  /** Uploads content to the cluster's bucket. @throws Error as Aws.putObject */
+  readonly upload: Upload;
+  /** Epoch milliseconds by AWS's clock. */
+  readonly nowMs: () => number;
+  readonly log: Log;
+}
+
+export type Upload = (
+  key: string,
+  content: AsyncIterable<Buffer>,
+  metadata: Readonly<Record<string, string>>,
+  timeoutMs: number,
+  lockedUntil?: string,
+) => ReturnType<Aws['putObject']>;
+
+export interface MadeBackup extends BackupFile {
+  readonly etcdVersion: string;
+  /** X.Y.Z; null before 2.1. */
+  readonly clusterVersion: string | null;
+  /** The backup contains at least this entry. */
+  readonly raftIndex: number;
+  /** The backup contains at least this revision; null before 3.0. */
+  readonly revision: number | null;
+  /** Whether this member serves the v2 API. */
+  readonly v2Api: boolean;
+}
+
+const callTimeoutMs = 3_000;
+const reachesWithinMs = 10_000;
+const pollMs = 100;
+const dayMs = 86_400_000;
+
+/**
+ * Adds a base to the archive: a backup from which the archived log continues. It exists once its description is stored.
+ */
+export async function makeBase(access: BackupAccess, timeoutMs: number): Promise<LastBackup> {
+  const { identity, record, nowMs } = access;
+  const upload = await archiveUpload(access);
+  const { instanceId: member, address } = identity;
+  const startedMs = nowMs();
+  const [known, clusterToken, settings] = await Promise.all([
+    record.readArchive(),
+    clusterTokenOf(access),
+    record.readSettings(),
+  ]);
+  // The log of a leader that this cluster did not start is not archived.
+  const archive = known?.id ?? 'without-log';
+  await reached(known?.last.index ?? 0, address);
+  const made = await makeBackup(
+    { ...access, upload },
+    bucketKeys.baseData({ clusterToken, archive, atMs: startedMs, member }),
+    timeoutMs,
+  );
+  const { client } = await clientAt(address, callTimeoutMs);
+  const upTo = await client.raftIndex();
+  const about = {
+    cluster: identity.cluster,
+    clusterId: known?.clusterId ?? null,
+    archive,
+    archivedBytes: known?.bytes ?? 0,
+    writes: known?.writes ?? 0,
+    lastRevision: await client.revision(),
+    copyRegion: settings?.copyRegion ?? 'none',
+  };
+  const base = { ...made, member, at: new Date(startedMs).toISOString(), ...about };
+  const key = archivedBaseKey(clusterToken, { archive, from: made.raftIndex, upTo, beganMs: startedMs, atMs: nowMs() });
+  await upload(key, Readable.from([Buffer.from(JSON.stringify(base))]), {}, timeoutMs);
+  return base;
+}
+
+/** Returns an upload whose objects S3 locks for the time in the setting `archiveLockDays`. */
+export async function archiveUpload({
+  record,
+  upload,
+  nowMs,
+}: Pick<BackupAccess, 'upload' | 'nowMs'> & { readonly record: Pick<ClusterRecord, 'readSettings'> }): Promise<Upload> {
+  const { archiveLockDays = 0 } = (await record.readSettings()) ?? {};
+  if (archiveLockDays === 0) return upload;
+  const untilMs = () => nowMs() + archiveLockDays * dayMs;
+  return (key, content, metadata, timeoutMs) =>
+    upload(key, content, metadata, timeoutMs, new Date(untilMs()).toISOString());
+}
+
+/** Waits until this member has an entry. The archived log begins after it, and a follower may be behind the leader. */
+async function reached(index: number, address: string): Promise<void> {
+  const deadlineMs = performance.now() + reachesWithinMs;
+  for (;;) {
+    const { client } = await clientAt(address, callTimeoutMs);
+    if ((await client.appliedIndex()) >= index) return;
+    if (performance.now() > deadlineMs) throw new Error(`this member has not received entry ${index} of the log yet`);
+    await sleep(pollMs);
+  }
+}
+
+/**
+ * Archives the data directory of this member, with a snapshot of the v3 database that etcd verifies.
+ * @param timeoutMs for the whole backup
+ */
+export async function makeBackup(access: BackupAccess, key: string, timeoutMs: number): Promise<MadeBackup> {
+  const { identity, layout } = access;
+  const { address } = identity;
+  const { client, server, cluster } = await clientAt(address, callTimeoutMs);
+  // From 3.5 on, the member list needs a quorum, which may be gone while the stack is deleted.
+  const clusterId = await client.members().then(
+    (list) => list.clusterId,
+    () => '',
+  );
+  const { dataApi } = factsOf(server);
+  const isServed = () =>
+    client.v2Keys().then(
+      (keys) => keys !== null,
+      () => true,
+    );
+  const v2Api = servesV2Api(server, needsV2Flag(server) && (await isServed()));
+  const revision = await client.revision();
+  const raftIndex = await client.appliedIndex();
+  const metadata = {
+    'etcd-version': server,
+    'cluster-version': cluster ?? '',
+    'cluster-id': clusterId,
+    'raft-index': String(raftIndex),
+    revision: String(revision ?? ''),
+  };
+  const snapshot = () => snapshotOf(address, server, timeoutMs);
+  const content = archiveMember(layout.dataDir, dataApi === 'v3' ? snapshot : undefined);
+  const stored = await store(content, key, metadata, timeoutMs, access);
+  return { ...stored, etcdVersion: server, clusterVersion: cluster, raftIndex, revision, v2Api };
+}
+
+/** Names the cluster's folders in the bucket. */
+export async function clusterTokenOf({ identity, record }: Pick<BackupAccess, 'identity' | 'record'>): Promise<string> {
+  return (await record.readBootstrap())?.clusterToken ?? identity.cluster;
+}
+
+/** Uploads an archive of data. */
+export async function store(
+  content: AsyncIterable<Buffer>,
+  key: string,
+  about: Readonly<Record<string, string>>,
+  timeoutMs: number,
+  { upload, log }: BackupAccess,
+): Promise<BackupFile> {
+  const stored = await upload(key, content, about, timeoutMs);
+  log('backed up', { key, bytes: stored.bytes });
+  return { key, ...stored };
+}

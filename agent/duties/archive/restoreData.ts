@@ -1,0 +1,136 @@
+/** Restores stored data for the first member, so that what clients remember of the old cluster does no harm. */
+import { randomBytes } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { keptFromSeconds } from '#etcd/data/leases.ts';
+import type { StoredData } from '#etcd/record/dormant.ts';
+import type { Problem } from '#etcd/reports/problems.ts';
+import { factsOf, servesV2Api } from '#etcd/versions/minors.ts';
+import { stepTimeoutMs } from '#etcd/versions/upgradeStep.ts';
+import { dataSize, logSize } from '../../host/etcdFiles.ts';
+import { installedIn } from '../../host/releases.ts';
+import { indexAboveAll } from '../../restore/raiseIndex.ts';
+import {
+  hasV2Keys,
+  passRevisions,
+  type RestoredMember,
+  raiseRevisions,
+  raisingRelease,
+  writtenRevision,
+} from '../../restore/raiseRevisions.ts';
+import type { RestoreMember } from '../../restore/restoreProcess.ts';
+import { NotLoaded, runAlone } from '../../restore/runAlone.ts';
+import type { AgentParts } from '../agentParts.ts';
+
+export interface RestoreDataOptions extends Pick<AgentParts, 'layout' | 'reports' | 'log'> {
+  readonly restore: RestoreMember;
+  /** Epoch milliseconds by AWS's clock. */
+  readonly nowMs?: () => number;
+}
+
+export interface RestoreTarget extends Omit<RestoredMember, 'clusterToken'> {
+  /** @returns path of the binary */
+  readonly install: (version: string) => Promise<string>;
+}
+
+/** For an empty database. */
+const applyTimeoutMs = 60_000;
+/** Milliseconds for each revision that the agent writes, through one of two APIs. */
+const writeMs = 5;
+/** The most revisions that the agent writes: more take too long. */
+const mostPassed = 1_000_000;
+/** The agent does not know when all clients have restarted. */
+const reportedMs = 86_400_000;
+
+/**
+ * Writes the data directory of the only member of a new cluster. If clients may have seen a later state, its revisions
+ * and its raft index continue above theirs. The leases that the data names are revoked before etcd serves.
+ * @throws NotLoaded if the data is damaged; Error for other reasons, also if leases cannot be revoked
+ */
+export async function restoreData(options: RestoreDataOptions, data: StoredData, target: RestoreTarget): Promise<void> {
+  const { restore, reports, log, nowMs = Date.now } = options;
+  const { etcdVersion: version, raisesRevisionsTo, passesRevisions = 0, revokesLeases } = data;
+  const { dataDir, peerUrl, install } = target;
+  const binary = await install(version);
+  const member = () => ({ version, dataDir, peerUrl, clusterId: randomBytes(8).toString('hex').replace(/^0+/, '') });
+  await restore(data, member());
+  if (raisesRevisionsTo === undefined && passesRevisions === 0 && revokesLeases === undefined) return;
+
+  const problems: Problem[] = [];
+  /** A cluster that serves is more important than watches and tokens. */
+  async function restoreAgain(problem: string, error: Error): Promise<void> {
+    log('restored data not raised', { problem, error: error.message }, 'error');
+    problems.push({ text: `${problem}: ${error.message}`, heading: 'revisions-not-raised' });
+    reports.set('revisions', problems);
+    setTimeout(() => reports.set('revisions', []), reportedMs).unref();
+    rmSync(dataDir, { recursive: true, force: true });
+    await restore(data, member());
+  }
+
+  const hasV3 = factsOf(version).dataApi === 'v3';
+  const revokes = hasV3 && revokesLeases !== undefined;
+  await endOldWatches(options, data, target, binary).catch(async (error: Error) => {
+    if (error instanceof NotLoaded) throw error;
+    const problem =
+      'the revisions are not higher than before the recovery, so clients that continue a watch can miss events';
+    await restoreAgain(problem, error);
+    // The database lacks the leases that only the log has.
+    if (revokes) await withEtcd(binary, data, target, 0, async () => {});
+  });
+  // The v2 API has no tokens, and its keys expire at a time of day.
+  if (!hasV3) return;
+  const ending = {
+    firstIndex: indexAboveAll(nowMs()),
+    keepsLeasesFromSeconds: keptFromSeconds(revokesLeases, nowMs()),
+  };
+  await restore(null, { ...member(), ...ending }).catch((error: Error) => {
+    // A lock that comes back can have two owners. The data itself is sound.
+    if (revokes) throw new Error(`its leases were not revoked ("leases": "keep" omits that): ${error.message}`);
+    const problem =
+      'the raft index is not higher than before the recovery, so restart the clients that log in with a password';
+    return restoreAgain(problem, error);
+  });
+}
+
+/** Runs etcd with the data. @param writes how many revisions `use` may write */
+function withEtcd<Result>(
+  binary: string,
+  { etcdVersion: version, v2Api }: StoredData,
+  { name, dataDir }: RestoreTarget,
+  writes: number,
+  use: (address: string) => Promise<Result>,
+): Promise<Result> {
+  const timeoutMs = stepTimeoutMs(applyTimeoutMs + writes * writeMs, dataSize(dataDir) + logSize(dataDir));
+  return runAlone(binary, { name, version, dataDir, v2Api }, timeoutMs, use);
+}
+
+/**
+ * Brings the database up to date with the log, and raises the revisions above those that clients have seen.
+ * @throws Error with the reason; the data is lost then
+ */
+async function endOldWatches(
+  { layout }: RestoreDataOptions,
+  data: StoredData,
+  target: RestoreTarget,
+  binary: string,
+): Promise<void> {
+  const { etcdVersion: version, raisesRevisionsTo: to, passesRevisions = 0, v2Api } = data;
+  const { install, ...member } = target;
+  const raised = await withEtcd(binary, data, target, Math.min(passesRevisions, mostPassed), async (address) => {
+    // The tool that raises revisions drops the keys of the v2 API.
+    if (to !== undefined && !(servesV2Api(version, v2Api) && (await hasV2Keys(address, member.dataDir))))
+      // Refused while auth is on.
+      return { to, least: await writtenRevision(address, version).catch(() => null) };
+    if (passesRevisions > mostPassed)
+      throw new Error(
+        `clients may have seen ${passesRevisions.toLocaleString('en')} newer revisions, and the agent can add at most ${mostPassed.toLocaleString('en')}`,
+      );
+    await passRevisions(address, { version, ...(v2Api && { v2Api }) }, passesRevisions);
+    return null;
+  });
+  if (raised === null) return;
+  const release = raisingRelease(version) ?? version;
+  await install(release);
+  const etcdutl = installedIn(layout.releases).tool(release, 'etcdutl');
+  if (etcdutl === null) throw new Error(`the archive of etcd ${release} does not contain etcdutl`);
+  await raiseRevisions(etcdutl, { ...member, clusterToken: randomBytes(8).toString('hex') }, raised);
+}

@@ -1,0 +1,189 @@
+/**
+ * Restarts a cluster without members: one instance claims the stored data and becomes the first member, and the others
+ * join.
+ */
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { keptPort, type MemberSpec, type Origin, peerUrlOf, serving, type TlsFiles } from '#etcd/process/arguments.ts';
+import { exitCause } from '#etcd/process/exits.ts';
+import { type DormantClaim, type DormantRecord, isDormant, resumeDecision } from '#etcd/record/dormant.ts';
+import type { Transport } from '#etcd/record/start.ts';
+import { isReplaced } from '#etcd/rules/recovery.ts';
+import { regionOfZone } from '#etcd/rules/regions.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { systemClock } from '../../host/clock.ts';
+import { syncTree } from '../../host/files.ts';
+import { NotLoaded } from '../../restore/runAlone.ts';
+import type { AgentParts } from '../agentParts.ts';
+import type { MemberNotes } from '../process/memberNotes.ts';
+import { createConfirmations } from '../view/confirmations.ts';
+import { groupIn, wantedBy } from '../view/regionViews.ts';
+import { type RestoreDataOptions, restoreData } from './restoreData.ts';
+
+export interface ResumeOptions
+  extends Omit<AgentParts, 'enter' | 'etcd' | 'instances' | 'observe' | 'supervisor' | 'turns'>,
+    RestoreDataOptions {
+  readonly notes: Pick<MemberNotes, 'noteVoters'>;
+}
+
+/** What the first member needs to start. */
+export interface FirstMember {
+  /** Obtains the certificates that the member needs. @returns its transport */
+  readonly prepareTransport: () => Promise<Transport>;
+  readonly files: TlsFiles;
+  readonly clusterToken: string;
+  readonly origin: Origin;
+  /** @returns path of the binary */
+  readonly install: (version: string) => Promise<string>;
+}
+
+export type Resumed =
+  | { readonly spec: MemberSpec; readonly reason: string }
+  | { readonly spec: null; readonly reason: string };
+
+/** After a failure, the other instances can claim the data for this long. They check every two seconds. */
+const leftToOthersMs = 30_000;
+
+export interface Resumption {
+  /** Runs one step. @returns null if the cluster has members, which this instance joins */
+  step(first: FirstMember): Promise<Resumed | null>;
+}
+
+export function createResumption(options: ResumeOptions): Resumption {
+  const { identity, metadata, disk, record, log, clock = systemClock } = options;
+  const confirmations = createConfirmations(clock.monotonicMs);
+  let failure: { readonly atMs: number; readonly reason: string } | null = null;
+
+  async function isGone({ instanceId, zone }: DormantClaim): Promise<boolean> {
+    const region = regionOfZone(zone) ?? identity.region;
+    const instance = await options.instancesIn(region).byId(instanceId);
+    return confirmations.confirmed(instanceId, instance === null || instance.state === 'terminated');
+  }
+
+  async function homeWantsMembers(): Promise<boolean> {
+    const settings = await record.readSettings();
+    return wantedBy(await groupIn(options.instancesIn(identity.homeRegion), settings?.groupName ?? '')) > 0;
+  }
+
+  /**
+   * Releases the claim, so that another instance can start the cluster. Only possible while no data is in place: from
+   * then on, this instance may start the cluster after any restart.
+   */
+  async function releaseClaim(dormant: DormantRecord, error: Error): Promise<string> {
+    if (disk.hasMember()) throw error;
+    const reason = `${identity.instanceId} could not load ${dormant.data.key}, and another instance may claim it: ${error.message}`;
+    log('claim of the stored data released', { error: error.message }, 'error');
+    failure = { atMs: clock.monotonicMs(), reason };
+    const isUnusable = error instanceof NotLoaded && exitCause(error.message) !== 'diskFull';
+    const notLoaded = (dormant.notLoaded ?? 0) + Number(isUnusable);
+    await record.replaceDormant(dormant, { data: dormant.data, notLoaded });
+    return reason;
+  }
+
+  return {
+    async step(first) {
+      const dormant = await record.readDormant();
+      if (!isDormant(dormant)) return null;
+      if (await isReplacedNow(record, dormant)) return { spec: null, reason: 'RecoverCluster chooses other data' };
+      const { claim } = dormant;
+      const { instanceId, region, homeRegion, zone } = identity;
+      const { action, reason } = resumeDecision({
+        record: dormant,
+        instanceId,
+        claimantIsGone: claim !== undefined && claim.instanceId !== instanceId && (await isGone(claim)),
+        leftToHome: region !== homeRegion && (await homeWantsMembers()),
+      });
+      if (action === 'wait') return { spec: null, reason };
+      if (action === 'claim') {
+        if (failure !== null && clock.monotonicMs() - failure.atMs < leftToOthersMs)
+          return { spec: null, reason: failure.reason };
+        if ((await metadata.targetLifecycleState()) === 'Terminated')
+          return { spec: null, reason: 'this instance is being terminated' };
+        const claimedAt = new Date(clock.epochMs()).toISOString();
+        const claimed = await record.replaceDormant(dormant, {
+          data: dormant.data,
+          notLoaded: dormant.notLoaded ?? 0,
+          claim: { instanceId, zone, claimedAt },
+        });
+        if (claimed) log('stored data claimed', { reason, data: dormant.data });
+        return { spec: null, reason };
+      }
+      try {
+        return { spec: await prepare(options, first, dormant), reason };
+      } catch (error) {
+        return { spec: null, reason: await releaseClaim(dormant, error as Error) };
+      }
+    },
+  };
+}
+
+/** Downloads and unpacks the data. The final rename makes it atomic. */
+async function prepare(
+  options: ResumeOptions,
+  first: FirstMember,
+  { data, token }: DormantRecord,
+): Promise<MemberSpec> {
+  const { identity, layout, disk, notes, record } = options;
+  const spec: MemberSpec = {
+    name: identity.instanceId,
+    version: data.etcdVersion,
+    dataDir: layout.dataDir,
+    address: identity.address,
+    members: [],
+    clusterToken: first.clusterToken,
+    clusterState: 'existing',
+    ...(data.v2Api && { v2Api: true }),
+    ...keptPort(first.origin),
+    ...serving(await first.prepareTransport(), first.files),
+  };
+  const named = { ...spec, members: [{ name: spec.name, peerUrl: peerUrlOf(spec) }] };
+  const folder = disk.beginRestore();
+  try {
+    const unpacked = join(folder, 'data');
+    const target = { name: spec.name, dataDir: unpacked, peerUrl: peerUrlOf(spec), install: first.install };
+    await restoreData(options, data, target);
+    await syncTree(folder);
+    const now = await record.readDormant();
+    if (now?.token !== token || (await isReplacedNow(record, now)))
+      throw new Error('RecoverCluster has chosen other data for the cluster');
+    await record.claimStart(identity.instanceId, disk.claim() ?? disk.newClaim(), identity.zone);
+    disk.own(identity.instanceId);
+    disk.keepMember(named);
+    notes.noteVoters([identity.instanceId]);
+    disk.resumeWith(unpacked, data);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+  return named;
+}
+
+async function isReplacedNow(record: ClusterRecord, dormant: DormantRecord): Promise<boolean> {
+  return isReplaced(dormant, ...(await Promise.all([record.readRecovering(), record.readLock()])));
+}
+
+/**
+ * Ends the resumption once the first member serves at its own address. The others then join, and the stored data is not
+ * used again.
+ * @param serves whether this member answers a linearizable read and write at its peer URL
+ */
+export async function endResumption(
+  { identity, disk, record, log }: Pick<ResumeOptions, 'identity' | 'disk' | 'record' | 'log'>,
+  serves: () => Promise<boolean>,
+  nowMs: () => number,
+): Promise<void> {
+  if (!disk.isResuming() || !(await serves())) return;
+  const dormant = await record.readDormant();
+  const claim = dormant?.claim;
+  if (isDormant(dormant) && claim?.instanceId === identity.instanceId) {
+    const resumedAt = new Date(nowMs()).toISOString();
+    if (!(await record.replaceDormant(dormant, { data: dormant.data, claim, resumedAt }))) return;
+    log('cluster resumed', { data: dormant.data });
+    await record.audit({
+      event: 'membership',
+      what: `${identity.instanceId} started the cluster from stored data`,
+      why: 'members are wanted again',
+      after: dormant.data,
+    });
+  }
+  disk.endResuming();
+}

@@ -1,0 +1,35 @@
+/** Stores a part of the log in the cluster's bucket. */
+import { Readable } from 'node:stream';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import { farApartMs, stretchesIn, timelineOf } from '#etcd/data/timeline.ts';
+import { encodePart, type LogPart, logPartKey, type Mark } from '#etcd/formats/archive.ts';
+import { entryPlace, type LogRecord } from '#etcd/formats/wal.ts';
+import { healthKeys } from '../../clients/etcd/etcdClient.ts';
+import type { Upload } from './makeBackup.ts';
+
+const timeoutMs = 60_000;
+
+/** @param part with at least one entry and one mark @throws Error as the upload */
+export async function uploadPart(
+  upload: Upload,
+  { clusterToken, archive }: { readonly clusterToken: string; readonly archive: string },
+  part: LogPart,
+): Promise<void> {
+  const { index: first } = entryPlace(part.entries[0] as LogRecord);
+  const { index: last, term } = entryPlace(part.entries.at(-1) as LogRecord);
+  const { atMs } = part.marks.at(-1) as Mark;
+  const place = { archive, first, last, term, atMs, ...(isTimed(part, first) && { isTimed: true as const }) };
+  const content = await promisify(gzip)(encodePart(part));
+  const metadata = { 'etcd-version': part.etcdVersion };
+  await upload(logPartKey(clusterToken, place), Readable.from([content]), metadata, timeoutMs);
+}
+
+/** Returns whether every time from the first mark to the last one can be restored. */
+function isTimed(part: LogPart, first: number): boolean {
+  const { marks } = part;
+  if (marks[0]?.tookMs === undefined || marks[0].index !== first - 1) return false;
+  // Saves the interpreted agent a second pass over the entries.
+  const areClose = marks.every(({ atMs }, at) => atMs - (marks[at - 1]?.atMs ?? atMs) <= farApartMs);
+  return areClose || stretchesIn(timelineOf(part, first, healthKeys)).length === 0;
+}

@@ -1,0 +1,222 @@
+/**
+ * Reconciles the cluster's DNS records with what Route 53 contains, not with what was written last. It repairs manual
+ * changes and leaves records of others alone. The leader's agent runs it every few seconds. While an operation holds the
+ * lock, it changes only the lasting names.
+ */
+
+import { type Batch, isOfSeveralByLatency } from '#etcd/dns/dnsBatches.ts';
+import { type DnsDecision, dnsDecision } from '#etcd/dns/dnsChanges.ts';
+import {
+  clusterDomain,
+  type DnsFacts,
+  isMade,
+  misfits,
+  type RecordSet,
+  titleOf,
+  unusable,
+} from '#etcd/dns/dnsRecords.ts';
+import type { AdoptionRecord, LegacyNames } from '#etcd/record/adoption.ts';
+import type { Aws } from '../../clients/aws/aws.ts';
+import { AwsCallError } from '../../clients/aws/awsErrors.ts';
+import { createHostedZone } from '../../clients/aws/hostedZone.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import type { Log } from '../../host/log.ts';
+import { createServedNames, type ServedNames } from './servedNames.ts';
+
+export interface DnsOptions {
+  readonly aws: Aws;
+  /** Name of the cluster. */
+  readonly cluster: string;
+  readonly log: Log;
+  readonly audit: ClusterRecord['audit'];
+  /** A monotonic clock, in milliseconds. */
+  readonly nowMs?: () => number;
+  /** Replaced in tests. */
+  readonly servedNames?: ServedNames;
+}
+
+export type ReconcileFacts = Omit<DnsFacts, 'cluster'> & {
+  /** Id of the hosted zone, which distinguishes private and public zones with the same name. */
+  readonly zoneId: string;
+  /** Absent: the cluster has no load balancer (targets.ts). */
+  readonly targetGroupArn?: string;
+  /** Absent: the agents do not change the names of an adopted cluster (oldNames.ts). */
+  readonly oldNames?: LegacyNames & {
+    readonly adoption: AdoptionRecord;
+    /** Names of all members, also the old ones. */
+    readonly listed: readonly string[];
+  };
+};
+
+export interface DnsState {
+  /** `changed`: Route 53 accepted all changes. `unknown`: the state could not be read, or not all changes were made. */
+  readonly verdict: 'inSync' | 'changed' | 'unknown' | 'notOurs';
+  /** One sentence; empty if the records are in sync and there is no remark. */
+  readonly reason: string;
+  readonly desired: readonly RecordSet[];
+  /** The records before the change; empty if they could not be read. */
+  readonly actual: readonly RecordSet[];
+}
+
+export interface Dns {
+  /** Lists the records, decides, and submits one batch, or two if the second may be rejected. Never throws. */
+  reconcile(facts: ReconcileFacts): Promise<DnsState>;
+  /**
+   * Takes the next step to deregister this instance from the load balancer.
+   * @returns whether its target is unused @throws Error if Elastic Load Balancing does not answer
+   */
+  drainTarget?(targetGroupArn: string): Promise<boolean>;
+}
+
+/**
+ * A zone without changes is read again after this time. Route 53 allows an account 10 requests per second, with bursts
+ * of 50 (its guide: Throttling of API requests).
+ */
+export const lookAgainMs = 10_000;
+/** Back-off after errors, in milliseconds. It doubles with each further error. */
+const pausesMs = { first: 2_000, longest: 60_000 } as const;
+const slowDown = new Set(['Throttling', 'ThrottlingException', 'PriorRequestNotComplete', 'ServiceUnavailable']);
+
+/** How long the agent does without records that Route 53 has rejected, before it tries them again. */
+const withoutMs = 600_000;
+
+/** Errors of Route 53 for a batch that never succeeds. */
+const refusal = new Set(['InvalidChangeBatch', 'InvalidInput']);
+
+function isRefusal(error: unknown): boolean {
+  return error instanceof AwsCallError && refusal.has(error.code);
+}
+
+function isDenial(error: unknown): boolean {
+  return error instanceof AwsCallError && error.code.startsWith('AccessDenied');
+}
+
+function isSlowDown(error: unknown): boolean {
+  return error instanceof AwsCallError && slowDown.has(error.code);
+}
+
+export function createDns(options: DnsOptions): Dns {
+  const { aws, cluster, log, audit, nowMs = () => performance.now() } = options;
+  const { servedNames = createServedNames(nowMs) } = options;
+  const zone = createHostedZone(aws);
+  /** Suppresses requests until this time unless the facts change, and holds the state to return. */
+  let quiet: { readonly untilMs: number; readonly facts: string | null; readonly state: DnsState } | null = null;
+  let pauseMs = 0;
+  /** No latency records are created until this time, since Route 53 rejected them. */
+  let alikeUntilMs = Number.NEGATIVE_INFINITY;
+  /** The name `CLUSTER.ZONE` is left out until this time: the stack of this region may still be that of 1.0. */
+  let deniedUntilMs = Number.NEGATIVE_INFINITY;
+  let logged = '';
+
+  /** @param again whether Route 53 has already rejected a batch in this round */
+  async function reconcileOnce(facts: ReconcileFacts, again = false): Promise<DnsState> {
+    const reason = unusable({ ...facts, cluster });
+    if (reason !== null) return unknown(reason);
+    const domain = clusterDomain(cluster, facts.zoneName);
+    const members = await servedNames(facts, domain);
+    const sets = await zone.recordSets(facts.zoneId, domain);
+    const isDenied = nowMs() < deniedUntilMs;
+    const taken = sets.some((one) => isMade(one, domain) && isOfSeveralByLatency(one));
+    const alike = nowMs() < alikeUntilMs && !taken;
+    const regions = alike ? facts.regions.slice(0, 1) : facts.regions;
+    const decision = dnsDecision({ ...facts, cluster, members, regions, ...(isDenied && { skipped: [domain] }) }, sets);
+    if (decision.verdict === 'change') return change(facts, decision, again);
+    if (decision.verdict === 'notOurs' && decision.batches.length > 0) return change(facts, decision, again);
+    // The records are in sync as far as possible: some members may have none.
+    const remarks = [
+      ...(alike ? [answeredAlike] : []),
+      ...(isDenied ? [`this agent may not change ${domain}: deploy all stacks of the cluster`] : []),
+      ...decision.taken,
+      ...misfits(members),
+    ];
+    const { verdict, desired, actual } = decision;
+    return { verdict, reason: 'reason' in decision ? decision.reason : remarks.join('; '), desired, actual };
+  }
+
+  async function change(
+    facts: ReconcileFacts,
+    decision: DnsDecision & { readonly batches: readonly Batch[] },
+    again: boolean,
+  ): Promise<DnsState> {
+    const { batches, desired, actual } = decision;
+    const made: string[] = [];
+    for (const batch of batches) {
+      try {
+        made.push(await submit(facts.zoneId, batch, decision));
+      } catch (error) {
+        const domain = clusterDomain(cluster, facts.zoneName);
+        if (isDenial(error) && batch.changes.some(({ recordSet }) => recordSet.name === domain)) {
+          deniedUntilMs = nowMs() + withoutMs;
+          return reconcileOnce(facts, again);
+        }
+        if (again || !batch.doubtful || !isRefusal(error)) throw error;
+        // Route 53 rejected this batch only. The same records for both regions are better than none, or outdated ones.
+        alikeUntilMs = nowMs() + withoutMs;
+        log('latency records rejected', { reason: (error as Error).message, until: answeredAlike }, 'warn');
+        return reconcileOnce(facts, true);
+      }
+    }
+    return { verdict: 'changed', reason: made.join(', '), desired, actual };
+  }
+
+  /** @returns the changes @throws Error as HostedZone.change */
+  async function submit(zoneId: string, { changes }: Batch, { desired, actual }: DnsDecision): Promise<string> {
+    const what = changes.map(({ action, recordSet }) => `${action} ${titleOf(recordSet)}`).join(', ');
+    await zone.change(zoneId, changes, `etcd-appliance: cluster ${cluster}`);
+    log('dns changed', { zoneId, what });
+    const names = new Set(changes.map(({ recordSet }) => recordSet.name));
+    const changed = (sets: readonly RecordSet[]) =>
+      Object.fromEntries(sets.filter(({ name }) => names.has(name)).map((set) => [titleOf(set), set.values]));
+    await audit({
+      what: 'DNS records changed',
+      why: 'the hosted zone did not match the members',
+      before: changed(actual),
+      after: changed(desired),
+    }).catch((error: Error) => log('dns change not in the audit trail', { reason: error.message }, 'error'));
+    return what;
+  }
+
+  function failed(error: Error): DnsState {
+    pauseMs = Math.min(Math.max(pausesMs.first, pauseMs * 2), pausesMs.longest);
+    const isThrottled = isSlowDown(error);
+    const what = isThrottled ? 'Route 53 throttles the requests' : 'the request to Route 53 failed';
+    const why = `${what} (${error.message})`;
+    // Jitter: other clusters of the account are throttled at the same moment.
+    const waitMs = isThrottled ? pauseMs * (1 + Math.random()) : pauseMs;
+    const state = unknown(`${why}; next retry in ${Math.ceil(waitMs / 1_000)} s`);
+    quiet = { untilMs: nowMs() + waitMs, facts: null, state };
+    return state;
+  }
+
+  async function reconcile(facts: ReconcileFacts): Promise<DnsState> {
+    const text = JSON.stringify(facts);
+    if (quiet !== null && nowMs() < quiet.untilMs && (quiet.facts ?? text) === text) return quiet.state;
+    quiet = null;
+    try {
+      const state = await reconcileOnce(facts);
+      pauseMs = 0;
+      if (state.verdict !== 'changed') quiet = { untilMs: nowMs() + lookAgainMs, facts: text, state };
+      return state;
+    } catch (error) {
+      return failed(error as Error);
+    }
+  }
+
+  return {
+    async reconcile(facts) {
+      const state = await reconcile(facts);
+      const news = `${state.verdict} ${state.reason}`;
+      if (news !== logged && state.verdict !== 'changed')
+        log(`dns ${state.verdict}`, { reason: state.reason }, state.verdict === 'inSync' ? 'info' : 'warn');
+      logged = news;
+      return state;
+    },
+  };
+}
+
+const answeredAlike =
+  'Route 53 rejects latency records with several members: clients of both regions get the same answer';
+
+function unknown(reason: string): DnsState {
+  return { verdict: 'unknown', reason, desired: [], actual: [] };
+}

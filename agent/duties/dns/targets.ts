@@ -1,0 +1,50 @@
+/** Keeps the targets of the load balancer up to date, together with the DNS records. */
+import { drainStep, targetChanges } from '#etcd/dns/targets.ts';
+import { createTargetGroup } from '../../clients/aws/targetGroup.ts';
+import type { Reports } from '../reports.ts';
+import { type Dns, type DnsOptions, lookAgainMs, type ReconcileFacts } from './dns.ts';
+
+/**
+ * A deregistration resets the connections of the member's clients, so one missed probe must not cause it. A member that
+ * stops deregisters itself at once.
+ */
+const unwantedForMs = 30_000;
+
+/** @param address of this instance */
+export function withTargets(dns: Dns, address: string, options: DnsOptions & { readonly reports: Reports }): Dns {
+  const { aws, log, reports, nowMs = () => performance.now() } = options;
+  let checked = { members: '', atMs: 0 };
+  let unwantedSince = new Map<string, number>();
+
+  async function reconcileTargets({ targetGroupArn, members }: ReconcileFacts): Promise<void> {
+    const text = JSON.stringify(members);
+    if (targetGroupArn === undefined || (text === checked.members && nowMs() - checked.atMs < lookAgainMs)) return;
+    const group = createTargetGroup(aws, targetGroupArn);
+    const { register, deregister: unwanted } = targetChanges(members, await group.targets());
+    const before = nowMs() - checked.atMs < unwantedForMs ? unwantedSince : null;
+    unwantedSince = new Map(unwanted.map((target) => [target, before?.get(target) ?? nowMs()]));
+    const deregister = unwanted.filter((target) => nowMs() - (unwantedSince.get(target) ?? 0) >= unwantedForMs);
+    await group.register(register);
+    await group.deregister(deregister);
+    checked = { members: text, atMs: nowMs() };
+    if (register.length + deregister.length > 0) log('targets changed', { register, deregister });
+  }
+
+  function report({ message }: Error): void {
+    const text = `the targets of the load balancer are not up to date: ${message}`;
+    reports.set('targets', [{ text, heading: 'load-balancer' }], 2 * lookAgainMs);
+  }
+
+  return {
+    async reconcile(facts) {
+      const [state] = await Promise.all([dns.reconcile(facts), reconcileTargets(facts).catch(report)]);
+      return state;
+    },
+    async drainTarget(targetGroupArn) {
+      const group = createTargetGroup(aws, targetGroupArn);
+      const step = drainStep(address, await group.targets());
+      if (step === 'deregister') await group.deregister([address]);
+      return step === 'done';
+    },
+  };
+}

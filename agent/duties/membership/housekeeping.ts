@@ -1,0 +1,121 @@
+/** Removes members whose instance is gone, and reports findings. Runs every few seconds in the leader's agent. */
+
+import { codeOfError, type ReasonCode } from '#etcd/reports/reasons.ts';
+import { housekeepingDecision } from '#etcd/rules/housekeeping.ts';
+import { pauseReason } from '#etcd/rules/lockRules.ts';
+import { wantedInAll } from '#etcd/rules/regions.ts';
+import { mayBeDowngrading } from '#etcd/versions/hops.ts';
+import { systemClock } from '../../host/clock.ts';
+import type { HousekeepingRound as Round } from '../../protocol.ts';
+import type { AgentParts } from '../agentParts.ts';
+import { endDowngrade } from '../upkeep/endDowngrade.ts';
+import { releaseEnded } from '../upkeep/endedInstances.ts';
+import type { ClusterState } from '../view/clusterView.ts';
+import { readPauseReason } from '../view/operationLock.ts';
+import { changesThrough } from '../view/peers.ts';
+import { noteForeignVoters } from './foreignVoters.ts';
+import type { TurnInHand } from './membershipTurns.ts';
+import { removeMember } from './removeMember.ts';
+
+export type HousekeepingOptions = Pick<
+  AgentParts,
+  'record' | 'turns' | 'readClusterView' | 'instancesIn' | 'log' | 'etcd' | 'clock'
+>;
+
+export interface Housekeeping {
+  /** Runs one round. Unknown facts change nothing. */
+  round(): Promise<Housekept>;
+}
+
+export interface Housekept {
+  readonly round: Round;
+  /** The state of the cluster for the duties that follow; null if they have to pause too. */
+  readonly seen: ClusterState | null;
+  /** The state of the cluster if only the lock pauses them. */
+  readonly locked?: ClusterState | null;
+}
+
+/** Without this note, another member takes over the leadership (idleLeader.ts). */
+const noteEveryMs = 60_000;
+
+export function createHousekeeping(options: HousekeepingOptions): Housekeeping {
+  const { record, turns, readClusterView, instancesIn, log, clock = systemClock } = options;
+  const firstSeen = new Map<string, number>();
+  const released = new Set<string>();
+  let logged = '';
+  let notedAtMs = Number.NEGATIVE_INFINITY;
+
+  async function round(): Promise<Housekept> {
+    const lock = await record.readLock();
+    const view = await readClusterView();
+    if (view.seen !== null && clock.monotonicMs() - notedAtMs >= noteEveryMs) {
+      await record.noteDuties();
+      notedAtMs = clock.monotonicMs();
+    }
+    // Both change no membership, so they also run while an operation holds the lock.
+    for (const one of view.seen?.regions ?? []) await releaseEnded(one, instancesIn(one.region), log, released);
+    if (view.seen !== null) await noteForeignVoters(view.seen, options);
+    const held = pauseReason('changeMembers', lock);
+    if (held !== null)
+      return {
+        ...paused(held, 'lockHeld'),
+        ...(pauseReason('dns', lock) === null ? { seen: view.seen } : { locked: view.seen }),
+      };
+    if (view.seen === null) return paused(view.reason, view.code);
+    const newer = view.seen.peers.find((peer) => peer.healthy && mayBeDowngrading(peer.version, peer.clusterVersion));
+    if (newer !== undefined)
+      await endDowngrade(newer, options).catch(({ message }: Error) =>
+        log('downgrade not checked', { error: message }, 'warn'),
+      );
+    const { remove, findings } = decide(view.seen);
+    if (remove !== null) {
+      const taken = await turns.take(`remove ${remove.memberId}`, (turn) => removeAgain(remove.memberId, turn));
+      if (taken.busy !== null) log('removal postponed', { reason: taken.busy });
+    }
+    return { round: { at: new Date().toISOString(), paused: null, findings }, seen: view.seen };
+  }
+
+  function decide(seen: ClusterState) {
+    const now = clock.monotonicMs();
+    for (const { id } of seen.members) if (!firstSeen.has(id)) firstSeen.set(id, now);
+    for (const id of firstSeen.keys()) if (!seen.members.some((member) => member.id === id)) firstSeen.delete(id);
+    const seenForMs = new Map([...firstSeen].map(([id, at]) => [id, now - at]));
+    const { members, regions, sinceChangeMs } = seen;
+    return housekeepingDecision({ members, wanted: wantedInAll(regions), sinceChangeMs, seenForMs });
+  }
+
+  /** Checks the cluster and the lock again in the turn before it removes the member. */
+  async function removeAgain(memberId: string, turn: TurnInHand): Promise<{ changed: boolean; result: null }> {
+    const view = await readClusterView('fresh');
+    const held = await readPauseReason('changeMembers', record);
+    if (view.seen === null || held !== null) return { changed: false, result: null };
+    const { seen } = view;
+    const { remove } = decide(seen);
+    const through = changesThrough(seen);
+    if (remove?.memberId !== memberId || through === undefined) return { changed: false, result: null };
+    const removal = { memberId, members: seen.members, through, what: `member ${memberId} removed` };
+    await removeMember(options, turn, { ...removal, why: remove.reason, details: { remove } });
+    return { changed: true, result: null };
+  }
+
+  return {
+    async round() {
+      const result = await round().catch((error: Error) => paused(error.message, codeOfError(error)));
+      const text = JSON.stringify([result.round.paused, result.round.findings]);
+      if (text !== logged) {
+        const level = result.round.paused === null && result.round.findings.length === 0 ? 'info' : 'warn';
+        log(
+          'housekeeping',
+          { paused: result.round.paused, findings: result.round.findings.map((one) => one.text) },
+          level,
+        );
+      }
+      logged = text;
+      return result;
+    },
+  };
+}
+
+function paused(reason: string, code: ReasonCode = 'other'): Housekept {
+  return { round: { at: new Date().toISOString(), paused: reason, code, findings: [] }, seen: null };
+}

@@ -1,0 +1,288 @@
+/** Registers this instance, whose disk is empty, as a new member of a running cluster. */
+
+import { inMebibytes, roomToJoin } from '#etcd/data/volumeSpace.ts';
+import { isAt, peerUrl } from '#etcd/dns/addresses.ts';
+import { keptPort, type MemberSpec, serving, startedAs, type TlsFiles } from '#etcd/process/arguments.ts';
+import { blocksJoining, isUnderWay } from '#etcd/record/adoption.ts';
+import { isDormant } from '#etcd/record/dormant.ts';
+import type { LockRecord } from '#etcd/record/record.ts';
+import type { Start, Transport } from '#etcd/record/start.ts';
+import { codeOfError, type ReasonCode } from '#etcd/reports/reasons.ts';
+import { type JoinDecision, joinDecision } from '#etcd/rules/joining.ts';
+import type { KnownMember } from '#etcd/rules/knownMembers.ts';
+import { pauseReason } from '#etcd/rules/lockRules.ts';
+import type { Need } from '#etcd/rules/regionReads.ts';
+import type { Identity } from '../../clients/aws/identity.ts';
+import { changeTimeoutMs } from '../../clients/etcd/etcdMembership.ts';
+import { systemClock } from '../../host/clock.ts';
+import { createCopies } from '../../host/copies.ts';
+import { freeBytes } from '../../host/files.ts';
+import type { AgentParts } from '../agentParts.ts';
+import { endDowngrade } from '../upkeep/endDowngrade.ts';
+import { databaseBytes, takenBy } from '../upkeep/volumeSpace.ts';
+import type { ClusterState } from '../view/clusterView.ts';
+import { etcdOverHttp } from '../view/etcdAccess.ts';
+import { changesThrough } from '../view/peers.ts';
+import { createSecondMember, type FindSecondMember, type SecondMember } from './joinSecond.ts';
+import type { TurnInHand } from './membershipTurns.ts';
+import { oldLeaderReason } from './oldLockKeys.ts';
+import { removeMember } from './removeMember.ts';
+
+export interface JoinOptions extends Omit<AgentParts, 'instances' | 'observe' | 'reports' | 'supervisor'> {
+  /** Installs the release if it is missing, before a member is registered that could not start. */
+  readonly install: (version: string) => Promise<unknown>;
+  /** The transport of the new member. */
+  readonly transport: Transport;
+  readonly files: TlsFiles;
+  /** Epoch milliseconds by AWS's clock. Default: this machine's clock. */
+  readonly nowMs?: () => number;
+}
+
+const pauseMs = 500;
+
+/**
+ * Retries until this instance is registered and may start. Reports the reason for waiting.
+ * @returns null if an operation has ended, since the transport may have changed, or if the cluster is dormant
+ */
+export async function join(options: JoinOptions): Promise<MemberSpec | null> {
+  const { log, enter, clock = systemClock } = options;
+  const hasEnded = operations();
+  const secondMember = createSecondMember(options);
+  let logged = '';
+  // Earlier answers may be from before the first member of a resumed cluster was launched.
+  for (let need: Need = 'fresh'; ; need = 'waiting') {
+    const step = await nextStep(options, { hasEnded, secondMember, need }).catch((error: Error) =>
+      waits(error.message, codeOfError(error)),
+    );
+    if (step === 'outdated') return null;
+    if (step.spec !== null) return step.spec;
+    enter('joining', step.reason, step.code);
+    if (step.reason !== logged) log('joining', { reason: step.reason });
+    logged = step.reason;
+    await clock.sleep(pauseMs);
+  }
+}
+
+type Step = { readonly spec: MemberSpec } | { readonly spec: null; readonly reason: string; readonly code: ReasonCode };
+
+/** Returns a function that reports whether an operation has ended since its first call. */
+function operations(): (lock: LockRecord | null) => boolean {
+  let first: number | null = null;
+  let underWay = false;
+  return (lock) => {
+    const token = lock?.token ?? 0;
+    first ??= token;
+    const paused = pauseReason('join', lock) !== null;
+    underWay ||= paused;
+    return !paused && (underWay || token !== first);
+  };
+}
+
+interface Attempt {
+  readonly hasEnded: (lock: LockRecord | null) => boolean;
+  readonly secondMember: FindSecondMember;
+  readonly need: Need;
+}
+
+async function nextStep(options: JoinOptions, { hasEnded, secondMember, need }: Attempt): Promise<Step | 'outdated'> {
+  const { record, readClusterView, install, turns } = options;
+  const [lock, dormant] = await Promise.all([record.readLock(), record.readDormant()]);
+  // The cluster no longer has members, or its first member is not ready for others.
+  if (hasEnded(lock) || isDormant(dormant)) return 'outdated';
+  const paused = pauseReason('join', lock);
+  if (paused !== null) return waits(`${paused}: no instance joins until it is released`, 'lockHeld');
+  const restarted = dormant?.claim?.instanceId ?? null;
+  const first = await readClusterView(need);
+  if (first.seen === null) {
+    const second = await secondMember(restarted);
+    return second === null ? waits(first.reason, first.code) : startSecond(options, second);
+  }
+  const { seen } = first;
+  const decision = decide(options, seen, restarted);
+  if (decision.action === 'wait') return waits(decision.reason);
+  if (decision.action !== 'start' && blocksJoining(seen.adoption)) return 'outdated';
+  const lack = decision.action === 'add' ? await lackOfRoom(options, seen) : null;
+  if (lack !== null) return waits(lack);
+  const unprotected =
+    decision.action === 'add'
+      ? await oldLeaderReason(seen, options.identity.cluster, (options.nowMs ?? Date.now)())
+      : null;
+  if (unprotected !== null) return waits(unprotected);
+  const joinAs = lock?.holder === undefined ? undefined : lock.joinAs;
+  const version = joinAs?.version ?? seen.version;
+  await install(version);
+  if (decision.action === 'start')
+    return start(options, seen, joinAs ?? { version, snapshotCount: 0, v2Api: await serveV2(options, seen) });
+  const purpose = decision.action === 'add' ? 'join' : `remove ${decision.memberId}`;
+  const newMember = { peerUrl: ownPeerUrl(options), instanceId: options.identity.instanceId };
+  const notes = decision.action === 'add' ? { newMember } : {};
+  const taken = await turns.take(purpose, (turn) => change(options, decision, restarted, turn), notes);
+  return waits(taken.busy ?? taken.result);
+}
+
+/** Clients of the v2 API can use any member. @throws Error if a healthy member does not answer */
+async function serveV2({ etcd = etcdOverHttp }: JoinOptions, { peers }: ClusterState): Promise<boolean> {
+  const answers = await Promise.all(peers.filter(({ healthy }) => healthy).map((peer) => etcd.servesV2(peer)));
+  return answers.includes(true);
+}
+
+function ownPeerUrl({ identity, transport }: Pick<JoinOptions, 'identity' | 'transport'>): string {
+  return peerUrl(identity.address, transport === 'tls');
+}
+
+/**
+ * Checks the free space. A learner that cannot store the leader's snapshot would block all other joins, and each
+ * attempt changes the membership.
+ * @returns null if there is enough space, possibly after deleting old copies
+ */
+async function lackOfRoom(
+  { layout, log, etcd = etcdOverHttp }: JoinOptions,
+  seen: ClusterState,
+): Promise<string | null> {
+  if (freeBytes(layout.dataVolume) === null) return null;
+  const needed = roomToJoin(await databaseBytes(seen, etcd));
+  const copies = createCopies(layout);
+  const deleted = copies.makeRoom(needed);
+  if (deleted.length > 0) log('copies deleted for room', { deleted, bytes: needed }, 'warn');
+  const free = freeBytes(layout.dataVolume) ?? needed;
+  if (free >= needed) return null;
+  const left = Math.floor(free / 1024 ** 2);
+  return `the data volume has ${left} MiB left, and this member needs ${inMebibytes(needed)} to join: enlarge the volume${takenBy(copies)}`;
+}
+
+function waits(reason: string, code: ReasonCode = 'other'): Step {
+  return { spec: null, reason, code };
+}
+
+function decide(
+  { identity, disk, transport }: JoinOptions,
+  seen: ClusterState,
+  restarted: string | null,
+): JoinDecision {
+  const registration = disk.registration();
+  return joinDecision({
+    self: {
+      name: identity.instanceId,
+      peerUrl: ownPeerUrl({ identity, transport }),
+      zone: identity.zone,
+      region: identity.region,
+    },
+    members: seen.members,
+    wanted: seen.group.desiredCapacity,
+    version: seen.version,
+    registered: registration === null || registration.started ? null : registration,
+    sinceChangeMs: seen.sinceChangeMs,
+    restartedBy: restarted,
+    leaderId: seen.leaderId,
+  });
+}
+
+/** Checks the cluster again in the turn, and changes the membership only if the decision is the same. */
+async function change(
+  options: JoinOptions,
+  expected: JoinDecision,
+  restarted: string | null,
+  turn: TurnInHand,
+): Promise<{ changed: boolean; result: string }> {
+  const { disk, record, readClusterView, identity, metadata, log, etcd = etcdOverHttp } = options;
+  // An instance that is being terminated waits for open turns. No new one may start after that.
+  if ((await metadata.targetLifecycleState()) === 'Terminated')
+    return { changed: false, result: 'this instance is being terminated' };
+  const view = await readClusterView(expected.action === 'add' ? 'capacity' : 'fresh');
+  if (view.seen === null) return { changed: false, result: view.reason };
+  // An operation can have begun while the release was downloaded.
+  const paused = pauseReason('join', await record.readLock());
+  if (paused !== null) return { changed: false, result: paused };
+  const { seen } = view;
+  if (blocksJoining(seen.adoption)) return { changed: false, result: 'the adoption is being rolled back' };
+  const decision = decide(options, seen, restarted);
+  if (decision.action !== expected.action || decision.action === 'wait' || decision.action === 'start')
+    return { changed: false, result: decision.reason };
+  const through = changesThrough(seen);
+  if (through === undefined) return { changed: false, result: 'no member answers a linearizable read' };
+  await endDowngrade(through, options);
+  const audited = { what: decision.reason, why: `${identity.instanceId} joins` };
+  if (decision.action === 'remove') {
+    const { memberId } = decision;
+    await removeMember(options, turn, { memberId, members: seen.members, through, ...audited, details: { decision } });
+    return { changed: true, result: decision.reason };
+  }
+  await recordPlace(options);
+  turn.check();
+  const membership = etcd.membership({ ...through, timeoutMs: changeTimeoutMs });
+  const memberId = await membership.add(ownPeerUrl(options), decision.asLearner);
+  disk.register({ memberId, started: false, ...(!decision.asLearner && { voter: true }) });
+  disk.own(identity.instanceId);
+  log('membership changed', { decision, through: through.address });
+  const before = seen.members.map(({ id, name }) => `${id} ${name}`);
+  const after = [...before, `${memberId} ${identity.instanceId}`];
+  await record.audit({ event: 'membership', ...audited, before, after });
+  return { changed: true, result: decision.reason };
+}
+
+/**
+ * Records the zone before the member can be listed, so that its place is known while its region does not answer. The
+ * claim on disk makes a terminated instance check whether it was added.
+ */
+async function recordPlace({ disk, record, identity }: JoinOptions): Promise<void> {
+  await record.claimStart(identity.instanceId, disk.claim() ?? disk.newClaim(), identity.zone);
+}
+
+/**
+ * Starts the registered member once every member lists it: otherwise its start fails with "member count is unequal".
+ */
+async function start(options: JoinOptions, seen: ClusterState, as: Start): Promise<Step> {
+  const { identity, disk, etcd = etcdOverHttp } = options;
+  // An etcd with a contradicting member list may never list this member.
+  const consulted = seen.peers.filter(({ address }) => !seen.odd.some((one) => one.address === address));
+  const peers = await etcd.peers(consulted.map(({ address }) => address));
+  const behind = peers.find(({ list }) => !list.members.some(({ peerUrls }) => isAt(peerUrls, identity.address)));
+  if (behind !== undefined) return waits(`${behind.address} does not list this member yet`);
+  const unnamed = seen.members.find(
+    ({ name, foreign, peerUrls }) => name === '' && !foreign && !isAt(peerUrls, identity.address),
+  );
+  if (unnamed !== undefined) return waits(`the member at ${unnamed.peerUrls.join(', ')} has not started`);
+  const registration = disk.registration();
+  if (registration === null) return waits('the registration of this member is gone from its disk');
+  const members = seen.members.flatMap((member) => listedAs(member, identity));
+  const spec = await specOf(options, members, as.version);
+  disk.register({ ...registration, started: true });
+  const admitsOldPeers = isUnderWay(seen.adoption) && spec.tls !== undefined;
+  return { spec: startedAs({ ...spec, ...(admitsOldPeers && { admitsOldPeers }) }, as) };
+}
+
+async function startSecond(options: JoinOptions, { members, memberId, version }: SecondMember): Promise<Step> {
+  await options.install(version);
+  const spec = await specOf(options, members, version);
+  options.disk.register({ memberId, started: true });
+  return { spec };
+}
+
+async function specOf(
+  { identity, layout, record, transport, files }: JoinOptions,
+  members: MemberSpec['members'],
+  version: string,
+): Promise<MemberSpec> {
+  const bootstrap = await record.readBootstrap();
+  return {
+    name: identity.instanceId,
+    version,
+    dataDir: layout.dataDir,
+    address: identity.address,
+    members,
+    clusterToken: bootstrap?.clusterToken ?? identity.cluster,
+    clusterState: 'existing',
+    ...serving(transport, files),
+    ...(bootstrap !== null && keptPort(bootstrap)),
+  };
+}
+
+/**
+ * etcd compares its list with the cluster's by all peer URLs and takes the names from there
+ * (membership.ValidateClusterAndAssignIDs). A foreign member's name may be a duplicate or contain a comma, so its id is
+ * used.
+ */
+function listedAs({ id, name, peerUrls, foreign }: KnownMember, { instanceId, address }: Identity) {
+  const as = isAt(peerUrls, address) ? instanceId : foreign ? id : name;
+  return peerUrls.map((url) => ({ name: as, peerUrl: url }));
+}

@@ -1,0 +1,96 @@
+/** Keeps an instance that may have the only copy of the data until another member or the bucket has it. */
+import { answersReads } from '#etcd/rules/health.ts';
+import { isOnlyOne } from '#etcd/rules/leaveStep.ts';
+import { systemClock } from '../../host/clock.ts';
+import { groupNameOf, terminationHook } from '../../protocol.ts';
+import { mayHoldMember } from '../process/disk.ts';
+import type { LeaveOptions, Step } from './leaveOptions.ts';
+
+/** Without a renewal, the hook times out after 15 minutes (infra/members/instances.ts). */
+const renewHookEveryMs = 60_000;
+/** Pause between two attempts to store the last copy. Each attempt stops etcd. */
+const storeAgainMs = 15_000;
+
+/** Renews the lifecycle hook while this member cannot leave, since it may hold data that no other member has. */
+export function holdInstance({ disk, instances, identity, log, clock = systemClock }: LeaveOptions): {
+  end(): void;
+} {
+  let isOver = false;
+  void (async () => {
+    for (;;) {
+      await clock.sleep(renewHookEveryMs);
+      if (isOver) return;
+      if (!mayHoldMember(disk)) continue;
+      try {
+        await instances.renewLifecycleAction(groupNameOf(identity.cluster), terminationHook, identity.instanceId);
+      } catch (error) {
+        log('lifecycle action not renewed', { error: (error as Error).message }, 'warn');
+      }
+    }
+  })();
+  return {
+    end() {
+      isOver = true;
+    },
+  };
+}
+
+/** Stores the data of a member without a quorum whose peers are all terminated. A new instance starts with it. */
+export async function storeSurvivor(options: LeaveOptions): Promise<Step> {
+  const { notes, observe, others: find } = options;
+  const listed = (await observe()).seen.members ?? notes.voters() ?? [];
+  return store(options, async () => isOnlyOne(await find(listed, 'fresh')));
+}
+
+/** Uploads a copy of the data, which another member stores for the next start. */
+export async function leaveToBest({ storeCopy, clock = systemClock }: LeaveOptions, reason: string): Promise<Step> {
+  const key = await storeCopy().catch(async (error: Error) => {
+    await clock.sleep(storeAgainMs);
+    throw error;
+  });
+  return { action: 'go', reason: `${reason}. A copy of the data here is in ${key}` };
+}
+
+/**
+ * Stores the data of the last member. The instance stays until that has succeeded.
+ * @param isLast called again while this member's etcd is stopped
+ */
+export async function store(options: LeaveOptions, isLast = () => isUnwanted(options)): Promise<Step> {
+  const { dormancy, observe, reports, identity, enter, clock = systemClock } = options;
+  enter('leaving', 'no other member is left: uploading the data to the bucket');
+  try {
+    // Without a quorum, clients can have seen writes that this member lacks.
+    const outcome = await dormancy.store(isLast, answersReads((await observe()).seen));
+    if (outcome === 'wanted')
+      return {
+        action: 'wait',
+        reason: 'the desired capacity is no longer 0: this member serves until others have joined',
+      };
+    if (outcome === 'behind') return await leaveCopy(options);
+    reports.set('dormancy', []);
+    return { action: 'go', reason: 'the data of the cluster is stored for its next start' };
+  } catch (error) {
+    const why = (error as Error).message;
+    const text = `${identity.instanceId} holds the last copy of the data, which is not stored in the bucket: ${why}`;
+    reports.set('dormancy', [{ text, heading: 'last-copy-not-stored' }]);
+    await clock.sleep(storeAgainMs);
+    return { action: 'wait', reason: text };
+  }
+}
+
+/** The operator decides how the cluster continues. */
+async function leaveCopy({ identity, record, storeCopy }: LeaveOptions): Promise<Step> {
+  const key = await storeCopy();
+  const reason = `the archive has newer writes than ${identity.instanceId}. Its data is in ${key}. Start RecoverCluster`;
+  await record
+    .audit({ event: 'membership', what: `${identity.instanceId} was the last member, and left`, why: reason })
+    .catch(() => {});
+  return { action: 'go', reason };
+}
+
+/** Runs while this member's etcd is stopped. @throws Error if it is unknown */
+async function isUnwanted({ readClusterView }: LeaveOptions): Promise<boolean> {
+  const view = await readClusterView('fresh');
+  if (view.seen === null && view.unwanted === undefined) throw new Error(view.reason);
+  return view.seen === null && view.unwanted === true;
+}

@@ -1,0 +1,84 @@
+/**
+ * Keeps the peer URL of this member right in the member list. An operator can change it, and so can an agent that exits
+ * during a change of the transport. A member with a wrong one looks healthy, since it dials its peers. But once it
+ * leads, the others cannot forward keep-alives to it, and leases of live clients expire (etcd issue 8298).
+ */
+
+import { isAt } from '#etcd/dns/addresses.ts';
+import { peerUrlOf } from '#etcd/process/arguments.ts';
+import { answersReads } from '#etcd/rules/health.ts';
+import { changeTimeoutMs } from '../../clients/etcd/etcdMembership.ts';
+import type { AgentParts } from '../agentParts.ts';
+import { etcdOverHttp } from '../view/etcdAccess.ts';
+import { readPauseReason } from '../view/operationLock.ts';
+import { changesThrough } from '../view/peers.ts';
+
+export type OwnPeerUrlOptions = Pick<
+  AgentParts,
+  'identity' | 'disk' | 'record' | 'turns' | 'readClusterView' | 'log' | 'etcd'
+>;
+
+/** A change of the transport passes through a wrong URL. */
+const reportedFromRound = 3;
+
+/** @returns whether the list has the URL on which this member listens; a running operation corrects it itself */
+export async function peerUrlFits(options: OwnPeerUrlOptions): Promise<boolean> {
+  return (await corrected(options)) === 'fits';
+}
+
+/** Returns one round. While the URL is right, it only uses the observation that the duties share. */
+export function createPeerUrlWatch(
+  options: OwnPeerUrlOptions & Pick<AgentParts, 'observe' | 'reports'>,
+): () => Promise<void> {
+  const { identity, disk, observe, reports } = options;
+  let wrongRounds = 0;
+  return async () => {
+    const [{ pid, seen, peerUrls = [] }, spec] = [await observe(), disk.member()];
+    if (pid === null || spec === null) return;
+    // A member that is cut off can have an old list.
+    const result = answersReads(seen) && areOnly(peerUrls, peerUrlOf(spec)) ? 'fits' : await corrected(options);
+    if (result === 'unknown') return;
+    wrongRounds = result === 'fits' ? 0 : wrongRounds + 1;
+    if (result === 'fits' || wrongRounds < reportedFromRound) return reports.set('peer URL', []);
+    const text = `the member list has ${result.listed.join(', ')} for ${identity.instanceId}, which listens on ${peerUrlOf(spec)}. It is not corrected yet: ${result.reason}`;
+    reports.set('peer URL', [{ text, heading: 'wrong-peer-url' }]);
+  };
+}
+
+const areOnly = (urls: readonly string[], url: string) => urls.length === 1 && urls[0] === url;
+
+interface Wrong {
+  readonly listed: readonly string[];
+  /** Why it stays, as a clause. */
+  readonly reason: string;
+}
+
+/** @returns `unknown` if no member lists this one */
+async function corrected(options: OwnPeerUrlOptions): Promise<'fits' | 'unknown' | Wrong> {
+  const { identity, disk, record, turns, readClusterView, log, etcd = etcdOverHttp } = options;
+  const { seen } = await readClusterView('members');
+  const spec = disk.member();
+  // A member has no name before its first start.
+  const own =
+    seen?.members.find(({ name }) => name === identity.instanceId) ??
+    seen?.members.find(({ name, peerUrls }) => !name && isAt(peerUrls, identity.address));
+  if (spec === null || seen === null || own === undefined) return 'unknown';
+  const peer = peerUrlOf(spec);
+  if (areOnly(own.peerUrls, peer)) return 'fits';
+  const wrong = (reason: string) => ({ listed: own.peerUrls, reason });
+  const through = changesThrough(seen);
+  if (through === undefined) return wrong('no member answers a linearizable read');
+  const paused = await readPauseReason('changeMembers', record);
+  if (paused !== null) return wrong(paused);
+  const { busy } = await turns
+    .take('peer URL', async (turn) => {
+      turn.check();
+      await etcd.membership({ ...through, timeoutMs: changeTimeoutMs }).update(own.id, peer);
+      return { changed: false, result: true };
+    })
+    .catch((error: Error) => ({ busy: error.message }));
+  if (busy !== null) return wrong(busy);
+  log('peer URL corrected', { from: own.peerUrls, to: peer }, 'warn');
+  await record.audit({ what: `peer URL of ${identity.instanceId} corrected`, why: 'etcd listens there', after: peer });
+  return 'fits';
+}

@@ -1,0 +1,59 @@
+/**
+ * Watches a member that answers no reads and writes. Records the end of its log: if two of five members are left, the
+ * cluster must be recovered from the longer log. Reports a quorum that is permanently lost according to EC2.
+ */
+
+import type { LogEndRecord } from '#etcd/record/recoveryRecord.ts';
+import { lostForGood } from '#etcd/rules/recovery.ts';
+import type { Identity } from '../../clients/aws/identity.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { readLogState } from '../../host/etcdLog.ts';
+import type { Layout } from '../../host/layout.ts';
+import type { MemberNotes } from '../process/memberNotes.ts';
+import type { Reports } from '../reports.ts';
+import type { Observation } from '../view/observe.ts';
+import type { FindOthers } from '../view/otherMembers.ts';
+
+export interface QuorumLostOptions {
+  readonly identity: Pick<Identity, 'instanceId'>;
+  readonly layout: Pick<Layout, 'dataDir'>;
+  readonly record: Pick<ClusterRecord, 'writeLog'>;
+  readonly notes: Pick<MemberNotes, 'voters' | 'noteVoters'>;
+  readonly others: FindOthers;
+  readonly reports: Reports;
+}
+
+/** The returned function is called with each observation of this member. An election ends before the second one. */
+export function createQuorumLost(options: QuorumLostOptions): (observation: Observation) => Promise<void> {
+  const { identity, record, notes, others: find, reports } = options;
+  let failedLooks = 0;
+  /** Read once: without a quorum, no entry is added that was acknowledged. */
+  let end: OwnLog | null = null;
+  return async ({ seen, member }) => {
+    failedLooks = seen.readAndWrite.ok ? 0 : failedLooks + 1;
+    const voters = member?.members.filter(({ isLearner }) => !isLearner).map(({ name }) => name) ?? [];
+    if (seen.readAndWrite.ok && voters.includes(identity.instanceId)) notes.noteVoters(voters);
+    if (failedLooks < 2) {
+      end = null;
+      return reports.set('quorum', []);
+    }
+    end ??= endOfLog(options);
+    // An instance that waits to join has no data to recover.
+    if (end === null) return;
+    // Written each time: readers ignore a note that is not renewed, since it may belong to an earlier loss.
+    const listed = seen.members ?? notes.voters();
+    await record.writeLog({ ...end, voters: listed ?? [] });
+    const { others } = await find(listed ?? []);
+    const problem = lostForGood(listed, others);
+    reports.set('quorum', problem === null ? [] : [problem]);
+  };
+}
+
+type OwnLog = Pick<LogEndRecord, 'clusterId' | 'lastTerm' | 'lastIndex'>;
+
+function endOfLog({ layout }: QuorumLostOptions): OwnLog | null {
+  const state = readLogState(layout.dataDir, false);
+  if (state === null) return null;
+  const { clusterId, lastTerm, lastIndex } = state;
+  return { clusterId, lastTerm, lastIndex };
+}

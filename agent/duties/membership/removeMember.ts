@@ -1,0 +1,49 @@
+/** The only code that removes a member. Its callers decide in their turn whether the removal is safe. */
+import { type KnownMember, removalOf } from '#etcd/rules/knownMembers.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { changeTimeoutMs } from '../../clients/etcd/etcdMembership.ts';
+import type { AgentParts } from '../agentParts.ts';
+import { etcdOverHttp } from '../view/etcdAccess.ts';
+import type { Peer } from '../view/peers.ts';
+import type { TurnInHand } from './membershipTurns.ts';
+
+type Parts = Pick<AgentParts, 'log' | 'etcd'> & { readonly record: Pick<ClusterRecord, 'audit'> };
+
+interface Removal {
+  readonly memberId: string;
+  /** The members before the removal. */
+  readonly members: readonly KnownMember[];
+  /** The member that takes the request. */
+  readonly through: Peer;
+  /** For the audit trail. */
+  readonly what: string;
+  readonly why: string;
+  /** Fields of the line in the log. */
+  readonly details: object;
+  /** Message of that line if it is a warning. */
+  readonly warning?: string;
+}
+
+/** Checks the turn, removes the member, and records that. @throws Error as `requestRemoval`, or of the record */
+export async function removeMember(parts: Parts, turn: TurnInHand, removal: Removal): Promise<void> {
+  await requestRemoval(parts, turn, removal);
+  await recordRemoval(parts, removal);
+}
+
+/** @throws Error if the turn is over, and as EtcdMembership.remove */
+export function requestRemoval(
+  { etcd = etcdOverHttp }: Parts,
+  turn: TurnInHand,
+  { memberId, through }: Pick<Removal, 'memberId' | 'through'>,
+): Promise<void> {
+  turn.check();
+  return etcd.membership({ ...through, timeoutMs: changeTimeoutMs }).remove(memberId);
+}
+
+export function recordRemoval({ record, log }: Parts, removal: Removal): Promise<void> {
+  const { memberId, members, through, what, why, details, warning } = removal;
+  const fields = { ...details, through: through.address };
+  if (warning === undefined) log('membership changed', fields);
+  else log(warning, fields, 'warn');
+  return record.audit({ event: 'membership', what, why, ...removalOf(memberId, members) });
+}

@@ -1,0 +1,112 @@
+/**
+ * Replaces this instance's member if its data differs from the majority. Uploads the data and removes the member once
+ * it no longer leads (leadership.ts). etcd then exits, and the agent sets the data aside and joins again. Each step is
+ * idempotent.
+ */
+
+import { confirmations, type DataFinding, replacementDecision } from '#etcd/data/memberData.ts';
+import type { Need } from '#etcd/rules/regionReads.ts';
+import type { Identity } from '../../clients/aws/identity.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import type { AgentParts } from '../agentParts.ts';
+import { type CompareData, compareData } from '../upkeep/compareData.ts';
+import type { ClusterState } from '../view/clusterView.ts';
+import { readPauseReason } from '../view/operationLock.ts';
+import { changesThrough, peerOf } from '../view/peers.ts';
+import type { MembershipTurns, TurnInHand } from './membershipTurns.ts';
+import { removeMember } from './removeMember.ts';
+
+export interface ReplaceOwnOptions extends Pick<AgentParts, 'readClusterView' | 'reports' | 'log' | 'etcd'> {
+  readonly identity: Pick<Identity, 'instanceId' | 'address'>;
+  readonly record: Pick<
+    ClusterRecord,
+    'readData' | 'readDataReplacement' | 'claimDataReplacement' | 'readLock' | 'audit'
+  >;
+  readonly turns: Pick<MembershipTurns, 'take'>;
+  /** Uploads this member's data to the cluster's bucket. */
+  readonly upload: () => Promise<void>;
+  readonly compare?: CompareData;
+}
+
+/** Returns one round, to be called every few seconds with the id of this member. */
+export function createReplacement(options: ReplaceOwnOptions): (memberId: string | null) => Promise<void> {
+  const { identity, record, reports, log } = options;
+  const { instanceId } = identity;
+  /** Member id whose data is in the bucket. */
+  let uploaded: string | null = null;
+  let logged = '';
+
+  async function step(finding: DataFinding): Promise<string> {
+    const { memberId } = finding;
+    const seen = await decide(options, finding);
+    if (typeof seen === 'string') return seen;
+    const { result } = await (options.compare ?? compareData)(seen);
+    if (result.verdict !== 'majority' || !result.odd.includes(memberId))
+      return 'another comparison before the replacement did not confirm it';
+    if (!(await record.claimDataReplacement(memberId))) return claimed(await record.readDataReplacement(), instanceId);
+    if (uploaded !== memberId) await options.upload();
+    uploaded = memberId;
+    const taken = await options.turns.take(`replace ${memberId}`, (turn) => remove(options, finding, turn));
+    return taken.busy ?? taken.result;
+  }
+
+  return async (memberId) => {
+    const finding = (await record.readData())?.findings.find((one) => one.memberId === memberId);
+    if (finding === undefined) return reports.set('replacement', []);
+    const reason = await step(finding).catch((error: Error) => error.message);
+    if (reason !== logged) log('replacement of this member', { memberId, reason }, 'warn');
+    logged = reason;
+    // Until then the difference is only observed, which the leader's agent reports.
+    if (finding.times < confirmations) return;
+    const text = `the data of ${instanceId} differs from that of the majority, and this member is not replaced yet: ${reason}`;
+    reports.set('replacement', [{ text, heading: 'members-hold-different-data' }]);
+  };
+}
+
+function claimed(other: { readonly name: string; readonly at: string } | null, instanceId: string): string {
+  const which = other === null ? 'another member was' : `${other.name} was at ${other.at}`;
+  return `one member a day is replaced automatically, and ${which}; terminate ${instanceId} to replace it now`;
+}
+
+/** @returns why the member cannot be removed now, or the state of the cluster */
+async function decide(
+  { record, readClusterView }: ReplaceOwnOptions,
+  finding: DataFinding,
+  need?: Need,
+): Promise<ClusterState | string> {
+  const held = await readPauseReason('changeMembers', record);
+  if (held !== null) return held;
+  const view = await readClusterView(need);
+  if (view.seen === null) return view.reason;
+  const decision = replacementDecision({ ...view.seen, finding });
+  return decision.action === 'wait' ? decision.reason : view.seen;
+}
+
+/** Checks the cluster again in the turn, then removes the member. */
+async function remove(
+  options: ReplaceOwnOptions,
+  finding: DataFinding,
+  turn: TurnInHand,
+): Promise<{ changed: boolean; result: string }> {
+  const { identity } = options;
+  const seen = await decide(options, finding, 'fresh');
+  if (typeof seen === 'string') return { changed: false, result: seen };
+  const sound = seen.members.filter(({ differs }) => !differs);
+  const others = seen.peers.filter(({ address }) => address !== identity.address);
+  const through = changesThrough({
+    ...seen,
+    peers: sound.flatMap((member) => peerOf(others, member) ?? []),
+  });
+  if (through === undefined) return { changed: false, result: 'no other member answers a linearizable read' };
+  const why = `the data of ${finding.name} has differed from that of the majority since revision ${finding.revision} or earlier`;
+  await removeMember(options, turn, {
+    memberId: finding.memberId,
+    members: seen.members,
+    through,
+    what: `member ${finding.memberId} removed, to join again`,
+    why,
+    details: { replaced: finding },
+    warning: 'membership changed',
+  });
+  return { changed: true, result: 'it was removed and joins again' };
+}

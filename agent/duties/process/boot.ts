@@ -1,0 +1,195 @@
+/** Decides after a boot whether this instance starts its member, joins, or waits. */
+import { type MemberSpec, serving } from '#etcd/process/arguments.ts';
+import type { BootstrapRecord } from '#etcd/record/record.ts';
+import type { AgentPhase } from '#etcd/reports/phase.ts';
+import { type BootDecision, bootDecision, startedBefore } from '#etcd/rules/bootstrap.ts';
+import { systemClock } from '../../host/clock.ts';
+import { commandOf, type EtcdCommand } from '../../host/etcdProcess.ts';
+import type { Releases } from '../../host/releases.ts';
+import { createResumption, type ResumeOptions, type Resumption } from '../archive/resume.ts';
+import { createAdoptionWait } from '../membership/adoption.ts';
+import { type JoinOptions, join } from '../membership/join.ts';
+import { readDiskState } from './diskState.ts';
+import type { Transport } from './transport.ts';
+
+export interface BootOptions extends Omit<JoinOptions, 'install' | 'transport' | 'files'>, ResumeOptions {
+  readonly releases: Releases;
+  readonly transport: Pick<
+    Transport,
+    'secure' | 'secureWithNewCertificates' | 'ofNewMembers' | 'files' | 'present' | 'trustOldCluster'
+  >;
+}
+
+const firstPollMs = 200;
+const longestPollMs = 2_000;
+const installPauseMs = 2_000;
+
+/** Resolves once there is a member to start. Retries until then, and logs the reason for waiting. */
+export async function boot(options: BootOptions): Promise<EtcdCommand> {
+  const spec = await memberToRun(options);
+  const binary = await ensureInstalled(options, spec.version);
+  return commandOf(binary, spec);
+}
+
+/** Returns the version X.Y.Z of a command that `boot` returned. */
+export function versionOf({ binary }: EtcdCommand): string {
+  return binary.split('/').at(-2) ?? '';
+}
+
+async function memberToRun(options: BootOptions): Promise<MemberSpec> {
+  const { identity, disk, log, enter, clock = systemClock } = options;
+  const resumption = createResumption(options);
+  const awaitsAdoption = createAdoptionWait(options);
+  let logged = '';
+  for (let pollMs = firstPollMs; ; pollMs = Math.min(pollMs * 1.5, longestPollMs)) {
+    try {
+      const { spec, phase, reason } = await decideStart(options, resumption, awaitsAdoption);
+      if (spec !== null) return spec;
+      enter(phase, reason);
+      if (reason !== logged)
+        log('waiting', { phase, reason, instance: identity.instanceId }, phase === 'awaitingJoin' ? 'error' : 'info');
+      logged = reason;
+    } catch (error) {
+      const reason = `cannot decide what to start: ${(error as Error).message}`;
+      enter(mayBeClaimed(disk) ? 'starting' : 'awaitingBootstrap', reason);
+      log('start not decided', { error: (error as Error).message }, 'warn');
+    }
+    await clock.sleep(pollMs);
+  }
+}
+
+function mayBeClaimed(disk: BootOptions['disk']): boolean {
+  try {
+    return disk.claim() !== null;
+  } catch {
+    return true;
+  }
+}
+
+interface StartState {
+  readonly spec: MemberSpec | null;
+  readonly phase: AgentPhase;
+  readonly reason: string;
+}
+
+type AdoptionWait = ReturnType<typeof createAdoptionWait>;
+
+/** Reads the facts that the decision needs. @returns also the bootstrap record; null if it was not read */
+async function decide(
+  options: BootOptions,
+  awaitsAdoption: AdoptionWait,
+): Promise<{ decision: BootDecision; bootstrap: BootstrapRecord | null }> {
+  const { instanceId } = options.identity;
+  const first = bootDecision({ instanceId, disk: await readDiskState(options) });
+  if (first.action !== 'readRecord') return { decision: first, bootstrap: null };
+  const bootstrap = await options.record.readBootstrap();
+  const adoption = bootstrap === null || bootstrap.adopted ? await awaitsAdoption(bootstrap !== null) : null;
+  const started = adoption === null ? await options.record.readStarted(instanceId) : null;
+  const record = { bootstrap, adoption, claim: started?.claim ?? null };
+  // Read again, since the queries took time.
+  return { decision: bootDecision({ instanceId, disk: await readDiskState(options), record }), bootstrap };
+}
+
+async function decideStart(
+  options: BootOptions,
+  resumption: Resumption,
+  awaitsAdoption: AdoptionWait,
+): Promise<StartState> {
+  const { identity, disk, record, log } = options;
+  const { decision, bootstrap } = await decide(options, awaitsAdoption);
+  const { action, reason } = decision;
+  if (action === 'wait') return { spec: null, phase: decision.phase, reason };
+  if (action === 'setAside') {
+    const owner = disk.owner();
+    log(reason, { owner, instance: identity.instanceId, kept: disk.setAside(decision.why) }, 'error');
+    return decideStart(options, resumption, awaitsAdoption);
+  }
+  if (action === 'start') {
+    if (decision.spec.tls !== undefined) await ensureCertificates(options);
+    return starting(decision.spec, reason);
+  }
+  if (bootstrap === null) throw new Error(`${action} needs the bootstrap record`);
+  const { files } = options.transport;
+  const prepareTransport = async () => {
+    const transport = await options.transport.ofNewMembers();
+    if (transport === 'plain') options.transport.present();
+    else await ensureCertificates(options, action === 'join');
+    return transport;
+  };
+  if (action === 'join') {
+    const install = (version: string) => ensureInstalled(options, version);
+    // Without retries, so that another instance can take over.
+    const resumed = await resumption.step({
+      prepareTransport,
+      files,
+      clusterToken: bootstrap.clusterToken,
+      origin: bootstrap,
+      install: options.releases.install,
+    });
+    if (resumed !== null)
+      return resumed.spec === null ? { ...resumed, phase: 'joining' } : starting(resumed.spec, resumed.reason);
+    log('joining', { reason });
+    options.enter('joining', reason);
+    const spec = await join({ ...options, transport: await prepareTransport(), files, install });
+    if (spec === null) return { spec, phase: 'joining', reason: 'the cluster has changed: checking again' };
+    return decided(options, spec, reason);
+  }
+  const transport = await prepareTransport();
+  if (action === 'formNew') {
+    const claim = disk.claim() ?? disk.newClaim();
+    if (!(await record.claimStart(identity.instanceId, claim, identity.zone)))
+      return { spec: null, phase: 'awaitingJoin', reason: startedBefore(identity.instanceId) };
+  }
+  return decided(options, { ...specOf(options, bootstrap), ...serving(transport, files) }, reason);
+}
+
+/**
+ * @param withNewCertificates whether those on disk may belong to an authority that no longer exists @throws Error with
+ * the reason for waiting
+ */
+async function ensureCertificates({ transport }: BootOptions, withNewCertificates = false): Promise<void> {
+  try {
+    await (withNewCertificates ? transport.secureWithNewCertificates() : transport.secure());
+  } catch (error) {
+    throw new Error(`there are no certificates yet: ${(error as Error).message}`, { cause: error });
+  }
+}
+
+function decided({ identity, disk, log }: BootOptions, spec: MemberSpec, reason: string): StartState {
+  disk.own(identity.instanceId);
+  disk.keepMember(spec);
+  log('member decided', { reason, version: spec.version, state: spec.clusterState });
+  return starting(spec, reason);
+}
+
+function starting(spec: MemberSpec, reason: string): StartState {
+  return { spec, phase: 'starting', reason };
+}
+
+function specOf({ identity, layout }: BootOptions, bootstrap: BootstrapRecord): MemberSpec {
+  return {
+    name: identity.instanceId,
+    version: bootstrap.etcdVersion,
+    dataDir: layout.dataDir,
+    address: identity.address,
+    members: bootstrap.members.map(({ name, peerUrl }) => ({ name, peerUrl })),
+    clusterToken: bootstrap.clusterToken,
+    clusterState: 'new',
+  };
+}
+
+async function ensureInstalled(options: BootOptions, version: string): Promise<string> {
+  const { releases, enter, log, clock = systemClock } = options;
+  for (;;) {
+    const there = releases.installed(version);
+    if (there !== null) return there;
+    enter('installingRelease', `etcd ${version} is being installed`);
+    try {
+      return await releases.install(version);
+    } catch (error) {
+      enter('installingRelease', (error as Error).message);
+      log('release not installed', { version, error: (error as Error).message }, 'error');
+      await clock.sleep(installPauseMs);
+    }
+  }
+}

@@ -1,0 +1,44 @@
+/** Reads the markers that decide whether this instance starts its member. */
+import type { DiskState } from '#etcd/rules/bootstrap.ts';
+import { holdsLock } from '#etcd/rules/lockRules.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { VolumeFault } from '../../host/dataVolume.ts';
+import type { Layout } from '../../host/layout.ts';
+import { markersOnRoot, removeMarkers } from '../../host/markers.ts';
+import type { Disk } from './disk.ts';
+
+interface DiskStateOptions {
+  readonly layout: Pick<Layout, 'state'>;
+  readonly record: Pick<ClusterRecord, 'readLock'>;
+}
+
+/** @throws Error if a marker or the lock cannot be read */
+export async function readDiskState(options: DiskStateOptions & { readonly disk: Disk }): Promise<DiskState> {
+  const { disk, layout } = options;
+  const isStored = markersOnRoot(layout.state).storedData.exists();
+  const onRoot = { isStored, setAside: isStored ? null : await setAsideReason(options) };
+  try {
+    // `ran` is written after the log. In the other order, a first start would look like a loss.
+    const hasRun = disk.hasRun();
+    const data = { hasRun, hasMember: disk.hasMember(), owner: disk.owner(), claim: disk.claim(), spec: disk.member() };
+    return { ...onRoot, data };
+  } catch (error) {
+    if (error instanceof VolumeFault) return { ...onRoot, data: { fault: error.message } };
+    throw error;
+  }
+}
+
+/**
+ * Returns why etcd does not start while RecoverCluster replaces this member, as a clause: it could acknowledge writes
+ * that the recovered cluster does not have. Removes the marker of an operation that has ended.
+ * @returns null if etcd may start @throws Error if the lock cannot be read
+ */
+export async function setAsideReason({ layout, record }: DiskStateOptions): Promise<string | null> {
+  const { recovery } = markersOnRoot(layout.state);
+  const note = recovery.read();
+  if (note === null) return null;
+  const lock = await record.readLock();
+  if (holdsLock(lock, note.token)) return `${lock?.holder} has stored the data of this member and replaces it`;
+  removeMarkers(recovery);
+  return null;
+}

@@ -1,0 +1,95 @@
+/**
+ * Decides whether the data of an etcd that fails at each start is replaced. The instance then joins again and gets its
+ * data from the other members.
+ */
+import { clientPort, peerPort } from '#etcd/dns/addresses.ts';
+import { exitCause } from '#etcd/process/exits.ts';
+import { pauseReason } from '#etcd/rules/lockRules.ts';
+import { keptForOthers, keptHere } from '#etcd/rules/replacement.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { type Clock, systemClock } from '../../host/clock.ts';
+import type { DataVolume } from '../../host/dataVolume.ts';
+import { portProblem } from '../../host/ports.ts';
+import type { MembershipTurns } from '../membership/membershipTurns.ts';
+import type { ClusterView } from '../view/clusterView.ts';
+import type { Disk } from './disk.ts';
+import type { MemberNotes } from './memberNotes.ts';
+import type { StartCause } from './supervise.ts';
+
+export interface FailingDataOptions {
+  readonly disk: Pick<Disk, 'registration' | 'member' | 'previousMember'>;
+  readonly notes: Pick<MemberNotes, 'replaced' | 'noteReplaced'>;
+  /** Free space of the data volume; null: unknown. */
+  readonly freeBytes: () => number | null;
+  /** Why no etcd can run on this instance, as a clause; null: nothing prevents it. */
+  readonly hostProblem: () => Promise<string | null>;
+  readonly readClusterView: () => Promise<ClusterView>;
+  readonly record: Pick<ClusterRecord, 'readLock'>;
+  readonly turns: MembershipTurns;
+  readonly clock?: Clock;
+}
+
+/** Returns `hostProblem` of a real host. @param address where etcd listens */
+export async function hostProblemOf(volume: DataVolume, address: string): Promise<string | null> {
+  await volume.probe();
+  return volume.fault()?.message ?? portProblem(address, [clientPort, peerPort]);
+}
+
+/**
+ * Decides in a membership turn, so that two members never replace their data at once.
+ * @param ownId id of the member with this data; empty: unknown
+ * @returns why the data is kept, as a clause; null: it may be replaced, which is recorded
+ * @throws Error if the record does not answer
+ */
+export async function reasonToKeep(
+  options: FailingDataOptions,
+  { lastOutput, failures }: StartCause,
+  ownId: string,
+  view: ClusterView,
+): Promise<string | null> {
+  const { disk, notes, turns, readClusterView, clock = systemClock } = options;
+  // etcd gives a reason whenever it fails, and some reasons forbid the replacement.
+  if (lastOutput.trim() === '') return "etcd's log could not be read, so the cause is unknown";
+  const cause = exitCause(lastOutput);
+  const replaced = notes.replaced();
+  const here = keptHere({
+    ownId,
+    cause,
+    failures,
+    freeBytes: options.freeBytes(),
+    hostProblem: await options.hostProblem(),
+    replaced: replaced && { memberId: replaced.memberId, sinceMs: clock.epochMs() - replaced.atMs },
+    wasVoter: disk.registration()?.voter === true,
+  });
+  const first = here ?? (await keptFor(view, ownId, cause === 'corrupt', options));
+  if (first !== null) return first;
+  const taken = await turns.take('replace data', async (turn) => {
+    const against = await keptFor(await readClusterView(), ownId, cause === 'corrupt', options);
+    if (against !== null) return { changed: false, result: against };
+    turn.check();
+    notes.noteReplaced({ memberId: ownId, atMs: clock.epochMs() });
+    // This instance removes its old member next. No other instance starts the same until that change has settled.
+    return { changed: true, result: null };
+  });
+  return taken.busy ?? taken.result;
+}
+
+async function keptFor(
+  view: ClusterView,
+  ownId: string,
+  isDamaged: boolean,
+  { record, disk }: FailingDataOptions,
+): Promise<string | null> {
+  if (view.seen === null) return view.reason;
+  const duty = isDamaged && !isSwapped(disk) ? 'replaceDamagedData' : 'replaceData';
+  return pauseReason(duty, await record.readLock()) ?? keptForOthers(ownId, view.seen);
+}
+
+/**
+ * Returns whether the release changed. The data may be intact although the new release cannot read it; the upgrade then
+ * restores the old one.
+ */
+function isSwapped(disk: FailingDataOptions['disk']): boolean {
+  const previous = disk.previousMember()?.version;
+  return previous !== undefined && previous !== disk.member()?.version;
+}

@@ -1,0 +1,169 @@
+/** Chooses the operator's flags for each start of etcd, tries new ones, and records the result (etcd/process/flagTrial.ts). */
+import { exitCause, exitReason } from '#etcd/process/exits.ts';
+import { type Flags, sameFlags } from '#etcd/process/flags.ts';
+import {
+  type FlagFacts,
+  type FlagRefusal,
+  type FlagsRecord,
+  flagProblems,
+  flagStep,
+  holdsTrial,
+  mayBeTried,
+  safeFlags,
+} from '#etcd/process/flagTrial.ts';
+import { answersReads } from '#etcd/rules/health.ts';
+import { stepTimeoutMs } from '#etcd/versions/upgradeStep.ts';
+import type { Identity } from '../../clients/aws/identity.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { type Clock, systemClock } from '../../host/clock.ts';
+import { dataSize } from '../../host/etcdFiles.ts';
+import { keptNote } from '../../host/keptNote.ts';
+import type { Layout } from '../../host/layout.ts';
+import type { Log } from '../../host/log.ts';
+import { markersOnRoot, type NotedFlags } from '../../host/markers.ts';
+import type { Reports } from '../reports.ts';
+import type { Observation } from '../view/observe.ts';
+
+export interface FlagTrialOptions {
+  readonly identity: Identity;
+  readonly layout: Pick<Layout, 'state' | 'dataDir'>;
+  readonly record: ClusterRecord;
+  readonly reports: Reports;
+  readonly log: Log;
+  readonly clock?: Clock;
+}
+
+export interface FlagTrial {
+  /** Takes the flags of the settings, and the item `flags`. */
+  know(wanted: Flags, recorded: FlagsRecord | null): void;
+  /** Returns the flags that this member should run with. */
+  due(version: string): Flags;
+  /** Returns the flags for a start. @param bootstraps whether the member forms a new cluster */
+  start(version: string, bootstraps: boolean): Flags;
+  /** Runs a restart in which this member tries the new flags, if it is the one to do that. */
+  whileTrying(restart: () => Promise<void>): Promise<void>;
+  /** Returns whether the flags may be the cause of this exit. The next start is then without them. */
+  explainsExit(lastOutput: string): boolean;
+  /** Takes the next step. @param restart restarts etcd at once @throws Error if the record does not answer */
+  review(observation: Observation, restart: () => Promise<void>): Promise<void>;
+}
+
+/** For an empty database. */
+const startWithinMs = 60_000;
+/** A trial has no result if etcd is killed or the instance reboots, which the flags can cause. */
+const mostTrials = 3;
+
+export function createFlagTrial(options: FlagTrialOptions): FlagTrial {
+  const { identity, layout, record, reports, log, clock = systemClock } = options;
+  const member = identity.instanceId;
+  const first: NotedFlags = { wanted: [], recorded: null, trying: null, refusal: null, trials: 0 };
+  const note = keptNote(markersOnRoot(layout.state).flags, first, log);
+  const change = (changes: Partial<NotedFlags>) => note.set({ ...note.value, ...changes });
+  let isTrialRestart = false;
+  let wantedSinceMs = clock.monotonicMs();
+  let health = { pid: null as number | null, healthy: false, sinceMs: clock.monotonicMs() };
+
+  function factsFor(version: string): FlagFacts {
+    return { ...note.value, recorded: note.value.recorded ?? { proven: [] }, member, version };
+  }
+
+  function know(wanted: Flags, recorded: FlagsRecord | null): void {
+    const { trying, refusal, ...before } = note.value;
+    const proven = recorded?.proven ?? [];
+    const isNew = !sameFlags(wanted, before.wanted);
+    if (isNew) wantedSinceMs = clock.monotonicMs();
+    // A refusal ends when the settings change, or when another member has proved other flags or the same ones.
+    const isOfProven = refusal !== null && sameFlags(refusal.flags, proven);
+    const isOver = !sameFlags(proven, before.recorded?.proven ?? []) || (isNew && !isOfProven);
+    change({
+      wanted,
+      recorded,
+      trying: trying === null || sameFlags(trying, proven) ? null : trying,
+      ...(isOver && { refusal: null }),
+      ...(isNew && { trials: 0 }),
+    });
+  }
+
+  function refuse(flags: Flags, version: string, why: string): void {
+    const refusal: FlagRefusal = { flags, member, version, why };
+    log('flags refused', { flags, why }, 'error');
+    change({ refusal, trying: null });
+  }
+
+  /** Whether the last exit was blamed on unproven flags, and etcd has not been healthy without them yet. */
+  let isSuspicion = false;
+
+  return {
+    know,
+    due(version) {
+      const facts = factsFor(version);
+      const goesOn = facts.trying !== null && sameFlags(facts.trying, facts.wanted);
+      return goesOn || holdsTrial(facts) ? facts.wanted : safeFlags(facts);
+    },
+    start(version, bootstraps) {
+      const { wanted, recorded } = note.value;
+      const trials = version === note.value.version ? note.value.trials : 0;
+      if (trials >= mostTrials && holdsTrial(factsFor(version)))
+        refuse(wanted, version, `etcd was interrupted in each of ${mostTrials} starts with them`);
+      const facts = factsFor(version);
+      // A new cluster has no proven flags, and no clients that a failed start could harm.
+      const tries = isTrialRestart ? holdsTrial(facts) : bootstraps && recorded === null && mayBeTried(facts);
+      isTrialRestart = false;
+      change({ version, trying: tries ? wanted : null, trials: trials + Number(tries) });
+      return tries ? wanted : safeFlags(facts);
+    },
+    async whileTrying(restart) {
+      isTrialRestart = true;
+      await restart().finally(() => {
+        isTrialRestart = false;
+      });
+    },
+    explainsExit(lastOutput) {
+      const { version, trying } = note.value;
+      if (version === undefined) return false;
+      const isNamed = exitCause(lastOutput) === 'flag';
+      const flags = trying ?? (isNamed ? safeFlags(factsFor(version)) : []);
+      // etcd also fails without the new flags.
+      if (isSuspicion && flags.length === 0) change({ refusal: null });
+      isSuspicion = trying !== null && !isNamed;
+      if (trying === null && flags.length === 0) return false;
+      refuse(flags, version, exitReason(lastOutput) ?? 'etcd ended without a message');
+      return true;
+    },
+    async review({ pid, seen, member: own }, restart) {
+      const [nowMs, healthy] = [clock.monotonicMs(), answersReads(seen)];
+      if (health.pid !== pid || health.healthy !== healthy) health = { pid, healthy, sinceMs: nowMs };
+      if (healthy) isSuspicion = false;
+      const version = seen.serverVersion ?? note.value.version;
+      if (version === undefined) return;
+      const facts = factsFor(version);
+      reports.set('flags', flagProblems(facts));
+      const withinMs = stepTimeoutMs(startWithinMs, dataSize(layout.dataDir));
+      const step = flagStep({
+        ...facts,
+        healthy,
+        forMs: nowMs - health.sinceMs,
+        startWithinMs: withinMs,
+        leads: own?.isLeader === true,
+        members: seen.members,
+        wantedForMs: nowMs - wantedSinceMs,
+      });
+      if (step.action === 'return') {
+        const error = seen.readAndWrite.ok ? 'it has no leader' : seen.readAndWrite.error;
+        // Without a trial of its own, the member is in a new cluster, and may have waited for the others.
+        if (holdsTrial(facts) && sameFlags(facts.trying ?? [], facts.wanted))
+          refuse(facts.wanted, version, `etcd was not healthy within ${Math.round(withinMs / 1000)} s: ${error}`);
+        return restart();
+      }
+      if (step.action === 'none' || !(await record.replaceFlags(note.value.recorded, step.state))) return;
+      know(facts.wanted, await record.readFlags());
+      if (step.event === undefined) return;
+      await record.audit({
+        what: `the flags of etcd were ${step.event} on ${member}`,
+        why: step.state.refused?.why ?? 'it is healthy with them',
+        before: { flags: facts.recorded.proven },
+        after: { flags: facts.wanted },
+      });
+    },
+  };
+}

@@ -1,0 +1,73 @@
+/** Keeps the member of this instance running. If its data is lost, the instance joins again. */
+import { type Clock, systemClock } from '../../host/clock.ts';
+import type { Log } from '../../host/log.ts';
+import { type BootOptions, boot } from './boot.ts';
+import type { Disk } from './disk.ts';
+import type { Supervisor } from './supervise.ts';
+import type { Tuning } from './tuning.ts';
+
+const firstRunMs = 50;
+const noteAgainMs = 1_000;
+const tryAgainMs = 2_000;
+
+export interface MemberOptions extends BootOptions {
+  readonly tuning?: Pick<Tuning, 'refresh'>;
+}
+
+/** Never returns, also after an error: without this loop, etcd would not start again. */
+export async function keepMember(options: MemberOptions, supervisor: Supervisor): Promise<never> {
+  const { log, clock = systemClock } = options;
+  for (;;)
+    try {
+      await keepUntilGivenUp(options, supervisor);
+    } catch (error) {
+      log('member not kept running', { error: (error as Error).message }, 'error');
+      await clock.sleep(tryAgainMs);
+    }
+}
+
+async function keepUntilGivenUp(options: MemberOptions, supervisor: Supervisor): Promise<void> {
+  const { disk, log, enter, tuning, clock = systemClock } = options;
+  const command = await boot(options);
+  // Read before the first start, so that no restart for settings is needed.
+  await tuning?.refresh();
+  const { givenUp } = await supervisor.keepRunning(command);
+  // Without the release, which an upgrade changes.
+  enter('running', 'etcd is kept running');
+  const stopNoting = noteFirstRun(disk, clock, log);
+  const why = await givenUp;
+  stopNoting();
+  if (why === 'notJoined') {
+    // It wrote nothing, so it has not voted: the registration can be reused with a new member list.
+    const registration = disk.registration();
+    return disk.register(registration === null ? null : { ...registration, started: false });
+  }
+  const kept = disk.setAside(why);
+  log('data set aside', { why, kept }, 'error');
+}
+
+/** Records that etcd has written to this disk. @returns a function that stops watching */
+function noteFirstRun(disk: Disk, clock: Clock, log: Log): () => void {
+  let watching = true;
+  let failed = '';
+  /** @returns whether the watch can end */
+  const noted = () => {
+    try {
+      if (!disk.hasMember()) return false;
+      disk.noteRun();
+      return true;
+    } catch (error) {
+      // The disk may be full: retry.
+      if (failed !== (error as Error).message)
+        log('first start not recorded', { error: (error as Error).message }, 'error');
+      failed = (error as Error).message;
+      return false;
+    }
+  };
+  void (async () => {
+    while (watching && !noted()) await clock.sleep(failed === '' ? firstRunMs : noteAgainMs);
+  })();
+  return () => {
+    watching = false;
+  };
+}

@@ -1,0 +1,34 @@
+/**
+ * Records term and commit index of this member once a second, so that a disk that was reset to an older state is
+ * recognized.
+ */
+import { type MemberProgress, nextNote } from '#etcd/data/progress.ts';
+import type { MemberNotes } from './memberNotes.ts';
+
+export interface ProgressOptions {
+  readonly notes: Pick<MemberNotes, 'progress' | 'noteProgress'>;
+  /** Pid of the running etcd; null while there is none. */
+  readonly pid: () => number | null;
+  /** @throws Error if etcd does not answer */
+  readonly read: () => Promise<MemberProgress>;
+}
+
+export const noteProgressEveryMs = 1_000;
+
+/**
+ * Returns one round, to be called every `noteProgressEveryMs`. It records the values of the previous round: a follower
+ * reports an entry as committed while it is still writing it to disk. Values of a process that has exited are dropped,
+ * since they may not have reached the disk.
+ */
+export function createProgressNoting({ notes, pid, read }: ProgressOptions): () => Promise<void> {
+  let before: { readonly pid: number; readonly progress: MemberProgress } | null = null;
+  return async () => {
+    const running = pid();
+    const progress = running === null ? null : await read().catch(() => null);
+    const last = before;
+    before = running === null || progress === null || pid() !== running ? null : { pid: running, progress };
+    if (last === null || last.pid !== before?.pid) return;
+    const note = nextNote(notes.progress(), last.progress);
+    if (note !== null) await notes.noteProgress(note);
+  };
+}

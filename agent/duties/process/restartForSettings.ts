@@ -1,0 +1,147 @@
+/** Restarts this member to apply settings or certificates that etcd reads only when it starts. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type MemberSpec, startedAs, startOf } from '#etcd/process/arguments.ts';
+import { hasReached } from '#etcd/record/adoption.ts';
+import { answersReads } from '#etcd/rules/health.ts';
+import { canPause, ownMembers } from '#etcd/rules/knownMembers.ts';
+import { moveLeaderFrom, preferredSuccessors } from '#etcd/rules/leadership.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
+import type { Aws } from '../../clients/aws/aws.ts';
+import { commandOf } from '../../host/etcdProcess.ts';
+import type { AgentParts } from '../agentParts.ts';
+import type { Draining } from '../dns/clusterDns.ts';
+import type { ClusterView } from '../view/clusterView.ts';
+import type { Observation } from '../view/observe.ts';
+import { readPauseReason } from '../view/operationLock.ts';
+import { type RestartContext, type RestartStep, restartMember } from './restartMember.ts';
+import type { Tuning } from './tuning.ts';
+
+export interface RestartForSettingsOptions
+  extends RestartContext,
+    Draining,
+    Pick<AgentParts, 'record' | 'readClusterView' | 'observe' | 'disk'> {
+  readonly supervisor: AgentParts['supervisor'];
+  readonly aws: Pick<Aws, 'nowMs'>;
+  /** Whether etcd runs with outdated certificates that it does not reload. */
+  readonly isStale: () => boolean;
+}
+
+const pollMs = 200;
+/** How long a restarted member may take before only the leader's agent puts it back into the client DNS records. */
+const undrainWithinMs = 300_000;
+
+/** Returns why a necessary restart was not done, as a clause; null if it was done, or none is necessary. */
+export async function restartForSettings(tuning: Tuning, options: RestartForSettingsOptions): Promise<string | null> {
+  const { record, readClusterView, observe, supervisor, identity, undrain, aws, disk } = options;
+  /** Observes this member, and takes the next step with new flags. */
+  async function review(): Promise<Observation> {
+    const observation = await observe();
+    await tuning
+      .review(observation, () => supervisor.restart())
+      .catch((error: Error) => options.log('flags not reviewed', { error: error.message }, 'warn'));
+    return observation;
+  }
+
+  await tuning.refresh();
+  await review();
+  // A restart for certificates is possible under the lock of a halted upgrade, which still needs its snapshot count.
+  const isAdopted = disk.member()?.admitsOldPeers && hasReached(await record.readAdoption(), 'adopted');
+  const usual = () => (isAdopted ? withoutOldPeers : withUsualSnapshots)(options.isStale() ? null : disk.member());
+  const why = tuning.isPending()
+    ? 'a deployment changed its settings'
+    : options.isStale()
+      ? 'its certificates were renewed, and it reads the change only when it starts'
+      : usual() !== null
+        ? isAdopted
+          ? 'it still accepts the certificates of the old members'
+          : 'an abandoned upgrade left it with a small --snapshot-count'
+        : null;
+  if (why === null) return null;
+  const readPaused = () => readPauseReason(options.isStale() ? 'serveRenewed' : 'restart', record, aws.nowMs());
+  const paused = await readPaused();
+  if (paused !== null) return paused;
+  const progress = { handedOver: false, drained: false };
+  let wasHealthy = false;
+  /**
+   * Whether the members may be unable to elect a leader because of what this restart changes: their election timeouts
+   * differ (`canShorten`), or their certificates have expired.
+   */
+  const mayElect = () => supervisor.pid !== null && (tuning.changesElections() || options.isStale());
+
+  /** Checks the lock again: an operation may have started while the member was drained. */
+  async function next(): Promise<{ view: ClusterView; step: RestartStep }> {
+    wasHealthy = false;
+    const view = await readClusterView();
+    const held = await readPaused();
+    if (held !== null) return { view, step: waits(held) };
+    if (view.seen === null && view.leaderless && mayElect()) return { view, step: { action: 'restart' } };
+    const { seen } = await observe();
+    wasHealthy = answersReads(seen);
+    return { view, step: nextStep(view, identity.instanceId, progress.handedOver, seen.alarms) };
+  }
+
+  const restart = async () => {
+    const spec = usual();
+    // Written first: if the disk is full, etcd keeps running.
+    if (spec !== null) disk.keepMember(spec);
+    const again = () => supervisor.restart((command) => (spec === null ? command : commandOf(command.binary, spec)));
+    // A member that is not healthy before can neither prove nor disprove flags.
+    await (wasHealthy ? tuning.whileTrying(again) : again());
+    await record.audit({ what: `etcd on ${identity.instanceId} restarted`, why });
+  };
+
+  async function awaitHealthy(deadlineMs: number): Promise<void> {
+    while (!(await review()).seen.readAndWrite.ok && performance.now() < deadlineMs) await sleep(pollMs);
+  }
+
+  try {
+    return await restartMember({ purpose: 'restart', next, restart, awaitHealthy }, progress, options);
+  } finally {
+    if (progress.drained) {
+      await awaitHealthy(performance.now() + undrainWithinMs);
+      const { seen } = await readClusterView();
+      if (seen !== null) await undrain(seen);
+    }
+  }
+}
+
+/** Returns the member with etcd's default number of entries between two raft snapshots; null if it has that already. */
+function withUsualSnapshots(spec: MemberSpec | null): MemberSpec | null {
+  if (spec?.tuning?.snapshotCount === undefined) return null;
+  return startedAs(spec, { ...startOf(spec), snapshotCount: 0 });
+}
+
+function withoutOldPeers(spec: MemberSpec | null): MemberSpec | null {
+  if (spec === null) return null;
+  const { admitsOldPeers: _, ...rest } = spec;
+  return rest;
+}
+
+function waits(reason: string): RestartStep {
+  return { action: 'wait', reason };
+}
+
+/**
+ * Allows the restart while all other voters of this cluster are healthy and the remaining voters are a quorum, so that
+ * a wrong setting stops only one member. With the alarm NOSPACE the quorum is enough: a higher quota ends the alarm.
+ */
+export function nextStep(
+  view: ClusterView,
+  instanceId: string,
+  handedOver: boolean,
+  alarms: readonly string[],
+): RestartStep {
+  if (view.seen === null) return waits(view.reason);
+  const { members, leaderId, version } = view.seen;
+  const own = members.find(({ name }) => name === instanceId);
+  if (own === undefined) return waits('this instance is not a member yet');
+  const others = members.filter(({ id, isLearner }) => id !== own.id && !isLearner);
+  const down = ownMembers(others).find(({ healthy }) => !healthy);
+  if (down !== undefined && !alarms.includes('NOSPACE')) return waits(`${down.name || down.id} is not healthy`);
+  if (others.length > 0 && !canPause(own.id, members)) return waits('the other members are no quorum');
+  const successors = others.filter(({ healthy }) => healthy);
+  const leads = leaderId === own.id && successors.length > 0;
+  if (leads && !handedOver && compareVersions(version, moveLeaderFrom) >= 0)
+    return { action: 'handOver', to: preferredSuccessors(successors, members) };
+  return { action: 'restart' };
+}

@@ -1,0 +1,138 @@
+/**
+ * Restarts etcd on this instance without failed requests, for commands and duties: drains the member, hands over the
+ * leadership, stops and starts etcd. All of this happens in one membership turn, so that two members never restart at
+ * the same time.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { clientAddressesOf } from '#etcd/dns/addresses.ts';
+import type { KnownMember } from '#etcd/rules/knownMembers.ts';
+import type { Identity } from '../../clients/aws/identity.ts';
+import type { EtcdMembership, EtcdMembershipOptions } from '../../clients/etcd/etcdMembership.ts';
+import type { Log } from '../../host/log.ts';
+import { awaitUnusedTarget, type Draining, drainMember } from '../dns/clusterDns.ts';
+import type { MembershipTurns, TurnInHand } from '../membership/membershipTurns.ts';
+import { handOver } from '../upkeep/handOver.ts';
+import { type ClusterView, isAlone } from '../view/clusterView.ts';
+import type { Supervisor } from './supervise.ts';
+
+export interface RestartContext extends Pick<Draining, 'drain' | 'drainTarget'> {
+  readonly identity: Identity;
+  readonly turns: Pick<MembershipTurns, 'take'>;
+  readonly supervisor: Pick<Supervisor, 'version'>;
+  readonly log: Log;
+  readonly membership: (options: EtcdMembershipOptions) => EtcdMembership;
+  /** Seconds that the etcd at an address has been running; null if it does not report them. */
+  readonly uptimeSeconds: (address: string) => Promise<number | null>;
+}
+
+export type RestartStep =
+  /** The member may restart. */
+  | { readonly action: 'restart' }
+  | { readonly action: 'handOver'; readonly to: readonly KnownMember[] }
+  /** The member must not restart now. */
+  | { readonly action: 'wait'; readonly reason: string };
+
+export interface Restart {
+  /** Purpose of the turn. */
+  readonly purpose: string;
+  /** Reads the state of the cluster and decides the next step. Called again after each wait. */
+  readonly next: () => Promise<{ readonly view: ClusterView; readonly step: RestartStep }>;
+  /** Stops and starts etcd. */
+  readonly restart: () => Promise<void>;
+  /** Waits until this member is healthy or the deadline (monotonic clock) has passed. */
+  readonly awaitHealthy: (deadlineMs: number) => Promise<void>;
+}
+
+export interface RestartProgress {
+  /** Whether the leadership was handed over, or etcd rejected that. */
+  handedOver: boolean;
+  /** Whether the caller has to undrain the member. */
+  drained: boolean;
+}
+
+/** Part of the turn's 30 s. */
+const healthyInTurnMs = 10_000;
+const renewEveryMs = 10_000;
+/**
+ * etcd transfers the leadership only to a member that its peers have been connected to for 5 s (etcdserver:
+ * HealthInterval).
+ */
+const settledSeconds = 5;
+const none = { id: '', seconds: 0 };
+
+/** Returns why the member was not restarted, as a clause; null if it was. The caller undrains it once it is healthy. */
+export async function restartMember(
+  restart: Restart,
+  progress: RestartProgress,
+  context: RestartContext,
+): Promise<string | null> {
+  const taken = await context.turns.take(
+    restart.purpose,
+    async (turn) => ({ changed: false, result: await restartInTurn(restart, progress, turn, context) }),
+    { drains: true },
+  );
+  return taken.busy ?? taken.result;
+}
+
+async function restartInTurn(
+  { next, restart, awaitHealthy }: Restart,
+  progress: RestartProgress,
+  turn: TurnInHand,
+  context: RestartContext,
+): Promise<string | null> {
+  let { view, step } = await next();
+  // A single member is not drained, since no other member can serve its clients.
+  if (step.action !== 'wait' && view.seen !== null && !isAlone(view)) {
+    progress.drained = true;
+    await waitInTurn(await drainMember(context, view.seen), turn);
+    await awaitUnusedTarget(context, view.seen, (ms) => waitInTurn(ms, turn));
+    ({ view, step } = await next());
+  }
+  if (step.action === 'handOver') {
+    const reason = await handOverToSettled(step, progress, turn, context);
+    if (reason !== null) return reason;
+    ({ view, step } = await next());
+  }
+  if (step.action === 'wait') return step.reason;
+  turn.check();
+  await restart();
+  await awaitHealthy(performance.now() + healthyInTurnMs);
+  return null;
+}
+
+/** Waits and renews the turn. */
+async function waitInTurn(waitMs: number, turn: TurnInHand): Promise<void> {
+  for (let leftMs = waitMs; leftMs > 0; leftMs -= renewEveryMs) {
+    await sleep(Math.min(leftMs, renewEveryMs));
+    await turn.renew();
+  }
+}
+
+/**
+ * Hands over to the member with the longest uptime. Returns why no member can take over yet, as a clause; null
+ * otherwise.
+ */
+async function handOverToSettled(
+  { to }: Extract<RestartStep, { action: 'handOver' }>,
+  progress: RestartProgress,
+  turn: TurnInHand,
+  { identity, supervisor, membership, log, uptimeSeconds }: RestartContext,
+): Promise<string | null> {
+  const longestRunning = async () => {
+    const uptimes = to.map(async ({ id, peerUrls }) => ({
+      id,
+      seconds: (await uptimeSeconds(clientAddressesOf({ peerUrls })[0] ?? '')) ?? 0,
+    }));
+    return (await Promise.all(uptimes)).reduce((best, one) => (one.seconds > best.seconds ? one : best), none);
+  };
+  let successor = await longestRunning();
+  if (successor.seconds < settledSeconds) {
+    await waitInTurn(Math.ceil((settledSeconds - successor.seconds) * 1_000), turn);
+    successor = await longestRunning();
+  }
+  if (successor.seconds < settledSeconds)
+    return 'no other member has been running for 5 s, so none can take over the leadership';
+  progress.handedOver = true;
+  await handOver(successor.id, { address: identity.address, version: supervisor.version ?? '', membership, log });
+  return null;
+}

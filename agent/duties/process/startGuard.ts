@@ -1,0 +1,167 @@
+/**
+ * Decides before each start of etcd whether it may start with the data on this disk. A check after the start is too
+ * late: a member that has forgotten entries votes, and the cluster can elect a leader without acknowledged writes.
+ */
+
+import { type LogEnd, missingFrom } from '#etcd/data/progress.ts';
+import { isAt } from '#etcd/dns/addresses.ts';
+import { exitCause } from '#etcd/process/exits.ts';
+import { isWiped } from '#etcd/rules/bootstrap.ts';
+import { named, statesOf } from '#etcd/rules/knownMembers.ts';
+import { safetyOf } from '#etcd/rules/membership.ts';
+import { failuresThatProve } from '#etcd/rules/replacement.ts';
+import type { Identity } from '../../clients/aws/identity.ts';
+import { systemClock } from '../../host/clock.ts';
+import { VolumeFault } from '../../host/dataVolume.ts';
+import type { EtcdCommand } from '../../host/etcdProcess.ts';
+import { isShortage } from '../../host/files.ts';
+import type { Log } from '../../host/log.ts';
+import type { Reports } from '../reports.ts';
+import type { ClusterState, ClusterView } from '../view/clusterView.ts';
+import type { Disk } from './disk.ts';
+import { type FailingDataOptions, reasonToKeep } from './failingData.ts';
+import type { MemberNotes } from './memberNotes.ts';
+import type { StartCause, StartDecision } from './supervise.ts';
+
+export interface StartGuardOptions extends FailingDataOptions {
+  readonly identity: Pick<Identity, 'instanceId' | 'address'>;
+  readonly disk: FailingDataOptions['disk'] & Pick<Disk, 'hasMember' | 'hasRun'>;
+  readonly notes: FailingDataOptions['notes'] & Pick<MemberNotes, 'progress' | 'forgetMember'>;
+  /** @throws Error if the log is damaged */
+  readonly readLog: () => LogEnd | null;
+  readonly reports: Reports;
+  readonly log: Log;
+}
+
+export interface StartGuard {
+  decide(command: EtcdCommand, cause: StartCause): Promise<StartDecision>;
+  /** Why the data of an etcd that fails at each start is kept, as a clause; null if it does not fail. */
+  readonly plan: string | null;
+}
+
+/** Without an answer from a quorum in this time, etcd starts: the quorum may depend on this member. */
+const answerWithinMs = 4_000;
+
+export function createStartGuard(options: StartGuardOptions): StartGuard {
+  const { identity, disk, notes, reports, log, clock = systemClock } = options;
+  let plan: string | null = null;
+  /** Whether the last decision met a fault of the data volume. */
+  let lackedVolume = false;
+
+  async function decide(command: EtcdCommand, cause: StartCause): Promise<StartDecision> {
+    plan = null;
+    if (!disk.hasMember()) return wiped() ?? withoutData(command, cause);
+    const end = readLog();
+    const missing = end === null ? null : missingFrom(end, notes.progress());
+    if (cause.meant && missing === null) return withData(command);
+    const view = await readViewInTime();
+    if (view.seen !== null && !isListed(view.seen, end) && (await isStillUnlisted(end))) return { giveUp: 'removed' };
+    if (missing !== null) return forgotten(view, missing);
+    return (await failing(view, cause)) ?? withData(command);
+  }
+
+  function wiped(): StartDecision | null {
+    return isWiped({ hasRun: disk.hasRun(), hasMember: disk.hasMember() }) ? { giveUp: 'wiped' } : null;
+  }
+
+  function withoutData(command: EtcdCommand, { lastOutput, failures }: StartCause): StartDecision {
+    // etcd was rejected before it wrote anything. It starts again with the same registration and a new member list.
+    const outdated = exitCause(lastOutput) === 'notJoined' || failures >= failuresThatProve;
+    if (outdated) return { giveUp: 'notJoined' };
+    notes.forgetMember();
+    return command;
+  }
+
+  /** Checks the disk again, since the queries took time. A member that has run never forms a new cluster. */
+  function withData(command: EtcdCommand): StartDecision {
+    if (!disk.hasRun()) return command;
+    const args = command.arguments.map((argument) =>
+      argument.startsWith('--initial-cluster-state=') ? '--initial-cluster-state=existing' : argument,
+    );
+    return wiped() ?? { ...command, arguments: args };
+  }
+
+  /** Returns null if the log is damaged or empty: etcd itself refuses it. */
+  function readLog(): LogEnd | null {
+    try {
+      const end = options.readLog();
+      return end?.memberId === '0' ? null : end;
+    } catch (error) {
+      if (isShortage(error)) throw error;
+      log('write-ahead log not read', { error: (error as Error).message }, 'warn');
+      return null;
+    }
+  }
+
+  function readViewInTime(): Promise<ClusterView> {
+    const late: ClusterView = { seen: null, reason: 'no member answers a linearizable read' };
+    return Promise.race([options.readClusterView(), clock.sleep(answerWithinMs).then(() => late)]);
+  }
+
+  /** Returns whether the cluster lists the member with this data. */
+  function isListed(seen: ClusterState, end: LogEnd | null): boolean {
+    if (end === null) return ownIn(seen) !== undefined;
+    return seen.clusterId === end.clusterId && seen.members.some(({ id }) => id === end.memberId);
+  }
+
+  /** The members of the first view answered a linearizable read, so their lists are up to date now. */
+  async function isStillUnlisted(end: LogEnd | null): Promise<boolean> {
+    const { seen } = await readViewInTime();
+    return seen !== null && !isListed(seen, end);
+  }
+
+  function ownIn({ members }: ClusterState): ClusterState['members'][number] | undefined {
+    const { instanceId, address } = identity;
+    return members.find(({ name, peerUrls }) => name === instanceId || isAt(peerUrls, address));
+  }
+
+  function forgotten(view: ClusterView, missing: string): StartDecision {
+    const why = view.seen === null ? view.reason : unsafeWithoutOwn(view.seen);
+    if (why !== null)
+      return {
+        hold: `its disk holds an older state than the member had: ${missing}. Its data is not replaced yet: ${why}`,
+      };
+    log('the disk holds an older state than the member had', { missing }, 'error');
+    return { giveUp: 'forgotten' };
+  }
+
+  function unsafeWithoutOwn(seen: ClusterState): string | null {
+    const { verdict, reasons } = safetyOf(statesOf(seen.members), { kind: 'remove', name: ownIn(seen)?.id ?? '' });
+    return verdict === 'safe' ? null : named(reasons, seen.members);
+  }
+
+  /** Returns null if etcd may start with its data. */
+  async function failing(view: ClusterView, cause: StartCause): Promise<StartDecision | null> {
+    const isDamaged = exitCause(cause.lastOutput) === 'corrupt';
+    if (cause.failures === 0 && !isDamaged) return null;
+    const ownId = (view.seen && ownIn(view.seen)?.id) ?? '';
+    const against = await reasonToKeep(options, cause, ownId, view).catch((error: Error) => error.message);
+    if (against === null) return { giveUp: isDamaged ? 'corrupt' : 'failing' };
+    plan = `its data is not replaced: ${against}`;
+    return null;
+  }
+
+  return {
+    async decide(command, cause) {
+      try {
+        // An exit that the volume caused can look like damaged data.
+        const decision = await decide(command, lackedVolume ? { meant: false, lastOutput: '', failures: 0 } : cause);
+        lackedVolume = false;
+        const text = 'hold' in decision ? heldText(identity.instanceId, decision.hold) : null;
+        reports.set('disk', text === null ? [] : [{ text, heading: 'disk-outdated' }]);
+        return decision;
+      } catch (error) {
+        if (!(error instanceof VolumeFault)) throw error;
+        lackedVolume = true;
+        return { hold: error.message };
+      }
+    },
+    get plan() {
+      return plan;
+    },
+  };
+}
+
+function heldText(instanceId: string, why: string): string {
+  return `${instanceId} does not start etcd: ${why}. Do not terminate any other member: it may hold the only copy of acknowledged writes. Start the members that are down: this member then gets its data from them`;
+}

@@ -1,0 +1,158 @@
+/**
+ * Installs the agent release of the last deployment without touching etcd: downloads the bundle and exits. The launcher
+ * (infra/members/launcher.ts) starts the new release, and returns to the previous one if it is not accepted.
+ */
+import { hash } from 'node:crypto';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { nextReleaseStep, provesItselfWithinMs } from '#etcd/record/agentRelease.ts';
+import type { Identity } from '../../clients/aws/identity.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { saveVerified } from '../../host/checksums.ts';
+import type { Download } from '../../host/download.ts';
+import { makeFolder, removeDurably, renameDurably, sync } from '../../host/files.ts';
+import type { Log } from '../../host/log.ts';
+import { bucketKeys } from '../../protocol.ts';
+import type { Reports } from '../reports.ts';
+import { readPauseReason } from '../view/operationLock.ts';
+
+/**
+ * The trial of a new release: unless it is accepted in time, it exits, and the launcher returns to the previous
+ * release.
+ */
+export interface Trial {
+  /** Whether this release is still on trial. */
+  isOn(): boolean;
+  /** Accepts this release: the launcher starts it first from now on. */
+  prove(): void;
+  /** Starts the trial again, and does not count the attempts so far. */
+  excuse(): void;
+}
+
+/** Must be called before anything that can hang. @param folder where the launcher looks for downloaded bundles */
+export function startTrial(folder: string, log: Log): Trial {
+  const next = join(folder, 'next.cjs');
+  if (process.argv[1] !== next) return { isOn: () => false, prove: () => undefined, excuse: () => undefined };
+  const expire = () => {
+    log('this agent release was not accepted in time', { provesItselfWithinMs }, 'error');
+    process.exit(1);
+  };
+  let timer: NodeJS.Timeout | null = setTimeout(expire, provesItselfWithinMs);
+  return {
+    isOn: () => timer !== null,
+    excuse() {
+      if (timer === null) return;
+      clearTimeout(timer);
+      timer = setTimeout(expire, provesItselfWithinMs);
+      rmSync(join(folder, 'tries'), { force: true });
+    },
+    prove() {
+      const current = join(folder, 'current.cjs');
+      rmSync(join(folder, 'tries'), { force: true });
+      renameDurably(next, current);
+      // Child processes of this program use this path (installProcess.ts).
+      process.argv[1] = current;
+      if (timer !== null) clearTimeout(timer);
+      timer = null;
+      log('this agent release is accepted', { program: current });
+    },
+  };
+}
+
+export interface ReleaseTakingOptions {
+  readonly identity: Identity;
+  /** Same as for `startTrial`. */
+  readonly folder: string;
+  readonly trial: Trial;
+  /** SHA-256 of the running bundle, hex. */
+  readonly running: string;
+  readonly record: Pick<ClusterRecord, 'readSettings' | 'readLock' | 'readAgentRelease' | 'replaceAgentRelease'>;
+  /** Returns an object of the cluster's bucket; null if it does not exist. */
+  readonly download: Download;
+  readonly reports: Reports;
+  readonly log: Log;
+  readonly nowMs: () => number;
+  /** How long a release on trial must work before it is accepted. */
+  readonly acceptedAfterMs: number;
+  /** Whether this agent is ready: it knows the cluster, and supervises etcd if that runs. */
+  readonly works: () => boolean;
+  /** Whether the instance has a fault with which no release can work, such as a missing data volume. */
+  readonly excused?: () => boolean;
+  /** Ends this process, which is started again. */
+  readonly end: (exitCode: number) => void;
+}
+
+const downloadTimeoutMs = 60_000;
+
+/** Returns one round. An instance that leaves installs no new release. */
+export function createReleaseTaking(options: ReleaseTakingOptions): (isLeaving: boolean) => Promise<void> {
+  const { identity, folder, trial, running, record, download, reports, log, nowMs, works, end, acceptedAfterMs } =
+    options;
+  const { instanceId } = identity;
+  const failed = join(folder, 'failed.cjs');
+  // The launcher gives up a release before it starts this process.
+  let givenUp = existsSync(failed) ? hash('sha256', readFileSync(failed)) : null;
+  let isFinished = false;
+  let worksSinceMs: number | null = null;
+
+  async function fetchRelease(sha256: string): Promise<string> {
+    const bundle = await download(bucketKeys.agent(sha256), downloadTimeoutMs);
+    if (bundle === null) throw new Error(`${bucketKeys.agent(sha256)} is not in the cluster's bucket: deploy again`);
+    makeFolder(folder);
+    const part = join(folder, 'next.cjs.part');
+    await saveVerified(bundle, part, sha256);
+    sync(part);
+    return part;
+  }
+
+  function start(part: string, sha256: string): void {
+    rmSync(join(folder, 'tries'), { force: true });
+    renameDurably(part, join(folder, 'next.cjs'));
+    log('new agent release downloaded; this agent exits, and the launcher starts the new one', { sha256 });
+    end(0);
+  }
+
+  function report(text: string | null): void {
+    reports.set('agentRelease', text === null ? [] : [{ text, heading: 'agent-release-failed' }]);
+  }
+
+  return async (isLeaving) => {
+    if (options.excused?.()) {
+      worksSinceMs = null;
+      return trial.excuse();
+    }
+    if (trial.isOn()) {
+      worksSinceMs = works() ? (worksSinceMs ?? performance.now()) : null;
+      if (worksSinceMs === null || performance.now() - worksSinceMs < acceptedAfterMs) return;
+      trial.prove();
+    }
+    const settings = await record.readSettings();
+    if (settings === null || isLeaving) return;
+    const { agentSha256: wanted } = settings;
+    if (isFinished && running === wanted) return report(null);
+    const before = await record.readAgentRelease();
+    const step = nextReleaseStep({ instanceId, running, wanted, record: before, givenUp, nowMs: nowMs() });
+    const release = `the agent release ${wanted.slice(0, 12)} of the last deployment`;
+    if (step.action === 'report')
+      return report(
+        `${release} did not start on ${step.failedOn}, and all agents keep the previous release. They try it again after a day: deploy a repaired release`,
+      );
+    const now = { sha256: wanted, working: running };
+    if (step.action === 'finish') await record.replaceAgentRelease(before, now);
+    if (step.action === 'giveUp') {
+      if (!(await record.replaceAgentRelease(before, { ...now, failedOn: instanceId, takenAtMs: nowMs() }))) return;
+      // Reported once: another agent may succeed with this release later.
+      removeDurably(failed);
+      givenUp = null;
+    }
+    isFinished = running === wanted && step.action !== 'wait';
+    if (step.action !== 'take' || (await readPauseReason('takeAgentRelease', record)) !== null) return report(null);
+    // Before its turn begins: an expired turn means that the release failed.
+    const part = await fetchRelease(wanted).catch((error: Error) => {
+      report(`${release} cannot be fetched by ${instanceId}, which keeps the previous release: ${error.message}`);
+      throw error;
+    });
+    const taken = { ...now, taker: instanceId, takenAtMs: nowMs() };
+    if (await record.replaceAgentRelease(before, taken)) start(part, wanted);
+  };
+}

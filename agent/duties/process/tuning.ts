@@ -1,0 +1,164 @@
+/** Applies etcd's settings from the record to its command line. */
+
+import { hasRoom } from '#etcd/data/fragmentation.ts';
+import { mebibyte } from '#etcd/data/volumeSpace.ts';
+import { allowsCheckpoints } from '#etcd/process/flags.ts';
+import { canShorten } from '#etcd/process/timing.ts';
+import { type EtcdTuning, flagSettingsOf, isTunedAs, retuned } from '#etcd/process/tuning.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
+import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
+import { dataSize } from '../../host/etcdFiles.ts';
+import type { EtcdCommand } from '../../host/etcdProcess.ts';
+import { keptNote } from '../../host/keptNote.ts';
+import { type KnownTuning, markersOnRoot } from '../../host/markers.ts';
+import type { ReadClusterView } from '../view/clusterView.ts';
+import type { Peer } from '../view/peers.ts';
+import { createFlagTrial, type FlagTrial, type FlagTrialOptions } from './flagTrial.ts';
+
+export interface TuningOptions extends FlagTrialOptions {
+  readonly readClusterView: ReadClusterView;
+  /** Returns the version X.Y.Z of a command. */
+  readonly versionOf: (command: EtcdCommand) => string;
+}
+
+export interface Tuning extends Pick<FlagTrial, 'whileTrying' | 'explainsExit' | 'review'> {
+  /** Reads the settings. Keeps the last ones if the record does not answer. */
+  refresh(): Promise<void>;
+  /** Returns the command with the current settings, and records it as started. */
+  applied(command: EtcdCommand): EtcdCommand;
+  /** Whether the running etcd was started with other settings. */
+  isPending(): boolean;
+  /** Whether the running etcd has another election timeout than the settings. */
+  changesElections(): boolean;
+  /** The last settings; null if none were read. */
+  current(): EtcdTuning | null;
+}
+
+/** Timeout of each call to etcd. */
+const timeoutMs = 1_500;
+
+export function createTuning(options: TuningOptions): Tuning {
+  const { layout, record, readClusterView, reports, log, versionOf } = options;
+  const markers = markersOnRoot(layout.state);
+  const known = keptNote(markers.tuning, null, log);
+  const started = keptNote(markers.startedWith, null, log);
+  const clusterVersion = keptNote(markers.clusterVersion, null, log);
+  const trial = createFlagTrial(options);
+
+  function noteClusterVersion(reported: readonly (string | null)[]): void {
+    const [lowest] = reported.flatMap((one) => one ?? []).sort(compareVersions);
+    if (lowest !== undefined) clusterVersion.set(lowest);
+  }
+
+  async function read(): Promise<KnownTuning | null> {
+    const [settings, timing, flags] = await Promise.all([
+      record.readSettings(),
+      record.readTiming(),
+      record.readFlags(),
+    ]);
+    if (settings === null) return null;
+    trial.know(settings.flags ?? [], flags);
+    const twoRegions = settings.regions.length > 1;
+    const { cluster, instanceId, address } = options.identity;
+    const { metrics, tracing } = settings.monitoring ?? {};
+    const known = {
+      ...flagSettingsOf(settings),
+      ...((metrics || tracing) && { monitoring: { ...settings.monitoring, cluster, instanceId, address } }),
+      quotaMiB: await usableQuota(settings.quotaMiB),
+      twoRegions,
+    };
+    if (timing === null) return known;
+    const { heartbeatIntervalMs, electionTimeoutMs } = timing;
+    return { ...known, timing: { heartbeatIntervalMs, electionTimeoutMs } };
+  }
+
+  /**
+   * Returns the configured quota, or a higher one until every database has room in the configured one: a single member
+   * with a full database stops all writes.
+   */
+  async function usableQuota(wantedMiB: number): Promise<number> {
+    const running = started.value === null ? null : quotaIn(started.value.arguments);
+    const usable = running !== null && running <= wantedMiB ? wantedMiB : await lowerQuota(wantedMiB, running);
+    const text = `the quota of the database stays at ${usable} MiB until every database has room in ${wantedMiB} MiB: delete keys and compact, or raise quotaMiB`;
+    reports.set('quota', usable === wantedMiB ? [] : [{ text, heading: 'database-near-quota' }]);
+    return usable;
+  }
+
+  /** @param running null: this instance has not started etcd yet. It can have the data of an earlier cluster */
+  async function lowerQuota(wantedMiB: number, running: number | null): Promise<number> {
+    const { seen } = await readClusterView('members');
+    const peers = seen?.peers.filter(({ healthy }) => healthy) ?? [];
+    // A member that joins has no etcd of its own to report it.
+    if (running === null) noteClusterVersion(peers.map((peer) => peer.clusterVersion));
+    const sizes = await Promise.all(peers.map((peer) => sizeAt(peer).catch(() => null)));
+    // A running etcd reports its own size. Its file is up to 16 MiB larger (bbolt: DefaultOptions, AllocSize).
+    const stored = running === null ? dataSize(layout.dataDir) : 0;
+    const bytes = Math.max(stored, ...sizes.map((size) => size ?? 0));
+    const isComplete = seen?.members.every(({ healthy }) => healthy) === true && !sizes.includes(null);
+    if (hasRoom({ bytes, quotaBytes: wantedMiB * mebibyte }) && (running === null || isComplete)) return wantedMiB;
+    return running ?? Math.ceil((2 * bytes) / mebibyte);
+  }
+
+  async function sizeAt(peer: Peer): Promise<number> {
+    return (await createEtcdClient({ ...peer, timeoutMs }).database())?.bytes ?? 0;
+  }
+
+  /** Without a second region, a release only needs the recorded timing if it cannot be shortened. */
+  function tuningOf(version: string, { twoRegions, timing, ...backend }: KnownTuning): EtcdTuning {
+    return timing === undefined || (!twoRegions && canShorten(version)) ? backend : { ...backend, timing };
+  }
+
+  /** Returns the arguments of the running etcd, and the settings that it should have; null: unknown. */
+  function compared(): Parameters<typeof isTunedAs> | null {
+    if (started.value === null || known.value === null) return null;
+    const version = versionOf(started.value);
+    return [started.value.arguments, version, { ...tuningOf(version, known.value), flags: trial.due(version) }];
+  }
+
+  return {
+    async refresh() {
+      const fresh = await read().catch(() => null);
+      if (fresh !== null && known.set(fresh)) log('settings of etcd', { ...fresh });
+    },
+    applied(command) {
+      const version = versionOf(command);
+      const bootstraps = command.arguments.includes('--initial-cluster-state=new');
+      // The first members of a cluster decide its version. A recovery can also return to an older release.
+      const founds = bootstraps || (started.value === null && hasNoPeers(command.arguments));
+      if (founds || !allowsCheckpoints(version)) clusterVersion.set(version);
+      const own = {
+        flags: trial.start(version, bootstraps),
+        leaseCheckpoints: allowsCheckpoints(clusterVersion.value),
+      };
+      const tuning = known.value && { ...tuningOf(version, known.value), ...own };
+      const next = tuning === null ? command : { ...command, arguments: retuned(command.arguments, version, tuning) };
+      started.set(next);
+      return next;
+    },
+    current: () => known.value,
+    isPending() {
+      const running = compared();
+      return running !== null && !isTunedAs(...running);
+    },
+    changesElections() {
+      const running = compared();
+      return running !== null && electionTimeoutIn(running[0]) !== electionTimeoutIn(retuned(...running));
+    },
+    whileTrying: trial.whileTrying,
+    explainsExit: trial.explainsExit,
+    review(observation, restart) {
+      noteClusterVersion([observation.seen.clusterVersion]);
+      return trial.review(observation, restart);
+    },
+  };
+}
+
+const hasNoPeers = (args: readonly string[]) => args.some((one) => /^--initial-cluster=[^,]+$/.test(one));
+
+const electionTimeoutIn = (args: readonly string[]) => args.find((one) => one.startsWith('--election-timeout='));
+
+/** Returns the quota in MiB; 0 before 3.0. */
+function quotaIn(args: readonly string[]): number {
+  const flag = '--quota-backend-bytes=';
+  return Number(args.find((one) => one.startsWith(flag))?.slice(flag.length) ?? 0) / mebibyte;
+}

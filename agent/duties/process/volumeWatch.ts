@@ -1,0 +1,156 @@
+/**
+ * Watches the volumes of this instance. While the data volume has a fault, it reports that, mounts the volume when it
+ * returns, and finally has the instance replaced: the health checks of EC2 do not look at volumes.
+ */
+
+import { inMebibytes, mebibyte } from '#etcd/data/volumeSpace.ts';
+import { isAt } from '#etcd/dns/addresses.ts';
+import { answersReads } from '#etcd/rules/health.ts';
+import { reasonToWait, volumeFaultHeading } from '#etcd/rules/volumeFault.ts';
+import { systemClock } from '../../host/clock.ts';
+import type { DataVolume, VolumeFault } from '../../host/dataVolume.ts';
+import { freeBytes } from '../../host/files.ts';
+import type { AgentParts } from '../agentParts.ts';
+import { readPauseReason } from '../view/operationLock.ts';
+import type { Transport } from './transport.ts';
+
+export interface VolumeWatchOptions extends Omit<AgentParts, 'metadata' | 'disk' | 'instancesIn' | 'enter' | 'etcd'> {
+  readonly volume: DataVolume;
+  /** How long a fault must last before the instance is replaced. */
+  readonly volumeWaitMs: number;
+  readonly transport: Pick<Transport, 'trustOldCluster' | 'present'>;
+}
+
+export const watchVolumeEveryMs = 10_000;
+/** Faults add up unless the volume works this long between them. Each new mount of a failing one works for a moment. */
+const recoveredAfterMs = 600_000;
+/** If the group has not terminated the instance after this time, the decision is made again. */
+const requestAgainMs = 600_000;
+/** Room for the agent's log and for a new release of the agent. */
+const leastOnRoot = 32 * mebibyte;
+
+/** Returns one round. */
+export function createVolumeWatch(options: VolumeWatchOptions): (isLeaving: boolean) => Promise<void> {
+  const { identity, volume, volumeWaitMs, supervisor, transport, record, reports, log, clock = systemClock } = options;
+  const { instanceId } = identity;
+  /** The last round with a fault, and whether that was the previous one. */
+  let last = { atMs: Number.NEGATIVE_INFINITY, isPrevious: false };
+  let lastedMs = 0;
+  let requestedAtMs = Number.NEGATIVE_INFINITY;
+  let reported = '';
+
+  function report(fault: VolumeFault, next: string): void {
+    const text = `${instanceId} has no usable data: ${fault.message}. ${next}`;
+    if (text !== reported) log('data volume failed', { fault: fault.message, next }, 'error');
+    reported = text;
+    reports.set('volume', [{ text, heading: volumeFaultHeading }]);
+  }
+
+  /** @returns what happens next, as a sentence */
+  async function replace(fault: VolumeFault): Promise<string> {
+    if (lastedMs < volumeWaitMs) return `The agent waits ${volumeWaitMs / 1_000} s for the volume`;
+    if (clock.monotonicMs() - requestedAtMs < requestAgainMs) await record.noteLeaving();
+    else {
+      const against = await requestReplacement(options, fault);
+      if (against !== null) return notYet(against);
+      requestedAtMs = clock.monotonicMs();
+    }
+    return 'Auto Scaling replaces the instance';
+  }
+
+  /** Adds the time since the previous round to that of the fault. */
+  function count(fault: VolumeFault | null): void {
+    const [nowMs, before] = [clock.monotonicMs(), last];
+    last = { atMs: fault === null ? before.atMs : nowMs, isPrevious: fault !== null };
+    if (fault === null) return;
+    if (nowMs - before.atMs >= recoveredAfterMs) lastedMs = 0;
+    else lastedMs += before.isPrevious ? nowMs - before.atMs : watchVolumeEveryMs;
+  }
+
+  async function act(fault: VolumeFault, isLeaving: boolean): Promise<void> {
+    // At once, since AWS may not answer.
+    if (reported === '') report(fault, 'The agent waits for the volume');
+    try {
+      // Obtains certificates, which stay in memory. Without them, the agent does not see the other members.
+      await transport.trustOldCluster();
+      report(fault, isLeaving ? 'The instance is being terminated' : await replace(fault));
+    } catch (error) {
+      report(fault, notYet((error as Error).message));
+    }
+  }
+
+  return async (isLeaving) => {
+    const fault = volume.fault();
+    count(fault);
+    if (fault !== null) await act(fault, isLeaving);
+    else if (reported !== '') {
+      log('data volume works again');
+      reported = '';
+      reports.set('volume', []);
+      transport.present();
+    }
+    // A member that serves proves that its volume works, and its clients do not wait for the probe's sync.
+    if (fault === null && (supervisor.version === null || answersReads((await options.observe()).seen))) return;
+    await Promise.race([volume.probe(), clock.sleep(watchVolumeEveryMs / 4)]);
+    if (supervisor.pid === null) await volume.mount();
+  };
+}
+
+function notYet(reason: string): string {
+  return `Repair or attach the volume. The instance is not replaced yet: ${reason}`;
+}
+
+/** @returns why the instance stays, as a clause; null if Auto Scaling replaces it */
+async function requestReplacement(options: VolumeWatchOptions, fault: VolumeFault): Promise<string | null> {
+  const { identity, record, turns, instances, volume } = options;
+  const first = await readReasonToWait(options);
+  if (first !== null) return first;
+  const taken = await turns.take('replace instance', async (turn) => {
+    const against =
+      (await readReasonToWait(options, 'fresh')) ?? (volume.fault() === null ? 'its volume works again' : null);
+    if (against !== null) return { changed: false, result: against };
+    turn.check();
+    // The next holder of the turn reads this note, before the group shows the termination.
+    await record.noteLeaving();
+    return { changed: false, result: null };
+  });
+  const against = taken.busy ?? taken.result;
+  if (against !== null) return against;
+  await instances.setUnhealthy(identity.instanceId);
+  await record.audit({ what: `${identity.instanceId} requested its replacement`, why: fault.message });
+  return null;
+}
+
+async function readReasonToWait(
+  { identity, record, readClusterView }: VolumeWatchOptions,
+  need?: 'fresh',
+): Promise<string | null> {
+  const paused = await readPauseReason('replaceDamagedData', record);
+  if (paused !== null) return paused;
+  const view = await readClusterView(need);
+  if (view.seen === null) return view.reason;
+  const { members, regions, group, sinceChangeMs } = view.seen;
+  // The members of a region that does not answer are only in etcd's list.
+  const listed = members.flatMap(({ name, foreign }) => (foreign || name === '' ? [] : name));
+  const inGroups = regions.flatMap((one) => one.group?.instances ?? []);
+  const others = [...new Set([...listed, ...inGroups.map((one) => one.instanceId)])].filter(
+    (id) => id !== identity.instanceId,
+  );
+  const isTerminating = (id: string) =>
+    inGroups.some(({ instanceId, lifecycleState }) => instanceId === id && lifecycleState.startsWith('Terminating'));
+  const leaves = await Promise.all(others.map((id) => isTerminating(id) || record.isLeaving(id)));
+  return reasonToWait({
+    members,
+    sinceChangeMs,
+    own: members.find(({ name, peerUrls }) => name === identity.instanceId || isAt(peerUrls, identity.address)),
+    leaving: others.filter((_, at) => leaves[at]),
+    suspended: group.suspendedProcesses,
+  });
+}
+
+/** Reports a root volume on which the agent cannot record commands or install releases. */
+export function watchRootVolume({ identity, layout, reports }: Pick<AgentParts, 'identity' | 'layout' | 'reports'>) {
+  const isFull = (freeBytes(layout.state) ?? leastOnRoot) < leastOnRoot;
+  const text = `the root volume of ${identity.instanceId} has less than ${inMebibytes(leastOnRoot)} free, so operations can fail there: delete files, or terminate the instance`;
+  reports.set('root volume', isFull ? [{ text, heading: 'root-volume-full' }] : []);
+}

@@ -1,0 +1,105 @@
+/** Defragments the database of one member at a time. Runs in the leader's agent. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { StoredMember } from '#etcd/data/fragmentation.ts';
+import { mebibyte } from '#etcd/data/volumeSpace.ts';
+import { canPause, type KnownMember, ownMembers } from '#etcd/rules/knownMembers.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
+import { etcdQuotaBytes } from '../../clients/etcd/etcdMetrics.ts';
+import type { Log } from '../../host/log.ts';
+import type { MembershipTurns } from '../membership/membershipTurns.ts';
+import type { Tuning } from '../process/tuning.ts';
+import type { ClusterState, ClusterView } from '../view/clusterView.ts';
+import { type Peer, peerOf } from '../view/peers.ts';
+
+export interface DefragmentationOptions {
+  readonly record: Pick<ClusterRecord, 'audit'>;
+  readonly turns: MembershipTurns;
+  readonly readClusterView: () => Promise<ClusterView>;
+  readonly log: Log;
+  readonly tuning: Pick<Tuning, 'current'>;
+}
+
+export interface Defragmentation {
+  /**
+   * @param alarmed also returns foreign members, and queries members before 3.6 for their quota, since a restart for
+   * changed settings may be pending
+   */
+  stored(seen: ClusterState, alarmed: boolean): Promise<readonly StoredMember[]>;
+  /** Defragments one member, unless another one is being changed, or the quorum needs this one. */
+  run(member: StoredMember, reason: string): Promise<void>;
+}
+
+const callTimeoutMs = 1_500;
+/** etcd copies the data in use: 10 MB/s, and at least this time. */
+const leastTimeoutMs = 30_000;
+const bytesPerMs = 10_000;
+/** How long the turn is held. The member then does not answer, which prevents all other changes. */
+const heldMs = 10_000;
+
+export function createDefragmentation({
+  record,
+  turns,
+  readClusterView,
+  log,
+  tuning,
+}: DefragmentationOptions): Defragmentation {
+  const done = new Map<string, number>();
+
+  async function stored(seen: ClusterState, member: KnownMember, alarmed: boolean) {
+    const { id: memberId, name, foreign } = member;
+    const peer = peerOf(seen.peers, member);
+    const configured = (tuning.current() ?? seen.settings).quotaMiB * mebibyte;
+    const quota = (alarmed && peer && (await etcdQuotaBytes(peer.address, callTimeoutMs))) || configured;
+    const client = peer === undefined ? null : createEtcdClient({ ...peer, timeoutMs: callTimeoutMs });
+    return {
+      memberId,
+      name,
+      healthy: peer?.healthy ?? false,
+      isLeader: memberId === seen.leaderId,
+      database: (await client?.database(quota).catch(() => null)) ?? null,
+      sinceDefragmentedMs: performance.now() - (done.get(memberId) ?? Number.NEGATIVE_INFINITY),
+      ...(foreign && { foreign }),
+    };
+  }
+
+  async function defragment(peer: Peer, { name, memberId, database: before }: StoredMember, why: string) {
+    done.set(memberId, performance.now());
+    log('defragmentation begins', { member: name, reason: why });
+    const timeoutMs = Math.max(leastTimeoutMs, Math.ceil((before?.inUseBytes ?? before?.bytes ?? 0) / bytesPerMs));
+    await createEtcdClient({ ...peer, timeoutMs }).defragment();
+    const after = await createEtcdClient({ ...peer, timeoutMs: callTimeoutMs }).database(before?.quotaBytes);
+    log('defragmented', { member: name, before, after });
+    await record.audit({ what: `${name} defragmented`, why, before, after });
+  }
+
+  return {
+    stored: (seen, alarmed) =>
+      Promise.all((alarmed ? seen.members : ownMembers(seen.members)).map((member) => stored(seen, member, alarmed))),
+    async run(member, reason) {
+      let running: Promise<Error | null> = Promise.resolve(null);
+      const { busy } = await turns.take(`defragment ${member.name}`, async (turn) => {
+        const unchanged = { changed: false, result: null };
+        const { seen } = await readClusterView();
+        if (seen === null) return unchanged;
+        const listed = seen.members.find(({ id }) => id === member.memberId);
+        const peer = listed && peerOf(seen.peers, listed);
+        // Before 3.6.5, a defragmentation corrupts a database that is being replaced by a snapshot. Such a member does
+        // not answer reads.
+        if (!peer?.healthy) return unchanged;
+        // Another member may be down for long, while the alarm NOSPACE stops the writes.
+        if (!seen.members.every(({ healthy }) => healthy) && !canPause(member.memberId, seen.members)) return unchanged;
+        turn.check();
+        running = defragment(peer, member, reason).then(
+          () => null,
+          (error: Error) => error,
+        );
+        await Promise.race([running, sleep(heldMs, null, { ref: false })]);
+        return unchanged;
+      });
+      if (busy !== null) log('defragmentation postponed', { member: member.name, reason: busy });
+      const error = await running;
+      if (error !== null) throw error;
+    },
+  };
+}

@@ -1,0 +1,126 @@
+/** Measures the disk latency of this member. Compares it with the other members while it is high. */
+import { clientAddressesOf } from '#etcd/dns/addresses.ts';
+import {
+  fasterThanOwn,
+  isTimeout,
+  type Latencies,
+  type LatencyP99,
+  latenciesIn,
+  latencyBetween,
+  slowFsyncMs,
+} from '#etcd/reports/latency.ts';
+import { createEtcdClient, type ListedMember } from '../../clients/etcd/etcdClient.ts';
+import { exchangeWithEtcd } from '../../clients/etcd/etcdHttp.ts';
+import { type Clock, systemClock } from '../../host/clock.ts';
+import type { Observation } from '../view/observe.ts';
+
+export interface DiskWatchOptions {
+  readonly identity: { readonly address: string };
+  readonly observe: () => Promise<Observation>;
+  readonly access?: LatencyAccess;
+  readonly clock?: Pick<Clock, 'monotonicMs'>;
+}
+
+export interface LatencyAccess {
+  /** Returns null if the member does not answer. */
+  latencies(address: string): Promise<Latencies | null>;
+  /** The members that this one lists. */
+  members(address: string, version: string): Promise<readonly ListedMember[]>;
+}
+
+export interface DiskRound {
+  /**
+   * Milliseconds for which this disk has been slow while another voter's disk was fast; 0 if it is not slow, or all
+   * are.
+   */
+  readonly slowForMs: number;
+  /** p99 since the last round; null if there was no fsync. */
+  readonly fsyncMs: number | null;
+  /** The other voters with fast disks; empty while this disk is not slow. */
+  readonly fast: readonly { readonly member: ListedMember; readonly fsyncMs: number }[];
+}
+
+export interface DiskWatch {
+  /** Must be called every few seconds. */
+  round(): Promise<DiskRound>;
+  /** Latency of the last minute; null before the second round. */
+  latency(): LatencyP99 | null;
+}
+
+const timeoutMs = 1_500;
+const keptForMs = 60_000;
+
+const overHttp: LatencyAccess = {
+  async latencies(address) {
+    try {
+      const page = await exchangeWithEtcd({ address, method: 'GET', path: '/metrics', timeoutMs });
+      return page.status === 200 ? latenciesIn(page.body) : null;
+    } catch {
+      return null;
+    }
+  },
+  members: async (address, version) => (await createEtcdClient({ address, version, timeoutMs }).members()).members,
+};
+
+interface Sample {
+  readonly atMs: number;
+  readonly latencies: Latencies;
+}
+
+export function createDiskWatch(options: DiskWatchOptions): DiskWatch {
+  const { identity, observe, access = overHttp, clock = systemClock } = options;
+  let samples: readonly Sample[] = [];
+  let others = new Map<string, Latencies>();
+  let slowSinceMs: number | null = null;
+  let last: DiskRound = { slowForMs: 0, fsyncMs: null, fast: [] };
+
+  /** Returns the latency since the last round, or since the member's start if it had no fsync since then. */
+  async function fsyncAt(member: ListedMember): Promise<readonly [string, number | null] | null> {
+    const now = await access.latencies(clientAddressesOf(member)[0] ?? '');
+    const { id } = member;
+    if (now === null) return null;
+    const fsyncMs = latencyBetween(others.get(id) ?? null, now).fsyncMs ?? latencyBetween(null, now).fsyncMs;
+    others.set(id, now);
+    return [id, fsyncMs];
+  }
+
+  return {
+    latency() {
+      const [oldest, newest] = [samples[0], samples.at(-1)];
+      return oldest === undefined || newest === undefined || oldest === newest
+        ? null
+        : latencyBetween(oldest.latencies, newest.latencies);
+    },
+    async round() {
+      const beganAtMs = clock.monotonicMs();
+      const [{ seen, member }, latencies] = await Promise.all([observe(), access.latencies(identity.address)]);
+      const before = samples.at(-1);
+      const recent = samples.filter(({ atMs }) => beganAtMs - atMs <= keptForMs);
+      samples = latencies === null ? recent : [...recent, { atMs: beganAtMs, latencies }];
+      const own = before && latencies ? latencyBetween(before.latencies, latencies) : noLatency;
+      const { fsyncMs } = own;
+      // Requests of a follower also wait for the leader and for a quorum, so only a leader's timeout counts.
+      const timesOut = member?.isLeader === true && !seen.readAndWrite.ok && isTimeout(seen.readAndWrite.error);
+      // Without an fsync, there is no new information.
+      if (!timesOut && fsyncMs === null) return last;
+      if (!timesOut && (fsyncMs ?? 0) <= slowFsyncMs) {
+        slowSinceMs = null;
+        others = new Map();
+        last = { slowForMs: 0, fsyncMs, fast: [] };
+        return last;
+      }
+      const listed = await access.members(identity.address, seen.serverVersion ?? '').catch(() => []);
+      const voters = listed.filter(({ id, isLearner }) => id !== member?.id && !isLearner);
+      const answers = new Map((await Promise.all(voters.map(fsyncAt))).filter((answer) => answer !== null));
+      const faster = fasterThanOwn({ own, timesOut, others: answers });
+      const fast = voters
+        .filter(({ id }) => faster.includes(id))
+        .map((voter) => ({ member: voter, fsyncMs: answers.get(voter.id) ?? 0 }));
+      slowSinceMs = fast.length === 0 ? null : (slowSinceMs ?? before?.atMs ?? beganAtMs);
+      last = { slowForMs: slowSinceMs === null ? 0 : beganAtMs - slowSinceMs, fsyncMs, fast };
+      return last;
+    },
+  };
+}
+
+const noLatency: LatencyP99 = { fsyncMs: null, commitMs: null, roundTripMs: null };

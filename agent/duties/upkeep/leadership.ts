@@ -1,0 +1,133 @@
+/**
+ * Moves the leadership to the preferred member. The leader's own agent decides, since only the leader can transfer it.
+ */
+import { isAt } from '#etcd/dns/addresses.ts';
+import { slowDiskProblem } from '#etcd/reports/latency.ts';
+import type { KnownMember } from '#etcd/rules/knownMembers.ts';
+import { leadershipDecision, slowAllowedMs } from '#etcd/rules/leadership.ts';
+import type { Identity } from '../../clients/aws/identity.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { systemClock } from '../../host/clock.ts';
+import type { AgentParts } from '../agentParts.ts';
+import type { ClusterState } from '../view/clusterView.ts';
+import { etcdOverHttp } from '../view/etcdAccess.ts';
+import type { Observation } from '../view/observe.ts';
+import type { DiskRound } from './diskWatch.ts';
+import { handOver } from './handOver.ts';
+
+export interface LeadershipOptions extends Pick<AgentParts, 'readClusterView' | 'log' | 'reports' | 'etcd' | 'clock'> {
+  readonly identity: Pick<Identity, 'address' | 'instanceId'>;
+  readonly record: Pick<ClusterRecord, 'audit' | 'relieve'>;
+}
+
+export interface LeadershipRound {
+  readonly observation: Observation;
+  readonly disk: DiskRound;
+  /** The state that another duty has just read; null: read it if necessary. */
+  readonly known: ClusterState | null;
+}
+
+export interface Leadership {
+  /** Runs in every agent, also while an operation holds the lock, since it changes no member. */
+  round(round: LeadershipRound): Promise<void>;
+}
+
+export function createLeadership(options: LeadershipOptions): Leadership {
+  const { identity, record, readClusterView, log, reports, etcd = etcdOverHttp, clock = systemClock } = options;
+  let inRegions = 1;
+  let awaySinceMs: number | null = null;
+  let movedAtMs = Number.NEGATIVE_INFINITY;
+  let logged = '';
+  let refused = 0;
+  /** Set while the disk is slow. It keeps the first values, so that the reported text does not change. */
+  let slow: { readonly disk: DiskRound; movedTo: string | null } | null = null;
+
+  function report({ disk, observation }: LeadershipRound): void {
+    if (disk.slowForMs < slowAllowedMs) slow = null;
+    else slow ??= { disk, movedTo: null };
+    const leads = observation.member?.isLeader === true;
+    const { instanceId: name } = identity;
+    const problem = slow && slowDiskProblem({ name, ...figures(slow.disk), leads, movedTo: slow.movedTo });
+    reports.set('slow disk', problem === null ? [] : [problem]);
+  }
+
+  /**
+   * Returns the members. Through a slow leader the others may seem not to answer; then the leader's own list is used.
+   */
+  async function membersFor({ disk, known, observation }: LeadershipRound): Promise<Members | null> {
+    const mustKnow = disk.slowForMs >= slowAllowedMs;
+    const seen = known ?? (mustKnow || inRegions > 1 ? (await readClusterView()).seen : null);
+    inRegions = seen?.regions.length ?? inRegions;
+    const version = observation.seen.serverVersion;
+    if (version === null) return null;
+    if (seen !== null) return { members: seen.members, version };
+    return mustKnow ? { members: listedBy(observation, disk), version } : null;
+  }
+
+  async function move(successors: readonly KnownMember[], reason: string, relieve: boolean, version: string) {
+    // Tries another member each time, since etcd may not reach the first one.
+    const successor = successors[refused % successors.length];
+    if (successor === undefined) return;
+    movedAtMs = clock.monotonicMs();
+    awaySinceMs = null;
+    // Recorded before the move: if this agent exits in between, the next one completes it.
+    if (relieve)
+      await record
+        .relieve(identity.instanceId)
+        .catch((error: Error) => log('relieved member not recorded', { error: error.message }, 'warn'));
+    const moved = await handOver(successor.id, {
+      address: identity.address,
+      version,
+      membership: etcd.membership,
+      log,
+    });
+    refused = moved ? 0 : refused + 1;
+    if (!moved) return;
+    if (slow !== null) slow.movedTo = successor.name;
+    await record.audit({ what: `leadership moved to ${successor.name}`, why: reason });
+  }
+
+  return {
+    async round(round) {
+      report(round);
+      const { observation, disk } = round;
+      const found = observation.member?.isLeader ? await membersFor(round) : null;
+      const own = found?.members.find(
+        ({ id, peerUrls }) => id === observation.member?.id || isAt(peerUrls, identity.address),
+      );
+      if (found === null || own === undefined) {
+        awaySinceMs = null;
+        return;
+      }
+      const now = clock.monotonicMs();
+      const decision = leadershipDecision({
+        ownId: own.id,
+        ...found,
+        slowForMs: disk.slowForMs,
+        fast: disk.fast.map(({ member }) => member.id),
+        awayForMs: awaySinceMs === null ? 0 : now - awaySinceMs,
+        sinceMoveMs: now - movedAtMs,
+      });
+      if (decision.reason !== logged) log('leadership', { action: decision.action, reason: decision.reason });
+      logged = decision.reason;
+      if (decision.action === 'stay') awaySinceMs = decision.away ? (awaySinceMs ?? now) : null;
+      else await move(decision.to, decision.reason, decision.relieve, found.version);
+    },
+  };
+}
+
+interface Members {
+  readonly members: readonly KnownMember[];
+  readonly version: string;
+}
+
+function listedBy({ member }: Observation, { fast }: DiskRound): readonly KnownMember[] {
+  const place = { instance: 'unknown', zone: null, region: null } as const;
+  const answering = fast.map(({ member: one }) => ({ ...one, ...place, healthy: true }));
+  const own = { id: member?.id ?? '', name: '', peerUrls: [], isLearner: false, healthy: true };
+  return [{ ...own, ...place }, ...answering];
+}
+
+function figures({ fsyncMs, fast }: DiskRound) {
+  return { fsyncMs, othersMs: Math.max(...fast.map((one) => one.fsyncMs)) };
+}

@@ -1,0 +1,209 @@
+/**
+ * Publishes metrics of this member once a minute to the log and to CloudWatch. The leader's agent also publishes those
+ * of the cluster.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { clientPort } from '#etcd/dns/addresses.ts';
+import {
+  type ClusterMetric,
+  clientRecords,
+  clusterValues,
+  type MemberMetric,
+  memberValues,
+  metricRecord,
+  untilNextRecordMs,
+  type Values,
+} from '#etcd/reports/metrics.ts';
+import { wantedAtLeast } from '#etcd/rules/regions.ts';
+import type { CertifiedClient } from '#etcd/security/clientCertificates.ts';
+import type { Aws } from '../../clients/aws/aws.ts';
+import { putLogEvents } from '../../clients/aws/logEvents.ts';
+import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
+import { addressesConnectedTo } from '../../host/connections.ts';
+import { keptNote } from '../../host/keptNote.ts';
+import type { Log } from '../../host/log.ts';
+import { markersOnRoot } from '../../host/markers.ts';
+import type { Description } from '../../protocol.ts';
+import type { AgentParts } from '../agentParts.ts';
+
+export interface MetricsOptions extends Pick<AgentParts, 'identity' | 'layout' | 'record' | 'readClusterView' | 'log'> {
+  readonly aws: Aws;
+  /** Returns the state of this member. */
+  readonly describe: () => Promise<Description>;
+}
+
+export interface Metrics {
+  /** Records the current leader and the connected hosts. Both are counted between two records. */
+  saw(leaderId: string | null): void;
+  /**
+   * Publishes the member's record and, on the leader, the cluster's. @throws Error if CloudWatch rejected it; the log
+   * contains it anyway
+   */
+  publish(): Promise<void>;
+}
+
+/** Short, so that a restart of the agent is visible soon. */
+const firstAfterMs = 5_000;
+const callTimeoutMs = 1_500;
+
+/** Publishes until the process ends. */
+export function keepPublishing(metrics: Metrics, log: Log): void {
+  void (async () => {
+    for (let pauseMs = firstAfterMs; ; pauseMs = untilNextRecordMs(Date.now())) {
+      await sleep(pauseMs);
+      await metrics
+        .publish()
+        .catch((error: Error) => log('metrics not in CloudWatch', { reason: error.message }, 'warn'));
+    }
+  })();
+}
+
+export function createMetrics(options: MetricsOptions): Metrics {
+  const { identity, layout, aws, record, readClusterView, log, describe } = options;
+  const starts = countStart(layout.state, log);
+  let leader: string | null = null;
+  let leaderChanges = 0;
+  /** Hosts at the client port since the last record; null without the setting `legacyNames`. */
+  let connected: Set<string> | null = null;
+  const knownHosts = new Set<string>();
+  let clients: readonly CertifiedClient[] = [];
+
+  function saw(leaderId: string | null): void {
+    if (connected !== null)
+      for (const host of addressesConnectedTo({ address: identity.address, port: clientPort })) connected.add(host);
+    if (leaderId === null) return;
+    if (leader !== null && leaderId !== leader) leaderChanges++;
+    leader = leaderId;
+  }
+
+  /** Resets the counters, whether or not the record can be published. */
+  function ofMember(described: Description): Values<MemberMetric> {
+    const { phase, etcd, member, answersReads, database, tls, latency } = described;
+    saw(member?.leaderId ?? null);
+    const values = memberValues({
+      healthy: answersReads,
+      phase,
+      isLeader: member?.isLeader ?? false,
+      leaderId: member?.leaderId ?? null,
+      database,
+      leaderChanges,
+      agentRestarts: starts.restarts(),
+      etcdCrashes: starts.crashes(etcd.crashes),
+      certificateSecondsLeft: tls == null ? null : Math.round((Date.parse(tls.endsAt) - aws.nowMs()) / 1000),
+      latency,
+    });
+    leaderChanges = 0;
+    starts.markReported(etcd.crashes);
+    return values;
+  }
+
+  /** While members serve both transports, DNS sends clients with TLS to another port (`securePort`). */
+  async function plainClients({ transport }: Description, isWanted: boolean): Promise<Values<MemberMetric>> {
+    const hosts = connected;
+    connected = isWanted ? new Set() : null;
+    if (hosts === null) return {};
+    if (transport === 'tls') return { PlainClients: 0 };
+    // On one machine, all agents connect from the loopback address.
+    hosts.delete('127.0.0.1');
+    // A host that is new may be a new instance.
+    const { seen } = await readClusterView([...hosts].every((host) => knownHosts.has(host)) ? 'members' : 'fresh');
+    if (seen === null) return {};
+    for (const host of hosts) knownHosts.add(host);
+    const clients = [...hosts].filter((host) => !seen.instances.some(({ address }) => address === host));
+    if (clients.length > 0) log('clients without TLS', { clients });
+    return { PlainClients: clients.length };
+  }
+
+  async function ofCluster({
+    housekeeping,
+    dns,
+    data,
+    etcd,
+    member,
+    archiveBehindMs,
+    restoreTestedAt,
+  }: Description): Promise<Values<ClusterMetric> | null> {
+    const { seen } = await readClusterView();
+    if (seen === null || member === null) return null;
+    const [alarms, bootstrap, testFailed, lock] = await Promise.all([
+      allAlarms(identity.address, etcd.version ?? seen.version),
+      record.readBootstrap().catch(() => null),
+      record.readRestoreTest().then(
+        (test) => test?.failure !== undefined,
+        () => undefined,
+      ),
+      record.readLock().then(
+        (item) => item ?? ('never taken' as const),
+        () => null,
+      ),
+    ]);
+    return clusterValues({
+      members: seen.members,
+      wanted: wantedAtLeast(seen.regions, seen.members),
+      versions: seen.peers.map(({ version }) => version),
+      findings: housekeeping?.paused === null ? housekeeping.findings : null,
+      alarms,
+      dns: dns?.verdict ?? null,
+      differing: data == null ? null : data.odd.length + data.split.length,
+      archiveBehindMs,
+      testedAt: restoreTestedAt ?? bootstrap?.createdAt ?? null,
+      testFailed,
+      lock,
+      nowMs: aws.nowMs(),
+    });
+  }
+
+  /** After a failed read, it returns the previous result: without their metrics, the alarm would end. */
+  async function readClients(): Promise<readonly CertifiedClient[]> {
+    try {
+      clients = await record.readCertifiedClients();
+    } catch (error) {
+      log('client certificates not read', { reason: (error as Error).message }, 'warn');
+    }
+    return clients;
+  }
+
+  return {
+    saw,
+    async publish() {
+      const described = await describe();
+      if (described.phase === 'left') return;
+      const atMs = aws.nowMs();
+      const { cluster, instanceId } = identity;
+      const own = ofMember(described);
+      const settings = await record.readSettings().catch((error: Error) => error);
+      const plain = settings instanceof Error ? {} : await plainClients(described, settings?.legacyNames !== undefined);
+      const records = [metricRecord({ ...own, ...plain }, { cluster, member: instanceId, atMs })];
+      const values = described.member?.isLeader ? await ofCluster(described) : null;
+      if (values !== null) records.push(metricRecord(values, { cluster, member: null, atMs }));
+      if (described.member?.isLeader) records.push(...clientRecords(await readClients(), { cluster, atMs }));
+      for (const one of records) log('metrics', one);
+      if (settings instanceof Error) throw settings;
+      const logGroup = settings?.logGroupName;
+      if (logGroup === undefined) return;
+      const events = records.map((one) => ({ atMs, message: JSON.stringify(one) }));
+      await putLogEvents(aws, logGroup, instanceId, events);
+    },
+  };
+}
+
+async function allAlarms(address: string, version: string): Promise<readonly string[] | null> {
+  try {
+    const alarms = await createEtcdClient({ address, version, timeoutMs: callTimeoutMs }).alarms();
+    return alarms.map(({ alarm }) => alarm);
+  } catch {
+    return null;
+  }
+}
+
+/** Persisted, so that the next agent can report it if this one exits first. */
+function countStart(state: string, log: Log) {
+  const kept = keptNote(markersOnRoot(state).starts, { starts: 0, startsReported: 1, crashesReported: 0 }, log);
+  const starts = kept.value.starts + 1;
+  kept.set({ ...kept.value, starts });
+  return {
+    restarts: () => starts - kept.value.startsReported,
+    crashes: (all: number) => Math.max(0, all - kept.value.crashesReported),
+    markReported: (crashes: number) => kept.set({ starts, startsReported: starts, crashesReported: crashes }),
+  };
+}

@@ -1,0 +1,40 @@
+/**
+ * Resumes Auto Scaling processes that a rotation suspended if its execution was stopped or its lease expired. Does not
+ * change the desired capacity: a surplus member is harmless, and the next execution or an operator corrects it.
+ */
+import { leftBehind } from '#etcd/record/rotationRecord.ts';
+import type { Instances } from '../../clients/aws/group.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import type { Log } from '../../host/log.ts';
+
+export interface LeftoversOptions {
+  readonly record: Pick<ClusterRecord, 'readRotation' | 'readLock' | 'readSettings' | 'audit'>;
+  readonly instancesIn: (region: string) => Pick<Instances, 'group' | 'resumeProcesses'>;
+  /** Region of a rotation that names none. */
+  readonly homeRegion: string;
+  readonly log: Log;
+  /** Epoch milliseconds by the clock that leases use. */
+  readonly nowMs: () => number;
+}
+
+/**
+ * Runs one check, in the leader's agent. @throws Error if the record or Auto Scaling does not answer; nothing is
+ * changed then
+ */
+export async function resumeLeftovers(options: LeftoversOptions): Promise<void> {
+  const { record, instancesIn, homeRegion, log, nowMs } = options;
+  const begun = await record.readRotation();
+  if (begun === null || begun.restoredAt !== undefined) return;
+  const left = leftBehind(begun, await record.readLock(), nowMs());
+  const groupName = (await record.readSettings())?.groupName;
+  if (left === null || groupName === undefined) return;
+  const region = begun.region ?? homeRegion;
+  const instances = instancesIn(region);
+  const { suspendedProcesses } = await instances.group(groupName);
+  const processes = begun.suspended.filter((process) => suspendedProcesses.includes(process));
+  if (processes.length === 0) return;
+  await instances.resumeProcesses(groupName, processes);
+  log('processes resumed', { processes, reason: left.reason }, 'warn');
+  const what = `Auto Scaling processes resumed: ${processes.join(', ')}`;
+  await record.audit({ what, why: left.reason, before: suspendedProcesses, after: processes });
+}

@@ -1,0 +1,125 @@
+/** Keeps enough free space on the data volume for a recovery of the member, and reports if there is none. */
+
+import { inMebibytes, roomToRun } from '#etcd/data/volumeSpace.ts';
+import type { Identity } from '../../clients/aws/identity.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { type Copies, createCopies } from '../../host/copies.ts';
+import { freeBytes, sizeOf } from '../../host/files.ts';
+import type { Layout } from '../../host/layout.ts';
+import type { AgentParts } from '../agentParts.ts';
+import { removeMember } from '../membership/removeMember.ts';
+import { type Disk, isLearners } from '../process/disk.ts';
+import type { ClusterState } from '../view/clusterView.ts';
+import { createConfirmations } from '../view/confirmations.ts';
+import { type EtcdAccess, etcdOverHttp } from '../view/etcdAccess.ts';
+import { judge } from '../view/observe.ts';
+import { changesThrough } from '../view/peers.ts';
+
+export interface RoomOptions
+  extends Pick<AgentParts, 'layout' | 'turns' | 'readClusterView' | 'observe' | 'reports' | 'log' | 'etcd'> {
+  readonly identity: Pick<Identity, 'instanceId'>;
+  readonly disk: Pick<Disk, 'registration' | 'member'>;
+  readonly record: Pick<ClusterRecord, 'audit'>;
+  readonly copies?: Copies;
+}
+
+/** Returns one round. */
+export function createRoom(options: RoomOptions): () => Promise<void> {
+  const { identity, layout, disk, readClusterView, observe, reports, log, etcd = etcdOverHttp } = options;
+  const copies = options.copies ?? createCopies(layout);
+  const confirmations = createConfirmations();
+
+  function makeRoom(bytes: number): void {
+    const deleted = copies.makeRoom(bytes);
+    if (deleted.length > 0) log('copies deleted for room', { deleted, bytes }, 'warn');
+  }
+
+  function report(needed: number | null): void {
+    const text = needed === null ? '' : `${fullText(identity.instanceId, needed)}${takenBy(copies)}`;
+    reports.set('room', needed === null ? [] : [{ text, heading: 'data-volume-full' }]);
+  }
+
+  async function ofMember(): Promise<void> {
+    const observation = await observe();
+    const { database } = observation;
+    if (database === null) return;
+    if (judge(observation).verdict === 'healthy') copies.release();
+    const needed = roomToRun(database.bytes);
+    makeRoom(needed);
+    report(isFree(layout, needed) ? null : needed);
+  }
+
+  /**
+   * A learner needs the rest of the leader's snapshot, which replaces everything in its snapshot folder, and the room
+   * without which it is not promoted.
+   */
+  async function ofLearner(memberId: string): Promise<void> {
+    const { seen } = await readClusterView('members');
+    if (seen === null) return;
+    const database = await databaseBytes(seen, etcd);
+    const needed = roomToRun(Math.max(0, database - sizeOf(`${layout.dataDir}/member/snap`)));
+    makeRoom(needed);
+    const lacks = !isFree(layout, needed);
+    report(lacks ? roomToRun(database) : null);
+    if (confirmations.confirmed(memberId, lacks)) await withdraw(memberId, options);
+  }
+
+  return async () => {
+    if (freeBytes(layout.dataVolume) === null) return;
+    const registration = disk.registration();
+    const joins = registration?.started === true && isLearners(registration, disk.member());
+    await (joins ? ofLearner(registration.memberId) : ofMember());
+  };
+}
+
+/** Returns whether etcd can write its next log file. */
+export function hasRoomToRun(layout: Pick<Layout, 'dataVolume'>): boolean {
+  return isFree(layout, roomToRun(0));
+}
+
+function isFree({ dataVolume }: Pick<Layout, 'dataVolume'>, bytes: number): boolean {
+  return (freeBytes(dataVolume) ?? bytes) >= bytes;
+}
+
+function fullText(instanceId: string, needed: number): string {
+  return `the data volume of ${instanceId} is nearly full: etcd needs ${inMebibytes(needed)} free there; enlarge the volume`;
+}
+
+/** Describes the copy that must stay. */
+export function takenBy(copies: Copies): string {
+  const kept = copies.kept();
+  if (kept === null) return '';
+  return `, or move ${kept.path} (${inMebibytes(kept.bytes)}) to another volume: the agent keeps it until this member is a healthy voter again`;
+}
+
+/** Returns the largest database size that a healthy member reports; 0 before etcd 3.0. */
+export async function databaseBytes({ peers }: Pick<ClusterState, 'peers'>, etcd: EtcdAccess): Promise<number> {
+  const sizes = await Promise.all(peers.filter(({ healthy }) => healthy).map((peer) => etcd.databaseBytes(peer)));
+  return Math.max(0, ...sizes);
+}
+
+/**
+ * Removes a learner without room: it would never become a voter, and would block other joins. Its etcd then exits, and
+ * the instance joins again once there is enough space.
+ */
+async function withdraw(memberId: string, options: RoomOptions): Promise<void> {
+  const { turns, readClusterView, identity } = options;
+  await turns.take('withdraw', async (turn) => {
+    const { seen } = await readClusterView('fresh');
+    const members = seen?.members ?? [];
+    const own = members.find(({ id }) => id === memberId);
+    const through = seen === null ? undefined : changesThrough(seen);
+    if (own === undefined || !own.isLearner || through === undefined) return { changed: false, result: null };
+    const why = `the data volume of ${identity.instanceId} has no room for the database`;
+    await removeMember(options, turn, {
+      memberId,
+      members,
+      through,
+      what: `learner ${memberId} removed`,
+      why,
+      details: { memberId },
+      warning: 'learner withdrawn',
+    });
+    return { changed: true, result: null };
+  });
+}

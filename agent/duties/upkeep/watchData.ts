@@ -1,0 +1,148 @@
+/**
+ * Compares the members' data about once a minute, records which members differ, and reports them. Runs in the leader's
+ * agent.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import {
+  confirmations,
+  type DataFinding,
+  notComparable,
+  type RecordedData,
+  recordedAfter,
+} from '#etcd/data/memberData.ts';
+import type { AgreedData } from '#etcd/formats/archive.ts';
+import type { Problem } from '#etcd/reports/problems.ts';
+import { called, type KnownMember } from '#etcd/rules/knownMembers.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { systemClock } from '../../host/clock.ts';
+import type { DifferingData } from '../../protocol.ts';
+import type { AgentParts } from '../agentParts.ts';
+import { type CompareData, compareData } from './compareData.ts';
+
+export interface WatchDataOptions extends Pick<AgentParts, 'readClusterView' | 'reports' | 'log' | 'clock'> {
+  readonly record: Pick<ClusterRecord, 'readData' | 'writeData'>;
+  readonly compare?: CompareData;
+}
+
+export interface DataWatch {
+  /** Runs one round, every few seconds. It compares the data once the pause since the last comparison is over. */
+  round(leads: boolean): Promise<void>;
+  /** For the agent's description; null if this agent has not compared the data. */
+  readonly state: DifferingData | null;
+  /** The data that the members had at the last comparison, if a majority agreed; otherwise null. */
+  readonly agreed: AgreedData | null;
+}
+
+/** Pause after this member became the leader, unless an earlier leader's agent has found a difference. */
+const firstAfterMs = 15_000;
+/**
+ * A member serves no requests while it computes its hash. If that takes a second or more, it uses at most a thirtieth
+ * of the time.
+ */
+const pausePerHash = 30;
+const noticedMs = 1_000;
+/** After this time without a comparison, a problem is reported. */
+const blindAfterMs = 3_600_000;
+const heading = 'members-hold-different-data';
+const nothing: RecordedData = { findings: [], agreedVoters: [] };
+
+export function createDataWatch(options: WatchDataOptions): DataWatch {
+  const { record, readClusterView, reports, log, compare = compareData, clock = systemClock } = options;
+  let state: DataWatch['state'] = null;
+  let agreed: AgreedData | null = null;
+  let nextAtMs: number | null = null;
+  let comparedAtMs = 0;
+  let logged = '';
+
+  function stop(): void {
+    [state, agreed] = [null, null];
+    nextAtMs = null;
+    reports.set('data', []);
+  }
+
+  async function round(): Promise<void> {
+    const now = clock.monotonicMs();
+    if (nextAtMs !== null && now < nextAtMs) return;
+    const view = await readClusterView();
+    if (view.seen === null) return;
+    const { members, settings, version } = view.seen;
+    const everyMs = settings.compareDataSeconds * 1000;
+    if (nextAtMs === null) {
+      const found = (await record.readData()) ?? nothing;
+      // Confirmations must be apart, and the previous leader may have compared a moment ago.
+      nextAtMs = now + (found.findings.length > 0 ? everyMs : Math.min(everyMs, firstAfterMs));
+      comparedAtMs = now;
+      return report(found, null, members, now);
+    }
+    const { result, slowestMs, agreed: found } = await compare(view.seen);
+    agreed = found;
+    nextAtMs = clock.monotonicMs() + Math.max(everyMs, slowestMs < noticedMs ? 0 : pausePerHash * slowestMs);
+    if (result.verdict !== 'unknown' || notComparable([version]) !== null) comparedAtMs = now;
+    const { findings: known, agreedVoters, split } = (await record.readData()) ?? nothing;
+    const before = { findings: known, agreedVoters, ...(split && { split }) };
+    const after = recordedAfter(before, result, members);
+    const { findings } = after;
+    if (!isDeepStrictEqual(after, before)) await record.writeData(after);
+    const text = JSON.stringify([result.verdict, findings]);
+    if (text !== logged)
+      log(
+        'data compared',
+        { ...result, findings, slowestMs: Math.round(slowestMs) },
+        findings.length > 0 ? 'error' : 'info',
+      );
+    logged = text;
+    report(after, result.verdict === 'unknown' ? result.reason : null, members, now);
+  }
+
+  /** @param blind why the data cannot be compared now; null if it can */
+  function report(
+    { findings, split }: RecordedData,
+    blind: string | null,
+    members: readonly KnownMember[],
+    now: number,
+  ): void {
+    const disagreeing = members.filter(({ id }) => split?.between.includes(id)).map(called);
+    state = { odd: findings.map(({ name }) => name), split: disagreeing };
+    reports.set('data', [
+      ...findings.map((finding) =>
+        oddProblem(
+          finding,
+          members.some(({ id, foreign }) => id === finding.memberId && foreign === true),
+        ),
+      ),
+      ...(split === undefined ? [] : [splitProblem(disagreeing, split.revision)]),
+      ...(blind === null || now - comparedAtMs < blindAfterMs
+        ? []
+        : [{ text: `the members' data has not been compared for over an hour: ${blind}`, heading } as const]),
+    ]);
+  }
+
+  return {
+    round: async (leads) => (leads ? round() : stop()),
+    get state() {
+      return state;
+    },
+    get agreed() {
+      return agreed;
+    },
+  };
+}
+
+function oddProblem({ name, revision, times }: DataFinding, foreign: boolean): Problem {
+  const next = foreign
+    ? 'this cluster did not start it: replace it yourself'
+    : times < confirmations
+      ? `its agent replaces it if ${confirmations} comparisons in a row find this`
+      : 'its agent uploads its data and replaces it';
+  return {
+    text: `the data of ${name} differs from that of the majority at revision ${revision}: clients are not sent to it, and ${next}`,
+    heading,
+  };
+}
+
+function splitProblem(names: readonly string[], revision: number): Problem {
+  return {
+    text: `${names.join(' and ')} hold different data at revision ${revision}, and no majority of the voters agrees: nothing is replaced; decide which data to keep`,
+    heading,
+  };
+}

@@ -1,0 +1,279 @@
+/** Reads the state of the cluster: the groups of all regions, the instances, and the members. */
+
+import { clientAddressesOf, isAt } from '#etcd/dns/addresses.ts';
+import type { AdoptionRecord } from '#etcd/record/adoption.ts';
+import type { ClusterSettings } from '#etcd/record/clusterSettings.ts';
+import type { OutsideMembers } from '#etcd/record/record.ts';
+import type { Transport } from '#etcd/record/start.ts';
+import { codeOfError, type ReasonCode } from '#etcd/reports/reasons.ts';
+import type { KnownMember } from '#etcd/rules/knownMembers.ts';
+import { memberViewOf, type OddView } from '#etcd/rules/memberViews.ts';
+import type { Need, Signs } from '#etcd/rules/regionReads.ts';
+import { wantedInAll } from '#etcd/rules/regions.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
+import type { Ec2Instance, Group, Instances } from '../../clients/aws/group.ts';
+import type { Identity } from '../../clients/aws/identity.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import type { ListedMember } from '../../clients/etcd/etcdClient.ts';
+import { type Clock, systemClock } from '../../host/clock.ts';
+import type { MembershipTurns } from '../membership/membershipTurns.ts';
+import { createConfirmations } from './confirmations.ts';
+import { type EtcdAccess, etcdOverHttp } from './etcdAccess.ts';
+import { createMemberInstances, instanceOf } from './memberInstances.ts';
+import { hasEnded } from './memberPlaces.ts';
+import { createMemberQuery, runningAddresses } from './memberQuery.ts';
+import type { Peer } from './peers.ts';
+import type { RegionView } from './regionViews.ts';
+import { type Reading, type ReadRegions, shareRegions } from './shareRegions.ts';
+import { hasNewLeaver, signsOf } from './signs.ts';
+
+export interface ClusterState {
+  readonly settings: ClusterSettings;
+  /** Group of this agent's own region. */
+  readonly group: Group;
+  readonly regions: readonly RegionView[];
+  /** Instances of all regions that answer. */
+  readonly instances: readonly Ec2Instance[];
+  /** The members as the healthy ones list them. */
+  readonly members: readonly KnownMember[];
+  readonly leaderId: string | null;
+  readonly clusterId: string;
+  /** X.Y.Z: the lowest version of the healthy members. */
+  readonly version: string;
+  /** Members that answered, healthy ones first. */
+  readonly peers: readonly Peer[];
+  /** Responses that were ignored because they contradict the others. */
+  readonly odd: readonly OddView[];
+  readonly sinceChangeMs: number;
+  /** Foreign voters in the record. */
+  readonly outside: OutsideMembers | null;
+  /** Absent or null: there is none, or its settings were removed. */
+  readonly adoption?: AdoptionRecord | null;
+  /** How clients connect to the members. */
+  readonly transport: Transport;
+  /** Ids of the voters of the last comparison in which all held the same data; absent: unknown. */
+  readonly agreedVoters?: readonly string[];
+  /** Instance whose member is being restarted; absent or null: none. */
+  readonly drained?: string | null;
+}
+
+/** The state of the cluster, or the reason why it is unknown. Without it, nothing may be changed. */
+export type ClusterView =
+  | { readonly seen: ClusterState }
+  | {
+      readonly seen: null;
+      readonly reason: string;
+      /** Absent: `other`. */
+      readonly code?: ReasonCode;
+      /** For a minute, no member has answered a linearizable read or reported a leader. */
+      readonly leaderless?: boolean;
+      /** All regions together want one instance and have one, so no other member could answer. */
+      readonly alone?: boolean;
+      /** All regions want no instances. */
+      readonly unwanted?: boolean;
+      /** Every other instance is terminated. */
+      readonly last?: boolean;
+    };
+
+/**
+ * Always queries etcd and the record. Answers of EC2 and Auto Scaling are reused as far as the need allows.
+ * @param need default: `instances`
+ */
+export type ReadClusterView = (need?: Need) => Promise<ClusterView>;
+
+/** Returns whether this is the only member. */
+export function isAlone(view: ClusterView): boolean {
+  return view.seen === null ? view.alone === true : view.seen.members.length === 1;
+}
+
+export interface ClusterViewOptions {
+  readonly identity: Identity;
+  readonly record: ClusterRecord;
+  /** Auto Scaling and EC2 of a region. */
+  readonly instancesIn: (region: string) => Instances;
+  /** Default: a reader for this view alone. */
+  readonly readRegions?: ReadRegions;
+  readonly turns: MembershipTurns;
+  readonly etcd?: EtcdAccess;
+  readonly clock?: Clock;
+  /** The last known transport of the cluster. */
+  readonly transport?: () => Transport;
+}
+
+/**
+ * After this time, a cluster that was the only one on our instances stays the valid one, even if an instance reports
+ * another later. RecoverCluster terminates the members of the old cluster before the new one starts.
+ */
+const incumbentAfterMs = 60_000;
+/** Longer than an election, and than a disk that does not answer for a moment. */
+const leaderlessMs = 60_000;
+
+export function createClusterView(options: ClusterViewOptions): ReadClusterView {
+  const { identity, record, turns, etcd = etcdOverHttp, clock = systemClock } = options;
+  const transport = options.transport ?? (() => 'plain');
+  const confirmations = createConfirmations(clock.monotonicMs);
+  const { readRegions = shareRegions(options) } = options;
+  const findInstance = createMemberInstances(options);
+
+  let cluster: { readonly id: string; readonly sinceMs: number } | null = null;
+
+  function noteCluster(id: string): void {
+    if (cluster?.id !== id) cluster = { id, sinceMs: clock.monotonicMs() };
+  }
+
+  function confirmedCluster(): string | null {
+    return cluster !== null && clock.monotonicMs() - cluster.sinceMs >= incumbentAfterMs ? cluster.id : null;
+  }
+
+  async function readRecord(settings: ClusterSettings) {
+    const [turn, relieved, data, adoption] = await Promise.all([
+      turns.state(),
+      record.relievedMembers(),
+      record.readData(),
+      settings.adopt || settings.legacyNames ? record.readAdoption() : null,
+    ]);
+    return { ...turn, settings, relieved, data, adoption };
+  }
+
+  async function readClusterView(need: Need): Promise<ClusterView> {
+    const settings = await record.readSettings();
+    if (settings === null) return unknown('the deployment has not written the settings of this cluster yet');
+    const [first, recorded] = await Promise.all([readRegions(settings, need), readRecord(settings)]);
+    const query = createMemberQuery(etcd, recorded);
+
+    async function viewWith(reading: Reading): Promise<{ view: ClusterView; signs: Signs }> {
+      const answers = await query(reading.regions);
+      const view = await viewOf(recorded, reading, answers);
+      const hasLeaver = need !== 'members' && view.seen !== null && (await hasNewLeaver(view.seen, options));
+      return { view, signs: { ...signsOf(view.seen, reading.regions, answers, identity.instanceId), hasLeaver } };
+    }
+
+    const found = await viewWith(first);
+    const last = await first.after(found.signs);
+    const { view, signs } = last.regions === first.regions ? found : await viewWith(last);
+    last.note(signs);
+    return view;
+  }
+
+  async function viewOf(
+    recorded: Awaited<ReturnType<typeof readRecord>>,
+    reading: Reading,
+    answers: readonly Peer[],
+  ): Promise<ClusterView> {
+    const { settings, sinceChangeMs, newMember, outside, drained, relieved, data, adoption } = recorded;
+    const { regions } = reading;
+    const group = regions.find(({ region }) => region === identity.region)?.group;
+    if (group == null) return unknown(`Auto Scaling of ${identity.region} has no group ${settings.groupName}`);
+    const known = regions.flatMap(({ instances }) => instances);
+    const addresses = runningAddresses(regions);
+    const isOwn = ({ address }: Peer) => addresses.includes(address);
+    const views = answers
+      .filter(({ healthy }) => healthy)
+      .map((peer) => ({ ...peer.list, address: peer.address, leaderId: peer.leaderId, own: isOwn(peer), peer }));
+    const incumbent = confirmedCluster();
+    const decision = memberViewOf(views, incumbent, (address, differs) =>
+      confirmations.confirmed(`list ${address}`, differs),
+    );
+    if (decision === null) {
+      const wanted = wantedInAll(regions);
+      const remaining = known.filter((one) => one.instanceId !== identity.instanceId && !hasEnded(one));
+      return {
+        ...unknown('no member answers a linearizable read'),
+        leaderless: confirmations.confirmed('no leader', !answers.some(followsLeader), leaderlessMs),
+        alone: addresses.length === 1 && wanted === 1,
+        unwanted: wanted === 0,
+        last: remaining.length === 0,
+      };
+    }
+    confirmations.confirmed('no leader', false);
+    if (decision.view === null) return unknown(decision.reason);
+    const { odd } = decision;
+    const first = decision.view.peer;
+    const peers = withoutOdd(answers, odd);
+    const healthy = peers.filter((peer) => peer.healthy);
+    const members = await Promise.all(
+      first.list.members.map(async (member): Promise<KnownMember> => {
+        const isOld = member.name !== '' && adoption?.old.members.some(({ name }) => name === member.name);
+        const instanceId = isOld ? null : instanceOf(member, newMember, known);
+        const { zone, region, instance, foreign } = await findInstance(member.id, instanceId, reading);
+        const { id, name, peerUrls, isLearner } = member;
+        return {
+          id,
+          name,
+          peerUrls,
+          isLearner,
+          zone,
+          region,
+          healthy: healthy.some(({ address }) => answersAt(member, address)),
+          instance,
+          ...(foreign && { foreign }),
+          ...(relieved.includes(name) && { relieved: true }),
+          ...(data?.findings.some(({ memberId }) => memberId === id) && { differs: true }),
+        };
+      }),
+    );
+    // EC2 may have omitted the instance: then there are two clusters of our own. The address of a terminated instance
+    // may have been reused.
+    const apart = odd.find(({ address, elsewhere }) =>
+      members.some(
+        (one) =>
+          elsewhere && incumbent === null && !one.foreign && one.instance !== 'gone' && isAt(one.peerUrls, address),
+      ),
+    );
+    if (apart !== undefined) return unknown(`two clusters: ${apart.text}`);
+    noteCluster(first.list.clusterId);
+    const own = healthy.filter(isOwn);
+    return {
+      seen: {
+        settings,
+        group,
+        regions,
+        instances: known,
+        members,
+        leaderId: first.leaderId,
+        clusterId: first.list.clusterId,
+        version:
+          (own.length > 0 ? own : healthy).map(({ version }) => version).sort(compareVersions)[0] ?? first.version,
+        peers,
+        odd,
+        sinceChangeMs,
+        outside,
+        ...(adoption && { adoption }),
+        transport: transport(),
+        agreedVoters: data?.agreedVoters ?? [],
+        drained,
+      },
+    };
+  }
+
+  return async (need = 'instances') => {
+    try {
+      return await readClusterView(need);
+    } catch (error) {
+      return unknown((error as Error).message, codeOfError(error as Error));
+    }
+  };
+}
+
+/** Before 3.4, etcd also reports the leader that it has lost. */
+function followsLeader({ version, leaderId }: Peer): boolean {
+  return leaderId !== null && factsOf(version).learners;
+}
+
+function answersAt(member: ListedMember, address: string): boolean {
+  return isAt(member.peerUrls, address) || clientAddressesOf(member).includes(address);
+}
+
+/**
+ * Marks members with contradicting responses as not healthy, so that no change goes through them. Ignores an etcd of
+ * another cluster.
+ */
+function withoutOdd(peers: readonly Peer[], odd: readonly OddView[]): readonly Peer[] {
+  const isOdd = ({ address }: Peer) => odd.some((one) => one.address === address);
+  return [...peers.filter((peer) => !isOdd(peer)), ...peers.filter(isOdd).map((peer) => ({ ...peer, healthy: false }))];
+}
+
+function unknown(reason: string, code: ReasonCode = 'other'): Extract<ClusterView, { seen: null }> {
+  return { seen: null, reason, ...(code !== 'other' && { code }) };
+}

@@ -1,0 +1,131 @@
+/** Queries etcd for the state of this member. */
+
+import { quotaBytesOf } from '#etcd/reports/metrics.ts';
+import { codeOfError, type ReasonCode } from '#etcd/reports/reasons.ts';
+import type { HealthExpectation, MemberObservation } from '#etcd/rules/health.ts';
+import { healthVerdict } from '#etcd/rules/health.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
+import { isSupported } from '#etcd/versions/versions.ts';
+import type { Identity } from '../../clients/aws/identity.ts';
+import { createEtcdClient, etcdVersionAt, type MemberList } from '../../clients/etcd/etcdClient.ts';
+import { shakeHands } from '../../clients/etcd/etcdHttp.ts';
+import { argumentsOf } from '../../host/processes.ts';
+import type { Description } from '../../protocol.ts';
+import type { Supervisor } from '../process/supervise.ts';
+import type { Transport } from '../process/transport.ts';
+
+export interface Observation {
+  /** The observed process. An observation of an earlier process says nothing about the current one. */
+  readonly pid: number | null;
+  readonly seen: MemberObservation;
+  readonly seesNoLeader?: boolean;
+  /** Of this member, in its own list. Absent if it does not answer. */
+  readonly peerUrls?: readonly string[];
+  readonly member: Description['member'];
+  readonly database: Description['database'];
+}
+
+/** Compares an observation with the expected state: any version and any members, unless given. */
+export function judge({ seen }: Observation, expected: Partial<HealthExpectation> = {}): Description['health'] {
+  return healthVerdict(seen, { version: null, members: [], ...expected });
+}
+
+/** Timeout of each call to etcd. */
+const callTimeoutMs = 1_500;
+
+export async function observe(
+  identity: Identity,
+  supervisor: Supervisor,
+  transport: Pick<Transport, 'refusesTls'>,
+): Promise<Observation> {
+  const { version, pid, crashLooping } = supervisor;
+  const nothing: MemberObservation = {
+    name: identity.instanceId,
+    processRunning: pid !== null,
+    crashLooping,
+    serverVersion: null,
+    clusterVersion: null,
+    leaderId: null,
+    learner: false,
+    readAndWrite: { ok: false, error: 'etcd does not run' },
+    members: null,
+    alarms: [],
+    offersHttp2: null,
+  };
+  if (pid === null || version === null || !isSupported(version))
+    return { pid, seen: nothing, member: null, database: null };
+  const { address } = identity;
+  const versions = await orNull(etcdVersionAt(address, callTimeoutMs));
+  const clusterVersion = versions?.cluster ?? null;
+  const how = { address, version, clusterVersion, timeoutMs: callTimeoutMs };
+  const client = createEtcdClient(how);
+  // An open connection does not prove that new clients can connect: the certificate may have expired, or gRPC may fail.
+  const newClient = createEtcdClient({ ...how, newConnection: true });
+  const [list, status, database, alarms, offersHttp2, refusesTls, readAndWrite] = await Promise.all([
+    orNull(client.members()),
+    orNull(client.status()),
+    orNull(client.database(quotaBytesOf(argumentsOf(pid)))),
+    orNull(client.alarms()),
+    factsOf(version).tls.v3Api === 'overHttp2Offered' ? orNull(http2At(address)) : null,
+    transport.refusesTls().catch(() => true),
+    newClient.probe(identity.instanceId).then(
+      () => ({ ok: true }) as const,
+      (error: Error) => ({ ok: false, error: error.message, code: failureCode(error) }) as const,
+    ),
+  ]);
+  const leaderId = status?.leaderId ?? null;
+  const own = list?.members.find(({ name }) => name === identity.instanceId);
+  return {
+    pid,
+    seen: {
+      ...nothing,
+      serverVersion: versions?.server ?? null,
+      clusterVersion,
+      leaderId,
+      learner: status?.isLearner ?? own?.isLearner ?? false,
+      readAndWrite,
+      members: list?.members.map(({ name }) => name) ?? null,
+      alarms: [...new Set(alarms?.map(({ alarm }) => alarm))],
+      offersHttp2,
+      refusesTls,
+    },
+    seesNoLeader: status !== null && leaderId === null,
+    ...(own && { peerUrls: own.peerUrls }),
+    member: list === null ? null : memberOf(list, own?.id ?? null, leaderId, clusterVersion),
+    database,
+  };
+}
+
+function failureCode(error: Error): ReasonCode {
+  if (codeOfError(error) === 'authRejected') return 'authRejected';
+  // The words of Node and OpenSSL, which have many codes for a failed handshake.
+  return /certificate|handshake|SSL|TLS/i.test(error.message) ? 'tlsFailed' : 'requestFailed';
+}
+
+async function http2At(address: string): Promise<boolean | null> {
+  return (await shakeHands(address, callTimeoutMs))?.offersHttp2 ?? null;
+}
+
+function memberOf(
+  list: MemberList,
+  id: string | null,
+  leaderId: string | null,
+  clusterVersion: string | null,
+): Description['member'] {
+  return {
+    id,
+    clusterId: list.clusterId,
+    clusterVersion,
+    isLeader: id !== null && id === leaderId,
+    leaderId,
+    members: list.members.map((member) => ({ id: member.id, name: member.name, isLearner: member.isLearner })),
+  };
+}
+
+async function orNull<T>(call: Promise<T>): Promise<T | null> {
+  try {
+    return await call;
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,54 @@
+/** Finds all other instances that are or were members of this cluster, in all regions, and whether they still exist. */
+import type { OtherMember } from '#etcd/rules/recovery.ts';
+import { noSigns } from '#etcd/rules/regionReads.ts';
+import type { Instances } from '../../clients/aws/group.ts';
+import type { Identity } from '../../clients/aws/identity.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { createMemberPlaces } from './memberPlaces.ts';
+import type { ReadRegions } from './shareRegions.ts';
+
+export interface OtherMembersOptions {
+  readonly identity: Identity;
+  readonly record: Pick<ClusterRecord, 'readSettings' | 'readStarted' | 'readLog'>;
+  readonly instancesIn: (region: string) => Instances;
+  readonly readRegions: ReadRegions;
+}
+
+/**
+ * @param listed names of the members that this member's etcd lists; empty if it does not answer
+ * @param need absent: the answers of EC2 can be as old as those of a view without a quorum
+ */
+export type FindOthers = (
+  listed: readonly string[],
+  need?: 'fresh',
+) => Promise<{
+  /** All other instances that are or were members, with their state in EC2. */
+  readonly others: readonly OtherMember[];
+  readonly silentRegions: readonly string[];
+}>;
+
+/** The returned function throws an Error if the record, or AWS in this agent's own region, does not answer. */
+export function createOtherMembers({ identity, record, instancesIn, readRegions }: OtherMembersOptions): FindOthers {
+  return async (listed, need) => {
+    const settings = await record.readSettings();
+    if (settings === null) throw new Error('the deployment has not written the settings of this cluster yet');
+    const reading = await readRegions(settings, need ?? 'members');
+    const { regions } = await reading.after(noSigns);
+    const place = createMemberPlaces(record, identity.region);
+    const known = regions.flatMap(({ instances }) => instances);
+    // An instance writes a claim before its first etcd starts. An instance that is still waiting to join has no claim
+    // and no data.
+    const claims = await Promise.all(known.map(({ instanceId }) => record.readStarted(instanceId)));
+    const started = known.filter((_, index) => claims[index] !== null).map(({ instanceId }) => instanceId);
+    const names = [...new Set([...listed, ...started])].filter((name) => name !== '' && name !== identity.instanceId);
+    const others = await Promise.all(
+      names.map(async (name): Promise<OtherMember> => {
+        const { gone } = await place(name, regions, instancesIn);
+        const state = known.find(({ instanceId }) => instanceId === name)?.state ?? null;
+        return { name, state, gone, log: await record.readLog(name) };
+      }),
+    );
+    const silentRegions = regions.flatMap(({ region, reason }) => (reason === null ? [] : [region]));
+    return { others, silentRegions };
+  };
+}

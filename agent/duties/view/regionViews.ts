@@ -1,0 +1,93 @@
+/**
+ * Reads the cluster's group and instances in each region. A region that does not answer is unknown, and nothing may be
+ * concluded from that.
+ */
+
+import type { ClusterSettings } from '#etcd/record/clusterSettings.ts';
+import type { RegionDemand } from '#etcd/rules/regions.ts';
+import { type Ec2Instance, type Group, type Instances, NoSuchGroup } from '../../clients/aws/group.ts';
+
+export interface RegionView extends RegionDemand {
+  /** null if the region does not answer or has no such group: not deployed yet, or deleted. */
+  readonly group: Group | null;
+  /** Instances with the cluster's tag; empty if the region does not answer. */
+  readonly instances: readonly Ec2Instance[];
+  /** Why the region is unknown; null if it is known. */
+  readonly reason: string | null;
+}
+
+export interface RegionViewsOptions {
+  /** Region of this agent. */
+  readonly ownRegion: string;
+  readonly instancesIn: (region: string) => Instances;
+  readonly tag: { readonly key: string; readonly value: string };
+}
+
+/** Returns the regions in the cluster's settings, and always this agent's own. */
+export function regionsOf({ regions }: Pick<ClusterSettings, 'regions'>, ownRegion: string): readonly string[] {
+  const named = regions.map(({ region }) => region);
+  return named.includes(ownRegion) ? named : [...named, ownRegion];
+}
+
+/**
+ * How long a region that did not answer is not queried again, in milliseconds. Otherwise each view would wait for it.
+ */
+const silentForMs = 5_000;
+
+/**
+ * @param before earlier views whose instances are kept, so that only their groups are read
+ * @throws Error if this agent's own region does not answer
+ */
+export type ViewRegions = (settings: ClusterSettings, before?: readonly RegionView[]) => Promise<readonly RegionView[]>;
+
+export function createRegionViews(options: RegionViewsOptions, nowMs: () => number): ViewRegions {
+  const { ownRegion } = options;
+  const silent = new Map<string, { readonly view: RegionView; readonly untilMs: number }>();
+
+  async function viewOrSilence(region: string, groupName: string, before?: RegionView): Promise<RegionView> {
+    if (region === ownRegion) return view(region, groupName, options, before);
+    const known = silent.get(region);
+    if (known !== undefined && known.untilMs > nowMs()) return known.view;
+    silent.delete(region);
+    try {
+      return await view(region, groupName, options, before);
+    } catch (error) {
+      const unknown = { region, wanted: null, group: null, instances: [], reason: (error as Error).message };
+      silent.set(region, { view: unknown, untilMs: nowMs() + silentForMs });
+      return unknown;
+    }
+  }
+
+  return (settings, before = []) => {
+    const answerOf = (region: string) => before.find((one) => one.region === region && one.reason === null);
+    const regions = regionsOf(settings, ownRegion);
+    return Promise.all(regions.map((region) => viewOrSilence(region, settings.groupName, answerOf(region))));
+  };
+}
+
+async function view(
+  region: string,
+  groupName: string,
+  { instancesIn, tag }: RegionViewsOptions,
+  before?: RegionView,
+): Promise<RegionView> {
+  const there = instancesIn(region);
+  const [group, instances] = await Promise.all([
+    groupIn(there, groupName),
+    before?.instances ?? there.withTag(tag.key, tag.value),
+  ]);
+  return { region, wanted: wantedBy(group), group, instances, reason: null };
+}
+
+/** Returns null if the region has no such group. @throws Error if it does not answer */
+export function groupIn(instances: Instances, name: string): Promise<Group | null> {
+  return instances.group(name).catch((error: Error) => {
+    if (error instanceof NoSuchGroup) return null;
+    throw error;
+  });
+}
+
+/** Returns the desired capacity; 0 if the group does not exist or is being deleted. */
+export function wantedBy(group: Group | null): number {
+  return group === null || group.deleting ? 0 : group.desiredCapacity;
+}

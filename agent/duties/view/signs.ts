@@ -1,0 +1,61 @@
+/** Finds the signs that the last answers of EC2 and Auto Scaling are outdated (etcd/rules/regionReads.ts). */
+import { type KnownMember, ownMembers } from '#etcd/rules/knownMembers.ts';
+import type { Signs } from '#etcd/rules/regionReads.ts';
+import type { Identity } from '../../clients/aws/identity.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { type Peer, peerOf } from './peers.ts';
+import type { RegionView } from './regionViews.ts';
+
+/** @param seen null: there is no valid member list, so any instance may be a member */
+export function signsOf(
+  seen: { readonly members: readonly KnownMember[]; readonly leaderId: string | null } | null,
+  regions: readonly RegionView[],
+  answers: readonly Peer[],
+  ownId: string,
+): Omit<Signs, 'hasLeaver'> {
+  const known = regions.flatMap(({ instances }) => instances);
+  if (seen === null) {
+    const others = known.filter(({ instanceId, state }) => instanceId !== ownId && state !== 'terminated');
+    const silent = others.filter(({ address }) => !answers.some((peer) => peer.address === address));
+    const doubts = silent.map(({ instanceId, state }) => `${instanceId} ${state}`);
+    // Another cluster may have got the address of a terminated instance.
+    const hasStranger = new Set(answers.map(({ list }) => list.clusterId)).size > 1;
+    return {
+      membership: '',
+      doubts: hasStranger ? [...doubts, 'two clusters'] : doubts,
+      needsConfirming: hasStranger || silent.some(({ state }) => state !== 'running'),
+      hasList: false,
+      lacksInstance: false,
+    };
+  }
+  const stateOf = ({ name }: KnownMember) => known.find(({ instanceId }) => instanceId === name)?.state ?? 'unlisted';
+  // A member that has not started has no name, and is silent.
+  const isDoubtful = (one: KnownMember) =>
+    one.name === ''
+      ? one.instance !== 'live'
+      : stateOf(one) !== 'running' || (one.name !== ownId && !one.healthy && peerOf(answers, one) === undefined);
+  const doubtful = ownMembers(seen.members).filter(isDoubtful);
+  return {
+    membership: `${seen.leaderId} ${seen.members.map(({ id }) => id).sort()}`,
+    doubts: doubtful.map((one) => `${one.name || one.id} ${stateOf(one)}`),
+    needsConfirming: doubtful.some((one) => stateOf(one) !== 'running'),
+    hasList: true,
+    lacksInstance: doubtful.some((one) => stateOf(one) === 'unlisted'),
+  };
+}
+
+/**
+ * Returns whether another member leaves that the groups have in service. Its agent knows that from the instance
+ * metadata and takes it out of DNS, which a writer with the old groups would undo.
+ * @throws Error if the record does not answer
+ */
+export async function hasNewLeaver(
+  { members, regions }: { readonly members: readonly KnownMember[]; readonly regions: readonly RegionView[] },
+  { identity, record }: { identity: Pick<Identity, 'instanceId'>; record: Pick<ClusterRecord, 'isLeaving'> },
+): Promise<boolean> {
+  const staying = regions
+    .flatMap(({ group }) => group?.instances ?? [])
+    .filter(({ instanceId, lifecycleState }) => instanceId !== identity.instanceId && lifecycleState === 'InService')
+    .filter(({ instanceId }) => members.some(({ name, healthy }) => name === instanceId && healthy));
+  return (await Promise.all(staying.map(({ instanceId }) => record.isLeaving(instanceId)))).includes(true);
+}

@@ -1,0 +1,54 @@
+/**
+ * Detects that the cluster is being deleted with its stack. A desired capacity of 0 alone is not a deletion: the data
+ * is kept then.
+ */
+import type { Aws } from '../../clients/aws/aws.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { systemClock } from '../../host/clock.ts';
+import type { AgentParts } from '../agentParts.ts';
+import { groupIn, regionsOf, wantedBy } from './regionViews.ts';
+
+export interface StackDeletionOptions extends Pick<AgentParts, 'identity' | 'instancesIn' | 'log' | 'clock'> {
+  readonly record: Pick<ClusterRecord, 'readSettings'>;
+  readonly aws: Pick<Aws, 'pages'>;
+}
+
+/**
+ * States of the home region's stack. The second region's stack may be deleted later. A creation that is rolled back has
+ * no cluster to keep.
+ */
+const deletingStates = ['DELETE_IN_PROGRESS', 'DELETE_COMPLETE', 'ROLLBACK_IN_PROGRESS'];
+
+/** CloudFormation allows only a few requests per second for an account. */
+const askEveryMs = 3_000;
+
+/**
+ * Reads the state each time, so that nothing outlives a failed deletion. Without an answer, the stack counts as not
+ * deleted: members leave one by one, and the data is kept.
+ */
+export function createStackDeletion(options: StackDeletionOptions): () => Promise<boolean> {
+  const { identity, record, instancesIn, aws, log, clock = systemClock } = options;
+  let last = { deleted: false, untilMs: Number.NEGATIVE_INFINITY };
+
+  async function isDeleted(): Promise<boolean> {
+    const settings = await record.readSettings();
+    if (settings === null) return false;
+    for (const region of regionsOf(settings, identity.region)) {
+      if (wantedBy(await groupIn(instancesIn(region), settings.groupName)) > 0) return false;
+    }
+    const pages = await aws.pages('cloudformation', 'DescribeStacks', { StackName: settings.stackId });
+    return pages
+      .flatMap(({ Stacks = [] }) => Stacks)
+      .some(({ StackStatus = '' }) => deletingStates.includes(StackStatus));
+  }
+
+  return async () => {
+    if (clock.monotonicMs() < last.untilMs) return last.deleted;
+    const deleted = await isDeleted().catch((error: Error) => {
+      log('cannot determine whether the stack is being deleted', { error: error.message }, 'warn');
+      return false;
+    });
+    last = { deleted, untilMs: clock.monotonicMs() + askEveryMs };
+    return deleted;
+  };
+}

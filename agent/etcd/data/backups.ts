@@ -1,0 +1,240 @@
+/** Decides when a backup is due, and which member makes it: every day, and before a deleted cluster stops. Pure. */
+import type { ArchiveRecord } from '../formats/archive.ts';
+import type { Problem } from '../reports/problems.ts';
+
+/** Item `backup` of the cluster record. */
+export interface BackupRecord {
+  readonly cluster: string;
+  readonly item: 'backup';
+  /** Increases with each write. A write names the token that it replaces. */
+  readonly token: number;
+  /** Absent before the first backup. */
+  readonly last?: LastBackup;
+  /** Epoch milliseconds by AWS's clock. Until then a member is making a backup. */
+  readonly busyUntilMs: number;
+}
+
+/** Item `backup-request` of the cluster record, written for an operator and after a failed restore test. */
+export interface BackupRequestRecord {
+  readonly cluster: string;
+  readonly item: 'backup-request';
+  /** ISO 8601. A backup is due until one has begun since. */
+  readonly at: string;
+}
+
+/** Item `restore-test` of the cluster record: the last test that succeeded, if any, and a later one that failed. */
+export interface RestoreTestItem extends Partial<RestoreTestRecord> {
+  /** `at` is ISO 8601. */
+  readonly failure?: { readonly at: string; readonly cause: string };
+}
+
+/** A restore test that succeeded. */
+export interface RestoreTestRecord {
+  readonly cluster: string;
+  readonly item: 'restore-test';
+  /** ISO 8601: when it ended. */
+  readonly at: string;
+  /** ISO 8601: until when the restored data was the newest. Without members, it stays the newest. */
+  readonly state: string;
+  /** Key of the backup in the bucket. */
+  readonly base: string;
+  /** etcd's revision of the restored data; null for the v2 API. */
+  readonly revision: number | null;
+  /** Whether the restored data has the hash that a majority of the members had. Releases before 3.3 have none. */
+  readonly hashIsEqual: boolean;
+}
+
+export interface LastBackup extends BackupFile {
+  /** Name of the cluster, and etcd's id of it, lower-case hex; null before the first part of the log. */
+  readonly cluster: string;
+  readonly clusterId: string | null;
+  /** X.Y.Z of the member that made it. */
+  readonly etcdVersion: string;
+  /** Instance id. */
+  readonly member: string;
+  /** ISO 8601: when the member began. It contains all earlier writes. */
+  readonly at: string;
+  /** It contains at least this raft entry. */
+  readonly raftIndex: number;
+  /** etcd's revision of the data; null for the v2 API. */
+  readonly revision: number | null;
+  /** Whether the member served the v2 API. */
+  readonly v2Api: boolean;
+  /** X.Y.Z; null before 2.1. */
+  readonly clusterVersion: string | null;
+  /** Revision when it was complete: it contains none after it; null for the v2 API. */
+  readonly lastRevision: number | null;
+  /** Archive whose log continues the backup, and the size of that log when the backup began. */
+  readonly archive: string;
+  readonly archivedBytes: number;
+  /** Number of clients' writes that were archived when the backup began. */
+  readonly writes: number;
+  /** As in the settings when the backup began. S3 copies only new objects. */
+  readonly copyRegion: string;
+}
+
+/** An object in the cluster's bucket. */
+export interface BackupFile {
+  readonly key: string;
+  readonly bytes: number;
+  /** Hex. */
+  readonly sha256: string;
+}
+
+const hourMs = 3_600_000;
+const backupEveryMs = 24 * hourMs;
+/** With less archived log than this, a restore is fast enough. */
+const leastLogBytes = 64 * 1024 ** 2;
+/** etcd loads the restored log into memory, and it is several times larger there. */
+const mostLogBytes = 256 * 1024 ** 2;
+const overdueMs = 48 * hourMs;
+/** The leader begins to archive its log within seconds, unless this cluster did not start it. */
+const archiveAwaitedMs = 60_000;
+
+export interface BackupFacts {
+  readonly record: BackupRecord | null;
+  /** Epoch milliseconds by AWS's clock. */
+  readonly nowMs: number;
+  /** When the cluster was created; null if it was not. */
+  readonly createdAtMs: number | null;
+  readonly member: {
+    readonly healthy: boolean;
+    readonly isLeader: boolean;
+    readonly isLearner: boolean;
+    /** Whether its data differs from that of the other members. */
+    readonly differs: boolean;
+  };
+  /** Number of voters that this cluster started. */
+  readonly voters: number;
+  /** null: no log of this cluster was archived yet. */
+  readonly archive: Pick<ArchiveRecord, 'id' | 'bytes'> | null;
+  /** X.Y.Z; null before 2.1. */
+  readonly clusterVersion: string | null;
+  /** As in the settings. */
+  readonly copyRegion: string;
+  /** As in the item `backup-request`. */
+  readonly requestedAt?: string | undefined;
+}
+
+/**
+ * Returns whether this member makes a backup now: once a day, on request, if the archive needs another base, and if it
+ * gets a copy.
+ * A healthy follower makes it; the leader only if it is the only member.
+ */
+export function backupIsDue(facts: BackupFacts): boolean {
+  const { record, nowMs, createdAtMs, member, voters, copyRegion } = facts;
+  if (!member.healthy || member.isLearner || member.differs || (member.isLeader && voters > 1)) return false;
+  if (createdAtMs === null || (record?.busyUntilMs ?? 0) > nowMs) return false;
+  // The log continues only backups that were made after its beginning.
+  if (facts.archive === null && nowMs - createdAtMs < archiveAwaitedMs) return false;
+  const last = record?.last;
+  if (isRequested(last, facts.requestedAt)) return true;
+  if (last?.copyRegion !== copyRegion && copyRegion !== 'none') return true;
+  return last === undefined || nowMs - Date.parse(last.at) >= backupEveryMs || !isContinued(last, facts);
+}
+
+function isRequested(last: LastBackup | undefined, requestedAt: string | undefined): boolean {
+  return requestedAt !== undefined && (last === undefined || last.at < requestedAt);
+}
+
+/** Returns whether the archived log continues this backup, and is not longer than the data itself. */
+function isContinued(last: LastBackup, { archive, clusterVersion }: BackupFacts): boolean {
+  if (archive === null) return true;
+  // A release may not be able to read the log of a later minor.
+  const isSameMinor = clusterVersion === null || clusterVersion === last.clusterVersion;
+  const sinceBytes = archive.bytes - last.archivedBytes;
+  return (
+    archive.id === last.archive &&
+    isSameMinor &&
+    sinceBytes <= Math.min(Math.max(last.bytes, leastLogBytes), mostLogBytes)
+  );
+}
+
+/**
+ * Returns whether the next backup cannot wait for the end of an operation, which can take days: it was requested, or
+ * the archived log would be of no use.
+ */
+export function backupIsUrgent(
+  last: LastBackup | undefined,
+  archive: BackupFacts['archive'],
+  requestedAt?: string,
+): boolean {
+  if (isRequested(last, requestedAt)) return true;
+  if (archive === null) return false;
+  return last?.archive !== archive.id || archive.bytes - last.archivedBytes > 2 * mostLogBytes;
+}
+
+export interface LastBackupFacts extends Pick<BackupFacts, 'record' | 'nowMs'> {
+  /** When this member noticed the deletion: epoch milliseconds by AWS's clock. */
+  readonly sinceMs: number;
+  readonly member: Pick<BackupFacts['member'], 'isLearner' | 'differs'> & {
+    /** Whether it answers reads and writes, so that it has all data. */
+    readonly isCurrent: boolean;
+    /** etcd's revision of its data; null for the v2 API; undefined if etcd does not answer. */
+    readonly revision: number | null | undefined;
+  };
+}
+
+/** The members of a deleted cluster notice the deletion within this time of each other. */
+const noticedWithinMs = 15_000;
+
+/**
+ * Returns what a member of a deleted cluster does before it leaves. All members wait for one backup, made by a member
+ * that has all data. Without a quorum, no member knows whether it has all data. Each member then makes a backup if its
+ * data is newer than that of the last one.
+ */
+export function lastBackupStep({ record, nowMs, sinceMs, member }: LastBackupFacts): 'make' | 'wait' | 'leave' {
+  const { revision, isCurrent, isLearner, differs } = member;
+  if (isLearner || differs) return 'leave';
+  const last = record?.last;
+  const lastMs = last === undefined ? Number.NEGATIVE_INFINITY : Date.parse(last.at);
+  const isDone = lastMs >= sinceMs - noticedWithinMs;
+  const isNewer = revision === null ? !isDone : revision !== undefined && revision > (last?.revision ?? 0);
+  // A daily backup from just before the deletion can lack writes. Clients may also write after the last backup.
+  if (isDone && (!isNewer || (isCurrent && lastMs >= sinceMs))) return 'leave';
+  if ((record?.busyUntilMs ?? 0) > nowMs) return 'wait';
+  if (isCurrent) return 'make';
+  if (nowMs - sinceMs < noticedWithinMs) return 'wait';
+  return isNewer ? 'make' : 'leave';
+}
+
+/** Age of the newest restored state at which the alarm `RestoreUntested` starts. */
+export const untestedAfterSeconds = 36 * 3600;
+
+/**
+ * Reports a last backup that is more than two days old, or missing in a cluster of that age, and a missing restore
+ * test.
+ * @param testedAtMs time of the newest state that a restore test has restored: epoch milliseconds; null: none
+ */
+export function backupProblems({
+  record,
+  nowMs,
+  createdAtMs,
+  testedAtMs,
+}: Pick<BackupFacts, 'record' | 'nowMs' | 'createdAtMs'> & { readonly testedAtMs: number | null }): readonly Problem[] {
+  return [...overdueBackup(record?.last, nowMs, createdAtMs), ...missingTest(nowMs, testedAtMs ?? createdAtMs)];
+}
+
+/** Reports a failed restore test until another one succeeds. */
+export function failedTestProblems(test: RestoreTestItem | null | undefined): readonly Problem[] {
+  if (test?.failure === undefined) return [];
+  const { at, cause } = test.failure;
+  const text = `the restore test of ${at} failed: ${cause}. That has made a new backup due: start TestRestore again to test it`;
+  return [{ text, heading: 'restore-test-failed' }];
+}
+
+function missingTest(nowMs: number, sinceMs: number | null): readonly Problem[] {
+  if (sinceMs === null || nowMs - sinceMs <= untestedAfterSeconds * 1000) return [];
+  const text = `no restore test has restored a state since ${new Date(sinceMs).toISOString()}`;
+  return [{ text, heading: 'restore-test-overdue' }];
+}
+
+function overdueBackup(last: LastBackup | undefined, nowMs: number, createdAtMs: number | null): readonly Problem[] {
+  const sinceMs = last === undefined ? createdAtMs : Date.parse(last.at);
+  if (sinceMs === null || nowMs - sinceMs <= overdueMs) return [];
+  const text =
+    last === undefined
+      ? `the cluster has no backup, although it was created at ${new Date(sinceMs).toISOString()}`
+      : `the last backup of the cluster was made at ${last.at}, more than two days ago`;
+  return [{ text, heading: 'backup-overdue' }];
+}

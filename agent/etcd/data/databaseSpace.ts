@@ -1,0 +1,142 @@
+/**
+ * Decides how the leader's agent handles etcd's alarms, one step at a time. NOSPACE stops the writes of the whole
+ * cluster until it is disarmed, also after its cause is gone (etcd documentation: Maintenance, "Space quota"). Pure.
+ */
+
+import type { DatabaseSize } from '../reports/metrics.ts';
+import type { Problem } from '../reports/problems.ts';
+import { quorum } from '../rules/membership.ts';
+import { hasRoom, type StoredMember, wouldHaveRoom } from './fragmentation.ts';
+
+export interface RaisedAlarm {
+  /** `0`: no particular member, for example CORRUPT if etcd cannot tell whose data is wrong. */
+  readonly memberId: string;
+  /** `NOSPACE` or `CORRUPT` */
+  readonly alarm: string;
+}
+
+export interface SpaceFacts {
+  readonly alarms: readonly RaisedAlarm[];
+  /** Ids of all members, read after the alarms, so that a new member does not look like a removed one. */
+  readonly listed: readonly string[];
+  /** All members. */
+  readonly members: readonly StoredMember[];
+  /** Milliseconds for which a member has not returned the size of its database; 0: all return it. */
+  readonly silentForMs: number;
+  /** Whether etcd compacts its history by itself. */
+  readonly compacts: boolean;
+  /** etcd's revision an hour ago, or an older one; null: unknown. */
+  readonly hourAgo: number | null;
+  /** The last compaction by this agent. */
+  readonly compacted: { readonly revision: number; readonly sinceMs: number } | null;
+  /** Milliseconds since this agent disarmed NOSPACE; infinite: never. */
+  readonly sinceDisarmedMs: number;
+  /** Why no member may be interrupted now; null: one may be. */
+  readonly paused: string | null;
+}
+
+/** `says` is the message for the operator: what is being done, or what to do next. */
+export type SpaceStep = { readonly says: string } & (
+  | { readonly action: 'wait' }
+  | { readonly action: 'disarm'; readonly alarms: readonly RaisedAlarm[] }
+  | { readonly action: 'compact'; readonly revision: number }
+  | { readonly action: 'defragment'; readonly memberId: string }
+);
+
+/** Prevents a cluster that fills up again at once from alternating between both states. */
+const betweenDisarmsMs = 300_000;
+/** A busy member may have the full database. A member that is down must not block the writes for longer. */
+const silentAllowedMs = 60_000;
+const retryDefragmentationMs = 300_000;
+/** Assumption for releases before 3.4, which do not report what a defragmentation would free. */
+const defragmentBlindlyAgainMs = 3_600_000;
+/** Each member frees compacted history in batches. */
+const freeingMs = 30_000;
+
+/**
+ * @returns null if no alarm must be handled. CORRUPT of a member is never disarmed, and then no other alarm is either.
+ */
+export function spaceStep(facts: SpaceFacts): SpaceStep | null {
+  const { alarms, listed, members, silentForMs, sinceDisarmedMs } = facts;
+  const isStanding = ({ memberId }: RaisedAlarm) => memberId === '0' || listed.includes(memberId);
+  const standing = alarms.filter(isStanding);
+  // In 3.5, disarming the last alarm of one kind also lifts the restrictions of the other kind (etcdserver:
+  // applierV3backend.Alarm).
+  if (standing.some(({ alarm }) => alarm === 'CORRUPT')) return null;
+  const orphaned = alarms.filter((alarm) => !isStanding(alarm));
+  if (orphaned.length > 0)
+    return { action: 'disarm', alarms: orphaned, says: 'disarming the alarm of a member that was removed' };
+  if (standing.length === 0) return null;
+  const known = members.flatMap(({ healthy, database }) => (healthy && database !== null ? [database] : []));
+  const strangers = members.filter(
+    ({ foreign, memberId }) => foreign && standing.some((alarm) => alarm.memberId === memberId),
+  );
+  const isKnown = known.length === members.length || silentForMs >= silentAllowedMs;
+  if (!isKnown || known.length < quorum(members.length) || !known.every(hasRoom)) return freeingStep(facts);
+  if (sinceDisarmedMs >= betweenDisarmsMs)
+    return { action: 'disarm', alarms: standing, says: 'every database has room again: disarming the alarm' };
+  if (strangers.length > 0) return ofStrangers(strangers);
+  return wait(
+    `the database filled up again within ${betweenDisarmsMs / 60_000} minutes: find the client that fills it`,
+  );
+}
+
+/** A foreign member can have a lower quota than this cluster. It raises the alarm again after each disarming. */
+function ofStrangers(members: readonly StoredMember[]): SpaceStep {
+  const names = members.map(({ name, memberId }) => name || memberId).join(', ');
+  return wait(
+    `the alarm is from ${names}, which this cluster did not start: raise its --quota-backend-bytes, defragment it, or remove it`,
+  );
+}
+
+/** Defragments free space before it compacts any history. */
+function freeingStep(facts: SpaceFacts): SpaceStep {
+  const { members, compacts, hourAgo, compacted, paused } = facts;
+  const allFull = members.filter(({ database }) => database !== null && !hasRoom(database));
+  const full = allFull.filter(({ foreign }) => !foreign);
+  if (full.length === 0 && allFull.length > 0) return ofStrangers(allFull);
+  if (full.length === 0) return wait('waiting for the members to report the size of their databases');
+  const ready = (againMs: number, suits: (database: DatabaseSize) => boolean) =>
+    full
+      .filter(({ healthy }) => healthy)
+      .filter(({ database, sinceDefragmentedMs }) => database && suits(database) && sinceDefragmentedMs >= againMs)
+      .sort((a, b) => Number(a.isLeader) - Number(b.isLeader))[0];
+  const fragmented = ready(retryDefragmentationMs, wouldHaveRoom);
+  const mayCompact = compacts && hourAgo !== null && hourAgo > (compacted?.revision ?? 0);
+  if (fragmented === undefined && mayCompact)
+    return { action: 'compact', revision: hourAgo, says: `compacting to revision ${hourAgo}, which is an hour old` };
+  const done = compacted === null ? '' : `compacted to revision ${compacted.revision}, `;
+  const next = fragmented ?? ready(defragmentBlindlyAgainMs, ({ inUseBytes }) => inUseBytes === null);
+  if (next !== undefined) {
+    // A defragmentation blocks its member.
+    const others = members.filter(({ healthy, memberId }) => healthy && memberId !== next.memberId);
+    const silent = others.length >= quorum(members.length) ? undefined : members.find(({ healthy }) => !healthy);
+    const reason = paused ?? (silent === undefined ? null : `${silent.name || silent.memberId} does not answer`);
+    if (reason !== null) return wait(`${done}defragmentation waits: ${reason}`);
+    return { action: 'defragment', memberId: next.memberId, says: `${done}defragmenting ${next.name}` };
+  }
+  if (compacted !== null && compacted.sinceMs < freeingMs) return wait(`${done}waiting for the members to free it`);
+  return wait(`${done}${operatorsPart(compacts)}`);
+}
+
+function operatorsPart(compacts: boolean): string {
+  if (!compacts)
+    return 'the agents compact no history, as compactionHours is 0: compact it yourself, delete keys, or raise quotaMiB';
+  return 'there is no history older than an hour to free: delete keys and compact, or raise quotaMiB';
+}
+
+function wait(says: string): SpaceStep {
+  return { action: 'wait', says };
+}
+
+/** Returns the problem of a cluster that rejects writes: the cause, the databases, and the next step. */
+export function noSpaceProblem({ alarms, members }: SpaceFacts, { says }: SpaceStep): Problem {
+  const raised = new Set(alarms.map(({ memberId }) => memberId));
+  const sizes = members.flatMap(({ memberId, name, database }) =>
+    database !== null && (raised.has(memberId) || !hasRoom(database))
+      ? [`${name} ${database.bytes} of ${database.quotaBytes}`]
+      : [],
+  );
+  const databases = sizes.length === 0 ? '' : ` (bytes of the database and its quota: ${sizes.join(', ')})`;
+  return { text: `writes are refused: NOSPACE${databases}; ${says}`, heading: 'no-space' };
+}

@@ -1,0 +1,264 @@
+/**
+ * The archive of a cluster: copies of the data (bases), and parts of the raft log since. Only committed entries are
+ * archived. They are the same on every member, so that each leader can continue the archive, and parts that overlap
+ * agree. From a base on, the log can be replayed to each later entry. Pure.
+ *
+ * A part is a line of JSON and the entries (`encodePart`).
+ */
+import type { DataHash } from '../data/memberData.ts';
+import { bytesIn, type Fields, fieldsOf, numberIn } from './protobuf.ts';
+import { type LogRecord, ofEntry, recordKinds } from './wal.ts';
+
+/**
+ * Item `archive` of the cluster record. The leader's agent writes it after each part, so it may be older than the
+ * archive.
+ */
+export interface ArchiveRecord {
+  readonly cluster: string;
+  readonly item: 'archive';
+  /** Names the archive in the bucket. After a gap, a new archive begins. */
+  readonly id: string;
+  /** etcd's id, lower-case hex. */
+  readonly clusterId: string;
+  /** Index and term of the last archived entry. */
+  readonly last: { readonly index: number; readonly term: number };
+  /**
+   * Size of all archived entries, each of which counts at least 256 bytes, and 16 KiB for each part. A restore takes
+   * longer the larger it is.
+   */
+  readonly bytes: number;
+  /** Number of clients' writes in all archives of the cluster. */
+  readonly writes: number;
+  /** ISO 8601. All writes that were acknowledged before are in the archive. */
+  readonly at: string;
+  /**
+   * ISO 8601. Until then, clients wrote nothing after the last archived entry. Absent while they write, and with agents
+   * of 1.0.
+   */
+  readonly quietUntil?: string;
+  /** Absent before the first comparison of the members' data. */
+  readonly checkpoint?: Checkpoint;
+}
+
+/**
+ * The data that a majority of the members had at one revision, with which a restore test compares the restored data.
+ */
+export interface AgreedData extends DataHash {
+  readonly revision: number;
+  /** Index of an entry that a member had applied after the comparison. */
+  readonly index: number;
+}
+
+export interface Checkpoint extends AgreedData {
+  /** ISO 8601: time of the data. */
+  readonly at: string;
+}
+
+/** A moment in the log: a restore to a time or a revision ends at one. */
+export interface Mark {
+  /** Index of the last entry that was committed. */
+  readonly index: number;
+  /** Epoch milliseconds when the leader had reported the index. All entries up to it were sent before. */
+  readonly atMs: number;
+  /** The index was read up to this long before. Absent in parts of 1.0, and in a mark that is taken from the record. */
+  readonly tookMs?: number;
+  /**
+   * Revision of the store. etcd reports both separately, so it can be that of an entry shortly before or after. Absent
+   * before 3.4.
+   */
+  readonly revision?: number;
+}
+
+export interface LogPart {
+  readonly cluster: string;
+  /** etcd's id, lower-case hex. A restored cluster has a new one. */
+  readonly clusterId: string;
+  /** X.Y.Z that wrote the entries. */
+  readonly etcdVersion: string;
+  /** As in the item `archive`, with those of this part. */
+  readonly writes: number;
+  /**
+   * In the order of time. The first one is the last of the part before. An index has a second mark if it stayed the
+   * newest for a while.
+   */
+  readonly marks: readonly Mark[];
+  readonly entries: readonly LogRecord[];
+}
+
+/** A part of the log in the bucket. Its key says what a list of the bucket needs. */
+export interface LogPartKey {
+  readonly key: string;
+  readonly archive: string;
+  /** Index of the first and last entry, and term of the last one. */
+  readonly first: number;
+  readonly last: number;
+  readonly term: number;
+  /** Time of the last mark: epoch milliseconds. */
+  readonly atMs: number;
+  /** Present if every time from the part before to `atMs` can be restored. Otherwise, only its marks can tell. */
+  readonly isTimed?: true;
+}
+
+/** A complete copy of the data. The object describes it (`LastBackup`). */
+export interface ArchivedBaseKey {
+  readonly key: string;
+  readonly archive: string;
+  /** Raft indexes: it contains all entries up to `from`, and none after `upTo`. */
+  readonly from: number;
+  readonly upTo: number;
+  /** It contains all writes that were acknowledged before: epoch milliseconds. */
+  readonly beganMs: number;
+  /** When it was complete: epoch milliseconds. */
+  readonly atMs: number;
+}
+
+const digits = (index: number) => String(index).padStart(16, '0');
+
+/**
+ * Keys sort by the last index, so that a list can begin after a base. The bucket's lifecycle rule for `log/` needs this
+ * prefix. A zero before the term means `isTimed`: 1.0 reads only keys that consist of these four numbers.
+ */
+export function logPartKey(clusterToken: string, part: Omit<LogPartKey, 'key'>): string {
+  const { archive, first, last, atMs } = part;
+  const term = `${part.isTimed ? '0' : ''}${part.term}`;
+  return `${logPrefix(clusterToken, archive)}${digits(last)}-${digits(first)}-${term}-${Math.ceil(atMs)}.gz`;
+}
+
+/** The ids of archives begin with their time, so that they can be compared. */
+export const archiveTime = (atMs: number) => new Date(atMs).toISOString().replace(/[-:]|\.\d+/g, '');
+
+export function logPrefix(clusterToken: string, archive: string): string {
+  return `log/${clusterToken}/${archive}/`;
+}
+
+/** The key after which the parts with later entries follow. */
+export function logPartsAfter(clusterToken: string, { archive, from }: ArchivedBaseKey): string {
+  return `${logPrefix(clusterToken, archive)}${digits(from)}-~`;
+}
+
+export function archivedBaseKey(clusterToken: string, base: Omit<ArchivedBaseKey, 'key'>): string {
+  const { archive, from, upTo, beganMs, atMs } = base;
+  return `base/${clusterToken}/${archive}/${digits(from)}-${digits(upTo)}-${Math.floor(beganMs)}-${Math.ceil(atMs)}.json`;
+}
+
+/** Returns null for a key of another kind of object. */
+export function logPartIn(key: string): LogPartKey | null {
+  const [, archive = '', ...numbers] = /^log\/[^/]+\/([^/]+)\/(\d+)-(\d+)-(\d+)-(\d+)\.gz$/.exec(key) ?? [];
+  const [last, first, term, atMs] = numbers.map(Number);
+  if (first === undefined || last === undefined || term === undefined || atMs === undefined) return null;
+  return { key, archive, first, last, term, atMs, ...(/^0\d/.test(numbers[2] ?? '') && { isTimed: true }) };
+}
+
+/** Returns null for a key of another kind of object. */
+export function archivedBaseIn(key: string): ArchivedBaseKey | null {
+  const [, archive = '', ...numbers] = /^base\/[^/]+\/([^/]+)\/(\d+)-(\d+)-(\d+)-(\d+)\.json$/.exec(key) ?? [];
+  const [from, upTo, beganMs, atMs] = numbers.map(Number);
+  if (from === undefined || upTo === undefined || beganMs === undefined || atMs === undefined) return null;
+  return { key, archive, from, upTo, beganMs, atMs };
+}
+
+/**
+ * A part is a line of JSON, which describes it, and the data of its entries. It has no checksum of its own: it is
+ * stored with gzip, which has one.
+ */
+export function encodePart({ entries, ...about }: LogPart): Buffer {
+  const bytes = entries.map(({ data }) => data);
+  const lengths = bytes.map(({ length }) => length);
+  return Buffer.concat([Buffer.from(`${JSON.stringify({ ...about, lengths })}\n`), ...bytes]);
+}
+
+/** Returns the parts that follow each other in `content`. @throws Error if one is truncated */
+export function decodeParts(content: Buffer): readonly LogPart[] {
+  const parts: LogPart[] = [];
+  for (let at = 0; at < content.length; ) {
+    const begin = content.indexOf('\n', at) + 1;
+    const { lengths, ...about } = JSON.parse(content.toString('utf8', at, begin)) as Description;
+    at = begin;
+    const entries = lengths.map((length) => {
+      const data = content.subarray(at, at + length);
+      at += length;
+      return { kind: recordKinds.entry, data };
+    });
+    if (at > content.length) throw new Error(`the part lacks ${at - content.length} bytes`);
+    parts.push({ ...about, entries });
+  }
+  return parts;
+}
+
+/** With the length of each entry in bytes. */
+type Description = Omit<LogPart, 'entries'> & { readonly lengths: readonly number[] };
+
+/** Field numbers of etcdserverpb.InternalRaftRequest (api/etcdserverpb/raft_internal.proto). */
+const ofRequest = { v2: 2, deleteRange: 5 } as const;
+/** Requests that only read: a range in 3.0, and what the leader's agent reads every minute. */
+const reads = Object.values({
+  range: 3,
+  alarm: 10,
+  authStatus: 1013,
+  userGet: 1102,
+  userList: 1106,
+  roleList: 1107,
+  roleGet: 1202,
+});
+/** Requests that change no data of clients. */
+const withoutEffect = Object.values({
+  compaction: 7,
+  leaseCheckpoint: 11,
+  authenticate: 1012,
+  clusterVersion: 1300,
+  memberAttributes: 1301,
+  downgradeInfo: 1302,
+});
+/** Field numbers of etcdserverpb.Request and DeleteRangeRequest. */
+const ofV2 = { method: 2, path: 3 } as const;
+const ofDeletion = { key: 1 } as const;
+
+/**
+ * Returns whether an entry has an effect for clients, unlike the health checks of the agents and the elections of etcd.
+ */
+export function isOfClients({ data }: LogRecord, healthKeys: readonly string[]): boolean {
+  const entry = fieldsOf(data);
+  const content = bytesIn(entry, ofEntry.data);
+  if (content.length === 0) return false;
+  if (numberIn(entry, ofEntry.type) !== 0) return true;
+  try {
+    const request = fieldsOf(content);
+    const old = v2RequestIn(request);
+    // With `SYNC`, the leader deletes expired keys of the v2 API twice a second.
+    if (old[ofV2.method] !== undefined)
+      return String(old[ofV2.method]) !== 'SYNC' && !isBelow(bytesIn(old, ofV2.path), healthKeys);
+    if (reads.some((field) => request[field] !== undefined)) return false;
+    if (request[ofRequest.deleteRange] === undefined) return true;
+    return !isBelow(bytesIn(fieldsOf(bytesIn(request, ofRequest.deleteRange)), ofDeletion.key), healthKeys);
+  } catch {
+    return true;
+  }
+}
+
+/**
+ * Returns whether an entry can change what clients read after a restore. Members also write when they join, restart and
+ * compact, which they do while no agent notes the time.
+ */
+export function changesData(record: LogRecord, healthKeys: readonly string[]): boolean {
+  const entry = fieldsOf(record.data);
+  if (numberIn(entry, ofEntry.type) !== 0 || !isOfClients(record, healthKeys)) return false;
+  try {
+    const request = fieldsOf(bytesIn(entry, ofEntry.data));
+    const old = v2RequestIn(request);
+    // etcd keeps its members and its version below /0.
+    if (old[ofV2.method] !== undefined)
+      return String(old[ofV2.method]) !== 'QGET' && !isBelow(bytesIn(old, ofV2.path), ['/0/']);
+    return !withoutEffect.some((field) => request[field] !== undefined);
+  } catch {
+    return true;
+  }
+}
+
+/** Releases before 3.0 have a v2 request without the wrapper, and so has `SYNC`. */
+function v2RequestIn(request: Fields): Fields {
+  const isBare = request[ofV2.method] instanceof Buffer && request[ofV2.path] instanceof Buffer;
+  return isBare ? request : fieldsOf(bytesIn(request, ofRequest.v2));
+}
+
+const isBelow = (key: Buffer, prefixes: readonly string[]) =>
+  prefixes.some((prefix) => key.toString('latin1').startsWith(prefix));

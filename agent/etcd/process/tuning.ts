@@ -1,0 +1,91 @@
+/** The settings of etcd that an operator can change in a running cluster, and their flags. Pure. */
+
+import { mebibyte } from '../data/volumeSpace.ts';
+import type { AgentSettings } from '../record/clusterSettings.ts';
+import { factsOf } from '../versions/minors.ts';
+import { compareVersions } from '../versions/versions.ts';
+import { type Flags, flagArguments, hasCheckpoints, isFlagArgument } from './flags.ts';
+import { type MemberMonitoring, monitoringArguments, monitoringFlag } from './monitoring.ts';
+import { type RaftTiming, timingArguments } from './timing.ts';
+
+/**
+ * `quotaMiB`: database size that raises the alarm NOSPACE. `compactionHours`: 0 means no automatic compaction. Both
+ * from 3.0 on.
+ */
+const flagSettings = ['quotaMiB', 'compactionHours'] as const;
+type FlagSettings = Pick<AgentSettings, (typeof flagSettings)[number]>;
+
+export interface EtcdTuning extends FlagSettings {
+  /** From the item `timing`; absent: etcd's defaults. */
+  readonly timing?: RaftTiming;
+  readonly monitoring?: MemberMonitoring;
+  /** Compaction in them replaces `compactionHours`. */
+  readonly flags?: Flags;
+  readonly leaseCheckpoints?: boolean;
+}
+
+/** Returns the settings that are flags of etcd. */
+export function flagSettingsOf(settings: FlagSettings): FlagSettings {
+  return Object.fromEntries(flagSettings.map((name) => [name, settings[name]])) as FlagSettings;
+}
+
+/** Returns whether etcd compacts its history by itself. Only then may the agents compact it early. */
+export function compactsHistory({
+  compactionHours,
+  flags = [],
+}: Pick<EtcdTuning, 'compactionHours' | 'flags'>): boolean {
+  return compactionHours > 0 || flags.some((flag) => flag.startsWith('auto-compaction-'));
+}
+
+/** The flags that these settings control. All others belong to the member. */
+const tuned = [
+  '--quota-backend-bytes=',
+  '--heartbeat-interval=',
+  '--election-timeout=',
+  '--initial-election-tick-advance=',
+  '--pre-vote=',
+];
+
+/**
+ * `--auto-compaction-retention` takes a number of hours up to 3.2, and a duration with a mode from 3.3 on
+ * (CHANGELOG-3.3).
+ */
+export function tuningArguments(version: string, tuning: EtcdTuning): string[] {
+  const { quotaMiB, compactionHours, timing, monitoring, flags = [], leaseCheckpoints } = tuning;
+  const given = flagArguments(version, flags, leaseCheckpoints);
+  const compacts = given.some((argument) => argument.startsWith('--auto-compaction-'));
+  return [
+    ...backendArguments(version, { quotaMiB, compactionHours: compacts ? 0 : compactionHours }),
+    ...given,
+    ...(timing === undefined ? [] : timingArguments(version, timing)),
+    ...(monitoring === undefined ? [] : monitoringArguments(version, monitoring)),
+  ];
+}
+
+function backendArguments(version: string, { quotaMiB, compactionHours }: FlagSettings): string[] {
+  if (factsOf(version).dataApi === 'v2') return [];
+  const quota = `--quota-backend-bytes=${quotaMiB * mebibyte}`;
+  if (compactionHours === 0) return [quota];
+  if (compareVersions(version, '3.3.0') < 0) return [quota, `--auto-compaction-retention=${compactionHours}`];
+  return [quota, '--auto-compaction-mode=periodic', `--auto-compaction-retention=${compactionHours}h`];
+}
+
+/** Returns the command line with these settings. */
+export function retuned(args: readonly string[], version: string, tuning: EtcdTuning): string[] {
+  return [...args.filter((argument) => !isTuned(argument)), ...tuningArguments(version, tuning)];
+}
+
+/** Returns whether a command line has these settings. Lease checkpoints are no reason for a restart. */
+export function isTunedAs(args: readonly string[], version: string, tuning: EtcdTuning): boolean {
+  const has = args.filter(isTuned).sort().join(' ');
+  return (
+    has ===
+    tuningArguments(version, { ...tuning, leaseCheckpoints: hasCheckpoints(args) })
+      .sort()
+      .join(' ')
+  );
+}
+
+function isTuned(argument: string): boolean {
+  return isFlagArgument(argument) || monitoringFlag.test(argument) || tuned.some((name) => argument.startsWith(name));
+}

@@ -1,0 +1,114 @@
+/** A cluster without members: where its data is, and which instance restarts it. Pure. */
+import type { RevokedLeases } from '../data/leases.ts';
+
+/**
+ * Item `dormant` of the cluster record. The last member writes it before it leaves a cluster that wants no members. One
+ * new instance claims it, starts the cluster with the data, and sets `resumedAt`. The others join after that.
+ */
+export interface DormantRecord {
+  readonly cluster: string;
+  readonly item: 'dormant';
+  /** Increases with each write. A write names the token that it replaces. */
+  readonly token: number;
+  readonly data: StoredData;
+  readonly claim?: DormantClaim;
+  /** How many times etcd has exited while it loaded the data. */
+  readonly notLoaded?: number;
+  /** ISO 8601. From then on, the data in the bucket is older than the cluster's. */
+  readonly resumedAt?: string;
+}
+
+/** An archive of a stopped member's data directory in the cluster's bucket, or a backup if all members were lost. */
+export interface StoredData {
+  readonly key: string;
+  readonly bytes: number;
+  /** Hex. */
+  readonly sha256: string;
+  /** X.Y.Z that wrote it. The cluster restarts with this release, not with that of its bootstrap. */
+  readonly etcdVersion: string;
+  /** Whether the v2 API was enabled (3.4 and 3.5). */
+  readonly v2Api: boolean;
+  /** Instance id. */
+  readonly member: string;
+  /** null if etcd did not answer before it was stopped. */
+  readonly clusterId: string | null;
+  /** Raft index. The data contains at least this entry. */
+  readonly raftIndex: number | null;
+  /** ISO 8601 */
+  readonly storedAt: string;
+  /** Keys of the archived log since a backup, in order. */
+  readonly log?: readonly string[];
+  /** Raft index of the last entry of that log to restore; absent: all entries. */
+  readonly until?: number;
+  /**
+   * Set for data that may be older than what clients have seen: the revisions continue above this one, so that watches
+   * of old clients end.
+   */
+  readonly raisesRevisionsTo?: number;
+  /**
+   * How many revisions clients may have seen after it. Used instead if the last member stored the data itself, for data
+   * with keys of the v2 API, and for that of etcd before 3.2: no tool can convert it.
+   */
+  readonly passesRevisions?: number;
+  /** The leases that are revoked before clients connect; absent: none. */
+  readonly revokesLeases?: RevokedLeases;
+  /** Key of a damaged object of the archive. The writes that only the archive had from there on are lost. */
+  readonly damagedObject?: string;
+}
+
+/** Acknowledged writes that can be missing after a loss: five seconds of a busy cluster. */
+export const mostLostWrites = 20_000;
+
+export interface DormantClaim {
+  readonly instanceId: string;
+  /** Availability zone. */
+  readonly zone: string;
+  /** ISO 8601 */
+  readonly claimedAt: string;
+}
+
+/** Returns whether the cluster has no members and waits for an instance that restarts it. */
+export function isDormant(record: DormantRecord | null): record is DormantRecord & { readonly resumedAt?: undefined } {
+  return record !== null && record.resumedAt === undefined;
+}
+
+/**
+ * Returns whether the stored data of another member, or a backup that the operator has chosen, replaces this member's
+ * data. This member's data is then older. An instance with the claim has started from the stored data, and has newer
+ * data.
+ */
+export function isSuperseded(record: DormantRecord | null, instanceId: string): boolean {
+  return isDormant(record) && record.data.member !== instanceId && record.claim?.instanceId !== instanceId;
+}
+
+export interface ResumeFacts {
+  readonly record: DormantRecord;
+  readonly instanceId: string;
+  /** Whether EC2 reports that the instance with the claim is terminated. */
+  readonly claimantIsGone: boolean;
+  /** Whether the home region must restart the cluster: it has the quorum, and wants members. */
+  readonly leftToHome: boolean;
+}
+
+export interface ResumeDecision {
+  readonly action: 'claim' | 'start' | 'wait';
+  readonly reason: string;
+}
+
+/**
+ * Selects exactly one instance to restart the cluster. A claim ends if its instance is terminated, or gives it up
+ * before it has the data, never after a timeout.
+ */
+export function resumeDecision({ record, instanceId, claimantIsGone, leftToHome }: ResumeFacts): ResumeDecision {
+  const { claim, data } = record;
+  const stored = `the data that ${data.member} stored at ${data.storedAt}`;
+  if (claim?.instanceId === instanceId) return { action: 'start', reason: `the cluster starts from ${stored}` };
+  if (claim !== undefined && !claimantIsGone)
+    return {
+      action: 'wait',
+      reason: `${claim.instanceId} starts the cluster from ${stored}: this instance joins then`,
+    };
+  if (leftToHome) return { action: 'wait', reason: `an instance of the home region starts the cluster from ${stored}` };
+  const before = claim === undefined ? '' : `; ${claim.instanceId}, which had claimed it, is terminated`;
+  return { action: 'claim', reason: `this instance claims ${stored}${before}` };
+}

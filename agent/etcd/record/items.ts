@@ -1,0 +1,133 @@
+/**
+ * The map of the DynamoDB table: the type of each item by its sort key. `npm run docs` writes docs/table.md from the
+ * comments, which have the form "CONTENT. Written by WRITERS."
+ */
+
+import type { BackupRecord, BackupRequestRecord, RestoreTestItem } from '../data/backups.ts';
+import type { DataRecord, DataReplacement } from '../data/memberData.ts';
+import type { RevisionsRecord } from '../data/revisions.ts';
+import type { ArchiveRecord } from '../formats/archive.ts';
+import type { FlagsRecord } from '../process/flagTrial.ts';
+import type { AdoptionRecord } from './adoption.ts';
+import type { AgentReleaseRecord } from './agentRelease.ts';
+import type { AuditRecord } from './audit.ts';
+import type {
+  CertificateAuthorityRecord,
+  ClientCertificateRecord,
+  ClientDismissal,
+  IndexComplete,
+} from './authorityRecord.ts';
+import type { ClusterSettings } from './clusterSettings.ts';
+import type { DormantRecord } from './dormant.ts';
+import type {
+  BootstrapRecord,
+  DeletionRecord,
+  DutiesRecord,
+  LeadershipRecord,
+  LockRecord,
+  MembershipTurn,
+  RegionChangeRecord,
+  StartedRecord,
+  TimingRecord,
+  TransportRecord,
+  UpgradeRecord,
+} from './record.ts';
+import type { CopyRecord, LogEndRecord, RecoveringRecord } from './recoveryRecord.ts';
+import type { RotationRecord } from './rotationRecord.ts';
+
+/** The cluster record, whose partition key is the name of the cluster. */
+export interface Items {
+  // The cluster
+  /** The first members, their release of etcd and the cluster token. Written by ClusterBootstrap or AdoptCluster. */
+  bootstrap: BootstrapRecord;
+  /** The settings that agents apply while they run. Written by each deployment. */
+  settings: ClusterSettings;
+  /** The stored data from which a cluster without members starts. Written by the last member, restores and the first new member. */
+  dormant: DormantRecord;
+  /** Whether the stack was deleted. Written by the deletion, and by ClusterBootstrap when the cluster returns. */
+  deletion: DeletionRecord;
+  /** The heartbeat interval and election timeout for two regions. Written by ClusterBootstrap and MultiregionMigration. */
+  timing: TimingRecord;
+  /** An entry of the audit trail. An id follows the time. Written by agents, tasks and the signer. */
+  [time: `audit#${string}`]: AuditRecord;
+
+  // Operations
+  /** The operation lock: holder, fencing token and lease. Written by each operation that takes it. */
+  lock: LockRecord;
+  /** The target and the completed hops of the last upgrade. Written by RollingUpgrade. */
+  upgrade: UpgradeRecord;
+  /** The progress of the last rotation, and how to restore the group. Written by RotateInstances. */
+  rotation: RotationRecord;
+  /** Whether members serve plain HTTP or TLS, and the target of a migration. Written by MigrateToTls and AdoptCluster. */
+  transport: TransportRecord;
+  /** The members in each region before and after the last change. Written by MultiregionMigration. */
+  regions: RegionChangeRecord;
+  /** What is needed to resume or undo the last recovery. Written by RecoverCluster, and by ClusterBootstrap for a clone. */
+  recovering: RecoveringRecord;
+  /** The old cluster and the phase of its adoption. Written by AdoptCluster. */
+  adoption: AdoptionRecord;
+
+  // Agents
+  /** The turn to change the membership or to restart a member. Written by the agent that takes it. */
+  membership: MembershipTurn;
+  /** When the leader's duties last ran. Written by the leader's agent. */
+  duties: DutiesRecord;
+  /** The members that must not lead for a while. Written by the agent that moves the leadership. */
+  leadership: LeadershipRecord;
+  /** Recent revisions with their times, for compaction. Written by the leader's agent. */
+  revisions: RevisionsRecord;
+  /** The flags of etcd that are proven, on trial or refused. Written by agents. */
+  flags: FlagsRecord;
+  /** The progress of an update of the agents. Written by agents. */
+  agentRelease: AgentReleaseRecord;
+  /** The members whose data differs from the majority. Written by the leader's agent. */
+  data: DataRecord;
+  /** The last member that was replaced because of its data. Written by that member's agent. */
+  'data-replacement': DataReplacement;
+
+  // Backups
+  /** The end of the archived log. Written by the leader's agent. */
+  archive: ArchiveRecord;
+  /** The last backup, and whether one is in progress. Written by the agent that makes it, and RecoverCluster. */
+  backup: BackupRecord;
+  /** When a backup was last requested. Written by TestRestore. */
+  'backup-request': BackupRequestRecord;
+  /** The last successful restore test, and a later failure. Written by TestRestore. */
+  'restore-test': RestoreTestItem;
+
+  // Each instance
+  /** Its zone, and the claim that keeps it from forming a cluster twice. Written by its agent. */
+  [instance: `started#${string}`]: StartedRecord;
+  /** When it last reported that it is leaving. Written by its agent. */
+  [instance: `leaving#${string}`]: { readonly at: string };
+  /** The end of its raft log while there is no leader. Written by its agent. */
+  [instance: `log#${string}`]: LogEndRecord;
+  /** The data that it stored when a recovery stopped it. Written by its agent or RecoverCluster. */
+  [instance: `copy#${string}`]: CopyRecord;
+  /** The number of its certificate requests in the current hour. Written by the signer. */
+  [instance: `certificates#${string}`]: { readonly hour: string; readonly requests: number };
+}
+
+/** The partition `authorityPartition`, which instances cannot write. */
+export interface AuthorityItems {
+  // The certificate authority
+  /** The trusted CA certificates and the ARNs of their keys. Written by the signer and RotateCertificateAuthority. */
+  certificates: CertificateAuthorityRecord;
+  /** An issued client certificate. Its serial number follows its end. Written by the signer. */
+  [end: `client#${string}`]: ClientCertificateRecord;
+  /** A client's newest certificate. Written by the signer. */
+  [name: `named#${string}#newest`]: ClientCertificateRecord;
+  /** A client's certificate with a common name that ends last. Written by the signer. */
+  [name: `named#${string}#commonName`]: ClientCertificateRecord;
+  /** A client's gateway certificate that ends last. Written by the signer. */
+  [name: `named#${string}#gateway`]: ClientCertificateRecord;
+  /** The operator's note that a client is gone. Written by the signer. */
+  [name: `named#${string}#dismissed`]: ClientDismissal;
+  /** Until when the items by name include the certificates of earlier releases. Written by the signer. */
+  'named#': IndexComplete;
+}
+
+export type ItemName = keyof Items;
+
+/** An item without its keys. */
+export type Fields<Item> = Omit<Item, 'cluster' | 'item'>;

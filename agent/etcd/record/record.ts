@@ -1,0 +1,247 @@
+/** Items of the cluster record, which all agents and tasks of a cluster share. items.ts lists all kinds. */
+
+import type { RaftTiming } from '../process/timing.ts';
+import type { Start, Transport } from './start.ts';
+
+/** A member as ClusterBootstrap chose it. */
+export interface BootstrapMember {
+  /** etcd member name; the instance id. */
+  readonly name: string;
+  readonly instanceId: string;
+  /** Availability zone. */
+  readonly zone: string;
+  /** Private IPv4 address. */
+  readonly address: string;
+  /** `http://ADDRESS:2380` */
+  readonly peerUrl: string;
+  /** `http://ADDRESS:2379` */
+  readonly clientUrl: string;
+}
+
+/** Item `bootstrap`: written once, if it does not exist. Only `createdAt` is added later. */
+export interface BootstrapRecord {
+  readonly cluster: string;
+  readonly item: 'bootstrap';
+  /** `--initial-cluster-token`, unique per bootstrap. */
+  readonly clusterToken: string;
+  /** X.Y.Z */
+  readonly etcdVersion: string;
+  readonly members: readonly BootstrapMember[];
+  /** ISO 8601 */
+  readonly writtenAt: string;
+  /** ARN of the execution that wrote it. */
+  readonly writtenBy: string;
+  /** ISO 8601. From then on, no agent with an empty disk forms a new cluster. */
+  readonly createdAt?: string;
+  /** AdoptCluster wrote the record, without members: the instances join a cluster that existed before. */
+  readonly adopted?: true;
+}
+
+/** Item `deletion`: the stack of the cluster was deleted. Its data, its record and the keys of its authority stay. */
+export interface DeletionRecord {
+  readonly cluster: string;
+  readonly item: 'deletion';
+  /** Token of the item `dormant` at that time, or 0. Another token shows that the cluster has returned since. */
+  readonly dormantToken: number;
+  /** ISO 8601. When ClusterBootstrap found all members healthy again. */
+  readonly returnedAt?: string;
+}
+
+/**
+ * Item `started#<member>`: an agent's claim, written once before its first etcd starts or its member is added. An agent
+ * with an empty disk that finds another claim never forms a cluster, since this member id may have voted. (A member
+ * that joins gets a new id in any case.) Other agents read the instance's zone from it while its region does not
+ * answer.
+ */
+export interface StartedRecord {
+  readonly cluster: string;
+  readonly item: string;
+  /** Random. The data volume has a copy, by which an agent recognizes its own claim. */
+  readonly claim: string;
+  /** Availability zone of the instance. */
+  readonly zone: string;
+  /** ISO 8601 */
+  readonly claimedAt: string;
+}
+
+export interface NewMember {
+  readonly peerUrl: string;
+  readonly instanceId: string;
+}
+
+/** Voters that are not on instances of this cluster. */
+export interface OutsideMembers {
+  readonly clusterId: string;
+  readonly names: readonly string[];
+  /** Where they serve clients, without the default port. */
+  readonly addresses: readonly string[];
+}
+
+/**
+ * Item `membership`: the turn to change etcd's membership, for one agent at a time. A turn expires soon. Its holder
+ * checks the quorum again before each change. The item is never deleted.
+ */
+export interface MembershipTurn {
+  readonly cluster: string;
+  readonly item: 'membership';
+  /** Instance id; absent: free. */
+  readonly holder?: string;
+  /** `join`, `promote i-...`, `leave`, `remove i-...` */
+  readonly purpose?: string;
+  /** Increases each time the turn is taken or renewed. An agent with an older token has lost the turn. */
+  readonly token: number;
+  /** Epoch milliseconds; another agent may take the turn after that. */
+  readonly untilMs?: number;
+  /** The instance that was added last. Its member has no name before it starts. */
+  readonly newMember?: NewMember;
+  /** Foreign voters. They have the data if all instances are gone. */
+  readonly outside?: OutsideMembers;
+  /** Set while the holder restarts its member, which then has no client DNS records. */
+  readonly drains?: boolean;
+  /** Epoch milliseconds of the last change. etcd rejects the next one until peers have been connected for 5 s. */
+  readonly changedAtMs?: number;
+}
+
+/** Item `lock`: the operation lock. The item is never deleted, so that the token only increases. */
+export interface LockRecord {
+  readonly cluster: string;
+  readonly item: 'lock';
+  /** Execution ARN; absent: free. */
+  readonly holder?: string;
+  readonly purpose?: string;
+  /** Fencing token: increases each time the lock is taken. */
+  readonly token: number;
+  /**
+   * Token of the first of several executions, each of which took the lock over from the one before. Absent: this one.
+   */
+  readonly since?: number;
+  /** ISO 8601 */
+  readonly takenAt?: string;
+  /** Whether new instances may join while the lock is held. Set by operations that add instances. */
+  readonly allowsJoining?: boolean;
+  /** Whether members may restart for changed settings while the lock is held. Set by operations that wait for that. */
+  readonly allowsRestarts?: boolean;
+  /** How members that join during the operation are started; absent: as the current ones. */
+  readonly joinAs?: Start;
+  /**
+   * Epoch milliseconds, renewed by the holder. An expired lease does not free the lock: an operator resumes or abandons
+   * the operation.
+   */
+  readonly leaseUntilMs?: number;
+}
+
+/**
+ * Item `upgrade`: state of RollingUpgrade. The next step is derived from what the members run. This item stores the
+ * target, the completed work, and facts that cannot be observed later. The item stays until the next upgrade.
+ */
+export interface UpgradeRecord {
+  readonly cluster: string;
+  readonly item: 'upgrade';
+  /** Fencing token of the last write. */
+  readonly token: number;
+  /** ARN of the execution with this token. */
+  readonly execution: string;
+  /** X.Y.Z */
+  readonly from: string;
+  readonly to: string;
+  readonly strategy: 'inPlace' | 'replace';
+  /** How keys of the v2 API are handled before 3.6. */
+  readonly v2Keys: 'keep' | 'delete' | 'deleted';
+  /** ISO 8601 */
+  readonly beganAt: string;
+  /** ISO 8601; absent: in progress, or halted. */
+  readonly endedAt?: string;
+  /** The current hop, for a rollback or a resumption. `back`: a rollback has begun. */
+  readonly current?: {
+    readonly from: string;
+    readonly to: string;
+    readonly back?: true;
+    readonly deletesV2Keys?: true;
+  };
+  readonly done: readonly { readonly to: string; readonly endedAt: string }[];
+  /** When the cluster version last changed, and a later raft index. Older snapshots do not cover the change. */
+  readonly versionChange?: { readonly clusterVersion: string; readonly raftIndex: number };
+  /** X.Y.Z: the oldest target of all downgrades so far. The log may contain entries of that release. */
+  readonly downgradedTo?: string;
+}
+
+/**
+ * Item `transport`: the members' transport, written by MigrateToTls; absent: see the URLs of the bootstrap record. The
+ * next step is derived from what the members serve. New members read this item, and agents use plain HTTP only while it
+ * allows that.
+ */
+export interface TransportRecord {
+  readonly cluster: string;
+  readonly item: 'transport';
+  /** Fencing token of the last write. */
+  readonly token: number;
+  /** ARN of the execution with this token. */
+  readonly execution: string;
+  /** Transport of every member after the last migration, or before the first one. */
+  readonly settled: Transport;
+  /** Target of the migration; absent: none. An abandoned migration keeps it. */
+  readonly moving?: Transport;
+  /** ISO 8601 */
+  readonly beganAt: string;
+  /** ISO 8601; absent: in progress, or halted. */
+  readonly endedAt?: string;
+}
+
+/**
+ * Item `regions`: state of MultiregionMigration. The next step is derived from where the members are. This item stores
+ * the origin and the target. The item stays until the next region change.
+ */
+export interface RegionChangeRecord {
+  readonly cluster: string;
+  readonly item: 'regions';
+  /** Fencing token of the last write. */
+  readonly token: number;
+  /** ARN of the execution with this token. */
+  readonly execution: string;
+  /** Names of the regions. */
+  readonly home: string;
+  readonly second: string;
+  /** Members in each region: before, and the target. */
+  readonly from: { readonly home: number; readonly second: number };
+  readonly to: { readonly home: number; readonly second: number };
+  readonly maxRoundTripMs: number;
+  /** ISO 8601 */
+  readonly beganAt: string;
+  /** ISO 8601; absent: in progress, or halted. */
+  readonly endedAt?: string;
+}
+
+/**
+ * Item `timing`: heartbeat interval and election timeout, derived from measured round trips;
+ * absent: etcd's defaults. Agents restart their members one by one to apply it.
+ */
+export interface TimingRecord extends RaftTiming {
+  readonly cluster: string;
+  readonly item: 'timing';
+  /** Longest round trip between two members, in milliseconds. */
+  readonly roundTripMs: number;
+  /** ISO 8601 */
+  readonly writtenAt: string;
+  /** ARN of the execution that wrote it. */
+  readonly writtenBy: string;
+}
+
+/** Item `duties`: the last time that the leader's agent could run its duties, which it writes about once a minute. */
+export interface DutiesRecord {
+  readonly cluster: string;
+  readonly item: 'duties';
+  readonly member: string;
+  /** ISO 8601 */
+  readonly at: string;
+}
+
+/**
+ * Item `leadership`: members that gave up the leadership because of a slow disk, or lost it because their agents did
+ * not run its duties. Written before the move.
+ */
+export interface LeadershipRecord {
+  readonly cluster: string;
+  readonly item: 'leadership';
+  /** Epoch milliseconds, by member name. */
+  readonly relievedAtMs: Readonly<Record<string, number>>;
+}

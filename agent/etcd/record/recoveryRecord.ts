@@ -1,0 +1,88 @@
+/** Items of the cluster record about a lost quorum and its recovery. */
+import type { BackupFile } from '../data/backups.ts';
+import type { LeaseChoice } from '../data/leases.ts';
+import type { StoredData } from './dormant.ts';
+
+/** Item `log#<member>`: end of a member's log when it had lost its leader, to find the longest of several logs. */
+export interface LogEndRecord extends LogEnd {
+  readonly cluster: string;
+  readonly item: string;
+  readonly clusterId: string;
+  /** Names of the voters that the member knew. */
+  readonly voters: readonly string[];
+  /** ISO 8601 */
+  readonly readAt: string;
+}
+
+/** raft compares the term first, then the index. */
+export interface LogEnd {
+  readonly lastTerm: number;
+  readonly lastIndex: number;
+}
+
+/** The data of a stopped member in the bucket. */
+export interface StoredMemberData extends BackupFile {
+  readonly member: string;
+  /** X.Y.Z that wrote it; null if it is unknown. */
+  readonly etcdVersion: string | null;
+  readonly v2Api: boolean;
+  /** End of its log; null if it has none. */
+  readonly log: LogEnd | null;
+  /** Set if it was converted from a snapshot file, whose URL is then in `member`. */
+  readonly snapshotChecksum?: string;
+}
+
+/** Item `copy#<member>`: what a member stored when RecoverCluster stopped it. */
+export interface CopyRecord {
+  readonly cluster: string;
+  readonly item: string;
+  /**
+   * Token of the item `dormant` at that time, or 0. With another token, the cluster has started from stored data since.
+   */
+  readonly dormantToken: number;
+  readonly data: StoredMemberData;
+}
+
+/** A state of the archive: that of a time (ISO 8601), or of a revision of the v3 store. */
+export type RestorePoint = string | { readonly revision: number };
+
+/** Item `recovering` of the cluster record: what an execution needs to continue a halted recovery. */
+export interface RecoveringRecord {
+  readonly cluster: string;
+  readonly item: 'recovering';
+  /** Fencing token of the execution that wrote it. */
+  readonly token: number;
+  /** Folder of the recovered data in the bucket. */
+  readonly folder: string;
+  /** null: the newest state. */
+  readonly to: RestorePoint | null;
+  /** Raft index of the last entry to restore; null: all entries, or not known yet. */
+  readonly until: number | null;
+  /** As requested. */
+  readonly leases?: LeaseChoice | undefined;
+  /** Counts the recoveries of the cluster. */
+  readonly number: number;
+  /** Set by `undo`: the data that the recovery before had replaced. One of them is restored. */
+  readonly from: readonly StoredMemberData[] | null;
+  /** Number of archived writes of clients when it began. Those after it are left out if it is undone. */
+  readonly writes: number;
+  /** Number of archived writes after the restored state. Clients may have seen their revisions. */
+  readonly laterWrites: number;
+  /** ISO 8601: until when the restored state was the newest one. */
+  readonly newestUntil: string;
+  /** Names of all old members, also of those that are terminated. The items `copy#<member>` describe their data. */
+  readonly members: readonly string[];
+  /** Token of the item `dormant` when the old cluster had last started from stored data. */
+  readonly dormantToken: number;
+  /** ISO 8601: when the old cluster had started from stored data. */
+  readonly resumedAt?: string | undefined;
+  readonly startedWith?: StoredData | undefined;
+  /** Names of old members whose data differed from that of the majority. It is used only if there is no other. */
+  readonly differing: readonly string[];
+  /** Sources that etcd could not load: names of members, or `archive`. */
+  readonly notLoaded?: readonly string[] | undefined;
+  /** ISO 8601: when the data of the new cluster was chosen. From then on, no other data replaces it. */
+  readonly chosenAt?: string;
+  /** ISO 8601; absent: the recovery has not ended. */
+  readonly endedAt?: string;
+}

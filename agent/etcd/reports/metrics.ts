@@ -1,0 +1,285 @@
+/**
+ * The metrics of a cluster in CloudWatch's embedded metric format: log lines that declare their metrics (AWS:
+ * Specification: Embedded metric format). Pure.
+ */
+
+import type { LockRecord } from '../record/record.ts';
+import type { Finding } from '../rules/housekeeping.ts';
+import type { KnownMember } from '../rules/knownMembers.ts';
+import { quorum } from '../rules/membership.ts';
+import { type CertifiedClient, endingClients } from '../security/clientCertificates.ts';
+import type { LatencyP99 } from './latency.ts';
+
+export const metricNamespace = 'EtcdAppliance';
+
+/** Seconds between two records of an agent. */
+export const metricPeriodSeconds = 60;
+
+type Unit = 'Count' | 'Bytes' | 'Seconds' | 'Milliseconds';
+
+/**
+ * Metrics of each member, with the dimensions `Cluster` and `Member`, and again with `Cluster` only, for alarms on all
+ * members.
+ */
+export const memberMetrics = {
+  /** 0 or 1, like the next three. */
+  MemberHealthy: 'Count',
+  IsLeader: 'Count',
+  /** Whether it has a leader. */
+  HasLeader: 'Count',
+  CrashLooping: 'Count',
+  /** Whether its agent is joining; 0 or 1. */
+  WaitingToJoin: 'Count',
+  /** Whether its instance is being terminated while the member has not left; 0 or 1. */
+  Leaving: 'Count',
+  /** Changes of the leader since the last record. */
+  LeaderChanges: 'Count',
+  /** Restarts of the agent since the last record. */
+  AgentRestarts: 'Count',
+  /** Unexpected exits of etcd since the last record. */
+  EtcdCrashes: 'Count',
+  /** Size of the v3 backend; absent for 2.x. */
+  DatabaseSize: 'Bytes',
+  /** Size after a defragmentation; from 3.4 on. */
+  DatabaseSizeInUse: 'Bytes',
+  DatabaseQuota: 'Bytes',
+  /** Seconds until the first certificate expires; absent without TLS. */
+  CertificateLifeLeft: 'Seconds',
+  /** fsync of the write-ahead log: 99th percentile of the last minute, like the next two; from 2.3 on. */
+  FsyncTime: 'Milliseconds',
+  /** Commit of the database; from 3.0 on, like the next one. */
+  CommitTime: 'Milliseconds',
+  /** Round trip to the other members. */
+  PeerRoundTripTime: 'Milliseconds',
+  /** Hosts that were connected to the client port while it served plain HTTP; only with the setting `legacyNames`. */
+  PlainClients: 'Count',
+} as const satisfies Record<string, Unit>;
+
+/** Metrics of the cluster from the leader's agent, with the dimension `Cluster`. */
+export const clusterMetrics = {
+  /** Desired capacity of all groups. */
+  MembersWanted: 'Count',
+  Voters: 'Count',
+  HealthyVoters: 'Count',
+  Learners: 'Count',
+  /** Healthy voters that may still fail; negative: the quorum is lost. */
+  QuorumMargin: 'Count',
+  /** Healthy voters missing from the desired number. */
+  MembersMissing: 'Count',
+  DeadMembers: 'Count',
+  LateNewMembers: 'Count',
+  /** Whether the number of voters differs from the desired one; 0 or 1. */
+  TooFewMembers: 'Count',
+  SurplusMembers: 'Count',
+  /** Members with this alarm. */
+  NoSpaceAlarms: 'Count',
+  CorruptAlarms: 'Count',
+  /** Members with differing data or the alarm CORRUPT. */
+  DifferingMembers: 'Count',
+  /** Number of etcd versions beyond one. */
+  VersionSkew: 'Count',
+  /** 0 or 1, like the next one. */
+  DnsNotOurs: 'Count',
+  DnsUnknown: 'Count',
+  /** Age of the oldest write that is not in the archive. */
+  ArchiveBehind: 'Seconds',
+  /** Age of the newest state that a restore test has restored, or of the cluster. */
+  RestoreUntestedFor: 'Seconds',
+  /** Whether the last restore test has failed; 0 or 1. */
+  RestoreTestFailed: 'Count',
+  /** 0 or 1; absent if the lock cannot be read. */
+  LockHeld: 'Count',
+  LockHeldFor: 'Seconds',
+} as const satisfies Record<string, Unit>;
+
+/** From the leader's agent, with the dimensions `Cluster` and `Client`: 1 while the newest certificate ends soon or has ended. */
+export const clientMetric = 'ClientCertificateEnding';
+
+export type MemberMetric = keyof typeof memberMetrics;
+export type ClusterMetric = keyof typeof clusterMetrics;
+
+/** Absent values are unknown, and omitted from the record. */
+export type Values<Metric extends string> = Readonly<Partial<Record<Metric, number>>>;
+
+export interface DatabaseSize {
+  readonly bytes: number;
+  /** null before 3.4. */
+  readonly inUseBytes: number | null;
+  /** Size at which etcd stops accepting writes. */
+  readonly quotaBytes: number;
+}
+
+/** etcd's default quota (etcd server/storage: DefaultQuotaBytes). */
+const defaultQuotaBytes = 2 * 1024 ** 3;
+
+/** Returns the quota in etcd's arguments. */
+export function quotaBytesOf(args: readonly string[]): number {
+  const flag = '--quota-backend-bytes=';
+  const value = Number(args.findLast((argument) => argument.startsWith(flag))?.slice(flag.length) ?? 0);
+  return value > 0 ? value : defaultQuotaBytes;
+}
+
+export interface MemberFacts {
+  readonly healthy: boolean;
+  /** The agent's phase. */
+  readonly phase: string;
+  readonly isLeader: boolean;
+  readonly leaderId: string | null;
+  readonly database: DatabaseSize | null;
+  /** Since the last record. */
+  readonly leaderChanges: number;
+  readonly agentRestarts: number;
+  readonly etcdCrashes: number;
+  /** null without TLS. */
+  readonly certificateSecondsLeft: number | null;
+  /** null if it was not measured. */
+  readonly latency: LatencyP99 | null;
+}
+
+export function memberValues(facts: MemberFacts): Values<MemberMetric> {
+  const { phase, database, certificateSecondsLeft } = facts;
+  const { fsyncMs = null, commitMs = null, roundTripMs = null } = facts.latency ?? {};
+  return {
+    MemberHealthy: Number(facts.healthy),
+    IsLeader: Number(facts.isLeader),
+    HasLeader: Number(facts.leaderId !== null),
+    CrashLooping: Number(phase === 'crashLooping'),
+    WaitingToJoin: Number(phase === 'awaitingJoin' || phase === 'joining'),
+    Leaving: Number(phase === 'leaving'),
+    LeaderChanges: facts.leaderChanges,
+    AgentRestarts: facts.agentRestarts,
+    EtcdCrashes: facts.etcdCrashes,
+    ...(database !== null && { DatabaseSize: database.bytes, DatabaseQuota: database.quotaBytes }),
+    ...(database !== null && database.inUseBytes !== null && { DatabaseSizeInUse: database.inUseBytes }),
+    ...(certificateSecondsLeft !== null && { CertificateLifeLeft: certificateSecondsLeft }),
+    ...(fsyncMs !== null && { FsyncTime: fsyncMs }),
+    ...(commitMs !== null && { CommitTime: commitMs }),
+    ...(roundTripMs !== null && { PeerRoundTripTime: roundTripMs }),
+  };
+}
+
+export interface ClusterFacts {
+  readonly members: readonly KnownMember[];
+  readonly wanted: number;
+  /** X.Y.Z of each member that answers. */
+  readonly versions: readonly string[];
+  /** Findings of the last round of housekeeping; null while it pauses. */
+  readonly findings: readonly Finding[] | null;
+  /** Alarms of all members; null if they could not be read. */
+  readonly alarms: readonly string[] | null;
+  readonly dns: 'inSync' | 'changed' | 'unknown' | 'notOurs' | null;
+  /** Members with differing data; null before the first comparison. */
+  readonly differing: number | null;
+  /** null: this agent does not archive. */
+  readonly archiveBehindMs: number | null;
+  /**
+   * Time of the newest state that a restore test has restored, or else of the cluster's creation, ISO 8601; null if
+   * unknown.
+   */
+  readonly testedAt: string | null;
+  /** Whether the last restore test has failed; absent if unknown. */
+  readonly testFailed?: boolean | undefined;
+  /** null if it cannot be read. */
+  readonly lock: LockRecord | 'never taken' | null;
+  /** Epoch milliseconds. */
+  readonly nowMs: number;
+}
+
+export function clusterValues(facts: ClusterFacts): Values<ClusterMetric> {
+  const { members, wanted, versions, findings, alarms, dns, differing } = facts;
+  const corrupt = alarms?.filter((alarm) => alarm === 'CORRUPT').length ?? null;
+  const voters = members.filter(({ name, isLearner }) => name !== '' && !isLearner);
+  const listed = members.filter(({ isLearner }) => !isLearner).length;
+  const healthy = voters.filter((member) => member.healthy).length;
+  const found = (kind: Finding['kind']) => new Set(findings?.filter((one) => one.kind === kind).map(subject)).size;
+  return {
+    MembersWanted: wanted,
+    Voters: listed,
+    HealthyVoters: healthy,
+    Learners: members.length - listed,
+    QuorumMargin: healthy - quorum(listed),
+    MembersMissing: Math.max(0, wanted - voters.filter((member) => member.healthy && !member.foreign).length),
+    ...(findings !== null && {
+      DeadMembers: found('deadMember'),
+      LateNewMembers: found('lateNewMember'),
+      TooFewMembers: found('memberMissing'),
+      SurplusMembers: found('surplusMember'),
+    }),
+    ...(alarms !== null && { NoSpaceAlarms: alarms.filter((alarm) => alarm === 'NOSPACE').length }),
+    ...(corrupt !== null && { CorruptAlarms: corrupt }),
+    ...((differing !== null || corrupt) && { DifferingMembers: Math.max(differing ?? 0, corrupt ?? 0) }),
+    ...(versions.length > 0 && { VersionSkew: new Set(versions).size - 1 }),
+    ...(dns !== null && { DnsNotOurs: Number(dns === 'notOurs'), DnsUnknown: Number(dns === 'unknown') }),
+    ...(facts.archiveBehindMs !== null && { ArchiveBehind: Math.round(facts.archiveBehindMs / 1000) }),
+    ...(facts.testedAt !== null && {
+      RestoreUntestedFor: Math.round((facts.nowMs - Date.parse(facts.testedAt)) / 1000),
+    }),
+    ...(facts.testFailed !== undefined && { RestoreTestFailed: Number(facts.testFailed) }),
+    ...lockValues(facts),
+  };
+}
+
+/** Counts a member once, even with two findings. */
+function subject({ text }: Finding): string {
+  return /\bi-[0-9a-f]+\b|the member [0-9a-f]+/.exec(text)?.[0] ?? text;
+}
+
+function lockValues({ lock, nowMs }: ClusterFacts): Values<ClusterMetric> {
+  if (lock === null) return {};
+  if (lock === 'never taken' || lock.holder === undefined) return { LockHeld: 0, LockHeldFor: 0 };
+  const sinceMs = Date.parse(lock.takenAt ?? '');
+  const seconds = Math.max(0, Math.round((nowMs - sinceMs) / 1000));
+  return { LockHeld: 1, ...(Number.isFinite(seconds) && { LockHeldFor: seconds }) };
+}
+
+/** Returns one log line. */
+export function metricRecord(
+  values: Values<MemberMetric> | Values<ClusterMetric>,
+  place: { readonly cluster: string; readonly member: string | null; readonly atMs: number },
+): Readonly<Record<string, unknown>> {
+  const { cluster, member, atMs } = place;
+  const units: Readonly<Record<string, Unit>> = { ...memberMetrics, ...clusterMetrics };
+  const metrics = Object.keys(values).map((name) => ({ Name: name, Unit: units[name] }));
+  const dimensions = member === null ? [['Cluster']] : [['Cluster', 'Member'], ['Cluster']];
+  return {
+    _aws: {
+      Timestamp: atMs,
+      CloudWatchMetrics: [{ Namespace: metricNamespace, Dimensions: dimensions, Metrics: metrics }],
+    },
+    Cluster: cluster,
+    ...(member !== null && { Member: member }),
+    ...values,
+  };
+}
+
+/** An alarm names no more (CloudWatch guide: Limits that apply to alarms based on Metrics Insights queries). */
+const mostClients = 100;
+
+/** Returns one log line for each client that needs a certificate. Other clients have none, because each metric has a price. */
+export function clientRecords(
+  clients: readonly CertifiedClient[],
+  { cluster, atMs }: { readonly cluster: string; readonly atMs: number },
+): readonly Readonly<Record<string, unknown>>[] {
+  const Metrics = [{ Name: clientMetric, Unit: 'Count' }];
+  const CloudWatchMetrics = [{ Namespace: metricNamespace, Dimensions: [['Cluster', 'Client']], Metrics }];
+  // The latest are kept, so that clients that have long been gone do not hide a new one.
+  return endingClients(clients)
+    .slice(-mostClients)
+    .map(({ name, notAfter }) => ({
+      _aws: { Timestamp: atMs, CloudWatchMetrics },
+      Cluster: cluster,
+      Client: name,
+      notAfter,
+      [clientMetric]: 1,
+    }));
+}
+
+/**
+ * Returns the time until the middle of the next minute. Each agent then publishes once in each minute, so the count per
+ * minute is the number of agents.
+ */
+export function untilNextRecordMs(nowMs: number): number {
+  const periodMs = metricPeriodSeconds * 1000;
+  const intoMs = (((nowMs - periodMs / 2) % periodMs) + periodMs) % periodMs;
+  return periodMs - intoMs;
+}

@@ -1,0 +1,98 @@
+/** Decides what an agent does after a boot: start its member, set data aside, form the new cluster, join, or wait. */
+import type { MemberSpec } from '../process/arguments.ts';
+import type { BootstrapRecord } from '../record/record.ts';
+import type { AgentPhase } from '../reports/phase.ts';
+
+/** What the markers on both volumes say (host/markers.ts). */
+export interface DiskState {
+  /** Whether the data was uploaded as that of the last member. */
+  readonly isStored: boolean;
+  /** Why RecoverCluster has set the data aside; null: it has not. */
+  readonly setAside: string | null;
+  /** With a fault of the data volume, which is a clause, nothing is known about the data. */
+  readonly data: DataOnDisk | { readonly fault: string };
+}
+
+export interface DataOnDisk {
+  /** Whether etcd's data directory contains a write-ahead log. */
+  readonly hasMember: boolean;
+  /** Whether etcd has ever written to this disk. */
+  readonly hasRun: boolean;
+  /** Instance id that the data belongs to; null: unknown. */
+  readonly owner: string | null;
+  readonly claim: string | null;
+  /** How the member was last started; null: unknown. */
+  readonly spec: MemberSpec | null;
+}
+
+export interface BootFacts {
+  readonly instanceId: string;
+  readonly disk: DiskState;
+  /** Absent: not read yet. An existing member starts without the record, which may be unreachable. */
+  readonly record?: RecordFacts;
+}
+
+export interface RecordFacts {
+  readonly bootstrap: Pick<BootstrapRecord, 'members' | 'createdAt'> | null;
+  /** Why an adoption does not let instances join; null: it does, or there is none. */
+  readonly adoption: string | null;
+  /** The claim in this member's `started#` item; null if there is none. */
+  readonly claim: string | null;
+}
+
+/** `reason` is one sentence for the operator. */
+export type BootDecision = { readonly reason: string } & (
+  | { readonly action: 'wait'; readonly phase: AgentPhase }
+  | { readonly action: 'setAside'; readonly why: 'copied' | 'wiped' }
+  | { readonly action: 'start'; readonly spec: MemberSpec }
+  /** `startExisting`: with the settings of the bootstrap, since the member's own are unknown. */
+  | { readonly action: 'readRecord' | 'startExisting' | 'formNew' | 'join' }
+);
+
+export function bootDecision({ instanceId, disk, record }: BootFacts): BootDecision {
+  const { isStored, setAside, data } = disk;
+  // The cluster may already run from the stored data. A second member with this identity would serve a diverged
+  // history.
+  if (isStored) return wait('leaving', 'the data of this member is stored for the next start of the cluster');
+  if (setAside !== null) return wait('leaving', setAside);
+  if ('fault' in data) return wait('starting', data.fault);
+  // Such as a copied volume. Two members with one identity would violate raft's guarantees.
+  if (data.hasMember && data.owner !== null && data.owner !== instanceId)
+    return { action: 'setAside', why: 'copied', reason: 'data of another instance set aside' };
+  if (isWiped(data)) return { action: 'setAside', why: 'wiped', reason: 'the data of this member is missing' };
+  if (data.hasMember && data.spec !== null)
+    return { action: 'start', spec: data.spec, reason: 'the disk holds a member' };
+  if (record === undefined) return { action: 'readRecord', reason: 'the cluster record is needed' };
+  return withRecord(instanceId, data, record);
+}
+
+/** Returns whether etcd has written a log that is gone. Under its old id, the member would have forgotten its votes. */
+export function isWiped({ hasRun, hasMember }: Pick<DataOnDisk, 'hasRun' | 'hasMember'>): boolean {
+  return hasRun && !hasMember;
+}
+
+/**
+ * Allows an empty disk to form a new cluster only if the record names this instance, the cluster was never created, and
+ * this member was never started. Otherwise a member whose disk was wiped after it voted could return under the same id
+ * without its entries, and acknowledged writes could be lost.
+ */
+function withRecord(instanceId: string, data: DataOnDisk, { bootstrap, adoption, claim }: RecordFacts): BootDecision {
+  if (adoption !== null) return wait('awaitingAdoption', adoption);
+  if (bootstrap === null) return wait('awaitingBootstrap', 'there is no bootstrap record yet');
+  if (data.hasMember) return { action: 'startExisting', reason: 'the disk holds a member: etcd continues with it' };
+  const { createdAt, members } = bootstrap;
+  if (createdAt !== undefined)
+    return { action: 'join', reason: `the cluster was created at ${createdAt} and this disk is empty: it has to join` };
+  if (!members.some((member) => member.instanceId === instanceId))
+    return wait('awaitingJoin', `the bootstrap record does not name ${instanceId}`);
+  if (claim !== null && claim !== data.claim) return wait('awaitingJoin', startedBefore(instanceId));
+  return { action: 'formNew', reason: `the bootstrap record names ${instanceId}` };
+}
+
+export function startedBefore(instanceId: string): string {
+  return `the member ${instanceId} was started before, on a disk that no longer exists`;
+}
+
+function wait(phase: AgentPhase, reason: string): BootDecision {
+  return { action: 'wait', phase, reason };
+}

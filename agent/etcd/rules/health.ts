@@ -1,0 +1,120 @@
+/** Decides from an observation whether a member is healthy, and returns the reasons if it is not. */
+import type { Reason, ReasonCode, Reasons } from '../reports/reasons.ts';
+
+export type HealthVerdict =
+  | { readonly verdict: 'healthy' }
+  /** Waiting may help. */
+  | ({ readonly verdict: 'converging' } & Reasons)
+  /** Waiting does not help. */
+  | ({ readonly verdict: 'unhealthy' } & Reasons);
+
+/** An observation of a member; null: not available. */
+export interface MemberObservation {
+  readonly name: string;
+  readonly processRunning: boolean;
+  readonly crashLooping: boolean;
+  /** X.Y.Z from `/version`. */
+  readonly serverVersion: string | null;
+  readonly clusterVersion: string | null;
+  readonly leaderId: string | null;
+  readonly learner: boolean;
+  /**
+   * Whether this member answered a linearizable read and applied a change, or the error. A rejection because of an
+   * alarm is not an error.
+   */
+  readonly readAndWrite:
+    | { readonly ok: true }
+    | { readonly ok: false; readonly error: string; readonly code?: ReasonCode };
+  /** Names of the listed members. */
+  readonly members: readonly string[] | null;
+  /** NOSPACE or CORRUPT. An alarm of any member stops the writes of all. */
+  readonly alarms: readonly string[];
+  /**
+   * Whether it offers HTTP/2. Only observed for 3.0 with TLS, whose v3 API depends on it (`TlsFacts.v3Api`); null
+   * otherwise, or if unknown.
+   */
+  readonly offersHttp2: boolean | null;
+  /** It should serve TLS beside plain HTTP, and does not. Absent: not known. */
+  readonly refusesTls?: boolean;
+}
+
+export interface HealthExpectation {
+  /** X.Y.Z; null: any. */
+  readonly version: string | null;
+  /** Names that the member must list; empty: any. */
+  readonly members: readonly string[];
+}
+
+/**
+ * A member is healthy only if it answered a linearizable read and write. `/health` also returns healthy for a member
+ * that rejects every request (etcd 3.5 with replayed cluster versions: `etcdserver: not capable`).
+ */
+export function healthVerdict(seen: MemberObservation, expected: HealthExpectation): HealthVerdict {
+  const broken = lasting(seen, expected);
+  if (broken.length > 0) return notHealthy('unhealthy', broken);
+  const missing = passing(seen, expected);
+  return missing.length > 0 ? notHealthy('converging', missing) : { verdict: 'healthy' };
+}
+
+function notHealthy(verdict: 'converging' | 'unhealthy', found: readonly Reason[]): HealthVerdict {
+  return { verdict, reasons: found.map(({ text }) => text), codes: found.map(({ code }) => code) };
+}
+
+const other = (text: string): Reason => ({ code: 'other', text });
+
+function lasting(seen: MemberObservation, expected: HealthExpectation): Reason[] {
+  const reasons: Reason[] = [];
+  if (seen.crashLooping) reasons.push(other(`etcd on ${seen.name} exits repeatedly`));
+  if (seen.offersHttp2 === false) reasons.push(other(noHttp2(seen.name)));
+  reasons.push(...seen.alarms.map(alarmReason));
+  if (expected.version !== null && seen.serverVersion !== null && seen.serverVersion !== expected.version) {
+    reasons.push(other(`${seen.name} runs etcd ${seen.serverVersion}, not ${expected.version}`));
+  }
+  return reasons;
+}
+
+/** The same text for every member, since it is one problem. */
+function alarmReason(alarm: string): Reason {
+  return { code: `alarm:${alarm}`, text: `the cluster refuses writes: it has the alarm ${alarm}` };
+}
+
+/**
+ * Returns whether the member counts for the quorum and serves clients, which is also true while an alarm stops writes.
+ */
+export function answersReads({ readAndWrite, leaderId }: MemberObservation): boolean {
+  return readAndWrite.ok && leaderId !== null;
+}
+
+/**
+ * Detected at the first handshake, while a mixed cluster still serves the v2 API. The release can be rolled back until
+ * the cluster version is 3.0.
+ */
+export function noHttp2(name: string): string {
+  return `etcd on ${name} was built so that its v3 API does not work over TLS (with Go 1.7 or newer: etcd issue 6455): use the official release`;
+}
+
+function passing(seen: MemberObservation, expected: HealthExpectation): Reason[] {
+  if (!seen.processRunning) return [other(`etcd on ${seen.name} is not running`)];
+  if (seen.serverVersion === null) return [other(`etcd on ${seen.name} does not answer /version`)];
+  const reasons: Reason[] = [];
+  if (seen.leaderId === null) reasons.push({ code: 'noLeader', text: `${seen.name} sees no leader` });
+  if (seen.learner) reasons.push(other(`${seen.name} is still a learner`));
+  if (seen.refusesTls)
+    reasons.push({ code: 'tlsRefused', text: `${seen.name} serves plain HTTP, but refuses TLS connections` });
+  if (!seen.readAndWrite.ok) {
+    const { code = 'requestFailed', error } = seen.readAndWrite;
+    reasons.push({ code, text: `a read and write at ${seen.name} failed: ${error}` });
+  }
+  return [...reasons, ...listReasons(seen, expected.members)];
+}
+
+function listReasons(seen: MemberObservation, expected: readonly string[]): Reason[] {
+  if (seen.members === null) return [{ code: 'noMemberList', text: `${seen.name} does not list the members` }];
+  const listed = seen.members;
+  const absent = expected.filter((name) => !listed.includes(name));
+  const surplus = expected.length === 0 ? [] : listed.filter((name) => !expected.includes(name));
+  return [
+    ...absent.map((name) => `${seen.name} does not list the member ${name}`),
+    ...surplus.map((name) => `${seen.name} lists a member ${name || '(not started yet)'} that is not expected`),
+  ].map(other);
+}

@@ -1,0 +1,156 @@
+/**
+ * Decides all moves of the leadership except those before a restart or a termination. Each write waits for the leader's
+ * disk, and crosses the regions if the leader is not in the region of the quorum (measured: 12 ms became 200 ms, etcd
+ * issue 11836). Pure.
+ */
+
+import { compareVersions } from '../versions/versions.ts';
+import { called, type KnownMember, ownMembers, statesOf } from './knownMembers.ts';
+import { quorum } from './membership.ts';
+
+/**
+ * First version with the MoveLeader call (CHANGELOG-3.3). Before, the order of an upgrade returns the leadership to the
+ * home region.
+ */
+export const moveLeaderFrom = '3.3.0';
+
+/** Returns the region whose voters are a quorum by themselves; null if there is none, or it is unknown. */
+export function quorumRegion(members: readonly KnownMember[]): string | null {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const regions = new Set(voters.map(({ region }) => region));
+  for (const region of regions)
+    if (region !== null && voters.filter((voter) => voter.region === region).length >= quorum(voters.length))
+      return region;
+  return null;
+}
+
+/**
+ * Returns the preferred members: healthy members of this cluster that were not relieved, in the region of the quorum,
+ * as far as there are any. Excludes members with differing data: new members copy the leader's data.
+ */
+export function preferredSuccessors(
+  candidates: readonly KnownMember[],
+  members: readonly KnownMember[],
+): readonly KnownMember[] {
+  const home = quorumRegion(members);
+  const sound = candidates.filter(({ differs }) => !differs);
+  const own = preferring(sound, ({ foreign }) => !foreign);
+  const lasting = preferring(own, ({ relieved, healthy }) => healthy && relieved !== true);
+  return preferring(lasting, ({ region, healthy }) => healthy && region === home && region !== null);
+}
+
+/** Returns the members that match; all if none does. */
+function preferring(
+  members: readonly KnownMember[],
+  isBetter: (member: KnownMember) => boolean,
+): readonly KnownMember[] {
+  const better = members.filter(isBetter);
+  return better.length === 0 ? members : better;
+}
+
+export interface LeadershipFacts {
+  /** Id of this agent's member, which leads. */
+  readonly ownId: string;
+  readonly members: readonly KnownMember[];
+  /** X.Y.Z of this member. */
+  readonly version: string;
+  /** Milliseconds for which this member's disk has been slow while another voter's was fast. */
+  readonly slowForMs: number;
+  /** Ids of those voters. */
+  readonly fast: readonly string[];
+  /** Milliseconds for which this member has led although another one is preferred. */
+  readonly awayForMs: number;
+  /** Milliseconds since this agent last moved the leadership; infinite: never. */
+  readonly sinceMoveMs: number;
+}
+
+export type LeadershipDecision =
+  | { readonly action: 'stay'; readonly reason: string; readonly away: boolean }
+  /** The candidates. `relieve`: this member must not lead again for `relievedForMs` unless no other can. */
+  | {
+      readonly action: 'move';
+      readonly to: readonly KnownMember[];
+      readonly reason: string;
+      readonly relieve: boolean;
+    };
+
+/** How long a disk must be slow. Snapshots and defragmentation make it slow for moments. */
+export const slowAllowedMs = 15_000;
+/** How long a relieved member must not lead. Burst credits return sooner, but do not last. */
+export const relievedForMs = 600_000;
+/** How long a leader may be in the wrong region. A move right after an election would interrupt writes twice. */
+export const awayAllowedMs = 30_000;
+/**
+ * Minimum time between two moves. If the leadership returns at once, the other members may be busy, or their links bad.
+ */
+export const betweenMovesMs = 120_000;
+
+/** Decides whether the leader's own agent moves the leadership. */
+export function leadershipDecision(facts: LeadershipFacts): LeadershipDecision {
+  const own = facts.members.find(({ id }) => id === facts.ownId);
+  if (own === undefined) return stay('this member is not listed');
+  return facts.slowForMs >= slowAllowedMs ? ofSlowLeader(facts, own) : ofPlace(facts, own);
+}
+
+function ofSlowLeader(facts: LeadershipFacts, own: KnownMember): LeadershipDecision {
+  const { members, fast, version, sinceMoveMs } = facts;
+  const why = `the disk of ${called(own)} is slow, and it leads`;
+  const fastest = ownMembers(members).filter(
+    ({ id, isLearner, relieved, differs }) => fast.includes(id) && !isLearner && relieved !== true && !differs,
+  );
+  // Reads through a slow leader also time out at healthy followers. If all of them do, a fast disk proves that a member
+  // is up.
+  const able = preferring(fastest, ({ healthy }) => healthy).map((member) => ({ ...member, healthy: true }));
+  if (able.length === 0)
+    return stay(`${why}: no other voter has a fast disk, apart from those that lost the leadership recently`);
+  if (compareVersions(version, moveLeaderFrom) < 0)
+    return stay(`${why}, and etcd ${version} cannot move the leadership`);
+  // An election may select this member again, or the move may have failed.
+  if (sinceMoveMs < slowAllowedMs) return stay(why);
+  return { action: 'move', to: preferredSuccessors(able, members), reason: why, relieve: true };
+}
+
+/** An election may select a relieved member, or one outside the region of the quorum. */
+function ofPlace(facts: LeadershipFacts, own: KnownMember): LeadershipDecision {
+  const { members, version, awayForMs, sinceMoveMs } = facts;
+  const home = quorumRegion(members);
+  const isAway = home !== null && own.region !== null && own.region !== home;
+  if (!isAway && own.relieved !== true && !own.differs) return stay('the leadership needs no change');
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  // Wrong data is worse than a slow disk.
+  const able = ownMembers(voters).filter(
+    ({ id, healthy, relieved, differs }) => id !== own.id && healthy && !differs && (own.differs || relieved !== true),
+  );
+  const better =
+    own.differs || own.relieved ? preferredSuccessors(able, members) : able.filter(({ region }) => region === home);
+  const healthy = statesOf(voters).filter((voter) => voter.healthy).length;
+  if (better.length === 0 || healthy < quorum(voters.length)) return stay('no preferred member can lead now');
+  const why = own.differs
+    ? `the data of the leader, ${called(own)}, differs from that of the majority`
+    : own.relieved
+      ? `${called(own)} leads again, although the leadership was moved away from it recently`
+      : `${home} holds the quorum, and ${called(own)} leads from ${own.region}`;
+  if (compareVersions(version, moveLeaderFrom) < 0)
+    return stay(`${why}, and etcd ${version} cannot move the leadership`);
+  if (awayForMs < awayAllowedMs || sinceMoveMs < betweenMovesMs) return { action: 'stay', reason: why, away: true };
+  return { action: 'move', to: better, reason: why, relieve: false };
+}
+
+/** How long the leader's agent may not run its duties. It notes them once a minute, and a round can wait for AWS. */
+export const idleAllowedMs = 180_000;
+
+/**
+ * Returns how long the leader's agent may be idle before this member takes over the leadership; null: it must not lead.
+ * The preferred successors are first, but their agents may be idle too.
+ */
+export function takeoverAfterMs(ownId: string, leaderId: string, members: readonly KnownMember[]): number | null {
+  const able = ownMembers(members).filter(
+    ({ id, healthy, isLearner, differs }) => id !== leaderId && healthy && !isLearner && !differs,
+  );
+  if (!able.some(({ id }) => id === ownId)) return null;
+  return preferredSuccessors(able, members).some(({ id }) => id === ownId) ? idleAllowedMs : 2 * idleAllowedMs;
+}
+
+function stay(reason: string): LeadershipDecision {
+  return { action: 'stay', reason, away: false };
+}

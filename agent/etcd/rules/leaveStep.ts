@@ -1,0 +1,171 @@
+/** Decides the next step of an instance that is being terminated, from all facts that its agent has read. Pure. */
+import { type DormantRecord, isDormant } from '../record/dormant.ts';
+import type { LogEnd } from '../record/recoveryRecord.ts';
+import { called, canPause, ownMembers } from './knownMembers.ts';
+import { type LeaveFacts, leaveDecision } from './leaving.ts';
+import { quorum } from './membership.ts';
+import { type OtherMember, reachesFurther } from './recovery.ts';
+
+export interface InstanceFacts {
+  readonly instanceId: string;
+  /** Whether the agent has uploaded the data as that of the last member. */
+  readonly isStored: boolean;
+  /** Why RecoverCluster has set the data aside; null: it has not. */
+  readonly setAside: string | null;
+  /** `member`: data or a registration. `claim`: the instance may have been added to the cluster. */
+  readonly disk: 'member' | 'claim' | 'empty';
+  readonly dormant: DormantRecord | null;
+  readonly done: LeaveProgress;
+  /** Absent: not read yet. The read compares the members' data, so it is made only if the decision needs it. */
+  readonly cluster?: { readonly isDeleted: boolean } & (WithQuorum | WithoutQuorum);
+}
+
+export interface LeaveProgress {
+  readonly backedUp: boolean;
+  readonly drained: boolean;
+  /** Whether the leadership was handed over, or could not be. */
+  readonly handedOver: boolean;
+  /** Whether this agent, or an earlier one, has stopped etcd for the removal. */
+  readonly stopped: boolean;
+}
+
+export interface WithQuorum extends Omit<LeaveFacts, 'handedOver'> {
+  readonly hasQuorum: true;
+  /** Names of the members whose agents have noted that they leave too. Only read if no member is wanted. */
+  readonly leavers: readonly string[];
+}
+
+export interface WithoutQuorum {
+  readonly hasQuorum: false;
+  readonly reason: string;
+  /** No region wants an instance, and all others are terminated. */
+  readonly isLastUnwanted: boolean;
+  /** Whether this member answers a linearizable read. */
+  readonly answersReads: boolean;
+  /** Whether its etcd exits repeatedly, or may not start. */
+  readonly fails: boolean;
+  /** Names of the members that it lists, or has listed when it was last healthy; null: unknown. */
+  readonly listed: readonly string[] | null;
+  /** Names of the voters that it lists now. */
+  readonly voters: readonly string[];
+  readonly rest: OtherInstances | { readonly unknown: string };
+}
+
+export interface OtherInstances {
+  readonly others: readonly (OtherMember & { readonly isLeaving: boolean })[];
+  readonly silentRegions: readonly string[];
+  /** End of this member's log. It is recorded only without a quorum, and outdated a minute later. */
+  readonly ownLog: LogEnd | null;
+}
+
+export type LeaveStep = { readonly reason: string } & (
+  | { readonly action: 'wait' | 'readCluster' | 'backUp' | 'drain' }
+  /** `backsUp`: after a last backup. */
+  | { readonly action: 'go'; readonly backsUp?: true }
+  /** Uploads the data for the next start of the cluster. `survivor`: members are wanted, but all others are lost. */
+  | { readonly action: 'store'; readonly as: 'unwanted' | 'survivor' }
+  /** Uploads a copy of the data, and goes. */
+  | { readonly action: 'copy' }
+  | { readonly action: 'handOver'; readonly to: string }
+  | { readonly action: 'remove'; readonly memberId: string; readonly stopsFirst: boolean }
+);
+
+export function leaveStep({ instanceId, isStored, setAside, disk, dormant, done, cluster }: InstanceFacts): LeaveStep {
+  if (isStored) return { action: 'store', as: 'unwanted', reason: 'the data is uploaded already' };
+  if (setAside !== null) return { action: 'go', reason: setAside };
+  if (disk === 'empty') return { action: 'go', reason: 'this instance was never a member' };
+  // The data that another member stored is newer than the data here.
+  if (isDormant(dormant) && (disk === 'claim' || dormant.claim?.instanceId !== instanceId))
+    return { action: 'go', reason: 'the cluster has no members, and its data is stored' };
+  if (cluster === undefined) return { action: 'readCluster', reason: 'the state of the cluster is needed' };
+  // The members of a deleted stack leave at the same time, without waiting for a quorum. Foreign members need theirs.
+  if (cluster.isDeleted && !(cluster.hasQuorum && continuesElsewhere(cluster)))
+    return { action: 'go', backsUp: true, reason: 'the stack of the cluster is being deleted' };
+  return cluster.hasQuorum ? withQuorum(cluster, done) : withoutQuorum(cluster, instanceId);
+}
+
+/** Returns whether only voters that this cluster did not start will be left. The bucket then gets a last backup. */
+function continuesElsewhere({ wanted, members }: WithQuorum): boolean {
+  return wanted === 0 && members.some(({ foreign, isLearner }) => foreign && !isLearner);
+}
+
+function withQuorum(cluster: WithQuorum, done: LeaveProgress): LeaveStep {
+  const decision = leaveDecision({ ...cluster, handedOver: done.handedOver });
+  const { action, reason } = decision;
+  if (action === 'store') return { action, as: 'unwanted', reason };
+  if (!done.backedUp && continuesElsewhere(cluster))
+    return { action: 'backUp', reason: 'only members that this cluster did not start will be left' };
+  const own = cluster.members.find(({ id }) => id === cluster.memberId);
+  if (action === 'wait') return { action, reason };
+  if (action === 'go' || own === undefined) return { action: 'go', reason };
+  const needed = reasonToStay(cluster);
+  if (needed !== null) return { action: 'wait', reason: needed };
+  // Clients that still use this address would get connection errors.
+  if (!done.drained) return { action: 'drain', reason: 'draining: clients use the other members' };
+  if (decision.action === 'handOver') return decision;
+  // etcd completes the requests in flight only if it stops before its removal. But a stopped member still counts for
+  // the quorum that has to commit the removal, and a leader that stops causes an election.
+  const serves = own.healthy && !own.isLearner;
+  const stopsFirst = serves && !done.stopped && cluster.leaderId !== own.id && canPause(own.id, cluster.members);
+  return { action: 'remove', memberId: own.id, stopsFirst, reason };
+}
+
+/**
+ * Returns why this member must stay although no region wants members: only those would be left whose agents do not
+ * leave too, because they hang or do not reach AWS. They would not store the data. Auto Scaling terminates their
+ * instances after 15 minutes, and this member is then the last one.
+ */
+function reasonToStay({ members, memberId, wanted, leavers }: WithQuorum): string | null {
+  const left = ownMembers(members).filter(({ id, isLearner }) => !isLearner && id !== memberId);
+  if (left.length === 0 || wanted > 0 || left.some(({ name }) => leavers.includes(name))) return null;
+  return `the agents of ${left.map(called).join(', ')} have not confirmed that they leave: this member waits until their instances are terminated, and then stores the data`;
+}
+
+function withoutQuorum(cluster: WithoutQuorum, instanceId: string): LeaveStep {
+  const { isLastUnwanted, answersReads, fails, listed, voters, rest } = cluster;
+  // Without a quorum, the last instance has the best copy.
+  const last = { action: 'store', as: 'unwanted', reason: 'this is the last instance' } as const;
+  // Of fewer than three voters, the others have no quorum.
+  if (isLastUnwanted && voters.length < 3) return last;
+  if ('unknown' in rest) return { action: 'wait', reason: `${cluster.reason}; ${rest.unknown}` };
+  if (isLastUnwanted && !othersContinue(voters, rest)) return last;
+  const wait = { action: 'wait', reason: cluster.reason } as const;
+  if (answersReads) return wait;
+  // A member that is not listed has left, or is a learner: others have newer data. The etcd of an only member that
+  // just restarts answers again, and its successor joins.
+  if (listed?.includes(instanceId) && (listed.length > 1 || fails) && isOnlyOne(rest))
+    return { action: 'store', as: 'survivor', reason: 'all other members are terminated' };
+  const best = betterLeaver(rest, instanceId);
+  if (best === null) return wait;
+  return { action: 'copy', reason: `${best} stores the data of the cluster: its log reaches as far as the one here` };
+}
+
+/** Returns whether EC2 reports all other members as terminated. */
+export function isOnlyOne(found: {
+  readonly others: readonly OtherMember[];
+  readonly silentRegions: readonly string[];
+}) {
+  return found.silentRegions.length === 0 && found.others.every(({ gone }) => gone);
+}
+
+/**
+ * Returns whether members that this cluster did not start have a quorum without this one. They may take newer writes,
+ * which a later start from this member's data would lose.
+ */
+function othersContinue(voters: readonly string[], { others }: OtherInstances): boolean {
+  const foreign = others.filter(({ name, state, gone }) => voters.includes(name) && state === null && !gone);
+  return foreign.length >= quorum(voters.length);
+}
+
+/**
+ * Returns a member to which this one leaves the data, if all others leave too: they would wait for each other until
+ * Auto Scaling terminates them. The member whose log reaches furthest stays until it is the last one.
+ */
+function betterLeaver({ others, silentRegions, ownLog }: OtherInstances, instanceId: string): string | null {
+  const left = others.filter(({ gone }) => !gone);
+  if (ownLog === null || silentRegions.length > 0 || left.some(({ isLeaving, log }) => !isLeaving || log === null))
+    return null;
+  const isBetter = ({ name, log }: OtherMember) =>
+    log !== null && (reachesFurther(log, ownLog) || (!reachesFurther(ownLog, log) && name < instanceId));
+  return left.find(isBetter)?.name ?? null;
+}

@@ -1,0 +1,57 @@
+/**
+ * Decides which duties pause while an operation holds the lock. An operation plans with the members that it has read,
+ * so duties that change or load them pause, unless the lock allows them (`allowsJoining`, `allowsRestarts`). Pure.
+ *
+ * | duty | under the lock | reason |
+ * | --- | --- | --- |
+ * | `join` | runs with `allowsJoining` | A new member changes the quorum. |
+ * | `dns` | runs with `allowsJoining` | The leader's agent must update the records while instances are replaced. The lasting names always follow the members. |
+ * | `restart` | runs with `allowsRestarts` | The operation restarts members itself, one at a time. |
+ * | `serveRenewed` | as `restart`, and after the lease | A halted operation can hold the lock until the certificates that etcd has loaded expire. |
+ * | `changeMembers` | pauses | The operation planned with the current members and peer URLs. |
+ * | `replaceDamagedData` | runs with `allowsJoining` | The member joins again. |
+ * | `replaceData` | pauses | The operation may be the cause, and then restores the old release. |
+ * | `backUp` | pauses, unless the archive needs another backup | It loads the disk, and operations make their own backups. |
+ * | `takeAgentRelease` | pauses | The operation may wait for a command of this agent. |
+ * | `switchAuth` | pauses | The operation checked whether auth is on, and may need it off. |
+ * | `freeSpace` | runs after the lease | A halted operation can keep the lock for days, and may wait for writes. |
+ *
+ * All other duties run: leaving on termination, promotion, moves of the leadership, comparison of data, renewal of
+ * certificates, changes of users.
+ */
+import type { LockRecord } from '../record/record.ts';
+
+export type PausingDuty = keyof typeof runsUnder;
+
+const allowsJoining = (lock: LockRecord) => lock.allowsJoining === true;
+const allowsRestarts = (lock: LockRecord) => lock.allowsRestarts === true;
+const never = () => false;
+const isLeaseOver = ({ leaseUntilMs = 0 }: LockRecord, nowMs: number) => leaseUntilMs < nowMs;
+
+const runsUnder = {
+  join: allowsJoining,
+  dns: allowsJoining,
+  restart: allowsRestarts,
+  serveRenewed: (lock: LockRecord, nowMs: number) => allowsRestarts(lock) || isLeaseOver(lock, nowMs),
+  changeMembers: never,
+  replaceDamagedData: allowsJoining,
+  replaceData: never,
+  backUp: never,
+  takeAgentRelease: never,
+  switchAuth: never,
+  freeSpace: isLeaseOver,
+} as const;
+
+/**
+ * Returns why a duty pauses, as a clause; null if it runs.
+ * @param nowMs epoch milliseconds by AWS's clock, for duties that run after the lease
+ */
+export function pauseReason(duty: PausingDuty, lock: LockRecord | null, nowMs = 0): string | null {
+  if (lock?.holder === undefined || runsUnder[duty](lock, nowMs)) return null;
+  return `${lock.holder} holds the lock (${lock.purpose})`;
+}
+
+/** Returns whether the operation with this fencing token holds the lock. Only then may its commands change anything. */
+export function holdsLock(lock: LockRecord | null, fencingToken: number): boolean {
+  return lock?.holder !== undefined && lock.token === fencingToken;
+}

@@ -1,0 +1,80 @@
+/**
+ * Decides whether a quorum is permanently lost. Only EC2 can prove that an instance no longer exists. A missing
+ * response proves nothing.
+ */
+import type { DormantRecord } from '../record/dormant.ts';
+import type { LockRecord } from '../record/record.ts';
+import type { LogEnd, RecoveringRecord } from '../record/recoveryRecord.ts';
+import type { Problem } from '../reports/problems.ts';
+import { quorum } from './membership.ts';
+
+export interface OtherMember {
+  /** Instance id, or the name of a member that is not an instance of the cluster. */
+  readonly name: string;
+  /** `running`, `stopped`, ...; null if EC2 does not know it. */
+  readonly state: string | null;
+  /** EC2 of its region reports it as terminated, or as unknown while its group does not contain it. */
+  readonly gone: boolean;
+  /** End of its log when it had lost its leader; null if its agent has not recorded it. */
+  readonly log: LogEnd | null;
+}
+
+/**
+ * Returns the problem of a quorum that is permanently lost because too many members are terminated.
+ * @param listed names of all members; null if they are unknown: then all others must be terminated
+ */
+export function lostForGood(listed: readonly string[] | null, others: readonly OtherMember[]): Problem | null {
+  const lost = others.filter(({ name, gone }) => gone && (listed?.includes(name) ?? true)).map(({ name }) => name);
+  const isLost =
+    listed === null
+      ? lost.length > 0 && lost.length === others.length
+      : listed.length - lost.length < quorum(listed.length);
+  if (!isLost) return null;
+  const text = `the quorum is permanently lost: ${lost.sort().join(', ')} are terminated. Start the state machine RecoverCluster, first with {"dryRun": true}`;
+  return { text, heading: 'quorum-permanently-lost' };
+}
+
+/** Compares logs as raft does in an election. */
+export function reachesFurther(log: LogEnd, than: LogEnd): boolean {
+  return log.lastTerm === than.lastTerm ? log.lastIndex > than.lastIndex : log.lastTerm > than.lastTerm;
+}
+
+/**
+ * Returns the recovery whose execution has the operation lock, or had it when it failed or was stopped; null: none.
+ * After the lock was freed, its choices no longer count. An execution that took over the lock may have failed before it
+ * wrote a record.
+ */
+export function recoveryUnderLock(
+  recovering: RecoveringRecord | null,
+  lock: LockRecord | null,
+): RecoveringRecord | null {
+  if (recovering === null || lock?.holder === undefined) return null;
+  const isHeld = recovering.token >= (lock.since ?? lock.token) && recovering.token <= lock.token;
+  return isHeld ? recovering : null;
+}
+
+/** After as many, RecoverCluster chooses other data. etcd may have exited for another reason once. */
+export const loadAttempts = 2;
+
+/** Returns whether RecoverCluster replaces the stored data: no instance may start the cluster with it any more. */
+export function isReplaced(
+  { data, notLoaded = 0 }: Pick<DormantRecord, 'data' | 'notLoaded'>,
+  recovering: RecoveringRecord | null,
+  lock: LockRecord | null,
+): boolean {
+  const recovery = recoveryUnderLock(recovering, lock);
+  if (recovery === null || recovery.endedAt !== undefined) return false;
+  return notLoaded >= loadAttempts || !hasChosen(recovery, { data });
+}
+
+/** What `hasChosen` needs. */
+export type Choice = Pick<RecoveringRecord, 'chosenAt' | 'folder' | 'notLoaded'>;
+
+/** Returns whether a recovery has chosen its data. The new cluster can have stored later data since. */
+export function hasChosen(
+  { chosenAt, folder, notLoaded = [] }: Choice,
+  dormant: { readonly data: Pick<DormantRecord['data'], 'key' | 'member'> } | null,
+): boolean {
+  if (chosenAt !== undefined) return true;
+  return dormant?.data.key.startsWith(folder) === true && !notLoaded.includes(dormant.data.member);
+}

@@ -1,0 +1,142 @@
+/**
+ * Decides the next action in a member's upgrade step from its current state, so that the step can be resumed after any
+ * interruption. Pure.
+ */
+
+import { type Start, sameStart } from '../record/start.ts';
+import { called, type KnownMember } from '../rules/knownMembers.ts';
+import { moveLeaderFrom, preferredSuccessors } from '../rules/leadership.ts';
+import { quorum } from '../rules/membership.ts';
+import { compareVersions, highestOf, isOlderMinor, minorOf, minorRange, minors } from './versions.ts';
+
+export interface StepFacts {
+  /** Lower-case hex. */
+  readonly ownId: string;
+  /** How this member's etcd was started. */
+  readonly runs: Start;
+  readonly wanted: Start;
+  /** Whether its etcd answers reads and writes with the wanted version, and the other members reach it. */
+  readonly ownHealthy: boolean;
+  readonly members: readonly KnownMember[];
+  readonly leaderId: string | null;
+  /** X.Y.0: the highest version that a member reports; null if none does. */
+  readonly clusterVersion: string | null;
+  /** Whether a handover was already attempted. */
+  readonly handedOver: boolean;
+}
+
+export type StepDecision =
+  | { readonly action: 'done' }
+  | { readonly action: 'awaitHealthy' }
+  /** The candidates. */
+  | { readonly action: 'handOver'; readonly to: readonly KnownMember[] }
+  | { readonly action: 'swap' }
+  /** The reason may disappear. */
+  | { readonly action: 'wait'; readonly reason: string }
+  | { readonly action: 'refuse'; readonly reason: string };
+
+export function stepDecision(facts: StepFacts): StepDecision {
+  const { runs, wanted, ownHealthy, members, ownId, leaderId, handedOver } = facts;
+  if (hasInitialVersion(facts))
+    return { action: 'wait', reason: `the leader has not raised the cluster version ${facts.clusterVersion} yet` };
+  const wrong = wrongVersion(facts);
+  if (wrong !== null) return { action: 'refuse', reason: wrong };
+  const others = members.filter(({ id, isLearner }) => id !== ownId && !isLearner);
+  if (sameStart(runs, wanted)) {
+    if (!ownHealthy) return { action: 'awaitHealthy' };
+    const unhealthy = unhealthyAmong(members.filter(({ id }) => id !== ownId));
+    return unhealthy === null ? { action: 'done' } : { action: 'wait', reason: unhealthy };
+  }
+  const unsafe = unsafeToStop(members, others);
+  if (unsafe !== null) return { action: 'wait', reason: unsafe };
+  const leads = leaderId === ownId && others.length > 0;
+  // From 3.1 on, etcd hands over by itself on SIGTERM (CHANGELOG-3.1).
+  if (leads && !handedOver && compareVersions(runs.version, moveLeaderFrom) >= 0)
+    return { action: 'handOver', to: preferredSuccessors(others, members) };
+  return { action: 'swap' };
+}
+
+/**
+ * A new cluster has etcd's minimum version until its leader reaches every member (etcdserver: monitorVersions). At no
+ * other time does a member run a release that is more than one minor ahead.
+ */
+function hasInitialVersion({ clusterVersion, runs }: StepFacts): boolean {
+  const [cluster, own] = [minorOf(clusterVersion ?? ''), minorOf(runs.version)];
+  return cluster !== null && own !== null && minors.indexOf(own) - minors.indexOf(cluster) > 1;
+}
+
+/** Returns why the cluster version does not allow the wanted release, as a clause; null if it does. */
+function wrongVersion({ clusterVersion, wanted }: StepFacts): string | null {
+  const [cluster, next] = [minorOf(clusterVersion ?? ''), minorOf(wanted.version)];
+  if (next === null) return `etcd ${wanted.version} is not a version from ${minorRange}`;
+  if (cluster === null) return null;
+  const steps = minors.indexOf(next) - minors.indexOf(cluster);
+  if (steps < 0)
+    return `the cluster version is ${cluster} already: a member with ${wanted.version} can no longer start`;
+  return steps > 1 ? `the cluster version is ${cluster}: ${wanted.version} is more than one minor away` : null;
+}
+
+/**
+ * Returns why this member must not stop, as a clause; null if it may. All others must be healthy, and a quorum without
+ * it.
+ */
+function unsafeToStop(members: readonly KnownMember[], others: readonly KnownMember[]): string | null {
+  const unhealthy = unhealthyAmong(others);
+  if (unhealthy !== null) return unhealthy;
+  const learner = members.find(({ isLearner }) => isLearner);
+  if (learner !== undefined) return `${called(learner)} is still a learner`;
+  const voters = members.length;
+  if (voters <= 1 || others.length >= quorum(voters)) return null;
+  return `${others.length} of ${voters} voters would be left, and ${quorum(voters)} are needed`;
+}
+
+function unhealthyAmong(members: readonly KnownMember[]): string | null {
+  const unhealthy = members.filter(({ healthy }) => !healthy);
+  return unhealthy.length === 0 ? null : `not healthy: ${unhealthy.map(called).join(', ')}`;
+}
+
+export interface RestoreFacts {
+  /** Its etcd does not run, or exits repeatedly, so stopping it changes nothing. */
+  readonly stopped: boolean;
+  /** Whether it is the only member. */
+  readonly alone: boolean;
+  readonly ownId: string | null;
+  /** The members that the healthy ones list; null if none answers. */
+  readonly members: readonly KnownMember[] | null;
+}
+
+/** Returns why an unhealthy member must not stop for a rollback, as a clause; null if it may. */
+export function unsafeToRestore({ stopped, alone, ownId, members }: RestoreFacts): string | null {
+  if (stopped || alone) return null;
+  if (members === null) return 'no other member reports that it is healthy, and the quorum may depend on this one';
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const healthyOthers = voters.filter(({ id, healthy }) => id !== ownId && healthy).length;
+  const needed = quorum(voters.length);
+  return healthyOthers >= needed
+    ? null
+    : `${healthyOthers} of ${voters.length} voters are healthy without it, and ${needed} are needed`;
+}
+
+/**
+ * Returns why an older release could not start again, as a clause; null if it can. Called while this member is stopped,
+ * since the leader raises the cluster version only while it reaches every member (etcdserver: decideClusterVersion). A
+ * single member needs no check: etcd itself refuses to start, and changes nothing (membership: mustDetectDowngrade).
+ * @param answers cluster versions X.Y.0 of the members that answer; null for a member without one
+ */
+export function versionChangedPast(older: string, answers: readonly (string | null)[], alone: boolean): string | null {
+  const highest = highestOf(answers);
+  if (highest !== null && isOlderMinor(older, highest))
+    return `the cluster version is ${highest}, so etcd ${older} can no longer start`;
+  return answers.length > 0 || alone ? null : 'no other member reports the cluster version';
+}
+
+/**
+ * Returns the timeout of a step in milliseconds: the given one, and a second for each 5 MB that etcd reads when it
+ * starts.
+ */
+export function stepTimeoutMs(askedMs: number, dataBytes: number): number {
+  return askedMs + Math.ceil(dataBytes / 5_000);
+}
+
+/** The longest pause between two members or instances that a request may contain, in seconds. */
+export const longestPauseSeconds = 86_400;

@@ -1,0 +1,175 @@
+/**
+ * Converts the data directory of a stopped member into that of the only member of a new cluster, for etcd 2.0 to 3.7.
+ * It replaces `--force-new-cluster`, which has two problems. It keeps the cluster id, so that members of the old
+ * cluster could return. It also drops entries that are not marked as committed, although the last one was often
+ * acknowledged.
+ *
+ * The log is rewritten: the same member under a new cluster id, all entries since the newest snapshot as committed,
+ * then the removal of all other members. etcd then starts normally. Measured with three members of 2.0.5, 2.3.8,
+ * 3.0.17, 3.4.15, 3.5.36, 3.6.17 and 3.7.4, all killed at once (test/agent/restore/newCluster.test.ts): no acknowledged
+ * write was missing.
+ */
+import { open, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { message } from '#etcd/formats/protobuf.ts';
+import {
+  configurationAfter,
+  entriesOfSoleMember,
+  entryWithoutAuth,
+  entryWithoutLease,
+} from '#etcd/formats/soleMember.ts';
+import {
+  entryPlace,
+  type LogRecord,
+  metadataIn,
+  parseLogName,
+  recordKinds,
+  recordsIn,
+  snapshotPlace,
+} from '#etcd/formats/wal.ts';
+import { logWriter } from '#etcd/formats/walFile.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
+import { snapshotFiles, snapshotIndexOf } from '../host/etcdFiles.ts';
+import { type LogState, logFilesIn, readLogState } from '../host/etcdLog.ts';
+import { sync } from '../host/files.ts';
+import { databaseIn, leasesIn } from './database.ts';
+import { type Base, entriesAfter, newestSnapshot, type Survey, surveyLog } from './etcdLogSurvey.ts';
+import { raiseBase, raisedEntry } from './raiseIndex.ts';
+
+export interface NewCluster {
+  /** etcd's `--data-dir`. etcd must be stopped. */
+  readonly dataDir: string;
+  /** X.Y.Z that wrote the data and that will run with it. */
+  readonly version: string;
+  /** Lower-case hex; must be unique. */
+  readonly clusterId: string;
+  /** Peer URL of the member. */
+  readonly peerUrl: string;
+  /** Disables auth, to read data without a user. From 3.0 on. */
+  readonly withoutAuth?: boolean;
+  /** Raft index at which the new log begins. From 3.0 on. After a failure or a crash, the data is damaged. */
+  readonly firstIndex?: number;
+  /**
+   * Revokes the leases with a shorter TTL. etcd applies its log before it serves clients. From 3.0 on, and only if the
+   * database has all entries of the log.
+   */
+  readonly keepsLeasesFromSeconds?: number;
+}
+
+/**
+ * Idempotent: after a crash, a call with the same cluster id completes the conversion. Until then, and after a failure,
+ * the data is that of the old cluster.
+ * @returns the end of the new log
+ * @throws Error if the log is damaged or incomplete, or the member was removed
+ */
+export async function prepareNewCluster(wanted: NewCluster): Promise<LogState> {
+  const folder = join(wanted.dataDir, 'member', 'wal');
+  if (readLogState(wanted.dataDir)?.clusterId !== wanted.clusterId) await replaceLog(folder, wanted);
+  await removeOldLog(folder, wanted);
+  const state = readLogState(wanted.dataDir);
+  if (state === null) throw new Error(`${folder} holds no log`);
+  return state;
+}
+
+/** Writes the new log beside the old one. The final rename makes it the newest file, and only that one counts. */
+async function replaceLog(folder: string, wanted: NewCluster): Promise<void> {
+  const names = logFilesIn(folder);
+  const newest = parseLogName(names.at(-1) ?? '');
+  if (newest === null) throw new Error(`${folder} holds no log`);
+  const log = await surveyLog(folder, names);
+  const base = await newestSnapshot(wanted.dataDir, log);
+  const first = await raiseBase(wanted.dataDir, base, wanted.firstIndex ?? 0);
+  // etcd ignores files with this extension.
+  const fresh = join(folder, 'new-cluster.tmp');
+  try {
+    const { begin, add } = logWriter(compareVersions(wanted.version, '3.0.0') >= 0);
+    const file = await open(fresh, 'w', 0o600);
+    try {
+      // Unlike `write`, it throws if the disk takes only a part.
+      await file.writeFile(begin);
+      for await (const batch of newRecords(log, { base, first }, entriesAfter(base, folder, names, log.from), wanted))
+        await file.writeFile(Buffer.concat(batch.map(add)));
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    const hex = (number: number) => number.toString(16).padStart(16, '0');
+    await rename(fresh, join(folder, `${hex(newest.sequence + 1)}-${hex(first.index)}.wal`));
+    sync(folder);
+  } catch (error) {
+    // Frees the space on a full disk.
+    await rm(fresh, { force: true });
+    throw error;
+  }
+}
+
+/** @param snapshots from which the old log and the new one begin */
+async function* newRecords(
+  log: Survey,
+  { base, first }: { readonly base: Base; readonly first: Base },
+  kept: AsyncIterable<readonly LogRecord[]>,
+  { dataDir, clusterId, peerUrl, withoutAuth = false, keepsLeasesFromSeconds = 0 }: NewCluster,
+): AsyncGenerator<readonly LogRecord[]> {
+  const changed = log.changes.filter((change) => change.index > base.index);
+  const configuration = configurationAfter(base.configuration, changed);
+  // Data from the archive belongs to no member in particular.
+  const member = BigInt(`0x${log.memberId}`) || ([...configuration.voters][0] ?? 0n);
+  yield [
+    { kind: recordKinds.metadata, data: message([member, BigInt(`0x${clusterId}`)]) },
+    { kind: recordKinds.snapshot, data: first.record },
+  ];
+  const raisedBy = first.index - base.index;
+  let { index, term } = base;
+  for await (const batch of kept) {
+    for (const record of batch) {
+      const place = entryPlace(record);
+      if (place.index > index + 1) throw new Error(`the log lacks the entry ${index + 1}`);
+      ({ index, term } = place);
+    }
+    yield batch.map((record) => raisedEntry(record, raisedBy));
+  }
+  index += raisedBy;
+  term = Math.max(log.term, term);
+  const changes = entriesOfSoleMember(configuration, { member, peerUrl, term, lastIndex: index });
+  if (withoutAuth) changes.push(entryWithoutAuth({ term, index: index + changes.length + 1 }));
+  for (const { id, ttlSeconds } of keepsLeasesFromSeconds > 0 ? leasesIn(databaseIn(dataDir)) : [])
+    if (ttlSeconds < keepsLeasesFromSeconds)
+      changes.push(entryWithoutLease({ term, index: index + changes.length + 1 }, id));
+  yield [...changes, { kind: recordKinds.hardState, data: message([term, 0, index + changes.length]) }];
+}
+
+/**
+ * Deletes the old log, which etcd must not read beside the new one, and the snapshots that only the old log records.
+ */
+async function removeOldLog(folder: string, { dataDir, clusterId }: NewCluster): Promise<void> {
+  const old: string[] = [];
+  const recorded = new Set<number>();
+  for (const name of logFilesIn(folder)) {
+    const snapshots: number[] = [];
+    // Later files of a restored log have no metadata.
+    let isOld = true;
+    for (const record of recordsIn(await beginningOf(join(folder, name)), true)) {
+      if (record.kind === recordKinds.snapshot) snapshots.push(snapshotPlace(record).index);
+      if (record.kind !== recordKinds.metadata) continue;
+      isOld = metadataIn(record).clusterId !== clusterId;
+      if (isOld) break;
+    }
+    if (isOld) old.push(name);
+    else for (const index of snapshots) recorded.add(index);
+  }
+  if (old.length === 0) return;
+  for (const path of snapshotFiles(dataDir)) if (!recorded.has(snapshotIndexOf(path))) await rm(path);
+  for (const name of old) await rm(join(folder, name));
+  sync(folder);
+}
+
+/** Returns the part of a log file that has the metadata, and in a new log the only snapshot. */
+async function beginningOf(path: string): Promise<Buffer> {
+  const file = await open(path);
+  try {
+    const { buffer, bytesRead } = await file.read({ buffer: Buffer.alloc(1024 ** 2) });
+    return buffer.subarray(0, bytesRead);
+  } finally {
+    await file.close();
+  }
+}

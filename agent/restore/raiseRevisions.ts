@@ -1,0 +1,127 @@
+/** Makes a member of an old database, whose revisions begin above those that clients have seen. */
+import { execFile } from 'node:child_process';
+import { rename, rm } from 'node:fs/promises';
+import { promisify } from 'node:util';
+import { clientPort } from '#etcd/dns/addresses.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
+import { compareVersions } from '#etcd/versions/versions.ts';
+import { healthPrefix, v2Folder } from '../clients/etcd/etcdClient.ts';
+import { exchange } from '../clients/http.ts';
+import { runProgram } from '../host/program.ts';
+import { v2KeysInSnapshot } from '../host/v2Snapshot.ts';
+import { appendChecksum, databaseIn } from './database.ts';
+import type { StoppedMember } from './runAlone.ts';
+
+export interface RestoredMember {
+  readonly name: string;
+  readonly dataDir: string;
+  readonly peerUrl: string;
+  /** Must be unique: etcd derives the cluster id from it. */
+  readonly clusterToken: string;
+}
+
+/**
+ * Returns the release whose etcdutl raises the revisions of data of this version; null if none does. Releases before
+ * 3.5.36 and 3.6 lack the flags. Their servers load the result from 3.2 on (measured:
+ * test/agent/restore/raiseRevisions.test.ts).
+ */
+export function raisingRelease(version: string): string | null {
+  if (compareVersions(version, '3.2.0') < 0) return null;
+  return compareVersions(version, '3.6.0') < 0 ? '3.5.36' : version;
+}
+
+/**
+ * Replaces a data directory by that of the only member of a new cluster with the same keys, users and leases. etcdutl
+ * reads a snapshot: the database with its SHA-256 at the end.
+ * @param etcdutl path of the program of `raisingRelease`
+ * @param to revision of the new member
+ * @param least revision of the last write to this data; null: unknown. A database that ends earlier lacks writes
+ * @throws Error if the database lacks writes, or with the output of etcdutl. In the second case, the data directory is
+ * lost
+ */
+export async function raiseRevisions(
+  etcdutl: string,
+  member: RestoredMember,
+  { to, least }: { readonly to: number; readonly least: number | null },
+): Promise<void> {
+  const { name, dataDir, peerUrl, clusterToken } = member;
+  const database = databaseIn(dataDir);
+  const { stdout } = await promisify(execFile)(etcdutl, ['snapshot', 'status', database, '--write-out=json']);
+  const { revision } = JSON.parse(stdout) as { revision: number };
+  if (least !== null && revision < least)
+    throw new Error(`the database ends at revision ${revision}, and the log at ${least}`);
+  const snapshot = `${dataDir}.snapshot`;
+  await rename(database, snapshot);
+  await appendChecksum(snapshot);
+  await rm(dataDir, { recursive: true });
+  await runProgram(etcdutl, [
+    ...['snapshot', 'restore', snapshot],
+    ...[`--name=${name}`, `--data-dir=${dataDir}`, `--initial-cluster=${name}=${peerUrl}`],
+    ...[`--initial-advertise-peer-urls=${peerUrl}`, `--initial-cluster-token=${clusterToken}`],
+    // With compacted history, the watches of old clients restart (etcd: disaster recovery).
+    ...[`--bump-revision=${Math.max(1, to - revision)}`, '--mark-compacted'],
+  ]);
+  await rm(snapshot);
+}
+
+const callTimeoutMs = 10_000;
+/** Writes in flight at the same time. */
+const writers = 64;
+const form = 'application/x-www-form-urlencoded';
+const key = Buffer.from(`${healthPrefix}revisions`).toString('base64');
+
+/**
+ * Writes until the revisions are above those that clients have seen, for data that etcdutl cannot convert: that of etcd
+ * before 3.2, and data with keys of the v2 API.
+ * @param address of a running etcd that serves plain HTTP, and no clients yet
+ * @param count how many revisions clients may have seen above those of the data; with the v2 API at least 1,000,
+ * because etcd keeps so many events for watches (etcd: store.newEventHistory)
+ * @throws Error with etcd's message, also if auth is on
+ */
+export async function passRevisions(
+  address: string,
+  { version, v2Api = factsOf(version).v2ByDefault }: Pick<StoppedMember, 'version' | 'v2Api'>,
+  count: number,
+): Promise<void> {
+  if (count === 0) return;
+  const repeat = async (put: () => Promise<unknown>) => {
+    for (let left = count; left > 0; left -= writers)
+      await Promise.all(Array.from({ length: Math.min(writers, left) }, put));
+  };
+  if (v2Api) await repeat(() => send(address, 'PUT', `/v2/keys${v2Folder}/revisions`, form, 'value='));
+  if (factsOf(version).gatewayPrefix === null) return;
+  await repeat(() => post(address, version, 'put', { key }));
+  // The watches of old clients end then, instead of missing events.
+  await post(address, version, 'compaction', { revision: await writtenRevision(address, version), physical: true });
+}
+
+/**
+ * Returns whether the data can have keys of the v2 API, which etcdutl drops. A listing lacks the hidden ones.
+ * @param address as in passRevisions, of an etcd that serves the v2 API
+ */
+export async function hasV2Keys(address: string, dataDir: string): Promise<boolean> {
+  const { node } = JSON.parse(await send(address, 'GET', '/v2/keys/', form, '')) as {
+    readonly node?: { readonly nodes?: readonly unknown[] };
+  };
+  return (node?.nodes ?? []).length > 0 || v2KeysInSnapshot(dataDir, 1).length > 0;
+}
+
+/** Writes a key of the v3 API. @returns its revision @throws Error as passRevisions */
+export async function writtenRevision(address: string, version: string): Promise<number> {
+  const { header } = JSON.parse(await post(address, version, 'put', { key })) as {
+    readonly header?: { readonly revision?: string };
+  };
+  return Number(header?.revision);
+}
+
+function post(address: string, version: string, method: string, body: object): Promise<string> {
+  const path = `${factsOf(version).gatewayPrefix}/kv/${method}`;
+  return send(address, 'POST', path, 'application/json', JSON.stringify(body));
+}
+
+async function send(address: string, method: string, path: string, type: string, body: string): Promise<string> {
+  const url = `http://${address}:${clientPort}${path}`;
+  const answer = await exchange({ method, url, headers: { 'content-type': type }, body, timeoutMs: callTimeoutMs });
+  if (answer.status >= 300) throw new Error(`${path}: ${answer.status} ${answer.body.slice(0, 300)}`);
+  return answer.body;
+}

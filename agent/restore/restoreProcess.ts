@@ -1,0 +1,55 @@
+/** Restores a member in a child process: the checksums of 100 MiB take minutes in the agent's own. */
+import { createInterface } from 'node:readline';
+import type { StoredData } from '#etcd/record/dormant.ts';
+import { accessOfChild, ChildFailed, runChild } from '../host/childProcess.ts';
+import type { AgentEnvironment } from '../host/layout.ts';
+import { type NewCluster, prepareNewCluster } from './newCluster.ts';
+import { NotLoaded } from './runAlone.ts';
+import { openStored, restoreStored } from './storedData.ts';
+
+interface Restore {
+  readonly stored: StoredData | null;
+  readonly member: NewCluster;
+}
+
+/**
+ * Writes the data directory of the only member of a new cluster.
+ * @param stored null: the data that the directory has
+ * @throws NotLoaded if the data is damaged; Error for other reasons
+ */
+export type RestoreMember = (stored: StoredData | null, member: NewCluster) => Promise<void>;
+
+const damagedExit = 3;
+
+export const restoreByChild: RestoreMember = (stored, member) =>
+  runChild(['restore'], JSON.stringify({ stored, member } satisfies Restore)).catch((error: Error) => {
+    throw error instanceof ChildFailed && error.exitCode === damagedExit ? new NotLoaded(error.message) : error;
+  });
+
+/**
+ * Runs the restore that the agent requests on the standard input. Exits with the agent, because the next one writes to
+ * the same folder.
+ */
+export async function restoreForAgent(environment: AgentEnvironment): Promise<void> {
+  const lines = createInterface({ input: process.stdin });
+  const line = await new Promise<string>((resolve, reject) => {
+    lines.once('line', resolve);
+    lines.once('close', () => reject(new Error('only the agent runs this command')));
+  });
+  lines.once('close', () => process.exit(1));
+  const { stored, member } = JSON.parse(line) as Restore;
+  const content = stored && (await openStored(stored, (await accessOfChild(environment)).download));
+  try {
+    await (content === null ? prepareNewCluster(member) : restoreStored(content, member));
+  } catch (error) {
+    if (!isOfData(error as Error)) throw error;
+    process.stderr.write((error as Error).message);
+    process.exit(damagedExit);
+  }
+}
+
+/** Errors of AWS, the network and the disk have a code. Those of zlib are about the data. */
+function isOfData(error: Error): boolean {
+  const { code } = { ...(error.cause as object), ...error } as NodeJS.ErrnoException;
+  return code === undefined || code.startsWith('Z_');
+}

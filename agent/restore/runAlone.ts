@@ -1,0 +1,99 @@
+/** Runs etcd with restored data, where no client finds it. */
+import { spawn } from 'node:child_process';
+import { randomInt } from 'node:crypto';
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { clientPort } from '#etcd/dns/addresses.ts';
+import { etcdArguments } from '#etcd/process/arguments.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
+import { authRefusal } from '../clients/etcd/etcdCall.ts';
+import { exchange } from '../clients/http.ts';
+import { etcdVariables } from '../host/etcdProcess.ts';
+
+export interface StoppedMember {
+  readonly name: string;
+  /** X.Y.Z that wrote the data. */
+  readonly version: string;
+  /** With the log of the only member of a cluster. */
+  readonly dataDir: string;
+  readonly v2Api?: boolean;
+}
+
+/** The data is damaged, or etcd cannot start with it. */
+export class NotLoaded extends Error {
+  override readonly name = 'NotLoaded';
+}
+
+const largestBytes = 16 * 1024 ** 3;
+const callTimeoutMs = 5_000;
+const pollMs = 200;
+const stopMs = 60_000;
+
+/**
+ * Runs etcd on a random loopback address until it has applied all entries of its log and `use` has ended. This also
+ * brings the database up to date with the log.
+ * @param binary of this version
+ * @param timeoutMs for both
+ * @param use gets the address, which serves plain HTTP
+ * @throws NotLoaded with the end of etcd's log if it exits; Error if it does not answer within `timeoutMs`
+ */
+export async function runAlone<Result>(
+  binary: string,
+  member: StoppedMember,
+  timeoutMs: number,
+  use: (address: string) => Promise<Result>,
+): Promise<Result> {
+  const { version } = member;
+  const address = `127.255.${randomInt(1, 255)}.${randomInt(1, 255)}`;
+  const more = { address, members: [], clusterToken: '', clusterState: 'existing' } as const;
+  const args = etcdArguments({ ...member, ...more });
+  // The database may be larger than etcd's default allows.
+  if (factsOf(version).dataApi === 'v3') args.push(`--quota-backend-bytes=${largestBytes}`);
+  // Ends etcd if this process is killed.
+  const limit = String(Math.ceil((timeoutMs + stopMs) / 1000));
+  const etcd = spawn('timeout', [`--kill-after=${stopMs / 1000}`, limit, binary, ...args], {
+    stdio: ['ignore', 'ignore', 'pipe'],
+    env: { ...process.env, ...etcdVariables(binary) },
+  });
+  let logEnd = '';
+  etcd.stderr.on('data', (chunk: Buffer) => {
+    logEnd = `${logEnd}${chunk}`.slice(-2_000);
+  });
+  const ended = once(etcd, 'exit');
+  const deadlineMs = performance.now() + timeoutMs;
+  try {
+    while (!(await answersReads(address, version))) {
+      if (etcd.exitCode !== null) throw new NotLoaded(`etcd ${version} did not load the restored data: ${logEnd}`);
+      // Such as a lack of memory: the data may be sound.
+      if (etcd.signalCode) throw new Error(`etcd ${version} was ended by ${etcd.signalCode}: ${logEnd}`);
+      if (performance.now() > deadlineMs)
+        throw new Error(`etcd ${version} did not apply the restored log within ${timeoutMs / 1000} s: ${logEnd}`);
+      await sleep(pollMs);
+    }
+    return await use(address);
+  } finally {
+    etcd.kill();
+    await ended;
+  }
+}
+
+/**
+ * A linearizable read waits for all entries, and so does its refusal while auth is on. This etcd serves plain HTTP in
+ * every cluster.
+ */
+async function answersReads(address: string, version: string): Promise<boolean> {
+  const { gatewayPrefix } = factsOf(version);
+  const url = (path: string) => `http://${address}:${clientPort}${path}`;
+  const body = JSON.stringify({ key: Buffer.from('any').toString('base64') });
+  const headers = { 'content-type': 'application/json' };
+  const request =
+    gatewayPrefix === null
+      ? { method: 'GET', url: url('/v2/keys/?quorum=true') }
+      : { method: 'POST', url: url(`${gatewayPrefix}/kv/range`), headers, body };
+  try {
+    const answer = await exchange({ ...request, timeoutMs: callTimeoutMs });
+    return answer.status === 200 || authRefusal.test(answer.body);
+  } catch {
+    return false;
+  }
+}

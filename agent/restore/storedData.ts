@@ -1,0 +1,60 @@
+/** Restores a member from the cluster's bucket: a backup, and the archived log since. */
+import type { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { gunzipSync } from 'node:zlib';
+import { decodeParts } from '#etcd/formats/archive.ts';
+import type { LogRecord } from '#etcd/formats/wal.ts';
+import type { StoredData } from '#etcd/record/dormant.ts';
+import { unpackMember } from '../host/dataArchive.ts';
+import type { Download } from '../host/download.ts';
+import { addArchivedLog } from './archivedData.ts';
+import { type NewCluster, prepareNewCluster } from './newCluster.ts';
+
+export interface StoredContent {
+  /** The backup: an archive of a member's data directory. */
+  readonly data: Readable;
+  /** Of the backup, hex. */
+  readonly sha256: string;
+  /** Committed entries since, in order; absent: none. */
+  readonly entries?: AsyncIterable<readonly LogRecord[]>;
+  /** Index of the last entry to restore, not before the backup ends; absent: the last one. */
+  readonly until?: number;
+}
+
+/**
+ * Writes the data directory of the only member of a new cluster.
+ * @throws Error if the backup is damaged, or an entry of the log is missing
+ */
+export async function restoreStored(content: StoredContent, member: NewCluster): Promise<void> {
+  const { data, sha256, entries, until } = content;
+  await unpackMember(data, member.dataDir, sha256);
+  if (entries !== undefined) await addArchivedLog({ ...member, entries, ...(until !== undefined && { until }) });
+  await prepareNewCluster(member);
+}
+
+const downloadTimeoutMs = 3_600_000;
+
+/** What a restore needs of the record. */
+export type Stored = Pick<StoredData, 'key' | 'sha256' | 'etcdVersion' | 'v2Api' | 'log' | 'until'>;
+
+/** Opens what the record describes. @throws Error if the backup is missing */
+export async function openStored(stored: Stored, download: Download): Promise<StoredContent> {
+  const { key, sha256, log = [], until } = stored;
+  const data = await objectAt(key, download);
+  const entries = log.length > 0 && { entries: entriesOf(log, download) };
+  return { data, sha256, ...entries, ...(until !== undefined && { until }) };
+}
+
+async function objectAt(key: string, download: Download): Promise<Readable> {
+  const content = await download(key, downloadTimeoutMs);
+  // A permission may be missing. The error code shows that the data is not damaged.
+  if (content === null)
+    throw Object.assign(new Error(`${key} cannot be read from the bucket`), { code: 'NotReadable' });
+  return content;
+}
+
+/** Downloads and decodes one object of the archived log after the other. */
+async function* entriesOf(keys: readonly string[], download: Download): AsyncGenerator<readonly LogRecord[]> {
+  for (const key of keys)
+    for (const { entries } of decodeParts(gunzipSync(await buffer(await objectAt(key, download))))) yield entries;
+}

@@ -1,0 +1,65 @@
+/** The archiver of a leader, with a log that the test writes. */
+import { appendFileSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { gunzipSync } from 'node:zlib';
+import { vi } from 'vitest';
+import { createMarkBook } from '#etcd/data/markBook.ts';
+import { type ArchiveRecord, decodeParts, type LogPart, logPartIn } from '#etcd/formats/archive.ts';
+import { field, message } from '#etcd/formats/protobuf.ts';
+import { logWriter } from '#etcd/formats/walFile.ts';
+import { type ArchiverOptions, createArchiver } from '../../../../agent/duties/archive/archiver.ts';
+import { createReports } from '../../../../agent/duties/reports.ts';
+import { newFolder } from '../../../folders.ts';
+
+export const put = (bytes = 1) => field(4, Buffer.alloc(bytes, 'x'));
+export const probe = field(5, message([Buffer.from('etcd-appliance/health/i-1')]));
+export const iso = (ms: number) => new Date(ms).toISOString();
+export const old = { id: 'old', clusterId: 'c1', last: { index: 2, term: 3 }, bytes: 7, writes: 12, at: iso(70_000) };
+
+/** The log has two entries of term 3, and the time is 100 s. */
+export function leader(archive: object | null = null) {
+  const [dataDir, writer, reports] = [newFolder(), logWriter(true), createReports()];
+  const fileAt = (index: number) => join(dataDir, `member/wal/${'0'.repeat(16)}-${'0'.repeat(15)}${index}.wal`);
+  const world = { nowMs: 100_000, commit: 0, backedUp: true, archive: archive as ArchiveRecord | null };
+  const parts: (LogPart & { key: string; lockedUntil: string })[] = [];
+  const record = {
+    readArchive: vi.fn(async () => world.archive),
+    writeArchive: vi.fn(async (next) => void Object.assign(world, { archive: next })),
+    readBootstrap: vi.fn(async (): Promise<object | null> => ({ clusterToken: 'token', createdAt: iso(0) })),
+    readSettings: vi.fn(async () => ({ archiveLockDays: 1 })),
+  };
+  const upload = vi.fn(async (key, content, _metadata, _timeoutMs, lockedUntil) => {
+    parts.push({ ...(decodeParts(gunzipSync(await buffer(content)))[0] as LogPart), key, lockedUntil });
+  });
+  const agreedData = vi.fn((): object | null => null);
+  const [log, marks] = [vi.fn(), createMarkBook()];
+  const archiver = createArchiver({
+    ...{ identity: { cluster: 'orders', instanceId: 'i-1' }, layout: { dataDir }, record, upload, agreedData, reports },
+    archiveOfBackup: () => (world.backedUp ? world.archive?.id : null),
+    nowMs: () => world.nowMs,
+    log,
+    marks,
+  } as unknown as ArchiverOptions);
+  function append(content: Buffer): void {
+    appendFileSync(fileAt(0), writer.add({ kind: 2, data: message([0, 3, ++world.commit, content]) }));
+  }
+  mkdirSync(join(dataDir, 'member/wal'), { recursive: true });
+  appendFileSync(fileAt(0), writer.begin);
+  [probe, probe].forEach(append);
+  return {
+    ...{ world, parts, record, upload, agreedData, archiver, fileAt, log },
+    ranges: () => parts.map(({ key }) => `${logPartIn(key)?.first}-${logPartIn(key)?.last}`),
+    state: () => [archiver.behindMs(), ...reports.all().map(({ heading, text }) => `${heading}: ${text}`)],
+    /** Commits entries, and runs a round this time after the one before. */
+    after(ms: number, entries: Buffer[] = [], more = {}) {
+      entries.forEach(append);
+      world.nowMs += ms;
+      const progress = { memberId: 'a', clusterId: 'c1', term: 3, version: '3.5.36', revision: world.commit * 10 };
+      const sample = { ...progress, leaderId: 'a', commit: world.commit, atMs: world.nowMs, tookMs: 0, ...more };
+      // A follower confirms the leader.
+      for (const memberId of ['a', 'b']) marks.note({ ...sample, memberId });
+      return archiver.round(sample);
+    },
+  };
+}

@@ -1,0 +1,48 @@
+import { tmpdir } from 'node:os';
+import { expect, test } from 'vitest';
+import type { RecordedData } from '#etcd/data/memberData.ts';
+import { type BackupsOptions, createBackups } from '../../../../agent/duties/archive/backups.ts';
+import { createReports } from '../../../../agent/duties/reports.ts';
+import { healthyMember } from '../../etcd/members.ts';
+
+const voters = ['own', 'old-1', 'old-2'].map((id) => ({ id, name: id, isLearner: false }));
+
+/** Returns whether the member began a backup. The record refuses it, so that the test needs no etcd. */
+async function begins(isLeader: boolean, foreign: readonly string[], split?: RecordedData['split']): Promise<boolean> {
+  let begun = false;
+  const options = {
+    identity: { instanceId: 'i-1', address: '127.0.0.1' },
+    layout: { dataDir: tmpdir() },
+    record: {
+      readBackup: async () => null,
+      readBackupRequest: async () => null,
+      readRestoreTest: async () => null,
+      readArchive: async () => null,
+      readSettings: async () => null,
+      readBootstrap: async () => ({ createdAt: '1970-01-01T00:00:00Z' }),
+      readLock: async () => null,
+      readData: async () => ({ findings: [], agreedVoters: [], ...(split && { split }) }),
+      async replaceBackup() {
+        begun = true;
+        return false;
+      },
+    },
+    observe: async () => ({ seen: healthyMember, member: { id: 'own', isLeader, members: voters } }),
+    differs: async () => false,
+    nowMs: () => Date.parse('2026-01-01T00:00:00Z'),
+    reports: createReports(),
+    log: () => {},
+  };
+  await createBackups(options as unknown as BackupsOptions).round(foreign);
+  return begun;
+}
+
+test('the leader makes the daily backup if all other voters are foreign, since they make none', async () => {
+  expect(await begins(true, ['old-1', 'old-2'])).toBe(true);
+  expect(await begins(true, ['old-1'])).toBe(false);
+});
+
+test('no member makes a daily backup while the members hold different data without a majority', async () => {
+  expect(await begins(false, [])).toBe(true);
+  expect(await begins(false, [], { revision: 50, between: ['own', 'old-1'] })).toBe(false);
+});

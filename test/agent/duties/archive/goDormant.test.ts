@@ -1,0 +1,134 @@
+/** The last member stores its data: only a verified copy that is not outdated gets into the record. */
+import { createHash } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { Readable } from 'node:stream';
+import { expect, test, vi } from 'vitest';
+import { message } from '#etcd/formats/protobuf.ts';
+import { recordKinds } from '#etcd/formats/wal.ts';
+import { createDormancy, type DormancyOptions } from '../../../../agent/duties/archive/goDormant.ts';
+import { newFolder } from '../../../folders.ts';
+import { deadlines } from '../../host/builtins.ts';
+import { logFile } from '../../logFile.ts';
+import { createTrace, inOrder } from '../trace.ts';
+
+const sha256 = createHash('sha256').update('data').digest('hex');
+const [key, otherKey] = ['data/token/member-1.tar.gz', 'data/token/member-2.tar.gz'];
+const storedAt = '1970-01-01T00:00:00.000Z';
+const isLast = inOrder(true);
+
+/** The member i-1 of the cluster c1. Its log ends at index 7 of term 4, and its etcd does not answer. */
+function member({ record, damaged, ...more }: Record<string, unknown> = {}) {
+  const { done, call } = createTrace();
+  const folder = newFolder();
+  const metadata = { kind: recordKinds.metadata, data: message([0xa1, 0xc1]) };
+  const log = logFile([metadata, { kind: recordKinds.entry, data: message([0, 4, 7, null]) }], true);
+  const file = `${folder}/member/wal/0000000000000000-0000000000000000.wal`;
+  mkdirSync(damaged ? file : `${folder}/member/wal`, { recursive: true });
+  if (!damaged) writeFileSync(file, log);
+  const replaceDormant = vi.fn(call('record', true));
+  const swap = async (next: () => Promise<null>) => {
+    done.push('stop etcd');
+    await next().catch((error: Error) => call('start etcd', error)());
+  };
+  const dormancy = createDormancy({
+    identity: { instanceId: 'i-1', address: '127.0.0.1:1' },
+    layout: { dataDir: folder, state: folder },
+    disk: { member: () => ({ version: '3.4.37', v2Api: true }) },
+    record: {
+      ...{ readArchive: inOrder(null), readBackup: inOrder(null), readDormant: inOrder(null) },
+      ...{ readBootstrap: inOrder({ clusterToken: 'token' }), replaceDormant, audit: call('audit') },
+      ...(record as object),
+    },
+    supervisor: { swap, version: '3.5.36' },
+    upload: call('upload', { bytes: 4, sha256 }),
+    download: async () => Readable.from(['data']),
+    ...{ nowMs: () => 0, log: () => {}, ...more },
+  } as unknown as DormancyOptions);
+  return { ...dormancy, done, call, replaceDormant };
+}
+
+test.each([
+  [true, {}],
+  [false, { passesRevisions: 20_000 }],
+])('etcd stops before the upload, and the record names the data (quorum: %s)', async (hasQuorum, more) => {
+  const { store, isStored, done, call, replaceDormant } = member();
+  expect([await store(call('is last', true) as typeof isLast, hasQuorum), isStored()]).toEqual(['stored', true]);
+  expect(done).toEqual(['stop etcd', `upload ${key}`, 'is last', 'record', 'audit']);
+  const known = { etcdVersion: '3.5.36', v2Api: true, member: 'i-1', clusterId: null, raftIndex: null, storedAt };
+  expect(replaceDormant).toHaveBeenCalledWith(null, { data: { key, bytes: 4, sha256, ...known, ...more } });
+});
+
+test('etcd has 3 s to answer, and the upload and the download have an hour each', async () => {
+  const [upload, download] = [vi.fn(inOrder({ sha256 })), vi.fn(inOrder(Readable.from(['data'])))];
+  const { longestMs } = deadlines();
+  await member({ upload, download }).store(isLast, true);
+  expect(upload).toHaveBeenCalledWith(key, expect.anything(), { 'etcd-version': '3.5.36' }, 3_600_000);
+  expect([download.mock.calls, longestMs()]).toEqual([[[key, 3_600_000]], 3_000]);
+});
+
+test('etcd runs again if members are wanted after the upload', async () => {
+  const { store, isStored, done } = member();
+  expect([await store(inOrder(false), true), isStored()]).toEqual(['wanted', false]);
+  expect(done).toEqual(['stop etcd', `upload ${key}`, 'start etcd']);
+});
+
+test.each<[string, Record<string, unknown>, string]>([
+  ['the upload fails', { upload: inOrder(new Error('access denied')) }, 'access denied'],
+  ['the copy cannot be read', { download: inOrder(null) }, 'cannot be read from the bucket'],
+  ['the copy differs', { download: async () => Readable.from(['other']) }, `expected ${sha256}`],
+  [
+    'the release is unknown',
+    { disk: { member: () => null }, supervisor: { swap: async (next: () => void) => next() } },
+    'release',
+  ],
+])('the data does not count as stored if %s', async (_, more, error) => {
+  const { store, isStored, done } = member(more);
+  await expect(store(isLast, true)).rejects.toThrow(error);
+  expect([isStored(), done.includes('record')]).toEqual([false, false]);
+});
+
+test.each<[string, object, readonly string[]]>([
+  ['names an object, the other one is written', { data: { key }, resumedAt: 'then' }, [otherKey, 'record', 'audit']],
+  ['has this data already, it stays', { data: { member: 'i-1', storedAt } }, [key]],
+  ['has older data of this member, it is replaced', { data: { member: 'i-1' } }, [key, 'record', 'audit']],
+  [
+    'has used data of another member from the same time, it is replaced',
+    { data: { member: 'i-2', storedAt }, resumedAt: 'then' },
+    [key, 'record', 'audit'],
+  ],
+  ['has the data of another last member, it stays', { data: { member: 'i-2', storedAt } }, [key]],
+])('if the record %s', async (_, before, [uploaded, ...calls]) => {
+  const { store, done } = member({ record: { readDormant: inOrder(before) } });
+  expect(await store(isLast, true)).toBe('stored');
+  expect(done).toEqual(['stop etcd', `upload ${uploaded}`, ...calls]);
+});
+
+test('after a concurrent change of the record, etcd stays stopped and only the record is written again', async () => {
+  const { store, isStored, done } = member({ record: { replaceDormant: inOrder(false, true) } });
+  await expect(store(isLast, true)).rejects.toThrow('changed concurrently');
+  expect([isStored(), await store(isLast, true)]).toEqual([true, 'stored']);
+  expect(done).toEqual(['stop etcd', `upload ${key}`, 'audit']);
+});
+
+const archive = (term: number, index: number, clusterId = 'c1') => ({ id: 'a', clusterId, last: { term, index } });
+const earlier = (raftIndex: number, clusterId = 'c1') => ({ archive: 'earlier', clusterId, raftIndex });
+
+test.each<[string, string, object | null, object | undefined, boolean?]>([
+  ['behind', 'the archive has a later entry', archive(4, 8), { archive: 'a' }],
+  ['behind', 'the archive has a later term', archive(5, 1), { archive: 'a' }],
+  ['behind', 'its own log cannot be read', archive(4, 7), { archive: 'a' }, true],
+  ['behind', 'the archive has begun again after a newer backup', archive(4, 1), earlier(8)],
+  ['stored', 'the archive ends with the same entry', archive(4, 7), { archive: 'a' }],
+  ['stored', 'the archive belongs to another cluster', archive(4, 8, 'c2'), { archive: 'a' }],
+  ['stored', 'the archive has no backup', archive(4, 8), undefined],
+  ['stored', 'there is no archive', null, earlier(8)],
+  ['stored', 'the archive has begun again after an equal backup', archive(4, 8), earlier(7)],
+  ['stored', 'the newer backup belongs to another cluster', archive(4, 8), earlier(8, 'c2')],
+])('the data is %s if %s', async (outcome, _, archived, last, damaged) => {
+  const { store, done } = member({
+    damaged,
+    record: { readArchive: inOrder(archived), readBackup: inOrder({ last }) },
+  });
+  expect(await store(isLast, false)).toBe(outcome);
+  expect(done[1]).toBe(outcome === 'behind' ? 'start etcd' : `upload ${key}`);
+});

@@ -1,0 +1,227 @@
+/** Daily and last backups, from the decision to the objects in the bucket. */
+import { buffer } from 'node:stream/consumers';
+import { afterEach, expect, test, vi } from 'vitest';
+import type { BackupRecord } from '#etcd/data/backups.ts';
+import { type BackupsOptions, createBackups } from '../../../../agent/duties/archive/backups.ts';
+import { makeBackup, makeBase } from '../../../../agent/duties/archive/makeBackup.ts';
+import { createReports } from '../../../../agent/duties/reports.ts';
+import { newFolder } from '../../../folders.ts';
+import { healthyMember } from '../../etcd/members.ts';
+import { deadlines } from '../../host/builtins.ts';
+import { gatewayStub } from '../gatewayStub.ts';
+
+afterEach(() => void vi.useRealTimers());
+
+const startMs = Date.parse('2026-01-10T00:00:00Z');
+const ago = (hours: number) => new Date(startMs - hours * 3_600_000).toISOString();
+const last = { at: ago(25), archive: 'log', clusterVersion: '3.5.0', archivedBytes: 0, bytes: 1, revision: 60 };
+const archive = { id: 'log', clusterId: 'c1', last: { index: 40 }, bytes: 9, writes: 4 };
+const refuse = (message: string, cause?: number) => () => {
+  throw new Error(message, { cause });
+};
+const status = { header: { revision: '70' }, raftAppliedIndex: '40', raftIndex: '42' };
+
+/** A healthy follower, whose cluster has a backup of 25 hours ago. @param etcd replaces answers, by path */
+async function follower({ seen = {}, member = {}, record = {}, differs = false, etcd = {} } = {}) {
+  const answers: Record<string, () => object> = {
+    '/version': () => ({ etcdserver: '3.5.36', etcdcluster: '3.5.0' }),
+    '/maintenance/status': () => status,
+    '/cluster/member/list': () => ({ header: { cluster_id: '193' } }),
+    '/v2/keys/': refuse('not found', 404),
+    ...etcd,
+  };
+  const address = await gatewayStub(1, (path) => (answers[path] ?? refuse(`no ${path}`))());
+  const world = { nowMs: startMs, reads: 0, backup: { token: 5, last, busyUntilMs: 0 } as BackupRecord };
+  const upload = vi.fn(async (..._: Parameters<BackupsOptions['upload']>) => ({ bytes: 3, sha256: 'sum' }));
+  const audit = vi.fn(async () => {});
+  const members = ['a', 'b', 'c'].map((id) => ({ id, isLearner: false }));
+  const options = {
+    ...{ identity: { instanceId: 'i-1', cluster: 'orders', address }, layout: { dataDir: newFolder() }, upload },
+    record: {
+      audit,
+      readBackup: async () => world.backup,
+      readArchive: async () => archive,
+      readBootstrap: async () => ({ clusterToken: 'token', createdAt: ago(100) }),
+      readBackupRequest: async () => null,
+      readRestoreTest: async () => ({ state: ago(37) }),
+      ...{ readSettings: async () => null, readData: async () => null, readLock: async () => null },
+      async replaceBackup({ token }: BackupRecord, next: BackupRecord) {
+        if (token !== world.backup.token) return false;
+        world.backup = { ...next, token: token + 1 };
+        return true;
+      },
+      ...record,
+    },
+    observe: async () => ({ seen: { ...healthyMember, ...seen }, member: { clusterId: 'c1', members, ...member } }),
+    differs: async () => differs,
+    nowMs: () => (++world.reads > 200 ? expect.fail('endless loop') : world.nowMs),
+    clock: { sleep: async (ms: number) => (world.nowMs += 5 * ms) },
+    ...{ reports: createReports(), log: () => {} },
+  } as unknown as BackupsOptions;
+  return { world, upload, audit, options, backups: createBackups(options) };
+}
+
+test('a base is the data, then its description, and then the record names it', async () => {
+  const readSettings = async () => ({ archiveLockDays: 2, copyRegion: 'eu-north-1' });
+  const { backups, upload, world } = await follower({ record: { readSettings } });
+  await backups.round();
+  const [data, description] = upload.mock.calls;
+  const versions = { 'etcd-version': '3.5.36', 'cluster-version': '3.5.0' };
+  const metadata = { ...versions, 'cluster-id': 'c1', 'raft-index': '40', revision: '70' };
+  expect(data?.slice(2)).toEqual([metadata, 30_000, ago(-48)]);
+  expect(description?.[0]).toBe(`base/token/log/0000000000000040-0000000000000042-${startMs}-${startMs}.json`);
+  expect(description?.[4]).toBe(ago(-48));
+  const base = JSON.parse(String(description && (await buffer(description[1]))));
+  expect(base).toMatchObject({ key: data?.[0], sha256: 'sum', at: ago(0), raftIndex: 40, lastRevision: 70 });
+  expect(base).toMatchObject({ clusterId: 'c1', archivedBytes: 9, writes: 4, copyRegion: 'eu-north-1', v2Api: false });
+  expect([world.backup, backups.lastAt]).toEqual([{ token: 7, last: base, busyUntilMs: 0 }, ago(0)]);
+  // The data has the snapshot that etcd sends, and never the database on the disk.
+  await expect(data && buffer(data[1])).rejects.toThrow('no /maintenance/snapshot');
+});
+
+test('a base without an archive says so, and is not locked by default', async () => {
+  const { options, upload } = await follower({ record: { readArchive: async () => null } });
+  const base = await makeBase(options, 1_000);
+  expect(base).toMatchObject({ archive: 'without-log', clusterId: null, archivedBytes: 0, writes: 0 });
+  expect(upload.mock.calls.map((call) => call[4])).toEqual([undefined, undefined]);
+});
+
+test.each([
+  [10_000, 'log'],
+  [10_001, 'this member has not received entry 40 of the log yet'],
+])('a base waits 10 s for the last archived entry: after %i ms, %s', async (waitedMs, outcome) => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  const behind = vi.fn(() => status);
+  behind.mockImplementationOnce(() => vi.advanceTimersByTime(waitedMs) && { ...status, raftAppliedIndex: '39' });
+  const { options } = await follower({ etcd: { '/maintenance/status': behind } });
+  const made = await makeBase(options, 1_000).catch((error: Error) => ({ archive: error.message }));
+  expect(made.archive).toBe(outcome);
+});
+
+test.each([
+  ['it serves the v2 API', { '/v2/keys/': () => ({}) }, true],
+  ['it does not answer whether it serves the v2 API', { '/v2/keys/': refuse('timeout') }, true],
+  ['it has no quorum for the member list', { '/cluster/member/list': refuse('no leader') }, false],
+])('a member is backed up if %s', async (_, etcd, v2Api) => {
+  expect(await makeBackup((await follower({ etcd })).options, 'key', 1_000)).toMatchObject({ key: 'key', v2Api });
+});
+
+test('a backup of 2.x requests no snapshot', async () => {
+  const etcd = { '/version': () => ({ etcdserver: '2.3.8', etcdcluster: '2.3.0' }) };
+  const { options, upload } = await follower({ etcd });
+  expect(await makeBackup(options, 'key', 1_000)).toMatchObject({ revision: null, v2Api: true });
+  for (const [, content] of upload.mock.calls) await buffer(content);
+});
+
+const locked = { readLock: async () => ({ holder: 'arn:up' }) };
+const renewed = { ...locked, readArchive: async () => ({ ...archive, id: 'new' }) };
+const alone = [{ id: 'a' }, { id: 'b', isLearner: true }];
+test.each([
+  ['has a full database', { seen: { alarms: ['NOSPACE'] } }, true],
+  ['leads, and the only other member is a learner', { member: { isLeader: true, members: alone } }, true],
+  ['sees a lock, but a new archive', { record: renewed }, true],
+  ['sees a lock', { record: locked }, false],
+  ['sees a lock, and the archive of an earlier cluster', { member: { clusterId: 'c2' }, record: renewed }, false],
+  ['cannot read the lock', { record: { readLock: refuse('throttled') } }, false],
+  ['sees the alarm CORRUPT', { seen: { alarms: ['CORRUPT'] } }, false],
+  ['has no leader', { seen: { leaderId: null } }, false],
+  ['is a learner', { seen: { learner: true } }, false],
+  ['has other data than the majority', { differs: true }, false],
+  ['belongs to a cluster that is not created yet', { record: { readBootstrap: async () => ({}) } }, false],
+  ['loses the claim to another member', { record: { replaceBackup: async () => false } }, false],
+])('the daily backup of a member that %s', async (_, given, made) => {
+  const { backups, upload } = await follower(given);
+  await backups.round();
+  expect(upload).toHaveBeenCalledTimes(made ? 2 : 0);
+});
+
+test.each([
+  [true, ago(37), ['restore-test-overdue']],
+  [false, null, []],
+])('only the leader reports an overdue restore test: leads %s', async (isLeader, restoreTestedAt, headings) => {
+  const { backups, options } = await follower({ member: { isLeader }, record: locked });
+  await backups.round();
+  expect(backups).toMatchObject({ lastAt: ago(25), archive: 'log', restoreTestedAt });
+  expect(options.reports.all().map(({ heading }) => heading)).toEqual(headings);
+  expect(JSON.stringify(options.reports.all()).includes(ago(37))).toBe(isLeader);
+});
+
+test('a requested backup is made once, also while an operation has the lock', async () => {
+  let request: object | null = null;
+  const { backups, upload } = await follower({ record: { ...locked, readBackupRequest: async () => request } });
+  await backups.round();
+  expect(upload).not.toHaveBeenCalled();
+  request = { at: ago(0) };
+  for (const _ of [1, 2]) await backups.round();
+  expect(upload).toHaveBeenCalledTimes(2);
+});
+
+test('the leader reports a failed restore test, although an earlier one has just succeeded', async () => {
+  const readRestoreTest = async () => ({ state: ago(1), failure: { at: ago(0), cause: 'it lacks the entry 7' } });
+  const { backups, options } = await follower({ member: { isLeader: true }, record: { ...locked, readRestoreTest } });
+  await backups.round();
+  const text = expect.stringContaining('it lacks the entry 7');
+  expect(options.reports.all()).toEqual([{ text, heading: 'restore-test-failed' }]);
+});
+
+test('a failed backup keeps the last one, ends its claim, and is left to the others for ten minutes', async () => {
+  const { backups, upload, world } = await follower();
+  upload.mockImplementationOnce(async () => {
+    expect(world.backup).toEqual({ token: 6, last, busyUntilMs: startMs + 30_000 });
+    throw new Error('SlowDown');
+  });
+  await expect(backups.round()).rejects.toThrow('SlowDown');
+  world.nowMs += 599_999;
+  await backups.round();
+  expect(world.backup).toEqual({ token: 7, last, busyUntilMs: 0 });
+  world.nowMs += 1;
+  await backups.round();
+  expect(world.backup.token).toBe(9);
+});
+
+test('a backup does not count as the last one if another member has begun since', async () => {
+  const replaceBackup = vi.fn().mockResolvedValueOnce(true).mockResolvedValue(false);
+  const { backups } = await follower({ record: { replaceBackup } });
+  await backups.round();
+  expect(backups.lastAt).toBe(ago(25));
+});
+
+test('the first backup of a cluster is recorded with the token of its claim', async () => {
+  const replaceBackup = vi.fn().mockResolvedValue(true);
+  await (await follower({ record: { readBackup: async () => null, replaceBackup } })).backups.round();
+  expect(replaceBackup.mock.calls.map(([before]) => before)).toEqual([null, { token: 1 }]);
+});
+
+test('at the deletion, a member waits 3 s for the revision of its etcd', async () => {
+  const { longestMs } = deadlines();
+  await (await follower({ differs: true })).backups.makeLastBackup();
+  expect(longestMs()).toBe(3_000);
+});
+
+const leaderless = { leaderId: null };
+const failsOnce = vi.fn().mockRejectedValueOnce(new Error('throttled'));
+test.each([
+  ['with all data makes the last backup', {}, 2, 0],
+  ['makes it if the bootstrap cannot be read at first', { record: { readBootstrap: failsOnce } }, 2, 0],
+  ['makes it without a bootstrap record', { record: { readBootstrap: async () => null } }, 2, 0],
+  ['without a quorum makes it after 15 s', { seen: leaderless }, 2, 15_000],
+  ['whose etcd is down leaves after 15 s', { seen: leaderless, etcd: { '/version': refuse('down') } }, 0, 15_000],
+  ['that is a learner leaves at once', { seen: { learner: true } }, 0, 0],
+  ['with other data leaves at once', { differs: true }, 0, 0],
+  ['of a cluster that was never created leaves at once', { record: { readBootstrap: async () => ({}) } }, 0, 0],
+])('at the deletion, a member %s', async (_, given, uploads, waitedMs) => {
+  const { backups, upload, world, audit } = await follower(given);
+  await backups.makeLastBackup();
+  expect([upload.mock.calls.length, world.nowMs - startMs, audit.mock.calls]).toEqual([uploads, waitedMs, []]);
+});
+
+test.each([
+  ['throttled', { readBackup: refuse('throttled') }],
+  ['the time is over', { replaceBackup: async () => false }],
+])('a member leaves after a minute without a last backup, and records why: %s', async (why, record) => {
+  const { backups, world, audit } = await follower({ record });
+  audit.mockRejectedValue(new Error('the table is deleted'));
+  await backups.makeLastBackup();
+  expect(world.nowMs - startMs).toBe(60_000);
+  expect(audit).toHaveBeenCalledWith({ what: 'i-1 leaves without a last backup of the cluster', why });
+});

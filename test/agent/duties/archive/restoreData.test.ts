@@ -1,0 +1,202 @@
+/** What clients remember of the old cluster, with real etcd: leases and their keys, and tokens of password logins. */
+import { createReadStream, createWriteStream, mkdirSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { expect, onTestFinished, test } from 'vitest';
+import { peerUrl } from '#etcd/dns/addresses.ts';
+import type { LogRecord } from '#etcd/formats/wal.ts';
+import type { StoredData } from '#etcd/record/dormant.ts';
+import { factsOf } from '#etcd/versions/minors.ts';
+import { exchange } from '../../../../agent/clients/http.ts';
+import { restoreData } from '../../../../agent/duties/archive/restoreData.ts';
+import { createReports } from '../../../../agent/duties/reports.ts';
+import { sha256OfFile } from '../../../../agent/host/checksums.ts';
+import { archiveMember } from '../../../../agent/host/dataArchive.ts';
+import { layoutBelow } from '../../../../agent/host/layout.ts';
+import { createLogTail } from '../../../../agent/host/logTail.ts';
+import { prepareNewCluster } from '../../../../agent/restore/newCluster.ts';
+import { raisingRelease } from '../../../../agent/restore/raiseRevisions.ts';
+import type { RestoreMember } from '../../../../agent/restore/restoreProcess.ts';
+import { restoreStored } from '../../../../agent/restore/storedData.ts';
+import { resolveEtcd, resolveEtcdutl } from '../../../../infra/local/etcd/resolve.ts';
+import { eventually } from '../../../cluster/cluster.ts';
+import { newest, started } from '../../../etcdVersions.ts';
+import { newFolder } from '../../../folders.ts';
+import { isAll } from '../../../inAll.ts';
+import { ownAddress } from '../../../loopback.ts';
+import { memberName, startEtcd } from '../../etcdServer.ts';
+
+const base64 = (text: string) => Buffer.from(text).toString('base64');
+const hourAgo = () => ({ stateAt: new Date(Date.now() - 3_600_000).toISOString() });
+/** Leases by the name of their key. Ids have 64 bits. */
+const leases = {
+  lock: { ID: '7', TTL: 290 },
+  session: { ID: '9007199254740993', TTL: 1_800 },
+  data: { ID: '3', TTL: 86_400 },
+};
+
+/** A member, and a client of its JSON gateway. */
+async function member(version: string, folder: string, flags: readonly string[] = [], address = ownAddress(1)) {
+  const server = await startEtcd(version, address, folder, flags);
+  onTestFinished(() => server.kill());
+  const send = (path: string, body: object, token?: string) =>
+    exchange({
+      method: 'POST',
+      url: `http://${address}:2379${factsOf(version).gatewayPrefix}${path}`,
+      headers: { 'content-type': 'application/json', ...(token && { authorization: token }) },
+      body: JSON.stringify(body),
+      timeoutMs: 30_000,
+    });
+  async function call(path: string, body: object, token?: string) {
+    const answer = await send(path, body, token);
+    if (answer.status !== 200) throw new Error(`${path}: ${answer.body}`);
+    return JSON.parse(answer.body);
+  }
+  const logIn = () => eventually('a login', async () => String((await call('/auth/authenticate', root)).token), 60_000);
+  /** Reads locally, so that the first answer does not wait for the log. */
+  const keys = async (token?: string) => {
+    const range = { key: base64('/'), range_end: base64('0'), serializable: true };
+    const { kvs = [] } = await eventually('a read', () => call('/kv/range', range, token), 60_000);
+    const names: string[] = kvs.map(({ key }: { key: string }) => String(Buffer.from(key, 'base64')).slice(1));
+    return names.filter((name) => name in leases || name === 'later');
+  };
+  const index = async (token?: string) => Number((await call('/maintenance/status', {}, token)).raftIndex);
+  return { ...server, send, call, logIn, keys, index };
+}
+type Member = Awaited<ReturnType<typeof member>>;
+
+const root = { name: 'root', password: 'secret' };
+
+async function withLeases(version: string, flags: readonly string[] = []): Promise<Member> {
+  const etcd = await member(version, newFolder(), flags);
+  await eventually('a write', () => etcd.call('/kv/put', { key: base64('first') }), 60_000);
+  for (const [name, lease] of Object.entries(leases)) {
+    await etcd.call('/lease/grant', lease);
+    await etcd.call('/kv/put', { key: base64(`/${name}`), lease: lease.ID });
+  }
+  return etcd;
+}
+
+async function enableAuth({ call }: Member): Promise<void> {
+  await call('/auth/user/add', root);
+  await call('/auth/role/add', { name: 'root' });
+  await call('/auth/user/grant', { user: 'root', role: 'root' });
+  await call('/auth/enable', {});
+}
+
+/** Stops a member, and packs its data. */
+async function backupOf(server: Member): Promise<string> {
+  // Before 3.4.21, a single member answers before it has stored the entry (etcd issue 14370). This is one more entry.
+  await server.send('/maintenance/alarm', {});
+  await server.kill();
+  const file = join(newFolder(), 'backup');
+  await pipeline(archiveMember(server.dataDir), createWriteStream(file));
+  return file;
+}
+
+/** Restores a backup as the agent does. @returns the folder for `startEtcd`, and what the agent reports */
+async function restored(version: string, backup: string, about: Partial<StoredData>, log?: readonly LogRecord[]) {
+  const [folder, layout, reports] = [newFolder(), layoutBelow(newFolder()), createReports()];
+  const tools = raisingRelease(version);
+  if (tools !== null) {
+    mkdirSync(join(layout.releases, tools), { recursive: true });
+    symlinkSync(await resolveEtcdutl(tools), join(layout.releases, tools, 'etcdutl'));
+  }
+  async function* entries() {
+    yield log ?? [];
+  }
+  const restore: RestoreMember = async (stored, wanted) => {
+    if (stored === null) return void (await prepareNewCluster(wanted));
+    const content = { data: createReadStream(backup), sha256: await sha256OfFile(backup) };
+    await restoreStored({ ...content, ...(log && { entries: entries() }) }, wanted);
+  };
+  await restoreData(
+    { layout, reports, restore, log: () => {}, nowMs: Date.now },
+    { etcdVersion: version, v2Api: false, ...about } as StoredData,
+    { name: memberName, dataDir: join(folder, 'data'), peerUrl: peerUrl(ownAddress(1)), install: resolveEtcd },
+  );
+  return { folder, problems: reports.all().map(({ heading }) => heading) };
+}
+
+async function expectRejected({ send }: Member, token: string): Promise<void> {
+  expect((await send('/kv/range', { key: base64('/data') }, token)).body).toContain('invalid auth token');
+}
+
+const raised = { raisesRevisionsTo: 1_000_000_000_000 };
+
+test.each(started('3.5.36', ...(isAll ? ['3.3.27', '3.4.15', '3.6.17', newest] : [])))(
+  'etcd %s rejects old tokens and has no old locks, also after a second restore from its archive',
+  async (version) => {
+    const old = await withLeases(version);
+    // So many that the database needs several pages for them.
+    await Promise.all(Array.from({ length: 120 }, () => old.call('/lease/grant', { TTL: 600 })));
+    await enableAuth(old);
+    const backup = await backupOf(old);
+    const later = await member(version, join(old.dataDir, '..'));
+    const writer = await later.logIn();
+    await Promise.all(Array.from({ length: 50 }, () => later.call('/kv/put', { key: base64('/later') }, writer)));
+    const oldToken = await later.logIn();
+    await later.kill();
+
+    const { folder, problems } = await restored(version, backup, { ...raised, revokesLeases: hourAgo() });
+    const first = await member(version, folder);
+    const token = await first.logIn();
+    expect([await first.keys(token), problems]).toEqual([['data'], []]);
+    expect((await first.call('/lease/leases', {}, token)).leases).toEqual([{ ID: leases.data.ID }]);
+    await expectRejected(first, oldToken);
+
+    const backedUp = await first.index(token);
+    const newBackup = await backupOf(first);
+    const again = await member(version, folder);
+    const newToken = await again.logIn();
+    await again.call('/kv/put', { key: base64('/later') }, newToken);
+    const log = await createLogTail(again.dataDir, backedUp + 1).read(await again.index(newToken));
+    await Promise.all(Array.from({ length: 50 }, () => again.call('/kv/put', { key: base64('more') }, newToken)));
+    const lastToken = await again.logIn();
+    await again.kill();
+
+    const second = await member(version, (await restored(version, newBackup, raised, log)).folder);
+    expect(await second.keys(await second.logIn())).toEqual(['data', 'later']);
+    for (const one of [oldToken, lastToken]) await expectRejected(second, one);
+  },
+);
+
+test.each<[string, Partial<StoredData>, readonly string[]]>([
+  ['a recovery from its own log', raised, ['data', 'lock', 'session']],
+  ['a state of unknown age', { ...raised, revokesLeases: { stateAt: null } }, ['data', 'session']],
+  ['"leases": "revoke"', { ...raised, revokesLeases: 'all' }, []],
+])('the leases after %s', async (_, about, kept) => {
+  const { folder } = await restored('3.5.36', await backupOf(await withLeases('3.5.36')), about);
+  expect(await (await member('3.5.36', folder)).keys()).toEqual(kept);
+});
+
+const others = isAll ? ['3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.5.36', '3.6.17', newest] : [];
+test.each(started('3.4.15', ...others).flatMap((version) => [[version, 5] as const, [version, 10_000] as const]))(
+  'a member joins etcd %s after its log was moved, with a raft snapshot every %i entries',
+  async (version, count) => {
+    const backup = await backupOf(await withLeases(version, [`--snapshot-count=${count}`]));
+    const { folder, problems } = await restored(version, backup, { passesRevisions: 10, revokesLeases: hourAgo() });
+    const first = await member(version, folder);
+    expect([await first.keys(), problems]).toEqual([['data'], []]);
+    const [one, other] = [peerUrl(first.address), peerUrl(ownAddress(2))];
+    await eventually('a second member', () => first.call('/cluster/member/add', { peerURLs: [other] }), 60_000);
+    const flags = ['--name=second', `--initial-cluster=${memberName}=${one},second=${other}`];
+    const second = await member(version, newFolder(), [...flags, '--initial-cluster-state=existing'], ownAddress(2));
+    await eventually('a write', () => second.call('/kv/put', { key: base64('/later') }), 60_000);
+    expect(await second.keys()).toEqual(['data', 'later']);
+    expect(await second.index()).toBeGreaterThan(10 ** 15);
+  },
+);
+
+test.each<[string, Partial<StoredData>, readonly string[]]>([
+  ['3.4.15', { revokesLeases: hourAgo() }, ['data']],
+  ['3.5.36', {}, ['data', 'lock', 'session']],
+])('etcd %s ends locks and tokens also if the revisions cannot be raised', async (version, about, kept) => {
+  const old = await withLeases(version);
+  await enableAuth(old);
+  // Auth rejects the writes that would raise them.
+  const { folder, problems } = await restored(version, await backupOf(old), { passesRevisions: 10, ...about });
+  const etcd = await member(version, folder);
+  expect([await etcd.keys(await etcd.logIn()), problems]).toEqual([kept, ['revisions-not-raised']]);
+  await expectRejected(etcd, 'abcdefghijklmnop.8985');
+});

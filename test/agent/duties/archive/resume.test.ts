@@ -1,0 +1,303 @@
+/** The instance with the claim puts the stored data in place, and later records that the cluster runs. */
+import childProcess from 'node:child_process';
+import { EventEmitter } from 'node:events';
+import fs, {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, expect, test, vi } from 'vitest';
+import type { DormantRecord } from '#etcd/record/dormant.ts';
+import { createResumption, endResumption, type ResumeOptions } from '../../../../agent/duties/archive/resume.ts';
+import { createDisk } from '../../../../agent/duties/process/disk.ts';
+import { createReports } from '../../../../agent/duties/reports.ts';
+import { layoutBelow } from '../../../../agent/host/layout.ts';
+import { NotLoaded } from '../../../../agent/restore/runAlone.ts';
+import { newFolder } from '../../../folders.ts';
+import { answerRequests, replace } from '../../host/builtins.ts';
+import { writeIn } from '../../host/logRecords.ts';
+
+afterEach(() => void vi.useRealTimers());
+
+const stored = { key: 'k', member: 'i-old', etcdVersion: '3.5.36' };
+const claim = { instanceId: 'i-1', zone: 'eu-west-1a' };
+
+function instance({ data = {}, dormant = {}, region = 'eu-west-1', wanted = 3, lifecycle = 'InService' } = {}) {
+  const layout = layoutBelow(newFolder());
+  const [disk, reports, noteVoters, log] = [createDisk(layout), createReports(), vi.fn(), vi.fn()];
+  const world = { dormant: { token: 1, data: { ...stored, ...data }, claim, ...dormant } as DormantRecord };
+  const record = {
+    ...{ claimStart: vi.fn(), audit: vi.fn(), readSettings: async () => null },
+    readDormant: async () => world.dormant,
+    readRecovering: vi.fn().mockResolvedValue(null),
+    readLock: async () => ({ token: 1, holder: 'arn:recover' }),
+    replaceDormant: vi.fn(async ({ token }, next) => {
+      if (token === world.dormant.token) world.dormant = { ...next, token: token + 1 };
+      return world.dormant.token === token + 1;
+    }),
+  };
+  const restore = vi.fn(async (_: unknown, { dataDir }: { dataDir: string }) => {
+    mkdirSync(join(dataDir, 'member/wal'), { recursive: true });
+    writeFileSync(join(dataDir, 'member/wal/0.wal'), '');
+  });
+  const instancesIn = vi.fn(() => ({ group: async () => ({ desiredCapacity: wanted }), byId: async () => null }));
+  let nowMs = 0;
+  const options = {
+    ...{ layout, disk, reports, record, restore, instancesIn, notes: { noteVoters }, log },
+    identity: { ...claim, address: '10.0.0.1', region, homeRegion: 'eu-west-1' },
+    metadata: { targetLifecycleState: async () => lifecycle },
+    clock: { monotonicMs: () => (nowMs += 5_000), epochMs: () => 0 },
+  } as unknown as ResumeOptions;
+  const resumption = createResumption(options);
+  // This etcd exits at once.
+  const first = {
+    prepareTransport: () => 'plain',
+    clusterToken: 't',
+    origin: { etcdVersion: '3.4.45' },
+    install: vi.fn((_version: string) => 'false'),
+  };
+  return {
+    ...{ layout, disk, reports, world, record, restore, noteVoters, instancesIn, log, install: first.install },
+    step: () => resumption.step(first as never),
+    end: (serves = true) => endResumption(options, async () => serves, Number),
+  };
+}
+type Instance = ReturnType<typeof instance>;
+
+test.each([true, undefined])('the stored data becomes that of the only member, with v2Api %s', async (v2Api) => {
+  const { step, layout, disk, record, noteVoters, reports } = instance({ data: { v2Api } });
+  mkdirSync(join(layout.dataDir, 'leftover'), { recursive: true });
+  const spec = (await step())?.spec;
+  const members = [{ name: 'i-1', peerUrl: 'http://10.0.0.1:2380' }];
+  expect([spec, spec?.v2Api]).toMatchObject([{ version: '3.5.36', clusterState: 'existing', members }, v2Api]);
+  expect([disk.member(), disk.owner(), disk.hasMember(), reports.all()]).toEqual([spec, 'i-1', true, []]);
+  expect(record.claimStart).toHaveBeenCalledWith('i-1', disk.claim(), 'eu-west-1a');
+  expect(noteVoters).toHaveBeenCalledWith(['i-1']);
+  expect([readdirSync(layout.dataDir), existsSync(join(layout.dataVolume, 'restore'))]).toEqual([['member'], false]);
+});
+
+test('the data is synced before it becomes that of the member', async () => {
+  const { step, disk } = instance();
+  const synced: string[] = [];
+  replace(fs.promises, 'open', async (path: string) => ({
+    sync: async () => disk.hasMember() || synced.push(path),
+    close: async () => {},
+  }));
+  await step();
+  expect(synced).toContainEqual(expect.stringMatching(/member\/wal\/0\.wal$/));
+});
+
+test('the data is unpacked in a private folder, with a new cluster id of 64 bits and the own peer URL', async () => {
+  const { step, restore, layout } = instance();
+  const folder = join(layout.dataVolume, 'restore');
+  const modes: number[] = [];
+  restore.mockImplementation(async () => void modes.push(statSync(folder).mode & 0o777));
+  await step();
+  const member = { version: '3.5.36', dataDir: join(folder, 'data'), peerUrl: 'http://10.0.0.1:2380' };
+  const clusterId = expect.stringMatching(/^[1-9a-f][0-9a-f]{7,15}$/);
+  expect([restore.mock.calls, modes]).toEqual([[[stored, { ...member, clusterId }]], [0o700]]);
+});
+
+test.each<[string, (one: Instance) => unknown]>([
+  ['has stored other data', ({ world }) => (world.dormant = { ...world.dormant, token: 9 })],
+  ['begins to choose other data', ({ record }) => record.readRecovering.mockResolvedValue({ token: 1, folder: 'x/' })],
+])('the data is not used if RecoverCluster %s during the download', async (_, happen) => {
+  const one = instance();
+  one.restore.mockImplementation(async () => void happen(one));
+  expect(await one.step()).toEqual({ spec: null, reason: expect.stringContaining('has chosen other data') });
+  expect([one.record.claimStart.mock.calls, readdirSync(one.layout.dataVolume)]).toEqual([[], []]);
+});
+
+test.each([
+  [new NotLoaded('wal: crc mismatch'), 2],
+  [new NotLoaded('no space left on device'), 1],
+  [new Error('SlowDown'), 1],
+])('only an exit of etcd with enough space counts against the data: %s', async (error, notLoaded) => {
+  const { step, restore, world } = instance({ dormant: { notLoaded: 1 } });
+  restore.mockRejectedValue(error);
+  await step();
+  expect(world.dormant).toEqual({ token: 2, data: stored, notLoaded });
+  for (let count = 0; count < 6; count++) await step();
+  expect(world.dormant).toMatchObject({ token: 3, claim, notLoaded });
+});
+
+test('data that etcd does not load while its revisions are raised is not started', async () => {
+  const { step, world, disk } = instance({ data: { passesRevisions: 5 } });
+  expect(await step()).toEqual({ spec: null, reason: expect.stringContaining('did not load the restored data') });
+  expect([world.dormant.notLoaded, disk.hasMember()]).toEqual([1, false]);
+});
+
+test('if the revisions cannot be raised, the data is restored again, and that is reported for a day', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  const { step, restore, reports, layout } = instance({ data: { raisesRevisionsTo: 900 } });
+  restore.mockImplementationOnce(async (_, { dataDir }) => {
+    mkdirSync(join(dataDir, 'member/wal'), { recursive: true });
+    symlinkSync('missing', join(dataDir, 'member/wal/unreadable.wal'));
+  });
+  await step();
+  expect(readdirSync(join(layout.dataDir, 'member/wal'))).toEqual(['0.wal']);
+  vi.advanceTimersByTime(86_399_999);
+  expect(reports.all()).toMatchObject([{ heading: 'revisions-not-raised' }]);
+  vi.advanceTimersByTime(1);
+  expect(reports.all()).toEqual([]);
+});
+
+test.each([
+  ['does not start', { revokesLeases: 'all' }, false, []],
+  ['starts if it revokes no leases', {}, true, [expect.stringContaining('restart the clients that log in')]],
+])('if its log cannot be moved, the cluster %s', async (_, data, starts, texts) => {
+  const { step, restore, reports, world } = instance({ data: { passesRevisions: 1, ...data } });
+  replace(childProcess, 'spawn', () => {
+    const etcd = new EventEmitter();
+    return Object.assign(etcd, { stderr: etcd, kill: () => etcd.emit('exit') });
+  });
+  answerRequests(() => [200, '{}']);
+  const unpack = restore.getMockImplementation();
+  restore.mockImplementation(async (stored, member) => {
+    if (stored === null) throw new NotLoaded('the database is damaged');
+    return unpack?.(stored, member);
+  });
+  expect([(await step())?.spec !== null, reports.all().map(({ text }) => text)]).toEqual([starts, texts]);
+  // RecoverCluster would choose older data.
+  expect(world.dormant.notLoaded ?? 0).toBe(0);
+});
+
+test.each([
+  ['is being terminated', { lifecycle: 'Terminated' }, undefined],
+  ['is in another region, while the home region wants a member', { region: 'us-east-1', wanted: 1 }, undefined],
+  ['is in another region, while the home region wants none', { region: 'us-east-1', wanted: 0 }, 0],
+])('the claim of an instance that %s', async (_, given, notLoaded) => {
+  const { step, world } = instance({ ...given, dormant: { claim: undefined } });
+  await step();
+  expect([world.dormant.claim !== undefined, world.dormant.notLoaded]).toEqual([notLoaded === 0, notLoaded]);
+});
+
+test('a claim is logged only once the record has it', async () => {
+  const { step, record, log } = instance({ dormant: { claim: undefined } });
+  record.replaceDormant.mockResolvedValueOnce(false);
+  await step();
+  expect(log).not.toHaveBeenCalled();
+  await step();
+  expect(log.mock.calls).toMatchObject([['stored data claimed', { data: stored }]]);
+});
+
+test('a claim is taken over from an instance that its own region does not know', async () => {
+  const { step, world, instancesIn } = instance({ dormant: { claim: { instanceId: 'i-2', zone: 'us-east-1a' } } });
+  for (const _ of [1, 2]) await step();
+  expect(world.dormant.claim).toMatchObject(claim);
+  expect(instancesIn).toHaveBeenCalledWith('us-east-1');
+});
+
+test('the cluster counts as resumed once the member with the data serves, also after a lost write', async () => {
+  const { step, end, world, record, layout } = instance();
+  await end();
+  await step();
+  await end(false);
+  record.replaceDormant.mockResolvedValueOnce(false);
+  await end();
+  expect([world.dormant.resumedAt, record.audit.mock.calls]).toEqual([undefined, []]);
+  await end();
+  expect(world.dormant).toEqual({ token: 2, data: stored, claim, resumedAt: '1970-01-01T00:00:00.000Z' });
+  expect([record.audit.mock.calls.length, existsSync(join(layout.dataVolume, 'resuming.json'))]).toEqual([1, false]);
+  expect(await step()).toBeNull();
+});
+
+test.each([{ claim: { instanceId: 'i-2' } }, { resumedAt: 'Monday' }])(
+  'a record with %o is not changed',
+  async (now) => {
+    const { step, end, world, record } = instance();
+    await step();
+    Object.assign(world.dormant, now);
+    await end();
+    expect(record.replaceDormant).not.toHaveBeenCalled();
+  },
+);
+
+/**
+ * Resumes from a database and a log of 5 MB each, which end at revision 40.
+ * @param etcd `written`: the revision of a write; 0: auth rejects it
+ * @returns the releases, etcd's time limit, its requests after the first read, the call of etcdutl, and the reports
+ */
+async function raised(data: object, { v2Keys = [] as object[], written = 40, hasEtcdutl = true, fails = false } = {}) {
+  const { step, restore, layout, install, reports, disk } = instance({ data });
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  restore.mockImplementation(async (_, { dataDir }) => {
+    for (const name of ['snap/db', 'wal/0.wal']) truncateSync(writeIn(dataDir, name, ''), 5_000_000);
+  });
+  const done: string[] = [];
+  const called = join(newFolder(), 'called');
+  const restores = fails ? 'exit 1' : `mkdir -p ${layout.dataVolume}/restore/data; echo "$*" > ${called}`;
+  install.mockImplementation((version) => {
+    done.push(`install ${version}`);
+    mkdirSync(join(layout.releases, version), { recursive: true });
+    const script = `#!/bin/sh\nif [ $2 = status ]; then echo '{"revision":40}'; else ${restores}; fi\n`;
+    if (hasEtcdutl) writeFileSync(join(layout.releases, version, 'etcdutl'), script, { mode: 0o755 });
+    return 'etcd';
+  });
+  const { spawn } = childProcess;
+  replace(childProcess, 'spawn', (program: string, args: string[], options: object) => {
+    if (program !== 'timeout') return spawn(program, args, options);
+    done.push(`etcd for ${args[1]} s${args.includes('--enable-v2=true') ? ' with v2' : ''}`);
+    const etcd = new EventEmitter();
+    return Object.assign(etcd, { stderr: etcd, kill: () => etcd.emit('exit') });
+  });
+  answerRequests((url) => {
+    if (url.endsWith('/range')) return [200];
+    done.push(url.split('/').at(-1) || 'v2 keys');
+    if (written === 0) return [400, 'user name is empty'];
+    return [200, JSON.stringify({ header: { revision: written }, node: { nodes: v2Keys } })];
+  });
+  expect([(await step())?.spec, existsSync(layout.dataDir)]).toEqual([disk.member(), true]);
+  if (existsSync(called)) done.push(readFileSync(called, 'utf8').replace(/.*token=[0-9a-f]{16} (\S+).*\n/, '$1'));
+  return [...done, ...reports.all().map(({ text }) => text.replace(/.*can miss events: /, 'reported: '))].join(', ');
+}
+
+const [to, v2] = [{ raisesRevisionsTo: 900 }, { raisesRevisionsTo: 900, passesRevisions: 1, v2Api: true }];
+const [runs, bumped] = ['install 3.5.36, etcd for', 'install 3.5.36, --bump-revision=860'];
+test.each<[string, Parameters<typeof raised>, string]>([
+  ['stay after a regular stop', [{}], 'install 3.5.36'],
+  ['are raised by etcdutl', [to], `${runs} 122 s, put, ${bumped}`],
+  ['are raised while auth rejects the last write', [to, { written: 0 }], `${runs} 122 s, put, ${bumped}`],
+  [
+    'of 3.4 are raised by a later release',
+    [{ ...to, etcdVersion: '3.4.45' }],
+    `install 3.4.45, etcd for 122 s, put, ${bumped}`,
+  ],
+  ['are raised by etcdutl if the v2 API has no keys', [v2], `${runs} 123 s with v2, v2 keys, put, ${bumped}`],
+  [
+    'are passed by writes to both APIs if the v2 API has keys',
+    [v2, { v2Keys: [{}] }],
+    `${runs} 123 s with v2, v2 keys, revisions, put, put, compaction`,
+  ],
+  ['are passed by writes without a target', [{ passesRevisions: 2 }], `${runs} 123 s, put, put, put, compaction`],
+  [
+    'are not passed by more than a million writes',
+    [{ passesRevisions: 2_000_000 }],
+    `${runs} 5122 s, reported: clients may have seen 2,000,000 newer revisions, ` +
+      'and the agent can add at most 1,000,000',
+  ],
+  [
+    'stay if the database lacks the last write',
+    [to, { written: 41 }],
+    `${runs} 122 s, put, install 3.5.36, reported: the database ends at revision 40, and the log at 41`,
+  ],
+  [
+    'stay without etcdutl',
+    [to, { hasEtcdutl: false }],
+    `${runs} 122 s, put, install 3.5.36, reported: the archive of etcd 3.5.36 does not contain etcdutl`,
+  ],
+])('the revisions %s', async (_, given, expected) => expect(await raised(...given)).toBe(expected));
+
+test('the agent begins to pass exactly a million revisions', async () => {
+  expect(await raised({ passesRevisions: 1_000_000 }, { written: 0 })).toMatch(/put, reported: .*user name is empty$/);
+});
+
+test('the cluster also starts if etcdutl fails after the unpacked data was deleted', async () => {
+  expect(await raised(to, { fails: true })).toMatch(/reported: .*etcdutl: exit 1: $/);
+});

@@ -1,0 +1,96 @@
+/** When the DNS duty reads and changes the zone again. Route 53 is a stub. */
+import { expect, onTestFinished, test, vi } from 'vitest';
+import type { RecordSet } from '#etcd/dns/dnsRecords.ts';
+import { AwsCallError } from '../../../../agent/clients/aws/awsErrors.ts';
+import { createDns, type DnsOptions, type ReconcileFacts } from '../../../../agent/duties/dns/dns.ts';
+import { listing } from '../../clients/aws/listings.ts';
+
+/** A zone that has the desired records after each change. It rejects latency records. */
+function zone() {
+  const world = { nowMs: 0, sets: [] as readonly RecordSet[] };
+  const route53 = vi.fn(async (_service: string, _operation: string, input: object) => {
+    if (JSON.stringify(input).includes('"Region"')) throw new AwsCallError('InvalidChangeBatch', 'no');
+    return listing(world.sets);
+  });
+  const options = {
+    aws: { call: route53 },
+    cluster: 'etcd',
+    log: () => {},
+    audit: async () => {},
+    nowMs: () => world.nowMs,
+  };
+  const dns = createDns(options as unknown as DnsOptions);
+  /** Runs a round this time after the one before. @returns the state, and the methods of its requests */
+  async function after(ms: number, more: Partial<ReconcileFacts> = {}) {
+    world.nowMs += ms;
+    route53.mockClear();
+    const members = [1, 2].map((n) => ({ name: `i-0000000${n}`, address: `10.0.0.${n}`, healthy: true }));
+    const facts = { zoneId: 'Z1', zoneName: 'etcd.internal', ttlSeconds: 10, transport: 'plain', securePort: 2379 };
+    const state = await dns.reconcile({ ...facts, members, regions: ['eu-west-1'], ...more } as ReconcileFacts);
+    if (state.verdict === 'changed') world.sets = state.desired;
+    return {
+      ...state,
+      requests: route53.mock.calls.map(([, operation]) => (operation.startsWith('List') ? 'GET' : 'POST')).join(' '),
+    };
+  }
+  return { world, route53, after };
+}
+
+test('a change is undone at once if the facts return to those that were in sync before it', async () => {
+  const { after } = zone();
+  const verdicts = [];
+  for (const ttlSeconds of [10, 10, 20, 10]) verdicts.push((await after(1, { ttlSeconds })).verdict);
+  expect(verdicts).toEqual(['changed', 'inSync', 'changed', 'changed']);
+});
+
+test('a CNAME at one name is reported, and the other names are still corrected', async () => {
+  const { after, world, route53 } = zone();
+  await after(0);
+  const name = 'i-00000001.etcd.etcd.internal.';
+  world.sets = world.sets.map((set) => (set.name === name ? { ...set, type: 'CNAME' } : set));
+  const reason = expect.stringContaining('is a CNAME');
+  expect(await after(0)).toMatchObject({ verdict: 'notOurs', reason, requests: 'GET' });
+  world.sets = world.sets.filter(({ name, type }) => type !== 'A' || !name.startsWith('i-'));
+  const created = 'CREATE i-00000002.etcd.etcd.internal. A';
+  expect(await after(10_000)).toMatchObject({ verdict: 'changed', reason: created, requests: 'GET POST' });
+  expect(route53.mock.lastCall?.[2]).toMatchObject({ HostedZoneId: 'Z1' });
+});
+
+test.each(['Throttling', 'ThrottlingException', 'PriorRequestNotComplete', 'ServiceUnavailable'])(
+  'after %s, the back-off is longer by a random share',
+  async (code) => {
+    const random = vi.spyOn(Math, 'random').mockReturnValue(0.5);
+    onTestFinished(() => random.mockRestore());
+    const { after, route53 } = zone();
+    route53.mockRejectedValue(new AwsCallError(code, 'slow down'));
+    expect((await after(0)).reason).toBe(`Route 53 throttles the requests (${code}: slow down); next retry in 3 s`);
+    expect([(await after(2_999)).requests, (await after(1)).reason]).toEqual(['', expect.stringMatching(/ in 6 s$/)]);
+  },
+);
+
+test.each([
+  [599_999, 'GET'],
+  [600_000, 'GET POST GET'],
+])('rejected latency records are tried again after 10 minutes: %i ms', async (ms, requests) => {
+  const { after } = zone();
+  const regions = ['eu-west-1', 'eu-central-1'];
+  await after(0, { regions });
+  expect(await after(ms, { regions })).toMatchObject({ verdict: 'inSync', requests });
+});
+
+test('an agent without the permission for the domain maintains all other names, and tries again later', async () => {
+  const { after, world, route53 } = zone();
+  const domain = 'etcd.etcd.internal.';
+  const allowed = route53.getMockImplementation() as never;
+  route53.mockImplementation(async (_service, _operation, input) => {
+    if (JSON.stringify(input).includes(`"Name":"${domain}"`)) throw new AwsCallError('AccessDenied', 'no');
+    return listing(world.sets);
+  });
+  const names = async (ms: number) => (await after(ms)).desired.map(({ name }) => name);
+  const first = await names(0);
+  expect(first).toEqual(expect.arrayContaining([`endpoint-1.${domain}`, `_etcd-client._tcp.${domain}`]));
+  expect(first).not.toContain(domain);
+  expect(await after(0)).toMatchObject({ verdict: 'inSync', reason: expect.stringContaining('deploy all stacks') });
+  route53.mockImplementation(allowed);
+  expect(await names(600_000)).toContain(domain);
+});

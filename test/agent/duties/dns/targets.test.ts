@@ -1,0 +1,119 @@
+/** The agent's use of a load balancer, against the API of the local AWS. */
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { createAws } from '../../../../agent/clients/aws/aws.ts';
+import type { Metadata } from '../../../../agent/clients/aws/metadata.ts';
+import { awaitUnusedTarget, createDraining, reconcileDns } from '../../../../agent/duties/dns/clusterDns.ts';
+import type { Dns, DnsState } from '../../../../agent/duties/dns/dns.ts';
+import { withTargets } from '../../../../agent/duties/dns/targets.ts';
+import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
+import { type LocalAws, openLocalAws } from '../../../../infra/local/aws/localAws.ts';
+import { newFolder } from '../../../folders.ts';
+import { knownMember } from '../../etcd/members.ts';
+
+const arn = 'arn:aws:elasticloadbalancing:eu-west-1:123456789012:targetgroup/etcd/1';
+const seen = {
+  settings: { hostedZone: { id: 'Z1', name: 'etcd.internal' }, loadBalancer: { targetGroupArn: arn } },
+  members: [knownMember('i-1'), knownMember('i-2')],
+  instances: [1, 2].map((host) => ({ instanceId: `i-${host}`, address: `10.0.0.${host}` })),
+  ...{ regions: [], version: '3.5.36', transport: 'tls' },
+} as unknown as ClusterState;
+const sick = { ...seen, members: [knownMember('i-1', { healthy: false }), knownMember('i-2')] };
+let localAws: LocalAws;
+let dns: Dns;
+let problems: object[];
+let waitedMs: number;
+let logged: unknown[];
+
+beforeEach(async () => {
+  localAws = await openLocalAws({ folder: newFolder() });
+  const group = { arn, port: 2379, initialMs: 20_000, delayMs: 10_000, terminatesConnections: true, targets: [] };
+  localAws.services.elb.groups.put(arn, group);
+  const metadata = { credentials: async () => localAws.credentials } as unknown as Metadata;
+  const aws = createAws(metadata, 'eu-west-1', localAws.endpoint);
+  const reports = { set: (_: string, [one]: object[], forMs: number) => problems.push({ ...one, forMs }) } as never;
+  const log = (_: string, fields: unknown) => void logged.push(fields);
+  const options = { aws, reports, cluster: 'etcd', log, audit: async () => {} };
+  dns = withTargets({ reconcile: async () => ({ verdict: 'inSync' }) as DnsState }, '10.0.0.1', options);
+  [problems, logged, waitedMs] = [[], [], 0];
+  vi.useFakeTimers({ toFake: ['Date', 'performance'] });
+});
+afterEach(async () => {
+  vi.useRealTimers();
+  await localAws.close();
+});
+
+const states = () =>
+  localAws.services.elb.operations
+    .DescribeTargetHealth({ TargetGroupArn: arn })
+    .TargetHealthDescriptions.map(({ Target, TargetHealth }) => `${Target.Id} ${TargetHealth.State}`);
+
+const drain = () =>
+  awaitUnusedTarget({ ...createDraining(dns, 'i-1'), log: () => {} }, seen, async (ms) => {
+    waitedMs += ms;
+    vi.advanceTimersByTime(ms);
+  });
+
+test('a member waits for another healthy target, then until its own is unused, and registers again', async () => {
+  await reconcileDns(dns, seen);
+  await reconcileDns(dns, seen, { drained: 'i-1' });
+  await drain();
+  expect([states(), waitedMs]).toEqual([['10.0.0.2 healthy'], 21_000 + 120_000]);
+  await createDraining(dns, 'i-1').undrain(seen);
+  expect(states()).toEqual(['10.0.0.2 healthy', '10.0.0.1 initial']);
+});
+
+test('a member is deregistered once it has not been healthy for 30 s without a break', async () => {
+  for (const round of [seen, seen, sick, sick, sick, seen, sick, sick, sick]) {
+    await reconcileDns(dns, round);
+    vi.advanceTimersByTime(10_000);
+  }
+  expect(states()).toContain('10.0.0.1 healthy');
+  await reconcileDns(dns, sick);
+  expect(states()).toContain('10.0.0.1 draining');
+  expect(logged).toEqual([
+    { register: ['10.0.0.1', '10.0.0.2'], deregister: [] },
+    { register: [], deregister: ['10.0.0.1'] },
+  ]);
+});
+
+test('if the API fails, DNS is still updated, the agent reports it, and a restart waits for 5 minutes', async () => {
+  localAws.services.elb.groups.delete(arn);
+  expect(await reconcileDns(dns, seen)).toEqual({ verdict: 'inSync' });
+  expect(problems).toEqual([
+    { heading: 'load-balancer', text: expect.stringContaining('TargetGroupNotFound'), forMs: 20_000 },
+  ]);
+  await drain();
+  expect(waitedMs).toBe(300_000);
+});
+
+test.each([
+  [29_999, 'draining'],
+  [30_000, 'healthy'],
+])(
+  'only a pause of 30 s between two checks starts the 30 s again: after %i ms, the target is %s',
+  async (ms, state) => {
+    for (const [round, pauseMs] of [
+      [seen, 20_000],
+      [sick, ms],
+      [sick, 10_000],
+      [sick, 0],
+    ] as const) {
+      await reconcileDns(dns, round);
+      vi.advanceTimersByTime(pauseMs);
+    }
+    expect(states()).toContain(`10.0.0.1 ${state}`);
+  },
+);
+
+test('the targets of unchanged members are read every 10 s, and never without a load balancer', async () => {
+  vi.advanceTimersByTime(60_000);
+  await reconcileDns(dns, seen);
+  localAws.services.elb.groups.delete(arn);
+  await reconcileDns(dns, { ...sick, settings: { hostedZone: seen.settings.hostedZone } } as never);
+  vi.advanceTimersByTime(9_999);
+  await reconcileDns(dns, seen);
+  expect(problems).toEqual([]);
+  vi.advanceTimersByTime(1);
+  await reconcileDns(dns, seen);
+  expect(problems).toHaveLength(1);
+});

@@ -1,0 +1,229 @@
+/** The order and the timing of the steps with which a member leaves. */
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { leaveWhenTerminated } from '../../../../agent/duties/membership/leave.ts';
+import type { LeaveOptions } from '../../../../agent/duties/membership/leaveOptions.ts';
+import { knownMember } from '../../etcd/members.ts';
+import { boundedEnter, busyTurns, createTrace, inOrder, membershipOf, noView, viewOf } from '../trace.ts';
+
+beforeEach(() => void vi.useFakeTimers({ now: 0 }));
+afterEach(() => void vi.useRealTimers());
+
+const three = ['i-1', 'i-2', 'i-3'].map((name) => knownMember(name));
+const follows = viewOf(three, { leaderId: 'id-i-3' });
+const removal = ['turn: leave', 'etcd stops first', 'check', 'i-3 removes id-i-1', 'changed'];
+const removalFirst = removal.filter((step) => step !== 'etcd stops first');
+const peersOf = (...names: string[]) => names.map((address) => ({ address, healthy: true, leaderId: 'id-i-3' }));
+const end = ['stop etcd', 'complete etcd-test etcd-member-leaves i-1'];
+
+/** Runs the agent of i-1 for a simulated time. @returns its calls, its reasons, and its parts */
+async function leaving(views: readonly unknown[], more: Record<string, object | undefined> = {}, forMs = 5_000) {
+  const { done, call, turns } = createTrace();
+  const reasons: string[] = [];
+  let stopped = false;
+  async function swap(next: () => Promise<unknown>) {
+    done.push('etcd stops first');
+    await next().catch((error: Error) => {
+      done.push('etcd starts again');
+      throw error;
+    });
+  }
+  const options = {
+    identity: { instanceId: 'i-1', address: 'i-1', region: 'r', cluster: 'test' },
+    metadata: { targetLifecycleState: inOrder('Terminated') },
+    disk: { hasMember: () => true, registration: () => null, claim: () => 'claim' },
+    layout: { state: '/nowhere' },
+    readClusterView: inOrder(...views),
+    supervisor: { stop: vi.fn(call('stop etcd')), swap },
+    isDeleted: inOrder(false),
+    observe: inOrder({ seen: { leaderId: null, readAndWrite: { ok: false }, members: null } }),
+    makeLastBackup: call('back up'),
+    dormancy: { isStored: () => false, store: call('store', 'stored') },
+    reports: { set: vi.fn() },
+    log: () => {},
+    enter: boundedEnter((phase, reason) => reasons.push(`${phase}: ${reason}`)),
+    clock: { sleep: (ms: number) => new Promise((wake) => setTimeout(wake, ms)), monotonicMs: () => Date.now() },
+    ...more,
+    notes: {
+      voters: () => null,
+      hasStoppedToLeave: () => stopped,
+      noteStoppedToLeave: () => (stopped = true),
+      ...more.notes,
+    },
+    etcd: {
+      peers: inOrder(peersOf('i-2', 'i-3')),
+      membership: membershipOf((address) => ({
+        remove: call(`${address} removes`),
+        moveLeader: call(`${address} hands over to`),
+      })),
+      ...more.etcd,
+    },
+    turns: { ...turns, settled: inOrder(undefined), ...more.turns },
+    instances: { completeLifecycleAction: call('complete'), renewLifecycleAction: call('renew'), ...more.instances },
+    record: {
+      ...{ readDormant: inOrder(null), readLog: inOrder(null), isLeaving: inOrder(true) },
+      ...{ audit: vi.fn(), noteLeaving: vi.fn(inOrder(new Error('throttled'))), ...more.record },
+    },
+  };
+  leaveWhenTerminated(options as unknown as LeaveOptions).catch((error: Error) => done.push(error.message));
+  await vi.advanceTimersByTimeAsync(forMs);
+  return { done, reasons, ...options };
+}
+
+test('a follower stops etcd, is removed through the leader, and completes the hook', async () => {
+  const { done, record, supervisor, reasons, reports } = await leaving([follows], {}, 130_000);
+  expect(done).toEqual([...removal, ...end]);
+  expect(record.audit.mock.calls).toMatchObject([[{ after: ['id-i-2 i-2', 'id-i-3 i-3'] }]]);
+  expect(supervisor.stop).toHaveBeenCalledWith(10_000);
+  expect(reports.set).toHaveBeenCalledWith('dormancy', []);
+  expect(reasons.at(-1)).toMatch(/^left: /);
+});
+
+test('a member whose peer URL was changed is found by its name', async () => {
+  const moved = three.map((one) => (one.name === 'i-1' ? { ...one, peerUrls: ['http://other:2380'] } : one));
+  const { done } = await leaving([viewOf(moved, { leaderId: 'id-i-3' })]);
+  expect(done).toEqual([...removal, ...end]);
+});
+
+test('a member leaves only once its instance is terminated and its open turns have ended', async () => {
+  const targetLifecycleState = inOrder('InService', new Error('no answer'), 'Terminated');
+  const settled = () => new Promise((resolve) => setTimeout(resolve, 3_000));
+  const { done } = await leaving([follows], { metadata: { targetLifecycleState }, turns: { settled } }, 4_999);
+  expect(done).toEqual([]);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(done).toEqual([...removal, ...end]);
+});
+
+test('a leader tries once to hand over, and is then removed through another member', async () => {
+  const { done } = await leaving([viewOf(three)]);
+  const handOver = ['turn: leave', 'i-1 hands over to id-i-2', 'unchanged'];
+  expect(done).toEqual([...handOver, 'turn: leave', 'check', 'i-2 removes id-i-1', 'changed', ...end]);
+});
+
+test('a member is drained once, and stays until clients no longer use it', async () => {
+  const drain = vi.fn(inOrder(20_000));
+  const { done, reasons } = await leaving([follows], { drain }, 19_999);
+  expect([done, reasons]).toEqual([[], ['leaving: draining: clients use the other members']]);
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect([done, drain.mock.calls.length]).toEqual([[...removal, ...end], 1]);
+});
+
+test('a leader that had to wait still hands over, and each reason is logged once, a wait as a warning', async () => {
+  const log = vi.fn();
+  const { done } = await leaving([noView, noView, viewOf(three)], { log });
+  expect(done).toContain('i-1 hands over to id-i-2');
+  const steps = log.mock.calls.flatMap(([event, step, level]) =>
+    event === 'leaving' ? `${step.action} ${level}` : [],
+  );
+  expect(steps).toEqual(['wait warn', 'handOver info', 'go info']);
+});
+
+test('a member stays until its target is unused, and notes every 3 s that it is leaving', async () => {
+  const drainTarget = vi.fn(inOrder(false, false, true));
+  const view = { seen: { ...follows.seen, settings: { loadBalancer: { targetGroupArn: 'arn' } } } };
+  const { done, record } = await leaving([view], { drain: inOrder(1_000), drainTarget }, 7_499);
+  expect([done, drainTarget.mock.calls.flat()]).toEqual([[], ['arn', 'arn', 'arn']]);
+  expect(record.noteLeaving).toHaveBeenCalledTimes(3);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(done).toEqual([...removal, ...end]);
+});
+
+test('a member whose removal fails keeps its etcd and its instance', async () => {
+  const etcd = { membership: () => ({ remove: inOrder(new Error('unhealthy cluster')) }) };
+  const { done, reasons, record } = await leaving([follows], { etcd }, 0);
+  expect([done, reasons, record.audit.mock.calls]).toEqual([
+    ['turn: leave', 'etcd stops first', 'check', 'etcd starts again'],
+    ['leaving: unhealthy cluster'],
+    [],
+  ]);
+  await vi.advanceTimersByTimeAsync(500);
+  expect(done.slice(4)).toEqual(['turn: leave', 'check']);
+});
+
+test('no removal is requested if another member fails while etcd stops', async () => {
+  const { done } = await leaving([follows], { etcd: { peers: inOrder(peersOf('i-3')) } }, 0);
+  expect(done).toEqual(['turn: leave', 'etcd stops first', 'etcd starts again']);
+});
+
+const failing = () => {
+  throw new Error('no space left on device');
+};
+test.each([
+  ['an earlier agent has stopped etcd for the removal', { hasStoppedToLeave: () => true }],
+  ['the stop cannot be noted', { noteStoppedToLeave: failing }],
+])('a member is removed first if %s', async (_, notes) => {
+  expect((await leaving([follows], { notes })).done).toEqual([...removalFirst, ...end]);
+});
+
+const fragile = viewOf([...three.slice(0, 2), knownMember('i-3', { healthy: false })]);
+
+test.each<[string, object, string]>([
+  ['no member answers', noView, 'no member answers'],
+  ['another member has failed', fragile, 'leaving would lose the quorum'],
+  ['only this member answers', { seen: { ...follows.seen, peers: [{ address: 'i-1', healthy: true }] } }, 'no other'],
+])('a member stays if the second look, in the turn, shows that %s', async (_, second, reason) => {
+  const { done, reasons } = await leaving([follows, second], {}, 0);
+  expect([done, reasons]).toEqual([['turn: leave', 'unchanged'], [expect.stringContaining(reason)]]);
+});
+
+test.each<[string, object, Record<string, object>, string]>([
+  ['the quorum needs it', fragile, { drain: inOrder(0) }, 'leaving would lose the quorum'],
+  ['its successor can join first', viewOf(three.slice(0, 2)), {}, 'only 1 of 3 members would remain'],
+  ['another agent has the turn', follows, { turns: busyTurns }, 'i-9 has the turn'],
+  ['the record does not answer', follows, { record: { readDormant: inOrder(new Error('throttled')) } }, 'throttled'],
+  ['it has no quorum, and members are wanted', { ...noView, unwanted: false, last: true }, {}, 'no member answers'],
+  ['it has no quorum, and is not the last one', { ...noView, unwanted: true, last: false }, {}, 'no member answers'],
+])('a member stays if %s', async (_, view, more, reason) => {
+  const { done, reasons } = await leaving([view], more, 0);
+  expect([done, reasons]).toEqual([[], [expect.stringContaining(reason)]]);
+});
+
+test('a member that waits notes every 20 s that it is leaving, and renews the hook each minute', async () => {
+  const { done, record } = await leaving([noView], {}, 120_000);
+  expect(record.noteLeaving).toHaveBeenCalledTimes(7);
+  expect(done).toEqual(Array(2).fill('renew etcd-test etcd-member-leaves i-1'));
+});
+
+const disk = (registration: object | null, claim: string | null, hasMember = false) => ({
+  disk: { hasMember: () => hasMember, registration: () => registration, claim: () => claim },
+});
+const claimed = { record: { readDormant: inOrder({ claim: { instanceId: 'i-1' } }) } };
+const unwanted = { regions: [{ region: 'r', wanted: 0 }] };
+const renamed = viewOf([knownMember('i-1', { name: '' }), ...three.slice(1)], { leaderId: 'id-i-3' });
+const foreign = viewOf([knownMember('i-1', { foreign: true }), ...three.slice(1)]);
+const full = viewOf([knownMember('i-1'), knownMember('i-3')], { leaderId: 'id-i-3', group: { desiredCapacity: 2 } });
+
+test.each<[string, object, Record<string, object>, readonly string[]]>([
+  ['that never was a member goes at once', follows, disk(null, null), []],
+  ['with only a claim may have been added', renamed, disk(null, 'claim'), removal],
+  ['with only a registration is removed', follows, disk({}, null), removal],
+  ['with only data is removed', follows, disk(null, null, true), removal],
+  ['that is not listed takes no turn', viewOf(three.slice(1)), {}, []],
+  ['does not remove a foreign member at its address', foreign, {}, []],
+  ['leaves first if its successor has no place', full, {}, removalFirst],
+  ['that has claimed stored data, but has not loaded it, goes', noView, { ...claimed, ...disk(null, 'claim') }, []],
+  ['that has started from stored data stores it again', viewOf(three.slice(0, 1), unwanted), claimed, ['store']],
+  [
+    'of a deleted stack backs up, and stays a member',
+    viewOf(three, unwanted),
+    { isDeleted: inOrder(true) },
+    ['back up'],
+  ],
+])('an instance %s', async (_, view, more, calls) => {
+  expect((await leaving([view], more)).done).toEqual([...calls, ...end]);
+});
+
+test('the completion of the hook is retried with a back-off of at most 10 s', async () => {
+  const times: number[] = [];
+  const completeLifecycleAction = async () => {
+    if (times.push(Date.now()) < 8) throw new Error('throttled');
+  };
+  await leaving([follows], { instances: { completeLifecycleAction } }, 59_000);
+  expect(times).toEqual([0, 250, 750, 1_750, 3_750, 7_750, 15_750, 25_750]);
+});
+
+test('a member does not leave if only older answers of AWS allow it', async () => {
+  const grown = viewOf(three, { regions: [{ region: 'r', wanted: 7 }], group: { desiredCapacity: 7 } });
+  const readClusterView = async (need: string) => (need === 'fresh' ? grown : follows);
+  const { done } = await leaving([], { readClusterView }, 700);
+  expect(done).toEqual(['turn: leave', 'unchanged']);
+});

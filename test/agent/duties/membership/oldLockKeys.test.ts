@@ -1,0 +1,88 @@
+/** The lock keys of the STUPS appliance, in a real etcd. */
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { lockValue, oldLockKeys } from '#etcd/rules/adoptionSteps.ts';
+import { readV2Key, v2StateAt, writeV2Key } from '../../../../agent/clients/etcd/etcdLockKeys.ts';
+import {
+  holdLockKeys,
+  type LockKeyOptions,
+  oldLeaderReason,
+  releaseLockKeys,
+} from '../../../../agent/duties/membership/oldLockKeys.ts';
+import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
+import { callV2 } from '../../../../infra/local/aws/predecessor/appliance.ts';
+import { eventually } from '../../../cluster/cluster.ts';
+import { ownAddress } from '../../../loopback.ts';
+import { knownMember } from '../../etcd/members.ts';
+import { type EtcdServer, startEtcd } from '../../etcdServer.ts';
+
+let server: EtcdServer;
+beforeAll(async () => {
+  server = await startEtcd('2.3.8', ownAddress(1));
+  await eventually('a write', () => writeV2Key(server.address, '/first', '', false).then(() => true));
+});
+afterAll(() => server.stop());
+beforeEach(async () => {
+  for (const key of oldLockKeys) await callV2(server.address, 'DELETE', `keys${key}`);
+});
+
+const ours = lockValue('etcd', 0);
+const values = () => Promise.all(oldLockKeys.map((key) => readV2Key(server.address, key)));
+
+/** @param names `o` is an old member, `n` a new one */
+function state(phase: string, names = 'on', needsLockKey = true): ClusterState {
+  return {
+    adoption: { phase, old: { needsLockKey } },
+    members: [...names].map((name) => knownMember(name, { foreign: name === 'o' })),
+    peers: [{ address: server.address, healthy: true }],
+    instances: [],
+  } as unknown as ClusterState;
+}
+
+/** @param inTurn the state that the agent finds once it has the turn */
+function options(inTurn: ClusterState): LockKeyOptions {
+  const take = async (_: string, work: (turn: object) => Promise<object>) => ({
+    busy: null,
+    ...(await work({ check() {} })),
+  });
+  return {
+    ...{ identity: { cluster: 'etcd' }, turns: { take }, record: { audit() {} }, log() {}, nowMs: () => 0 },
+    readClusterView: async () => ({ seen: inTurn }),
+  } as unknown as LockKeyOptions;
+}
+
+test.each([
+  ['preparing', 'o', true, ours],
+  ['removing', 'on', true, ours],
+  ['leaving', 'on', true, ours],
+  ['removing', 'n', true, null],
+  ['leaving', 'o', true, null],
+  ['adopted', 'on', true, null],
+  ['joining', 'on', false, null],
+])('in the phase %s with the members %s (appliance: %s), the keys have %s', async (phase, names, needs, value) => {
+  const seen = state(phase, names, needs);
+  await holdLockKeys(seen, options(seen));
+  expect(await values()).toEqual([value, value]);
+});
+
+test('an agent with an old view does not write the keys after a rollback', async () => {
+  await holdLockKeys(state('leaving'), options(state('releasing', 'o')));
+  expect(await values()).toEqual([null, null]);
+});
+
+test('the key of an old upgrade is neither replaced nor deleted, and no member joins meanwhile', async () => {
+  for (const key of oldLockKeys) await writeV2Key(server.address, key, 'i-old', false);
+  const seen = state('joining');
+  await holdLockKeys(seen, options(seen));
+  expect(await values()).toEqual(['i-old', ours]);
+  expect(await oldLeaderReason(seen, 'etcd', 60_000)).toContain('i-old holds');
+  expect(await releaseLockKeys(seen, options(seen))).toBeNull();
+  expect(await values()).toEqual(['i-old', null]);
+});
+
+test('members join without the key if no old leader can remove them', async () => {
+  const states = [state('joining'), state('removing', 'n'), state('joining', 'on', false)];
+  const reasons = await Promise.all(states.map((seen) => oldLeaderReason(seen, 'etcd', 0)));
+  expect(reasons).toEqual([expect.stringContaining('does not exist'), null, null]);
+});
+
+test('the v2 API is open', async () => expect(await v2StateAt(server.address)).toBe('open'));

@@ -1,0 +1,141 @@
+/** Repairs a member's peer URL, which an operator or an interrupted transport change has left wrong. */
+import { describe, expect, test, vi } from 'vitest';
+import {
+  createPeerUrlWatch,
+  type OwnPeerUrlOptions,
+  peerUrlFits,
+} from '../../../../agent/duties/membership/ownPeerUrl.ts';
+import { createReports } from '../../../../agent/duties/reports.ts';
+import { freeTurns } from '../freeTurns.ts';
+import { createTrace } from '../trace.ts';
+
+interface World {
+  readonly listed?: string;
+  readonly tls?: boolean;
+  readonly lock?: string;
+  readonly silent?: boolean;
+  readonly healthy?: boolean;
+  readonly more?: object;
+}
+
+function agent({ listed = 'http://10.0.0.1:2380', tls = false, lock, silent = false, healthy = true, more }: World) {
+  const updates: unknown[] = [];
+  const spec = { version: '3.5.36', address: '10.0.0.1', ...(tls && { tls: {} }) };
+  const seen = {
+    members: [
+      { id: 'a', peerUrls: [listed] },
+      { id: 'b', peerUrls: ['http://10.0.0.2:2380'] },
+    ],
+    peers: [{ address: '10.0.0.2', version: '3.5.36', healthy }],
+  };
+  const options = {
+    identity: { instanceId: 'i-1', address: '10.0.0.1' },
+    disk: { member: () => spec },
+    record: { readLock: async () => (lock === undefined ? null : { holder: lock }), audit: async () => undefined },
+    turns: freeTurns(),
+    readClusterView: async () => (silent ? { seen: null, reason: 'no member answers' } : { seen }),
+    log: () => undefined,
+    etcd: {
+      membership: ({ address, timeoutMs }: { address: string; timeoutMs: number }) => ({
+        update: async (id: string, url: string) => void updates.push([address, id, url, timeoutMs]),
+      }),
+    },
+    ...more,
+  } as unknown as OwnPeerUrlOptions;
+  return { options, updates };
+}
+
+describe('the peer URL of a member', () => {
+  test.each<[string, World]>([
+    ['that serves HTTP', {}],
+    ['that serves TLS', { tls: true, listed: 'https://10.0.0.1:2380' }],
+  ])('%s is right and stays unchanged', async (_what, world) => {
+    const { options, updates } = agent(world);
+    expect(await peerUrlFits(options)).toBe(true);
+    expect(updates).toEqual([]);
+  });
+
+  test('that changed before the member restarted is restored through another member', async () => {
+    const { options, updates } = agent({ listed: 'https://10.0.0.1:2380' });
+    const audit = vi.spyOn(options.record, 'audit');
+    expect(await peerUrlFits(options)).toBe(true);
+    expect(updates).toEqual([['10.0.0.2', 'a', 'http://10.0.0.1:2380', 7_000]]);
+    expect(audit.mock.calls).toMatchObject([[{ what: 'peer URL of i-1 corrected', after: 'http://10.0.0.1:2380' }]]);
+  });
+
+  test('is no change of the membership, for which other agents would wait', async () => {
+    const { turns, done } = createTrace();
+    await peerUrlFits(agent({ listed: 'https://10.0.0.1:2380', more: { turns } }).options);
+    expect(done).toEqual(['turn: peer URL', 'check', 'unchanged']);
+  });
+
+  test('stays unchanged after the turn has expired', async () => {
+    const turns = freeTurns({ check: () => expect.fail('the turn has expired') });
+    const { options, updates } = agent({ listed: 'https://10.0.0.1:2380', more: { turns } });
+    expect(await peerUrlFits(options)).toBe(false);
+    expect(updates).toEqual([]);
+  });
+
+  test.each<[string, World]>([
+    ['while an operation, which will complete it, holds the lock', { lock: 'an execution' }],
+    ['while no member responds', { silent: true }],
+    ['while no member is healthy', { healthy: false }],
+    ['while the member is not listed', { listed: 'http://10.0.0.9:2380' }],
+    ['while the disk has no member', { more: { disk: { member: () => null } } }],
+    ['while the lock cannot be read', { more: { record: { readLock: () => Promise.reject(new Error('throttled')) } } }],
+    ['while another agent has the turn', { more: { turns: { take: async () => ({ busy: 'i-2 has the turn' }) } } }],
+  ])('stays unchanged %s, and is checked again', async (_what, world) => {
+    const { options, updates } = agent({ listed: 'https://10.0.0.1:2380', ...world });
+    expect(await peerUrlFits(options)).toBe(false);
+    expect(updates).toEqual([]);
+  });
+});
+
+describe('in every round', () => {
+  const right = 'http://10.0.0.1:2380';
+
+  function watching(world: World = {}) {
+    const own = { id: 'a', name: 'i-1', peerUrls: [right] };
+    const view = { seen: { members: [own], peers: [{ address: '10.0.0.2', version: '3.5.36', healthy: true }] } };
+    const readClusterView = vi.fn(async () => view);
+    const seen = { readAndWrite: { ok: true }, alarms: [] };
+    const observe = vi.fn(async () => ({ pid: 1, seen, peerUrls: own.peerUrls }));
+    const { options, updates } = agent({ ...world, more: { readClusterView } });
+    const reports = createReports();
+    const round = createPeerUrlWatch({ ...options, observe: observe as never, reports });
+    return { own, seen, observe, updates, reports, readClusterView, round };
+  }
+
+  test.each([
+    ['the client port', ['http://10.0.0.1:2379']],
+    ['another host', ['http://10.0.0.9:2380']],
+    ['a second URL', [right, 'http://10.0.0.9:2380']],
+  ])('a change to %s is corrected, also after the URL was right', async (_, peerUrls) => {
+    const { own, round, updates, readClusterView } = watching();
+    await round();
+    expect(readClusterView).not.toHaveBeenCalled();
+    own.peerUrls = peerUrls;
+    await round();
+    expect(updates).toEqual([['10.0.0.2', 'a', right, 7_000]]);
+  });
+
+  test('a member that is cut off does not trust its own list', async () => {
+    const { own, seen, observe, round, updates } = watching();
+    observe.mockResolvedValue({ pid: 1, seen: { ...seen, readAndWrite: { ok: false } }, peerUrls: [right] });
+    own.peerUrls = ['http://10.0.0.9:2380'];
+    await round();
+    expect(updates).toHaveLength(1);
+  });
+
+  test('a URL that cannot be corrected is reported until it is right', async () => {
+    const { own, round, reports } = watching({ lock: 'an execution' });
+    own.peerUrls = ['http://10.0.0.1:2379'];
+    await round();
+    expect(reports.all()).toEqual([]);
+    for (const _ of [2, 3]) await round();
+    expect(reports.all()).toEqual([{ heading: 'wrong-peer-url', text: expect.stringMatching(/:2379.*an execution/) }]);
+    own.peerUrls = [right];
+    await round();
+    expect(reports.all()).toEqual([]);
+  });
+});

@@ -1,0 +1,153 @@
+/** The last checks before a member with differing data removes itself, and what the leader reports about it. */
+import { expect, test, vi } from 'vitest';
+import { createReplacement, type ReplaceOwnOptions } from '../../../../agent/duties/membership/replaceOwn.ts';
+import { createReports } from '../../../../agent/duties/reports.ts';
+import { createDataWatch, type WatchDataOptions } from '../../../../agent/duties/upkeep/watchData.ts';
+import { knownMember } from '../../etcd/members.ts';
+
+const finding = { memberId: 'id-a', name: 'a', revision: 50, times: 3 };
+
+/** The data of member a differs; b leads. */
+function cluster() {
+  const seen = {
+    members: [...'abcde'].map((name) => knownMember(name, { differs: name === 'a' })),
+    peers: [...'abcde'].map((address) => ({ address, healthy: true })),
+    ...{ leaderId: 'id-b', sinceChangeMs: 60_000, settings: { compareDataSeconds: 10 }, version: '3.5.36' },
+  };
+  const world = { nowMs: 7_200_000, findings: [finding], changed: [] as boolean[], removed: [] as string[] };
+  const parts = {
+    readClusterView: vi.fn(async (): Promise<object> => ({ seen })),
+    compare: vi.fn(async (): Promise<object> => ({ result: { verdict: 'majority', odd: ['id-a'], agreeing: [] } })),
+    upload: vi.fn(async () => {}),
+    check: vi.fn(),
+    log: vi.fn(),
+    reports: createReports(),
+  };
+  const take = vi.fn(async (_, work): Promise<object> => {
+    const { changed, result } = await work(parts);
+    world.changed.push(changed);
+    return { busy: null, result };
+  });
+  const readData = async () => ({ findings: world.findings, agreedVoters: [] });
+  const record = { readData, writeData: vi.fn(), readLock: vi.fn(), audit: vi.fn(), claimDataReplacement: () => true };
+  const remove = (through: string) => (id: string) => world.removed.push(`${id} through ${through}`);
+  const options = {
+    ...{ ...parts, record, identity: { instanceId: 'a', address: 'a' }, turns: { take } },
+    etcd: { membership: ({ address = '', timeoutMs = 0 }) => ({ remove: remove(`${address} in ${timeoutMs} ms`) }) },
+    clock: { monotonicMs: () => world.nowMs },
+  } as unknown as ReplaceOwnOptions & WatchDataOptions;
+  const texts = () => parts.reports.all().map(({ text }) => text);
+  return {
+    ...parts,
+    seen,
+    world,
+    take,
+    record,
+    texts,
+    round: createReplacement(options),
+    watch: createDataWatch(options),
+  };
+}
+type Cluster = ReturnType<typeof cluster>;
+
+test('the member is not removed through a leader whose data also differs, and the change has to settle', async () => {
+  const { seen, round, world, texts } = cluster();
+  seen.members[1] = knownMember('b', { differs: true });
+  seen.members[0] = knownMember('a');
+  await round('id-a');
+  expect([world.removed, world.changed]).toEqual([['id-a through c in 7000 ms'], [true]]);
+  await round('id-new');
+  expect(texts()).toEqual([]);
+});
+
+test.each<[string, (one: Cluster) => unknown, string]>([
+  [
+    'an operation takes the lock',
+    ({ record }) => record.readLock.mockReturnValue({ holder: 'arn:up' }),
+    'arn:up holds',
+  ],
+  ['the quorum is lost', (one) => one.readClusterView.mockResolvedValue({ seen: null, reason: 'lost' }), ': lost'],
+  ['no other member answers', ({ seen }) => seen.peers.splice(1), 'no other member answers'],
+  ['another member has the turn', ({ take }) => take.mockResolvedValue({ busy: 'b joins' }), ': b joins'],
+  ['the turn expires', ({ check }) => check.mockImplementation(() => expect.fail('expired')), ': expired'],
+])('nothing is removed if %s during the upload, which is not repeated', async (_, happen, reason) => {
+  const one = cluster();
+  one.upload.mockImplementation(async () => void happen(one));
+  await one.round('id-a');
+  expect(one.texts()).toEqual([expect.stringContaining(reason)]);
+  await one.round('id-a');
+  expect([one.world.removed, one.upload.mock.calls.length]).toEqual([[], 1]);
+  expect(one.world.changed).not.toContain(true);
+});
+
+test('nothing is removed if the last comparison finds no majority', async () => {
+  const { compare, round, world, texts } = cluster();
+  compare.mockResolvedValue({ result: { verdict: 'split' } });
+  await round('id-a');
+  expect([world.removed, texts()]).toEqual([[], [expect.stringContaining('did not confirm it')]]);
+});
+
+test.each([
+  [2, 'b', 'its agent replaces it if 3 comparisons in a row find this'],
+  [3, 'b', 'its agent uploads its data and replaces it'],
+  [3, 'a', 'this cluster did not start it: replace it yourself'],
+])('after %i comparisons, with the foreign member %s, the leader reports: %s', async (times, foreign, next) => {
+  const { seen, world, watch, texts } = cluster();
+  world.findings = [{ ...finding, times }];
+  seen.members = seen.members.map((member) => ({ ...member, foreign: member.name === foreign }));
+  await watch.round(true);
+  expect(texts()).toEqual([expect.stringContaining(next)]);
+});
+
+test('the hour without a comparison begins with the leadership, and again with each comparison', async () => {
+  const { world, watch, compare, texts, readClusterView } = cluster();
+  world.findings = [];
+  async function after(ms: number, verdict: string): Promise<number> {
+    compare.mockResolvedValue({ result: { verdict, odd: [], agreeing: [], reason: 'down' }, agreed: 7, slowestMs: 1 });
+    world.nowMs += ms;
+    await watch.round(true);
+    return texts().length;
+  }
+  readClusterView.mockResolvedValueOnce({ seen: null });
+  expect([await after(0, ''), await after(0, ''), await after(10_000, 'unknown'), watch.agreed]).toEqual([0, 0, 0, 7]);
+  expect([await after(3_590_000, 'unknown'), await after(10_000, 'majority')]).toEqual([1, 0]);
+  expect(await after(3_599_999, 'unknown')).toBe(0);
+  await watch.round(false);
+  expect([await after(7_200_000, 'unknown'), watch.agreed, compare.mock.calls.length]).toEqual([0, null, 4]);
+});
+
+test.each([
+  [999, 2],
+  [1_000, 1],
+])('only a hash of a second or more delays the next comparison: %i ms', async (slowestMs, comparisons) => {
+  const { world, watch, compare } = cluster();
+  compare.mockResolvedValue({ result: { verdict: 'unknown' }, slowestMs });
+  for (let count = 0; count < 3; count++, world.nowMs += 10_000) await watch.round(true);
+  expect(compare).toHaveBeenCalledTimes(comparisons);
+});
+
+test('the reason why the member is not replaced is logged when it changes', async () => {
+  const { round, record, log } = cluster();
+  Object.assign(record, { claimDataReplacement: () => false, readDataReplacement: async () => null });
+  for (const _ of [1, 2]) await round('id-a');
+  record.readLock.mockReturnValue({ holder: 'arn:up', purpose: 'Upgrade' });
+  await round('id-a');
+  expect(log.mock.calls.map(([, { reason }]) => reason)).toEqual([
+    'one member a day is replaced automatically, and another member was; terminate a to replace it now',
+    'arn:up holds the lock (Upgrade)',
+  ]);
+});
+
+test('a comparison is logged when its result changes, and as an error if a member differs', async () => {
+  const { world, watch, compare, log } = cluster();
+  world.findings = [];
+  for (const odd of [[], [], [], ['id-a'], ['id-a']]) {
+    compare.mockResolvedValue({ result: { verdict: 'majority', odd, agreeing: [] }, slowestMs: 1.4 });
+    await watch.round(true);
+    world.nowMs += 10_000;
+  }
+  expect(log.mock.calls).toMatchObject([
+    ['data compared', { findings: [], slowestMs: 1 }, 'info'],
+    ['data compared', { findings: [{ name: 'a' }] }, 'error'],
+  ]);
+});

@@ -1,0 +1,205 @@
+import { beforeEach, describe, expect, test } from 'vitest';
+import type { MemberSpec } from '#etcd/process/arguments.ts';
+import type { KnownMember } from '#etcd/rules/knownMembers.ts';
+import {
+  nextStep,
+  type RestartForSettingsOptions,
+  restartForSettings,
+} from '../../../../agent/duties/process/restartForSettings.ts';
+import type { Tuning } from '../../../../agent/duties/process/tuning.ts';
+import type { ClusterView } from '../../../../agent/duties/view/clusterView.ts';
+import type { EtcdCommand } from '../../../../agent/host/etcdProcess.ts';
+import { knownMember } from '../../etcd/members.ts';
+import { resultAfter, useTimersWithSleep } from '../../timersWithSleep.ts';
+import { freeTurns } from '../freeTurns.ts';
+
+const viewOf = (size: number): ClusterView => {
+  const members = Array.from({ length: size }, (_, index) => knownMember(`i-${index}`, { healthy: index !== 1 }));
+  return { seen: { members, leaderId: 'id-i-2', version: '3.5.36' } } as unknown as ClusterView;
+};
+const step = (size: number, ...alarms: string[]) => nextStep(viewOf(size), 'i-0', false, alarms);
+
+test('a changed setting stops no second member while one is down', () => {
+  expect(step(5)).toEqual({ action: 'wait', reason: 'i-1 is not healthy' });
+});
+
+test('with the alarm NOSPACE, a higher quota is applied although a member is down, if the others are a quorum', () => {
+  expect(step(5, 'NOSPACE')).toEqual({ action: 'restart' });
+  expect(step(3, 'NOSPACE')).toEqual({ action: 'wait', reason: 'the other members are no quorum' });
+});
+
+const [down, learner, foreign] = [{ healthy: false }, { isLearner: true }, { foreign: true }];
+test.each<[string, Partial<KnownMember>[], object, object?]>([
+  ['a leader hands over to the healthy voters', [{}, {}, {}, learner], { to: [{ name: 'i-1' }, { name: 'i-2' }] }],
+  ['a leader hands over from 3.3.0 on', [{}, {}, {}], { action: 'handOver' }, { version: '3.3.0' }],
+  ['a leader before 3.3 restarts', [{}, {}, {}], { action: 'restart' }, { version: '3.2.32' }],
+  ['a follower restarts', [{}, {}, {}], { action: 'restart' }, { leaderId: 'id-i-1' }],
+  ['the only voter restarts although a learner is down', [{}, { ...learner, ...down }], { action: 'restart' }],
+  ['an unhealthy member does not wait for itself', [down, {}, {}], { action: 'handOver' }],
+  ['a foreign voter that is down is not waited for', [{}, {}, {}, {}, { ...foreign, ...down }], { action: 'handOver' }],
+  ['one of two voters waits', [{}, {}], { reason: 'the other members are no quorum' }],
+  ['a voter that has not started is waited for', [{}, {}, { name: '', ...down }], { reason: 'id-i-2 is not healthy' }],
+  ['an instance without a member waits', [{ name: 'i-9' }], { reason: 'this instance is not a member yet' }],
+])('%s', (_, changes, expected, more = {}) => {
+  const members = changes.map((change, index) => knownMember(`i-${index}`, change));
+  const view = { seen: { members, leaderId: 'id-i-0', version: '3.5.36', ...more } } as unknown as ClusterView;
+  expect(nextStep(view, 'i-0', false, [])).toMatchObject(expected);
+});
+
+test('a leader restarts if etcd has rejected the handover', () => {
+  const seen = {
+    members: ['i-0', 'i-1', 'i-2'].map((name) => knownMember(name)),
+    leaderId: 'id-i-0',
+    version: '3.5.36',
+  };
+  expect(nextStep({ seen } as unknown as ClusterView, 'i-0', true, [])).toEqual({ action: 'restart' });
+});
+
+const noNewFlags: Partial<Tuning> = { review: async () => {}, whileTrying: (restart) => restart() };
+
+describe('a member of three', () => {
+  const members = ['i-0', 'i-1', 'i-2'].map((name) => knownMember(name));
+  const seen = { members, leaderId: 'id-i-0', version: '3.5.36' };
+  const usual = {
+    view: { seen } as object,
+    /** The view from the restart on. */
+    later: null as object | null,
+    ...{ pid: 7 as number | null, stale: false, elections: false, lockedFromMs: 1e9, healthyFromMs: 0 },
+  };
+
+  /** @returns what happened at which second, and why there was no restart */
+  async function restart(changes: Partial<typeof usual>): Promise<(string | null)[]> {
+    useTimersWithSleep();
+    const { view, later, pid, stale, elections, lockedFromMs, healthyFromMs } = { ...usual, ...changes };
+    const done: string[] = [];
+    const note = (what: string) => async () => void done.push(`${what} ${Date.now() / 1_000}`);
+    const readLock = async () => (Date.now() >= lockedFromMs ? { holder: 'upgrade-1', purpose: 'Upgrade' } : null);
+    const options = {
+      identity: { instanceId: 'i-0' },
+      disk: { member: () => null },
+      record: { readLock, audit: async () => {} },
+      aws: { nowMs: () => 0 },
+      turns: freeTurns(),
+      log: () => {},
+      readClusterView: async () => (done.includes('restart 2') && later) || view,
+      observe: async () => ({ seen: { alarms: [], readAndWrite: { ok: Date.now() >= healthyFromMs } } }),
+      supervisor: { pid, restart: note('restart') },
+      drain: () => note('drain')().then(() => 2_000),
+      undrain: note('undrain'),
+      membership: () => ({ moveLeader: note('hand over') }),
+      uptimeSeconds: async () => 60,
+      isStale: () => stale,
+    } as unknown as RestartForSettingsOptions;
+    let isRead = false;
+    const tuning = {
+      ...noNewFlags,
+      refresh: async () => (isRead = true),
+      isPending: () => isRead,
+      changesElections: () => elections,
+    };
+    const reason = await resultAfter(400_000, restartForSettings(tuning as unknown as Tuning, options));
+    return [...done, reason];
+  }
+
+  const restarted = ['drain 0', 'hand over 2', 'restart 2'];
+  const locked = 'upgrade-1 holds the lock (Upgrade)';
+  const view = { seen: null, reason: 'no leader', leaderless: true };
+  test.each<[string, Partial<typeof usual>, (string | null)[]]>([
+    ['returns to DNS once it is healthy', { healthyFromMs: 60_000 }, [...restarted, 'undrain 60', null]],
+    ['waits 10 s and 5 minutes for its health', { healthyFromMs: 1e9 }, [...restarted, 'undrain 312', null]],
+    ['is drained for certificates while there is a leader', { stale: true }, [...restarted, 'undrain 2', null]],
+    ['stays out of DNS if the cluster cannot be read afterwards', { later: view }, [...restarted, null]],
+    ['is not drained under the lock', { lockedFromMs: 0 }, [locked]],
+    ['does not stop if the lock is taken while it is drained', { lockedFromMs: 1 }, ['drain 0', 'undrain 2', locked]],
+    ['restarts without a leader for another election timeout', { view, elections: true }, ['restart 0', null]],
+    ['restarts without a leader for certificates', { view, stale: true }, ['restart 0', null]],
+    ['does not restart without a leader for other settings', { view }, ['no leader']],
+    ['does not restart without a leader if etcd is down', { view, stale: true, pid: null }, ['no leader']],
+    ['does not restart while the leader is only unknown', { view: { seen: null, reason: '?' }, stale: true }, ['?']],
+  ])('%s', async (_, changes, expected) => expect(await restart(changes)).toEqual(expected));
+});
+
+describe('an only member', () => {
+  const seen = { members: [knownMember('i-0')], leaderId: 'id-i-0', version: '3.1.20' };
+  const halted = { holder: 'upgrade-1', purpose: 'RollingUpgrade', leaseUntilMs: 1 };
+  const spec = { name: 'i-0', version: '3.1.20', address: '10.0.0.1', members: [], tuning: { snapshotCount: 100 } };
+  const command = { binary: 'etcd', arguments: ['--snapshot-count=100'], dataDir: '/data' };
+  let member: MemberSpec;
+  let started: EtcdCommand | null;
+  beforeEach(() => {
+    member = { ...spec, dataDir: '/data', clusterToken: 'token', clusterState: 'existing' };
+    started = null;
+  });
+
+  /** @returns why it was restarted, or why not; null if no restart was necessary */
+  async function restart(lock: object, isStale: boolean, isPending: boolean, more = {}): Promise<string | null> {
+    let restartedFor: string | null = null;
+    const options = {
+      identity: { instanceId: 'i-0' },
+      disk: {
+        member: () => member,
+        keepMember(next: MemberSpec) {
+          member = next;
+        },
+      },
+      record: {
+        readLock: async () => lock,
+        async audit({ why }: { why: string }) {
+          restartedFor = why;
+        },
+      },
+      aws: { nowMs: () => 2 },
+      turns: freeTurns(),
+      readClusterView: async () => ({ seen }),
+      observe: async () => ({ seen: { alarms: [], readAndWrite: { ok: true } } }),
+      supervisor: {
+        async restart(change: (command: EtcdCommand) => EtcdCommand) {
+          started = change(command);
+        },
+      },
+      isStale: () => isStale,
+      ...more,
+    } as unknown as RestartForSettingsOptions;
+    const tuning = { ...noNewFlags, refresh: async () => {}, isPending: () => isPending } as Tuning;
+    return (await restartForSettings(tuning, options)) ?? restartedFor;
+  }
+
+  test('restarts for renewed certificates also under the lock of a halted upgrade, as they expire', async () => {
+    expect(await restart(halted, true, false)).toContain('its certificates were renewed');
+    expect(await restart(halted, true, true)).toContain('changed its settings');
+    expect([started, member.tuning]).toEqual([command, spec.tuning]);
+  });
+
+  test('takes no turn for settings under that lock', async () => {
+    expect(await restart(halted, false, true, { turns: null })).toBe('upgrade-1 holds the lock (RollingUpgrade)');
+  });
+
+  test('restarts without the small snapshot count of an upgrade that was abandoned', async () => {
+    expect(await restart({}, false, false)).toContain('an abandoned upgrade');
+    expect(started?.arguments).toContain('--name=i-0');
+    expect(started?.arguments.join()).not.toContain('--snapshot-count');
+    started = null;
+    expect([await restart({}, false, false), started]).toEqual([null, null]);
+  });
+
+  test('stops accepting the certificates of the old members once the adoption has ended', async () => {
+    const { tuning: _, ...usual } = member;
+    member = { ...usual, admitsOldPeers: true };
+    const inPhase = (phase: string, isStale = false) => {
+      let why: unknown = null;
+      const audit = async (entry: { why: string }) => (why = entry.why);
+      const record = { readLock: async () => null, readAdoption: async () => ({ phase }), audit };
+      return restart({}, isStale, false, { record }).then(() => why);
+    };
+    expect([await inPhase('removing'), started]).toEqual([null, null]);
+    expect([await inPhase('adopted', true), started]).toEqual([expect.stringContaining('were renewed'), command]);
+    expect([await inPhase('adopted'), member]).toEqual(['it still accepts the certificates of the old members', usual]);
+    expect(await inPhase('adopted')).toBeNull();
+  });
+
+  test('keeps running if its disk is too full for the new snapshot count', async () => {
+    const disk = { member: () => member, keepMember: () => expect.fail('no space left') };
+    await expect(restart({}, false, false, { disk })).rejects.toThrow('no space left');
+    expect(started).toBeNull();
+  });
+});

@@ -1,0 +1,53 @@
+/** A supervisor of a fake process, with fake timers. */
+import { vi } from 'vitest';
+import { createSupervisor, type SuperviseOptions } from '../../../../agent/duties/process/supervise.ts';
+import type { EtcdCommand, EtcdExitReport } from '../../../../agent/host/etcdProcess.ts';
+import { useTimersWithSleep } from '../../timersWithSleep.ts';
+
+export const old: EtcdCommand = { binary: 'old', arguments: [], dataDir: '/data' };
+export const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms);
+
+/** @param pid of an etcd that runs already */
+export function supervised(state: string | null = null, pid: number | null = null) {
+  if (!vi.isFakeTimers()) useTimersWithSleep();
+  const done: string[] = [];
+  let startedAtMs = 0;
+  let listener = (_: EtcdExitReport) => {};
+  const exit = (how: string, reportedAfterMs = 0) => {
+    pid = null;
+    setTimeout(listener, reportedAfterMs, { startedAtMs, exitedAtMs: performance.now(), how });
+  };
+  const etcd = {
+    pid: () => pid,
+    adopt: async () => pid !== null,
+    start: vi.fn(async ({ binary }: EtcdCommand) => {
+      [pid, startedAtMs] = [7, performance.now()];
+      done.push(`start ${binary}`);
+    }),
+    stop: vi.fn(async (graceMs: number) => {
+      done.push(`stop ${graceMs}`);
+      exit('SIGTERM', 10);
+    }),
+    lastOutput: vi.fn(async () => 'panic: bad page'),
+    onExit: (given: typeof listener) => (listener = given),
+  };
+  const decide = vi.fn<SuperviseOptions['beforeStart']>(async (command) => command);
+  const log = vi.fn();
+  const supervisor = createSupervisor({ etcd, state, log, versionOf: ({ binary }) => binary, beforeStart: decide });
+  /** Ends etcd after each wait, and leaves 1 ms for a restart without back-off. */
+  async function crash(afterMs = [0], how = 'exit 1'): Promise<void> {
+    for (const ms of afterMs) {
+      await pass(ms);
+      exit(how);
+      await pass(1);
+    }
+  }
+  return { supervisor, etcd, decide, log, done, crash };
+}
+
+export async function running(state: string | null = null) {
+  const world = supervised(state);
+  const { givenUp } = await world.supervisor.keepRunning(old);
+  world.done.length = 0;
+  return { ...world, givenUp };
+}

@@ -1,0 +1,97 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { type CompareData, compareData, withDataComparison } from '../../../../agent/duties/upkeep/compareData.ts';
+import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
+import { knownMember } from '../../etcd/members.ts';
+import { deadlines } from '../../host/builtins.ts';
+import { gatewayStub } from '../gatewayStub.ts';
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
+afterEach(() => void vi.useRealTimers());
+
+type Given = Partial<{ hash: number; version: string; isLearner: boolean; fails: string; silent: boolean }>;
+
+/** Member N has revision 50 + N and index 90 + N, and needs N seconds for its hash. */
+async function compared(given: readonly Given[], agreedVoters: string[] = []) {
+  const hashed: string[] = [];
+  const all = await Promise.all(
+    given.map(async ({ hash = 7, version = '3.5.36', isLearner = false, fails, silent }, index) => {
+      const n = index + 1;
+      const address = await gatewayStub(n, (path, { revision }) => {
+        if (path === `/maintenance/${fails}`) throw new Error('unavailable');
+        if (path === '/maintenance/status') return { header: { revision: 50 + n }, raftAppliedIndex: 90 + n };
+        hashed.push(`${n} at ${revision}`);
+        vi.advanceTimersByTime(n * 1_000);
+        return { hash, compact_revision: 5 };
+      });
+      const member = knownMember(`i-${n}`, { id: `${n}`, isLearner, peerUrls: [`http://${address}:2380`] });
+      return { member, peer: silent ? [] : [{ address, version }] };
+    }),
+  );
+  const seen = { members: all.map(({ member }) => member), peers: all.flatMap(({ peer }) => peer), agreedVoters };
+  return { ...(await compareData(seen as unknown as ClusterState)), hashed };
+}
+
+test('all voters are hashed at the lowest revision, and the agreed data is that of the majority', async () => {
+  const { longestMs } = deadlines();
+  expect(await compared([{ hash: 8 }, {}, {}, { isLearner: true }])).toEqual({
+    result: { verdict: 'majority', revision: 51, agreeing: ['2', '3'], odd: ['1'] },
+    agreed: { hash: 7, compactRevision: 5, revision: 51, index: 92 },
+    slowestMs: 3_000,
+    hashed: ['1 at 51', '2 at 51', '3 at 51'],
+  });
+  expect(longestMs()).toBe(120_000);
+});
+
+test('a member has 1.5 s to report its revision', async () => {
+  const { longestMs } = deadlines();
+  const { agreed, slowestMs } = await compared([{ fails: 'status' }, { fails: 'status' }]);
+  expect([agreed, slowestMs, longestMs()]).toEqual([null, 0, 1_500]);
+});
+
+test.each([
+  [{ silent: true }, 52],
+  [{ fails: 'status' }, 52],
+  [{ fails: 'hashkv' }, 51],
+])('a member that does not answer is not blamed: %o', async (first, revision) => {
+  const { result } = await compared([{ ...first, hash: 8 }, {}, {}]);
+  expect(result).toEqual({ verdict: 'majority', revision, agreeing: ['2', '3'], odd: [] });
+});
+
+test.each<[string, Given[], object]>([
+  [
+    'the only voter is its own majority',
+    [{}, { isLearner: true }],
+    { verdict: 'majority', revision: 0, agreeing: ['1'], odd: [] },
+  ],
+  ['a release before 3.3 has no hash', [{}, { version: '3.2.32' }], { reason: expect.stringMatching(/3.2.32 has no/) }],
+])('no member is hashed: %s', async (_, given, result) => {
+  expect(await compared(given)).toMatchObject({ result, agreed: null, slowestMs: 0, hashed: [] });
+});
+
+test.each<[string, Given[], string[], string]>([
+  ['two members differ', [{}, { hash: 8 }], [], 'split'],
+  ['the majority includes a member that joined later', [{}, {}, { hash: 8 }], ['0', '2', '3'], 'split'],
+  ['the releases differ', [{}, {}, { version: '3.6.17' }], [], 'unknown'],
+])('no data is agreed if %s', async (_, given, agreedVoters, verdict) => {
+  expect(await compared(given, agreedVoters)).toMatchObject({ result: { verdict }, agreed: null });
+});
+
+test('a member that leaves marks the members that differ, compares once a minute, and stores nothing', async () => {
+  const compare = vi.fn().mockResolvedValue({ result: { verdict: 'majority', odd: ['id-b'] } });
+  const seen = { members: [knownMember('a'), knownMember('b')] };
+  const view = vi.fn().mockResolvedValueOnce({ seen: null, reason: 'no quorum' }).mockResolvedValue({ seen });
+  const save = vi.fn(async () => {});
+  const read = withDataComparison(view, save, compare as CompareData);
+  const marks = async () => (await read()).seen?.members.map(({ differs }) => differs);
+  expect(await read()).toEqual({ seen: null, reason: 'no quorum' });
+  expect(await marks()).toEqual([undefined, true]);
+  compare.mockResolvedValue({ result: { verdict: 'unknown' } });
+  vi.advanceTimersByTime(59_999);
+  expect(await marks()).toEqual([undefined, true]);
+  vi.advanceTimersByTime(1);
+  expect([await marks(), save.mock.calls]).toEqual([[undefined, undefined], []]);
+  compare.mockResolvedValue({ result: { verdict: 'split' } });
+  vi.advanceTimersByTime(60_000);
+  await read();
+  expect(save).toHaveBeenCalledOnce();
+});

@@ -1,0 +1,76 @@
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import type { StoredMember } from '#etcd/data/fragmentation.ts';
+import type { RevisionMark } from '#etcd/data/revisions.ts';
+import { createReports } from '../../../../agent/duties/reports.ts';
+import { createSpace, type SpaceOptions } from '../../../../agent/duties/upkeep/databaseSpace.ts';
+import { createDefragmentation, type DefragmentationOptions } from '../../../../agent/duties/upkeep/defragment.ts';
+import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
+import { knownMember } from '../../etcd/members.ts';
+import { freeTurns } from '../freeTurns.ts';
+
+let etcd: Server;
+let calls: string[];
+beforeAll(async () => {
+  etcd = createServer(({ url = '' }, response) => {
+    calls.push(url);
+    response.end(JSON.stringify({ header: { revision: '70' }, dbSize: '5' }));
+  });
+  await new Promise<void>((resolve) => etcd.listen(0, '127.0.0.1', resolve));
+});
+afterAll(() => void etcd.close());
+beforeEach(() => {
+  calls = [];
+});
+const addressOf = () => `127.0.0.1:${(etcd.address() as AddressInfo).port}`;
+
+test('revisions are recorded while an operation holds the lock, which a halted one does for days', async () => {
+  const address = addressOf();
+  const written: RevisionMark[] = [];
+  const settings = { compactionHours: 24, defragmentAbovePercent: 50, defragmentFromMiB: 100 };
+  const peers = [{ address, version: '3.5.36', clusterVersion: '3.5.0', healthy: true }];
+  const space = createSpace({
+    identity: { address },
+    record: {
+      readRevisions: async () => null,
+      writeRevisions: async ({ marks }: { marks: readonly RevisionMark[] }) => void written.push(...marks),
+    },
+    aws: { nowMs: () => 1_000 },
+    turns: freeTurns(),
+    readClusterView: async () => ({ seen: { clusterId: 'c', members: [], settings, peers } }),
+    reports: createReports(),
+    log: () => {},
+  } as unknown as SpaceOptions);
+  await space.round({ seen: null, paused: 'arn:up holds the lock', alarmed: false });
+  expect(written).toEqual([{ atMs: 1_000, revision: 70 }]);
+});
+
+test.each([
+  [5, ['/v3/maintenance/defragment', '/v3/maintenance/status']],
+  [3, []],
+])('with one of %i members down, a member is defragmented only if the others are a quorum', async (size, expected) => {
+  const address = addressOf();
+  const others = Array.from({ length: size - 1 }, (_, index) => knownMember(`i-${index}`, { healthy: index > 0 }));
+  const members = [knownMember('i-full', { peerUrls: [`http://${address}:2380`] }), ...others];
+  const peers = [{ address, version: '3.5.36', clusterVersion: '3.5.0', healthy: true }];
+  const { run } = createDefragmentation({
+    record: { audit: async () => {} },
+    turns: freeTurns(),
+    readClusterView: async () => ({ seen: { members, peers } }),
+    log: () => {},
+  } as unknown as DefragmentationOptions);
+  await run({ memberId: 'id-i-full', name: 'i-full', database: null } as StoredMember, 'etcd has the alarm NOSPACE');
+  expect(calls).toEqual(expected);
+});
+
+test('a database counts as full at the quota that the members run with, not at the configured one', async () => {
+  const address = addressOf();
+  const { stored } = createDefragmentation({
+    tuning: { current: () => ({ quotaMiB: 4 }) },
+  } as unknown as DefragmentationOptions);
+  const members = [knownMember('i-1', { peerUrls: [`http://${address}:2380`] })];
+  const peers = [{ address, version: '3.2.32', clusterVersion: '3.2.0', healthy: true }];
+  const seen = { members, peers, settings: { quotaMiB: 2 } } as unknown as ClusterState;
+  expect((await stored(seen, true))[0]?.database).toMatchObject({ bytes: 5, quotaBytes: 4 * 1024 ** 2 });
+});

@@ -1,0 +1,220 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { createReports } from '../../../../agent/duties/reports.ts';
+import { createSpace, type SpaceOptions } from '../../../../agent/duties/upkeep/databaseSpace.ts';
+import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
+import { knownMember } from '../../etcd/members.ts';
+import { deadlines } from '../../host/builtins.ts';
+import { gatewayStub } from '../gatewayStub.ts';
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
+afterEach(() => void vi.useRealTimers());
+
+const mebibyte = 1024 ** 2;
+type Size = readonly [file: number, inUse: number] | null;
+
+/** Member 1 leads, and has the alarm NOSPACE. @param sizes in MiB, of a quota of 100; null: it does not answer */
+async function cluster(...given: Size[]) {
+  const [done, reports, log] = [[] as string[], createReports(), vi.fn()];
+  const world = {
+    sizes: given,
+    alarmOf: 1,
+    fails: '',
+    metrics: '',
+    clusterId: 'c',
+    marks: [{ atMs: 0, revision: 40 }],
+  };
+  const answer = (n: number) => (path: string, body: Record<string, unknown>) => {
+    const size = world.sizes[n - 1] === undefined ? [10, 10] : world.sizes[n - 1];
+    if (!size || path.endsWith(`/${world.fails}`)) throw new Error('unavailable');
+    if (path === '/metrics') return world.metrics;
+    if (/compaction|defragment|alarm/.test(path))
+      done.push(`${path.split('/')[2]} ${body.revision ?? body.memberID ?? n}`);
+    const [dbSize, dbSizeInUse] = size.map((one) => one * mebibyte);
+    const errors = world.alarmOf === 0 ? [] : [`memberID:${world.alarmOf} alarm:NOSPACE`];
+    return { header: { revision: 70 }, dbSize, dbSizeInUse, errors, members: [1, 2, 3].map((ID) => ({ ID })) };
+  };
+  const addresses = await Promise.all([1, 2, 3].map((n) => gatewayStub(n, answer(n))));
+  const seen = {
+    members: [1, 2, 3].map((n) => knownMember(`i-${n}`, { id: `${n}`, peerUrls: [`http://127.0.0.${n}:2380`] })),
+    peers: addresses.map((address) => ({ address, version: '3.5.36', healthy: true })),
+    settings: { compactionHours: 24, defragmentAbovePercent: 50, defragmentFromMiB: 50, quotaMiB: 100 },
+    ...{ clusterId: 'c', leaderId: '1' },
+  };
+  const record = { readRevisions: async () => world, writeRevisions: vi.fn(), readLock: vi.fn(), audit: vi.fn() };
+  const [readClusterView, check] = [vi.fn(async (): Promise<object> => ({ seen })), vi.fn()];
+  const take = vi.fn(async (_, work) => ({ busy: (await work({ check })).changed ? expect.fail('changed') : null }));
+  const space = createSpace({
+    ...{ identity: { address: addresses[0] }, record, readClusterView, reports, log, turns: { take } },
+    ...{ aws: { nowMs: () => 3_600_000 + performance.now() }, tuning: { current: () => null } },
+  } as unknown as SpaceOptions);
+  return {
+    ...{ world, seen, record, readClusterView, check, take, space },
+    texts: () =>
+      reports
+        .all()
+        .map(({ text }) => text)
+        .join(),
+    /** Runs a round this time after the one before. @returns its changes and errors */
+    async after(ms: number, round = {}) {
+      vi.advanceTimersByTime(ms);
+      log.mockClear();
+      await space.round({ seen: seen as unknown as ClusterState, paused: null, alarmed: true, ...round });
+      return [...done.splice(0), ...log.mock.calls.flatMap(([, { error }]) => error ?? [])].join();
+    },
+  };
+}
+type Cluster = Awaited<ReturnType<typeof cluster>>;
+const quiet = { alarmed: false };
+const audited = ({ record }: Cluster) => record.audit.mock.calls.map(([{ what }]) => what);
+
+test('a full database is compacted once, then defragmented, and the alarm is disarmed', async () => {
+  const one = await cluster([95, 95]);
+  const { after, world, texts } = one;
+  const { longestMs } = deadlines();
+  expect([await after(1_000), await after(29_999)]).toEqual(['compaction 40', '']);
+  expect(longestMs()).toBe(60_000);
+  expect(texts()).toContain('compacted to revision 40, waiting for the members to free it');
+  await after(1);
+  expect(texts()).toContain('no history older than an hour');
+  world.sizes = [[95, 20]];
+  expect([await after(0), await after(299_999), await after(1)]).toEqual(['defragment 1', '', 'defragment 1']);
+  world.sizes = [];
+  expect([await after(0), texts()]).toEqual(['alarm 1', '']);
+  expect(new Set(audited(one))).toEqual(
+    new Set(['history compacted to revision 40', 'i-1 defragmented', 'alarms of etcd disarmed']),
+  );
+  expect([await after(299_999), await after(1)]).toEqual(['', 'alarm 1']);
+});
+
+test('the alarm of a removed member does not delay the next disarming', async () => {
+  const { after, world } = await cluster();
+  world.alarmOf = 9;
+  const { longestMs } = deadlines();
+  expect([await after(0), longestMs()]).toEqual(['alarm 9', 1_500]);
+  world.alarmOf = 1;
+  expect(await after(0)).toBe('alarm 1');
+});
+
+test.each<[string, (one: Cluster, silent: boolean) => unknown]>([
+  ['returns no size', ({ world }, silent) => (world.sizes = silent ? [[10, 10], null] : [[95, 95]])],
+  [
+    'is not healthy',
+    ({ seen, world }, silent) => {
+      Object.assign(seen.peers[1] ?? {}, { healthy: !silent });
+      world.sizes = silent ? [] : [[95, 95]];
+    },
+  ],
+])('a member that %s for a minute without a break no longer delays the disarming', async (_, set) => {
+  const one = await cluster();
+  set(one, true);
+  expect([await one.after(0), await one.after(30_000, quiet), await one.after(30_000)]).toEqual(['', '', '']);
+  set(one, false);
+  await one.after(30_000);
+  set(one, true);
+  expect([await one.after(30_000), await one.after(59_999), await one.after(1)]).toEqual(['', '', 'alarm 1']);
+});
+
+test('the quota that a member reports counts, and the report ends with the alarm or the leadership', async () => {
+  const { after, world, texts, space } = await cluster();
+  Object.assign(world, { metrics: 'etcd_server_quota_backend_bytes 1000', clusterId: 'earlier' });
+  for (const end of [
+    () => after(0, quiet),
+    space.clearReports,
+    () => Object.assign(world, { alarmOf: 0 }) && after(0),
+  ]) {
+    // The revisions of an earlier cluster allow no compaction.
+    expect([await after(0), texts()]).toEqual(['', expect.stringContaining('i-1 10485760 of 1000')]);
+    expect([(await end()) ?? '', texts()]).toEqual(['', '']);
+  }
+});
+
+test('under a lock, a full database is defragmented only after the lease', async () => {
+  const { after, record, texts } = await cluster([95, 20]);
+  record.readLock.mockResolvedValue({ holder: 'arn:up', leaseUntilMs: 3_600_000 });
+  expect([await after(0), texts()]).toEqual(['', expect.stringContaining('waits: arn:up holds the lock')]);
+  expect(await after(1, { seen: null })).toBe('defragment 1');
+});
+
+test('without an alarm, followers are defragmented before the leader, one at a time, and not in a pause', async () => {
+  const { after } = await cluster([80, 10], [49, 1], [50, 20]);
+  expect(await after(0, { ...quiet, paused: 'arn:up holds the lock' })).toBe('');
+  expect((await Promise.all([after(0, quiet), after(0, quiet)])).join('')).toBe('defragment 3');
+  expect([await after(0, quiet), await after(0, quiet)]).toEqual(['defragment 1', '']);
+});
+
+const viewOf = (one: Cluster, more: object) =>
+  one.readClusterView.mockResolvedValue({ seen: { ...one.seen, ...more } });
+test.each<[string, (one: Cluster) => unknown, string]>([
+  ['the quorum is lost', (one) => one.readClusterView.mockResolvedValue({ seen: null }), ''],
+  ['it was removed', (one) => viewOf(one, { members: one.seen.members.slice(1) }), ''],
+  ['it no longer answers reads', (one) => viewOf(one, { peers: [{ ...one.seen.peers[0], healthy: false }] }), ''],
+  ['another member has the turn', ({ take }) => take.mockResolvedValue({ busy: 'i-2 joins' as never }), ''],
+  ['it is foreign', ({ seen }) => Object.assign(seen.members[0] ?? {}, { foreign: true }), ''],
+  ['another member does not answer', ({ seen }) => seen.peers.pop(), ''],
+  ['the turn has expired', ({ check }) => check.mockImplementation(() => expect.fail('expired')), 'expired'],
+  ['etcd rejects it', ({ world }) => (world.fails = 'defragment'), '/maintenance/defragment: 503 Error: unavailable'],
+])('a member is not defragmented if %s', async (_, arrange, error) => {
+  const one = await cluster([80, 10]);
+  arrange(one);
+  expect([await one.after(0, quiet), audited(one)]).toEqual([error, []]);
+});
+
+test('the only member is defragmented, although that pauses the cluster', async () => {
+  const { after, seen } = await cluster([80, 10]);
+  seen.members.splice(1);
+  expect(await after(0, quiet)).toBe('defragment 1');
+});
+
+test('the revision is recorded every 5 minutes if history is compacted, and a failure delays no alarm', async () => {
+  const { after, record, readClusterView, seen } = await cluster();
+  const paused = { ...quiet, seen: null, paused: 'arn:up holds the lock' };
+  record.writeRevisions.mockRejectedValueOnce(new Error('throttled'));
+  expect(await after(1_000)).toBe('alarm 1,throttled');
+  const counts = () => [record.writeRevisions.mock.calls.length, readClusterView.mock.calls.length];
+  expect([await after(0, paused), await after(299_999, paused), await after(0, quiet), counts()]).toEqual([
+    '',
+    '',
+    '',
+    [2, 1],
+  ]);
+  expect([await after(1, paused), counts()]).toEqual(['', [3, 2]]);
+  seen.settings.compactionHours = 0;
+  expect([await after(300_000, paused), counts()]).toEqual(['', [3, 3]]);
+  seen.peers.shift();
+  expect(await after(0)).toBe('etcd on this instance does not answer');
+});
+
+test.each([
+  [20, 30_000],
+  [1_000, 104_858],
+])('the turn is held while a member with %i MiB in use is defragmented, within %i ms', async (inUse, timeoutMs) => {
+  const one = await cluster([10, 10], [3_000, inUse]);
+  const { longestMs } = deadlines();
+  one.world.metrics = 'etcd_server_quota_backend_bytes 2e9';
+  one.take.mockImplementation(async (_, work) => work(one).then(() => ({ busy: audited(one)[0] ?? expect.fail() })));
+  expect([await one.after(0), longestMs()]).toEqual(['defragment 2', timeoutMs]);
+});
+
+test('the full database of a foreign member is left to the operator', async () => {
+  const { after, seen, texts } = await cluster([10, 10], [95, 20]);
+  Object.assign(seen.members[1] ?? {}, { foreign: true });
+  expect([await after(0), texts()]).toEqual(['', expect.stringContaining('i-2, which this cluster did not start')]);
+});
+
+test('the revision is also recorded if only one hour of history is kept', async () => {
+  const { after, record, seen } = await cluster();
+  seen.settings.compactionHours = 1;
+  await after(0, quiet);
+  const marks = [
+    { atMs: 0, revision: 40 },
+    { atMs: 3_600_000, revision: 70 },
+  ];
+  expect(record.writeRevisions.mock.calls).toEqual([[{ clusterId: 'c', marks }]]);
+});
+
+test('the report of a full database stays while the cluster cannot be read', async () => {
+  const { after, texts, readClusterView } = await cluster([95, 95]);
+  await after(0);
+  readClusterView.mockResolvedValue({ seen: null });
+  expect([await after(300_000, { seen: null }), texts()]).toEqual(['', expect.stringContaining('revision 40')]);
+});

@@ -1,0 +1,60 @@
+/** How the leader's agent reads the size of a database, and how long a defragmentation holds the turn. */
+import { expect, test, vi } from 'vitest';
+import type { StoredMember } from '#etcd/data/fragmentation.ts';
+import { createDefragmentation, type DefragmentationOptions } from '../../../../agent/duties/upkeep/defragment.ts';
+import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
+import { knownMember } from '../../etcd/members.ts';
+import { deadlines } from '../../host/builtins.ts';
+import { useTimersWithSleep } from '../../timersWithSleep.ts';
+import { gatewayStub } from '../gatewayStub.ts';
+import { busyTurns, createTrace, inOrder } from '../trace.ts';
+
+const member = { memberId: 'id-i-1', name: 'i-1', database: null } as StoredMember;
+
+/** The leader i-1 answers, and the foreign member `old` does not. */
+async function cluster(more: object = {}) {
+  const metrics = 'etcd_server_quota_backend_bytes 1000';
+  const address = await gatewayStub(1, (path) => (path === '/metrics' ? metrics : { dbSize: 9, dbSizeInUse: 5 }));
+  const seen = {
+    members: [knownMember('i-1', { peerUrls: ['http://127.0.0.1:2380'] }), knownMember('old', { foreign: true })],
+    ...{ peers: [{ address, version: '3.5.36', healthy: true }], leaderId: 'id-i-1', settings: { quotaMiB: 2 } },
+  } as unknown as ClusterState;
+  const [{ done, turns }, log] = [createTrace(), vi.fn()];
+  const options = { turns, log, readClusterView: inOrder({ seen }), tuning: { current: () => null }, ...more };
+  return { ...createDefragmentation(options as unknown as DefragmentationOptions), seen, done, log };
+}
+
+test('only an alarm makes the agent read the quota from etcd and include foreign members', async () => {
+  const { stored, seen } = await cluster();
+  const { longestMs } = deadlines();
+  const own = { ...member, healthy: true, isLeader: true, sinceDefragmentedMs: Number.POSITIVE_INFINITY };
+  const withQuota = (quotaBytes: number) => ({ ...own, database: { bytes: 9, inUseBytes: 5, quotaBytes } });
+  const old = { ...own, memberId: 'id-old', name: 'old', healthy: false, isLeader: false, foreign: true };
+  expect(await stored(seen, false)).toStrictEqual([withQuota(2_097_152)]);
+  expect([await stored(seen, true), longestMs()]).toEqual([[withQuota(1_000), old], 1_500]);
+});
+
+test('a slow defragmentation holds the turn for 10 s, and its later failure is still reported', async () => {
+  const [auditing, audited] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const audit = () => {
+    auditing.resolve();
+    return audited.promise;
+  };
+  const { run, done, log } = await cluster({ record: { audit } });
+  useTimersWithSleep();
+  const running = run(member, 'it is fragmented');
+  await auditing.promise;
+  await vi.advanceTimersByTimeAsync(9_999);
+  expect(done).toEqual(['turn: defragment i-1', 'check']);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(done.slice(2)).toEqual(['unchanged']);
+  audited.reject(new Error('throttled'));
+  await expect(running).rejects.toThrow('throttled');
+  expect(log.mock.calls.map(([event]) => event)).toEqual(['defragmentation begins', 'defragmented']);
+});
+
+test('the agent logs why a defragmentation is postponed', async () => {
+  const { run, log } = await cluster({ turns: busyTurns });
+  await run(member, 'it is fragmented');
+  expect(log.mock.calls).toEqual([['defragmentation postponed', { member: 'i-1', reason: 'i-9 has the turn' }]]);
+});

@@ -1,0 +1,144 @@
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { createReports } from '../../../../agent/duties/reports.ts';
+import {
+  createRoom,
+  hasRoomToRun,
+  databaseBytes as largestDatabase,
+  type RoomOptions,
+} from '../../../../agent/duties/upkeep/volumeSpace.ts';
+import { newFolder } from '../../../folders.ts';
+import { healthyMember, knownMember } from '../../etcd/members.ts';
+import { membershipOf } from '../trace.ts';
+import { volumeWithRoom } from '../volumeWithRoom.ts';
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
+afterEach(() => void vi.useRealTimers());
+
+const mebibyte = 1024 ** 2;
+/** No volume has this much space. */
+const huge = 2 ** 30 * mebibyte;
+const learner = { memberId: 'id-a', started: true };
+
+/** Instance a. Member b leads, and c is down. */
+function volume(bytes: number | null, registration: object | null = null, seenHere = {}) {
+  const [dataVolume, reports, done] = [newFolder(), createReports(), [] as string[]];
+  const seen = {
+    members: [knownMember('a', { isLearner: true }), knownMember('b'), knownMember('c')],
+    peers: [...'bcd'].map((address) => ({ address, healthy: address !== 'c' })),
+  };
+  const [readClusterView, check, log] = [vi.fn(async (): Promise<object> => ({ seen })), vi.fn(), vi.fn()];
+  const copies = { release: vi.fn(), makeRoom: vi.fn((): string[] => []), kept: vi.fn((): object | null => null) };
+  const databaseBytes = vi.fn(async ({ address }) => ({ b: bytes, c: 2 * huge })[address as 'b'] ?? 1);
+  const take = async (_: string, work: (turn: object) => Promise<{ changed: boolean }>) =>
+    (await work({ check })).changed && done.push('changed');
+  const round = createRoom({
+    ...{ identity: { instanceId: 'a' }, layout: { dataVolume, dataDir: dataVolume }, readClusterView, reports, copies },
+    ...{ disk: { registration: () => registration, member: () => ({ version: '3.6.17' }) }, turns: { take } },
+    observe: async () => ({ seen: { ...healthyMember, ...seenHere }, database: bytes && { bytes } }),
+    etcd: { databaseBytes, membership: membershipOf(() => ({ remove: (id: string) => done.push(`remove ${id}`) })) },
+    record: { audit: ({ what = '' }) => done.push(what) },
+    log,
+  } as unknown as RoomOptions);
+  const texts = () => reports.all().map(({ text }) => text);
+  return { round, dataVolume, seen, readClusterView, check, copies, databaseBytes, done, texts, log };
+}
+type Volume = ReturnType<typeof volume>;
+
+test.each([
+  ['a healthy founder', null, {}, 1],
+  ['a voter that has joined', { ...learner, voter: true }, {}, 1],
+  ['a member that has not started', { ...learner, started: false }, { leaderId: null }, 0],
+])(
+  '%s makes room for a log file and a snapshot; only health releases copies',
+  async (_, registered, seen, released) => {
+    const { round, copies, texts, readClusterView } = volume(5, registered, seen);
+    await round();
+    expect([copies.makeRoom.mock.calls, texts()]).toEqual([[[64 * mebibyte + 5]], []]);
+    expect(copies.release).toHaveBeenCalledTimes(released);
+    expect(readClusterView).not.toHaveBeenCalled();
+  },
+);
+
+test('a full volume is reported with the copy that the agent keeps', async () => {
+  const { round, copies, texts, done } = volume(huge);
+  const full = 'the data volume of a is nearly full: etcd needs 1073742080 MiB free there; enlarge the volume';
+  await round();
+  expect([texts(), done]).toEqual([[full], []]);
+  copies.kept.mockReturnValue({ path: '/copy', bytes: 1 });
+  await round();
+  expect(texts()[0]).toContain(`${full}, or move /copy (16 MiB) to another volume`);
+});
+
+test('no copy is touched without the size of the database, the volume, or a view of the cluster', async () => {
+  const [silent, unmounted, alone] = [volume(null), volume(5), volume(5, learner)];
+  rmSync(unmounted.dataVolume, { recursive: true });
+  alone.readClusterView.mockResolvedValue({ seen: null });
+  for (const { round, copies, dataVolume } of [silent, unmounted, alone]) {
+    await round();
+    expect([copies.release.mock.calls, copies.makeRoom.mock.calls, hasRoomToRun({ dataVolume })]).toEqual([
+      [],
+      [],
+      true,
+    ]);
+  }
+});
+
+test.each([
+  [100, 70],
+  [20, 0],
+])('a learner with 30 of %i bytes needs room for the rest and a log file, and stays', async (bytes, rest) => {
+  const { round, copies, dataVolume, texts, done } = volume(bytes, learner);
+  mkdirSync(`${dataVolume}/member/snap`, { recursive: true });
+  writeFileSync(`${dataVolume}/member/snap/tmp`, Buffer.alloc(30));
+  await round();
+  vi.advanceTimersByTime(5_000);
+  await round();
+  expect(copies.makeRoom).toHaveBeenCalledWith(64 * mebibyte + rest);
+  expect([texts(), done, copies.release.mock.calls]).toEqual([[], [], []]);
+});
+
+test.each([39, 63, 64, 65])('a learner with the whole snapshot and %i MiB can be promoted, or leaves', async (free) => {
+  volumeWithRoom(() => free);
+  const { round, dataVolume, done } = volume(30, learner);
+  mkdirSync(`${dataVolume}/member/snap`, { recursive: true });
+  writeFileSync(`${dataVolume}/member/snap/db`, Buffer.alloc(30));
+  await round();
+  vi.advanceTimersByTime(5_000);
+  await round();
+  expect(done.includes('remove id-a')).toBe(!hasRoomToRun({ dataVolume }));
+});
+
+test.each<[string, (one: Volume) => unknown, string[]]>([
+  ['is removed after 5 s', () => {}, ['remove id-a', 'learner id-a removed', 'changed']],
+  ['stays if it was promoted', ({ seen }) => seen.members.splice(0, 1, knownMember('a')), []],
+  ['is not removed twice', ({ seen }) => seen.members.shift(), []],
+  ['stays if no member answers', ({ seen }) => seen.peers.splice(0), []],
+  ['stays without a quorum', ({ readClusterView }) => readClusterView.mockResolvedValue({ seen: null }), []],
+  ['stays if its turn has expired', ({ check }) => check.mockImplementation(() => expect.fail('expired')), ['expired']],
+])('a learner without room %s', async (_, happen, expected) => {
+  const one = volume(huge, learner);
+  await one.round();
+  expect([one.texts(), one.done]).toEqual([[expect.stringContaining('needs 1073742080 MiB')], []]);
+  vi.advanceTimersByTime(5_000);
+  one.copies.makeRoom.mockImplementation(() => {
+    happen(one);
+    return [];
+  });
+  await one.round().catch(({ message }) => one.done.push(message));
+  expect(one.done).toEqual(expected);
+});
+
+test('deleted copies are logged', async () => {
+  const { round, copies, log } = volume(5);
+  await round();
+  copies.makeRoom.mockReturnValue(['/copy']);
+  await round();
+  expect(log.mock.calls).toEqual([
+    ['copies deleted for room', { deleted: ['/copy'], bytes: 64 * mebibyte + 5 }, 'warn'],
+  ]);
+});
+
+test('without a healthy member, the size of the database is 0', async () => {
+  expect(await largestDatabase({ peers: [] }, {} as never)).toBe(0);
+});

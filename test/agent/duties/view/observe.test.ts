@@ -1,0 +1,114 @@
+/** Observations of a fake gateway. It does not speak gRPC, so the probe of a new client fails. */
+import { EventEmitter, once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import tls from 'node:tls';
+import { expect, onTestFinished, test } from 'vitest';
+import { presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
+import { createDiskWatch } from '../../../../agent/duties/upkeep/diskWatch.ts';
+import { judge, observe } from '../../../../agent/duties/view/observe.ts';
+import { answerRequests, deadlines, replace } from '../../host/builtins.ts';
+
+/** @param answers by the end of the path; others get 503 @returns its address */
+async function gateway(answers: Record<string, unknown>): Promise<string> {
+  deadlines();
+  const server = createServer(({ url = '' }, response) => {
+    const answer = answers[url.split('/').at(-1) ?? ''];
+    response.writeHead(answer ? 200 : 503).end(typeof answer === 'string' ? answer : JSON.stringify(answer ?? {}));
+  }).listen(0, '127.0.0.1');
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server, 'listening');
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+async function observed(answers: Record<string, unknown>, supervisor = {}, refusesTls = async () => false) {
+  const identity = { instanceId: 'i-1', address: await gateway(answers) };
+  const running = { pid: process.pid, version: '3.5.36', crashLooping: false, ...supervisor };
+  return observe(identity as never, running as never, { refusesTls });
+}
+
+const version = { etcdserver: '3.5.36', etcdcluster: '3.5.0' };
+const listOf = (...members: object[]) => ({ header: { cluster_id: '12' }, members });
+const [own, other] = [
+  { ID: '10', name: 'i-1' },
+  { ID: '11', name: 'i-2' },
+];
+
+test('an observation has the versions, the members, the leader, the database, and each alarm once', async () => {
+  const errors = ['memberID:10 alarm:NOSPACE', 'memberID:11 alarm:NOSPACE'];
+  const status = { leader: '10', dbSize: '5', errors };
+  const observation = await observed({ version, list: listOf(other, own), status, range: {}, deleterange: {} });
+  expect(observation).toMatchObject({
+    seen: {
+      ...{ processRunning: true, serverVersion: '3.5.36', clusterVersion: '3.5.0', leaderId: 'a', learner: false },
+      ...{ members: ['i-2', 'i-1'], alarms: ['NOSPACE'], refusesTls: false, readAndWrite: { ok: false } },
+    },
+    member: { id: 'a', clusterId: 'c', isLeader: true, members: [{ id: 'b' }, { id: 'a' }] },
+    database: { bytes: 5 },
+  });
+  expect(judge(observation).verdict).not.toBe('healthy');
+});
+
+test.each([
+  ['a follower does not lead', { list: listOf(own), status: { leader: '11' } }, { member: { isLeader: false } }],
+  ['an unlisted member without a leader does not lead', { list: listOf(other) }, { member: { isLeader: false } }],
+  ['a learner is known by its status', { status: { isLearner: true } }, { seen: { learner: true }, member: null }],
+  ['a learner is known by the list', { list: listOf({ ...own, isLearner: true }) }, { seen: { learner: true } }],
+  ['a status without a leader proves that there is none', { status: {} }, { seesNoLeader: true }],
+  ['a status that fails does not', { list: listOf(own) }, { seesNoLeader: false }],
+  ['calls that fail leave values unknown', {}, { seen: { serverVersion: null, members: null, learner: false } }],
+])('%s', async (_, answers, expected) => expect(await observed(answers)).toMatchObject(expected));
+
+test('a member of 2.3 is probed with a write and a read', async () => {
+  const { longestMs } = deadlines();
+  const { seen } = await observed({ 'i-1': {}, 'i-1?quorum=true': { node: { value: 'x' } } }, { version: '2.3.8' });
+  expect([seen.readAndWrite, longestMs()]).toEqual([{ ok: true }, 1_500]);
+});
+
+test.each([
+  ['3.0.17', true],
+  ['2.3.8', null],
+])('only etcd 3.0 is checked for HTTP/2 over TLS: %s', async (release, offersHttp2) => {
+  answerRequests((url) => (url.endsWith('/version') ? [200, '{"etcdserver":"3.0.17","etcdcluster":"2.3.0"}'] : [503]));
+  replace(tls, 'connect', () => {
+    const socket = Object.assign(new EventEmitter(), { alpnProtocol: 'h2', getPeerCertificate: () => ({}) });
+    queueMicrotask(() => socket.emit('secureConnect'));
+    return Object.assign(socket, { setTimeout() {}, destroy() {} });
+  });
+  presentToEtcd({ certificate: '', key: '', authorities: '' });
+  onTestFinished(() => presentToEtcd(null));
+  expect((await observed({}, { version: release })).seen.offersHttp2).toBe(offersHttp2);
+});
+
+test('a check of TLS that fails counts as a refusal', async () => {
+  const { seen } = await observed({}, {}, () => Promise.reject(new Error('no certificate')));
+  expect(seen.refusesTls).toBe(true);
+});
+
+test.each([
+  [
+    { pid: null, crashLooping: true },
+    { processRunning: false, crashLooping: true },
+  ],
+  [{ version: null }, { processRunning: true }],
+  [{ version: '1.0.0' }, { learner: false }],
+])('etcd is not called with %j', async (supervisor, expected) => {
+  const { seen } = await observed({ version }, supervisor);
+  expect(seen).toMatchObject({
+    ...expected,
+    serverVersion: null,
+    readAndWrite: { ok: false, error: 'etcd does not run' },
+  });
+});
+
+test('the latency of the disk comes from the metrics of etcd', async () => {
+  const answers: Record<string, string> = {};
+  const identity = { address: await gateway(answers) };
+  const watch = createDiskWatch({ identity, observe: async () => ({ member: null }) as never });
+  for (const count of [1, 2]) {
+    const buckets = ['0.004', '+Inf'].map((le) => `etcd_disk_wal_fsync_duration_seconds_bucket{le="${le}"} ${count}`);
+    answers.metrics = buckets.join('\n');
+    await watch.round();
+  }
+  expect(watch.latency()?.fsyncMs).toBe(4);
+});

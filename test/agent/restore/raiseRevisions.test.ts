@@ -1,0 +1,88 @@
+/** Data with raised revisions runs with the release that wrote it, and old watches end. */
+import { expect, test } from 'vitest';
+import { peerUrl } from '#etcd/dns/addresses.ts';
+import { callEtcd } from '../../../agent/clients/etcd/etcdCall.ts';
+import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
+import { exchange } from '../../../agent/clients/http.ts';
+import { prepareNewCluster } from '../../../agent/restore/newCluster.ts';
+import {
+  passRevisions,
+  raiseRevisions,
+  raisingRelease,
+  writtenRevision,
+} from '../../../agent/restore/raiseRevisions.ts';
+import { runAlone } from '../../../agent/restore/runAlone.ts';
+import { resolveEtcd, resolveEtcdutl } from '../../../infra/local/etcd/resolve.ts';
+import { read, write } from '../../../infra/local/rehearse/kv.ts';
+import { eventually } from '../../cluster/cluster.ts';
+import { newest, started } from '../../etcdVersions.ts';
+import { newFolder } from '../../folders.ts';
+import { isAll } from '../../inAll.ts';
+import { ownAddress } from '../../loopback.ts';
+import { memberName, startEtcd } from '../etcdServer.ts';
+
+const to = 3_000_000_000_000;
+const others = ['3.2.32', '3.3.27', '3.4.15', '3.6.17', newest];
+
+test.each(started('3.5.36', ...(isAll ? others : [])))('etcd %s', async (version) => {
+  const folder = newFolder();
+  const address = ownAddress(1);
+  const first = await startEtcd(version, address, folder);
+  await eventually('a write', () => write(address, version, 'kept', 'yes').then(() => true), 60_000);
+  await first.kill();
+  const { dataDir } = first;
+  const member = { name: memberName, version, dataDir, peerUrl: peerUrl(address) };
+  await prepareNewCluster({ ...member, clusterId: 'abcdef01' });
+  const least = await runAlone(await resolveEtcd(version), member, 60_000, (at) => writtenRevision(at, version));
+  const etcdutl = await resolveEtcdutl(raisingRelease(version) ?? '');
+  const fresh = { ...member, clusterToken: 'new' };
+  await expect(raiseRevisions(etcdutl, fresh, { to, least: least + 1 })).rejects.toThrow('the database ends at');
+  await raiseRevisions(etcdutl, fresh, { to, least });
+  const restored = await startEtcd(version, address, folder);
+  try {
+    await eventually('a read', async () => (await read(address, version, 'kept')) === 'yes', 60_000);
+    const revision = await createEtcdClient({ address, version, timeoutMs: 5_000 }).revision();
+    expect(revision).toBeGreaterThanOrEqual(to);
+    expect(revision).toBeLessThan(to + 100);
+  } finally {
+    await restored.stop();
+  }
+});
+
+test.each(started('3.0.17', ...(isAll ? ['3.1.20'] : [])))('etcd %s writes until it is past them', async (version) => {
+  const address = ownAddress(1);
+  const server = await startEtcd(version, address, newFolder());
+  try {
+    await eventually('a write', () => write(address, version, 'kept', 'yes').then(() => true), 60_000);
+    await passRevisions(address, { version }, 500);
+    const client = createEtcdClient({ address, version, timeoutMs: 5_000 });
+    expect(await client.revision()).toBeGreaterThanOrEqual(500);
+    expect(await read(address, version, 'kept')).toBe('yes');
+    const old = { key: Buffer.from('kept').toString('base64'), revision: 400 };
+    const answer = await callEtcd({ address, version, path: '/kv/range', body: old, timeoutMs: 5_000 });
+    expect(answer.body).toContain('compacted');
+  } finally {
+    await server.stop();
+  }
+});
+
+const withV2 = started('2.3.8', ...(isAll ? ['2.0.5', '3.3.27'] : []));
+test.each(withV2)('etcd %s ends watches of the v2 API', async (version) => {
+  const address = ownAddress(1);
+  const server = await startEtcd(version, address, newFolder());
+  const ask = async (method: string, path: string) => {
+    const answer = await exchange({ method, url: `http://${address}:2379/v2/keys/${path}`, timeoutMs: 5_000 });
+    return { ...answer, index: Number(answer.headers['x-etcd-index']) };
+  };
+  try {
+    const { index } = await eventually('a write', () => ask('PUT', 'kept?value=yes'), 60_000);
+    await passRevisions(address, { version }, 2_000);
+    const { body, index: newer } = await ask('GET', 'kept');
+    expect(newer).toBeGreaterThanOrEqual(index + 2_000);
+    expect(body).toContain('yes');
+    const watch = await ask('GET', `kept?wait=true&waitIndex=${index + 500}`);
+    expect(JSON.parse(watch.body)).toMatchObject({ errorCode: 401 });
+  } finally {
+    await server.stop();
+  }
+});
