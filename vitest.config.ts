@@ -6,7 +6,7 @@ const timeout = 1_800_000;
 const common = { testTimeout: timeout, hookTimeout: timeout, teardownTimeout: timeout, setupFiles: 'test/setup.ts' };
 
 const clusters = ['test/cluster/**/*.test.ts', 'test/simulation/**/*.test.ts', 'test/applications/*.test.ts'];
-const background = ['test/simulation/schedules/eachState.test.ts'];
+const background = ['test/simulation/schedules/eachState.night.test.ts'];
 
 export default defineConfig({
   test: {

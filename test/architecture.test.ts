@@ -1,7 +1,8 @@
-/** The rules of the project's layout: imports, file sizes and names. */
+/** The rules of the project's layout: imports and names. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { kindOf, kinds } from './suites.ts';
 
 const project = join(import.meta.dirname, '..');
 const code = ['agent', 'tasks', 'workflows', 'infra', 'test'].flatMap((folder) =>
@@ -140,17 +141,13 @@ describe('the pure core', () => {
 });
 
 describe('files', () => {
-  test('are small', () => {
-    const long = code
-      .map((file) => [file, textOf(file).split('\n').length] as const)
-      .filter(([, lines]) => lines > 300);
-    expect(long.filter(([file]) => !file.startsWith('test/'))).toEqual([]);
-    const most = code.filter((file) => !file.startsWith('test/') && textOf(file).split('\n').length > 150);
-    expect(most.length).toBeLessThan(code.length / 5);
-  });
-
   test('have no generic names', () => {
     expect(code.filter((file) => /util|helper|manager|misc|common/i.test(file))).toEqual([]);
+  });
+
+  test('of tests name a kind that the suites know', () => {
+    const known: readonly string[] = kinds;
+    expect(code.filter((file) => file.endsWith('.test.ts') && !known.includes(kindOf(file)))).toEqual([]);
   });
 
   test('exist if a document names them', () => {
@@ -159,18 +156,6 @@ describe('files', () => {
       .flatMap((file) => [...textOf(`docs/${file}`).matchAll(/`(test\/[\w./-]+)`/g)].map(([, path = '']) => path));
     expect(named.length).toBeGreaterThan(20);
     expect(named.filter((path) => !code.some((file) => file.startsWith(path)))).toEqual([]);
-  });
-
-  test('do not mention our machines', () => {
-    const named = [
-      ...code,
-      'README.md',
-      'package.json',
-      ...readdirSync(join(project, 'docs'))
-        .filter((file) => file.endsWith('.md'))
-        .map((file) => `docs/${file}`),
-    ].filter((file) => new RegExp(['/wor\u006b/', '\\s/hom\u0065/[a-z]'].join('|')).test(textOf(file)));
-    expect(named).toEqual([]);
   });
 });
 

@@ -1,7 +1,6 @@
 /**
- * Runs the tests: `npm test` the most important ones, `npm run test:all` all, `npm run test:fast` those without
- * clusters, `npm run test:applications` Kubernetes, Patroni and other clients, `npm run test:host` real systemd
- * hosts, or the given files. Other options are Vitest's: `npm run test:all -- --shard=1/4` runs a quarter of the files.
+ * Runs a suite of tests (docs/contributing.md), or the given files. Other options are Vitest's:
+ * `npm run test:all -- --shard=1/4` runs a quarter of the files.
  * Prints its preparations, and always ends with `N passed, N failed`.
  */
 import { execFile, spawn, spawnSync } from 'node:child_process';
@@ -18,7 +17,7 @@ import { runApart } from './host/namespaces.ts';
 import { prepareHosts, whyNoHosts } from './host/prepare.ts';
 import { installPackage } from './packages.ts';
 import { installPythonTool, pythonToolMissing } from './pythonTools.ts';
-import { filesOf } from './suites.ts';
+import { filesOf, kindOf } from './suites.ts';
 
 const project = join(import.meta.dirname, '..');
 const report = join(project, 'test-output', `tests-${process.pid}.json`);
@@ -32,6 +31,7 @@ interface Count {
 async function main(args: readonly string[]): Promise<Count> {
   if (args.includes('--applications')) return applications(args.filter((arg) => arg !== '--applications'));
   if (args.includes('--host')) return hosts(args.filter((arg) => arg !== '--host'));
+  if (args.includes('--release')) return release(args.filter((arg) => arg !== '--release'));
   const fast = args.includes('--fast');
   const all = args.includes('--all');
   const given = args.filter((arg) => arg !== '--fast' && arg !== '--all');
@@ -40,12 +40,8 @@ async function main(args: readonly string[]): Promise<Count> {
   if (all) process.env.TESTS = 'all';
   mkdirSync(join(project, 'test-output'), { recursive: true });
   const files = given.filter((arg) => !options.includes(arg));
-  const quick = filesOf('fast');
-  const isQuick = (pattern: string) => {
-    const found = filesOf('all').filter((one) => one.includes(pattern));
-    return found.length > 0 && found.every((one) => quick.includes(one));
-  };
-  if (!fast && (files.length === 0 || !files.every(isQuick))) await prepare(all);
+  if (!fast && (files.length === 0 || !files.every(matchesOnlyFast))) await prepare();
+  if (all) await installCheckers();
   if (files.length > 0) return vitest(given);
   // Tests mostly wait, and leave time for the checks.
   const [tests, checks] = await Promise.all([
@@ -59,6 +55,36 @@ async function main(args: readonly string[]): Promise<Count> {
   const faults = checks.filter((fault) => fault !== null);
   for (const fault of faults) say(fault);
   return { passed: tests.passed + checks.length - faults.length, failed: tests.failed + faults.length };
+}
+
+function matchesOnlyFast(pattern: string): boolean {
+  const found = filesOf('all').filter((file) => file.includes(pattern));
+  return found.length > 0 && found.every((file) => kindOf(file) === 'fast');
+}
+
+/** What a release needs besides `npm test`. A part that fails does not stop the others. */
+async function release(options: readonly string[]): Promise<Count> {
+  const refusal = whyNoHosts();
+  if (refusal !== null) {
+    say(refusal);
+    return { passed: 0, failed: 1 };
+  }
+  process.env.TESTS = 'all';
+  await prepare();
+  const parts = {
+    'earlier releases, all minors and faults': () => vitest([...filesOf('release'), ...options]),
+    hosts: () => hosts(options),
+    applications: () => applications(options),
+  };
+  const total = { passed: 0, failed: 0 };
+  for (const [name, part] of Object.entries(parts)) {
+    say(`Testing ${name}`);
+    const { passed, failed } = await part();
+    say(`Tested ${name}: ${passed} passed, ${failed} failed`);
+    total.passed += passed;
+    total.failed += failed;
+  }
+  return total;
 }
 
 /** Runs one file at a time. They install their programs themselves. @param given parts of file names, and options */
@@ -97,8 +123,7 @@ async function check(what: string, script: string, ...options: string[]): Promis
   }
 }
 
-/** @param all whether this is `npm run test:all` */
-async function prepare(all: boolean): Promise<void> {
+async function prepare(): Promise<void> {
   const progress = progressPrinter(process.stderr);
   const { etcdVersions } = await import('./etcdVersions.ts');
   for (const version of etcdVersions) {
@@ -110,7 +135,10 @@ async function prepare(all: boolean): Promise<void> {
   const etcdctl = await resolveEtcdctl(etcdctlVersion, { onProgress: progress.show }).finally(() => progress.end());
   say(`etcdctl ${etcdctlVersion}: ${etcdctl}`);
   say(`Chromium: ${chromiumOrInstall() ?? 'not here; the tests of the page in a browser say what to do'}`);
-  if (!all) return;
+}
+
+/** Programs of other projects, which only `npm run test:all` uses. */
+async function installCheckers(): Promise<void> {
   for (const tool of ['moto', 'cfn-lint', 'ministack'] as const)
     if (!pythonToolMissing(tool)) say(`${tool}: ${await installPythonTool(tool)}`);
   const strace = spawnSync('strace', ['-V']).error && installPackage('strace', 'the tests of slow disks');

@@ -6,7 +6,7 @@
  *
  * The log is rewritten: the same member under a new cluster id, all entries since the newest snapshot as committed,
  * then the removal of all other members. etcd then starts normally. Measured with three members of 2.0.5, 2.3.8,
- * 3.0.17, 3.4.15, 3.5.36, 3.6.17 and 3.7.4, all killed at once (test/agent/restore/newCluster.test.ts): no acknowledged
+ * 3.0.17, 3.4.15, 3.5.36, 3.6.17 and 3.7.4, all killed at once (test/agent/restore/newCluster.slow.test.ts): no acknowledged
  * write was missing.
  */
 import { open, rename, rm } from 'node:fs/promises';

@@ -23,7 +23,7 @@ export interface RestoredMember {
 /**
  * Returns the release whose etcdutl raises the revisions of data of this version; null if none does. Releases before
  * 3.5.36 and 3.6 lack the flags. Their servers load the result from 3.2 on (measured:
- * test/agent/restore/raiseRevisions.test.ts).
+ * test/agent/restore/raiseRevisions.slow.test.ts).
  */
 export function raisingRelease(version: string): string | null {
   if (compareVersions(version, '3.2.0') < 0) return null;

@@ -27,31 +27,31 @@ export const elsewhere: readonly { readonly of: RegExp; readonly why: string }[]
   },
   {
     of: /^DeployTasksRole\w* /,
-    why: 'Deployments that fail, that omit a region or that use an existing VPC: test/cluster/firstDeployment.test.ts, test/cluster/regionStacks.test.ts, test/tasks/deploy/preflight.test.ts.',
+    why: 'Deployments that fail, that omit a region or that use an existing VPC: test/cluster/firstDeployment.slow.test.ts, test/cluster/regionStacks.night.test.ts, test/tasks/deploy/preflight.slow.test.ts.',
   },
   {
     of: /^MemberRole\w* (s3:\w+ on \S*\/data\/\*|cloudformation:DescribeStacks |autoscaling:RecordLifecycleActionHeartbeat )/,
-    why: 'A cluster with capacity 0, or that is deleted: test/cluster/dormant.test.ts. The hook is renewed after a minute.',
+    why: 'A cluster with capacity 0, or that is deleted: test/cluster/dormant.night.test.ts. The hook is renewed after a minute.',
   },
   {
     of: /^MemberRole\w* autoscaling:SetInstanceHealth /,
-    why: 'A first boot that fails: test/infra/members/firstBoot.test.ts.',
+    why: 'A first boot that fails: test/infra/members/firstBoot.slow.test.ts.',
   },
   {
     of: /^(Bootstrap|Recovery|Upgrade)TasksRole\w* s3:PutObject on \S*\/releases/,
-    why: 'A release that is not in the bucket: test/cluster/storedRelease.test.ts. The local AWS provides all releases.',
+    why: 'A release that is not in the bucket: test/cluster/storedRelease.night.test.ts. The local AWS provides all releases.',
   },
   {
     of: /^MemberRole\w* s3:AbortMultipartUpload /,
-    why: 'A backup of more than 8 MiB that fails: test/agent/clients/aws/awsUploads.test.ts.',
+    why: 'A backup of more than 8 MiB that fails: test/agent/clients/aws/awsUploads.slow.test.ts.',
   },
   {
     of: /^RecoveryTasksRole\w* states:DescribeExecution on \S*-(?!RecoverCluster:)\w+:\*$/,
-    why: 'A recovery while another operation holds the lock: test/cluster/totalLoss.test.ts.',
+    why: 'A recovery while another operation holds the lock: test/cluster/totalLoss.night.test.ts.',
   },
   {
     of: /^RecoveryTasksRole\w* s3:(GetObject on \S*\/data|PutObject on \S*\/backups)\/\*/,
-    why: 'The data of a cluster with capacity 0, before an earlier state is restored: test/cluster/dormant.test.ts.',
+    why: 'The data of a cluster with capacity 0, before an earlier state is restored: test/cluster/dormant.night.test.ts.',
   },
   {
     of: /^RecoveryTasksRole\w* s3:DeleteObject /,
@@ -59,7 +59,7 @@ export const elsewhere: readonly { readonly of: RegExp; readonly why: string }[]
   },
   {
     of: /^RecoveryTasksRole\w* autoscaling:(SetDesiredCapacity|TerminateInstance\w+|ResumeProcesses) /,
-    why: 'A recovery after a rotation that was stopped: test/cluster/totalLoss.test.ts.',
+    why: 'A recovery after a rotation that was stopped: test/cluster/totalLoss.night.test.ts.',
   },
   {
     of: /^TestRestoreEventsRole\w* states:StartExecution /,

@@ -1,4 +1,4 @@
-/** The files in the archive of a member. dataArchive.test.ts starts real etcd from such an archive. */
+/** The files in the archive of a member. dataArchive.slow.test.ts starts real etcd from such an archive. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';

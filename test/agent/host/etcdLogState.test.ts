@@ -1,4 +1,4 @@
-/** The end of unusual logs. etcdLog.test.ts reads logs of real etcd. */
+/** The end of unusual logs. etcdLog.slow.test.ts reads logs of real etcd. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';

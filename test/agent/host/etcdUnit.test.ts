@@ -19,7 +19,7 @@ describe('the unit of etcd', () => {
   });
 
   test('isolates etcd from the rest of the instance, and from the credentials of its role', () => {
-    // test/infra/members/instance.test.ts checks the directives that the agent's unit also has.
+    // test/infra/members/instance.slow.test.ts checks the directives that the agent's unit also has.
     for (const line of [
       'MemoryDenyWriteExecute=yes',
       'ProtectProc=invisible',

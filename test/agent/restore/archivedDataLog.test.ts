@@ -1,4 +1,4 @@
-/** Archived entries are added to the log of a backup. archivedData.test.ts does the same with real etcd. */
+/** Archived entries are added to the log of a backup. archivedData.slow.test.ts does the same with real etcd. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';

@@ -1,4 +1,4 @@
-/** The log of a new cluster, made from unusual logs. newCluster.test.ts does the same with real etcd. */
+/** The log of a new cluster, made from unusual logs. newCluster.slow.test.ts does the same with real etcd. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';

@@ -1,4 +1,4 @@
-/** The calls that raise revisions. raiseRevisions.test.ts makes them with real etcd and etcdutl. */
+/** The calls that raise revisions. raiseRevisions.slow.test.ts makes them with real etcd and etcdutl. */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** What the client sends to each release, and how it reads the response. etcdClient.test.ts uses real etcd. */
+/** What the client sends to each release, and how it reads the response. etcdClient.slow.test.ts uses real etcd. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { clientAt, firstAnswering } from '../../../../agent/clients/etcd/currentClient.ts';
 import { createEtcdClient, type EtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';

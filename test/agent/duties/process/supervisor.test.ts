@@ -1,4 +1,4 @@
-/** The supervisor with a fake process and fake timers. supervise.test.ts runs real etcd. */
+/** The supervisor with a fake process and fake timers. supervise.slow.test.ts runs real etcd. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';

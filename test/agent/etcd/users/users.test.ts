@@ -1,4 +1,4 @@
-/** The cases that test/agent/duties/upkeep/users.test.ts does not set up with real etcd. */
+/** The cases that test/agent/duties/upkeep/users.slow.test.ts does not set up with real etcd. */
 import { expect, test } from 'vitest';
 import type { AdoptionRecord } from '#etcd/record/adoption.ts';
 import type { CertifiedClient } from '#etcd/security/clientCertificates.ts';

@@ -9,10 +9,10 @@ import { adopting, type Properties, stacksOfTwoRegions, synthesized, type Templa
 /** Other tests check them, or the CDK derives them. */
 const omitted = /^(DefinitionString|DashboardBody|UserData|Metadata|DependsOn|Tags|PolicyName|Version|Rules)$/;
 
-/** Hashes change with every change of a bundle. `lasting.test.ts` checks the logical ids that must not change. */
+/** Hashes change with every change of a bundle. `lasting.slow.test.ts` checks the logical ids that must not change. */
 const plain = (value: unknown) =>
   JSON.stringify(value)
-    // alarmText.test.ts checks the lines after the problem.
+    // alarmText.slow.test.ts checks the lines after the problem.
     .replace(/(?<=docs\/runbook\.md#[a-z-]+\))\\+n.*?etcd-appliance runbook [a-z-]+/, '')
     .replace(/\\*"/g, '')
     .replace(/,(?! )/g, ', ')

@@ -1,4 +1,4 @@
-/** Declared users in the templates. test/cluster/users.test.ts deploys them. */
+/** Declared users in the templates. test/cluster/users.night.test.ts deploys them. */
 import { App, Stack } from 'aws-cdk-lib';
 import { Annotations, Match, Template } from 'aws-cdk-lib/assertions';
 import { ArnPrincipal, type IGrantable, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';

@@ -1,6 +1,6 @@
 /**
  * The additional permissions of a cluster in two regions: all are needed, and none is missing. For the others see
- * permissions.test.ts.
+ * permissions.release.test.ts.
  */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -36,15 +36,15 @@ function ofTwoRegions({ role, action, resource }: Granted): boolean {
 const unused: typeof elsewhere = [
   {
     of: /^RecoveryTasksRole\w* /,
-    why: 'A recovery: test/cluster/permissions.test.ts, in one region.',
+    why: 'A recovery: test/cluster/permissions.release.test.ts, in one region.',
   },
   {
     of: /^MemberRole\w* autoscaling:(ResumeProcesses|CompleteLifecycleAction) on arn:aws:autoscaling:eu-central-1:/,
-    why: "The leader's agent resumes suspended processes, and completes the hook of lost instances: regionFaults.test.ts.",
+    why: "The leader's agent resumes suspended processes, and completes the hook of lost instances: regionFaults.night.test.ts.",
   },
   {
     of: /^UpgradeTasksRole\w* autoscaling:\w+ on arn:aws:autoscaling:eu-central-1:/,
-    why: 'An upgrade that replaces the instances. For one region tested in permissions.test.ts.',
+    why: 'An upgrade that replaces the instances. For one region tested in permissions.release.test.ts.',
   },
   {
     of: /^TlsTasksRole\w* (ssm:SendCommand|autoscaling:DescribeAutoScalingGroups) on /,

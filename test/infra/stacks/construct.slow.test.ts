@@ -1,4 +1,4 @@
-/** The construct in an app. test/cluster/package.test.ts deploys one. */
+/** The construct in an app. test/cluster/package.release.test.ts deploys one. */
 import { App, CfnOutput, Stack, Stage } from 'aws-cdk-lib';
 import { Annotations, Match, Template } from 'aws-cdk-lib/assertions';
 import { type IVpc, SecurityGroup, Vpc } from 'aws-cdk-lib/aws-ec2';

@@ -108,7 +108,7 @@ describe('npm start', () => {
     expect(before.map((old) => old?.member?.clusterId)).not.toContain(status?.member?.clusterId);
   });
 
-  // It takes a minute, and adopt.test.ts starts the same old cluster.
+  // It takes a minute, and adopt.slow.test.ts starts the same old cluster.
   testInAll('with --legacy, starts an old cluster and deploys the stack beside it', async () => {
     const started = npmStart('--data', dataFolder(), '--legacy', '3');
     await started.printed(/start AdoptCluster on the page/);
