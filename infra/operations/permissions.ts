@@ -113,7 +113,9 @@ export function grantOf(permission: Permission, resources: Resources): Grant {
 function oldGroupOf({ adopt: { stack, group } = { endpoints: [] }, scope }: Resources): Grant {
   if (stack === undefined && group === undefined) return joined();
   const arn = scope.formatArn({
-    ...{ service: 'autoscaling', resource: 'autoScalingGroup', arnFormat: ArnFormat.COLON_RESOURCE_NAME },
+    service: 'autoscaling',
+    resource: 'autoScalingGroup',
+    arnFormat: ArnFormat.COLON_RESOURCE_NAME,
     resourceName: `*:autoScalingGroupName/${group ?? '*'}`,
   });
   const conditions = { StringEquals: { 'autoscaling:ResourceTag/aws:cloudformation:stack-name': stack } };

@@ -37,9 +37,15 @@ async function createCluster({ cluster, token, execution, old, beganAt }: Adopti
   const settled = old.transport;
   await writeOwnRecord({ cluster, item: 'transport', token, execution, settled, beganAt, endedAt: beganAt });
   await writeBootstrapOnce({
-    ...{ cluster, item: 'bootstrap', adopted: true, members: [], etcdVersion: old.etcdVersion },
+    cluster,
+    item: 'bootstrap',
+    adopted: true,
+    members: [],
+    etcdVersion: old.etcdVersion,
     clusterToken: `${cluster}-${hash('sha256', execution).slice(0, 16)}`,
-    ...{ writtenAt: beganAt, writtenBy: execution, createdAt: beganAt },
+    writtenAt: beganAt,
+    writtenBy: execution,
+    createdAt: beganAt,
   });
   await protectTable();
 }

@@ -24,7 +24,11 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
   const { cluster, laterWrites, notLoaded } = record;
   const stored = await copiesOf(record);
   const reportOf = ({ member: source, storedAt: to, damagedObject }: StoredData) => ({
-    ...{ cluster, source, to, stored, laterWrites },
+    cluster,
+    source,
+    to,
+    stored,
+    laterWrites,
     ...(notLoaded !== undefined && { notLoaded }),
     ...(damagedObject !== undefined && { damagedObject }),
   });
@@ -37,7 +41,9 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
     (await storeRecovered({
       ...record,
       data: await chosenData(record, stored, before),
-      ...{ before, who: execution, why: 'RecoverCluster' },
+      before,
+      who: execution,
+      why: 'RecoverCluster',
     }));
   await writeOwnRecord({ ...record, chosenAt: record.chosenAt ?? new Date().toISOString() });
   return reportOf(chosen);

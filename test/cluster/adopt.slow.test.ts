@@ -42,7 +42,9 @@ test.each(rows)('%i members of etcd %s are adopted without a lost write', async 
   await eventually('the old instances are terminated', async () => oldInstances(cluster).length === 0);
   expect(await adopted(cluster, { action: 'finish' })).toMatchObject({ phase: 'finished' });
   expect(await oldState(cluster, members[0]?.address)).toMatchObject({
-    ...{ members: members.map((one) => one.instanceId).sort(), keys: 0, desiredCapacity: 0 },
+    members: members.map((one) => one.instanceId).sort(),
+    keys: 0,
+    desiredCapacity: 0,
     suspended: expect.arrayContaining(['Launch']),
   });
   const addresses = members.map(({ address }) => address).sort();

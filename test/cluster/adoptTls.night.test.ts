@@ -26,7 +26,9 @@ async function besideOldTls(etcd: string) {
   const ca = old.root.authorities;
   let [secrets, SecretId] = [new SecretsManagerClient(), ''];
   const cluster = await openTestCluster({
-    ...{ members: 3, etcd, settings: { adopt, clientCidrs: ['127.0.0.0/8'] } },
+    members: 3,
+    etcd,
+    settings: { adopt, clientCidrs: ['127.0.0.0/8'] },
     async opened(localAws) {
       secrets = new SecretsManagerClient(sdkOptions(localAws));
       const created = await secrets.send(

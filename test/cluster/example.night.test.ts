@@ -42,7 +42,9 @@ beforeAll(async () => {
   const flags = readFileSync(join(app, 'node_modules/aws-cdk-lib/recommended-feature-flags.json'), 'utf8');
   const zones = { [`availability-zones:account=${account}:region=${homeRegion}`]: zonesOf(homeRegion) };
   await run('npx', ['tsx', 'app.ts'], {
-    ...{ CDK_DEFAULT_ACCOUNT: account, CDK_DEFAULT_REGION: homeRegion, CDK_OUTDIR: 'cdk.out' },
+    CDK_DEFAULT_ACCOUNT: account,
+    CDK_DEFAULT_REGION: homeRegion,
+    CDK_OUTDIR: 'cdk.out',
     CDK_CONTEXT_JSON: JSON.stringify({ ...JSON.parse(flags), ...zones }),
   });
   localAws = await openLocalAws({ folder: newFolder() });
@@ -64,8 +66,10 @@ test('the app has valid types', async () => {
 test.each(['etcd-orders', 'etcd-locks'])('the command of the package finds %s healthy', async (stack) => {
   const { endpoint, credentials, context } = localAws;
   const env = {
-    ...{ AWS_ENDPOINT_URL: endpoint, AWS_REGION: context.region },
-    ...{ AWS_ACCESS_KEY_ID: credentials.accessKeyId, AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey },
+    AWS_ENDPOINT_URL: endpoint,
+    AWS_REGION: context.region,
+    AWS_ACCESS_KEY_ID: credentials.accessKeyId,
+    AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
   };
   await eventually('no problems', () => run('npx', ['etcd-appliance', 'status', '--stack', stack], env));
 });

@@ -45,9 +45,13 @@ async function addForeign(name: string, members: readonly Member[]): Promise<str
 async function start(name: string): Promise<void> {
   const [peer, client] = [32380, 32379].map((port) => `http://${hostOf(name)}:${port}`);
   const args = {
-    ...{ name, 'data-dir': join(cluster.folder, name), 'initial-cluster-state': 'existing' },
-    ...{ 'listen-peer-urls': peer, 'initial-advertise-peer-urls': peer },
-    ...{ 'listen-client-urls': client, 'advertise-client-urls': client },
+    name,
+    'data-dir': join(cluster.folder, name),
+    'initial-cluster-state': 'existing',
+    'listen-peer-urls': peer,
+    'initial-advertise-peer-urls': peer,
+    'listen-client-urls': client,
+    'advertise-client-urls': client,
     'initial-cluster': initialClusters.get(name)?.join(),
   };
   const flags = Object.entries(args).map(([flag, value]) => `--${flag}=${value}`);

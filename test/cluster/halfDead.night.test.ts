@@ -49,7 +49,10 @@ test('an agent reports a certificate that it cannot renew, and the member is unh
     writeFileSync(join(tls, 'server.crt'), certificate);
   };
   const refusal = cluster.localAws.services.disturbances.add({
-    ...{ service: 'kms', kind: 'error', code: 'DisabledException', statusCode: 400 },
+    service: 'kms',
+    kind: 'error',
+    code: 'DisabledException',
+    statusCode: 400,
     message: 'the key is disabled',
   });
 

@@ -62,7 +62,10 @@ export async function startOldTlsCluster(version: string) {
   const healthy = () =>
     eventually('the old cluster is healthy', () => etcdctl('endpoint', 'health', '--cluster').then(() => true));
   return {
-    ...{ addresses, root, app, etcdctl },
+    addresses,
+    root,
+    app,
+    etcdctl,
     async enableAuth() {
       await healthy();
       await etcdctl('user', 'add', `root:${rootPassword}`);

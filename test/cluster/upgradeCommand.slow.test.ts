@@ -61,8 +61,11 @@ test('EventBridge has the changes of the lock, the versions and the membership',
     ['Lock', 'Membership', 'Version'].map((kind) => `etcd-appliance: etcd ${kind} Change`),
   );
   expect(received().map(({ detail }) => detail)).toContainEqual({
-    ...{ cluster: 'etcd', id: expect.stringMatching(/^audit#/), who: expect.stringMatching(/^i-/) },
-    ...{ what: expect.stringMatching(/changed from 3\.4\.15 to 3\.5\.36$/), why: 'a step of an upgrade' },
+    cluster: 'etcd',
+    id: expect.stringMatching(/^audit#/),
+    who: expect.stringMatching(/^i-/),
+    what: expect.stringMatching(/changed from 3\.4\.15 to 3\.5\.36$/),
+    why: 'a step of an upgrade',
   });
 });
 

@@ -127,7 +127,8 @@ function vitest(copy: string, calls: readonly { file: string; call: string; give
   writeFileSync(join(copy, 'vitest.config.ts'), `export default ${JSON.stringify({ test })};\n`);
   mkdirSync(join(copy, 'tmp'), { recursive: true });
   spawnSync(process.execPath, [join('node_modules', 'vitest', 'vitest.mjs'), 'run'], {
-    ...{ cwd: copy, stdio: 'ignore' },
+    cwd: copy,
+    stdio: 'ignore',
     env: { ...process.env, TMPDIR: join(copy, 'tmp') },
   });
   const results: readonly Result[] = JSON.parse(readFileSync(report, 'utf8')).testResults;

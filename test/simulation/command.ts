@@ -36,8 +36,17 @@ const options = orUsage(
   () =>
     parseArgs({
       options: {
-        ...{ seeds: text, from: text, seed: text, machine: text, faults: text, workers: text },
-        ...{ 'each-state': flag, 'no-shrink': flag, duties: flag, trace: flag, help: { ...flag, short: 'h' } },
+        seeds: text,
+        from: text,
+        seed: text,
+        machine: text,
+        faults: text,
+        workers: text,
+        'each-state': flag,
+        'no-shrink': flag,
+        duties: flag,
+        trace: flag,
+        help: { ...flag, short: 'h' },
       },
     }).values,
 );

@@ -80,7 +80,10 @@ export function createEtcdApi({ etcd }: World, requests: EtcdRequests, store: V3
       const index = String(firstIndex + last);
       const leader = requests.leaderOf(node);
       return {
-        ...{ version, dbSize: '20480', raftIndex: index, raftTerm: '1' },
+        version,
+        dbSize: '20480',
+        raftIndex: index,
+        raftTerm: '1',
         ...(leader !== null && { leader: decimal(leader) }),
         ...(compareVersions(version, '3.4.0') >= 0 && { dbSizeInUse: '16384', raftAppliedIndex: index }),
         ...(etcd.memberOf(node)?.learner && { isLearner: true }),

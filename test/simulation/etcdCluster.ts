@@ -57,7 +57,12 @@ export function createCluster(
   }
 
   return {
-    ...{ world, disks, requests, v2Store, firstKeys: keys, firstIndex },
+    world,
+    disks,
+    requests,
+    v2Store,
+    firstKeys: keys,
+    firstIndex,
     api: createEtcdApi(world, requests, storeAt(entries.length)),
     v2: createV2Api(requests, v2Store, around.timeline),
     keysAt: (index) => storeAt(index).saved(Math.max(index, keys.index)),

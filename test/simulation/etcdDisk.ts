@@ -67,8 +67,15 @@ export function createEtcdDisk(
   }
 
   const disk = {
-    ...{ node, firstIndex, version: '', snapshotCount: 0, replaysEtcd2: false },
-    ...{ last: 0, snapshotAt: 0, snapshotHasV2: false, databaseAt: 0 },
+    node,
+    firstIndex,
+    version: '',
+    snapshotCount: 0,
+    replaysEtcd2: false,
+    last: 0,
+    snapshotAt: 0,
+    snapshotHasV2: false,
+    databaseAt: 0,
     begin(clusterId: string, received: number) {
       if (node.data === null) return;
       for (const folder of [log, snap]) mkdirSync(folder, { recursive: true });

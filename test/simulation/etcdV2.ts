@@ -21,7 +21,9 @@ export type V2Api = (disk: EtcdDisk, request: V2Request) => Promise<V2Answer>;
 export function createV2Api(requests: EtcdRequests, store: V2Store, timeline: Timeline): V2Api {
   const membersAt = ({ node }: EtcdDisk) =>
     requests.listed(node).map(({ id, name, peerUrl }) => ({
-      ...{ id, name, peerURLs: [peerUrl] },
+      id,
+      name,
+      peerURLs: [peerUrl],
       clientURLs: name === '' ? [] : [peerUrl.replace('2380', '2379')],
     }));
 

@@ -66,7 +66,8 @@ export function createV3Store(before: SavedKeys): V3Store {
       const isIn = (one: string) => (to === undefined ? one === from : one >= from && (to === '00' || one < to));
       const found = [...keys].filter(([one]) => isIn(one)).sort(([one], [other]) => (one < other ? -1 : 1));
       const kvs = found.slice(0, limit || found.length).map(([one, { value, revision: written }]) => ({
-        ...{ key: Buffer.from(one, 'hex').toString('base64'), value },
+        key: Buffer.from(one, 'hex').toString('base64'),
+        value,
         mod_revision: String(written),
       }));
       return { ...(kvs.length > 0 && { kvs, count: String(found.length) }), more: kvs.length < found.length };

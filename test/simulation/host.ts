@@ -109,7 +109,14 @@ export function startAgent(world: World, host: Host): void {
   const { node } = host;
   const { notes } = host.disk;
   const guard = createStartGuard({
-    ...{ identity, disk, notes, readClusterView: around, record, turns, log, clock },
+    identity,
+    disk,
+    notes,
+    readClusterView: around,
+    record,
+    turns,
+    log,
+    clock,
     reports: createReports(),
     readLog() {
       if (node.data === null) return null;

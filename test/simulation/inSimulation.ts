@@ -44,7 +44,9 @@ function simulatedVitest(passTime: (work: unknown) => Promise<unknown>): object 
     ...vitest,
     test,
     vi: { ...vitest.vi, setConfig: () => {} },
-    ...{ beforeAll: hookBy(vitest.beforeAll), beforeEach: hookBy(vitest.beforeEach) },
-    ...{ afterAll: hookBy(vitest.afterAll), afterEach: hookBy(vitest.afterEach) },
+    beforeAll: hookBy(vitest.beforeAll),
+    beforeEach: hookBy(vitest.beforeEach),
+    afterAll: hookBy(vitest.afterAll),
+    afterEach: hookBy(vitest.afterEach),
   };
 }

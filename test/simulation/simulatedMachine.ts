@@ -55,7 +55,11 @@ export function createSimulation({ seed, keepTrace, packages = {} }: SimulationO
     programs,
   );
   return {
-    ...{ machine, watch, weather, clusters, checks },
+    machine,
+    watch,
+    weather,
+    clusters,
+    checks,
     load(bundle, env) {
       const all = { ...process.env, XDG_CACHE_HOME: simulatedReleases(), ...env } as Record<string, string>;
       const owner = machine.start(['tests'], { env: all, cwd: process.cwd() });

@@ -39,8 +39,13 @@ export const eventOf = (
   ResourceProperties: CustomResourceEvent['ResourceProperties'],
   more: Partial<CustomResourceEvent> = {},
 ): CustomResourceEvent => ({
-  ...{ RequestType, ResourceProperties, RequestId: 'request', ResponseURL: 'https://example.com/response' },
-  ...{ StackId: `arn:aws:cloudformation:${home}:1:stack/etcd`, ResourceType: '', LogicalResourceId: 'Resource' },
+  RequestType,
+  ResourceProperties,
+  RequestId: 'request',
+  ResponseURL: 'https://example.com/response',
+  StackId: `arn:aws:cloudformation:${home}:1:stack/etcd`,
+  ResourceType: '',
+  LogicalResourceId: 'Resource',
   ...more,
 });
 

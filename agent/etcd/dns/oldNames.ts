@@ -34,8 +34,12 @@ export function oldSetsIn(sets: readonly RecordSet[], domain: string): readonly 
 export function setsOfMembers(facts: Pick<DnsFacts, 'members' | 'ttlSeconds'>, domain: string): RecordSet[] | null {
   const [cluster = '', ...zone] = domain.split('.');
   const all = desiredRecords({
-    ...{ ...facts, cluster, zoneName: zone.join('.') },
-    ...{ transport: 'plain', securePort: 0, regions: [] },
+    ...facts,
+    cluster,
+    zoneName: zone.join('.'),
+    transport: 'plain',
+    securePort: 0,
+    regions: [],
   });
   const clients = all.find(({ name }) => name.startsWith('_etcd-client.'));
   if (clients === undefined) return null;

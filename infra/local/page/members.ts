@@ -51,7 +51,14 @@ export function memberView(instance: InstanceFacts, status: Description | { read
 /** Returns a member that this cluster did not start. No agent runs beside it. */
 export function foreignView({ name, healthy, leads }: NonNullable<UpkeepView['foreign']>[number]): MemberView {
   return {
-    ...{ name, instanceId: name, zone: '–', address: '–', version: null, serves: null, database: null, fsyncMs: null },
+    name,
+    instanceId: name,
+    zone: '–',
+    address: '–',
+    version: null,
+    serves: null,
+    database: null,
+    fsyncMs: null,
     role: leads ? 'leader' : 'follower',
     health: healthy ? 'healthy' : 'unhealthy',
     reasons: ['not an instance of this stack'],

@@ -63,7 +63,9 @@ export async function adoptUnderLoad(
     headline:
       problem === null ? `Adopted ${what} in ${durationText(tookMs)}` : `The adoption of ${what} failed: ${problem}`,
     plan: JSON.parse(entered.find(({ state }) => state === 'Dry run only?')?.input ?? '{}').plan ?? null,
-    ...{ clients, tookMs, steps },
+    clients,
+    tookMs,
+    steps,
     // The election after the last removal can outlast the execution.
     whole: figuresOf(clients.record, { fromMs: 0, untilMs: Number.POSITIVE_INFINITY }),
   };

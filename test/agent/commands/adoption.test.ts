@@ -23,16 +23,29 @@ function cluster(names: string, phase = 'joining', version = '3.3.27') {
   const adoption = { phase, hasSwitched: true, old: { records: [{ ttlSeconds: 30 }, { ttlSeconds: 60 }] } };
   const settings = { members: 3, hostedZone: {}, recordTtlSeconds: 5, legacyNames: {} };
   const seen = {
-    ...{ members, leaderId: members[0]?.id, version, sinceChangeMs: 60_000, adoption, settings },
-    ...{ peers: members.map(({ name }) => ({ address: name, healthy: true })), instances: [], regions: [] },
+    members,
+    leaderId: members[0]?.id,
+    version,
+    sinceChangeMs: 60_000,
+    adoption,
+    settings,
+    peers: members.map(({ name }) => ({ address: name, healthy: true })),
+    instances: [],
+    regions: [],
   };
   const lock = { holder: 'execution', token: 1 };
   const moveLeader = vi.fn(async (leaderId: string) => void Object.assign(seen, { leaderId }));
   const take = vi.fn(async (_, work) => ({ busy: null, ...(await work({ check() {} })) }));
   const context = {
-    ...{ identity: { instanceId: 'n1' }, fencingToken: 1, isSuperseded: () => false, receivedAtMs: performance.now() },
+    identity: { instanceId: 'n1' },
+    fencingToken: 1,
+    isSuperseded: () => false,
+    receivedAtMs: performance.now(),
     record: { readLock: async () => lock, readAdoption: async () => adoption, audit: vi.fn() },
-    ...{ readClusterView: async () => ({ seen }), membership: () => ({ moveLeader }), turns: { take }, log() {} },
+    readClusterView: async () => ({ seen }),
+    membership: () => ({ moveLeader }),
+    turns: { take },
+    log() {},
     dns: { reconcileOldNames: vi.fn() },
   } as unknown as AdoptionContext;
   return { context, seen, lock, moveLeader, take };

@@ -17,7 +17,9 @@ async function member({ record = {}, ...parts }: Record<string, object> = {}) {
     address: (await fakeEtcd(versionOf('2.3.8', '2.3.0'))).address,
     readClusterView: async () => ({ seen }),
     record: {
-      ...{ readArchive: nothing, readSettings: nothing, readBackup: nothing },
+      readArchive: nothing,
+      readSettings: nothing,
+      readBackup: nothing,
       readBootstrap: async () => ({ clusterToken: 'c' }),
       replaceBackup: async (...both: unknown[]) => recorded.push(...both),
       ...record,

@@ -39,7 +39,9 @@ test('each address is measured in turn with six attempts, and the slower port co
   const network: Network = (address, port) => (port === 2380 ? 10 : address === 'a' ? 25 : 4);
   const attempts = (address: string, fromMs: number) => [0, 1, 2, 3, 4, 5].map((n) => `${address} ${fromMs + 60 * n}`);
   expect(await measured(['a', 'b'], network)).toEqual({
-    ...{ member: 'i-1', roundTrips: trips({ a: 12.5, b: 5 }), ms: 710 },
+    member: 'i-1',
+    roundTrips: trips({ a: 12.5, b: 5 }),
+    ms: 710,
     attempts: [...attempts('a', 0), ...attempts('b', 400)],
   });
 });

@@ -65,15 +65,33 @@ test.each(['127.0.0.1', 'old.example.org'])('the survey describes the old cluste
   vi.setSystemTime(100_200);
   const { urls, found } = await surveyed([v2, {}], {}, { host });
   const state = {
-    ...{ version: '3.5.36', clusterVersion: '3.4.0', clusterId: 'ff', readProblem: '', listed: ['a', 'b'] },
-    ...{ alarms: ['NOSPACE'], databaseBytes: 4_096, residentBytes: 50_000_000, clockAheadMs: 7_300 },
+    version: '3.5.36',
+    clusterVersion: '3.4.0',
+    clusterId: 'ff',
+    readProblem: '',
+    listed: ['a', 'b'],
+    alarms: ['NOSPACE'],
+    databaseBytes: 4_096,
+    residentBytes: 50_000_000,
+    clockAheadMs: 7_300,
   };
   expect(found).toEqual({
-    ...{ address: '127.0.0.1', releaseProblem: '', servesV2: true, lockValue: 'i-old', users: 'none' },
+    address: '127.0.0.1',
+    releaseProblem: '',
+    servesV2: true,
+    lockValue: 'i-old',
+    users: 'none',
     endpoints: urls.map((url) => ({ url, problem: '', clusterId: 'ff' })),
     members: urls.map((url, n) => ({
-      ...{ id: 'ba'[n], name: `o${n}`, peerUrls: [url], isLearner: false, address: new URL(url).host },
-      ...{ ipv4: '127.0.0.1', clientProblem: '', peerProblem: '', state },
+      id: 'ba'[n],
+      name: `o${n}`,
+      peerUrls: [url],
+      isLearner: false,
+      address: new URL(url).host,
+      ipv4: '127.0.0.1',
+      clientProblem: '',
+      peerProblem: '',
+      state,
     })),
     oldNames: { records: [], problem: '' },
   });

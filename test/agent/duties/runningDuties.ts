@@ -24,8 +24,17 @@ export function runningDuties(more: object = {}) {
   const layout = layoutBelow(newFolder());
   for (const folder of [layout.state, layout.dataVolume]) mkdirSync(folder, { recursive: true });
   const world = {
-    ...{ leader: 'i-1', lifecycle: 'InService', answers: true, hasView: true, reason: 'busy', isPending: false },
-    ...{ own: {}, spec: {}, lock: null as object | null, adoption: null as object | null, findings: [] as object[] },
+    leader: 'i-1',
+    lifecycle: 'InService',
+    answers: true,
+    hasView: true,
+    reason: 'busy',
+    isPending: false,
+    own: {},
+    spec: {},
+    lock: null as object | null,
+    adoption: null as object | null,
+    findings: [] as object[],
     registration: null as object | null,
     members: [1, 2, 3].map((n) => knownMember(`i-${n}`, { peerUrls: [`http://10.0.0.${n}:2380`] })),
   };
@@ -47,8 +56,15 @@ export function runningDuties(more: object = {}) {
     return [200, JSON.stringify({ header: { cluster_id: '12', member_id: '1' }, leader, raftIndex, raftTerm: 2 })];
   });
   const seen = () => ({
-    ...{ members: world.members, leaderId: `id-${world.leader}`, adoption: world.adoption, version: '3.5.36' },
-    ...{ instances: [], odd: [], outside: null, sinceChangeMs: 60_000, group: { desiredCapacity: 3 } },
+    members: world.members,
+    leaderId: `id-${world.leader}`,
+    adoption: world.adoption,
+    version: '3.5.36',
+    instances: [],
+    odd: [],
+    outside: null,
+    sinceChangeMs: 60_000,
+    group: { desiredCapacity: 3 },
     peers: [{ address: '10.0.0.2', version: '3.5.36', clusterVersion: '3.5.0', healthy: true }],
     regions: [{ region: 'r', wanted: 3, group: null }],
     settings: { hostedZone: {}, recordTtlSeconds: 6, compareDataSeconds: 600 },
@@ -72,14 +88,12 @@ export function runningDuties(more: object = {}) {
     readBootstrap: async () => ({}),
   };
   const options = {
-    ...{
-      layout,
-      record,
-      log: note,
-      reports: createReports(),
-      enter: noted('enter'),
-      takeRelease: noted('takeRelease'),
-    },
+    layout,
+    record,
+    log: note,
+    reports: createReports(),
+    enter: noted('enter'),
+    takeRelease: noted('takeRelease'),
     identity: { instanceId: 'i-1', address: '10.0.0.1', region: 'r', homeRegion: 'r', cluster: 'etcd' },
     aws: { nowMs: () => 1e12 + Date.now() },
     metadata: { targetLifecycleState: async () => world.lifecycle },
@@ -93,7 +107,9 @@ export function runningDuties(more: object = {}) {
       hasMember: () => true,
     },
     observe: async () => ({
-      ...{ pid: 7, seen: { ...healthyMember, ...world.own }, database: null },
+      pid: 7,
+      seen: { ...healthyMember, ...world.own },
+      database: null,
       member: { id: 'id-i-1', isLeader: world.leader === 'i-1', leaderId: `id-${world.leader}`, members: [] },
     }),
     readClusterView: async () => (world.hasView ? { seen: seen() } : { seen: null, reason: world.reason }),
@@ -126,7 +142,9 @@ export function runningDuties(more: object = {}) {
   };
   const named = (wanted: string) => calls.filter(({ name }) => name === wanted);
   return {
-    ...{ world, options, state: startDuties(options as unknown as DutyOptions) },
+    world,
+    options,
+    state: startDuties(options as unknown as DutyOptions),
     /** Returns the seconds of the calls or log messages with this name. */
     times: (name: string) => named(name).map(({ at }) => at),
     /** Returns each of them as its second and its arguments. */

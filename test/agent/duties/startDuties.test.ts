@@ -10,24 +10,42 @@ test('each duty runs at its own interval, and continues after a failure, which i
   const fail = () => expect.fail('broken');
   const broken = new Proxy({}, { get: () => async () => fail() });
   const { world, calls } = runningDuties({
-    ...{
-      record: broken,
-      tuning: broken,
-      transport: { problems: fail, renew: async () => fail() },
-      backups: broken,
-      observe: async () => fail(),
-    },
-    ...{ reports: { set: fail }, disk: { registration: fail }, notes: { progress: fail } },
-    ...{ takeRelease: async () => fail(), layout: { state: newFolder(), dataVolume: newFolder() } },
+    record: broken,
+    tuning: broken,
+    transport: { problems: fail, renew: async () => fail() },
+    backups: broken,
+    observe: async () => fail(),
+    reports: { set: fail },
+    disk: { registration: fail },
+    notes: { progress: fail },
+    takeRelease: async () => fail(),
+    layout: { state: newFolder(), dataVolume: newFolder() },
   });
   world.leader = 'i-2';
   await until(120);
   const failures = Map.groupBy(calls('duty failed') as [number, { duty: string }][], ([, { duty }]) => duty);
   const intervals = [...failures].map(([duty, all]) => [duty, 120 - (all.at(-2)?.[0] ?? 0)]);
   expect(Object.fromEntries(intervals)).toEqual({
-    ...{ promotion: 0.5, progress: 1, archive: 1, housekeeping: 5, leadership: 5, adoption: 5, data: 5, transport: 5 },
-    ...{ settings: 5, 'agent release': 5, room: 10, quorum: 10, backup: 10, 'idle leader': 30, certificates: 60 },
-    ...{ 'own release': 10, 'peer URL': 5, resumption: 1, users: 5, volumes: 10 },
+    promotion: 0.5,
+    progress: 1,
+    archive: 1,
+    housekeeping: 5,
+    leadership: 5,
+    adoption: 5,
+    data: 5,
+    transport: 5,
+    settings: 5,
+    'agent release': 5,
+    room: 10,
+    quorum: 10,
+    backup: 10,
+    'idle leader': 30,
+    certificates: 60,
+    'own release': 10,
+    'peer URL': 5,
+    resumption: 1,
+    users: 5,
+    volumes: 10,
   });
   expect(calls('duty failed')[0]).toEqual([0.5, { duty: 'promotion', error: 'broken' }, 'warn']);
 });

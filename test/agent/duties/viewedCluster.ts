@@ -69,7 +69,10 @@ export function surroundings(facts: Facts) {
     ...facts.answers?.[address],
   });
   const group = (): Group => ({
-    ...{ name: 'group', desiredCapacity: 3, suspendedProcesses: [], deleting: false },
+    name: 'group',
+    desiredCapacity: 3,
+    suspendedProcesses: [],
+    deleting: false,
     instances: instances.map(({ instanceId, zone }) => ({ instanceId, zone, lifecycleState: 'InService' })),
   });
   /** The services of the lists that were read. */

@@ -12,7 +12,9 @@ const { beforeAll, expect, test } = vitest;
 vitest.vi.setConfig({ maxConcurrency: ladder.length });
 const versions = ladder.slice(ladder.indexOf('2.3.8'));
 const sequences = versions.map((from, index) => ({
-  ...{ from, to: versions[index + 1] ?? from, seed: 100 * Number(process.env.SEED ?? 1) + index },
+  from,
+  to: versions[index + 1] ?? from,
+  seed: 100 * Number(process.env.SEED ?? 1) + index,
   // The local AWS uses the networks from 127.1 to 127.126.
   network: `127.0.${200 + index}`,
 }));

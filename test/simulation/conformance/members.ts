@@ -33,7 +33,10 @@ export function createMembers(network: string, binaries: Readonly<Record<string,
 
   async function connect(): Promise<void> {
     const instances = [...listed].map(({ name, address }) => ({
-      ...{ instanceId: name, address, zone: `${region}a`, root: join(folder, name) },
+      instanceId: name,
+      address,
+      zone: `${region}a`,
+      root: join(folder, name),
     }));
     const cuts = [...listed].filter(({ isCutOff }) => isCutOff);
     const ends = cuts.flatMap(({ name }) => [
@@ -50,7 +53,9 @@ export function createMembers(network: string, binaries: Readonly<Record<string,
   }
 
   return {
-    ...{ listed, connect, kill },
+    listed,
+    connect,
+    kill,
     next(version: string, isLearner = false): Member {
       count++;
       return { name: `i-${count}`, address: `${network}.${count}`, version, isLearner, isCutOff: false, process: null };
@@ -59,7 +64,11 @@ export function createMembers(network: string, binaries: Readonly<Record<string,
       await connect();
       const { name, version, address } = member;
       const args = etcdArguments({
-        ...{ name, version, address, clusterState, clusterToken: 'test' },
+        name,
+        version,
+        address,
+        clusterState,
+        clusterToken: 'test',
         dataDir: join(folder, name, 'data'),
         members: [...listed].map((one) => ({ name: one.name, peerUrl: peerUrl(one.address) })),
       });

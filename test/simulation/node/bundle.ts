@@ -32,7 +32,12 @@ const changes: Plugin = {
 export async function bundled(entry: string): Promise<string> {
   const outfile = join(mkdtempSync(join(tmpdir(), 'bundle-')), 'index.cjs');
   await build({
-    ...{ entryPoints: [entry], outfile, bundle: true, platform: 'node', format: 'cjs', target: 'node24' },
+    entryPoints: [entry],
+    outfile,
+    bundle: true,
+    platform: 'node',
+    format: 'cjs',
+    target: 'node24',
     external: ['esbuild', 'aws-cdk-lib', 'cdk-nag', 'vitest'],
     plugins: [changes],
     logLevel: 'error',

@@ -26,7 +26,12 @@ export function spawningOf(parent: SimulatedProcess) {
       for (const output of [stdout, stderr]) output.on('data', (chunk) => appendFileSync(file, chunk));
     }
     const child = Object.assign(new EventEmitter(), {
-      ...{ pid, stdout, stderr, stdin, exitCode: null as number | null, connected: true },
+      pid,
+      stdout,
+      stderr,
+      stdin,
+      exitCode: null as number | null,
+      connected: true,
       kill: (signal: NodeJS.Signals = 'SIGTERM') => machine.signal(pid, signal),
       send: (message: unknown) => void begun.then(() => started.receive(message)),
       disconnect: () => started.end(0, null),

@@ -83,12 +83,22 @@ function createProcess(
   /** What happened while it was stopped; null: it runs. */
   let held: (() => void)[] | null = null;
   const owner: SimulatedProcess = {
-    ...{ machine, pid, args, env, cwd, events },
+    machine,
+    pid,
+    args,
+    env,
+    cwd,
+    events,
     get alive() {
       return alive;
     },
-    ...{ stdout: new PassThrough(), stderr: new PassThrough(), stdin: new PassThrough() },
-    ...{ timers: new Set(), wires: new Set(), closings: new Set(), children: new Set() },
+    stdout: new PassThrough(),
+    stderr: new PassThrough(),
+    stdin: new PassThrough(),
+    timers: new Set(),
+    wires: new Set(),
+    closings: new Set(),
+    children: new Set(),
     object: processObject(() => owner),
     pause(paused) {
       const waiting = held ?? [];

@@ -63,7 +63,12 @@ function commonJs(file: string): string {
   const outfile = converted.get(key) ?? join(mkdtempSync(join(tmpdir(), 'function-')), 'index.cjs');
   if (!converted.has(key))
     buildSync({
-      ...{ entryPoints: [file], outfile, bundle: true, platform: 'node', format: 'cjs', target: 'node24' },
+      entryPoints: [file],
+      outfile,
+      bundle: true,
+      platform: 'node',
+      format: 'cjs',
+      target: 'node24',
       define: { 'import.meta.url': '"file:///function"' },
       logLevel: 'error',
     });

@@ -24,8 +24,14 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   const scenario = scenarios[schedule.scenario];
   const cluster = await openTestCluster(scenario.cluster);
   const scene: Scene = {
-    ...{ ...simulation, cluster, serving: undefined, mayRestart: false },
-    ...{ faults: 0, struckAtMs: 0, lasting: new Set(), doomed: new Set() },
+    ...simulation,
+    cluster,
+    serving: undefined,
+    mayRestart: false,
+    faults: 0,
+    struckAtMs: 0,
+    lasting: new Set(),
+    doomed: new Set(),
   };
   scene.checks.add(oneCluster(scene)).add(quorumKept(scene));
   clocksIgnored(scene);

@@ -23,20 +23,33 @@ const abandoned = (state: string): readonly Detour[] => [
 ];
 
 const upgrade = (etcd: string, request: { to: string } & Record<string, string>, calls: number): Scenario => ({
-  ...{ machine: 'RollingUpgrade', cluster: { ...cluster, etcd }, request, actions, calls, starts: 3 },
+  machine: 'RollingUpgrade',
+  cluster: { ...cluster, etcd },
+  request,
+  actions,
+  calls,
+  starts: 3,
   hasDryRun: true,
   reached: (members) => members.every(({ etcd }) => etcd.version === request.to),
 });
 
 const rotation: Scenario = {
-  ...{ machine: 'RotateInstances', cluster, request: { reason: 'simulation' }, calls: 28, starts: 3 },
+  machine: 'RotateInstances',
+  cluster,
+  request: { reason: 'simulation' },
+  calls: 28,
+  starts: 3,
   hasDryRun: true,
   reached: (members, first) => members.every(({ instanceId }) => !first.includes(instanceId)),
 };
 
 const regionChange = (members: readonly [number, number], request: object, moved: number): Scenario => ({
-  ...{ machine: 'MultiregionMigration', cluster: { ...cluster, members, roundTripMs: 25 } },
-  ...{ request, hasDryRun: true, actions, calls: 24 },
+  machine: 'MultiregionMigration',
+  cluster: { ...cluster, members, roundTripMs: 25 },
+  request,
+  hasDryRun: true,
+  actions,
+  calls: 24,
   reached: (found) =>
     found.length === 3 && found.filter(({ zone }) => zone.startsWith('eu-central-1')).length === moved,
 });
@@ -51,8 +64,12 @@ const adoption = (etcd: string): Scenario => ({
   machine: 'AdoptCluster',
   // The replacements of old instances have other addresses.
   cluster: besideOld({ ...cluster, etcd, oldMembers: 3, roundMs: 30_000, cidrs: ['127.0.0.0/8'] }),
-  ...{ request: { confirm: 'etcd', ...old.unconfirmed }, afterwards: { action: 'finish' }, actions, calls: 28 },
-  ...{ reached: () => true, expected: old.expectAdopted },
+  request: { confirm: 'etcd', ...old.unconfirmed },
+  afterwards: { action: 'finish' },
+  actions,
+  calls: 28,
+  reached: () => true,
+  expected: old.expectAdopted,
 });
 
 const operations = {
@@ -75,8 +92,14 @@ const operations = {
   'RotateInstances/3.5': { ...rotation, detours: [refused, { failsAt: ['Add an instance'] }], calls: 38 },
   'RotateInstances/2.3': { ...rotation, cluster: { ...cluster, etcd: '2.3.8' } },
   MigrateToTls: {
-    ...{ machine: 'MigrateToTls', cluster, request: { to: 'tls' }, actions: ['abandon'], calls: 38, starts: 6 },
-    ...{ hasDryRun: true, detours: abandoned('Choose the next member') },
+    machine: 'MigrateToTls',
+    cluster,
+    request: { to: 'tls' },
+    actions: ['abandon'],
+    calls: 38,
+    starts: 6,
+    hasDryRun: true,
+    detours: abandoned('Choose the next member'),
     reached: (members) => members.every(({ transport }) => transport === 'tls'),
   },
   RotateCertificateAuthority: {
@@ -84,7 +107,10 @@ const operations = {
     hasDryRun: true,
     cluster: { ...cluster, settings: { ...settings, tls: true } },
     redeployed: { ...cluster, settings: { ...settings, tls: true, certificateAuthorityGeneration: 2 } },
-    ...{ request: { sign: 'now', drop: 'now' }, actions: ['rollBack', 'abandon'], calls: 50, starts: 6 },
+    request: { sign: 'now', drop: 'now' },
+    actions: ['rollBack', 'abandon'],
+    calls: 50,
+    starts: 6,
     detours: [...abandoned('Trust both authorities'), { input: {} }],
     story: ({ scene }) => clientIdentity(scene.cluster).then(() => {}),
     reached: (members, _, deployed) =>
@@ -102,7 +128,9 @@ const operations = {
     detours: abandoned('Choose the next move'),
   },
   'RecoverCluster/quorum': {
-    ...{ ...recovery, story: stories.membersAreLost(2), calls: 24 },
+    ...recovery,
+    story: stories.membersAreLost(2),
+    calls: 24,
     detours: [refused, { failsAt: ['Begin the recovery'], error: 'PreflightFailed' }, { failsAt: ['Choose the data'] }],
   },
   'RecoverCluster/all': { ...recovery, story: stories.membersAreLost(3), calls: 12 },
@@ -120,7 +148,9 @@ const operations = {
     calls: 8,
   },
   'AdoptCluster/3.4': {
-    ...{ ...adoption('3.4.15'), hasDryRun: true, calls: 60 },
+    ...adoption('3.4.15'),
+    hasDryRun: true,
+    calls: 60,
     detours: [
       ...abandoned('Take the leadership'),
       ...[old.unconfirmed, { action: 'rollBack' }, old.unconfirmed].map((input) => ({ input })),

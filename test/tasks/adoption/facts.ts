@@ -8,23 +8,45 @@ const numbers = [1, 2, 3];
 export function oldMember(n: number, state: Partial<State> = {}, more: Partial<SurveyedMember> = {}): SurveyedMember {
   const address = `10.0.0.${n}`;
   return {
-    ...{ id: `${n}`, name: `old${n}`, peerUrls: [`http://${address}:2380`], isLearner: false, address, ipv4: address },
-    ...{ clientProblem: '', peerProblem: '' },
+    id: `${n}`,
+    name: `old${n}`,
+    peerUrls: [`http://${address}:2380`],
+    isLearner: false,
+    address,
+    ipv4: address,
+    clientProblem: '',
+    peerProblem: '',
     state: {
-      ...{ version: '3.2.32', clusterVersion: '3.2.0', clusterId: 'c1', listed: ['1', '2', '3'], readProblem: '' },
-      ...{ alarms: [], databaseBytes: 0, residentBytes: 0, clockAheadMs: 0, ...state },
+      version: '3.2.32',
+      clusterVersion: '3.2.0',
+      clusterId: 'c1',
+      listed: ['1', '2', '3'],
+      readProblem: '',
+      alarms: [],
+      databaseBytes: 0,
+      residentBytes: 0,
+      clockAheadMs: 0,
+      ...state,
     },
     ...more,
   };
 }
 
 export const record = {
-  ...{ name: 'etcd-server.release.example.org.', type: 'A', ttlSeconds: 60, values: ['10.0.0.1'] },
+  name: 'etcd-server.release.example.org.',
+  type: 'A',
+  ttlSeconds: 60,
+  values: ['10.0.0.1'],
   routing: 'simple',
 } as const;
 
 export const group = {
-  ...{ region: 'eu-west-1', name: 'old-group', minSize: 3, maxSize: 3, desiredCapacity: 3, instances: [] },
+  region: 'eu-west-1',
+  name: 'old-group',
+  minSize: 3,
+  maxSize: 3,
+  desiredCapacity: 3,
+  instances: [],
   suspendedProcesses: ['AZRebalance'],
   addresses: new Map(numbers.map((n) => [`i-${n}`, `10.0.0.${n}`])),
 };
@@ -39,13 +61,23 @@ export const allowing = (block: string, toPort = 2380): AdoptionFacts['security'
 export function factsWith(survey: Partial<OldClusterSurvey> = {}, more: Partial<AdoptionFacts> = {}): AdoptionFacts {
   const url = 'http://10.0.0.1:2379';
   const resultOf = (n: number): OldClusterSurvey => ({
-    ...{ address: `10.1.0.${n}`, endpoints: [{ url, clusterId: 'c1', problem: '' }], releaseProblem: '' },
-    ...{ members: numbers.map((one) => oldMember(one)), servesV2: true, lockValue: null, users: 'none' },
+    address: `10.1.0.${n}`,
+    endpoints: [{ url, clusterId: 'c1', problem: '' }],
+    releaseProblem: '',
+    members: numbers.map((one) => oldMember(one)),
+    servesV2: true,
+    lockValue: null,
+    users: 'none',
     oldNames: { records: [record], problem: '' },
     ...survey,
   });
   return {
-    ...{ cluster: 'etcd', region: 'eu-west-1', members: 3, quotaMiB: 2_048, admitsClients: true, ignore: [] },
+    cluster: 'etcd',
+    region: 'eu-west-1',
+    members: 3,
+    quotaMiB: 2_048,
+    admitsClients: true,
+    ignore: [],
     adopt: { endpoints: [url], stack: 'old' },
     legacyNames: { domain: 'release.example.org', hostedZoneId: 'Z1' },
     surveys: numbers.map((n) => ({ instanceId: `i-new${n}`, result: resultOf(n), problem: '' })),

@@ -76,7 +76,9 @@ describe('the actions of AdoptCluster', () => {
     ['finish', { phase: 'adopted', old: withoutGroup, beganAt: '' }, 'End the adoption.'],
   ] as const)('the plan to %s an adoption that has begun begins with its step (%#)', (action, adoption, step) =>
     expect(continuedPlan('etcd', adoption, request({ action }), {})).toEqual({
-      ...{ cluster: 'etcd', warnings: [], old: null },
+      cluster: 'etcd',
+      warnings: [],
+      old: null,
       steps: [
         step,
         ...(['adopt', 'resume'].includes(action) && (action === 'adopt' || adoption?.phase !== 'leaving')

@@ -16,7 +16,9 @@ const report = (phase: AdoptionPhase, action: AdoptionRequest['action'], more: o
 
 test('the report names the members with clients, as long as they serve', () => {
   expect(report('serving', 'adopt', { inUse })).toMatchObject({
-    ...{ cluster: 'etcd', phase: 'serving', oldMembers: ['old1', 'old2', 'old3'] },
+    cluster: 'etcd',
+    phase: 'serving',
+    oldMembers: ['old1', 'old2', 'old3'],
     inUse: [
       'old1 (10.0.0.1): 7 requests during the observation, 2 open watches or lease streams',
       'old2 (10.0.0.2) does not answer, so its clients are unknown',

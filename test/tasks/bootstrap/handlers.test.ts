@@ -167,7 +167,10 @@ test('members are confirmed only if they report the same cluster', async () => {
     ...membership,
     member,
     clusterId: member,
-    ...{ isLeader: false, memberId: 'a', clusterVersion: '3.5.0', waitedMs: 0 },
+    isLeader: false,
+    memberId: 'a',
+    clusterVersion: '3.5.0',
+    waitedMs: 0,
     members: [one, two],
   });
   const confirmed = tasks.confirm({ members: [report(one), report(two)] });

@@ -24,8 +24,11 @@ beforeEach(() => {
 
 const [a, b, c] = ['10.1.0.0/24', '10.2.0.0/24', '10.2.1.0/24'];
 const pair = {
-  ...{ Cluster: 'etcd', Regions: `${home},${second}`, HostedZoneId: 'Z1' },
-  ...{ VpcIds: 'vpc-a,vpc-b', MemberBlocks: `${a};${b}` },
+  Cluster: 'etcd',
+  Regions: `${home},${second}`,
+  HostedZoneId: 'Z1',
+  VpcIds: 'vpc-a,vpc-b',
+  MemberBlocks: `${a};${b}`,
 };
 const create = () => peering(eventOf('Create', pair));
 const runbook = '(docs/runbook.md#regions-not-connected)';

@@ -41,15 +41,25 @@ beforeEach(() => {
     DescribeInstanceTypes: { InstanceTypes: types.map((InstanceType) => ({ InstanceType, ...hardware })) },
     DescribeInstanceTypeOfferings: { InstanceTypeOfferings: offerings },
     DescribeAvailabilityZones: { AvailabilityZones: zones.toReversed().map((ZoneName) => ({ ZoneName })) },
-    ...{ DescribeAddresses: { Addresses: [{}, {}, {}] }, DescribeVpcs: { Vpcs: [{}, {}, {}, {}] } },
-    ...{ DescribeTable: noTable, GetItem: noTable },
-    ...{ GetBucketLocation: awsError('NoSuchBucket'), GetRole: awsError('NoSuchEntityException') },
+    DescribeAddresses: { Addresses: [{}, {}, {}] },
+    DescribeVpcs: { Vpcs: [{}, {}, {}, {}] },
+    DescribeTable: noTable,
+    GetItem: noTable,
+    GetBucketLocation: awsError('NoSuchBucket'),
+    GetRole: awsError('NoSuchEntityException'),
   });
 });
 
 const properties = {
-  ...{ Members: '3', InstanceTypes: 'm7i.large', Architecture: 'x86_64', ZoneCount: '2', NatGateways: '2' },
-  ...{ Table: 'T', Bucket: 'B', Role: 'R', Regions: home },
+  Members: '3',
+  InstanceTypes: 'm7i.large',
+  Architecture: 'x86_64',
+  ZoneCount: '2',
+  NatGateways: '2',
+  Table: 'T',
+  Bucket: 'B',
+  Role: 'R',
+  Regions: home,
 };
 const create = (more = {}) => handler(eventOf('Create', { ...properties, ...more }));
 const unnamed = { Table: '', Bucket: '' };

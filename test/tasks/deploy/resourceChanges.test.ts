@@ -33,17 +33,37 @@ const bootstrap = { createdAt: startedAt, etcdVersion: '3.5.36' };
 test.each(['Create', 'Update'] as const)('%s writes the settings, and keeps values that are not set', async (type) => {
   const numbers = Object.fromEntries(agentSettings.map((name, index) => [name, index])) as AgentSettings;
   const properties = {
-    ...{ Cluster: 'etcd', GroupName: 'members', StackId: 'stack', CopyRegion: 'none', LogGroupName: 'log' },
-    ...{ Members: '3', Regions: `${home},${second}`, RegionMembers: '2,1', AgentSha256: 'a1' },
-    ...{ HostedZoneId: 'Z1', HostedZoneName: 'etcd.internal', LoadBalancerName: 'nlb', TargetGroupArn: 'targets' },
-    ...{ Monitoring: '{"namespace":"etcd"}', ...agentProperties({ ...numbers, compactionHours: undefined }) },
+    Cluster: 'etcd',
+    GroupName: 'members',
+    StackId: 'stack',
+    CopyRegion: 'none',
+    LogGroupName: 'log',
+    Members: '3',
+    Regions: `${home},${second}`,
+    RegionMembers: '2,1',
+    AgentSha256: 'a1',
+    HostedZoneId: 'Z1',
+    HostedZoneName: 'etcd.internal',
+    LoadBalancerName: 'nlb',
+    TargetGroupArn: 'targets',
+    Monitoring: '{"namespace":"etcd"}',
+    ...agentProperties({ ...numbers, compactionHours: undefined }),
   };
   answer(recordWith({ settings: { compactionHours: 48 } }));
   expect(await publishSettings(eventOf(type, properties))).toEqual({ physicalId: 'settings of etcd' });
   expect(written()).toEqual([
     {
-      ...{ cluster: 'etcd', item: 'settings', groupName: 'members', stackId: 'stack', copyRegion: 'none' },
-      ...{ logGroupName: 'log', members: 3, agentSha256: 'a1', writtenAt: startedAt, ...numbers, compactionHours: 48 },
+      cluster: 'etcd',
+      item: 'settings',
+      groupName: 'members',
+      stackId: 'stack',
+      copyRegion: 'none',
+      logGroupName: 'log',
+      members: 3,
+      agentSha256: 'a1',
+      writtenAt: startedAt,
+      ...numbers,
+      compactionHours: 48,
       regions: [
         { region: home, members: 2 },
         { region: second, members: 1 },

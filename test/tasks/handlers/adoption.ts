@@ -37,7 +37,10 @@ export function adoptionTests(): void {
     expect(await stored('adoption')).toMatchObject({ ...own, old });
     expect(await stored('transport')).toMatchObject({ ...own, settled: 'plain', endedAt: beganAt });
     expect(await stored('bootstrap')).toMatchObject({
-      ...{ adopted: true, members: [], etcdVersion: '3.2.32', createdAt: beganAt },
+      adopted: true,
+      members: [],
+      etcdVersion: '3.2.32',
+      createdAt: beganAt,
       clusterToken: expect.stringMatching(/^c\d+-[0-9a-f]{16}$/),
     });
   });

@@ -22,7 +22,10 @@ function setOldStack(): void {
   const { autoscaling, ec2 } = localAws.services;
   const Instances = [...group.addresses].map(([InstanceId, PrivateIpAddress]) => ({ InstanceId, PrivateIpAddress }));
   const oldGroup = {
-    ...{ AutoScalingGroupName: 'old-group', MinSize: 3, MaxSize: 3, DesiredCapacity: 3 },
+    AutoScalingGroupName: 'old-group',
+    MinSize: 3,
+    MaxSize: 3,
+    DesiredCapacity: 3,
     SuspendedProcesses: [{ ProcessName: 'AZRebalance' }],
     Instances: Instances.map(({ InstanceId }) => ({ InstanceId, LifecycleState: 'InService' })),
   };

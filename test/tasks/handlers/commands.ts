@@ -9,8 +9,15 @@ const hop = { kind: 'minor', from: '3.5.36', to: '3.6.17', snapshotCount: 5, v2A
 const wanted = { transport: 'tls', trusted: ['a'], issuer: 'a' };
 const timeoutMs = 900_000;
 const input = {
-  ...{ hop, wanted, member: 'i-1', old: 'i-1', observer: 'i-2', known: ['i-1', 'i-2'], taskToken: 'task' },
-  ...{ newMember: { name: 'new', instanceId: 'i-3' }, leaving: { old: 'i-1', observer: 'i-3' } },
+  hop,
+  wanted,
+  member: 'i-1',
+  old: 'i-1',
+  observer: 'i-2',
+  known: ['i-1', 'i-2'],
+  taskToken: 'task',
+  newMember: { name: 'new', instanceId: 'i-3' },
+  leaving: { old: 'i-1', observer: 'i-3' },
 };
 const measure = (instanceId = 'i-1') =>
   run('measureRoundTrips', { instance: { instanceId, addresses: ['10.1.0.1'] }, taskToken: 'task' });

@@ -11,8 +11,15 @@ const underLock = Object.entries({ ...rotation, ...regions, ...upgrade, ...tls }
   .map(([task]) => task as TaskName);
 /** What tasks read before they renew the lease. */
 const input = {
-  ...{ member: 'i-1', observer: 'i-1', newMember: { instanceId: 'i-1' }, leaving: { observer: 'i-1' }, move: {} },
-  ...{ hop: { to: '3.6.17' }, wanted: { issuer: '', trusted: [] }, timing: { members: [] }, measured: [] },
+  member: 'i-1',
+  observer: 'i-1',
+  newMember: { instanceId: 'i-1' },
+  leaving: { observer: 'i-1' },
+  move: {},
+  hop: { to: '3.6.17' },
+  wanted: { issuer: '', trusted: [] },
+  timing: { members: [] },
+  measured: [],
 };
 const other = executionThat('RUNNING');
 const take = () => run('takeLock', { purpose: 'upgrade', allowsJoining: false });

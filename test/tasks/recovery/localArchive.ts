@@ -79,13 +79,20 @@ export const recovering = { ...request, token: 5, folder, members: [], differing
 
 /** Describes the data with which a cluster starts. */
 export const storedData = (key = 'data/etcd/member-1.tar.gz', member = 'i-last') => ({
-  ...{ ...file, key, member },
-  ...{ storedAt: at(30), clusterId: null, raftIndex: null },
+  ...file,
+  key,
+  member,
+  storedAt: at(30),
+  clusterId: null,
+  raftIndex: null,
 });
 
 /** Describes the data of an old member. */
 export const copyOf = (member: string, lastIndex = 30, more: object = {}) => ({
-  ...{ ...file, member, key: `backups/etcd/${member}.tar.gz`, log: { lastTerm: 2, lastIndex } },
+  ...file,
+  member,
+  key: `backups/etcd/${member}.tar.gz`,
+  log: { lastTerm: 2, lastIndex },
   ...more,
 });
 

@@ -44,8 +44,17 @@ const halted = { ...recovering, to: at(15), until: 25, number: 3, writes: 7, lat
 test('without members, the plan restores the whole archive and estimates the lost writes', async () => {
   await record({ archive: archived, recovering: { ...recovering, number: 2, endedAt: at(0) } });
   expect(await plan()).toEqual({
-    ...{ cluster: 'etcd', to: null, until: null, from: null, folder: null, members: [] },
-    ...{ archived: { at: at(20), base: objects.key }, number: 3, writes: 300, laterWrites: 0, newestUntil: now },
+    cluster: 'etcd',
+    to: null,
+    until: null,
+    from: null,
+    folder: null,
+    members: [],
+    archived: { at: at(20), base: objects.key },
+    number: 3,
+    writes: 300,
+    laterWrites: 0,
+    newestUntil: now,
     steps: [
       'Wait until you restore the capacity of the Auto Scaling group.',
       expect.stringContaining('(entry 30 of the log)'),

@@ -194,8 +194,15 @@ test("a clone gets the state of its time, the log's release, and revisions above
   const data = { key: 'data/restored/4/data.tar.gz', until: 15, raisesRevisionsTo: 4e12, v2Api: false };
   expect(await dormantData()).toMatchObject(data);
   expect(await item('recovering')).toEqual({
-    ...{ ...recovering, cluster: 'etcd', item: 'recovering', folder: 'data/restored/4/' },
-    ...{ to: at(5), until: 15, number: 4, token: 0, endedAt: now },
+    ...recovering,
+    cluster: 'etcd',
+    item: 'recovering',
+    folder: 'data/restored/4/',
+    to: at(5),
+    until: 15,
+    number: 4,
+    token: 0,
+    endedAt: now,
   });
 });
 

@@ -107,7 +107,12 @@ export function createLoadBalancing({ database }: LocalContext) {
     };
 
   return {
-    ...{ name: 'elasticloadbalancing', groups, listeners, balancers, listen, close },
+    name: 'elasticloadbalancing',
+    groups,
+    listeners,
+    balancers,
+    listen,
+    close,
     addressOf: (dnsName: string) => balancers.all().find((one) => one.dnsName === dnsName)?.address,
     start: () => Promise.all(listeners.all().map(listen)),
     stop: () => listeners.all().forEach(close),

@@ -30,7 +30,9 @@ export function loadBalancers({ region, account, network }: LocalContext, elb: L
       (arn, { Port, HealthCheckIntervalSeconds = 30, HealthyThresholdCount = 5, TargetGroupAttributes }) => {
         const attributes = tagsOf(TargetGroupAttributes);
         groups.put(arn, {
-          ...{ arn, port: Number(Port), targets: groups.get(arn)?.targets ?? [] },
+          arn,
+          port: Number(Port),
+          targets: groups.get(arn)?.targets ?? [],
           initialMs: 1_000 * Number(HealthCheckIntervalSeconds) * Number(HealthyThresholdCount),
           delayMs: 1_000 * Number(attributes['deregistration_delay.timeout_seconds'] ?? 300),
           terminatesConnections: attributes['deregistration_delay.connection_termination.enabled'] === 'true',

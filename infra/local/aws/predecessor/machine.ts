@@ -34,7 +34,10 @@ export function createOldMachine(
   function applianceUntil(signal: AbortSignal): Appliance {
     const settings: ApplianceSettings = JSON.parse(Buffer.from(self.userData, 'base64').toString());
     return {
-      ...{ ...settings, self, zones, region: context.region },
+      ...settings,
+      self,
+      zones,
+      region: context.region,
       instances: () => all().filter(({ state, tags }) => state === 'running' && tags[stackTag] === self.tags[stackTag]),
       pause: () => sleep(settings.roundMs, undefined, { signal }),
       log: (line) => context.log(`${self.instanceId} (old appliance): ${line}`),
@@ -72,7 +75,12 @@ export function createOldMachine(
   }
 
   return {
-    ...{ root, environment: {}, waiting: new Promise(() => {}), agentPid: () => null, boot, cutPower },
+    root,
+    environment: {},
+    waiting: new Promise(() => {}),
+    agentPid: () => null,
+    boot,
+    cutPower,
     async stop() {
       running.abort();
       // Otherwise the local AWS is being closed, and the cluster continues at its next start.

@@ -71,7 +71,12 @@ function createGroup({ services, context }: LocalAws, size: number, settings: Ap
   const launchTemplate = { id: 'lt-stups', name, version: '1' };
   services.network.templates.put(launchTemplate.id, { id: launchTemplate.id, name, versions });
   services.autoscaling.createGroup({
-    ...{ name: group, minSize: size, maxSize: size, desiredCapacity: size, launchTemplate, tags: { [stackTag]: name } },
+    name: group,
+    minSize: size,
+    maxSize: size,
+    desiredCapacity: size,
+    launchTemplate,
+    tags: { [stackTag]: name },
     subnets: zonesOf(context.region).map((zone) => ({ subnetId: `subnet-stups-${zone}`, zone, vpcId: 'vpc-stups' })),
   });
 }

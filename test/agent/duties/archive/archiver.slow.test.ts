@@ -182,7 +182,12 @@ test('another archive begins if the log does not have the last archived entry, a
   hasBackup = false;
   const { clusterId, commit, term } = await progressOf(server.address, version);
   archive = {
-    ...{ cluster: 'orders', item: 'archive', id: 'old', clusterId, bytes: 7, writes: 12 },
+    cluster: 'orders',
+    item: 'archive',
+    id: 'old',
+    clusterId,
+    bytes: 7,
+    writes: 12,
     at: new Date(nowMs - 30_000).toISOString(),
     last: { index: commit, term: term + 1 },
   };

@@ -35,7 +35,12 @@ export function leader(archive: object | null = null) {
   const agreedData = vi.fn((): object | null => null);
   const [log, marks] = [vi.fn(), createMarkBook()];
   const archiver = createArchiver({
-    ...{ identity: { cluster: 'orders', instanceId: 'i-1' }, layout: { dataDir }, record, upload, agreedData, reports },
+    identity: { cluster: 'orders', instanceId: 'i-1' },
+    layout: { dataDir },
+    record,
+    upload,
+    agreedData,
+    reports,
     archiveOfBackup: () => (world.backedUp ? world.archive?.id : null),
     nowMs: () => world.nowMs,
     log,
@@ -48,7 +53,14 @@ export function leader(archive: object | null = null) {
   appendFileSync(fileAt(0), writer.begin);
   [probe, probe].forEach(append);
   return {
-    ...{ world, parts, record, upload, agreedData, archiver, fileAt, log },
+    world,
+    parts,
+    record,
+    upload,
+    agreedData,
+    archiver,
+    fileAt,
+    log,
     ranges: () => parts.map(({ key }) => `${logPartIn(key)?.first}-${logPartIn(key)?.last}`),
     state: () => [archiver.behindMs(), ...reports.all().map(({ heading, text }) => `${heading}: ${text}`)],
     /** Commits entries, and runs a round this time after the one before. */

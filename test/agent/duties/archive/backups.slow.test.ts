@@ -52,7 +52,10 @@ async function deletion(
   };
   const isUp = address === server.address;
   const backups = createBackups({
-    ...{ identity: { instanceId: 'i-1', address, cluster: 'etcd' }, layout, record, log: () => {} },
+    identity: { instanceId: 'i-1', address, cluster: 'etcd' },
+    layout,
+    record,
+    log: () => {},
     async upload(key: string, content: AsyncIterable<Buffer>) {
       upload(++attempts);
       let bytes = 0;

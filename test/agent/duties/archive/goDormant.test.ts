@@ -35,14 +35,20 @@ function member({ record, damaged, ...more }: Record<string, unknown> = {}) {
     layout: { dataDir: folder, state: folder },
     disk: { member: () => ({ version: '3.4.37', v2Api: true }) },
     record: {
-      ...{ readArchive: inOrder(null), readBackup: inOrder(null), readDormant: inOrder(null) },
-      ...{ readBootstrap: inOrder({ clusterToken: 'token' }), replaceDormant, audit: call('audit') },
+      readArchive: inOrder(null),
+      readBackup: inOrder(null),
+      readDormant: inOrder(null),
+      readBootstrap: inOrder({ clusterToken: 'token' }),
+      replaceDormant,
+      audit: call('audit'),
       ...(record as object),
     },
     supervisor: { swap, version: '3.5.36' },
     upload: call('upload', { bytes: 4, sha256 }),
     download: async () => Readable.from(['data']),
-    ...{ nowMs: () => 0, log: () => {}, ...more },
+    nowMs: () => 0,
+    log: () => {},
+    ...more,
   } as unknown as DormancyOptions);
   return { ...dormancy, done, call, replaceDormant };
 }

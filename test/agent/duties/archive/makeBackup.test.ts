@@ -36,7 +36,9 @@ async function follower({ seen = {}, member = {}, record = {}, differs = false, 
   const audit = vi.fn(async () => {});
   const members = ['a', 'b', 'c'].map((id) => ({ id, isLearner: false }));
   const options = {
-    ...{ identity: { instanceId: 'i-1', cluster: 'orders', address }, layout: { dataDir: newFolder() }, upload },
+    identity: { instanceId: 'i-1', cluster: 'orders', address },
+    layout: { dataDir: newFolder() },
+    upload,
     record: {
       audit,
       readBackup: async () => world.backup,
@@ -44,7 +46,9 @@ async function follower({ seen = {}, member = {}, record = {}, differs = false, 
       readBootstrap: async () => ({ clusterToken: 'token', createdAt: ago(100) }),
       readBackupRequest: async () => null,
       readRestoreTest: async () => ({ state: ago(37) }),
-      ...{ readSettings: async () => null, readData: async () => null, readLock: async () => null },
+      readSettings: async () => null,
+      readData: async () => null,
+      readLock: async () => null,
       async replaceBackup({ token }: BackupRecord, next: BackupRecord) {
         if (token !== world.backup.token) return false;
         world.backup = { ...next, token: token + 1 };
@@ -56,7 +60,8 @@ async function follower({ seen = {}, member = {}, record = {}, differs = false, 
     differs: async () => differs,
     nowMs: () => (++world.reads > 200 ? expect.fail('endless loop') : world.nowMs),
     clock: { sleep: async (ms: number) => (world.nowMs += 5 * ms) },
-    ...{ reports: createReports(), log: () => {} },
+    reports: createReports(),
+    log: () => {},
   } as unknown as BackupsOptions;
   return { world, upload, audit, options, backups: createBackups(options) };
 }

@@ -33,7 +33,9 @@ function instance({ data = {}, dormant = {}, region = 'eu-west-1', wanted = 3, l
   const [disk, reports, noteVoters, log] = [createDisk(layout), createReports(), vi.fn(), vi.fn()];
   const world = { dormant: { token: 1, data: { ...stored, ...data }, claim, ...dormant } as DormantRecord };
   const record = {
-    ...{ claimStart: vi.fn(), audit: vi.fn(), readSettings: async () => null },
+    claimStart: vi.fn(),
+    audit: vi.fn(),
+    readSettings: async () => null,
     readDormant: async () => world.dormant,
     readRecovering: vi.fn().mockResolvedValue(null),
     readLock: async () => ({ token: 1, holder: 'arn:recover' }),
@@ -49,7 +51,14 @@ function instance({ data = {}, dormant = {}, region = 'eu-west-1', wanted = 3, l
   const instancesIn = vi.fn(() => ({ group: async () => ({ desiredCapacity: wanted }), byId: async () => null }));
   let nowMs = 0;
   const options = {
-    ...{ layout, disk, reports, record, restore, instancesIn, notes: { noteVoters }, log },
+    layout,
+    disk,
+    reports,
+    record,
+    restore,
+    instancesIn,
+    notes: { noteVoters },
+    log,
     identity: { ...claim, address: '10.0.0.1', region, homeRegion: 'eu-west-1' },
     metadata: { targetLifecycleState: async () => lifecycle },
     clock: { monotonicMs: () => (nowMs += 5_000), epochMs: () => 0 },
@@ -63,7 +72,16 @@ function instance({ data = {}, dormant = {}, region = 'eu-west-1', wanted = 3, l
     install: vi.fn((_version: string) => 'false'),
   };
   return {
-    ...{ layout, disk, reports, world, record, restore, noteVoters, instancesIn, log, install: first.install },
+    layout,
+    disk,
+    reports,
+    world,
+    record,
+    restore,
+    noteVoters,
+    instancesIn,
+    log,
+    install: first.install,
     step: () => resumption.step(first as never),
     end: (serves = true) => endResumption(options, async () => serves, Number),
   };

@@ -16,7 +16,9 @@ function cluster(more: object = {}, recordTtlSeconds = 10, verdict = 'changed') 
     members: [knownMember('i-1'), knownMember('i-2')],
     instances: [1, 2].map((host) => ({ instanceId: `i-${host}`, address: `10.0.0.${host}` })),
     regions: [{ region: 'r', group: null }],
-    ...{ version: '2.3.8', transport: 'both', ...more },
+    version: '2.3.8',
+    transport: 'both',
+    ...more,
   } as unknown as ClusterState;
   const facts: ReconcileFacts[] = [];
   const dns: Dns = { reconcile: async (given) => ({ verdict, count: facts.push(given) }) as unknown as DnsState };

@@ -272,13 +272,11 @@ describe('if Route 53 rejects several values in a set with latency routing', () 
     const zone = all.get(zoneId);
     const values = ['10.8.8.8', '10.9.9.9'];
     const ResourceRecordSet = {
-      ...{
-        Name: 'www.etcd.etcd.internal.',
-        Type: 'A' as const,
-        TTL: 60,
-        SetIdentifier: 'here',
-        Region: 'eu-west-1' as const,
-      },
+      Name: 'www.etcd.etcd.internal.',
+      Type: 'A' as const,
+      TTL: 60,
+      SetIdentifier: 'here',
+      Region: 'eu-west-1' as const,
       ResourceRecords: values.map((Value) => ({ Value })),
     };
     all.replace({ ...zone, recordSets: changedRecordSets(zone, [{ Action: 'CREATE', ResourceRecordSet }]) });

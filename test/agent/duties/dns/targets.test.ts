@@ -15,7 +15,9 @@ const seen = {
   settings: { hostedZone: { id: 'Z1', name: 'etcd.internal' }, loadBalancer: { targetGroupArn: arn } },
   members: [knownMember('i-1'), knownMember('i-2')],
   instances: [1, 2].map((host) => ({ instanceId: `i-${host}`, address: `10.0.0.${host}` })),
-  ...{ regions: [], version: '3.5.36', transport: 'tls' },
+  regions: [],
+  version: '3.5.36',
+  transport: 'tls',
 } as unknown as ClusterState;
 const sick = { ...seen, members: [knownMember('i-1', { healthy: false }), knownMember('i-2')] };
 let localAws: LocalAws;

@@ -76,7 +76,11 @@ function leader(views: readonly unknown[], lock: object | null = null, more: obj
   let nowMs = 0;
   const record = { readLock: inOrder(lock), noteDuties: vi.fn(), audit: vi.fn() };
   const { round } = createHousekeeping({
-    ...{ record, turns, readClusterView: inOrder(...views), instancesIn: () => {}, log: () => {} },
+    record,
+    turns,
+    readClusterView: inOrder(...views),
+    instancesIn: () => {},
+    log: () => {},
     etcd: { membership: membershipOf(() => ({ remove: call('remove') })) },
     clock: { monotonicMs: () => nowMs },
     ...more,

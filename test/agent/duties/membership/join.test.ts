@@ -144,7 +144,11 @@ test('a dead member in the home region is replaced while the other region, with 
 
   // An agent in the home region that has just booted and has never reached the other region.
   const instances = ['i-1', 'i-2', 'i-3', 'i-new'].map((instanceId) => ({
-    ...{ instanceId, zone: `${home}a`, state: 'running', address: '', lifecycleState: 'InService' },
+    instanceId,
+    zone: `${home}a`,
+    state: 'running',
+    address: '',
+    lifecycleState: 'InService',
   }));
   const group: Group = { name: 'g', desiredCapacity: 4, suspendedProcesses: [], deleting: false, instances };
   const regions: readonly RegionView[] = [

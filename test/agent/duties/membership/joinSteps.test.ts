@@ -27,8 +27,12 @@ async function step(
     metadata: { targetLifecycleState: inOrder('InService') },
     disk: { claim: () => 'claim', registration: () => null, register, own: call('own'), ...(disk as object) },
     record: {
-      ...{ readLock: inOrder(null), readDormant: inOrder(null), readBootstrap: inOrder(null) },
-      ...{ claimStart: inOrder(true), audit, ...(record as object) },
+      readLock: inOrder(null),
+      readDormant: inOrder(null),
+      readBootstrap: inOrder(null),
+      claimStart: inOrder(true),
+      audit,
+      ...(record as object),
     },
     etcd: {
       servesV2: inOrder(false),
@@ -40,14 +44,14 @@ async function step(
       })),
       ...(etcd as object),
     },
-    ...{
-      turns,
-      enter: boundedEnter(enter),
-      readClusterView: inOrder(...views),
-      install: call('install'),
-      log: () => {},
-    },
-    ...{ transport: 'plain', clock: { sleep: inOrder(new Error('it waits')) }, ...more },
+    turns,
+    enter: boundedEnter(enter),
+    readClusterView: inOrder(...views),
+    install: call('install'),
+    log: () => {},
+    transport: 'plain',
+    clock: { sleep: inOrder(new Error('it waits')) },
+    ...more,
   } as unknown as JoinOptions).catch(() => enter.mock.lastCall?.[1]);
   return { done, end, audited: audit.mock.lastCall?.[0], registered: register.mock.lastCall?.[0] };
 }

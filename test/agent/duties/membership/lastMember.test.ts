@@ -17,7 +17,10 @@ function parts(more: Record<string, unknown> = {}) {
     dormancy: { store: async (isLast: () => Promise<boolean>) => ((await isLast()) ? 'stored' : 'wanted') },
     storeCopy: inOrder('copies/i-2'),
     reports: createReports(),
-    ...{ enter: vi.fn(), log: () => {}, clock: { sleep: vi.fn(async () => {}) }, ...more },
+    enter: vi.fn(),
+    log: () => {},
+    clock: { sleep: vi.fn(async () => {}) },
+    ...more,
   } as unknown as LeaveOptions;
 }
 

@@ -169,7 +169,10 @@ describe('with capacity 0 and members that this cluster did not start, the last 
       return turns.take(purpose, work);
     };
     const alone = {
-      ...{ ...seen, clusterId: 'c', leaderId: 'id-old-1', regions: [{ region: 'r', wanted: 0 }] },
+      ...seen,
+      clusterId: 'c',
+      leaderId: 'id-old-1',
+      regions: [{ region: 'r', wanted: 0 }],
       members: [knownMember('i-1'), knownMember('old-1', { foreign: true })],
       peers: ['i-1', 'old-1'].map((address) => ({ address, version: '3.5.36', healthy: true })),
     };

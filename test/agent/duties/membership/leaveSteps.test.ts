@@ -60,8 +60,12 @@ async function leaving(views: readonly unknown[], more: Record<string, object | 
     turns: { ...turns, settled: inOrder(undefined), ...more.turns },
     instances: { completeLifecycleAction: call('complete'), renewLifecycleAction: call('renew'), ...more.instances },
     record: {
-      ...{ readDormant: inOrder(null), readLog: inOrder(null), isLeaving: inOrder(true) },
-      ...{ audit: vi.fn(), noteLeaving: vi.fn(inOrder(new Error('throttled'))), ...more.record },
+      readDormant: inOrder(null),
+      readLog: inOrder(null),
+      isLeaving: inOrder(true),
+      audit: vi.fn(),
+      noteLeaving: vi.fn(inOrder(new Error('throttled'))),
+      ...more.record,
     },
   };
   leaveWhenTerminated(options as unknown as LeaveOptions).catch((error: Error) => done.push(error.message));

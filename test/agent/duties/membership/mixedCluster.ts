@@ -34,15 +34,27 @@ export async function mixedCluster(names: string, phase: string, old: object = {
   const oldMembers = members.filter(({ foreign }) => foreign).map((one) => ({ ...one, instanceId: `i-${one.name}` }));
   const adoption = { phase, old: { members: oldMembers, ...old } };
   const seen = {
-    ...{ members, leaderId: '1', version: '3.3.27', sinceChangeMs: 60_000, adoption, regions: [], outside: null },
+    members,
+    leaderId: '1',
+    version: '3.3.27',
+    sinceChangeMs: 60_000,
+    adoption,
+    regions: [],
+    outside: null,
     peers: members.map(({ address, healthy }) => ({ address, healthy, version: '3.3.27' })),
     instances: members.filter(({ foreign }) => !foreign),
     settings: { members: 2, hostedZone: {} },
   } as unknown as ClusterState;
   const readClusterView = vi.fn(async (): Promise<object> => ({ seen }));
   const context = {
-    ...{ identity: { instanceId: 'n1', cluster: 'main' }, fencingToken: 1, isSuperseded: () => false },
-    ...{ turns, readClusterView, receivedAtMs: 1_000_000, nowMs: () => 0, log: () => {} },
+    identity: { instanceId: 'n1', cluster: 'main' },
+    fencingToken: 1,
+    isSuperseded: () => false,
+    turns,
+    readClusterView,
+    receivedAtMs: 1_000_000,
+    nowMs: () => 0,
+    log: () => {},
     record: {
       readLock: async () => ({ holder: 'AdoptCluster', token: 1, allowsJoining: true }),
       readAdoption: async () => adoption,

@@ -45,7 +45,11 @@ function options(inTurn: ClusterState): LockKeyOptions {
     ...(await work({ check() {} })),
   });
   return {
-    ...{ identity: { cluster: 'etcd' }, turns: { take }, record: { audit() {} }, log() {}, nowMs: () => 0 },
+    identity: { cluster: 'etcd' },
+    turns: { take },
+    record: { audit() {} },
+    log() {},
+    nowMs: () => 0,
     readClusterView: async () => ({ seen: inTurn }),
   } as unknown as LockKeyOptions;
 }

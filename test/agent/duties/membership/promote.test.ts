@@ -75,7 +75,10 @@ async function secondRound(views: readonly unknown[], more: Record<string, unkno
   const round = createPromotion({
     disk: { registration: () => ('registration' in more ? more.registration : registration), register },
     layout: layoutBelow('/nowhere'),
-    ...{ turns, observe: inOrder(follows), readClusterView: inOrder(learning, ...views), log: () => {} },
+    turns,
+    observe: inOrder(follows),
+    readClusterView: inOrder(learning, ...views),
+    log: () => {},
     record: { audit: call('audit') },
     etcd: { membership: membershipOf(() => ({ promote: call('promote', more.answer) })) },
     ...more,

@@ -12,7 +12,10 @@ function cluster() {
   const seen = {
     members: [...'abcde'].map((name) => knownMember(name, { differs: name === 'a' })),
     peers: [...'abcde'].map((address) => ({ address, healthy: true })),
-    ...{ leaderId: 'id-b', sinceChangeMs: 60_000, settings: { compareDataSeconds: 10 }, version: '3.5.36' },
+    leaderId: 'id-b',
+    sinceChangeMs: 60_000,
+    settings: { compareDataSeconds: 10 },
+    version: '3.5.36',
   };
   const world = { nowMs: 7_200_000, findings: [finding], changed: [] as boolean[], removed: [] as string[] };
   const parts = {
@@ -32,7 +35,10 @@ function cluster() {
   const record = { readData, writeData: vi.fn(), readLock: vi.fn(), audit: vi.fn(), claimDataReplacement: () => true };
   const remove = (through: string) => (id: string) => world.removed.push(`${id} through ${through}`);
   const options = {
-    ...{ ...parts, record, identity: { instanceId: 'a', address: 'a' }, turns: { take } },
+    ...parts,
+    record,
+    identity: { instanceId: 'a', address: 'a' },
+    turns: { take },
     etcd: { membership: ({ address = '', timeoutMs = 0 }) => ({ remove: remove(`${address} in ${timeoutMs} ms`) }) },
     clock: { monotonicMs: () => world.nowMs },
   } as unknown as ReplaceOwnOptions & WatchDataOptions;

@@ -39,7 +39,10 @@ export function instance(instanceId = 'i-1') {
     clock: { sleep: vi.fn().mockRejectedValue(new Error('the instance waits')) },
   };
   const options = {
-    ...{ ...parts, identity: { instanceId, address: '10.0.0.1', zone: 'z' }, layout, disk },
+    ...parts,
+    identity: { instanceId, address: '10.0.0.1', zone: 'z' },
+    layout,
+    disk,
     enter: (phase: string, reason: string) => expect(phases.push(`${phase}: ${reason}`)).toBeLessThan(30),
   } as unknown as BootOptions;
   function writeLog(): void {
@@ -47,7 +50,13 @@ export function instance(instanceId = 'i-1') {
     writeFileSync(join(wal, '0000000000000000-0000000000000000.wal'), '');
   }
   return {
-    ...{ ...parts, layout, disk, options, phases, wal, writeLog },
+    ...parts,
+    layout,
+    disk,
+    options,
+    phases,
+    wal,
+    writeLog,
     holdMember(more = {}) {
       writeLog();
       disk.own('i-1');

@@ -32,12 +32,18 @@ function guarded(given: Record<string, unknown> = {}) {
   const guard = createStartGuard({
     identity: { instanceId: 'a', address: 'a', ...(given.identity as object) },
     disk: {
-      ...{ hasMember: part('hasMember', true), hasRun: part('hasRun', true), registration: part('registration') },
-      ...{ member: part('member', { version: '3.6.17' }), previousMember: part('previous') },
+      hasMember: part('hasMember', true),
+      hasRun: part('hasRun', true),
+      registration: part('registration'),
+      member: part('member', { version: '3.6.17' }),
+      previousMember: part('previous'),
     },
     notes: { progress: part('progress'), replaced: part('replaced'), noteReplaced },
-    ...{ readLog: part('log', end), freeBytes: part('freeBytes'), hostProblem: part('hostProblem') },
-    ...{ readClusterView: part('view', view('Abc')), record: { readLock: part('lock') } },
+    readLog: part('log', end),
+    freeBytes: part('freeBytes'),
+    hostProblem: part('hostProblem'),
+    readClusterView: part('view', view('Abc')),
+    record: { readLock: part('lock') },
     turns: {
       async take(_: string, work: (turn: object) => Promise<{ changed: boolean }>) {
         if (busy) return { busy };
@@ -46,7 +52,9 @@ function guarded(given: Record<string, unknown> = {}) {
         return { ...done, busy: null };
       },
     },
-    ...{ clock: { epochMs: () => 100_000_000, sleep }, reports: createReports(), log: () => {} },
+    clock: { epochMs: () => 100_000_000, sleep },
+    reports: createReports(),
+    log: () => {},
   } as unknown as StartGuardOptions);
   const decide = (cause = {}) => guard.decide(command, { meant: false, lastOutput: '', failures: 0, ...cause });
   return { guard, decide, noteReplaced, changed, sleep };

@@ -64,7 +64,11 @@ describe('a member of three', () => {
     view: { seen } as object,
     /** The view from the restart on. */
     later: null as object | null,
-    ...{ pid: 7 as number | null, stale: false, elections: false, lockedFromMs: 1e9, healthyFromMs: 0 },
+    pid: 7 as number | null,
+    stale: false,
+    elections: false,
+    lockedFromMs: 1e9,
+    healthyFromMs: 0,
   };
 
   /** @returns what happened at which second, and why there was no restart */

@@ -38,17 +38,30 @@ async function cluster(...given: Size[]) {
     members: [1, 2, 3].map((n) => knownMember(`i-${n}`, { id: `${n}`, peerUrls: [`http://127.0.0.${n}:2380`] })),
     peers: addresses.map((address) => ({ address, version: '3.5.36', healthy: true })),
     settings: { compactionHours: 24, defragmentAbovePercent: 50, defragmentFromMiB: 50, quotaMiB: 100 },
-    ...{ clusterId: 'c', leaderId: '1' },
+    clusterId: 'c',
+    leaderId: '1',
   };
   const record = { readRevisions: async () => world, writeRevisions: vi.fn(), readLock: vi.fn(), audit: vi.fn() };
   const [readClusterView, check] = [vi.fn(async (): Promise<object> => ({ seen })), vi.fn()];
   const take = vi.fn(async (_, work) => ({ busy: (await work({ check })).changed ? expect.fail('changed') : null }));
   const space = createSpace({
-    ...{ identity: { address: addresses[0] }, record, readClusterView, reports, log, turns: { take } },
-    ...{ aws: { nowMs: () => 3_600_000 + performance.now() }, tuning: { current: () => null } },
+    identity: { address: addresses[0] },
+    record,
+    readClusterView,
+    reports,
+    log,
+    turns: { take },
+    aws: { nowMs: () => 3_600_000 + performance.now() },
+    tuning: { current: () => null },
   } as unknown as SpaceOptions);
   return {
-    ...{ world, seen, record, readClusterView, check, take, space },
+    world,
+    seen,
+    record,
+    readClusterView,
+    check,
+    take,
+    space,
     texts: () =>
       reports
         .all()

@@ -17,7 +17,9 @@ async function cluster(more: object = {}) {
   const address = await gatewayStub(1, (path) => (path === '/metrics' ? metrics : { dbSize: 9, dbSizeInUse: 5 }));
   const seen = {
     members: [knownMember('i-1', { peerUrls: ['http://127.0.0.1:2380'] }), knownMember('old', { foreign: true })],
-    ...{ peers: [{ address, version: '3.5.36', healthy: true }], leaderId: 'id-i-1', settings: { quotaMiB: 2 } },
+    peers: [{ address, version: '3.5.36', healthy: true }],
+    leaderId: 'id-i-1',
+    settings: { quotaMiB: 2 },
   } as unknown as ClusterState;
   const [{ done, turns }, log] = [createTrace(), vi.fn()];
   const options = { turns, log, readClusterView: inOrder({ seen }), tuning: { current: () => null }, ...more };

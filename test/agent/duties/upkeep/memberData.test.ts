@@ -77,7 +77,10 @@ const readClusterView = async (): Promise<ClusterView> => {
 
 const record = {
   readData: async () => ({
-    ...{ cluster: '', item: 'data' as const, findings: world.findings, agreedVoters: world.agreedVoters },
+    cluster: '',
+    item: 'data' as const,
+    findings: world.findings,
+    agreedVoters: world.agreedVoters,
     ...(world.split && { split: world.split }),
   }),
   async writeData({ findings, agreedVoters, split }: RecordedData) {

@@ -33,8 +33,13 @@ function volume(bytes: number | null, registration: object | null = null, seenHe
   const take = async (_: string, work: (turn: object) => Promise<{ changed: boolean }>) =>
     (await work({ check })).changed && done.push('changed');
   const round = createRoom({
-    ...{ identity: { instanceId: 'a' }, layout: { dataVolume, dataDir: dataVolume }, readClusterView, reports, copies },
-    ...{ disk: { registration: () => registration, member: () => ({ version: '3.6.17' }) }, turns: { take } },
+    identity: { instanceId: 'a' },
+    layout: { dataVolume, dataDir: dataVolume },
+    readClusterView,
+    reports,
+    copies,
+    disk: { registration: () => registration, member: () => ({ version: '3.6.17' }) },
+    turns: { take },
     observe: async () => ({ seen: { ...healthyMember, ...seenHere }, database: bytes && { bytes } }),
     etcd: { databaseBytes, membership: membershipOf(() => ({ remove: (id: string) => done.push(`remove ${id}`) })) },
     record: { audit: ({ what = '' }) => done.push(what) },

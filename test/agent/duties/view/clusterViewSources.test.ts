@@ -16,8 +16,14 @@ test('the view has the facts of etcd, EC2 and the record', async () => {
   expect(seen).toMatchObject({ leaderId: 'id-i-00000001', clusterId: 'c', sinceChangeMs: 60_000, transport: 'plain' });
   expect(seen).toMatchObject({ instances: running, outside, agreedVoters: ['a'], group: { desiredCapacity: 3 } });
   expect(seen.members[1]).toStrictEqual({
-    ...{ id: 'id-i-00000002', name: 'i-00000002', peerUrls: ['http://10.0.0.2:2380'], isLearner: false },
-    ...{ zone: 'eu-west-1a', region: 'eu-west-1', healthy: true, instance: 'live' },
+    id: 'id-i-00000002',
+    name: 'i-00000002',
+    peerUrls: ['http://10.0.0.2:2380'],
+    isLearner: false,
+    zone: 'eu-west-1a',
+    region: 'eu-west-1',
+    healthy: true,
+    instance: 'live',
   });
 });
 

@@ -94,7 +94,10 @@ describe('a member that neither AWS nor the record knows', () => {
     const refuse = () => ({ byId: () => Promise.reject(new Error('EC2 is not asked')) }) as unknown as Instances;
     for (const name of ['old-1', 'i-0123456789abcdef0', null])
       expect(await place(name, [view(home, {})], refuse)).toEqual({
-        ...{ zone: null, region: null, live: false, gone: false },
+        zone: null,
+        region: null,
+        live: false,
+        gone: false,
         foreign: true,
       });
   });

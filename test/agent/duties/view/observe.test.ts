@@ -40,8 +40,15 @@ test('an observation has the versions, the members, the leader, the database, an
   const observation = await observed({ version, list: listOf(other, own), status, range: {}, deleterange: {} });
   expect(observation).toMatchObject({
     seen: {
-      ...{ processRunning: true, serverVersion: '3.5.36', clusterVersion: '3.5.0', leaderId: 'a', learner: false },
-      ...{ members: ['i-2', 'i-1'], alarms: ['NOSPACE'], refusesTls: false, readAndWrite: { ok: false } },
+      processRunning: true,
+      serverVersion: '3.5.36',
+      clusterVersion: '3.5.0',
+      leaderId: 'a',
+      learner: false,
+      members: ['i-2', 'i-1'],
+      alarms: ['NOSPACE'],
+      refusesTls: false,
+      readAndWrite: { ok: false },
     },
     member: { id: 'a', clusterId: 'c', isLeader: true, members: [{ id: 'b' }, { id: 'a' }] },
     database: { bytes: 5 },

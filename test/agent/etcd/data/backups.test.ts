@@ -18,27 +18,38 @@ const lastBefore = (hours: number, busyUntilMs = 0): BackupRecord => ({
   token: 1,
   busyUntilMs,
   last: {
-    ...{
-      key: 'k',
-      bytes: 1,
-      sha256: 'a',
-      etcdVersion: '3.6.17',
-      member: 'i-1',
-      revision: null,
-      raftIndex: 1,
-      v2Api: false,
-    },
-    ...{ cluster: 'etcd', clusterId: 'c1', lastRevision: null, writes: 7 },
+    key: 'k',
+    bytes: 1,
+    sha256: 'a',
+    etcdVersion: '3.6.17',
+    member: 'i-1',
+    revision: null,
+    raftIndex: 1,
+    v2Api: false,
+    cluster: 'etcd',
+    clusterId: 'c1',
+    lastRevision: null,
+    writes: 7,
     at: new Date(now - hours * hour).toISOString(),
-    ...{ clusterVersion: '3.6.0', archive: 'a', archivedBytes: 5, copyRegion: 'none' },
+    clusterVersion: '3.6.0',
+    archive: 'a',
+    archivedBytes: 5,
+    copyRegion: 'none',
   },
 });
 const copied = { ...lastBefore(1), last: { ...lastBefore(1).last, copyRegion: 'eu-central-1' } as LastBackup };
 const follower = { healthy: true, isLeader: false, isLearner: false, differs: false };
 const due = (more: Partial<BackupFacts>) =>
   backupIsDue({
-    ...{ record: lastBefore(24), nowMs: now, createdAtMs: 0, member: follower, voters: 3 },
-    ...{ archive: { id: 'a', bytes: 5 }, clusterVersion: '3.6.0', copyRegion: 'none', ...more },
+    record: lastBefore(24),
+    nowMs: now,
+    createdAtMs: 0,
+    member: follower,
+    voters: 3,
+    archive: { id: 'a', bytes: 5 },
+    clusterVersion: '3.6.0',
+    copyRegion: 'none',
+    ...more,
   });
 
 test.each<[string, Partial<BackupFacts>, boolean]>([

@@ -4,8 +4,11 @@ import { foreignValues, oldSetsIn, setsBefore, setsOfMembers } from '#etcd/dns/o
 
 const domain = 'release.example.org';
 const member = (n: number, healthy = true): DnsMember => ({
-  ...{ name: `i-0123456789abcdef${n}`, address: `10.0.0.${n}` },
-  ...{ healthy, learner: false, region: null },
+  name: `i-0123456789abcdef${n}`,
+  address: `10.0.0.${n}`,
+  healthy,
+  learner: false,
+  region: null,
 });
 const sets = setsOfMembers({ members: [member(1), member(2, false)], ttlSeconds: 5 }, domain) ?? [];
 const [first, second] = [1, 2].map((n) => `${member(n).name}.${domain}.`);

@@ -28,7 +28,12 @@ const leave = (members: readonly KnownMember[], more: object = {}) =>
 const join = (members: readonly KnownMember[], more: object = {}) =>
   joinDecision({
     self: { name: 'new', peerUrl: 'http://new:2380', zone: 'z', region: 'r' },
-    ...{ members, wanted: 3, registered: null, restartedBy: null, ...later, ...more },
+    members,
+    wanted: 3,
+    registered: null,
+    restartedBy: null,
+    ...later,
+    ...more,
   });
 const keep = (members: readonly KnownMember[], wanted = 3) => {
   const seenForMs = new Map(members.map(({ id }) => [id, newMemberDeadlineMs]));

@@ -4,7 +4,10 @@ import { knownMember } from '../members.ts';
 
 /** Each letter is a member; capitals are learners. */
 const view = (address: string, list = 'abc', more: Partial<MemberView> = {}): MemberView => ({
-  ...{ address, clusterId: 'ours', leaderId: 'a', own: true },
+  address,
+  clusterId: 'ours',
+  leaderId: 'a',
+  own: true,
   members: [...list].map((id) => ({ id, name: id, isLearner: id !== id.toLowerCase() })),
   ...more,
 });

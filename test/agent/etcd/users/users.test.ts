@@ -55,7 +55,10 @@ test.each<[string, Partial<CertifiedClient>, boolean]>([
 test('auth waits for a gateway user that was made by hand, until the operator confirms its password', () => {
   const waits = (dismissed: boolean) =>
     authWaits({
-      ...{ ...empty, deployedAt, paused: null, trustsOldAuthority: false },
+      ...empty,
+      deployedAt,
+      paused: null,
+      trustsOldAuthority: false,
       declared: { patroni: { gateway: true } },
       etcd: { ...empty.etcd, users: ['patroni'] },
       passwords: new Map([['patroni', 'untested']]),

@@ -221,7 +221,9 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
     'a record that neither the command nor the agents can read',
     {
       ...withAgent(1, { housekeeping: pausedAgent }),
-      ...{ bootstrap: null, lock: null, dns: dnsUnknown },
+      bootstrap: null,
+      lock: null,
+      dns: dnsUnknown,
       unread: [{ service: 'DynamoDB', reason: 'ThrottlingException: slow down' }],
     },
     { 'record-unreachable': /^the cluster record could not be read from DynamoDB: ThrottlingException: slow down$/ },

@@ -180,7 +180,10 @@ describe('upkeepView', () => {
 
   test('is empty if nothing is known', () => {
     expect(upkeepView([running], undefined, null)).toEqual({
-      ...{ lock: null, dns: null, housekeeping: null, archive: null },
+      lock: null,
+      dns: null,
+      housekeeping: null,
+      archive: null,
     });
   });
 

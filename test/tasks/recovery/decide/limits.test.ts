@@ -85,11 +85,24 @@ const report = (instanceId: string, description: object | null) => ({ instanceId
 const member = report('i-1', { holdsData: true, answersReads: false });
 const facts = (more: object, to: string | null = null) =>
   ({
-    ...{ cluster: 'orders', request: { to, confirm: to && 'orders', stopped: [], dryRun: false } },
-    ...{ held: [], instances: [], reports: [], copies: [], foreign: [], differing: [], logEnds: new Map() },
-    ...{ archived: state([part(11, 20, 200)]), from: null, dormant: null, newestAt: '2027' },
+    cluster: 'orders',
+    request: { to, confirm: to && 'orders', stopped: [], dryRun: false },
+    held: [],
+    instances: [],
+    reports: [],
+    copies: [],
+    foreign: [],
+    differing: [],
+    logEnds: new Map(),
+    archived: state([part(11, 20, 200)]),
+    from: null,
+    dormant: null,
+    newestAt: '2027',
     serving: { verdict: 'no' },
-    ...{ flaw: null, laterWrites: null, writesPerSecond: null, ...more },
+    flaw: null,
+    laterWrites: null,
+    writesPerSecond: null,
+    ...more,
   }) as unknown as plan.RecoveryFacts;
 
 test('the instance with the claim is replaced only if its agent answers', () =>

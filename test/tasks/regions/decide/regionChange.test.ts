@@ -144,7 +144,10 @@ describe('the plan', () => {
   test('to abandon exists also if only the lock is left, and not without groups', () => {
     for (const before of [null, changeRecord({ endedAt: 'now' })]) {
       expect(planAbandonment('etcd', before, { groups: [home, away] })).toMatchObject({
-        ...{ home: 'home', second: 'away', from: { home: 5, second: 0 }, to: { home: 5, second: 0 } },
+        home: 'home',
+        second: 'away',
+        from: { home: 5, second: 0 },
+        to: { home: 5, second: 0 },
       });
       expect(planAbandonment('etcd', before, null)).toBeNull();
       expect(planAbandonment('etcd', before, { groups: [home] })).toBeNull();

@@ -100,7 +100,10 @@ test("a network has the VPC's blocks, and the IPv4 routes of the tables that the
     { destination: 'c', target: 'an unknown target', active: true },
   ];
   expect(await findNetwork(second, { cluster: 'etcd' }, memberBlocks)).toEqual({
-    ...{ region: second, vpcId: 'vpc-1', blocks: ['10.1.0.0/16', '10.2.0.0/16'], memberBlocks },
+    region: second,
+    vpcId: 'vpc-1',
+    blocks: ['10.1.0.0/16', '10.2.0.0/16'],
+    memberBlocks,
     tables: [
       { id: 'own', routes },
       { id: 'main', routes: [] },

@@ -32,7 +32,11 @@ export function surveyOf(name: string, seen: Seen = {}, changes: Partial<Survey>
 }
 
 export const silentSurvey = (name: string): MemberSurvey => ({
-  ...{ instanceId: name, survey: null, problem: 'no answer', askedAtMs: 0, answeredAtMs: 0 },
+  instanceId: name,
+  survey: null,
+  problem: 'no answer',
+  askedAtMs: 0,
+  answeredAtMs: 0,
 });
 
 export const factsOf = (surveys: readonly MemberSurvey[], changes: Partial<UpgradeFacts> = {}): UpgradeFacts => ({

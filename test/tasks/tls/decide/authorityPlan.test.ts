@@ -113,7 +113,9 @@ describe('a rotation', () => {
 
   test('can be abandoned without members', () => {
     expect(planAbandonedAuthority(state([2, 1], [1, 2], 5, 5), 'etcd')).toMatchObject({
-      ...{ wanted: 2, trusted: [2, 1], members: [] },
+      wanted: 2,
+      trusted: [2, 1],
+      members: [],
       clients: { withoutNewAuthority: { count: 0 }, withOldCertificate: { count: 0 } },
     });
   });

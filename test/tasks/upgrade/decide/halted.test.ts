@@ -16,8 +16,17 @@ const [from, to] = ['3.5.36', '3.6.17'];
 const releases = [from, to, '3.7.4'].map((version) => ({ version, from: 'official', arch: null }) as const);
 const lock = { cluster: 'etcd', item: 'lock', holder: 'first', token: 7 } as const;
 const halted: UpgradeRecord = {
-  ...{ cluster: 'etcd', item: 'upgrade', token: 7, execution: 'first', from, to, current: { from, to } },
-  ...{ strategy: 'inPlace', v2Keys: 'keep', beganAt: 'then', done: [] },
+  cluster: 'etcd',
+  item: 'upgrade',
+  token: 7,
+  execution: 'first',
+  from,
+  to,
+  current: { from, to },
+  strategy: 'inPlace',
+  v2Keys: 'keep',
+  beganAt: 'then',
+  done: [],
 };
 const running = (version: string, more: Partial<Survey> = {}) => [surveyOf('i-1', { version }, more)];
 
@@ -90,8 +99,10 @@ test('a release does not count as installed while no member answers', () =>
 test('an upgrade can replace instances, by a rotation of all of them without pauses', () => {
   expect(plan(running(from), {}, { to, strategy: 'replace' }).hops).toHaveLength(1);
   expect(admission(plainHop('minor', from, to), halted, null).request).toEqual({
-    ...{ reason: 'upgrade of then to etcd 3.6.17', instances: 'all' },
-    ...{ pauseBetweenMembersSeconds: 0, dryRun: false },
+    reason: 'upgrade of then to etcd 3.6.17',
+    instances: 'all',
+    pauseBetweenMembersSeconds: 0,
+    dryRun: false,
   });
 });
 
@@ -104,8 +115,14 @@ test('the first record has the request and the plan, and no undefined attribute'
   const request = upgradeInput.read({ to, strategy: 'replace', v2Keys: 'delete' });
   const own = { cluster: 'etcd', execution: 'second', token: 8 };
   expect(begunUpgrade(null, { ...own, now: 'now', request, plan: { from, to } as UpgradePlan })).toStrictEqual({
-    ...{ ...own, item: 'upgrade', from, to },
-    ...{ strategy: 'replace', v2Keys: 'delete', beganAt: 'now', done: [] },
+    ...own,
+    item: 'upgrade',
+    from,
+    to,
+    strategy: 'replace',
+    v2Keys: 'delete',
+    beganAt: 'now',
+    done: [],
   });
 });
 

@@ -40,7 +40,10 @@ const putHook = (LifecycleHookName: string) =>
   });
 const complete = (InstanceId: string, LifecycleActionResult = 'CONTINUE', LifecycleHookName = 'leave') =>
   small.autoscaling.completeLifecycleAction({
-    ...{ AutoScalingGroupName, LifecycleHookName, InstanceId, LifecycleActionResult },
+    AutoScalingGroupName,
+    LifecycleHookName,
+    InstanceId,
+    LifecycleActionResult,
   });
 const resize = (DesiredCapacity: number) =>
   small.autoscaling.setDesiredCapacity({ AutoScalingGroupName, DesiredCapacity });

@@ -13,7 +13,8 @@ import { describeTargets, type Target } from './target.ts';
 const [AutoScalingGroupName, LaunchTemplateName] = ['one', 'member'];
 const [InstanceId, InstanceIds] = ['i-0123456789abcdef0', ['i-0123456789abcdef0']];
 const versions = [['sg-1'], ['sg-1', 'sg-2']].map((SecurityGroupIds) => ({
-  ...{ ImageId: 'ami-12c6146b', InstanceType: 't3.small' as const },
+  ImageId: 'ami-12c6146b',
+  InstanceType: 't3.small' as const,
   SecurityGroupIds,
 }));
 

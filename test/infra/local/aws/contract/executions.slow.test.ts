@@ -17,7 +17,11 @@ const definition = {
   States: {
     'Choose the members': { Type: 'Pass', Result: ['a', 'b'], ResultPath: '$.members', Next: 'Each member' },
     'Each member': {
-      ...{ Type: 'Map', ItemsPath: '$.members', MaxConcurrency: 1, ResultPath: '$.checked', Next: 'Done' },
+      Type: 'Map',
+      ItemsPath: '$.members',
+      MaxConcurrency: 1,
+      ResultPath: '$.checked',
+      Next: 'Done',
       ItemProcessor: { StartAt: 'Check it', States: { 'Check it': { Type: 'Pass', End: true } } },
     },
     Done: { Type: 'Succeed' },

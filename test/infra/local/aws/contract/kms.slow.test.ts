@@ -13,7 +13,9 @@ describeTargets('KMS', (target, isMoto) => {
   const kms = () => new KMS(target.client);
   const keys = () => target.localAws.services.kms.keys;
   const request = (type: 'Key' | 'Alias', properties: object) => ({
-    ...{ stackName: 'etcd-etcd', logicalId: 'Authority', type: `AWS::KMS::${type}` },
+    stackName: 'etcd-etcd',
+    logicalId: 'Authority',
+    type: `AWS::KMS::${type}`,
     properties: { ...properties },
   });
   const provider = (type: 'Key' | 'Alias') => keyProviders(keys())[`AWS::KMS::${type}`];

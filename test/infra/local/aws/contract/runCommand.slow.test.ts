@@ -49,7 +49,12 @@ describeTargets('Run Command', (target, isMoto) => {
     });
     const CommandId = Command?.CommandId ?? '';
     expect(await ended(CommandId)).toMatchObject({
-      ...{ CommandId, InstanceId, DocumentName, Status: 'Success', StatusDetails: 'Success', ResponseCode: 0 },
+      CommandId,
+      InstanceId,
+      DocumentName,
+      Status: 'Success',
+      StatusDetails: 'Success',
+      ResponseCode: 0,
       // moto runs nothing.
       ...(!isMoto && { StandardOutputContent: 'got good\n', StandardErrorContent: 'noise\n' }),
     });

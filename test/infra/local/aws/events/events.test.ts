@@ -10,7 +10,9 @@ const logged: string[] = [];
 let mayStart = true;
 const database = new DatabaseSync(':memory:');
 const context = {
-  ...{ database, account: '123456789012', region: 'eu-west-1' },
+  database,
+  account: '123456789012',
+  region: 'eu-west-1',
   log: (line: string) => logged.push(line),
 } as unknown as LocalContext;
 const nightly = {
@@ -27,7 +29,11 @@ const events = createEvents(
 
 beforeEach(() => {
   resourceTable(context).put('stack/Rule', {
-    ...{ stackName: 'stack', logicalId: 'Rule', type: 'AWS::Events::Rule', physicalId: 'rule', attributes: {} },
+    stackName: 'stack',
+    logicalId: 'Rule',
+    type: 'AWS::Events::Rule',
+    physicalId: 'rule',
+    attributes: {},
     properties: nightly,
   });
   started.length = 0;
@@ -57,7 +63,9 @@ test('a start that the role does not allow is logged', async () => {
 test('another schedule is refused', () =>
   expect(() =>
     rules(context)['AWS::Events::Rule']?.create({
-      ...{ stackName: 'stack', logicalId: 'Rule', type: 'AWS::Events::Rule' },
+      stackName: 'stack',
+      logicalId: 'Rule',
+      type: 'AWS::Events::Rule',
       properties: { ScheduleExpression: 'rate(1 day)' },
     }),
   ).toThrow('not rate(1 day)'));

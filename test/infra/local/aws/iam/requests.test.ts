@@ -53,7 +53,9 @@ describe('a call requires', () => {
       'ec2',
       'CreateVpcPeeringConnection',
       {
-        ...{ VpcId: 'vpc-1', PeerVpcId: 'vpc-2', PeerRegion: 'eu-central-1' },
+        VpcId: 'vpc-1',
+        PeerVpcId: 'vpc-2',
+        PeerRegion: 'eu-central-1',
         TagSpecifications: [{ ResourceType: 'vpc-peering-connection', Tags: [{ Key: 'cluster', Value: 'etcd' }] }],
       },
       `ec2:CreateVpcPeeringConnection ${ec2}:vpc/vpc-1 ${tagged()} ec2:VpcID=vpc-1`,

@@ -30,7 +30,11 @@ describe('state machines', () => {
     });
     expect(updateDate).toBeInstanceOf(Date);
     expect(states.call('DescribeStateMachine', { stateMachineArn })).toMatchObject({
-      ...{ name: 'described', status: 'ACTIVE', type: 'STANDARD', roleArn, revisionId },
+      name: 'described',
+      status: 'ACTIVE',
+      type: 'STANDARD',
+      roleArn,
+      revisionId,
       definition: JSON.stringify(succeed),
     });
     expect(states.call('DescribeStateMachineForExecution', { executionArn: running })).toMatchObject({
