@@ -13,17 +13,6 @@ import { type SharedTasks, sharedTasks } from './shared/tasks.ts';
 import { type TlsTasks, tlsTasks } from './tls/tasks.ts';
 import { type UpgradeTasks, upgradeTasks } from './upgrade/tasks.ts';
 
-export type * from './adoption/tasks.ts';
-export type * from './bootstrap/tasks.ts';
-export type * from './certificates/tasks.ts';
-export type * from './recovery/tasks.ts';
-export type * from './regions/tasks.ts';
-export type * from './rotation/tasks.ts';
-export type * from './shared/permissions.ts';
-export type * from './shared/tasks.ts';
-export type * from './tls/tasks.ts';
-export type * from './upgrade/tasks.ts';
-
 /** Input and output of each task. In a workflow, the values of the input may be JSONPaths. */
 export interface Tasks
   extends AdoptionTasks,

@@ -21,12 +21,14 @@
  */
 import { Choice, Condition, type IChainable, JsonPath, Succeed } from 'aws-cdk-lib/aws-stepfunctions';
 import type { AdoptionPhase } from '#etcd/record/adoption.ts';
-import type { AdoptionCommand } from '../tasks/operations.ts';
+import type { Tasks } from '../tasks/operations.ts';
 import { type ClusterTimes, dataSeconds } from './dataTime.ts';
 import { longestWaitsSeconds } from './memberWaits.ts';
 import { longestStoringSeconds, lostCallback, newMemberUnreachable, releaseNotReachable } from './retryPolicies.ts';
 import { awaitStep, execution, type MachineScope, type Path, step } from './step.ts';
 import { haltWithLock, leaseSeconds, releaseLock, token, underLock } from './underLock.ts';
+
+type AdoptionCommand = Tasks['commandAdoption']['input']['command'];
 
 export interface AdoptionProps extends ClusterTimes {
   /** Whether the settings allow any client. */

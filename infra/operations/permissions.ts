@@ -1,7 +1,7 @@
 /** The policy statements of each permission of the tasks. */
 import { ArnFormat, Fn, Token } from 'aws-cdk-lib';
-import type { Permission } from '../../tasks/operations.ts';
 import { snapshotPlace } from '../../tasks/recovery/decide/snapshotRules.ts';
+import type { Permission } from '../../tasks/shared/permissions.ts';
 import { documentName } from '../names.ts';
 import {
   allowing,

@@ -2,16 +2,18 @@
 import { hash } from 'node:crypto';
 import { type AdoptionRecord, hasReached } from '#etcd/record/adoption.ts';
 import { Fault } from '#etcd/reports/faults.ts';
-import type { Handler, Held, Progress } from '../operations.ts';
+import type { Handler } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { emptyGroup, resumeProcesses, suspendProcesses } from '../shared/aws/group.ts';
 import { audit, protectTable, readAdoption, readSettings, writeBootstrapOnce } from '../shared/aws/record.ts';
 import { homeRegion } from '../shared/aws/regions.ts';
 import { renewLease } from '../shared/lease.ts';
 import { ownRecord, writeOwnRecord } from '../shared/operationRecord.ts';
+import type { Held } from '../shared/tasks.ts';
 import { begunAdoption, reportOf } from './decide/adoptionPhases.ts';
 import { emptiesGroup } from './decide/oldGroup.ts';
 import { oldMemberProblems } from './listedOldMembers.ts';
+import type { Progress } from './tasks.ts';
 
 /**
  * Begins the adoption, or takes over the one of an earlier execution.

@@ -1,10 +1,11 @@
 import { Fault } from '#etcd/reports/faults.ts';
-import type { FoundInstance, Handler, Tasks } from '../operations.ts';
+import type { Handler, Tasks } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { readGroups } from '../shared/aws/group.ts';
 import { privateAddresses } from '../shared/aws/instances.ts';
 import type { GroupInstance } from '../shared/decide/group.ts';
 import { searchRegions } from './decide/members.ts';
+import type { FoundInstance } from './tasks.ts';
 
 /** Returns the instances in service. @throws Fault `InstancesNotInService` once the deadline has passed */
 export const handler: Handler<'findInstances'> = async ({ deadline }) => {

@@ -4,7 +4,6 @@
  */
 import type { CertificateAuthority } from '#etcd/record/authorityRecord.ts';
 import { Fault } from '#etcd/reports/faults.ts';
-import type { AuthorityAfterMove, AuthorityState, MoveAuthorityInput, WaitedClient } from '../operations.ts';
 import { readClients, replaceAuthority } from '../shared/aws/authorityRecord.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { audit } from '../shared/aws/record.ts';
@@ -14,6 +13,7 @@ import { clientsCutOff, clientsUnaware, type KnownAuthority, nextMove } from './
 import { checkedMove, waitedClients } from './decide/authorityTask.ts';
 import { newAuthority, notEnded, readAuthorities } from './knownAuthorities.ts';
 import { ownKeys } from './ownAuthority.ts';
+import type { AuthorityAfterMove, AuthorityState, MoveAuthorityInput, WaitedClient } from './tasks.ts';
 
 /** Returns the trusted authorities, and the clients for which a rotation would wait. */
 export async function authorityState(): Promise<AuthorityState> {

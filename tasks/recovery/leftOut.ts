@@ -3,9 +3,9 @@ import { isOfClients, type LogPartKey, type Mark } from '#etcd/formats/archive.t
 import { entryPlace, type LogRecord } from '#etcd/formats/wal.ts';
 import type { RecoveringRecord, RestorePoint } from '#etcd/record/recoveryRecord.ts';
 import { healthKeys } from '../../agent/clients/etcd/etcdClient.ts';
-import type { CheckedRecovery } from '../operations.ts';
 import { readBase, readPart } from './archive.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
+import type { CheckedRecovery } from './tasks.ts';
 
 /** Returns the earlier state to restore; null: the newest one. */
 export function earlierState(

@@ -2,7 +2,7 @@
 import { isDormant } from '#etcd/record/dormant.ts';
 import { Fault } from '#etcd/reports/faults.ts';
 import { hasChosen, loadAttempts } from '#etcd/rules/recovery.ts';
-import type { Handler, RecoveryPlan } from '../operations.ts';
+import type { Handler } from '../operations.ts';
 import { clusterInstances, terminateInstances } from '../shared/aws/instances.ts';
 import { endBackup, readData, readDormant, readLock, readRecovering } from '../shared/aws/record.ts';
 import type { ClusterInstance } from '../shared/decide/group.ts';
@@ -14,6 +14,7 @@ import { changesSince, differingIn, lastStart, oldMembers, pointText, silences }
 import { findInstances, hasStarted } from './findInstances.ts';
 import { readServing } from './readCluster.ts';
 import { findState } from './restorePoints.ts';
+import type { RecoveryPlan } from './tasks.ts';
 
 /** Longest upload of a member's data. */
 const timeoutMs = 3_600_000;

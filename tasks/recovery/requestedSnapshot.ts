@@ -2,11 +2,11 @@
 import { clusterTransport } from '#etcd/security/transport.ts';
 import { compareVersions } from '#etcd/versions/versions.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
-import type { CheckedRecovery } from '../operations.ts';
 import { readBackup, readBootstrap, readTransport } from '../shared/aws/record.ts';
 import { clusterToken } from './archive.ts';
 import { type ImportedSnapshot, importSnapshot } from './importSnapshot.ts';
 import type { ClusterFacts } from './readCluster.ts';
+import type { CheckedRecovery } from './tasks.ts';
 
 /** Returns null if the request names none. @throws Fault `PreflightFailed` as `importSnapshot` */
 export async function requestedSnapshot(

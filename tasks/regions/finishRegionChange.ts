@@ -1,9 +1,10 @@
 import type { RegionChangeRecord } from '#etcd/record/record.ts';
-import type { Handler, RegionChangeReport } from '../operations.ts';
+import type { Handler } from '../operations.ts';
 import { audit } from '../shared/aws/record.ts';
 import { renewLease } from '../shared/lease.ts';
 import { ownRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { nextSteps } from './decide/regionChange.ts';
+import type { RegionChangeReport } from './tasks.ts';
 
 /** Records the end of the change. Returns the report, with the steps that are left to the operator. */
 export const handler: Handler<'finishRegionChange'> = async (input) => {

@@ -1,5 +1,5 @@
 import { Fault } from '#etcd/reports/faults.ts';
-import type { Handler, RegionChangePlan } from '../operations.ts';
+import type { Handler } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { readGroups } from '../shared/aws/group.ts';
 import { readLock, readRegionChange, readSettings } from '../shared/aws/record.ts';
@@ -12,6 +12,7 @@ import { readFacts } from '../shared/readFacts.ts';
 import { networkProblems } from './decide/networkProblems.ts';
 import { planAbandonment, planRegionChange } from './decide/regionChange.ts';
 import { readNetworkFacts } from './networkFacts.ts';
+import type { RegionChangePlan } from './tasks.ts';
 
 /**
  * Checks whether members can move between the regions now, and returns the plan.

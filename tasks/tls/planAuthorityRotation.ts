@@ -1,5 +1,6 @@
 import { Fault } from '#etcd/reports/faults.ts';
-import type { AuthorityRotationPlan, AuthorityState, Handler } from '../operations.ts';
+import type { AuthorityState } from '../certificates/tasks.ts';
+import type { Handler } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { readLock } from '../shared/aws/record.ts';
 import { lockProblems } from '../shared/decide/lock.ts';
@@ -7,6 +8,7 @@ import { endedHolder } from '../shared/lockHolder.ts';
 import { settledFacts } from '../shared/queryAgents.ts';
 import { readFacts } from '../shared/readFacts.ts';
 import { authorityProblems, planAbandonedAuthority, planAuthorityRotation } from './decide/authorityPlan.ts';
+import type { AuthorityRotationPlan } from './tasks.ts';
 
 /**
  * Checks whether the authority can be replaced now, and returns the plan.

@@ -1,6 +1,6 @@
 import { Fault } from '#etcd/reports/faults.ts';
 import { clusterTransport } from '#etcd/security/transport.ts';
-import type { Handler, MigrationPlan } from '../operations.ts';
+import type { Handler } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { readBootstrap, readLock, readTransport } from '../shared/aws/record.ts';
 import { lockProblems } from '../shared/decide/lock.ts';
@@ -8,6 +8,7 @@ import { endedHolder } from '../shared/lockHolder.ts';
 import { settledFacts } from '../shared/queryAgents.ts';
 import { readFacts } from '../shared/readFacts.ts';
 import { migrationPlan, migrationProblems } from './decide/tlsMigration.ts';
+import type { MigrationPlan } from './tasks.ts';
 
 /**
  * Checks whether the members can be reconfigured now, and returns the plan.

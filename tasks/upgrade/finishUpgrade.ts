@@ -1,8 +1,9 @@
-import type { Handler, UpgradeReport } from '../operations.ts';
+import type { Handler } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { audit, readUpgrade } from '../shared/aws/record.ts';
 import { renewLease } from '../shared/lease.ts';
 import { ownRecord, writeOwnRecord } from '../shared/operationRecord.ts';
+import type { UpgradeReport } from './tasks.ts';
 
 /** Records the end of the upgrade and returns the report. */
 export const handler: Handler<'finishUpgrade'> = async (input) => {

@@ -1,9 +1,11 @@
 /** Tasks that send a hop's command to one member's agent, which finishes the state. @throws Fault as startUnderLock */
 import type { CommandName, Commands } from '../../agent/protocol.ts';
-import type { AgentTask, Handler, HopMember } from '../operations.ts';
+import type { Handler } from '../operations.ts';
 import { memberHealthyTimeoutMs } from '../shared/aws/environment.ts';
 import { hopCommandId, operationOf } from '../shared/decide/commandIds.ts';
 import { startUnderLock } from '../shared/lease.ts';
+import type { AgentTask } from '../shared/tasks.ts';
+import type { HopMember } from './tasks.ts';
 
 /** Installs the hop's release in addition to the running one. */
 export const installRelease: Handler<'installRelease'> = async (task) =>

@@ -1,5 +1,5 @@
 import { Fault } from '#etcd/reports/faults.ts';
-import type { Handler, UpgradePlan } from '../operations.ts';
+import type { Handler } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { readBackup, readLock, readSettings, readUpgrade } from '../shared/aws/record.ts';
 import { lockProblems } from '../shared/decide/lock.ts';
@@ -10,6 +10,7 @@ import { readFacts } from '../shared/readFacts.ts';
 import { upgradeProblems } from './decide/upgradeFacts.ts';
 import { planAbandonment, planUpgrade } from './decide/upgradePlan.ts';
 import { obtainableReleases } from './obtainableReleases.ts';
+import type { UpgradePlan } from './tasks.ts';
 
 /**
  * Checks whether the cluster can be upgraded now, and returns the plan.

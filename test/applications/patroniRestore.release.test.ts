@@ -1,7 +1,7 @@
 /** Patroni with `failsafe_mode` and a password: a switchover, then a restore of etcd to before it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import type { RecoveryPlan } from '../../tasks/operations.ts';
+import type { RecoveryPlan } from '../../tasks/recovery/tasks.ts';
 import { clientIdentity } from '../cluster/clientIdentity.ts';
 import { createdCluster, eventually, succeeds, type TestCluster } from '../cluster/cluster.ts';
 import { etcdctlAs } from '../cluster/etcdctl.ts';

@@ -5,7 +5,7 @@ import type { LocalAws } from '../../infra/local/aws/localAws.ts';
 import { callV2, membersAt, oldImage } from '../../infra/local/aws/predecessor/appliance.ts';
 import { adoptionSettings, type OldStack, oldNames, openOldStack } from '../../infra/local/aws/predecessor/stack.ts';
 import { resolveEtcd } from '../../infra/local/etcd/resolve.ts';
-import type { AdoptionReport } from '../../tasks/operations.ts';
+import type { AdoptionReport } from '../../tasks/adoption/tasks.ts';
 import { succeeds, type TestCluster, type TestClusterOptions } from './cluster.ts';
 import { runnerOf, starterOf } from './executions.ts';
 

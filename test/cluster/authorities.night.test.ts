@@ -1,7 +1,7 @@
 /** A rotation of the certificate authority, step by step, with the deployed signer and without members. */
 import { X509Certificate } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { AuthorityStep } from '../../tasks/operations.ts';
+import type { AuthorityStep } from '../../tasks/certificates/tasks.ts';
 import { authorityName, deployGeneration, invokeSigner, pemsIn } from './authority.ts';
 import { clientIdentity } from './clientIdentity.ts';
 import { openTestCluster, type TestCluster } from './cluster.ts';

@@ -8,7 +8,7 @@ import {
 import { expect } from 'vitest';
 import { historyOf } from '../../infra/cli/executions/follow.ts';
 import { stepOf } from '../../infra/cli/upgrade/steps.ts';
-import type { RecoveryReport } from '../../tasks/operations.ts';
+import type { RecoveryReport } from '../../tasks/recovery/tasks.ts';
 import { type Ended, type TestCluster, within } from './cluster.ts';
 
 /** Returns a function that starts a state machine and returns the ARN of the execution. */

@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { GetObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import type { PutKeys } from '../../../agent/protocol/recovery.ts';
-import type { ExportedSnapshot, RestoredKeys } from '../../../tasks/operations.ts';
+import type { ExportedSnapshot, RestoredKeys } from '../../../tasks/recovery/tasks.ts';
 import { execute } from '../operations/execute.ts';
 import { type Request, requestOf, usageOf } from '../operations/request.ts';
 import { operations } from '../operations/table.ts';

@@ -1,6 +1,7 @@
 /** Formats the plan of an upgrade as text. Pure. */
-import type { Gate, Hop, UpgradePlan } from '../../../tasks/operations.ts';
+
 import { changesMinor } from '../../../tasks/upgrade/decide/hop.ts';
+import type { Gate, Hop, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import { aboutText, table } from '../operator/text.ts';
 import { describeHop } from './way.ts';
 

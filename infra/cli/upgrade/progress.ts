@@ -1,5 +1,7 @@
 /** Derives the progress of an upgrade from the history of its execution and of the nested hops. Pure. */
-import type { Hop, NextHop, NextMember, UpgradePlan } from '../../../tasks/operations.ts';
+
+import type { NextMember } from '../../../tasks/shared/tasks.ts';
+import type { Hop, NextHop, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import { isCaught, pauseSeconds, type Step } from './steps.ts';
 
 export interface Progress {

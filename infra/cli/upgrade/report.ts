@@ -1,5 +1,5 @@
 /** Creates the report of an upgrade, as printed by `--json`. Pure. */
-import type { Hop, UpgradePlan } from '../../../tasks/operations.ts';
+import type { Hop, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import type { Ended } from '../executions/follow.ts';
 import { currentMember, type Outcome, type Progress } from './progress.ts';
 

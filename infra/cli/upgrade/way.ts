@@ -1,5 +1,5 @@
 /** Describes a hop. Pure. */
-import type { Hop } from '../../../tasks/operations.ts';
+import type { Hop } from '../../../tasks/upgrade/tasks.ts';
 
 const remarks = { minor: '', patch: ', a patch', downgrade: ', a downgrade', rollBack: ', rollback' } as const;
 

@@ -1,7 +1,7 @@
 /** Rehearses AdoptCluster under load, and computes its figures. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StartExecutionCommand } from '@aws-sdk/client-sfn';
-import type { AdoptionPlan } from '../../../tasks/operations.ts';
+import type { AdoptionPlan } from '../../../tasks/adoption/tasks.ts';
 import { followExecution, historyOf } from '../../cli/executions/follow.ts';
 import { durationText, table } from '../../cli/operator/text.ts';
 import type { Screen } from '../../cli/upgrade/screen.ts';

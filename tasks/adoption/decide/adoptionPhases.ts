@@ -7,7 +7,7 @@ import {
   type OldRequests,
 } from '#etcd/record/adoption.ts';
 import { Fault } from '#etcd/reports/faults.ts';
-import type { AdoptionPlan, AdoptionReport, AdoptionRequest } from '../../operations.ts';
+import type { AdoptionPlan, AdoptionReport, AdoptionRequest } from '../tasks.ts';
 import { emptiesGroup, groupSteps, type OldSettings } from './oldGroup.ts';
 
 type State = Omit<AdoptionRecord, 'cluster' | 'item' | 'token' | 'execution'>;

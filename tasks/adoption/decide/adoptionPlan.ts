@@ -7,7 +7,7 @@ import { oldLockKeys, oldRoundMs } from '#etcd/rules/adoptionSteps.ts';
 import { moveLeaderFrom } from '#etcd/rules/leadership.ts';
 import { stepTimeoutMs } from '#etcd/versions/upgradeStep.ts';
 import { compareVersions } from '#etcd/versions/versions.ts';
-import type { AdoptionPlan, AdoptionRequest } from '../../operations.ts';
+import type { AdoptionPlan, AdoptionRequest } from '../tasks.ts';
 import { type AdoptionFacts, firstSurvey, isOfAppliance } from './adoptionPreflight.ts';
 import { emptiesGroup, groupSteps } from './oldGroup.ts';
 import { instanceOf, versionsOf } from './oldMembers.ts';

@@ -3,9 +3,9 @@ import { areSecure, clientPort, peerPort } from '#etcd/dns/addresses.ts';
 import type { AdoptSetting, LegacyNames } from '#etcd/record/adoption.ts';
 import { lockedAtMs, oldLockKeys } from '#etcd/rules/adoptionSteps.ts';
 import type { OldClusterSurvey } from '../../../agent/protocol.ts';
-import type { AdoptionRequest } from '../../operations.ts';
 import { admits, type MemberSecurity } from '../../regions/decide/securityRules.ts';
 import type { Problems } from '../../shared/decide/clusterProblems.ts';
+import type { AdoptionRequest } from '../tasks.ts';
 import * as old from './oldMembers.ts';
 
 export interface AdoptionFacts extends Pick<AdoptionRequest, 'ignore'> {

@@ -1,8 +1,9 @@
 /** The input of AdoptCluster. Pure. */
-import type { AdoptionRequest } from '../../operations.ts';
+
 import { dryRun, field, InputFault, machineInput, refuseWith } from '../../shared/decide/machineInput.ts';
 import { boolean, choice, clusterName, list, shown } from '../../shared/decide/readers.ts';
 import { duration } from '../../shared/decide/timeReaders.ts';
+import type { AdoptionRequest } from '../tasks.ts';
 
 /** Seconds of one observation of the old members' clients. */
 const usualSeconds = 60;

@@ -3,7 +3,7 @@
  * can also run other programs than etcd. Pure.
  */
 import type { AdoptionRecord, AdoptSetting, LegacyNames, OldCluster } from '#etcd/record/adoption.ts';
-import type { AdoptionRequest } from '../../operations.ts';
+import type { AdoptionRequest } from '../tasks.ts';
 
 export interface OldSettings {
   readonly adopt?: AdoptSetting | undefined;

@@ -1,7 +1,7 @@
 /** Determines the status of a command whose callback was lost. Pure. */
 import { phaseText } from '#etcd/reports/phase.ts';
 import type { Description, HealthyMember, LedgerEntry } from '../../../agent/protocol.ts';
-import type { CommandState } from '../../operations.ts';
+import type { CommandState } from '../tasks.ts';
 
 export function commandState(reply: LedgerEntry, member: string, attempt: number): CommandState {
   const none = { result: null, fault: 'MemberNotHealthy', nextAttempt: attempt + 1 } as const;

@@ -1,6 +1,6 @@
 /** Determines the state of the bootstrap record. Pure. */
 import type { BootstrapRecord } from '#etcd/record/record.ts';
-import type { FoundInstance, RecordState } from '../../operations.ts';
+import type { FoundInstance, RecordState } from '../tasks.ts';
 
 /**
  * Until the cluster is created, its members are those of the record. Afterwards they are the instances of the group,

@@ -3,7 +3,7 @@
  * replaces another. Pure.
  */
 import type { CertificateAuthority } from '#etcd/record/authorityRecord.ts';
-import type { AuthorityStep, WaitedClient } from '../../operations.ts';
+import type { AuthorityStep, WaitedClient } from '../tasks.ts';
 import { isLongEnough } from './certificateContents.ts';
 
 /** A key of the deployment. */

@@ -1,8 +1,8 @@
 /** The input of RestoreKeys. Pure. */
 import * as v from 'valibot';
-import type { CheckedKeys } from '../../operations.ts';
 import { field, InputFault, machineInput } from '../../shared/decide/machineInput.ts';
 import { boolean } from '../../shared/decide/readers.ts';
+import type { CheckedKeys } from '../tasks.ts';
 import { restorePoint } from './recoveryRequest.ts';
 
 export const keysInput = machineInput({

@@ -1,10 +1,10 @@
 /** The input of RecoverCluster. Pure. */
 import { leaseChoices } from '#etcd/data/leases.ts';
 import type { RestorePoint } from '#etcd/record/recoveryRecord.ts';
-import type { CheckedRecovery } from '../../operations.ts';
 import { dryRun, field, machineInput, refuseWith } from '../../shared/decide/machineInput.ts';
 import { choice, didYouMean, list, name, reader, Wrong, wholeIn } from '../../shared/decide/readers.ts';
 import { isRelativeTime, readTime } from '../../shared/decide/timeReaders.ts';
+import type { CheckedRecovery } from '../tasks.ts';
 import { snapshotPlace, snapshotUrlForm } from './snapshotRules.ts';
 
 /** Reads a state of the archive. @param nowMs as in `time` */

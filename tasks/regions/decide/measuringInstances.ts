@@ -1,6 +1,7 @@
 /** Chooses the instances that measure the round trips between two regions. Pure. */
 import { regionOfZone } from '#etcd/rules/regions.ts';
-import type { FoundInstance, MeasuringInstance } from '../../operations.ts';
+import type { FoundInstance } from '../../bootstrap/tasks.ts';
+import type { MeasuringInstance } from '../tasks.ts';
 
 /**
  * Returns one instance of each region, the first by its id. It measures all instances in the other region. Both

@@ -1,7 +1,7 @@
 /** Plans a region change from the current members and the request. Pure. */
 import type { RegionChangeRecord } from '#etcd/record/record.ts';
-import type { CheckedRegionChange, RegionChangePlan, RegionMembers } from '../../operations.ts';
 import { type GroupState, stayingInstances } from '../../shared/decide/group.ts';
+import type { CheckedRegionChange, RegionChangePlan, RegionMembers } from '../tasks.ts';
 import { layoutRefusal, lossTexts, type Move, moved, movesBetween, toleranceOf } from './regionLayout.ts';
 
 export interface RegionChangeFacts {

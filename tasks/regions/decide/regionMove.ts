@@ -3,7 +3,6 @@
  * crash. Pure.
  */
 import type { RegionChangeRecord } from '#etcd/record/record.ts';
-import type { NextMove, RegionMembers } from '../../operations.ts';
 import { type GroupState, stayingIds, stayingInstances } from '../../shared/decide/group.ts';
 import {
   foreignProblems,
@@ -12,6 +11,7 @@ import {
   listedNames,
   type MemberReport,
 } from '../../shared/decide/memberReports.ts';
+import type { NextMove, RegionMembers } from '../tasks.ts';
 import { membersAt, nextMove } from './regionLayout.ts';
 
 export interface MoveFacts {

@@ -1,8 +1,9 @@
 /** The input of MultiregionMigration. Pure. */
-import type { CheckedRegionChange } from '../../operations.ts';
+
 import { dryRun, field, InputFault, machineInput, refuseWith } from '../../shared/decide/machineInput.ts';
 import { choice, region, whole } from '../../shared/decide/readers.ts';
 import { duration } from '../../shared/decide/timeReaders.ts';
+import type { CheckedRegionChange } from '../tasks.ts';
 import { layoutRefusal, mostMembers } from './regionLayout.ts';
 
 /**

@@ -1,8 +1,8 @@
 /** Plans a rotation, which is the output of a dry run. Pure. */
 import type { RotationRecord } from '#etcd/record/rotationRecord.ts';
-import type { CheckedRotation, RotationPlan } from '../../operations.ts';
 import { type GroupState, withinBounds } from '../../shared/decide/group.ts';
 import { leaderOf } from '../../shared/decide/memberReports.ts';
+import type { CheckedRotation, RotationPlan } from '../tasks.ts';
 import { movedTo, nextGroup, rotatedGroup, settledInAll } from './rotatedGroups.ts';
 import type { PreflightFacts } from './rotationPreflight.ts';
 import { type Beginning, begunRotation, interfering, resumesRotation, unrestoredRotation } from './rotationRecord.ts';

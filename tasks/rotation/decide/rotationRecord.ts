@@ -1,7 +1,7 @@
 /** The record of RotateInstances, and the state of the group that follows from it. Pure. */
 import type { CurrentReplacement, RotationRecord } from '#etcd/record/rotationRecord.ts';
-import type { CheckedRotation } from '../../operations.ts';
 import { type GroupState, stayingIds, withinBounds } from '../../shared/decide/group.ts';
+import type { CheckedRotation } from '../tasks.ts';
 
 /**
  * Auto Scaling processes that would terminate or replace instances during a rotation. Launch and Terminate stay active,

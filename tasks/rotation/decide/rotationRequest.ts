@@ -1,6 +1,5 @@
 /** The input of RotateInstances. Pure. */
 import * as v from 'valibot';
-import type { CheckedRotation } from '../../operations.ts';
 import {
   dryRun,
   field,
@@ -9,6 +8,7 @@ import {
   pauseBetweenMembersSeconds,
 } from '../../shared/decide/machineInput.ts';
 import { list, name } from '../../shared/decide/readers.ts';
+import type { CheckedRotation } from '../tasks.ts';
 
 const longestReason = 256;
 const mostInstances = 15;

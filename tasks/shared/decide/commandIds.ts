@@ -1,6 +1,6 @@
 /** Ids of the commands that state machines send. An agent runs each id once. Pure. */
 import type { CommandName, WantedSecurity } from '../../../agent/protocol.ts';
-import type { Hop } from '../../operations.ts';
+import type { Hop } from '../../upgrade/tasks.ts';
 
 /** Returns `execution/command/member/attempt`, with the name of the execution. */
 export function commandId(executionArn: string, command: CommandName, member: string, attempt = 1): string {

@@ -2,15 +2,11 @@
  * Plans RotateCertificateAuthority from the trusted authorities and the members' certificates, or finds what prevents
  * it. Pure.
  */
-import type {
-  AuthorityRotationPlan,
-  AuthorityState,
-  CheckedAuthorityRotation,
-  GenerationClients,
-  WaitedClients,
-} from '../../operations.ts';
+
+import type { AuthorityState, GenerationClients, WaitedClients } from '../../certificates/tasks.ts';
 import type { ClusterFacts, MemberSurvey } from '../../shared/decide/clusterFacts.ts';
 import type { Problems } from '../../shared/decide/clusterProblems.ts';
+import type { AuthorityRotationPlan, CheckedAuthorityRotation } from '../tasks.ts';
 import { fits } from './memberSecurity.ts';
 import { migrationProblems } from './tlsMigration.ts';
 

@@ -1,7 +1,8 @@
 /** The input of RotateCertificateAuthority. Pure. */
-import type { CheckedAuthorityRotation } from '../../operations.ts';
+
 import { dryRun, field, machineInput, pauseBetweenMembersSeconds } from '../../shared/decide/machineInput.ts';
 import { choice } from '../../shared/decide/readers.ts';
+import type { CheckedAuthorityRotation } from '../tasks.ts';
 
 export const authorityInput = machineInput({
   example: { dryRun: true },

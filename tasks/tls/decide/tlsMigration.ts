@@ -5,9 +5,9 @@ import type { Transport } from '#etcd/record/start.ts';
 import { nextTransport } from '#etcd/security/transport.ts';
 import { firstWithTls, servesTls } from '#etcd/versions/minors.ts';
 import { isSupported } from '#etcd/versions/versions.ts';
-import type { CheckedTlsMigration, MigrationPlan } from '../../operations.ts';
 import { type ClusterFacts, type MemberSurvey, memberOrder } from '../../shared/decide/clusterFacts.ts';
 import { operationProblems, type Problems } from '../../shared/decide/clusterProblems.ts';
+import type { CheckedTlsMigration, MigrationPlan } from '../tasks.ts';
 
 /**
  * Returns the transports in their order. All members change before the next one, so members and clients can always

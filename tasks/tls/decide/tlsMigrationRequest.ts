@@ -1,6 +1,5 @@
 /** The input of MigrateToTls. Pure. */
 import { type Transport, transports } from '#etcd/record/start.ts';
-import type { CheckedTlsMigration } from '../../operations.ts';
 import {
   dryRun,
   field,
@@ -10,6 +9,7 @@ import {
   refuseWith,
 } from '../../shared/decide/machineInput.ts';
 import { choice } from '../../shared/decide/readers.ts';
+import type { CheckedTlsMigration } from '../tasks.ts';
 
 export const tlsMigrationInput = machineInput({
   example: { to: 'both', dryRun: true },

@@ -5,7 +5,7 @@ import type { RotationRecord } from '#etcd/record/rotationRecord.ts';
 import type { Start } from '#etcd/record/start.ts';
 import { hopInto } from '#etcd/versions/hops.ts';
 import { minorOf } from '#etcd/versions/versions.ts';
-import type { Admission, Hop } from '../../operations.ts';
+import type { Admission, Hop } from '../tasks.ts';
 
 /**
  * Returns how a new member starts. In the hop to 3.0, it joins with the old release and changes after it has caught up

@@ -1,6 +1,6 @@
 /** What the plans of upgrades and downgrades have in common. Pure. */
 import { clusterVersionOf, type Minor } from '#etcd/versions/versions.ts';
-import type { Hop } from '../../operations.ts';
+import type { Hop } from '../tasks.ts';
 
 /** Returns whether the hop changes the cluster version, up or down. */
 export function changesMinor({ kind }: Pick<Hop, 'kind'>): boolean {

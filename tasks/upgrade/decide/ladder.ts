@@ -13,7 +13,7 @@ import {
   minorOf,
   minorRange,
 } from '#etcd/versions/versions.ts';
-import type { Gate, Hop } from '../../operations.ts';
+import type { Gate, Hop } from '../tasks.ts';
 import type { Ladder, LadderFacts } from './hop.ts';
 import { planLadderDown } from './ladderDown.ts';
 

@@ -1,7 +1,7 @@
 /** Plans the hops to an older minor release, by etcd's downgrade protocol. Pure. */
 import { hopInto, previousMinor } from '#etcd/versions/hops.ts';
 import { compareVersions, highestOf, type Minor, minorOf } from '#etcd/versions/versions.ts';
-import type { Hop } from '../../operations.ts';
+import type { Hop } from '../tasks.ts';
 import { type Ladder, type LadderFacts, plainHop } from './hop.ts';
 
 /** @param from highest release that a member runs @param to release of an older minor */

@@ -1,7 +1,7 @@
 /** The change of each member in a hop. Pure. */
 import { sameStart } from '#etcd/record/start.ts';
-import type { Hop } from '../../operations.ts';
 import type { MemberChange } from '../../shared/decide/nextMember.ts';
+import type { Hop } from '../tasks.ts';
 
 export function upgradeTo({ to, snapshotCount, v2Api }: Hop): MemberChange {
   return {

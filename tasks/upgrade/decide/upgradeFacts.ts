@@ -6,12 +6,12 @@ import { knownBad } from '#etcd/versions/hops.ts';
 import { factsOf } from '#etcd/versions/minors.ts';
 import { compareVersions, isOlderMinor, type Minor, minorOf } from '#etcd/versions/versions.ts';
 import type { Survey } from '../../../agent/protocol.ts';
-import type { CheckedUpgrade } from '../../operations.ts';
 import { preflightProblems } from '../../rotation/decide/rotationPreflight.ts';
 import { type ClusterFacts, type MemberSurvey, reportsOf } from '../../shared/decide/clusterFacts.ts';
 import { clockProblems, type Problems, passingProblems } from '../../shared/decide/clusterProblems.ts';
 import { lockProblems } from '../../shared/decide/lock.ts';
 import { dataProblems, type MemberReport } from '../../shared/decide/memberReports.ts';
+import type { CheckedUpgrade } from '../tasks.ts';
 import { isOf } from './admission.ts';
 import type { LadderFacts } from './hop.ts';
 

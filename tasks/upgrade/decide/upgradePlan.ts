@@ -2,8 +2,8 @@
 import { unfitFlags } from '#etcd/process/flags.ts';
 import { noWayBack } from '#etcd/versions/hops.ts';
 import { compareVersions, isOlderMinor, minorOf } from '#etcd/versions/versions.ts';
-import type { CheckedUpgrade, Hop, NextHop, UpgradePlan } from '../../operations.ts';
 import { memberOrder } from '../../shared/decide/clusterFacts.ts';
+import type { CheckedUpgrade, Hop, NextHop, UpgradePlan } from '../tasks.ts';
 import { changesMinor, type Ladder, type LadderFacts, plainHop } from './hop.ts';
 import { planLadder } from './ladder.ts';
 import { ladderFacts, releasesFor, type UpgradeFacts } from './upgradeFacts.ts';

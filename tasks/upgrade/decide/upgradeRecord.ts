@@ -2,7 +2,7 @@
 import type { UpgradeRecord } from '#etcd/record/record.ts';
 import { isOlderMinor } from '#etcd/versions/versions.ts';
 import type { ReportedVersion } from '../../../agent/protocol.ts';
-import type { CheckedUpgrade, Hop, UpgradePlan } from '../../operations.ts';
+import type { CheckedUpgrade, Hop, UpgradePlan } from '../tasks.ts';
 
 export interface Beginning {
   readonly cluster: string;

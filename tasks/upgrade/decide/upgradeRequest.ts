@@ -1,5 +1,5 @@
 /** The input of RollingUpgrade. Pure. */
-import type { CheckedUpgrade } from '../../operations.ts';
+
 import {
   dryRun,
   field,
@@ -10,6 +10,7 @@ import {
 } from '../../shared/decide/machineInput.ts';
 import { boolean, choice } from '../../shared/decide/readers.ts';
 import { wantedVersion } from '../../shared/decide/versionReaders.ts';
+import type { CheckedUpgrade } from '../tasks.ts';
 
 export const upgradeInput = machineInput({
   example: { to: '3.6.17', dryRun: true },

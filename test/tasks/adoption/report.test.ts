@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { AdoptionPhase, OldCluster } from '#etcd/record/adoption.ts';
 import { reportOf } from '../../../tasks/adoption/decide/adoptionPhases.ts';
 import { adoptionPlan } from '../../../tasks/adoption/decide/adoptionPlan.ts';
-import type { AdoptionRequest } from '../../../tasks/operations.ts';
+import type { AdoptionRequest } from '../../../tasks/adoption/tasks.ts';
 import { factsWith } from './facts.ts';
 
 const old = adoptionPlan(factsWith()).old as OldCluster;

@@ -1,5 +1,5 @@
 /** The report of a rehearsal: one HTML file without scripts or external resources. Pure. */
-import type { UpgradePlan } from '../../../../tasks/operations.ts';
+import type { UpgradePlan } from '../../../../tasks/upgrade/tasks.ts';
 import { durationText } from '../../../cli/operator/text.ts';
 import type { LoadRecord } from '../load.ts';
 import type { Rehearsal, Summary } from '../summary.ts';

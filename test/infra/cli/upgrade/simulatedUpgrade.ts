@@ -2,7 +2,7 @@
 import { advance, nothingYet, type Progress } from '../../../../infra/cli/upgrade/progress.ts';
 import type { Data, Step } from '../../../../infra/cli/upgrade/steps.ts';
 import { lineOf } from '../../../../infra/cli/upgrade/watch.ts';
-import type { UpgradePlan } from '../../../../tasks/operations.ts';
+import type { UpgradePlan } from '../../../../tasks/upgrade/tasks.ts';
 
 export const names = ['i-0000000a', 'i-0000000b', 'i-0000000c'] as const;
 

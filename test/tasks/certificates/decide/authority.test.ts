@@ -11,13 +11,13 @@ import {
   keptGenerations,
   nextMove,
 } from '../../../../tasks/certificates/decide/authority.ts';
+import type { AuthorityStep } from '../../../../tasks/certificates/tasks.ts';
 import {
   deploymentRefusal,
   keysFrom,
   unusedKeys,
   usedKeys,
 } from '../../../../tasks/deploy/decide/authorityDeployment.ts';
-import type { AuthorityStep } from '../../../../tasks/operations.ts';
 import { forAll } from '../../../forAll.ts';
 
 const day = 86_400_000;

@@ -5,7 +5,6 @@ import { describe, expect, test } from 'vitest';
 import { timingFor } from '#etcd/process/timing.ts';
 import type { RegionChangeRecord } from '#etcd/record/record.ts';
 import { quorum } from '#etcd/rules/membership.ts';
-import type { CheckedRegionChange, RegionMembers } from '../../../../tasks/operations.ts';
 import { measuringInstancesOf } from '../../../../tasks/regions/decide/measuringInstances.ts';
 import {
   begunChange,
@@ -17,6 +16,7 @@ import { layoutRefusal, toleranceOf } from '../../../../tasks/regions/decide/reg
 import { chooseMove } from '../../../../tasks/regions/decide/regionMove.ts';
 import { regionInput } from '../../../../tasks/regions/decide/regionRequest.ts';
 import { judgeRoundTrips, restartsTimeoutMs, withoutShortening } from '../../../../tasks/regions/decide/timing.ts';
+import type { CheckedRegionChange, RegionMembers } from '../../../../tasks/regions/tasks.ts';
 import { type GroupState, stayingInAll } from '../../../../tasks/shared/decide/group.ts';
 import { forAll } from '../../../forAll.ts';
 import { instance, reportsOf } from '../../rotation/decide/rotationFacts.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { Hop } from '../../../../tasks/operations.ts';
 import type { MemberSurvey } from '../../../../tasks/shared/decide/clusterFacts.ts';
 import { chooseMember } from '../../../../tasks/shared/decide/nextMember.ts';
 import { upgradeTo } from '../../../../tasks/upgrade/decide/memberUpgrade.ts';
+import type { Hop } from '../../../../tasks/upgrade/tasks.ts';
 import { names, silentSurvey, surveyOf } from './surveys.ts';
 
 const upgrade = upgradeTo({ to: '3.6.17', snapshotCount: 0, v2Api: false } as Hop);

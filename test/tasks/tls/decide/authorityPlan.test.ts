@@ -1,7 +1,7 @@
 /** What a rotation of the certificate authority would do, and when it is refused. */
 import { describe, expect, test } from 'vitest';
 import type { MemberSecurity } from '../../../../agent/protocol.ts';
-import type { AuthorityState, CheckedAuthorityRotation } from '../../../../tasks/operations.ts';
+import type { AuthorityState } from '../../../../tasks/certificates/tasks.ts';
 import type { MemberSurvey } from '../../../../tasks/shared/decide/clusterFacts.ts';
 import {
   authorityProblems,
@@ -9,6 +9,7 @@ import {
   planAuthorityRotation,
 } from '../../../../tasks/tls/decide/authorityPlan.ts';
 import { authorityInput } from '../../../../tasks/tls/decide/authorityRequest.ts';
+import type { CheckedAuthorityRotation } from '../../../../tasks/tls/tasks.ts';
 import { factsOf, names, silentSurvey, surveyOf } from '../../shared/decide/surveys.ts';
 
 const print = (generation: number) => `print-${generation}`;

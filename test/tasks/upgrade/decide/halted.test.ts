@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 import type { UpgradeRecord } from '#etcd/record/record.ts';
 import type { Survey } from '../../../../agent/protocol.ts';
-import type { UpgradePlan } from '../../../../tasks/operations.ts';
 import type { MemberSurvey } from '../../../../tasks/shared/decide/clusterFacts.ts';
 import { admission } from '../../../../tasks/upgrade/decide/admission.ts';
 import { plainHop } from '../../../../tasks/upgrade/decide/hop.ts';
@@ -10,6 +9,7 @@ import { upgradeTo } from '../../../../tasks/upgrade/decide/memberUpgrade.ts';
 import { planAbandonment, planUpgrade } from '../../../../tasks/upgrade/decide/upgradePlan.ts';
 import { begunUpgrade, withHop } from '../../../../tasks/upgrade/decide/upgradeRecord.ts';
 import { upgradeInput } from '../../../../tasks/upgrade/decide/upgradeRequest.ts';
+import type { UpgradePlan } from '../../../../tasks/upgrade/tasks.ts';
 import { factsOf, silentSurvey, surveyOf } from '../../shared/decide/surveys.ts';
 
 const [from, to] = ['3.5.36', '3.6.17'];

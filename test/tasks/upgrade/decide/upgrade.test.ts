@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { UpgradeRecord } from '#etcd/record/record.ts';
-import type { CheckedUpgrade, Hop } from '../../../../tasks/operations.ts';
 import { admission, joinAs } from '../../../../tasks/upgrade/decide/admission.ts';
 import { type UpgradeFacts, upgradeProblems } from '../../../../tasks/upgrade/decide/upgradeFacts.ts';
 import { backupsOf, planAbandonment, planUpgrade } from '../../../../tasks/upgrade/decide/upgradePlan.ts';
 import { begunUpgrade, withFinishedHop, withHop } from '../../../../tasks/upgrade/decide/upgradeRecord.ts';
 import { upgradeInput } from '../../../../tasks/upgrade/decide/upgradeRequest.ts';
+import type { CheckedUpgrade, Hop } from '../../../../tasks/upgrade/tasks.ts';
 import { groupOf, instance, whole } from '../../rotation/decide/rotationFacts.ts';
 import { factsOf, names, silentSurvey, surveyOf } from '../../shared/decide/surveys.ts';
 
