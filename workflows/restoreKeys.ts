@@ -6,7 +6,7 @@
  *   yes -> Write the keys -> Keys restored
  *   A failure -> Explain the failure -> Keys not restored
  *
- * The keys are read from a restored copy, not from the cluster. RestoreKeys takes no lock, because it writes keys as
+ * The keys are read from restored data, not from the cluster. RestoreKeys takes no lock, because it writes keys as
  * any client does.
  */
 import { Choice, Condition, type IChainable, JsonPath, Succeed } from 'aws-cdk-lib/aws-stepfunctions';

@@ -21,7 +21,7 @@ import { environment } from '../shared/aws/environment.ts';
 import { getObject, listKeys, openObject, putObject } from '../shared/aws/objects.ts';
 import { readArchive, readBootstrap } from '../shared/aws/record.ts';
 import { inParallel } from '../shared/parallel.ts';
-import { type ArchivedState, basesIn, newestBase, partsIn, stateSince } from './decide/archivedState.ts';
+import { type ArchivedState, backupsIn, newestBackup, partsIn, stateSince } from './decide/archivedState.ts';
 import { endOrRefusal, placeIn, type Refusal } from './decide/archivedTimes.ts';
 
 /** The archive or its record reach a time within this long (agent/duties/archive/archiver.ts). */
@@ -44,7 +44,7 @@ export async function clusterToken(): Promise<string> {
 export async function stateAt(
   to: string | null,
   bucket?: string,
-  isUsable = (base: ArchivedBaseKey) => hasData(base, bucket),
+  isUsable = (backup: ArchivedBaseKey) => hasData(backup, bucket),
 ): Promise<ArchivedState | null> {
   const toMs = to === null ? null : Date.parse(to);
   if (toMs !== null && toMs > Date.now()) throw new Fault('PreflightFailed', `${to} is in the future`);
@@ -52,8 +52,8 @@ export async function stateAt(
   for (let waitMs = (toMs ?? 0) + reachedWithinMs - Date.now(); ; waitMs -= pollMs) {
     const known = toMs !== null && bucket === undefined ? await readArchive() : null;
     const keys = await listKeys(prefix, { bucket });
-    const base = await usableBase(keys, toMs, isUsable);
-    const state = base && stateSince(base, await partsSince(base, toMs, bucket), toMs);
+    const backup = await usableBackup(keys, toMs, isUsable);
+    const state = backup && stateSince(backup, await partsSince(backup, toMs, bucket), toMs);
     if (state === null || toMs === null) return state;
     const end = endOrRefusal(await placeIn(state, toMs, timelinesIn(bucket)), state, toMs, known);
     if ('index' in end) return { ...state, atMs: end.atMs };
@@ -65,7 +65,7 @@ export async function stateAt(
 /** @param keys of all backups */
 function refused(toMs: number, nearest: Refusal, keys: readonly string[]): Fault {
   const time = (atMs: number) => new Date(Math.ceil(atMs)).toISOString();
-  const nextMs = Math.min(nearest.toMs ?? Infinity, basesIn(keys).find(({ atMs }) => atMs > toMs)?.atMs ?? Infinity);
+  const nextMs = Math.min(nearest.toMs ?? Infinity, backupsIn(keys).find(({ atMs }) => atMs > toMs)?.atMs ?? Infinity);
   const later = nextMs === Infinity ? '' : `, and the next one from ${time(nextMs)}`;
   const reason = nearest.toMs === null ? '' : ': clients wrote while no agent noted the time';
   return new Fault(
@@ -89,15 +89,15 @@ export async function endAt(state: ArchivedState, toMs: number, bucket?: string)
 }
 
 /** Returns the newest usable backup. The log does not continue one from before the archive began again. */
-async function usableBase(
+async function usableBackup(
   keys: readonly string[],
   toMs: number | null,
-  isUsable: (base: ArchivedBaseKey) => Promise<boolean>,
+  isUsable: (backup: ArchivedBaseKey) => Promise<boolean>,
 ): Promise<ArchivedBaseKey | null> {
-  const newest = newestBase(keys, toMs);
-  for (let base = newest; base !== null; base = newestBase(keys, base.atMs - 1)) {
-    if (base.archive !== newest?.archive) break;
-    if (await isUsable(base)) return base;
+  const newest = newestBackup(keys, toMs);
+  for (let backup = newest; backup !== null; backup = newestBackup(keys, backup.atMs - 1)) {
+    if (backup.archive !== newest?.archive) break;
+    if (await isUsable(backup)) return backup;
   }
   if (newest === null) return null;
   throw new Fault(
@@ -107,8 +107,8 @@ async function usableBase(
 }
 
 /** @throws Error if S3 does not answer */
-export async function hasData(base: ArchivedBaseKey, bucket?: string): Promise<boolean> {
-  const { key } = await readBase(base.key, bucket).catch((error: Error) => {
+export async function hasData(backup: ArchivedBaseKey, bucket?: string): Promise<boolean> {
+  const { key } = await readDescription(backup.key, bucket).catch((error: Error) => {
     if (error.name === 'NoSuchKey' || error instanceof SyntaxError) return { key: null };
     throw error;
   });
@@ -119,9 +119,9 @@ export async function hasData(base: ArchivedBaseKey, bucket?: string): Promise<b
  * Returns whether the bucket has the data of a backup with its SHA-256. Reads all of it.
  * @throws Error if S3 does not answer
  */
-export async function isIntact(base: ArchivedBaseKey): Promise<boolean> {
-  if (!(await hasData(base))) return false;
-  const { key, sha256 } = await readBase(base.key);
+export async function isIntact(backup: ArchivedBaseKey): Promise<boolean> {
+  if (!(await hasData(backup))) return false;
+  const { key, sha256 } = await readDescription(backup.key);
   const hash = createHash('sha256');
   for await (const chunk of await openObject(key)) hash.update(chunk);
   return hash.digest('hex') === sha256;
@@ -129,26 +129,28 @@ export async function isIntact(base: ArchivedBaseKey): Promise<boolean> {
 
 /** Returns the parts of the log since a backup. @param toMs as `stateSince` */
 export async function partsSince(
-  base: ArchivedBaseKey,
+  backup: ArchivedBaseKey,
   toMs: number | null,
   bucket?: string,
 ): Promise<readonly LogPartKey[]> {
-  const [, token = ''] = base.key.split('/');
+  const [, token = ''] = backup.key.split('/');
   // A new leader repeats entries, so one part more can be needed.
   let later = 0;
   const until = (key: string) => toMs !== null && (logPartIn(key)?.atMs ?? 0) > toMs && ++later > 2;
-  return partsIn(await listKeys(logPrefix(token, base.archive), { after: logPartsAfter(token, base), until, bucket }));
+  return partsIn(
+    await listKeys(logPrefix(token, backup.archive), { after: logPartsAfter(token, backup), until, bucket }),
+  );
 }
 
 /** Returns the newest part of the log since a backup, also if the archive has begun again; null if there is none. */
-export async function newestPart(base: ArchivedBaseKey, bucket?: string): Promise<LogPartKey | null> {
-  const [, token = ''] = base.key.split('/');
-  const after = logPartsAfter(token, base);
+export async function newestPart(backup: ArchivedBaseKey, bucket?: string): Promise<LogPartKey | null> {
+  const [, token = ''] = backup.key.split('/');
+  const after = logPartsAfter(token, backup);
   return partsIn(await listKeys(`log/${token}/`, { after, bucket })).at(-1) ?? null;
 }
 
 /** Returns the description of a backup. */
-export async function readBase(key: string, bucket?: string): Promise<LastBackup> {
+export async function readDescription(key: string, bucket?: string): Promise<LastBackup> {
   return JSON.parse(String(await getObject(key, bucket))) as LastBackup;
 }
 
@@ -167,13 +169,13 @@ export async function readAll(parts: readonly LogPartKey[]): Promise<void> {
  * may not load the log of a newer minor. After a downgrade, the older release cannot load the backup.
  */
 export async function releaseOf(
-  { base, parts }: Pick<ArchivedState, 'base' | 'parts'>,
+  { backup, parts }: Pick<ArchivedState, 'backup' | 'parts'>,
   bucket?: string,
 ): Promise<string> {
   const last = parts.at(-1);
-  const [backup, end] = await Promise.all([readBase(base.key, bucket), last && readPart(last, bucket)]);
-  const isOlder = end === undefined || isOlderMinor(end.etcdVersion, backup.clusterVersion ?? '');
-  return (isOlder ? backup : end).etcdVersion;
+  const [described, end] = await Promise.all([readDescription(backup.key, bucket), last && readPart(last, bucket)]);
+  const isOlder = end === undefined || isOlderMinor(end.etcdVersion, described.clusterVersion ?? '');
+  return (isOlder ? described : end).etcdVersion;
 }
 
 /**

@@ -1,4 +1,4 @@
-/** The data that old members have stored in the bucket. */
+/** The copies in the bucket of the data of members that a recovery replaces. */
 import type { StoredData } from '#etcd/record/dormant.ts';
 import type { RecoveringRecord, StoredMemberData } from '#etcd/record/recoveryRecord.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
@@ -7,7 +7,7 @@ import { copyFrom, listKeys } from '../shared/aws/objects.ts';
 import { putCopy, read } from '../shared/aws/record.ts';
 import { clusterToken } from './archive.ts';
 
-/** Returns the data of the members that a recovery replaces. TestRestore deletes it after some weeks. */
+/** Returns the copies of the members that a recovery replaces. TestRestore deletes them after some weeks. */
 export async function copiesOf({
   members,
   dormantToken,
@@ -21,10 +21,10 @@ export async function copiesOf({
 }
 
 /** Copies the data with which the cluster would have started: the next capacity of 0 overwrites it. */
-export async function keepStored(data: StoredData, dormantToken: number): Promise<void> {
+export async function keepCopy(data: StoredData, dormantToken: number): Promise<void> {
   const { member, key: from, bytes, sha256, etcdVersion, v2Api } = data;
-  const backup = { clusterToken: await clusterToken(), atMs: Date.now(), operation: 'recover-cluster', member };
-  const key = bucketKeys.backup(backup);
+  const place = { clusterToken: await clusterToken(), atMs: Date.now(), operation: 'recover-cluster', member };
+  const key = bucketKeys.backup(place);
   await copyFrom(environment('BUCKET'), from, key, bytes);
   const log = { lastTerm: 0, lastIndex: 0 };
   await putCopy(member, { dormantToken, data: { member, key, bytes, sha256, etcdVersion, v2Api, log } });

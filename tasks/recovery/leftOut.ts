@@ -3,7 +3,7 @@ import { isOfClients, type LogPartKey, type Mark } from '#etcd/formats/archive.t
 import { entryPlace, type LogRecord } from '#etcd/formats/wal.ts';
 import type { RecoveringRecord, RestorePoint } from '#etcd/record/recoveryRecord.ts';
 import { healthKeys } from '../../agent/clients/etcd/etcdClient.ts';
-import { readBase, readPart } from './archive.ts';
+import { readDescription, readPart } from './archive.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import type { CheckedRecovery } from './tasks.ts';
 
@@ -33,11 +33,11 @@ export async function laterWrites(
   if (state === null) return null;
   if ('writes' in state) return archived - state.writes;
   const last = state.parts.at(-1);
-  if (last === undefined) return archived - (await readBase(state.base.key)).writes;
+  if (last === undefined) return archived - (await readDescription(state.backup.key)).writes;
   const { entries, marks, writes } = await readPart(last);
   const isRestored = ({ atMs, revision = 0 }: Mark) =>
     typeof to === 'string' ? atMs <= Date.parse(to) : revision <= (to?.revision ?? 0);
-  const until = Math.max(marks.findLast(isRestored)?.index ?? last.first - 1, state.base.upTo);
+  const until = Math.max(marks.findLast(isRestored)?.index ?? last.first - 1, state.backup.upTo);
   const isLeftOut = (entry: LogRecord) => entryPlace(entry).index > until && isOfClients(entry, healthKeys);
   return archived - writes + entries.filter(isLeftOut).length;
 }

@@ -9,7 +9,7 @@ import type { ClusterInstance } from '../shared/decide/group.ts';
 import { renewLease, startUnderLock } from '../shared/lease.ts';
 import { ownRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { clusterToken } from './archive.ts';
-import { copiesOf, keepStored } from './copies.ts';
+import { copiesOf, keepCopy } from './copies.ts';
 import { changesSince, differingIn, lastStart, oldMembers, pointText, silences } from './decide/recoveryPlan.ts';
 import { findInstances, hasStarted } from './findInstances.ts';
 import { readServing } from './readCluster.ts';
@@ -77,7 +77,7 @@ export const beginRecovery: Handler<'beginRecovery'> = async (input) => {
   const isEarlier = to !== null || from !== null;
   if (isEarlier && !isChosen && isDormant(dormant) && dormant.data.log === undefined)
     if ((await copiesOf(replaced)).length === 0) {
-      await keepStored(dormant.data, start.dormantToken);
+      await keepCopy(dormant.data, start.dormantToken);
       await writeOwnRecord({ ...record, ...replaced, members: [...replaced.members, dormant.data.member] });
     }
   return { members: old, seen: found.instances.map(({ instanceId }) => instanceId) };

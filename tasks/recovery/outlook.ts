@@ -76,6 +76,6 @@ function ofStored(data: Stored, earlier?: RevokedLeases): Source {
 export function releaseOfArchive(state: ArchivedState): Promise<string> {
   return releaseOf(state).catch((error: Error) => {
     if (!(error instanceof DamagedLog)) throw error;
-    return releaseOf({ base: state.base, parts: [] });
+    return releaseOf({ backup: state.backup, parts: [] });
   });
 }

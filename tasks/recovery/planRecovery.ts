@@ -61,7 +61,7 @@ export const handler: Handler<'planRecovery'> = async ({ execution, request: ask
     until: tested.until,
     members: oldMembers(facts),
     ...(found.serving.verdict === 'unknown' && { mayServe: found.serving.members }),
-    archived: archived && { at: new Date(archived.atMs).toISOString(), base: archived.base.key },
+    archived: archived && { at: new Date(archived.atMs).toISOString(), base: archived.backup.key },
     from,
     number: continued?.number ?? nextNumber(recovering, file?.revision ?? null),
     writes: continued?.writes ?? known?.writes ?? 0,
@@ -139,7 +139,7 @@ async function testRestorePoint(state: ArchivedState, to: RestorePoint): Promise
   const ttls = await ttlsOfState(state, until).catch((error: Error) => {
     throw new Fault(
       'PreflightFailed',
-      `the archived state of ${to} cannot be restored from the backup ${state.base.key}: ${error.message}`,
+      `the archived state of ${to} cannot be restored from the backup ${state.backup.key}: ${error.message}`,
     );
   });
   return { until, ttls };

@@ -47,7 +47,7 @@ export async function readCluster(execution: string): Promise<ClusterFacts> {
     cluster: environment('CLUSTER'),
     serving: servingOf(reports, [...notes.values()]),
     recovering,
-    stored: recovering === null ? [] : await copiesOf(recovering),
+    copies: recovering === null ? [] : await copiesOf(recovering),
     dormant,
     lock,
     archive,

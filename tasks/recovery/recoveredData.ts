@@ -9,7 +9,7 @@ import { environment } from '../shared/aws/environment.ts';
 import { copyFrom } from '../shared/aws/objects.ts';
 import { audit, readDormant, replaceDormant } from '../shared/aws/record.ts';
 import { handler as storeRelease } from '../shared/storeRelease.ts';
-import { mergeLog, readBase, releaseOf } from './archive.ts';
+import { mergeLog, readDescription, releaseOf } from './archive.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 
 /** More revisions than clients can see until the next recovery, even in 30 years with 1,000 writes a second. */
@@ -87,13 +87,13 @@ async function newRevisions(storing: Storing): Promise<Pick<StoredData, 'raisesR
  * @param bucket as in `stateAt`
  */
 export async function dataOfArchive(
-  { parts, atMs, base }: ArchivedState,
+  { parts, atMs, backup }: ArchivedState,
   until: number | null,
   folder: string,
   bucket?: string,
 ): Promise<StoredData> {
-  const { key, bytes, sha256, v2Api } = await readBase(base.key, bucket);
-  const etcdVersion = await releaseOf({ base, parts }, bucket);
+  const { key, bytes, sha256, v2Api } = await readDescription(backup.key, bucket);
+  const etcdVersion = await releaseOf({ backup, parts }, bucket);
   return {
     key,
     bytes,

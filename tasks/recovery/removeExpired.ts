@@ -2,8 +2,8 @@ import type { Handler } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { deleteObjects, listKeys } from '../shared/aws/objects.ts';
 import { readDormant, readLock, readRecovering } from '../shared/aws/record.ts';
-import { clusterToken, readBase } from './archive.ts';
-import { copyTimeIn, dayMs, expiredBases, firstNeeded, isExpired, type Retention } from './decide/expiredBackups.ts';
+import { clusterToken, readDescription } from './archive.ts';
+import { copyTimeIn, dayMs, expiredBackups, firstNeeded, isExpired, type Retention } from './decide/expiredBackups.ts';
 
 /** Deletes expired backups and log. Runs only after a successful restore test. */
 export const handler: Handler<'removeExpired'> = async () => {
@@ -15,13 +15,13 @@ export const handler: Handler<'removeExpired'> = async () => {
     backupDays: Number(environment('BACKUP_DAYS')),
   };
   await removeReplaced(token, nowMs, retention);
-  const bases = await listKeys(`base/${token}/`);
-  const first = firstNeeded(bases, nowMs, retention);
+  const keys = await listKeys(`base/${token}/`);
+  const first = firstNeeded(keys, nowMs, retention);
   if (first === null) return { backups: 0, parts: 0 };
   let backups = 0;
-  for (const { key } of expiredBases(bases, first, nowMs, retention)) {
+  for (const { key } of expiredBackups(keys, first, nowMs, retention)) {
     if (await isRecovering()) break;
-    const { key: data } = await readBase(key);
+    const { key: data } = await readDescription(key);
     // The description goes last, since it names the data.
     await deleteObjects([data]);
     await deleteObjects([key]);

@@ -13,7 +13,7 @@ import {
   readRecovering,
 } from '../shared/aws/record.ts';
 import { writeOwnRecord } from '../shared/operationRecord.ts';
-import { readBase } from './archive.ts';
+import { readDescription } from './archive.ts';
 import { revokedOfArchive } from './decide/clientEffects.ts';
 import { importSnapshot } from './importSnapshot.ts';
 import { dataOfArchive, nextNumber, ofMember, storeRecovered } from './recoveredData.ts';
@@ -135,7 +135,7 @@ async function ofArchive({ bucket, to: given }: CloneSource): Promise<Source> {
     throw new Fault('PreflightFailed', `${source} has ${missing}`);
   }
   const until = to === null ? null : await lastEntryAt(state, to, bucket);
-  const { revision } = await readBase(state.base.key, bucket);
+  const { revision } = await readDescription(state.backup.key, bucket);
   const revokesLeases = revokedOfArchive(state, to);
   const dataIn = async (folder: string) => ({ ...(await dataOfArchive(state, until, folder, bucket)), revokesLeases });
   return { until, revision, dataIn };

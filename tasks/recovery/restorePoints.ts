@@ -13,11 +13,11 @@ import {
   isIntact,
   partsSince,
   readAll,
-  readBase,
+  readDescription,
   readPart,
   stateAt,
 } from './archive.ts';
-import { type ArchivedState, basesIn, lastEntry, stateBefore, stateSince } from './decide/archivedState.ts';
+import { type ArchivedState, backupsIn, lastEntry, stateBefore, stateSince } from './decide/archivedState.ts';
 import { indexOfRevision } from './decide/revisionSearch.ts';
 import { withRestored } from './restored.ts';
 
@@ -47,10 +47,10 @@ interface IntactState {
 export async function intactState(newest: ArchivedState | null, isOptional = false): Promise<IntactState> {
   const state = await optional(isOptional, stateAt(null, undefined, isIntact));
   const isShorter = newest !== null && (state === null || lastEntry(state) < lastEntry(newest));
-  if (state === null) return { state, ...(isShorter && { damagedObject: newest.base.key }) };
+  if (state === null) return { state, ...(isShorter && { damagedObject: newest.backup.key }) };
   try {
     await readAll(state.parts);
-    return { state, ...(isShorter && { damagedObject: newest.base.key }) };
+    return { state, ...(isShorter && { damagedObject: newest.backup.key }) };
   } catch (error) {
     if (!(error instanceof DamagedLog)) throw error;
     return { state: stateBefore(state, error.part), damagedObject: error.part.key };
@@ -83,7 +83,7 @@ const callMs = 60_000;
  * @param state as returned by `findState` for the same revision
  * @throws Fault `PreflightFailed` if there is none
  */
-export async function entryOfRevision({ base, parts }: ArchivedState, revision: number): Promise<number> {
+export async function entryOfRevision({ backup, parts }: ArchivedState, revision: number): Promise<number> {
   const near = await Promise.all(parts.slice(-3).map((part) => readPart(part)));
   const before = near
     .flatMap(({ marks }) => marks)
@@ -91,10 +91,10 @@ export async function entryOfRevision({ base, parts }: ArchivedState, revision: 
   // The revision of a mark can lag behind its index, while etcd still applies entries.
   const { index: last = 0, atMs: lastMs = 0 } = before.at(-1) ?? {};
   const earlier = before.findLast(({ index, atMs }) => index < last && atMs <= lastMs - exactMs);
-  const { lastRevision } = await readBase(base.key);
-  const begin = earlier ?? { index: base.upTo - 1, revision: (lastRevision ?? 0) - 1 };
-  const index = await indexOfRevision(revision, begin, parts.at(-1)?.last ?? base.upTo, (until) =>
-    withRestored({ base, parts }, until, async ({ address, version }) =>
+  const { lastRevision } = await readDescription(backup.key);
+  const begin = earlier ?? { index: backup.upTo - 1, revision: (lastRevision ?? 0) - 1 };
+  const index = await indexOfRevision(revision, begin, parts.at(-1)?.last ?? backup.upTo, (until) =>
+    withRestored({ backup, parts }, until, async ({ address, version }) =>
       Number(await createEtcdClient({ address, version, timeoutMs: callMs }).revision()),
     ),
   );
@@ -110,11 +110,11 @@ export async function lastEntryOf(state: ArchivedState, to: RestorePoint | null)
 
 /** Returns the state until shortly after a revision. etcd reports revisions with its log from 3.4 on. */
 async function stateOfRevision(revision: number): Promise<ArchivedState | null> {
-  const bases = basesIn(await listKeys(`base/${await clusterToken()}/`));
-  const isBefore = async ({ key }: ArchivedBaseKey) => ((await readBase(key)).lastRevision ?? 0) <= revision;
-  const base = bases[await lastWith(bases, isBefore)];
-  if (base === undefined) return null;
-  const { parts } = stateSince(base, await partsSince(base, null), null);
+  const backups = backupsIn(await listKeys(`base/${await clusterToken()}/`));
+  const isBefore = async ({ key }: ArchivedBaseKey) => ((await readDescription(key)).lastRevision ?? 0) <= revision;
+  const backup = backups[await lastWith(backups, isBefore)];
+  if (backup === undefined) return null;
+  const { parts } = stateSince(backup, await partsSince(backup, null), null);
   const revisionOf = async (part: LogPartKey) => (await readPart(part)).marks.at(-1)?.revision;
   const before = await lastWith(parts, async (part) => ((await revisionOf(part)) ?? revision) < revision);
   const reaches = parts[before + 1];
@@ -123,7 +123,7 @@ async function stateOfRevision(revision: number): Promise<ArchivedState | null> 
   const { marks } = await readPart(reaches);
   const { atMs } = marks.find((mark) => (mark.revision ?? 0) >= revision) ?? reaches;
   // As in `entryOfRevision`, the revision may only be reached in the next part.
-  return { base, parts: parts.slice(0, before + 3), atMs, endsAtGap: false };
+  return { backup, parts: parts.slice(0, before + 3), atMs, endsAtGap: false };
 }
 
 /**

@@ -10,7 +10,7 @@ import { runAlone } from '../../agent/restore/runAlone.ts';
 import { openStored, restoreStored, type Stored, type StoredContent } from '../../agent/restore/storedData.ts';
 import { openObject } from '../shared/aws/objects.ts';
 import { inParallel } from '../shared/parallel.ts';
-import { partsAtOnce, readBase, readPart, releaseOf } from './archive.ts';
+import { partsAtOnce, readDescription, readPart, releaseOf } from './archive.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import { inWorkspace, newClusterId, runMs } from './workspace.ts';
 
@@ -21,8 +21,8 @@ export interface RestoredEtcd {
   readonly version: string;
   /** Deleted afterwards. */
   readonly folder: string;
-  /** Description of the backup that was restored. */
-  readonly base: LastBackup;
+  /** Of the backup that was restored. */
+  readonly description: LastBackup;
 }
 
 /**
@@ -35,9 +35,9 @@ export async function withRestored<Result>(
   until: number | null,
   use: (etcd: RestoredEtcd) => Promise<Result>,
 ): Promise<Result> {
-  const { base, data } = await dataOf(state, until);
+  const { description, data } = await dataOf(state, until);
   const { version } = data;
-  return withData(data, ({ run, folder }) => run((address) => use({ address, version, folder, base })));
+  return withData(data, ({ run, folder }) => run((address) => use({ address, version, folder, description })));
 }
 
 /** Restores a state as `withRestored` does. @returns the TTL of each of its leases, in seconds */
@@ -60,12 +60,12 @@ function ttlsOf(data: Data): Promise<readonly number[]> {
   });
 }
 
-type State = Pick<ArchivedState, 'base' | 'parts'>;
+type State = Pick<ArchivedState, 'backup' | 'parts'>;
 
 interface Data {
   readonly version: string;
   readonly v2Api: boolean;
-  /** Absent: auth is disabled in the copy, so that its keys can be read. */
+  /** Absent: auth is disabled in the restored data, so that its keys can be read. */
   readonly keepsAuth?: true;
   readonly open: () => Promise<StoredContent>;
 }
@@ -73,17 +73,17 @@ interface Data {
 export async function dataOf(
   state: State,
   until: number | null,
-): Promise<{ readonly base: LastBackup; readonly data: Data }> {
+): Promise<{ readonly description: LastBackup; readonly data: Data }> {
   const { parts } = state;
-  const base = await readBase(state.base.key);
-  const version = await releaseOf({ base: state.base, parts });
+  const description = await readDescription(state.backup.key);
+  const version = await releaseOf(state);
   const open = async () => ({
-    data: await openObject(base.key),
-    sha256: base.sha256,
+    data: await openObject(description.key),
+    sha256: description.sha256,
     ...(parts.length > 0 && { entries: entriesOf(parts) }),
     ...(until !== null && { until }),
   });
-  return { base, data: { version, v2Api: base.v2Api && needsV2Flag(version), open } };
+  return { description, data: { version, v2Api: description.v2Api && needsV2Flag(version), open } };
 }
 
 interface RestoredData {

@@ -22,12 +22,12 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
   await renewLease(input);
   const record = await ownRecord('recovering', token);
   const { cluster, laterWrites, notLoaded } = record;
-  const stored = await copiesOf(record);
+  const copies = await copiesOf(record);
   const reportOf = ({ member: source, storedAt: to, damagedObject }: StoredData) => ({
     cluster,
     source,
     to,
-    stored,
+    stored: copies,
     laterWrites,
     ...(notLoaded !== undefined && { notLoaded }),
     ...(damagedObject !== undefined && { damagedObject }),
@@ -40,7 +40,7 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
     earlier ??
     (await storeRecovered({
       ...record,
-      data: await chosenData(record, stored, before),
+      data: await chosenData(record, copies, before),
       before,
       who: execution,
       why: 'RecoverCluster',
@@ -51,14 +51,14 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
 
 async function chosenData(
   record: RecoveringRecord,
-  stored: readonly StoredMemberData[],
+  all: readonly StoredMemberData[],
   before: DormantRecord | null,
 ): Promise<StoredData> {
   const { to, until, from, folder, resumedAt, startedWith, differing, notLoaded = [] } = record;
   const isNewest = to === null && from === null;
   // The last member has stored it since the recovery began.
-  if (isNewest && stored.length === 0 && notLoaded.length === 0 && isDormant(before)) return ofStart(before.data);
-  const copies = (from ?? stored).filter(({ member }) => !notLoaded.includes(member));
+  if (isNewest && all.length === 0 && notLoaded.length === 0 && isDormant(before)) return ofStart(before.data);
+  const copies = (from ?? all).filter(({ member }) => !notLoaded.includes(member));
   const hasArchive = from === null && !notLoaded.includes('archive');
   const archived = hasArchive ? await findState(to, isNewest && copies.length > 0) : null;
   const known = { archive: await readArchive(), differing };

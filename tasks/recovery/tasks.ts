@@ -95,7 +95,7 @@ export interface RecoveryPlan extends Pick<RecoveringRecord, 'number' | 'writes'
   readonly members: readonly string[];
   /** Those that may be serving clients, which the request has confirmed. Absent: none. */
   readonly mayServe?: readonly string[];
-  /** The newest state in the archive, or the one at the requested time. */
+  /** The newest state in the archive, or the one at the requested time. `base` is the key of its backup. */
   readonly archived: { readonly at: string; readonly base: string } | null;
   /** Data of members from which one is restored; null: the newest data, or that of the archive. */
   readonly from: readonly StoredMemberData[] | null;

@@ -8,7 +8,7 @@ import { environment } from '../shared/aws/environment.ts';
 import { listKeys } from '../shared/aws/objects.ts';
 import { putRestoreTest, readArchive, readBackupRequest, readDormant } from '../shared/aws/record.ts';
 import { clusterToken, DamagedLog, hasData, partsSince, readAll, stateAt } from './archive.ts';
-import { newestBase, stateSince } from './decide/archivedState.ts';
+import { newestBackup, stateSince } from './decide/archivedState.ts';
 import { type RestoredEtcd, withRestored } from './restored.ts';
 import { readFlaw } from './trustedState.ts';
 
@@ -28,13 +28,13 @@ export const handler: Handler<'testRestore'> = async () => {
   const archived = await stateAt(checkpoint?.at ?? null).catch((error: Error) => {
     throw error instanceof DamagedLog || error instanceof Fault ? new Fault('RestoreTestFailed', error.message) : error;
   });
-  const newest = newestBase(backups, null);
+  const newest = newestBackup(backups, null);
   // A recovery would use an older one. Its log must not expire.
   if (newest !== null && !(await hasData(newest)))
     throw new Fault('RestoreTestFailed', `the data of the backup ${newest.key} is missing in the bucket`);
   if (archived === null) throw new Fault('RestoreTestFailed', `the archive of cluster ${cluster} has no backup yet`);
-  const { key, upTo } = archived.base;
-  const whole = stateSince(archived.base, await partsSince(archived.base, null), null);
+  const { key, upTo } = archived.backup;
+  const whole = stateSince(archived.backup, await partsSince(archived.backup, null), null);
   const flaw = await readFlaw(whole, known);
   // The archive from before a recovery is tested until the new cluster has a backup.
   if (flaw?.kind === 'incomplete') throw new Fault('RestoreTestFailed', `after the backup ${key}, ${flaw.problem}`);
@@ -74,18 +74,18 @@ function usableCheckpoint(
   if (checkpoint === undefined) return null;
   const comparedAtMs = Date.parse(checkpoint.at);
   const isFresh = Date.parse(at) - comparedAtMs < staleAfterMs;
-  const base = newestBase(backups, comparedAtMs);
-  if (!isFresh || base?.archive !== id) return null;
-  const isReplaced = base.beganMs < Date.parse(requestedAt) && base.key !== newestBase(backups, null)?.key;
+  const backup = newestBackup(backups, comparedAtMs);
+  if (!isFresh || backup?.archive !== id) return null;
+  const isReplaced = backup.beganMs < Date.parse(requestedAt) && backup.key !== newestBackup(backups, null)?.key;
   return isReplaced ? null : checkpoint;
 }
 
 const callMs = 120_000;
 
 /** @throws Error if the restored data is not that of the members */
-async function compared({ address, version, base }: RestoredEtcd, checkpoint: Checkpoint | null) {
+async function compared({ address, version, description }: RestoredEtcd, checkpoint: Checkpoint | null) {
   const revision = await createEtcdClient({ address, version, timeoutMs: callMs }).revision();
-  const least = checkpoint?.revision ?? base.revision;
+  const least = checkpoint?.revision ?? description.revision;
   if (revision !== null && least !== null && revision < least)
     throw new Error(`its revision is ${revision}, but the members had ${least}`);
   if (checkpoint === null) return { revision, hashIsEqual: false };

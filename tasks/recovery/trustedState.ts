@@ -3,7 +3,7 @@ import type { ArchiveRecord } from '#etcd/formats/archive.ts';
 import type { RestorePoint } from '#etcd/record/recoveryRecord.ts';
 import { Fault } from '#etcd/reports/faults.ts';
 import { readArchive } from '../shared/aws/record.ts';
-import { newestPart, readBase, readPart, stateAt } from './archive.ts';
+import { newestPart, readDescription, readPart, stateAt } from './archive.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import { type ArchiveEnd, type Evidence, type Flaw, flawOf, flawText } from './decide/trust.ts';
 import { findState } from './restorePoints.ts';
@@ -43,17 +43,18 @@ export async function readFlaw(
 }
 
 async function readEnd(state: ArchivedState, known: ArchiveRecord | null, bucket?: string): Promise<ArchiveEnd | null> {
-  const { base, endsAtGap } = state;
-  const isOfSuccessor = async (clusterId: string) => (await readBase(base.key, bucket)).clusterId !== clusterId;
+  const { backup, endsAtGap } = state;
+  const isOfSuccessor = async (clusterId: string) =>
+    (await readDescription(backup.key, bucket)).clusterId !== clusterId;
   if (known !== null) {
     const { id: archive, last, at, clusterId } = known;
     const end = { archive, index: last.index, atMs: Date.parse(at) };
-    return { ...end, isOfSuccessor: archive !== base.archive && (await isOfSuccessor(clusterId)) };
+    return { ...end, isOfSuccessor: archive !== backup.archive && (await isOfSuccessor(clusterId)) };
   }
-  const part = await newestPart(base, bucket);
+  const part = await newestPart(backup, bucket);
   if (part === null) return null;
   const end = { archive: part.archive, index: part.last, atMs: part.atMs };
   // This list is newer than the state, so a further part of the same log proves nothing.
-  if (part.archive === base.archive) return endsAtGap ? { ...end, isOfSuccessor: false } : null;
+  if (part.archive === backup.archive) return endsAtGap ? { ...end, isOfSuccessor: false } : null;
   return { ...end, isOfSuccessor: await isOfSuccessor((await readPart(part, bucket)).clusterId) };
 }

@@ -7,7 +7,7 @@ import type { BackupRecord } from '#etcd/data/backups.ts';
 import type { ArchiveRecord } from '#etcd/formats/archive.ts';
 import type { StoredObject } from '../../infra/local/aws/s3/store.ts';
 import { readFolder, write } from '../../infra/local/rehearse/kv.ts';
-import { newestBase, partsIn, stateSince } from '../../tasks/recovery/decide/archivedState.ts';
+import { newestBackup, partsIn, stateSince } from '../../tasks/recovery/decide/archivedState.ts';
 import type { RestoredKeys } from '../../tasks/recovery/tasks.ts';
 import { eventually, sdkOptions, statusOf, succeeds, type TestCluster } from './cluster.ts';
 import { restoreKeys } from './executions.ts';
@@ -45,9 +45,9 @@ export async function archived(cluster: TestCluster): Promise<string> {
     const [one] = await cluster.members();
     if (archive?.clusterId !== one?.status?.member?.clusterId || backup?.last?.archive !== archive?.id) return null;
     const keys = archiveKeys(cluster);
-    const base = newestBase(keys, null);
+    const base = newestBackup(keys, null);
     const state = base?.archive === archive?.id && base && stateSince(base, partsIn(keys), null);
-    return state && state.parts.length > 0 && state.atMs > Math.max(state.base.atMs, since + 2_000) && state.atMs;
+    return state && state.parts.length > 0 && state.atMs > Math.max(state.backup.atMs, since + 2_000) && state.atMs;
   });
   return new Date(atMs).toISOString();
 }

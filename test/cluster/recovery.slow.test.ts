@@ -12,7 +12,7 @@ import { progressOf } from '../../agent/clients/etcd/etcdProgress.ts';
 import type { TlsIdentity } from '../../agent/clients/http.ts';
 import type { BucketPolicy } from '../../infra/local/aws/iam/bucketPolicy.ts';
 import { read, readFolder, write } from '../../infra/local/rehearse/kv.ts';
-import { newestBase } from '../../tasks/recovery/decide/archivedState.ts';
+import { newestBackup } from '../../tasks/recovery/decide/archivedState.ts';
 import { newFolder } from '../folders.ts';
 import { isAll, testInAll } from '../inAll.ts';
 import { dnsAgrees } from './afterScenario.ts';
@@ -60,7 +60,7 @@ async function compared(): Promise<void> {
     await writeAll(cluster, 'marker', 1);
     const { checkpoint } = (await itemOf<ArchiveRecord>(cluster, 'archive')) ?? {};
     // A restore test needs a backup from before the comparison.
-    return checkpoint && newestBase(archiveKeys(cluster), Date.parse(checkpoint.at));
+    return checkpoint && newestBackup(archiveKeys(cluster), Date.parse(checkpoint.at));
   });
 }
 

@@ -6,7 +6,7 @@ import { archivedBaseKey, decodeParts, type LogPart, type LogPartKey } from '#et
 import { healthKeys } from '../../agent/clients/etcd/etcdClient.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
 import { restorableIn } from '../../infra/cli/backups/periods.ts';
-import { basesIn, partsIn, stateSince } from '../../tasks/recovery/decide/archivedState.ts';
+import { backupsIn, partsIn, stateSince } from '../../tasks/recovery/decide/archivedState.ts';
 import { endOrRefusal, placeIn } from '../../tasks/recovery/decide/archivedTimes.ts';
 import { isAll } from '../inAll.ts';
 import { archivingCluster } from './archivingCluster.ts';
@@ -30,7 +30,7 @@ async function backedUp(random: Random) {
     return timelines.get(key) as Timeline;
   }
   async function endOf(toMs: number) {
-    const [state] = basesIn(keys()).map((base) => stateSince(base, partsIn(keys()), toMs));
+    const [state] = backupsIn(keys()).map((base) => stateSince(base, partsIn(keys()), toMs));
     if (state === undefined) throw new Error('there is no backup');
     return endOrRefusal(await placeIn(state, toMs, read), state, toMs, world.archive);
   }

@@ -75,7 +75,7 @@ test.each(Object.entries(refusedStates))(
   },
 );
 
-test('the name of a hop says what it does, and leaves room for a UUID', () => {
+test('the name of a hop says what it does, and is short enough to add a UUID', () => {
   expect(hopName(plainHop('minor', '3.5.36', '3.6.17'), 1, 2)).toBe('3.5.36-to-3.6.17-hop-1-of-2');
   expect(hopName(plainHop('downgrade', '3.10.100+build', '3.10.100'), 10, 10)).toMatch(/^[\w.-]{43}$/);
 });

@@ -1,7 +1,7 @@
 /** Reads the archive in the cluster's bucket. */
 import { GetObjectCommand, paginateListObjectsV2, type S3Client } from '@aws-sdk/client-s3';
 import { logPartsAfter } from '#etcd/formats/archive.ts';
-import { basesIn } from '../../../tasks/recovery/decide/archivedState.ts';
+import { backupsIn } from '../../../tasks/recovery/decide/archivedState.ts';
 import { inParallel } from '../../../tasks/shared/parallel.ts';
 import { restorableIn } from './periods.ts';
 import { backupsText, type StoredObject } from './text.ts';
@@ -30,7 +30,9 @@ async function archivedObjects(client: S3Client, Bucket: string): Promise<readon
     return found;
   }
   const bases = await range('base/');
-  const borders = basesIn(bases.map(({ key }) => key)).map((base) => logPartsAfter(base.key.split('/')[1] ?? '', base));
+  const borders = backupsIn(bases.map(({ key }) => key)).map((base) =>
+    logPartsAfter(base.key.split('/')[1] ?? '', base),
+  );
   const ranges = [undefined, ...new Set(borders.sort())].map((after, at, all) => [after, all[at + 1]] as const);
   const found = [bases];
   for await (const parts of inParallel(ranges, listsAtOnce, (limits) => range('log/', ...limits))) found.push(parts);

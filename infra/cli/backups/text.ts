@@ -13,10 +13,10 @@ function summaryOf(objects: readonly StoredObject[], restorable?: Restorable) {
   const size = (prefix: string) =>
     objects.filter(({ key }) => key.startsWith(prefix)).reduce((sum, { bytes }) => sum + bytes, 0);
   const time = (seconds: number) => new Date(seconds * 1_000).toISOString().replace(/\.\d+/, '');
-  const inSeconds = periods.map(({ fromMs, toMs, bases }) => {
+  const inSeconds = periods.map(({ fromMs, toMs, backups }) => {
     const from = Math.ceil(fromMs / 1_000);
     // A daily backup without its log has only one time.
-    return { from: time(from), to: time(Math.max(from, Math.floor(toMs / 1_000))), backups: bases };
+    return { from: time(from), to: time(Math.max(from, Math.floor(toMs / 1_000))), backups };
   });
   return { periods: inSeconds, untimed, unread, backupBytes: size('base/'), logBytes: size('log/') };
 }

@@ -12,7 +12,7 @@ export interface Capacity {
  * @param live desired capacity of the group
  */
 export function limitsAround({ least, most }: Capacity, live: number): Omit<Capacity, 'desired'> {
-  // A rotation needs room for one more instance.
+  // A rotation needs a max size that allows one more instance.
   return { least: Math.min(least, live), most: live > most ? live + 1 : most };
 }
 

@@ -1,8 +1,8 @@
-/** Finds the base and the parts of the log that restore a state from the archive. Pure. */
+/** Finds the backup and the parts of the log that restore a state from the archive. Pure. */
 import { type ArchivedBaseKey, archivedBaseIn, type LogPartKey, logPartIn } from '#etcd/formats/archive.ts';
 
 export interface ArchivedState {
-  readonly base: ArchivedBaseKey;
+  readonly backup: ArchivedBaseKey;
   /** In order, without a gap. The last one contains the time, or is the newest. */
   readonly parts: readonly LogPartKey[];
   /** Epoch milliseconds. All writes that were acknowledged a second before can be restored. */
@@ -12,43 +12,43 @@ export interface ArchivedState {
 }
 
 /**
- * Returns the newest base that was complete at a time; null if there is none.
+ * Returns the newest backup that was complete at a time; null if there is none.
  * @param keys of objects in the bucket
  * @param toMs epoch milliseconds; null: now
  */
-export function newestBase(keys: readonly string[], toMs: number | null): ArchivedBaseKey | null {
-  return basesIn(keys).findLast(({ atMs }) => toMs === null || atMs <= toMs) ?? null;
+export function newestBackup(keys: readonly string[], toMs: number | null): ArchivedBaseKey | null {
+  return backupsIn(keys).findLast(({ atMs }) => toMs === null || atMs <= toMs) ?? null;
 }
 
 /**
- * Returns what a base can be restored to with the log since.
+ * Returns what a backup can be restored to with the log since.
  * @param log parts in the order of their keys
- * @param toMs as `newestBase`
+ * @param toMs as `newestBackup`
  */
-export function stateSince(base: ArchivedBaseKey, log: readonly LogPartKey[], toMs: number | null): ArchivedState {
+export function stateSince(backup: ArchivedBaseKey, log: readonly LogPartKey[], toMs: number | null): ArchivedState {
   const parts: LogPartKey[] = [];
-  let [next, atMs, endsAtGap] = [base.from + 1, base.beganMs, false];
+  let [next, atMs, endsAtGap] = [backup.from + 1, backup.beganMs, false];
   for (const part of log) {
     // A new leader repeats what its predecessor has stored in the last minute.
-    if (part.archive !== base.archive || part.last < next) continue;
+    if (part.archive !== backup.archive || part.last < next) continue;
     if (toMs !== null && atMs >= toMs) break;
     endsAtGap = part.first > next;
     if (endsAtGap) continue;
     parts.push(part);
     [next, atMs] = [part.last + 1, Math.max(atMs, part.atMs)];
   }
-  return { base, parts, atMs: toMs === null ? atMs : Math.min(atMs, toMs), endsAtGap };
+  return { backup, parts, atMs: toMs === null ? atMs : Math.min(atMs, toMs), endsAtGap };
 }
 
 /** Returns the state without a part of the log and those after it. */
 export function stateBefore(state: ArchivedState, part: LogPartKey): ArchivedState {
   const parts = state.parts.slice(0, state.parts.indexOf(part));
-  return { ...state, parts, atMs: Math.max(state.base.beganMs, ...parts.map(({ atMs }) => atMs)) };
+  return { ...state, parts, atMs: Math.max(state.backup.beganMs, ...parts.map(({ atMs }) => atMs)) };
 }
 
 /** Returns the raft index of the last entry of an archived state. */
-export function lastEntry({ base, parts }: Pick<ArchivedState, 'base' | 'parts'>): number {
-  return parts.at(-1)?.last ?? base.from;
+export function lastEntry({ backup, parts }: Pick<ArchivedState, 'backup' | 'parts'>): number {
+  return parts.at(-1)?.last ?? backup.from;
 }
 
 export interface RestorablePeriod {
@@ -56,7 +56,7 @@ export interface RestorablePeriod {
   readonly fromMs: number;
   readonly toMs: number;
   /** Number of backups in it. */
-  readonly bases: number;
+  readonly backups: number;
 }
 
 /**
@@ -66,12 +66,17 @@ export interface RestorablePeriod {
 export function restorablePeriods(keys: readonly string[]): readonly RestorablePeriod[] {
   const periods: RestorablePeriod[] = [];
   const log = partsIn(keys);
-  for (const base of basesIn(keys)) {
-    const { atMs } = stateSince(base, log, null);
+  for (const backup of backupsIn(keys)) {
+    const { atMs } = stateSince(backup, log, null);
     const last = periods.at(-1);
-    if (last === undefined || last.toMs < base.atMs)
-      periods.push({ fromMs: base.atMs, toMs: Math.max(base.atMs, atMs), bases: 1 });
-    else periods[periods.length - 1] = { ...last, toMs: Math.max(last.toMs, base.atMs, atMs), bases: last.bases + 1 };
+    if (last === undefined || last.toMs < backup.atMs)
+      periods.push({ fromMs: backup.atMs, toMs: Math.max(backup.atMs, atMs), backups: 1 });
+    else
+      periods[periods.length - 1] = {
+        ...last,
+        toMs: Math.max(last.toMs, backup.atMs, atMs),
+        backups: last.backups + 1,
+      };
   }
   return periods;
 }
@@ -81,6 +86,6 @@ export function partsIn(keys: readonly string[]): readonly LogPartKey[] {
 }
 
 /** Returns the backups of the archive, the oldest first. */
-export function basesIn(keys: readonly string[]): readonly ArchivedBaseKey[] {
+export function backupsIn(keys: readonly string[]): readonly ArchivedBaseKey[] {
   return keys.flatMap((key) => archivedBaseIn(key) ?? []).sort((one, other) => one.atMs - other.atMs);
 }

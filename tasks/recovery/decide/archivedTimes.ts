@@ -12,7 +12,14 @@ import {
   type Timeline,
 } from '#etcd/data/timeline.ts';
 import type { ArchiveRecord, LogPartKey } from '#etcd/formats/archive.ts';
-import { type ArchivedState, basesIn, lastEntry, partsIn, type RestorablePeriod, stateSince } from './archivedState.ts';
+import {
+  type ArchivedState,
+  backupsIn,
+  lastEntry,
+  partsIn,
+  type RestorablePeriod,
+  stateSince,
+} from './archivedState.ts';
 
 export type ReadTimeline = (part: LogPartKey) => Promise<Timeline>;
 
@@ -28,8 +35,8 @@ async function timelineBack(parts: readonly LogPartKey[], toMs: number, read: Re
 }
 
 /** @param state as returned by `stateSince` for the same time */
-export async function placeIn({ base, parts }: ArchivedState, toMs: number, read: ReadTimeline): Promise<Place> {
-  return placeOf(toMs, await timelineBack(parts, toMs, read), base);
+export async function placeIn({ backup, parts }: ArchivedState, toMs: number, read: ReadTimeline): Promise<Place> {
+  return placeOf(toMs, await timelineBack(parts, toMs, read), backup);
 }
 
 /** The nearest times that can be restored: epoch milliseconds. `toMs` is null if the log has no later one. */
@@ -50,9 +57,9 @@ export function endOrRefusal(
   known: ArchiveRecord | null,
 ): End | Refusal {
   if (place.kind !== 'open') return place;
-  const isWhole = known?.id === state.base.archive && known.last.index <= lastEntry(state);
+  const isWhole = known?.id === state.backup.archive && known.last.index <= lastEntry(state);
   const quietMs = isWhole && known.quietUntil !== undefined ? Date.parse(known.quietUntil) : 0;
-  return toMs - quietMs <= exactMs ? place : { fromMs: Math.max(place.atMs, state.base.atMs, quietMs), toMs: null };
+  return toMs - quietMs <= exactMs ? place : { fromMs: Math.max(place.atMs, state.backup.atMs, quietMs), toMs: null };
 }
 
 /** A part whose key does not tell whether all of its times can be restored, with the parts from its backup on. */
@@ -64,12 +71,12 @@ export interface Doubt extends Stretch {
 
 /** @param keys of objects in the bucket, in their order */
 export function doubtsIn(keys: readonly string[]): readonly Doubt[] {
-  const [bases, log] = [basesIn(keys), partsIn(keys)];
-  return bases.flatMap((base, number) => {
-    const endMs = bases[number + 1]?.atMs ?? Number.POSITIVE_INFINITY;
-    const state = stateSince(base, log, endMs);
+  const [backups, log] = [backupsIn(keys), partsIn(keys)];
+  return backups.flatMap((backup, number) => {
+    const endMs = backups[number + 1]?.atMs ?? Number.POSITIVE_INFINITY;
+    const state = stateSince(backup, log, endMs);
     return state.parts.flatMap((part, at) => {
-      const fromMs = Math.max(base.atMs, state.parts[at - 1]?.atMs ?? 0);
+      const fromMs = Math.max(backup.atMs, state.parts[at - 1]?.atMs ?? 0);
       const isSure = part.isTimed || part.atMs - fromMs <= farApartMs;
       return isSure ? [] : [{ state, at, fromMs, toMs: Math.min(part.atMs, endMs) }];
     });
@@ -78,10 +85,10 @@ export function doubtsIn(keys: readonly string[]): readonly Doubt[] {
 
 /** Returns the stretches of a part that a restore refuses. */
 export async function stretchesOf({ state, at, fromMs, toMs }: Doubt, read: ReadTimeline): Promise<readonly Stretch[]> {
-  const { base, parts } = state;
+  const { backup, parts } = state;
   const timeline = await timelineBack(parts.slice(0, at + 1), fromMs, read);
-  const marks = [{ index: base.upTo, atMs: base.atMs }, ...timeline.marks.filter(({ atMs }) => atMs > base.atMs)];
-  const writes = timeline.writes.filter((index) => index > base.upTo);
+  const marks = [{ index: backup.upTo, atMs: backup.atMs }, ...timeline.marks.filter(({ atMs }) => atMs > backup.atMs)];
+  const writes = timeline.writes.filter((index) => index > backup.upTo);
   return stretchesIn({ ...timeline, marks, writes })
     .map((one) => ({ fromMs: Math.max(one.fromMs, fromMs), toMs: Math.min(one.toMs, toMs) }))
     .filter((one) => one.fromMs < one.toMs);
@@ -97,11 +104,11 @@ export function periodsWithout(
   stretches: readonly Stretch[],
   keys: readonly string[],
 ): readonly RestorablePeriod[] {
-  const bases = basesIn(keys);
+  const backups = backupsIn(keys);
   const period = (fromMs: number, toMs: number) => ({
     fromMs,
     toMs,
-    bases: bases.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs).length,
+    backups: backups.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs).length,
   });
   return periods.flatMap(({ fromMs, toMs }) => {
     const inside = stretches.filter((one) => one.fromMs >= fromMs && one.toMs <= toMs);

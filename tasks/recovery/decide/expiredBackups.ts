@@ -1,6 +1,6 @@
 /** Finds the backups and parts of the log that have expired. Pure. */
 import { type ArchivedBaseKey, logPartIn } from '#etcd/formats/archive.ts';
-import { basesIn, newestBase } from './archivedState.ts';
+import { backupsIn, newestBackup } from './archivedState.ts';
 
 export interface Retention {
   /** Days of which every second can be restored. */
@@ -14,25 +14,25 @@ export const dayMs = 86_400_000;
 /**
  * Returns the backup that the earliest second needs, with the log since; null if no backup is old enough, so that
  * nothing has expired.
- * @param bases keys of all backups
+ * @param keys of all backups
  */
 export function firstNeeded(
-  bases: readonly string[],
+  keys: readonly string[],
   nowMs: number,
   { restoreDays }: Retention,
 ): ArchivedBaseKey | null {
-  return newestBase(bases, nowMs - restoreDays * dayMs);
+  return newestBackup(keys, nowMs - restoreDays * dayMs);
 }
 
 /** Returns the expired backups before the first needed one: one of each day is kept for longer. */
-export function expiredBases(
-  bases: readonly string[],
+export function expiredBackups(
+  keys: readonly string[],
   first: ArchivedBaseKey,
   nowMs: number,
   { backupDays }: Retention,
 ): readonly ArchivedBaseKey[] {
   const days = new Set<number>();
-  return basesIn(bases).filter(({ atMs }) => {
+  return backupsIn(keys).filter(({ atMs }) => {
     if (atMs >= first.atMs) return false;
     const day = Math.floor(atMs / dayMs);
     const isKept = !days.has(day) && atMs >= nowMs - backupDays * dayMs;

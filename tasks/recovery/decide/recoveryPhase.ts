@@ -16,8 +16,8 @@ export interface PhaseFacts {
   readonly serving: Serving;
   /** The last recovery. */
   readonly recovering: RecoveringRecord | null;
-  /** The data that its old members have stored. */
-  readonly stored: readonly StoredMemberData[];
+  /** The copies of its old members' data. */
+  readonly copies: readonly StoredMemberData[];
   readonly dormant: DormantRecord | null;
   readonly lock: LockRecord | null;
   readonly archive: ArchiveRecord | null;
@@ -75,13 +75,13 @@ export interface Course {
   readonly isChosen: boolean;
   /** For an undo, the data of members from which one is restored. */
   readonly from: readonly StoredMemberData[] | null;
-  /** What an unfinished recovery has stored, even if the lock was freed since: an old member may no longer exist. */
+  /** The copies of an unfinished recovery, even if the lock was freed since: an old member may no longer exist. */
   readonly copies: readonly StoredMemberData[];
 }
 
 /** @param checksum of the requested snapshot file. Another file can have replaced the earlier one at its URL */
 export function courseOf(asked: CheckedRecovery, facts: PhaseFacts, checksum?: string): Course {
-  const { cluster, recovering, stored, dormant } = facts;
+  const { cluster, recovering, copies, dormant } = facts;
   const action = actions[recoveryPhase(facts)][asksForSame(asked, recovering, checksum) ? 'same' : 'other'];
   const continued = action === 'begin' ? null : recovering;
   const confirm = action === 'confirmAgain' ? asked.confirm : cluster;
@@ -92,7 +92,7 @@ export function courseOf(asked: CheckedRecovery, facts: PhaseFacts, checksum?: s
     isChosen: action === 'await',
     from: continued?.from ?? (asked.action === 'undo' ? replacedData(facts) : null),
     // If the cluster has started from stored data since, that is newer.
-    copies: lastStart(recovering, dormant).dormantToken === recovering?.dormantToken ? stored : [],
+    copies: lastStart(recovering, dormant).dormantToken === recovering?.dormantToken ? copies : [],
   };
 }
 
@@ -113,10 +113,10 @@ function asksForSame({ action, to }: CheckedRecovery, recovering: RecoveringReco
  * Returns the data that the last recovery has replaced. Data that differed from the majority's, or that etcd could not
  * load, only if there is no other.
  */
-function replacedData({ recovering, stored, dormant, serving }: PhaseFacts): readonly StoredMemberData[] {
+function replacedData({ recovering, copies, dormant, serving }: PhaseFacts): readonly StoredMemberData[] {
   // A recovery that halted early has replaced nothing.
   if (recovering === null || (!hasChosen(recovering, dormant) && serving.verdict !== 'no')) return [];
   const { differing, notLoaded = [] } = recovering;
-  const sound = stored.filter(({ member }) => ![...differing, ...notLoaded].includes(member));
-  return sound.length > 0 ? sound : stored;
+  const sound = copies.filter(({ member }) => ![...differing, ...notLoaded].includes(member));
+  return sound.length > 0 ? sound : copies;
 }

@@ -28,7 +28,7 @@ export interface RecoveryFacts {
   readonly archived: ArchivedState | null;
   /** As in the plan. */
   readonly from: readonly StoredMemberData[] | null;
-  /** The data that an unfinished recovery has stored. */
+  /** The copies that an unfinished recovery has made. */
   readonly copies: readonly StoredMemberData[];
   readonly isContinued: boolean;
   /** The halted recovery that this one continues. */
@@ -253,17 +253,18 @@ function longest(
 ): StoredMemberData | null {
   const last = archived?.parts.at(-1);
   let best: StoredMemberData | null = null;
-  // A base does not contain its last term. It is at least that of the log before.
-  const isBefore = archive != null && archive.id === archived?.base.archive && archive.last.index <= archived.base.from;
+  // A backup does not contain its last term. It is at least that of the log before.
+  const isBefore =
+    archive != null && archive.id === archived?.backup.archive && archive.last.index <= archived.backup.from;
   const term = isBefore ? archive.last.term : 0;
   let end =
     last === undefined
-      ? { lastTerm: term, lastIndex: archived?.base.from ?? 0 }
+      ? { lastTerm: term, lastIndex: archived?.backup.from ?? 0 }
       : { lastTerm: last.term, lastIndex: last.last };
   for (const copy of copies) {
     // The archive has no uncommitted entries, so a member with the same end has the same data.
     if (copy.log === null || reachesFurther(end, copy.log)) continue;
-    if (copy.log.lastIndex < (archived?.base.from ?? 0)) continue;
+    if (copy.log.lastIndex < (archived?.backup.from ?? 0)) continue;
     [best, end] = [copy, copy.log];
   }
   return best;

@@ -24,7 +24,7 @@ export interface Evidence {
   readonly behindMs?: number | 'unknown' | undefined;
   /** Key of an object without which the state ends earlier. */
   readonly damagedObject?: string | undefined;
-  /** Whether the bucket is the copy in another region. */
+  /** Whether the bucket is the replica in another region. */
   readonly isCopy?: boolean;
 }
 
@@ -49,7 +49,7 @@ const time = (atMs: number) => new Date(atMs).toISOString();
 /** Returns why the newest state may lack writes; null if it can be trusted. */
 export function flawOf(state: ArchivedState, evidence: Evidence, nowMs: number): Flaw | null {
   const { end, behindMs = 0, damagedObject, isCopy = false } = evidence;
-  const reachedMs = Math.max(state.base.atMs, state.parts.at(-1)?.atMs ?? 0);
+  const reachedMs = Math.max(state.backup.atMs, state.parts.at(-1)?.atMs ?? 0);
   const flaw = (kind: Flaw['kind'], problem: string, untilMs = end?.atMs ?? nowMs): Flaw => {
     return { kind, problem, reached: time(reachedMs), until: time(untilMs) };
   };
@@ -57,7 +57,7 @@ export function flawOf(state: ArchivedState, evidence: Evidence, nowMs: number):
   if (behindMs === 'unknown') return flaw('late', 'no agent reports whether newer writes wait for the archive', nowMs);
   if (behindMs > lateMs) return flaw('late', `the archive lacks the writes since ${time(nowMs - behindMs)}`, nowMs);
   if (isCopy && (end?.atMs ?? 0) - reachedMs <= copiedWithinMs) return null;
-  const { archive } = state.base;
+  const { archive } = state.backup;
   if (state.endsAtGap || (end?.archive === archive && end.index > lastEntry(state)))
     return flaw('incomplete', `the archived log lacks the entry ${lastEntry(state) + 1}`);
   if (end === null || end.archive <= archive) return null;

@@ -101,7 +101,7 @@ export async function isDeleted(): Promise<boolean> {
   return deletion?.returnedAt === undefined && deletion?.dormantToken === (dormant?.token ?? 0);
 }
 
-/** Describes the stored data of an old member. */
+/** Describes the copy of an old member's data. */
 export async function putCopy(member: string, copy: Fields<CopyRecord>): Promise<void> {
   await put(`copy#${member}`, copy);
 }

@@ -66,7 +66,7 @@ export function healthProblems(reports: readonly MemberReport[]): readonly strin
 
 /**
  * Returns the members whose data differs, as the leader's agent reports. Stopping or removing another member could lose
- * the last correct copy. A resumed operation ignores the difference: the member is replaced once the lock is free.
+ * the last correct data. A resumed operation ignores the difference: the member is replaced once the lock is free.
  * @param resumed whether the operation resumes an earlier one
  */
 export function dataProblems(reports: readonly MemberReport[], resumed: boolean): readonly string[] {

@@ -49,7 +49,7 @@ export type Ladder =
   | { readonly verdict: 'planned'; readonly hops: readonly Hop[] }
   | { readonly verdict: 'refused'; readonly reasons: readonly string[] };
 
-/** Returns `3.5.36-to-3.6.17-hop-1-of-2`. It leaves room for a UUID in the 80 characters of an execution's name. */
+/** Returns `3.5.36-to-3.6.17-hop-1-of-2`. With a UUID, it fits the 80 characters of an execution's name. */
 export function hopName({ kind, from, to }: Hop, number: number, of: number): string {
   const what = kind === 'minor' || kind === 'patch' ? 'hop' : kind;
   return `${from}-to-${to}-${what}-${number}-of-${of}`.replaceAll(/[^\w.-]/g, '-').slice(0, 43);

@@ -32,7 +32,7 @@ export interface UpgradeFacts extends ClusterFacts {
 }
 
 /** Twice the size of an archive and its contents, in bytes. */
-const roomForRelease = 400 * 1024 ** 2;
+const spaceForRelease = 400 * 1024 ** 2;
 
 /** Returns the problems that prevent an upgrade now. */
 export function upgradeProblems(
@@ -56,7 +56,7 @@ export function upgradeProblems(
             `the rotation that started at ${owed.beganAt} has not restored the Auto Scaling group: start RotateInstances again first`,
           ]
         : []),
-      ...surveys.flatMap(roomProblems),
+      ...surveys.flatMap(spaceProblems),
       ...surveys.flatMap(clockProblems),
     ],
     passing: [...passingProblems(facts, 'upgraded'), ...clusterVersionProblems(surveys), ...v2Problems(facts)],
@@ -69,7 +69,7 @@ function replacementProblems(facts: UpgradeFacts, reports: readonly MemberReport
   return preflightProblems({ created: true, lock: null, holderEnded, groups, rotation, reports }).lasting;
 }
 
-function roomProblems({ instanceId, survey }: MemberSurvey): string[] {
+function spaceProblems({ instanceId, survey }: MemberSurvey): string[] {
   if (survey === null) return [];
   const needed = roomToRun(survey.dataBytes);
   const mib = (bytes: number) => `${Math.ceil(bytes / 1024 ** 2)} MiB`;
@@ -77,10 +77,10 @@ function roomProblems({ instanceId, survey }: MemberSurvey): string[] {
     ...(survey.freeBytes >= needed
       ? []
       : [`the data volume of ${instanceId} has ${mib(survey.freeBytes)} of free space, but needs ${mib(needed)}`]),
-    ...(survey.releasesFreeBytes >= roomForRelease
+    ...(survey.releasesFreeBytes >= spaceForRelease
       ? []
       : [
-          `the volume with the releases of ${instanceId} has ${mib(survey.releasesFreeBytes)} of free space, but needs ${mib(roomForRelease)}`,
+          `the volume with the releases of ${instanceId} has ${mib(survey.releasesFreeBytes)} of free space, but needs ${mib(spaceForRelease)}`,
         ]),
   ];
 }

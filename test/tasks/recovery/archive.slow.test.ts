@@ -52,7 +52,7 @@ describe('with a gap in the log', () => {
 
   test('a daily backup can be restored after its log has expired', async () => {
     for (const later of [0, 0.999])
-      expect(await stateAt(at(1 - day + later))).toMatchObject({ base: { from: 2 }, parts: [] });
+      expect(await stateAt(at(1 - day + later))).toMatchObject({ backup: { from: 2 }, parts: [] });
     await expect(stateAt(at(2 - day))).rejects.toThrow(
       `The nearest earlier one is from ${at(1 - day)}, and the next one from ${at(1)}`,
     );
@@ -87,7 +87,7 @@ test('an earlier backup replaces a damaged one, but only within the same archive
   const { data } = await shortArchive();
   await put((await backup(20, 11)).key, 'no JSON');
   await backup(1, -day, { archive: '20261216T100000Z-i-1' });
-  expect(await stateAt(null)).toMatchObject({ base: { from: 10 }, atMs: ms(20) });
+  expect(await stateAt(null)).toMatchObject({ backup: { from: 10 }, atMs: ms(20) });
   remove(data);
   await expect(points.findState(null)).rejects.toMatchObject(fault('PreflightFailed', 'is missing or damaged'));
   expect(await points.findState(null, true)).toBeNull();
@@ -128,7 +128,7 @@ test('the state of a revision has the last backup before it, and one part more t
   await backup(30, 21);
   const found = async (revision: number) => {
     const state = await points.findState({ revision });
-    return state && [state.base.from, state.parts.map(({ last }) => last), state.atMs];
+    return state && [state.backup.from, state.parts.map(({ last }) => last), state.atMs];
   };
   expect(await Promise.all([9, 20, 21, 30, 41].map(found))).toEqual([
     null,
@@ -159,19 +159,19 @@ test('keys are not read from a state that the archive does not have', async () =
 
 test('a backup whose data or description is deleted is not intact', async () => {
   const { key, data } = await shortArchive();
-  const { base } = await stateAt(null);
+  const { backup: newest } = await stateAt(null);
   for (const object of [data, key]) {
     remove(object);
-    expect(await archive.isIntact(base)).toBe(false);
+    expect(await archive.isIntact(newest)).toBe(false);
   }
 });
 
 test('the log is listed until two parts after a time, since a new leader repeats entries', async () => {
   await shortArchive();
   for (const first of [31, 41]) await part(first, first + 9, first - 1);
-  const { base } = await stateAt(null);
-  expect((await archive.partsSince(base, ms(10))).map(({ last }) => last)).toEqual([20, 30, 40]);
-  expect(await archive.newestPart(base)).toMatchObject({ last: 50 });
+  const { backup: newest } = await stateAt(null);
+  expect((await archive.partsSince(newest, ms(10))).map(({ last }) => last)).toEqual([20, 30, 40]);
+  expect(await archive.newestPart(newest)).toMatchObject({ last: 50 });
 });
 
 test.each([

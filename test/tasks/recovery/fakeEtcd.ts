@@ -34,10 +34,10 @@ export async function restorableArchive({ etcdVersion = '3.5.36', ...more }: Rec
   writeSnapshot(dataDir, 2, 10);
   writeIn(dataDir, 'snap/db', databaseOf(noKeys, 10));
   const content = await buffer(archiveMember(dataDir));
-  const base = await backup(10, 1, { sha256: hash('sha256', content), etcdVersion, ...more });
-  await put(base.data, content);
+  const made = await backup(10, 1, { sha256: hash('sha256', content), etcdVersion, ...more });
+  await put(made.data, content);
   const from = (first: number) => ({ entries: writes(first, 10), etcdVersion: String(etcdVersion) });
-  return { ...base, first: await part(11, 20, 10, from(11)), last: await part(21, 30, 20, from(21)) };
+  return { ...made, first: await part(11, 20, 10, from(11)), last: await part(21, 30, 20, from(21)) };
 }
 
 interface Start {

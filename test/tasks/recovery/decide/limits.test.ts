@@ -4,18 +4,19 @@ import { archivedBaseKey, logPartKey } from '#etcd/formats/archive.ts';
 import type { DormantRecord } from '#etcd/record/dormant.ts';
 import type { StoredMemberData } from '#etcd/record/recoveryRecord.ts';
 import * as archive from '../../../../tasks/recovery/decide/archivedState.ts';
-import { expiredBases, isExpired } from '../../../../tasks/recovery/decide/expiredBackups.ts';
+import { expiredBackups, isExpired } from '../../../../tasks/recovery/decide/expiredBackups.ts';
 import { keysInput } from '../../../../tasks/recovery/decide/keysRequest.ts';
 import * as plan from '../../../../tasks/recovery/decide/recoveryPlan.ts';
 import { recoverySteps } from '../../../../tasks/recovery/decide/recoverySteps.ts';
 import { indexOfRevision } from '../../../../tasks/recovery/decide/revisionSearch.ts';
 
 const place = (atMs: number, name = 'a') => ({ archive: name, from: 10, upTo: 12, beganMs: atMs - 10, atMs });
-const baseKey = (atMs: number, name = 'a') => archivedBaseKey('t', place(atMs, name));
-const base = (atMs: number) => ({ ...place(atMs), key: baseKey(atMs) });
+const backupKey = (atMs: number, name = 'a') => archivedBaseKey('t', place(atMs, name));
+const backup = (atMs: number) => ({ ...place(atMs), key: backupKey(atMs) });
 const part = (first: number, last: number, atMs: number, name = 'a') =>
   logPartKey('t', { archive: name, first, last, term: 2, atMs });
-const state = (log: string[], toMs: number | null = null) => archive.stateSince(base(100), archive.partsIn(log), toMs);
+const state = (log: string[], toMs: number | null = null) =>
+  archive.stateSince(backup(100), archive.partsIn(log), toMs);
 
 test.each<[string, string[], number | null, number, boolean]>([
   ['no log', [], null, 10, false],
@@ -27,16 +28,16 @@ test.each<[string, string[], number | null, number, boolean]>([
 );
 
 test('backups are ordered by their time, and one at the end of a period continues it', () =>
-  expect(archive.restorablePeriods([baseKey(200), baseKey(100), part(11, 20, 200)])).toEqual([
-    { fromMs: 100, toMs: 200, bases: 2 },
+  expect(archive.restorablePeriods([backupKey(200), backupKey(100), part(11, 20, 200)])).toEqual([
+    { fromMs: 100, toMs: 200, backups: 2 },
   ]));
 
 test('a daily backup and the log of an earlier archive expire only after their time', () => {
   const day = 86_400_000;
   const expired = (nowMs: number) =>
-    expiredBases([baseKey(day)], base(2 * day), nowMs, { restoreDays: 1, backupDays: 3 });
-  expect([expired(4 * day), expired(4 * day + 1)]).toEqual([[], [base(day)]]);
-  expect([99, 100].map((atMs) => isExpired(part(1, 2, atMs, 'z'), base(100)))).toEqual([true, false]);
+    expiredBackups([backupKey(day)], backup(2 * day), nowMs, { restoreDays: 1, backupDays: 3 });
+  expect([expired(4 * day), expired(4 * day + 1)]).toEqual([[], [backup(day)]]);
+  expect([99, 100].map((atMs) => isExpired(part(1, 2, atMs, 'z'), backup(100)))).toEqual([true, false]);
 });
 
 test('RestoreKeys converts a time to UTC, and by default reads the newest state', () => {

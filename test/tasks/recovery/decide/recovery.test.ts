@@ -8,13 +8,18 @@ import { isReplaced, recoveryUnderLock } from '#etcd/rules/recovery.ts';
 import { bucketKeys } from '../../../../agent/protocol.ts';
 import {
   type ArchivedState,
-  newestBase,
+  newestBackup,
   partsIn,
   restorablePeriods,
   stateBefore,
   stateSince,
 } from '../../../../tasks/recovery/decide/archivedState.ts';
-import { copyTimeIn, expiredBases, firstNeeded, isExpired } from '../../../../tasks/recovery/decide/expiredBackups.ts';
+import {
+  copyTimeIn,
+  expiredBackups,
+  firstNeeded,
+  isExpired,
+} from '../../../../tasks/recovery/decide/expiredBackups.ts';
 import { keysInput } from '../../../../tasks/recovery/decide/keysRequest.ts';
 import {
   bestCopy,
@@ -31,27 +36,27 @@ import { recoveryInput } from '../../../../tasks/recovery/decide/recoveryRequest
 import { recoverySteps } from '../../../../tasks/recovery/decide/recoverySteps.ts';
 import { indexOfRevision } from '../../../../tasks/recovery/decide/revisionSearch.ts';
 
-const base = (archive: string, from: number, atMs: number) =>
+const backup = (archive: string, from: number, atMs: number) =>
   archivedBaseKey('t', { archive, from, upTo: from + 2, beganMs: atMs - 10, atMs });
 const part = (archive: string, first: number, last: number, atMs: number) =>
   logPartKey('t', { archive, first, last, term: 2, atMs });
 
 const archivedState = (all: readonly string[], toMs: number | null) => {
-  const found = newestBase(all, toMs);
+  const found = newestBackup(all, toMs);
   return found && stateSince(found, partsIn(all), toMs);
 };
 
 const keys = [
-  base('a', 10, 1_000),
+  backup('a', 10, 1_000),
   part('a', 5, 12, 1_100),
   part('a', 13, 20, 1_200),
   // The next leader repeats entries, and has no times for them.
   part('a', 5, 30, 1_300),
-  base('a', 31, 2_000),
+  backup('a', 31, 2_000),
   part('a', 31, 40, 2_100),
   // A gap: the archive began again.
   part('a', 42, 50, 2_200),
-  base('b', 60, 3_000),
+  backup('b', 60, 3_000),
   part('b', 61, 70, 3_100),
 ];
 
@@ -59,23 +64,23 @@ test.each([
   ['the newest', null, [60, 1], 3_100],
   ['that of a time between two parts', 1_250, [10, 3], 1_250],
   ['that of a time after a gap, up to the gap', 2_500, [31, 1], 2_100],
-  ['that of the base, with a part that was stored meanwhile', 1_000, [10, 1], 1_000],
+  ['that of the backup, with a part that was stored meanwhile', 1_000, [10, 1], 1_000],
   ['that of a time in the future', 9_000, [60, 1], 3_100],
 ])('the archive restores %s', (_what, toMs, expected, atMs) => {
   const state = archivedState(keys, toMs);
-  expect([state?.base.from, state?.parts.length]).toEqual(expected);
+  expect([state?.backup.from, state?.parts.length]).toEqual(expected);
   expect(state?.atMs).toBe(atMs);
 });
 
 test('a state ends at a gap only if no later part closes it', () => {
-  const log = [base('a', 10, 1_000), part('a', 11, 20, 1_100), part('a', 22, 30, 1_200)];
+  const log = [backup('a', 10, 1_000), part('a', 11, 20, 1_100), part('a', 22, 30, 1_200)];
   expect(archivedState(log, null)).toMatchObject({ atMs: 1_100, endsAtGap: true });
   expect(archivedState(log, 1_050)).toMatchObject({ atMs: 1_050, endsAtGap: false });
   expect(archivedState([...log, part('a', 15, 40, 1_300)], null)).toMatchObject({ atMs: 1_300, endsAtGap: false });
 });
 
 test('a state has no parts of another archive, also if their entries would fit', () =>
-  expect(archivedState([base('a', 10, 1_000), part('b', 11, 20, 1_100)], null)?.parts).toEqual([]));
+  expect(archivedState([backup('a', 10, 1_000), part('b', 11, 20, 1_100)], null)?.parts).toEqual([]));
 
 test('a damaged part ends a state at the part before it', () => {
   const state = archivedState(keys.slice(0, 4), null) as ArchivedState;
@@ -87,16 +92,16 @@ test('a damaged part ends a state at the part before it', () => {
   expect(stateBefore(state, state.parts[0] as LogPartKey)).toMatchObject({ atMs: 990, parts: [] });
 });
 
-test('a base alone has the writes until it was begun, not until it was stored', () =>
-  expect(archivedState([base('a', 10, 1_000)], null)?.atMs).toBe(990));
+test('a backup alone has the writes until it was begun, not until it was stored', () =>
+  expect(archivedState([backup('a', 10, 1_000)], null)?.atMs).toBe(990));
 
 test('periods end at gaps', () =>
   expect(restorablePeriods(keys)).toEqual([
-    { fromMs: 1_000, toMs: 2_100, bases: 2 },
-    { fromMs: 3_000, toMs: 3_100, bases: 1 },
+    { fromMs: 1_000, toMs: 2_100, backups: 2 },
+    { fromMs: 3_000, toMs: 3_100, backups: 1 },
   ]));
 
-test('the archive restores nothing before its first base', () => {
+test('the archive restores nothing before its first backup', () => {
   expect(archivedState(keys, 999)).toBeNull();
   expect(archivedState([part('a', 1, 2, 3)], null)).toBeNull();
 });
@@ -111,8 +116,8 @@ describe('the cluster continues from', () => {
     ['the archive if no log reaches as far', [copy('x', 2, 69)], undefined],
     ['a member whose log ends like the archive', [copy('x', 2, 70)], 'x'],
   ])('%s', (_what, copies, member) => expect(bestCopy(null, copies, archived)?.member).toBe(member));
-  test('a newer base, and not from an older log', () => {
-    const alone = archivedState([base('a', 10, 100)], null);
+  test('a newer backup, and not from an older log', () => {
+    const alone = archivedState([backup('a', 10, 100)], null);
     expect(bestCopy(null, [copy('x', 5, 9)], alone)).toBeNull();
     expect(bestCopy(null, [copy('x', 5, 10)], alone)?.member).toBe('x');
     // A member that was cut off before the election of the term 6.
@@ -121,7 +126,7 @@ describe('the cluster continues from', () => {
     expect(bestCopy(null, [copy('x', 6, 11)], alone, { archive })?.member).toBe('x');
     const chosen = (id: string, index: number) =>
       bestCopy(null, [copy('x', 5, 99)], alone, { archive: { id, last: { index, term: 6 } } as ArchiveRecord })?.member;
-    // The term only counts if it is from the same archive, and not from after the base.
+    // The term only counts if it is from the same archive, and not from after the backup.
     expect([chosen('a', 10), chosen('a', 11), chosen('b', 9)]).toEqual([undefined, 'x', 'x']);
   });
   test('a member whose cluster has started after the archive ended', () => {
@@ -394,29 +399,29 @@ describe('expired backups', () => {
   const removed = (all: readonly string[]) => {
     const first = firstNeeded(all, now, retention);
     if (first === null) return null;
-    const bases = expiredBases(all, first, now, retention).map(({ atMs }) => (now - atMs) / day);
-    return { bases, parts: all.filter((key) => isExpired(key, first)) };
+    const backups = expiredBackups(all, first, now, retention).map(({ atMs }) => (now - atMs) / day);
+    return { backups, parts: all.filter((key) => isExpired(key, first)) };
   };
   const older = [part('a', 1, 10, at(8.6)), part('z', 1, 99, at(9))];
   const needed = [part('a', 5, 11, at(8.4)), part('a', 12, 20, at(5)), part('b', 1, 2, at(1))];
 
   test('one backup a day is kept for 30 days, and all that the last seven days need', () =>
     expect(
-      removed([40, 31, 20.9, 20.5, 20.1, 19.5, 9, 7.5, 7.2, 6, 1].map((days) => base('a', 10, at(days))))?.bases,
+      removed([40, 31, 20.9, 20.5, 20.1, 19.5, 9, 7.5, 7.2, 6, 1].map((days) => backup('a', 10, at(days))))?.backups,
     ).toEqual([40, 31, 20.5, 20.1]));
 
   test('the log is kept from the backup before the first of seven days on', () =>
-    expect(removed([base('a', 10, at(8.5)), base('a', 15, at(6)), ...older, ...needed])?.parts).toEqual(older));
+    expect(removed([backup('a', 10, at(8.5)), backup('a', 15, at(6)), ...older, ...needed])?.parts).toEqual(older));
 
   test('nothing expires while there is no newer backup', () =>
-    expect(removed([base('a', 10, at(90)), part('a', 11, 20, at(80))])).toEqual({ bases: [], parts: [] }));
+    expect(removed([backup('a', 10, at(90)), part('a', 11, 20, at(80))])).toEqual({ backups: [], parts: [] }));
 
   test('the key of a copy has its time', () => {
     const key = bucketKeys.backup({ clusterToken: 'token', atMs: 1_000, operation: 'left', member: 'i-1' });
     expect([copyTimeIn(key), copyTimeIn('backups/token/other')]).toEqual([1_000, Number.NaN]);
   });
 
-  test('nothing expires in the first days', () => expect(removed([base('a', 10, at(6))])).toBeNull());
+  test('nothing expires in the first days', () => expect(removed([backup('a', 10, at(6))])).toBeNull());
 });
 
 describe('the entry of a revision', () => {

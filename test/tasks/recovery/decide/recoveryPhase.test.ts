@@ -17,7 +17,7 @@ const facts = (more: object) =>
     reports: member(null),
     serving: { verdict: 'no' },
     recovering: halted,
-    stored: [],
+    copies: [],
     dormant: null,
     lock,
     archive: null,

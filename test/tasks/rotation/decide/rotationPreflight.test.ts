@@ -44,7 +44,7 @@ describe('a rotation is refused', () => {
       { reports: [reportOf('i-1', names, { odd: ['i-3'] }), ...reportsOf(names).slice(1)] },
       'the data of i-3 differs from that of other members',
     ],
-    ['if the group has no room', inGroup({ maxSize: 3 }), 'max size 3 of the Auto Scaling group is too small'],
+    ['if the group cannot grow', inGroup({ maxSize: 3 }), 'max size 3 of the Auto Scaling group is too small'],
     [
       'if the group cannot launch',
       inGroup({ suspendedProcesses: ['Launch'] }),

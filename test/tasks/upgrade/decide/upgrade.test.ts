@@ -108,7 +108,7 @@ describe('the preflight', () => {
     ],
     ['the cluster was never created', { bootstrap: null }, 'is not marked as created'],
     [
-      'there is no room for a release',
+      'there is no space for a release',
       { surveys: [surveyOf('i-1', {}, { releasesFreeBytes: 1 })] },
       'releases of i-1 has 1 MiB of free space',
     ],
@@ -136,7 +136,7 @@ describe('the preflight', () => {
     expect(found).toContain('the v2 store of i-1 could not be listed: timeout');
   });
 
-  test('lets a rollback start without room or synchronized clocks, but not under another lock', () => {
+  test('lets a rollback start without space or synchronized clocks, but not under another lock', () => {
     const surveys = [surveyOf('i-1', {}, { freeBytes: 1, clockMs: 0 })];
     const back = { strategy: 'inPlace', action: 'rollBack' } as const;
     expect(upgradeProblems(facts({ surveys }), back)).toEqual({ lasting: [], passing: [] });
@@ -159,11 +159,11 @@ describe('the preflight', () => {
     [0, 0],
     [1, 2],
   ])('needs 64 MiB more than the data, and 400 MiB for releases: %i bytes less', (less, count) => {
-    const room = { freeBytes: 64 * 1024 ** 2 + 1_000_000 - less, releasesFreeBytes: 400 * 1024 ** 2 - less };
-    expect(problems({ surveys: names.map((name) => surveyOf(name, {}, room)) })).toHaveLength(3 * count);
+    const space = { freeBytes: 64 * 1024 ** 2 + 1_000_000 - less, releasesFreeBytes: 400 * 1024 ** 2 - less };
+    expect(problems({ surveys: names.map((name) => surveyOf(name, {}, space)) })).toHaveLength(3 * count);
   });
 
-  test('requires room in the group if instances are replaced', () => {
+  test('requires a group that can grow if instances are replaced', () => {
     const full = groupOf(whole.instances, { maxSize: 3 });
     expect(
       upgradeProblems(facts({ groups: [full] }), { strategy: 'replace', action: 'upgrade' }).lasting.join(),
