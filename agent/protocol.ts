@@ -151,8 +151,13 @@ export const bucketKeys = {
   /** Sorted by time below each cluster's token. */
   backup: ({ clusterToken, atMs, operation, member }: Backup) =>
     `backups/${clusterToken}/${keyTime(atMs)}-${operation}-${member}.tar.gz`,
-  /** Data of a base in the archive, with the name of the archive. */
-  baseData: ({ clusterToken, archive, atMs, member }: Omit<Backup, 'operation'> & { readonly archive: string }) =>
+  /** Data of a backup in the archive, with the name of the archive. */
+  archivedBackupData: ({
+    clusterToken,
+    archive,
+    atMs,
+    member,
+  }: Omit<Backup, 'operation'> & { readonly archive: string }) =>
     `base/${clusterToken}/${archive}/${keyTime(atMs)}-${member}.tar.gz`,
   /** Files that expire after a day, such as the keys that RestoreKeys has read. */
   passing: (name: string) => `data/keys/${name}`,

@@ -3,7 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupFile } from '#etcd/data/backups.ts';
 import { Fault } from '#etcd/reports/faults.ts';
 import { called } from '#etcd/rules/knownMembers.ts';
-import { type BackupAccess, clusterTokenOf, makeBackup, makeBase, store } from '../duties/archive/makeBackup.ts';
+import {
+  type BackupAccess,
+  clusterTokenOf,
+  makeArchivedBackup,
+  makeBackup,
+  store,
+} from '../duties/archive/makeBackup.ts';
 import { compareData } from '../duties/upkeep/compareData.ts';
 import type { ClusterState } from '../duties/view/clusterView.ts';
 import { archiveMember } from '../host/dataArchive.ts';
@@ -19,7 +25,7 @@ export async function backUp(input: BackUpInput, context: CommandContext): Promi
   const seen = await knownState(context);
   const { result } = await compareData(seen);
   const differing = result.verdict === 'unknown' ? [] : 'odd' in result ? result.odd : result.between;
-  if (differing.length === 0) return backedUp(context, recordedBase(context, input.timeoutMs));
+  if (differing.length === 0) return backedUp(context, recordedBackup(context, input.timeoutMs));
   const names = seen.members.filter(({ id }) => differing.includes(id)).map(called);
   throw new Fault(
     'BackupFailed',
@@ -27,13 +33,13 @@ export async function backUp(input: BackUpInput, context: CommandContext): Promi
   );
 }
 
-/** Makes a base and records it as the last backup, unless another member makes one at the same time. */
-async function recordedBase(context: CommandContext, timeoutMs: number): Promise<BackupFile> {
+/** Makes a backup and records it as the last backup, unless another member makes one at the same time. */
+async function recordedBackup(context: CommandContext, timeoutMs: number): Promise<BackupFile> {
   const { record, nowMs, log } = context;
   const known = await record.readBackup();
-  const last = await makeBase(context, timeoutMs);
+  const last = await makeArchivedBackup(context, timeoutMs);
   if ((known?.busyUntilMs ?? 0) > nowMs()) return last;
-  // A recovery finds the base in the bucket, so the operation can continue without the record.
+  // A recovery finds the backup in the bucket, so the operation can continue without the record.
   await record
     .replaceBackup(known, { last, busyUntilMs: 0 })
     .catch((error: Error) => log('backup not recorded', { error: error.message }, 'warn'));

@@ -5,7 +5,7 @@ import type { TaskTokens } from '../clients/aws/taskToken.ts';
 import type { Tuning } from '../duties/process/tuning.ts';
 import type { Log } from '../host/log.ts';
 import { markersOnRoot } from '../host/markers.ts';
-import type { CommandEnvelope, CommandName, CommandReply, Commands, Description, Outcome } from '../protocol.ts';
+import type { CommandEnvelope, CommandName, CommandOutcome, CommandReply, Commands, Description } from '../protocol.ts';
 import {
   awaitNewVoter,
   holdOldCluster,
@@ -66,10 +66,10 @@ export function createCommands(options: CommandsOptions): CommandReceiver {
   const { state, tokens, log } = options;
   const ledger = openLedger(join(state, 'ledger'), log);
   const fencing = createFencing(state);
-  const running = new Map<string, Promise<Outcome>>();
+  const running = new Map<string, Promise<CommandOutcome>>();
 
   /** @param waitedMs time since an earlier agent received it */
-  function run(stored: StoredCommand, waitedMs = 0): Promise<Outcome> {
+  function run(stored: StoredCommand, waitedMs = 0): Promise<CommandOutcome> {
     const { envelope, entry } = stored;
     const known = running.get(entry.id);
     if (known !== undefined) return known;
@@ -80,7 +80,7 @@ export function createCommands(options: CommandsOptions): CommandReceiver {
       (envelope.heartbeatSeconds ?? defaultHeartbeatSeconds) * 1000,
     );
     const outcome = execute(envelope, performance.now() - waitedMs)
-      .then((result): Outcome => ({ status: 'succeeded', result }), failed)
+      .then((result): CommandOutcome => ({ status: 'succeeded', result }), failed)
       .then((ended) => {
         clearInterval(beat);
         log('command ended', { id: entry.id, ...(ended.status === 'failed' ? ended : { status: ended.status }) });
@@ -92,7 +92,7 @@ export function createCommands(options: CommandsOptions): CommandReceiver {
     return outcome;
   }
 
-  function deliver(stored: StoredCommand, outcome: Outcome): void {
+  function deliver(stored: StoredCommand, outcome: CommandOutcome): void {
     for (const token of undelivered(stored))
       void tokens.finish(token, outcome).then(() => unlessLost(() => ledger.deliver(stored.entry.id, token)));
   }
@@ -218,7 +218,7 @@ function createFencing(state: string) {
   };
 }
 
-function failed(error: unknown): Extract<Outcome, { status: 'failed' }> {
+function failed(error: unknown): Extract<CommandOutcome, { status: 'failed' }> {
   if (error instanceof Fault) return { status: 'failed', fault: error.name, cause: error.message };
   return { status: 'failed', fault: 'CommandFailed', cause: `the agent failed: ${(error as Error)?.message ?? error}` };
 }

@@ -4,7 +4,7 @@ import { rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { namesIn, readJson, writeDurably } from '../host/files.ts';
 import type { Log } from '../host/log.ts';
-import type { CommandEnvelope, CommandName, LedgerEntry, Outcome } from '../protocol.ts';
+import type { CommandEnvelope, CommandName, CommandOutcome, LedgerEntry } from '../protocol.ts';
 
 export interface StoredCommand {
   readonly entry: LedgerEntry;
@@ -22,7 +22,7 @@ export interface Ledger {
    * @throws Error if the disk is full, unless the command only reads
    */
   receive(envelope: CommandEnvelope): StoredCommand;
-  finish(id: string, outcome: Outcome): StoredCommand;
+  finish(id: string, outcome: CommandOutcome): StoredCommand;
   /** Marks a token as delivered. */
   deliver(id: string, taskToken: string): void;
   /** Returns commands that an earlier agent did not finish or deliver. */

@@ -4,7 +4,7 @@ import type { Readable } from 'node:stream';
 import { type KeyOutcome, keepsCurrent, outcomeOver, type PutOptions } from '#etcd/data/restoredKeys.ts';
 import { Fault } from '#etcd/reports/faults.ts';
 import { clientAt } from '../clients/etcd/currentClient.ts';
-import { createKey, hasLease, type Place, putKey, readKey, type StoredKey } from '../clients/etcd/etcdKeys.ts';
+import { createKey, hasLease, type KeyServer, putKey, readKey, type StoredKey } from '../clients/etcd/etcdKeys.ts';
 import type { Commands } from '../protocol.ts';
 import type { CommandContext } from './commandContext.ts';
 
@@ -63,7 +63,7 @@ interface Restored {
   readonly isWritten: boolean;
 }
 
-async function restore(place: Place, restored: StoredKey, options: PutOptions): Promise<Restored> {
+async function restore(place: KeyServer, restored: StoredKey, options: PutOptions): Promise<Restored> {
   const { key, lease } = restored;
   const result = (outcome: KeyOutcome, isWritten = false) => ({ key, outcome, isWritten });
   if (lease !== undefined && !options.withLeases) return result('skipped');

@@ -21,7 +21,7 @@ export interface StepInput extends Start {
   readonly timeoutMs: number;
 }
 
-export interface Progress extends RestartProgress {
+export interface StepProgress extends RestartProgress {
   failedSwaps: number;
   /** Monotonic clock. */
   stoppedAtMs: number | null;
@@ -34,7 +34,7 @@ export interface Progress extends RestartProgress {
 }
 
 /** Waits for a condition that can change. Logs each reason once. */
-export async function logAndWait(progress: Progress, reason: string, { log }: CommandContext): Promise<void> {
+export async function logAndWait(progress: StepProgress, reason: string, { log }: CommandContext): Promise<void> {
   if (progress.lastReason !== reason) log('restart waits', { reason });
   progress.lastReason = reason;
   await sleep(waitMs);
@@ -49,7 +49,7 @@ export function startedNow(spec: MemberSpec, { transport }: CommandContext): Sta
 export async function ownHealth(
   { version }: StepInput,
   deadline: number,
-  progress: Progress,
+  progress: StepProgress,
   { observe, supervisor }: CommandContext,
 ): Promise<void> {
   while (performance.now() < deadline && !supervisor.crashLooping && progress.flaw === null) {
@@ -69,7 +69,11 @@ export function flawOf({ seen }: Observation): string | null {
 }
 
 /** Retries after any error but a Fault: without an answer from AWS, it is unknown whether the step may continue. */
-export async function unlessUnknown(work: Promise<void>, progress: Progress, context: CommandContext): Promise<void> {
+export async function unlessUnknown(
+  work: Promise<void>,
+  progress: StepProgress,
+  context: CommandContext,
+): Promise<void> {
   await work.catch((error: Error) => {
     if (error instanceof Fault) throw error;
     return logAndWait(progress, error.message, context);
@@ -79,7 +83,7 @@ export async function unlessUnknown(work: Promise<void>, progress: Progress, con
 export async function swap(
   input: StepInput,
   binary: string,
-  progress: Progress,
+  progress: StepProgress,
   context: CommandContext,
 ): Promise<void> {
   const { disk, log } = context;
@@ -105,7 +109,7 @@ export async function swap(
 }
 
 /** Gives up after the third failure. @throws Fault `CommandFailed` */
-function failedSwap(error: Error, progress: Progress, { identity }: CommandContext): never {
+function failedSwap(error: Error, progress: StepProgress, { identity }: CommandContext): never {
   progress.failedSwaps++;
   if (progress.failedSwaps < mostFailedSwaps) throw error;
   throw new Fault(

@@ -19,8 +19,8 @@ import {
   flawOf,
   logAndWait,
   ownHealth,
-  type Progress,
   type StepInput,
+  type StepProgress,
   startedNow,
   swap,
   undrainMember,
@@ -33,7 +33,7 @@ import {
  * if the operation lost the lock; `ReleaseUnavailable`
  */
 export async function upgradeMember(input: StepInput, context: CommandContext): Promise<UpgradedMember> {
-  const progress: Progress = {
+  const progress: StepProgress = {
     handedOver: false,
     drained: false,
     failedSwaps: 0,
@@ -55,7 +55,7 @@ export async function upgradeMember(input: StepInput, context: CommandContext): 
 async function untilUpgraded(
   input: StepInput,
   binary: string,
-  progress: Progress,
+  progress: StepProgress,
   context: CommandContext,
 ): Promise<UpgradedMember> {
   const { disk, identity, layout, supervisor } = context;
@@ -115,7 +115,7 @@ function isDownAlone(view: ClusterView, { supervisor }: CommandContext): boolean
 async function decide(
   input: StepInput,
   seen: ClusterState,
-  progress: Progress,
+  progress: StepProgress,
   context: CommandContext,
 ): Promise<StepDecision> {
   const { disk, identity, observe } = context;
@@ -148,7 +148,7 @@ async function decide(
 async function swapInTurn(
   input: StepInput,
   binary: string,
-  progress: Progress,
+  progress: StepProgress,
   context: CommandContext,
 ): Promise<void> {
   async function next(): Promise<{ view: ClusterView; step: RestartStep }> {
@@ -179,7 +179,7 @@ function restartStepOf(decision: StepDecision): RestartStep {
 async function finished(
   { version }: StepInput,
   seen: ClusterState,
-  { handedOver, stoppedAtMs, healthyAtMs }: Progress,
+  { handedOver, stoppedAtMs, healthyAtMs }: StepProgress,
   context: CommandContext,
 ): Promise<UpgradedMember> {
   const { identity, receivedAtMs } = context;

@@ -15,10 +15,10 @@ export interface Copies {
    * Deletes copies, oldest first, until this many bytes are free or only the needed one is left. @returns the deleted
    * ones
    */
-  makeRoom(bytes: number): readonly string[];
+  freeSpace(bytes: number): readonly string[];
   /** Deletes copies, oldest first, until at most this many are left. Keeps the needed one. */
   limit(most: number): void;
-  /** Returns the bytes that `makeRoom` can free. */
+  /** Returns the bytes that `freeSpace` can free. */
   reclaimable(): number;
   /** Returns the needed copy; null if there is none. */
   kept(): { readonly path: string; readonly bytes: number } | null;
@@ -51,7 +51,7 @@ export function createCopies({
       const newest = all().at(-1);
       if (newest !== undefined && needed() !== null) note.write(newest);
     },
-    makeRoom(bytes) {
+    freeSpace(bytes) {
       const deleted: string[] = [];
       for (const name of spare()) {
         if ((freeBytes(dataVolume) ?? bytes) >= bytes) break;

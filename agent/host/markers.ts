@@ -3,7 +3,7 @@
  * too, so names and formats stay. An emptied or damaged file has no value, but it exists.
  */
 import { join } from 'node:path';
-import type { MemberProgress } from '#etcd/data/progress.ts';
+import type { RaftProgress } from '#etcd/data/progress.ts';
 import type { MemberSpec } from '#etcd/process/arguments.ts';
 import type { FlagFacts, FlagsRecord } from '#etcd/process/flagTrial.ts';
 import type { EtcdTuning } from '#etcd/process/tuning.ts';
@@ -34,7 +34,7 @@ export function markersOnRoot(folder: string) {
     previousMember: json<MemberSpec>(folder, 'previous-member.json'),
     failedSwap: json<FailedSwap>(folder, 'failed-swap.json'),
     /** Term and commit index, with which an older disk is recognized. */
-    progress: json<MemberProgress>(folder, 'progress.json'),
+    progress: json<RaftProgress>(folder, 'progress.json'),
     /** Names of the voters when the member was last healthy. */
     voters: json<readonly string[]>(folder, 'voters.json'),
     replaced: json<Replaced>(folder, 'replaced.json'),

@@ -1,6 +1,6 @@
 /** What an agent reports about its member, and how its commands ended. */
 
-import type { Transport } from '#etcd/record/start.ts';
+import type { TransportMode } from '#etcd/record/start.ts';
 import type { FaultName } from '#etcd/reports/faults.ts';
 import type { LatencyP99 } from '#etcd/reports/latency.ts';
 import type { DatabaseSize } from '#etcd/reports/metrics.ts';
@@ -43,7 +43,7 @@ export interface Description extends PhaseReport {
     readonly leaderId: string | null;
     readonly members: readonly { readonly id: string; readonly name: string; readonly isLearner: boolean }[];
   } | null;
-  readonly transport: Transport;
+  readonly transport: TransportMode;
   /** When the first of its certificates expires, ISO 8601; null: plain HTTP. */
   readonly tls: {
     readonly endsAt: string;
@@ -103,7 +103,7 @@ export interface HousekeepingRound {
 }
 
 /** The outcome of a command, stored in the ledger and sent with the task token. */
-export type Outcome<Result = unknown> =
+export type CommandOutcome<Result = unknown> =
   | { readonly status: 'succeeded'; readonly result: Result }
   | { readonly status: 'failed'; readonly fault: FaultName; readonly cause: string };
 
@@ -113,5 +113,5 @@ export interface LedgerEntry {
   readonly command: string;
   /** ISO 8601 */
   readonly receivedAt: string;
-  readonly outcome: Outcome | { readonly status: 'running' };
+  readonly outcome: CommandOutcome | { readonly status: 'running' };
 }

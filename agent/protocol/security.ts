@@ -1,6 +1,6 @@
 /** The commands that change a member's transport and certificates, their inputs and results. */
 
-import type { Transport } from '#etcd/record/start.ts';
+import type { TransportMode } from '#etcd/record/start.ts';
 import type { WantedCertificates } from '#etcd/security/transport.ts';
 
 /** name -> input and result */
@@ -11,7 +11,7 @@ export interface SecurityCommands {
 
 /** The transport and certificates that a member must use. */
 export interface WantedSecurity extends WantedCertificates {
-  readonly transport: Transport;
+  readonly transport: TransportMode;
 }
 
 export interface ReconfigureMemberInput extends WantedSecurity {

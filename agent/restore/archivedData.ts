@@ -34,15 +34,15 @@ export async function addArchivedLog(archived: ArchivedData): Promise<number> {
   const [folder, fresh] = ['wal', 'wal.new'].map((name) => join(dataDir, 'member', name)) as [string, string];
   const names = logFilesIn(folder);
   const log = await surveyLog(folder, names);
-  const base = await newestSnapshot(dataDir, log);
+  const snapshot = await newestSnapshot(dataDir, log);
 
-  let last: EntryPlace = base;
+  let last: EntryPlace = snapshot;
   /** First entry of each term. */
-  let terms: EntryPlace[] = [base];
+  let terms: EntryPlace[] = [snapshot];
   /** Entries with the same index and term are the same (raft: log matching). */
   function isNew(record: LogRecord): boolean {
     const place = entryPlace(record);
-    if (place.index > until || place.index <= base.index) return false;
+    if (place.index > until || place.index <= snapshot.index) return false;
     if (place.index > last.index + 1) throw new Error(`the archive lacks the entry ${last.index + 1}`);
     if (place.index <= last.index && terms.findLast(({ index }) => index <= place.index)?.term === place.term)
       return false;
@@ -56,9 +56,9 @@ export async function addArchivedLog(archived: ArchivedData): Promise<number> {
     // No member in particular: `prepareNewCluster` chooses one.
     yield [
       { kind: recordKinds.metadata, data: message([0, 1]) },
-      { kind: recordKinds.snapshot, data: base.record },
+      { kind: recordKinds.snapshot, data: snapshot.record },
     ];
-    for await (const batch of entriesAfter(base, folder, names, log.from)) yield batch.filter(isNew);
+    for await (const batch of entriesAfter(snapshot, folder, names, log.from)) yield batch.filter(isNew);
     for await (const batch of entries) yield batch.filter(isNew);
     yield [{ kind: recordKinds.hardState, data: message([last.term, 0, last.index]) }];
   }
@@ -67,7 +67,7 @@ export async function addArchivedLog(archived: ArchivedData): Promise<number> {
   await rm(folder, { recursive: true });
   await rename(fresh, folder);
   // Etcd may start from the newest one, which the new log does not record.
-  for (const path of snapshotFiles(dataDir)) if (snapshotIndexOf(path) !== base.index) await rm(path);
+  for (const path of snapshotFiles(dataDir)) if (snapshotIndexOf(path) !== snapshot.index) await rm(path);
   return last.index;
 }
 

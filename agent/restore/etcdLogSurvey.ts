@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32c } from '#etcd/formats/crc32c.ts';
 import { bytesIn, decode, fieldsOf, message, numberIn } from '#etcd/formats/protobuf.ts';
-import { type Configuration, type MembershipChange, membershipChangeIn } from '#etcd/formats/soleMember.ts';
+import { type Configuration, type LoggedChange, membershipChangeIn } from '#etcd/formats/soleMember.ts';
 import {
   type EntryPlace,
   entryPlace,
@@ -16,21 +16,21 @@ import {
 } from '#etcd/formats/wal.ts';
 import { snapshotFiles } from '../host/etcdFiles.ts';
 
-export interface Survey {
+export interface LogSurvey {
   readonly memberId: string;
   readonly term: number;
   readonly commit: number;
   readonly snapshots: readonly (EntryPlace & { readonly record: Buffer })[];
-  readonly changes: readonly MembershipChange[];
+  readonly changes: readonly LoggedChange[];
   /** Number of the first record whose entries count. Earlier ones were replaced by the leader's snapshot. */
   readonly from: number;
 }
 
-export async function surveyLog(folder: string, names: readonly string[]): Promise<Survey> {
+export async function surveyLog(folder: string, names: readonly string[]): Promise<LogSurvey> {
   let memberId = '';
   let hard = { term: 0, commit: 0 };
   const snapshots: (EntryPlace & { record: Buffer })[] = [];
-  let changes: MembershipChange[] = [];
+  let changes: LoggedChange[] = [];
   /** First entry of each term. An entry that replaces others removes their terms. */
   let terms: EntryPlace[] = [];
   let last = 0;
@@ -66,7 +66,7 @@ export async function surveyLog(folder: string, names: readonly string[]): Promi
   return { memberId, ...hard, snapshots, changes, from };
 }
 
-export interface Base extends EntryPlace {
+export interface RaftSnapshot extends EntryPlace {
   readonly configuration: Configuration;
   /** Data of the snapshot's record in the log. */
   readonly record: Buffer;
@@ -81,7 +81,7 @@ const confState = {
  * Returns the snapshot that etcd would start from: the newest committed one with a record in the log and an intact
  * file.
  */
-export async function newestSnapshot(dataDir: string, { snapshots, commit }: Survey): Promise<Base> {
+export async function newestSnapshot(dataDir: string, { snapshots, commit }: LogSurvey): Promise<RaftSnapshot> {
   for (const path of snapshotFiles(dataDir).toReversed()) {
     const found = snapshotIn(await readFile(path));
     if (found === null || found.index > commit) continue;
@@ -97,7 +97,7 @@ export async function newestSnapshot(dataDir: string, { snapshots, commit }: Sur
  * checksum, 2 data; raftpb.Snapshot: 2 metadata; raftpb.SnapshotMetadata: 1 configuration, 2 index, 3 term;
  * walpb.Snapshot: 1 index, 2 term, 3 configuration.
  */
-function snapshotIn(content: Buffer): Base | null {
+function snapshotIn(content: Buffer): RaftSnapshot | null {
   const file = fieldsOf(content);
   const data = bytesIn(file, 2);
   if (crc32c(0, data) !== numberIn(file, 1)) return null;
@@ -113,7 +113,7 @@ function snapshotIn(content: Buffer): Base | null {
  * Returns the entries after the snapshot in batches, including entries that were replaced later, as etcd reads them.
  */
 export async function* entriesAfter(
-  base: EntryPlace,
+  snapshot: EntryPlace,
   folder: string,
   names: readonly string[],
   from: number,
@@ -121,7 +121,7 @@ export async function* entriesAfter(
   let number = 0;
   let batch: LogRecord[] = [];
   for await (const record of allRecords(folder, names)) {
-    if (++number <= from || record.kind !== recordKinds.entry || entryPlace(record).index <= base.index) continue;
+    if (++number <= from || record.kind !== recordKinds.entry || entryPlace(record).index <= snapshot.index) continue;
     batch.push(record);
     if (batch.length < 1_000) continue;
     yield batch;

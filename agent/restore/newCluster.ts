@@ -33,8 +33,8 @@ import { snapshotFiles, snapshotIndexOf } from '../host/etcdFiles.ts';
 import { type LogState, logFilesIn, readLogState } from '../host/etcdLog.ts';
 import { sync } from '../host/files.ts';
 import { databaseIn, leasesIn } from './database.ts';
-import { type Base, entriesAfter, newestSnapshot, type Survey, surveyLog } from './etcdLogSurvey.ts';
-import { raiseBase, raisedEntry } from './raiseIndex.ts';
+import { entriesAfter, type LogSurvey, newestSnapshot, type RaftSnapshot, surveyLog } from './etcdLogSurvey.ts';
+import { raisedEntry, raiseSnapshot } from './raiseIndex.ts';
 
 export interface NewCluster {
   /** etcd's `--data-dir`. etcd must be stopped. */
@@ -77,8 +77,8 @@ async function replaceLog(folder: string, wanted: NewCluster): Promise<void> {
   const newest = parseLogName(names.at(-1) ?? '');
   if (newest === null) throw new Error(`${folder} holds no log`);
   const log = await surveyLog(folder, names);
-  const base = await newestSnapshot(wanted.dataDir, log);
-  const first = await raiseBase(wanted.dataDir, base, wanted.firstIndex ?? 0);
+  const snapshot = await newestSnapshot(wanted.dataDir, log);
+  const first = await raiseSnapshot(wanted.dataDir, snapshot, wanted.firstIndex ?? 0);
   // etcd ignores files with this extension.
   const fresh = join(folder, 'new-cluster.tmp');
   try {
@@ -87,7 +87,12 @@ async function replaceLog(folder: string, wanted: NewCluster): Promise<void> {
     try {
       // Unlike `write`, it throws if the disk takes only a part.
       await file.writeFile(begin);
-      for await (const batch of newRecords(log, { base, first }, entriesAfter(base, folder, names, log.from), wanted))
+      for await (const batch of newRecords(
+        log,
+        { snapshot, first },
+        entriesAfter(snapshot, folder, names, log.from),
+        wanted,
+      ))
         await file.writeFile(Buffer.concat(batch.map(add)));
       await file.sync();
     } finally {
@@ -105,21 +110,21 @@ async function replaceLog(folder: string, wanted: NewCluster): Promise<void> {
 
 /** @param snapshots from which the old log and the new one begin */
 async function* newRecords(
-  log: Survey,
-  { base, first }: { readonly base: Base; readonly first: Base },
+  log: LogSurvey,
+  { snapshot, first }: { readonly snapshot: RaftSnapshot; readonly first: RaftSnapshot },
   kept: AsyncIterable<readonly LogRecord[]>,
   { dataDir, clusterId, peerUrl, withoutAuth = false, keepsLeasesFromSeconds = 0 }: NewCluster,
 ): AsyncGenerator<readonly LogRecord[]> {
-  const changed = log.changes.filter((change) => change.index > base.index);
-  const configuration = configurationAfter(base.configuration, changed);
+  const changed = log.changes.filter((change) => change.index > snapshot.index);
+  const configuration = configurationAfter(snapshot.configuration, changed);
   // Data from the archive belongs to no member in particular.
   const member = BigInt(`0x${log.memberId}`) || ([...configuration.voters][0] ?? 0n);
   yield [
     { kind: recordKinds.metadata, data: message([member, BigInt(`0x${clusterId}`)]) },
     { kind: recordKinds.snapshot, data: first.record },
   ];
-  const raisedBy = first.index - base.index;
-  let { index, term } = base;
+  const raisedBy = first.index - snapshot.index;
+  let { index, term } = snapshot;
   for await (const batch of kept) {
     for (const record of batch) {
       const place = entryPlace(record);

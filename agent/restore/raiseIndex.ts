@@ -11,7 +11,7 @@ import type { LogRecord } from '#etcd/formats/wal.ts';
 import { snapshotName } from '../host/etcdFiles.ts';
 import { sync } from '../host/files.ts';
 import { databaseIn, raiseAppliedIndex } from './database.ts';
-import type { Base } from './etcdLogSurvey.ts';
+import type { RaftSnapshot } from './etcdLogSurvey.ts';
 
 /**
  * Returns an index above that of every cluster so far: the time in microseconds. No record has the last index of a lost
@@ -25,16 +25,17 @@ export const indexAboveAll = (nowMs: number) => Math.floor(nowMs) * 1_000;
  * @param to new index of the snapshot
  * @returns the new snapshot; the old one if it is as high already, or the database has no index that could be raised
  */
-export async function raiseBase(dataDir: string, base: Base, to: number): Promise<Base> {
-  if (to <= base.index || !raiseAppliedIndex(databaseIn(dataDir), base.index, to - base.index)) return base;
+export async function raiseSnapshot(dataDir: string, snapshot: RaftSnapshot, to: number): Promise<RaftSnapshot> {
+  if (to <= snapshot.index || !raiseAppliedIndex(databaseIn(dataDir), snapshot.index, to - snapshot.index))
+    return snapshot;
   const folder = join(dataDir, 'member', 'snap');
   const { store, configuration } =
-    base.index === 0 ? empty : contentOf(await readFile(join(folder, snapshotName(base))));
-  const raised = { ...base, index: to, term: Math.max(1, base.term) };
+    snapshot.index === 0 ? empty : contentOf(await readFile(join(folder, snapshotName(snapshot))));
+  const raised = { ...snapshot, index: to, term: Math.max(1, snapshot.term) };
   // etcdLogSurvey.ts describes the formats.
-  const snapshot = message([store, message([configuration, to, raised.term])]);
+  const content = message([store, message([configuration, to, raised.term])]);
   const path = join(folder, snapshotName(raised));
-  await writeFile(path, message([crc32c(0, snapshot), snapshot]), { mode: 0o600 });
+  await writeFile(path, message([crc32c(0, content), content]), { mode: 0o600 });
   for (const written of [path, folder]) sync(written);
   return { ...raised, record: message([to, raised.term, configuration]) };
 }

@@ -35,10 +35,10 @@ export async function restoreStored(content: StoredContent, member: NewCluster):
 const downloadTimeoutMs = 3_600_000;
 
 /** What a restore needs of the record. */
-export type Stored = Pick<StoredData, 'key' | 'sha256' | 'etcdVersion' | 'v2Api' | 'log' | 'until'>;
+export type StoredDataKeys = Pick<StoredData, 'key' | 'sha256' | 'etcdVersion' | 'v2Api' | 'log' | 'until'>;
 
 /** Opens what the record describes. @throws Error if the backup is missing */
-export async function openStored(stored: Stored, download: Download): Promise<StoredContent> {
+export async function openStored(stored: StoredDataKeys, download: Download): Promise<StoredContent> {
   const { key, sha256, log = [], until } = stored;
   const data = await objectAt(key, download);
   const entries = log.length > 0 && { entries: entriesOf(log, download) };

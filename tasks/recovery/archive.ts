@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import type { LastBackup } from '#etcd/data/backups.ts';
 import { type End, timelineOf } from '#etcd/data/timeline.ts';
 import {
-  type ArchivedBaseKey,
+  type ArchivedBackupKey,
   decodeParts,
   type LogPart,
   type LogPartKey,
@@ -44,7 +44,7 @@ export async function clusterToken(): Promise<string> {
 export async function stateAt(
   to: string | null,
   bucket?: string,
-  isUsable = (backup: ArchivedBaseKey) => hasData(backup, bucket),
+  isUsable = (backup: ArchivedBackupKey) => hasData(backup, bucket),
 ): Promise<ArchivedState | null> {
   const toMs = to === null ? null : Date.parse(to);
   if (toMs !== null && toMs > Date.now()) throw new Fault('PreflightFailed', `${to} is in the future`);
@@ -92,8 +92,8 @@ export async function endAt(state: ArchivedState, toMs: number, bucket?: string)
 async function usableBackup(
   keys: readonly string[],
   toMs: number | null,
-  isUsable: (backup: ArchivedBaseKey) => Promise<boolean>,
-): Promise<ArchivedBaseKey | null> {
+  isUsable: (backup: ArchivedBackupKey) => Promise<boolean>,
+): Promise<ArchivedBackupKey | null> {
   const newest = newestBackup(keys, toMs);
   for (let backup = newest; backup !== null; backup = newestBackup(keys, backup.atMs - 1)) {
     if (backup.archive !== newest?.archive) break;
@@ -107,7 +107,7 @@ async function usableBackup(
 }
 
 /** @throws Error if S3 does not answer */
-export async function hasData(backup: ArchivedBaseKey, bucket?: string): Promise<boolean> {
+export async function hasData(backup: ArchivedBackupKey, bucket?: string): Promise<boolean> {
   const { key } = await readDescription(backup.key, bucket).catch((error: Error) => {
     if (error.name === 'NoSuchKey' || error instanceof SyntaxError) return { key: null };
     throw error;
@@ -119,7 +119,7 @@ export async function hasData(backup: ArchivedBaseKey, bucket?: string): Promise
  * Returns whether the bucket has the data of a backup with its SHA-256. Reads all of it.
  * @throws Error if S3 does not answer
  */
-export async function isIntact(backup: ArchivedBaseKey): Promise<boolean> {
+export async function isIntact(backup: ArchivedBackupKey): Promise<boolean> {
   if (!(await hasData(backup))) return false;
   const { key, sha256 } = await readDescription(backup.key);
   const hash = createHash('sha256');
@@ -129,7 +129,7 @@ export async function isIntact(backup: ArchivedBaseKey): Promise<boolean> {
 
 /** Returns the parts of the log since a backup. @param toMs as `stateSince` */
 export async function partsSince(
-  backup: ArchivedBaseKey,
+  backup: ArchivedBackupKey,
   toMs: number | null,
   bucket?: string,
 ): Promise<readonly LogPartKey[]> {
@@ -143,7 +143,7 @@ export async function partsSince(
 }
 
 /** Returns the newest part of the log since a backup, also if the archive has begun again; null if there is none. */
-export async function newestPart(backup: ArchivedBaseKey, bucket?: string): Promise<LogPartKey | null> {
+export async function newestPart(backup: ArchivedBackupKey, bucket?: string): Promise<LogPartKey | null> {
   const [, token = ''] = backup.key.split('/');
   const after = logPartsAfter(token, backup);
   return partsIn(await listKeys(`log/${token}/`, { after, bucket })).at(-1) ?? null;

@@ -1,6 +1,6 @@
 /** Reads the release and the leases of the data that a recovery will probably choose (storeRecoveredData.ts). */
 import { leaseRule, type RevokedLeases } from '#etcd/data/leases.ts';
-import type { Stored } from '../../agent/restore/storedData.ts';
+import type { StoredDataKeys } from '../../agent/restore/storedData.ts';
 import { DamagedLog, releaseOf } from './archive.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import { type Outlook, revokedOfArchive, revokedOfCopy, revokedOfStart } from './decide/clientEffects.ts';
@@ -68,7 +68,7 @@ async function sourceOf(facts: RecoveryFacts, found: ClusterFacts, until: number
   };
 }
 
-function ofStored(data: Stored, earlier?: RevokedLeases): Source {
+function ofStored(data: StoredDataKeys, earlier?: RevokedLeases): Source {
   return { versions: [data.etcdVersion], earlier, readTtls: () => ttlsOfStored(data) };
 }
 

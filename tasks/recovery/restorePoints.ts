@@ -1,7 +1,7 @@
 /** Finds the state of a time or of a revision in the archive. */
 
 import { exactMs } from '#etcd/data/timeline.ts';
-import type { ArchivedBaseKey, LogPartKey } from '#etcd/formats/archive.ts';
+import type { ArchivedBackupKey, LogPartKey } from '#etcd/formats/archive.ts';
 import type { RestorePoint } from '#etcd/record/recoveryRecord.ts';
 import { Fault } from '#etcd/reports/faults.ts';
 import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
@@ -111,7 +111,7 @@ export async function lastEntryOf(state: ArchivedState, to: RestorePoint | null)
 /** Returns the state until shortly after a revision. etcd reports revisions with its log from 3.4 on. */
 async function stateOfRevision(revision: number): Promise<ArchivedState | null> {
   const backups = backupsIn(await listKeys(`base/${await clusterToken()}/`));
-  const isBefore = async ({ key }: ArchivedBaseKey) => ((await readDescription(key)).lastRevision ?? 0) <= revision;
+  const isBefore = async ({ key }: ArchivedBackupKey) => ((await readDescription(key)).lastRevision ?? 0) <= revision;
   const backup = backups[await lastWith(backups, isBefore)];
   if (backup === undefined) return null;
   const { parts } = stateSince(backup, await partsSince(backup, null), null);

@@ -7,7 +7,7 @@ import type { LogRecord } from '#etcd/formats/wal.ts';
 import { factsOf, needsV2Flag } from '#etcd/versions/minors.ts';
 import { databaseIn, leasesIn } from '../../agent/restore/database.ts';
 import { runAlone } from '../../agent/restore/runAlone.ts';
-import { openStored, restoreStored, type Stored, type StoredContent } from '../../agent/restore/storedData.ts';
+import { openStored, restoreStored, type StoredContent, type StoredDataKeys } from '../../agent/restore/storedData.ts';
 import { openObject } from '../shared/aws/objects.ts';
 import { inParallel } from '../shared/parallel.ts';
 import { partsAtOnce, readDescription, readPart, releaseOf } from './archive.ts';
@@ -46,7 +46,7 @@ export async function ttlsOfState(state: State, until: number | null): Promise<r
 }
 
 /** Restores the data of a member. @returns as `ttlsOfState` */
-export function ttlsOfStored(stored: Stored): Promise<readonly number[]> {
+export function ttlsOfStored(stored: StoredDataKeys): Promise<readonly number[]> {
   const open = () => openStored(stored, (key) => openObject(key));
   return ttlsOf({ version: stored.etcdVersion, v2Api: stored.v2Api, open });
 }

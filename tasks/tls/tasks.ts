@@ -1,5 +1,5 @@
 /** Tasks of MigrateToTls, RotateCertificateAuthority and ReconfigureMembers, which the other two start. */
-import type { Transport } from '#etcd/record/start.ts';
+import type { TransportMode } from '#etcd/record/start.ts';
 import type { WantedSecurity } from '../../agent/protocol.ts';
 import type { AuthorityState, GenerationClients } from '../certificates/tasks.ts';
 import { commandAccess, lockAccess, type Permissions } from '../shared/permissions.ts';
@@ -28,7 +28,7 @@ export interface CheckedTlsMigration {
   /** `abandon` leaves a halted migration as it is and releases the lock. */
   readonly action: 'migrate' | 'abandon';
   /** Transport of every member after the migration. */
-  readonly to: Transport;
+  readonly to: TransportMode;
   readonly dryRun: boolean;
   readonly pauseBetweenMembersSeconds: number;
 }
@@ -37,12 +37,12 @@ export interface CheckedTlsMigration {
 export interface MigrationPlan {
   readonly cluster: string;
   /** Current transport of the members. `both` if they differ. */
-  readonly from: Transport;
-  readonly to: Transport;
+  readonly from: TransportMode;
+  readonly to: TransportMode;
   /** Transports in their order. All members change before the next one. */
-  readonly transports: readonly Transport[];
+  readonly transports: readonly TransportMode[];
   /** Expected order: followers first, the leader last. */
-  readonly order: readonly { readonly member: string; readonly transport: Transport; readonly leads: boolean }[];
+  readonly order: readonly { readonly member: string; readonly transport: TransportMode; readonly leads: boolean }[];
   /** One sentence for each step. */
   readonly steps: readonly string[];
 }
@@ -54,8 +54,8 @@ export interface NextTransport {
 
 export interface MigrationReport {
   readonly cluster: string;
-  readonly from: Transport;
-  readonly to: Transport;
+  readonly from: TransportMode;
+  readonly to: TransportMode;
   /** ISO 8601 */
   readonly beganAt: string;
   /** ISO 8601 */

@@ -45,8 +45,8 @@ export async function archived(cluster: TestCluster): Promise<string> {
     const [one] = await cluster.members();
     if (archive?.clusterId !== one?.status?.member?.clusterId || backup?.last?.archive !== archive?.id) return null;
     const keys = archiveKeys(cluster);
-    const base = newestBackup(keys, null);
-    const state = base?.archive === archive?.id && base && stateSince(base, partsIn(keys), null);
+    const newest = newestBackup(keys, null);
+    const state = newest?.archive === archive?.id && newest && stateSince(newest, partsIn(keys), null);
     return state && state.parts.length > 0 && state.atMs > Math.max(state.backup.atMs, since + 2_000) && state.atMs;
   });
   return new Date(atMs).toISOString();

@@ -5,7 +5,7 @@
 
 import { rmSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import type { Transport } from '#etcd/record/start.ts';
+import type { TransportMode } from '#etcd/record/start.ts';
 import { createdCluster, succeeds, type TestCluster } from './cluster.ts';
 import { entered, migrate, startMigration, stopAt } from './executions.ts';
 import { layoutOf } from './instanceFiles.ts';
@@ -34,7 +34,7 @@ const states = [
 
 const transport = async () => (await cluster.members())[0]?.status?.transport ?? 'plain';
 /** Each migration changes the scheme of the peer URLs. */
-const otherTransport = async (): Promise<Transport> => ((await transport()) === 'both' ? 'tls' : 'both');
+const otherTransport = async (): Promise<TransportMode> => ((await transport()) === 'both' ? 'tls' : 'both');
 
 describe('MigrateToTls', () => {
   test('restarts each member once in spite of stops', async () => {

@@ -5,7 +5,13 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { BackupRecord, BackupRequestRecord } from '#etcd/data/backups.ts';
-import { type ArchiveRecord, archivedBaseIn, archivedBaseKey, archiveTime, logPartKey } from '#etcd/formats/archive.ts';
+import {
+  type ArchiveRecord,
+  archivedBackupIn,
+  archivedBackupKey,
+  archiveTime,
+  logPartKey,
+} from '#etcd/formats/archive.ts';
 import type { RecoveringRecord } from '#etcd/record/recoveryRecord.ts';
 import { commonNames } from '#etcd/security/certificates.ts';
 import { progressOf } from '../../agent/clients/etcd/etcdProgress.ts';
@@ -207,7 +213,7 @@ testInAll('an operator asks for a backup, which is then tested', async () => {
   const { output, cause } = await testRestore(cluster, { backup: true });
   expect(cause).toBeUndefined();
   const { backup, tested } = JSON.parse(output ?? '');
-  expect(archivedBaseIn(tested.base)?.beganMs).toBeGreaterThanOrEqual(Date.parse(backup.requestedAt));
+  expect(archivedBackupIn(tested.base)?.beganMs).toBeGreaterThanOrEqual(Date.parse(backup.requestedAt));
 });
 
 testInAll('a restore test deletes expired backups and their log', async () => {
@@ -219,7 +225,7 @@ testInAll('a restore test deletes expired backups and their log', async () => {
     const atMs = Date.now() - days * dayMs;
     const archive = `${archiveTime(atMs)}-i-1`;
     const data = `base/${token}/${archive}/data.tar.gz`;
-    const base = archivedBaseKey(token, { archive, from: 5, upTo: 5, beganMs: atMs, atMs });
+    const base = archivedBackupKey(token, { archive, from: 5, upTo: 5, beganMs: atMs, atMs });
     const part = logPartKey(token, { archive, first: 6, last: 7, term: 1, atMs });
     await store.put(bucket, base, Readable.from([JSON.stringify({ key: data })]));
     for (const key of [data, part]) await store.put(bucket, key, Readable.from(['x']));

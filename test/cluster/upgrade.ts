@@ -1,7 +1,7 @@
 /** Creates clusters for upgrades and migrations, and checks their members afterwards. */
 
 import { expect } from 'vitest';
-import type { Transport } from '#etcd/record/start.ts';
+import type { TransportMode } from '#etcd/record/start.ts';
 import type { Description } from '../../agent/protocol.ts';
 import { createdCluster, type TestCluster, type TestClusterOptions, within } from './cluster.ts';
 import { stayingMembers } from './group.ts';
@@ -52,7 +52,7 @@ export async function expectUpgraded(cluster: TestCluster, version: string, size
 }
 
 /** Expects that every member has the transport, is healthy and has not crashed, and that the lock is free. */
-export async function expectServing(cluster: TestCluster, transport: Transport): Promise<void> {
+export async function expectServing(cluster: TestCluster, transport: TransportMode): Promise<void> {
   for (const { status } of await cluster.members()) {
     expect([status?.transport, status?.health]).toEqual([transport, { verdict: 'healthy' }]);
     expect(status?.etcd.crashes).toBe(0);

@@ -1,6 +1,6 @@
 /** The disks of one instance, and what a wipe deletes. */
 
-import type { MemberProgress } from '#etcd/data/progress.ts';
+import type { RaftProgress } from '#etcd/data/progress.ts';
 import type { MemberSpec } from '#etcd/process/arguments.ts';
 import type { Disk } from '../../agent/duties/process/disk.ts';
 import type { MemberNotes } from '../../agent/duties/process/memberNotes.ts';
@@ -24,7 +24,7 @@ export function createSimulatedDisk({ etcd, random, watch }: World, node: EtcdNo
   let registration: Registration | null = null;
   let member: MemberSpec | null = null;
 
-  let progress: MemberProgress | null = null;
+  let progress: RaftProgress | null = null;
   let voters: readonly string[] | null = null;
   let replaced: Replaced | null = null;
   let stoppedToLeave = false;

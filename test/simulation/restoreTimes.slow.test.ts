@@ -2,7 +2,7 @@
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { type Timeline, timelineOf } from '#etcd/data/timeline.ts';
-import { archivedBaseKey, decodeParts, type LogPart, type LogPartKey } from '#etcd/formats/archive.ts';
+import { archivedBackupKey, decodeParts, type LogPart, type LogPartKey } from '#etcd/formats/archive.ts';
 import { healthKeys } from '../../agent/clients/etcd/etcdClient.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
 import { restorableIn } from '../../infra/cli/backups/periods.ts';
@@ -19,8 +19,8 @@ async function backedUp(random: Random) {
   while (world.archive === null) await run(1_000);
   const { nowMs: beginMs, bucket } = world;
   const place = { archive: world.archive?.id ?? '', from: raft.commit, upTo: raft.commit, atMs: beginMs };
-  bucket.set(archivedBaseKey('orders', { ...place, beganMs: beginMs }), Buffer.from('{}'));
-  bucket.set(bucketKeys.baseData({ ...place, clusterToken: 'orders', member: 'b' }), Buffer.from('data'));
+  bucket.set(archivedBackupKey('orders', { ...place, beganMs: beginMs }), Buffer.from('{}'));
+  bucket.set(bucketKeys.archivedBackupData({ ...place, clusterToken: 'orders', member: 'b' }), Buffer.from('data'));
   const keys = () => [...bucket.keys()].sort();
   const get = async (key: string) => bucket.get(key) as Buffer;
   const timelines = new Map<string, Timeline>();
@@ -30,7 +30,7 @@ async function backedUp(random: Random) {
     return timelines.get(key) as Timeline;
   }
   async function endOf(toMs: number) {
-    const [state] = backupsIn(keys()).map((base) => stateSince(base, partsIn(keys()), toMs));
+    const [state] = backupsIn(keys()).map((backup) => stateSince(backup, partsIn(keys()), toMs));
     if (state === undefined) throw new Error('there is no backup');
     return endOrRefusal(await placeIn(state, toMs, read), state, toMs, world.archive);
   }

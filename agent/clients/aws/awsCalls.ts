@@ -9,7 +9,14 @@ import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import type { AwsClock } from './awsClock.ts';
 import { failureOf, NoAnswer } from './awsErrors.ts';
 import type { Metadata } from './metadata.ts';
-import { type Commands, type InputOf, type Lists, type OutputOf, type Service, services } from './services/index.ts';
+import {
+  type InputOf,
+  type Lists,
+  type OutputOf,
+  type ServiceCommands,
+  type ServiceName,
+  services,
+} from './services/index.ts';
 
 export interface CallOptions {
   /** Default: the home region. */
@@ -22,14 +29,14 @@ export interface CallOptions {
 
 export interface Calls {
   /** @throws AwsCallError with AWS's error code; NoAnswer */
-  call<S extends Service, Operation extends keyof Commands<S> & string>(
+  call<S extends ServiceName, Operation extends keyof ServiceCommands<S> & string>(
     service: S,
     operation: Operation,
-    input: InputOf<Commands<S>[Operation]>,
+    input: InputOf<ServiceCommands<S>[Operation]>,
     options?: CallOptions,
-  ): Promise<OutputOf<Commands<S>[Operation]>>;
+  ): Promise<OutputOf<ServiceCommands<S>[Operation]>>;
   /** Returns all pages of a list. Any page can be empty. @throws as `call`, for any page */
-  pages<S extends Service, Operation extends keyof Lists<S> & string>(
+  pages<S extends ServiceName, Operation extends keyof Lists<S> & string>(
     service: S,
     operation: Operation,
     input: InputOf<Lists<S>[Operation]>,
@@ -44,7 +51,7 @@ export const listTimeoutMs = 60_000;
  * The pauses of three attempts fit into 5 s, also after throttling. Transfers have more time, and repeating one is
  * expensive: the pauses of eight attempts outlast a network failure of about 3 s.
  */
-const attemptsFor = (service: Service) => (service === 's3' ? 8 : 3);
+const attemptsFor = (service: ServiceName) => (service === 's3' ? 8 : 3);
 /** Until the headers of a response. A slower request has a dead connection, and is retried. */
 const attemptTimeoutMs = 60_000;
 
@@ -77,7 +84,7 @@ export function createCalls(metadata: Metadata, homeRegion: string, endpoint: st
   };
   const clients = new Map<string, Client>();
 
-  async function load(service: Service, { region = homeRegion, once }: CallOptions): Promise<[Loaded, Client]> {
+  async function load(service: ServiceName, { region = homeRegion, once }: CallOptions): Promise<[Loaded, Client]> {
     const loaded = (await services[service]()) as unknown as Loaded;
     const maxAttempts = once ? 1 : attemptsFor(service);
     const key = `${service} ${region} ${maxAttempts}`;

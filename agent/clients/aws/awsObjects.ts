@@ -2,7 +2,7 @@
 import type { Readable } from 'node:stream';
 import type { Calls } from './awsCalls.ts';
 import { AwsCallError } from './awsErrors.ts';
-import { type Stored, uploadContent } from './awsUploads.ts';
+import { type Uploaded, uploadContent } from './awsUploads.ts';
 
 export interface Objects {
   /**
@@ -25,7 +25,7 @@ export interface Objects {
     metadata: Readonly<Record<string, string>>,
     timeoutMs: number,
     lockedUntil?: string,
-  ): Promise<Stored>;
+  ): Promise<Uploaded>;
 }
 
 /**

@@ -8,7 +8,7 @@ import type { CompletedPart, PutObjectRequest } from '@aws-sdk/client-s3';
 import type { Calls } from './awsCalls.ts';
 import { NoAnswer } from './awsErrors.ts';
 
-export interface Upload {
+export interface UploadTarget {
   readonly place: Pick<PutObjectRequest, 'Bucket' | 'Key'>;
   readonly about: Pick<PutObjectRequest, 'Metadata' | 'ObjectLockMode' | 'ObjectLockRetainUntilDate'>;
   /** Size of all parts but the last. One of them is in memory at a time. */
@@ -18,7 +18,7 @@ export interface Upload {
 }
 
 /** The stored content. */
-export interface Stored {
+export interface Uploaded {
   readonly bytes: number;
   /** Hex. */
   readonly sha256: string;
@@ -27,7 +27,11 @@ export interface Stored {
 const abortTimeoutMs = 30_000;
 
 /** @throws AwsCallError with S3's error code; NoAnswer; the error of `content` */
-export async function uploadContent(aws: Calls, upload: Upload, content: AsyncIterable<Buffer>): Promise<Stored> {
+export async function uploadContent(
+  aws: Calls,
+  upload: UploadTarget,
+  content: AsyncIterable<Buffer>,
+): Promise<Uploaded> {
   const { place, about, partBytes, timeoutMs } = upload;
   const untilMs = performance.now() + timeoutMs;
   function timeLeft(): { timeoutMs: number } {

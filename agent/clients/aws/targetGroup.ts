@@ -1,11 +1,11 @@
 /** The targets of the load balancer. */
-import type { Target } from '#etcd/dns/targets.ts';
+import type { RegisteredTarget } from '#etcd/dns/targets.ts';
 import type { Aws } from './aws.ts';
 
 /** Each call throws an AwsCallError with AWS's error code. */
 export interface TargetGroup {
   /** Omits targets whose deregistration has ended. */
-  targets(): Promise<readonly Target[]>;
+  targets(): Promise<readonly RegisteredTarget[]>;
   register(addresses: readonly string[]): Promise<void>;
   deregister(addresses: readonly string[]): Promise<void>;
 }

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { maxCauseLength } from '#etcd/reports/faults.ts';
 import type { Log } from '../../host/log.ts';
-import type { Outcome } from '../../protocol.ts';
+import type { CommandOutcome } from '../../protocol.ts';
 import type { Aws } from './aws.ts';
 import { AwsCallError } from './awsErrors.ts';
 
@@ -10,7 +10,7 @@ export interface TaskTokens {
   /** Returns whether the task still waits. */
   heartbeat(token: string): Promise<boolean>;
   /** Delivers the outcome. Retries until it is accepted or the task no longer waits. */
-  finish(token: string, outcome: Outcome): Promise<void>;
+  finish(token: string, outcome: CommandOutcome): Promise<void>;
 }
 
 /** Errors for a task that no longer waits: it timed out, the execution ended, or the outcome was already delivered. */

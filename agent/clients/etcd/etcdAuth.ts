@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { DeclaredUsers } from '#etcd/users/declaredUsers.ts';
-import { type EtcdUsers, namesToRead, ownRole, type Permission, type UserChange } from '#etcd/users/userChanges.ts';
+import { type EtcdUsers, type KeyPermission, namesToRead, ownRole, type UserChange } from '#etcd/users/userChanges.ts';
 import { success } from './etcdAnswers.ts';
 import { callByGrpc, type EtcdCall } from './etcdCall.ts';
 import { authenticate } from './etcdUsers.ts';
@@ -43,11 +43,11 @@ export function createEtcdAuth(target: Pick<EtcdCall, 'address' | 'version'>): E
       const { users = [] } = await call<EtcdUsers>('user/list');
       const { roles = [] } = await call<EtcdUsers>('role/list');
       const rolesOf = new Map<string, readonly string[]>();
-      const permissionsOf = new Map<string, readonly Permission[]>();
+      const permissionsOf = new Map<string, readonly KeyPermission[]>();
       for (const name of namesToRead(declared, roles)) {
         if (users.includes(name)) rolesOf.set(name, (await call<EtcdUsers>('user/get', { name })).roles ?? []);
         if (!roles.includes(ownRole(name))) continue;
-        const { perm = [] } = await call<{ perm: Partial<Permission>[] }>('role/get', { role: ownRole(name) });
+        const { perm = [] } = await call<{ perm: Partial<KeyPermission>[] }>('role/get', { role: ownRole(name) });
         permissionsOf.set(name, perm.map(withDefaults));
       }
       return { users, roles, rolesOf, permissionsOf };
@@ -67,7 +67,7 @@ export function createEtcdAuth(target: Pick<EtcdCall, 'address' | 'version'>): E
 }
 
 /** Protocol Buffers omit default values. */
-function withDefaults({ permType = 'READ', key = '', range_end = '' }: Partial<Permission>): Permission {
+function withDefaults({ permType = 'READ', key = '', range_end = '' }: Partial<KeyPermission>): KeyPermission {
   return { permType, key, range_end };
 }
 

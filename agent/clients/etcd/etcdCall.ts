@@ -25,11 +25,11 @@ export interface EtcdCall {
   /** Calls by gRPC on a new connection, as a newly started 3.x client does. */
   readonly newConnection?: boolean;
   /** Calls by gRPC as another user than this process's certificate names. */
-  readonly credentials?: Credentials | undefined;
+  readonly credentials?: EtcdCredentials | undefined;
 }
 
 /** A token from `Authenticate`, or a client certificate. */
-export interface Credentials {
+export interface EtcdCredentials {
   readonly token?: string;
   readonly identity?: TlsIdentity;
 }

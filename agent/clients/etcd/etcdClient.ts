@@ -18,7 +18,7 @@ import {
   success,
   trimmed,
 } from './etcdAnswers.ts';
-import { authRefusal, type Credentials, callEtcd, callGateway } from './etcdCall.ts';
+import { authRefusal, callEtcd, callGateway, type EtcdCredentials } from './etcdCall.ts';
 import { etcdUrl, exchangeWithEtcd } from './etcdHttp.ts';
 
 export type { ListedMember, MemberList };
@@ -102,7 +102,7 @@ export interface EtcdClientOptions {
    */
   readonly newConnection?: boolean;
   /** For calls of the v3 API. Absent: this process's certificate. */
-  readonly credentials?: Credentials;
+  readonly credentials?: EtcdCredentials;
 }
 
 export function createEtcdClient(options: EtcdClientOptions): EtcdClient {

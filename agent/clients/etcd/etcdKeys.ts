@@ -2,7 +2,7 @@
 import { success } from './etcdAnswers.ts';
 import { callByGrpc, callEtcd, callGateway, type EtcdCall } from './etcdCall.ts';
 
-export type Place = Pick<EtcdCall, 'address' | 'version'>;
+export type KeyServer = Pick<EtcdCall, 'address' | 'version'>;
 
 /** Keys and values are base64. */
 export interface StoredKey {
@@ -23,7 +23,7 @@ const longestAnswer = 256 * 1024 ** 2;
 const tooLong = /the answer is longer than|received message larger than max/;
 
 /** Yields the keys in their order, as etcd returns them. @throws Error if etcd rejects the call */
-export async function* keysOf(place: Place, range: KeyRange): AsyncGenerator<readonly StoredKey[]> {
+export async function* keysOf(place: KeyServer, range: KeyRange): AsyncGenerator<readonly StoredKey[]> {
   if ('key' in range) return yield (await page(place, { key: base64(range.key) })).kvs ?? [];
   const prefix = Buffer.from(range.prefix);
   // A key of one zero byte is the first one, and as the end of a range it means all keys.
@@ -54,7 +54,7 @@ interface Page {
   readonly more?: boolean;
 }
 
-async function page(place: Place, body: object): Promise<Page> {
+async function page(place: KeyServer, body: object): Promise<Page> {
   const path = '/kv/range';
   return success(await callGateway({ ...place, path, body, timeoutMs: callMs, longestAnswer }), path);
 }
@@ -69,13 +69,13 @@ function endOf(prefix: Buffer): Buffer {
 }
 
 /** Writes a key without a lease. @throws Error with etcd's message */
-export async function putKey(place: Place, { key, value = '' }: StoredKey): Promise<void> {
+export async function putKey(place: KeyServer, { key, value = '' }: StoredKey): Promise<void> {
   const path = '/kv/put';
   success(await callEtcd({ ...place, path, body: { key, value }, timeoutMs: callMs }), path);
 }
 
 /** Returns a key as the cluster has it now; null if it does not exist. @param key base64 @throws as putKey */
-export async function readKey(place: Place, key: string): Promise<StoredKey | null> {
+export async function readKey(place: KeyServer, key: string): Promise<StoredKey | null> {
   const path = '/kv/range';
   const call = { ...place, path, body: { key }, timeoutMs: callMs, longestAnswer };
   const answer = await callEtcd(call);
@@ -85,7 +85,7 @@ export async function readKey(place: Place, key: string): Promise<StoredKey | nu
 
 /** Writes a key with its lease, unless it exists or the lease does not. @throws as putKey */
 export async function createKey(
-  place: Place,
+  place: KeyServer,
   { key, value = '', lease }: StoredKey,
 ): Promise<'created' | 'exists' | 'leaseEnded'> {
   const path = '/kv/txn';
@@ -103,7 +103,7 @@ export async function createKey(
 const noLease = /requested lease not found/;
 
 /** Returns whether a lease exists, without renewing it. From 3.1 on. @throws as putKey */
-export async function hasLease(place: Place, lease: string): Promise<boolean> {
+export async function hasLease(place: KeyServer, lease: string): Promise<boolean> {
   const path = '/kv/lease/timetolive';
   const answer = await callEtcd({ ...place, path, body: { ID: lease }, timeoutMs: callMs });
   if (answer.status >= 400 && noLease.test(answer.body)) return false;

@@ -1,6 +1,6 @@
 /** Reads term and commit index of a member. Learners and members without a quorum answer too. */
 
-import type { MemberProgress } from '#etcd/data/progress.ts';
+import type { RaftProgress } from '#etcd/data/progress.ts';
 import { clientAddressesOf } from '#etcd/dns/addresses.ts';
 import { compareVersions } from '#etcd/versions/versions.ts';
 import { clientAt } from './currentClient.ts';
@@ -12,7 +12,7 @@ import { exchangeWithEtcd } from './etcdHttp.ts';
 /** Called every second. */
 const timeoutMs = 900;
 
-export interface ReportedProgress extends MemberProgress {
+export interface ReportedProgress extends RaftProgress {
   /** The leader that this member follows, or its own id; null if it knows none. */
   readonly leaderId: string | null;
   /** Revision of the store; null before 3.4. */

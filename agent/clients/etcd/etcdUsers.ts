@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { commonNames } from '#etcd/security/certificates.ts';
 import { success } from './etcdAnswers.ts';
-import { type Credentials, callByGrpc, type EtcdCall } from './etcdCall.ts';
+import { callByGrpc, type EtcdCall, type EtcdCredentials } from './etcdCall.ts';
 
 type Target = Pick<EtcdCall, 'address' | 'version'>;
 
@@ -17,7 +17,7 @@ export async function authenticate(target: Target, user: string, password: strin
 }
 
 /** Creates the user with the role root, unless it exists. Agents use their certificate, so the password is discarded. */
-export async function addAgentUser(target: Target, credentials: () => Promise<Credentials>): Promise<void> {
+export async function addAgentUser(target: Target, credentials: () => Promise<EtcdCredentials>): Promise<void> {
   const password = randomBytes(24).toString('hex');
   await change(target, await credentials(), '/auth/user/add', { name, password }, /already exists/);
   // A JWT is not valid after a change of the users.
@@ -25,11 +25,11 @@ export async function addAgentUser(target: Target, credentials: () => Promise<Cr
 }
 
 /** Succeeds if the user does not exist. */
-export async function deleteAgentUser(target: Target, credentials: Credentials): Promise<void> {
+export async function deleteAgentUser(target: Target, credentials: EtcdCredentials): Promise<void> {
   await change(target, credentials, '/auth/user/delete', { name }, /user name not found/);
 }
 
-async function change(target: Target, credentials: Credentials, path: string, body: object, done?: RegExp) {
+async function change(target: Target, credentials: EtcdCredentials, path: string, body: object, done?: RegExp) {
   const answer = await callByGrpc({ ...target, credentials, path, body, timeoutMs });
   if (!done?.test(answer.body)) success(answer, `the user ${name}`);
 }

@@ -5,7 +5,7 @@
  */
 
 import type { MarkBook } from '#etcd/data/markBook.ts';
-import type { MemberProgress } from '#etcd/data/progress.ts';
+import type { RaftProgress } from '#etcd/data/progress.ts';
 import { type AgreedData, type ArchiveRecord, archiveTime, isOfClients, type Mark } from '#etcd/formats/archive.ts';
 import { entryPlace, type LogRecord } from '#etcd/formats/wal.ts';
 import type { Problem } from '#etcd/reports/problems.ts';
@@ -37,7 +37,7 @@ export interface ArchiverOptions {
 }
 
 /** What the leader's etcd reported, and when. */
-export interface LeaderProgress extends MemberProgress {
+export interface LeaderProgress extends RaftProgress {
   /** X.Y.Z */
   readonly version: string;
   /** Epoch milliseconds. */

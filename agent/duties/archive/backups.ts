@@ -16,7 +16,7 @@ import { dataSize } from '../../host/etcdFiles.ts';
 import type { Reports } from '../reports.ts';
 import type { Observation } from '../view/observe.ts';
 import { readPauseReason } from '../view/operationLock.ts';
-import { type BackupAccess, makeBase } from './makeBackup.ts';
+import { type BackupAccess, makeArchivedBackup } from './makeBackup.ts';
 
 export interface BackupsOptions extends BackupAccess {
   readonly record: ClusterRecord;
@@ -126,7 +126,7 @@ export function createBackups(options: BackupsOptions): Backups {
     const mine = { token: (known?.token ?? 0) + 1 } as BackupRecord;
     try {
       // Timers reject fractions of a millisecond.
-      const made = await makeBase(options, Math.ceil(busyUntilMs - nowMs()));
+      const made = await makeArchivedBackup(options, Math.ceil(busyUntilMs - nowMs()));
       const isLast = await record.replaceBackup(mine, { last: made, busyUntilMs: 0 });
       if (isLast) [lastAt, archiveOfLast] = [made.at, made.archive];
       return true;

@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupFile, LastBackup } from '#etcd/data/backups.ts';
-import { archivedBaseKey } from '#etcd/formats/archive.ts';
+import { archivedBackupKey } from '#etcd/formats/archive.ts';
 import { factsOf, needsV2Flag, servesV2Api } from '#etcd/versions/minors.ts';
 import type { Aws } from '../../clients/aws/aws.ts';
 import type { Identity } from '../../clients/aws/identity.ts';
@@ -51,9 +51,9 @@ const pollMs = 100;
 const dayMs = 86_400_000;
 
 /**
- * Adds a base to the archive: a backup from which the archived log continues. It exists once its description is stored.
+ * Adds a backup to the archive, from which the archived log continues. It exists once its description is stored.
  */
-export async function makeBase(access: BackupAccess, timeoutMs: number): Promise<LastBackup> {
+export async function makeArchivedBackup(access: BackupAccess, timeoutMs: number): Promise<LastBackup> {
   const { identity, record, nowMs } = access;
   const upload = await archiveUpload(access);
   const { instanceId: member, address } = identity;
@@ -68,7 +68,7 @@ export async function makeBase(access: BackupAccess, timeoutMs: number): Promise
   await reached(known?.last.index ?? 0, address);
   const made = await makeBackup(
     { ...access, upload },
-    bucketKeys.baseData({ clusterToken, archive, atMs: startedMs, member }),
+    bucketKeys.archivedBackupData({ clusterToken, archive, atMs: startedMs, member }),
     timeoutMs,
   );
   const { client } = await clientAt(address, callTimeoutMs);
@@ -82,10 +82,16 @@ export async function makeBase(access: BackupAccess, timeoutMs: number): Promise
     lastRevision: await client.revision(),
     copyRegion: settings?.copyRegion ?? 'none',
   };
-  const base = { ...made, member, at: new Date(startedMs).toISOString(), ...about };
-  const key = archivedBaseKey(clusterToken, { archive, from: made.raftIndex, upTo, beganMs: startedMs, atMs: nowMs() });
-  await upload(key, Readable.from([Buffer.from(JSON.stringify(base))]), {}, timeoutMs);
-  return base;
+  const backup = { ...made, member, at: new Date(startedMs).toISOString(), ...about };
+  const key = archivedBackupKey(clusterToken, {
+    archive,
+    from: made.raftIndex,
+    upTo,
+    beganMs: startedMs,
+    atMs: nowMs(),
+  });
+  await upload(key, Readable.from([Buffer.from(JSON.stringify(backup))]), {}, timeoutMs);
+  return backup;
 }
 
 /** Returns an upload whose objects S3 locks for the time in the setting `archiveLockDays`. */

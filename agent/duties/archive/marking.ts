@@ -3,7 +3,7 @@
  * entries that its predecessor has not archived. A follower's agent asks the leader's etcd.
  */
 import type { MarkBook, Sample } from '#etcd/data/markBook.ts';
-import type { MemberProgress } from '#etcd/data/progress.ts';
+import type { RaftProgress } from '#etcd/data/progress.ts';
 import type { ReportedProgress } from '../../clients/etcd/etcdProgress.ts';
 
 export interface MarkingOptions {
@@ -26,7 +26,7 @@ export interface Marking {
    * a follower's agent asks its member and the leader in turn.
    * @throws Error if this member does not answer
    */
-  round(): Promise<MemberProgress>;
+  round(): Promise<RaftProgress>;
   /** The last sample of this member that has a mark; null if it does not lead. */
   leading(): Sample | null;
 }

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { keptPort, type MemberSpec, type Origin, peerUrlOf, serving, type TlsFiles } from '#etcd/process/arguments.ts';
 import { exitCause } from '#etcd/process/exits.ts';
 import { type DormantClaim, type DormantRecord, isDormant, resumeDecision } from '#etcd/record/dormant.ts';
-import type { Transport } from '#etcd/record/start.ts';
+import type { TransportMode } from '#etcd/record/start.ts';
 import { isReplaced } from '#etcd/rules/recovery.ts';
 import { regionOfZone } from '#etcd/rules/regions.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
@@ -29,7 +29,7 @@ export interface ResumeOptions
 /** What the first member needs to start. */
 export interface FirstMember {
   /** Obtains the certificates that the member needs. @returns its transport */
-  readonly prepareTransport: () => Promise<Transport>;
+  readonly prepareTransport: () => Promise<TransportMode>;
   readonly files: TlsFiles;
   readonly clusterToken: string;
   readonly origin: Origin;

@@ -1,12 +1,12 @@
 /** Registers this instance, whose disk is empty, as a new member of a running cluster. */
 
-import { inMebibytes, roomToJoin } from '#etcd/data/volumeSpace.ts';
+import { inMebibytes, spaceToJoin } from '#etcd/data/volumeSpace.ts';
 import { isAt, peerUrl } from '#etcd/dns/addresses.ts';
 import { keptPort, type MemberSpec, serving, startedAs, type TlsFiles } from '#etcd/process/arguments.ts';
 import { blocksJoining, isUnderWay } from '#etcd/record/adoption.ts';
 import { isDormant } from '#etcd/record/dormant.ts';
 import type { LockRecord } from '#etcd/record/record.ts';
-import type { Start, Transport } from '#etcd/record/start.ts';
+import type { Start, TransportMode } from '#etcd/record/start.ts';
 import { codeOfError, type ReasonCode } from '#etcd/reports/reasons.ts';
 import { type JoinDecision, joinDecision } from '#etcd/rules/joining.ts';
 import type { KnownMember } from '#etcd/rules/knownMembers.ts';
@@ -32,7 +32,7 @@ export interface JoinOptions extends Omit<AgentParts, 'instances' | 'observe' | 
   /** Installs the release if it is missing, before a member is registered that could not start. */
   readonly install: (version: string) => Promise<unknown>;
   /** The transport of the new member. */
-  readonly transport: Transport;
+  readonly transport: TransportMode;
   readonly files: TlsFiles;
   /** Epoch milliseconds by AWS's clock. Default: this machine's clock. */
   readonly nowMs?: () => number;
@@ -140,9 +140,9 @@ async function lackOfRoom(
   seen: ClusterState,
 ): Promise<string | null> {
   if (freeBytes(layout.dataVolume) === null) return null;
-  const needed = roomToJoin(await databaseBytes(seen, etcd));
+  const needed = spaceToJoin(await databaseBytes(seen, etcd));
   const copies = createCopies(layout);
-  const deleted = copies.makeRoom(needed);
+  const deleted = copies.freeSpace(needed);
   if (deleted.length > 0) log('copies deleted for room', { deleted, bytes: needed }, 'warn');
   const free = freeBytes(layout.dataVolume) ?? needed;
   if (free >= needed) return null;

@@ -2,7 +2,13 @@
 import { isAt } from '#etcd/dns/addresses.ts';
 import { answersReads } from '#etcd/rules/health.ts';
 import { ownMembers } from '#etcd/rules/knownMembers.ts';
-import type { InstanceFacts, LeaveProgress, OtherInstances, WithoutQuorum, WithQuorum } from '#etcd/rules/leaveStep.ts';
+import type {
+  LeaveProgress,
+  LeavingInstance,
+  OtherInstances,
+  WithoutQuorum,
+  WithQuorum,
+} from '#etcd/rules/leaveStep.ts';
 import { membersIn, wantedAtLeast, wantedInAll } from '#etcd/rules/regions.ts';
 import { mayHoldMember } from '../process/disk.ts';
 import { setAsideReason } from '../process/diskState.ts';
@@ -10,7 +16,7 @@ import type { ClusterState, ClusterView } from '../view/clusterView.ts';
 import type { LeaveOptions } from './leaveOptions.ts';
 
 /** @throws Error if the record does not answer */
-export async function readInstanceFacts(options: LeaveOptions, done: LeaveProgress): Promise<InstanceFacts> {
+export async function readInstanceFacts(options: LeaveOptions, done: LeaveProgress): Promise<LeavingInstance> {
   const { identity, dormancy, disk, record } = options;
   const isMember = mayHoldMember(disk) || disk.registration() !== null;
   const hasRun = isMember || disk.claim() !== null;
@@ -28,7 +34,7 @@ export async function readInstanceFacts(options: LeaveOptions, done: LeaveProgre
 export async function readClusterFacts(
   options: LeaveOptions,
   view: ClusterView,
-): Promise<NonNullable<InstanceFacts['cluster']>> {
+): Promise<NonNullable<LeavingInstance['cluster']>> {
   // The groups of a stack that is being deleted want no instances.
   const isWanted = view.seen === null ? view.unwanted === false : (wantedInAll(view.seen.regions) ?? 0) > 0;
   const isDeleted = !isWanted && (await options.isDeleted());

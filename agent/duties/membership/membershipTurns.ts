@@ -4,7 +4,7 @@
  * an expired turn only after it has seen it unchanged for its full duration on its own monotonic clock.
  */
 
-import type { MembershipTurn, NewMember, OutsideMembers } from '#etcd/record/record.ts';
+import type { AddedMember, MembershipTurn, OutsideMembers } from '#etcd/record/record.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { EtcdRefusal } from '../../clients/etcd/etcdMembership.ts';
 import { type Clock, systemClock } from '../../host/clock.ts';
@@ -19,7 +19,7 @@ export interface TurnInHand {
 /** What other agents have to know while the work runs. */
 export interface TurnNotes {
   /** The instance that the work adds. Recorded first, so that a crash leaves no member of unknown origin. */
-  readonly newMember?: NewMember;
+  readonly newMember?: AddedMember;
   /** Voters that stay if the work removes the last one of this cluster; null: there are none. */
   readonly outside?: OutsideMembers | null;
   /** The work restarts this agent's member: the leader's agent keeps it out of the client DNS records. */
@@ -42,7 +42,7 @@ export interface MembershipTurns {
 export interface TurnState {
   /** Milliseconds since the last membership change by any agent. */
   readonly sinceChangeMs: number;
-  readonly newMember: NewMember | null;
+  readonly newMember: AddedMember | null;
   readonly outside: OutsideMembers | null;
   /** Instance whose member is being restarted; null: none. */
   readonly drained: string | null;

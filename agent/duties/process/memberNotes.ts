@@ -1,14 +1,14 @@
 /** Stores facts about the member on the root volume, so that they survive a loss of the data volume. */
 import { open } from 'node:fs/promises';
-import type { MemberProgress } from '#etcd/data/progress.ts';
+import type { RaftProgress } from '#etcd/data/progress.ts';
 import { writeDurably } from '../../host/files.ts';
 import { markersOnRoot, type Replaced, removeMarkers } from '../../host/markers.ts';
 
 export interface MemberNotes {
   /** Term and commit index of the member, at least a second old when written; null: unknown. */
-  progress(): MemberProgress | null;
+  progress(): RaftProgress | null;
   /** Resolves once the note is synced. */
-  noteProgress(progress: MemberProgress): Promise<void>;
+  noteProgress(progress: RaftProgress): Promise<void>;
   /** Must be called before a new member starts. A note of another member proves that the disk is an old one. */
   forgetMember(): void;
   /** Names of the voters when this member was last healthy; null: unknown, or it is a learner. etcd need not run. */

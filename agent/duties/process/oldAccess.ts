@@ -2,7 +2,7 @@
 import type { Aws } from '../../clients/aws/aws.ts';
 import { type OldSecret, readOldSecret } from '../../clients/aws/oldSecret.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
-import type { Credentials, EtcdCall } from '../../clients/etcd/etcdCall.ts';
+import type { EtcdCall, EtcdCredentials } from '../../clients/etcd/etcdCall.ts';
 import { authenticate } from '../../clients/etcd/etcdUsers.ts';
 import type { OldTrust } from './certificates.ts';
 
@@ -10,7 +10,7 @@ export interface OldAccess {
   /** Returns empty texts once the setting is removed. @throws Error if the record or the secret cannot be read */
   trust(): Promise<OldTrust>;
   /** Returns the credentials of an administrator, for calls to this member. @throws Error if there are none */
-  credentials(member: Pick<EtcdCall, 'address' | 'version'>): Promise<Credentials>;
+  credentials(member: Pick<EtcdCall, 'address' | 'version'>): Promise<EtcdCredentials>;
 }
 
 export function createOldAccess(aws: Pick<Aws, 'call'>, record: Pick<ClusterRecord, 'readSettings'>): OldAccess {

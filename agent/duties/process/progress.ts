@@ -2,7 +2,7 @@
  * Records term and commit index of this member once a second, so that a disk that was reset to an older state is
  * recognized.
  */
-import { type MemberProgress, nextNote } from '#etcd/data/progress.ts';
+import { nextNote, type RaftProgress } from '#etcd/data/progress.ts';
 import type { MemberNotes } from './memberNotes.ts';
 
 export interface ProgressOptions {
@@ -10,7 +10,7 @@ export interface ProgressOptions {
   /** Pid of the running etcd; null while there is none. */
   readonly pid: () => number | null;
   /** @throws Error if etcd does not answer */
-  readonly read: () => Promise<MemberProgress>;
+  readonly read: () => Promise<RaftProgress>;
 }
 
 export const noteProgressEveryMs = 1_000;
@@ -21,7 +21,7 @@ export const noteProgressEveryMs = 1_000;
  * since they may not have reached the disk.
  */
 export function createProgressNoting({ notes, pid, read }: ProgressOptions): () => Promise<void> {
-  let before: { readonly pid: number; readonly progress: MemberProgress } | null = null;
+  let before: { readonly pid: number; readonly progress: RaftProgress } | null = null;
   return async () => {
     const running = pid();
     const progress = running === null ? null : await read().catch(() => null);

@@ -3,7 +3,7 @@
  * late: a member that has forgotten entries votes, and the cluster can elect a leader without acknowledged writes.
  */
 
-import { type LogEnd, missingFrom } from '#etcd/data/progress.ts';
+import { type LogOnDisk, missingFrom } from '#etcd/data/progress.ts';
 import { isAt } from '#etcd/dns/addresses.ts';
 import { exitCause } from '#etcd/process/exits.ts';
 import { isWiped } from '#etcd/rules/bootstrap.ts';
@@ -28,7 +28,7 @@ export interface StartGuardOptions extends FailingDataOptions {
   readonly disk: FailingDataOptions['disk'] & Pick<Disk, 'hasMember' | 'hasRun'>;
   readonly notes: FailingDataOptions['notes'] & Pick<MemberNotes, 'progress' | 'forgetMember'>;
   /** @throws Error if the log is damaged */
-  readonly readLog: () => LogEnd | null;
+  readonly readLog: () => LogOnDisk | null;
   readonly reports: Reports;
   readonly log: Log;
 }
@@ -82,7 +82,7 @@ export function createStartGuard(options: StartGuardOptions): StartGuard {
   }
 
   /** Returns null if the log is damaged or empty: etcd itself refuses it. */
-  function readLog(): LogEnd | null {
+  function readLog(): LogOnDisk | null {
     try {
       const end = options.readLog();
       return end?.memberId === '0' ? null : end;
@@ -99,13 +99,13 @@ export function createStartGuard(options: StartGuardOptions): StartGuard {
   }
 
   /** Returns whether the cluster lists the member with this data. */
-  function isListed(seen: ClusterState, end: LogEnd | null): boolean {
+  function isListed(seen: ClusterState, end: LogOnDisk | null): boolean {
     if (end === null) return ownIn(seen) !== undefined;
     return seen.clusterId === end.clusterId && seen.members.some(({ id }) => id === end.memberId);
   }
 
   /** The members of the first view answered a linearizable read, so their lists are up to date now. */
-  async function isStillUnlisted(end: LogEnd | null): Promise<boolean> {
+  async function isStillUnlisted(end: LogOnDisk | null): Promise<boolean> {
     const { seen } = await readViewInTime();
     return seen !== null && !isListed(seen, end);
   }

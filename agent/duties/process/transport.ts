@@ -4,7 +4,7 @@ import { clusterDomain } from '#etcd/dns/dnsRecords.ts';
 import { lastingNames } from '#etcd/dns/endpointNames.ts';
 import { type TlsFiles, transportOf } from '#etcd/process/arguments.ts';
 import type { BootstrapRecord } from '#etcd/record/record.ts';
-import type { Transport as Serving } from '#etcd/record/start.ts';
+import type { TransportMode } from '#etcd/record/start.ts';
 import type { Problem } from '#etcd/reports/problems.ts';
 import {
   type CertificateFiles,
@@ -48,7 +48,7 @@ export interface Transport {
   /** The identity with which etcd connects to other members. @throws Error if there are no certificates */
   peerIdentity(): TlsIdentity;
   /** Transport of this member, or of the cluster if there is no member yet. */
-  own(): Serving;
+  own(): TransportMode;
   /** Applies the current transport to calls of etcd. Must be called after each change. */
   present(): void;
   /** When the first certificate expires, and the names of the server's; null without TLS. */
@@ -60,9 +60,9 @@ export interface Transport {
   /** Reads the cluster's transport. Keeps the last one if the record does not answer. */
   refresh(): Promise<void>;
   /** Transport of new members. @throws Error if the record does not answer */
-  ofNewMembers(): Promise<Serving>;
+  ofNewMembers(): Promise<TransportMode>;
   /** Last known transport for clients. */
-  ofClients(): Serving;
+  ofClients(): TransportMode;
   /** Must be called before each start of etcd. Records the files that etcd reads only then. */
   noteStart(): void;
   /** The certificates that the running etcd was started with; null: plain HTTP, or unknown. */
@@ -102,7 +102,7 @@ export function createTransport(options: TransportOptions): Transport {
   let cluster: ClusterTransport | null = null;
   let born: BootstrapRecord | null = null;
 
-  const own = (): Serving | null => {
+  const own = (): TransportMode | null => {
     const spec = disk.member();
     return spec === null ? null : transportOf(spec);
   };

@@ -1,6 +1,6 @@
 /** Applies etcd's settings from the record to its command line. */
 
-import { hasRoom } from '#etcd/data/fragmentation.ts';
+import { hasSpace } from '#etcd/data/fragmentation.ts';
 import { mebibyte } from '#etcd/data/volumeSpace.ts';
 import { allowsCheckpoints } from '#etcd/process/flags.ts';
 import { canShorten } from '#etcd/process/timing.ts';
@@ -95,7 +95,7 @@ export function createTuning(options: TuningOptions): Tuning {
     const stored = running === null ? dataSize(layout.dataDir) : 0;
     const bytes = Math.max(stored, ...sizes.map((size) => size ?? 0));
     const isComplete = seen?.members.every(({ healthy }) => healthy) === true && !sizes.includes(null);
-    if (hasRoom({ bytes, quotaBytes: wantedMiB * mebibyte }) && (running === null || isComplete)) return wantedMiB;
+    if (hasSpace({ bytes, quotaBytes: wantedMiB * mebibyte }) && (running === null || isComplete)) return wantedMiB;
     return running ?? Math.ceil((2 * bytes) / mebibyte);
   }
 

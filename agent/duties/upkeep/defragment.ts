@@ -1,6 +1,6 @@
 /** Defragments the database of one member at a time. Runs in the leader's agent. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { StoredMember } from '#etcd/data/fragmentation.ts';
+import type { MemberDatabase } from '#etcd/data/fragmentation.ts';
 import { mebibyte } from '#etcd/data/volumeSpace.ts';
 import { canPause, type KnownMember, ownMembers } from '#etcd/rules/knownMembers.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
@@ -25,9 +25,9 @@ export interface Defragmentation {
    * @param alarmed also returns foreign members, and queries members before 3.6 for their quota, since a restart for
    * changed settings may be pending
    */
-  stored(seen: ClusterState, alarmed: boolean): Promise<readonly StoredMember[]>;
+  stored(seen: ClusterState, alarmed: boolean): Promise<readonly MemberDatabase[]>;
   /** Defragments one member, unless another one is being changed, or the quorum needs this one. */
-  run(member: StoredMember, reason: string): Promise<void>;
+  run(member: MemberDatabase, reason: string): Promise<void>;
 }
 
 const callTimeoutMs = 1_500;
@@ -63,7 +63,7 @@ export function createDefragmentation({
     };
   }
 
-  async function defragment(peer: Peer, { name, memberId, database: before }: StoredMember, why: string) {
+  async function defragment(peer: Peer, { name, memberId, database: before }: MemberDatabase, why: string) {
     done.set(memberId, performance.now());
     log('defragmentation begins', { member: name, reason: why });
     const timeoutMs = Math.max(leastTimeoutMs, Math.ceil((before?.inUseBytes ?? before?.bytes ?? 0) / bytesPerMs));

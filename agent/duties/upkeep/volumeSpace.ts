@@ -1,6 +1,6 @@
 /** Keeps enough free space on the data volume for a recovery of the member, and reports if there is none. */
 
-import { inMebibytes, roomToRun } from '#etcd/data/volumeSpace.ts';
+import { inMebibytes, spaceToRun } from '#etcd/data/volumeSpace.ts';
 import type { Identity } from '../../clients/aws/identity.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { type Copies, createCopies } from '../../host/copies.ts';
@@ -29,8 +29,8 @@ export function createRoom(options: RoomOptions): () => Promise<void> {
   const copies = options.copies ?? createCopies(layout);
   const confirmations = createConfirmations();
 
-  function makeRoom(bytes: number): void {
-    const deleted = copies.makeRoom(bytes);
+  function freeSpace(bytes: number): void {
+    const deleted = copies.freeSpace(bytes);
     if (deleted.length > 0) log('copies deleted for room', { deleted, bytes }, 'warn');
   }
 
@@ -44,8 +44,8 @@ export function createRoom(options: RoomOptions): () => Promise<void> {
     const { database } = observation;
     if (database === null) return;
     if (judge(observation).verdict === 'healthy') copies.release();
-    const needed = roomToRun(database.bytes);
-    makeRoom(needed);
+    const needed = spaceToRun(database.bytes);
+    freeSpace(needed);
     report(isFree(layout, needed) ? null : needed);
   }
 
@@ -57,10 +57,10 @@ export function createRoom(options: RoomOptions): () => Promise<void> {
     const { seen } = await readClusterView('members');
     if (seen === null) return;
     const database = await databaseBytes(seen, etcd);
-    const needed = roomToRun(Math.max(0, database - sizeOf(`${layout.dataDir}/member/snap`)));
-    makeRoom(needed);
+    const needed = spaceToRun(Math.max(0, database - sizeOf(`${layout.dataDir}/member/snap`)));
+    freeSpace(needed);
     const lacks = !isFree(layout, needed);
-    report(lacks ? roomToRun(database) : null);
+    report(lacks ? spaceToRun(database) : null);
     if (confirmations.confirmed(memberId, lacks)) await withdraw(memberId, options);
   }
 
@@ -74,7 +74,7 @@ export function createRoom(options: RoomOptions): () => Promise<void> {
 
 /** Returns whether etcd can write its next log file. */
 export function hasRoomToRun(layout: Pick<Layout, 'dataVolume'>): boolean {
-  return isFree(layout, roomToRun(0));
+  return isFree(layout, spaceToRun(0));
 }
 
 function isFree({ dataVolume }: Pick<Layout, 'dataVolume'>, bytes: number): boolean {

@@ -4,7 +4,7 @@ import { clientAddressesOf, isAt } from '#etcd/dns/addresses.ts';
 import type { AdoptionRecord } from '#etcd/record/adoption.ts';
 import type { ClusterSettings } from '#etcd/record/clusterSettings.ts';
 import type { OutsideMembers } from '#etcd/record/record.ts';
-import type { Transport } from '#etcd/record/start.ts';
+import type { TransportMode } from '#etcd/record/start.ts';
 import { codeOfError, type ReasonCode } from '#etcd/reports/reasons.ts';
 import type { KnownMember } from '#etcd/rules/knownMembers.ts';
 import { memberViewOf, type OddView } from '#etcd/rules/memberViews.ts';
@@ -51,7 +51,7 @@ export interface ClusterState {
   /** Absent or null: there is none, or its settings were removed. */
   readonly adoption?: AdoptionRecord | null;
   /** How clients connect to the members. */
-  readonly transport: Transport;
+  readonly transport: TransportMode;
   /** Ids of the voters of the last comparison in which all held the same data; absent: unknown. */
   readonly agreedVoters?: readonly string[];
   /** Instance whose member is being restarted; absent or null: none. */
@@ -98,7 +98,7 @@ export interface ClusterViewOptions {
   readonly etcd?: EtcdAccess;
   readonly clock?: Clock;
   /** The last known transport of the cluster. */
-  readonly transport?: () => Transport;
+  readonly transport?: () => TransportMode;
 }
 
 /**

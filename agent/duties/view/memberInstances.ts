@@ -1,6 +1,6 @@
 /** Finds the instance of a listed member, and decides from several answers of EC2 whether it is gone. */
 import { isAt } from '#etcd/dns/addresses.ts';
-import type { NewMember } from '#etcd/record/record.ts';
+import type { AddedMember } from '#etcd/record/record.ts';
 import type { KnownMember } from '#etcd/rules/knownMembers.ts';
 import { confirmedAfterMs } from '#etcd/rules/regionReads.ts';
 import type { Ec2Instance, Instances } from '../../clients/aws/group.ts';
@@ -52,7 +52,7 @@ export function createMemberInstances({ identity, record, instancesIn }: MemberI
  */
 export function instanceOf(
   { name, peerUrls }: ListedMember,
-  newMember: NewMember | null,
+  newMember: AddedMember | null,
   instances: readonly Ec2Instance[],
 ): string | null {
   if (name !== '') return name;

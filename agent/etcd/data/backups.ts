@@ -36,7 +36,7 @@ export interface RestoreTestRecord {
   readonly at: string;
   /** ISO 8601: until when the restored data was the newest. Without members, it stays the newest. */
   readonly state: string;
-  /** Key of the backup in the bucket. */
+  /** Key of the backup in the bucket, which begins with `base/`. */
   readonly base: string;
   /** etcd's revision of the restored data; null for the v2 API. */
   readonly revision: number | null;
@@ -117,7 +117,7 @@ export interface BackupFacts {
 }
 
 /**
- * Returns whether this member makes a backup now: once a day, on request, if the archive needs another base, and if it
+ * Returns whether this member makes a backup now: once a day, on request, if the archive needs another backup, and if it
  * gets a copy.
  * A healthy follower makes it; the leader only if it is the only member.
  */

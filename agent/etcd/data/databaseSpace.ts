@@ -6,7 +6,7 @@
 import type { DatabaseSize } from '../reports/metrics.ts';
 import type { Problem } from '../reports/problems.ts';
 import { quorum } from '../rules/membership.ts';
-import { hasRoom, type StoredMember, wouldHaveRoom } from './fragmentation.ts';
+import { hasSpace, type MemberDatabase, wouldHaveSpace } from './fragmentation.ts';
 
 export interface RaisedAlarm {
   /** `0`: no particular member, for example CORRUPT if etcd cannot tell whose data is wrong. */
@@ -20,7 +20,7 @@ export interface SpaceFacts {
   /** Ids of all members, read after the alarms, so that a new member does not look like a removed one. */
   readonly listed: readonly string[];
   /** All members. */
-  readonly members: readonly StoredMember[];
+  readonly members: readonly MemberDatabase[];
   /** Milliseconds for which a member has not returned the size of its database; 0: all return it. */
   readonly silentForMs: number;
   /** Whether etcd compacts its history by itself. */
@@ -72,7 +72,7 @@ export function spaceStep(facts: SpaceFacts): SpaceStep | null {
     ({ foreign, memberId }) => foreign && standing.some((alarm) => alarm.memberId === memberId),
   );
   const isKnown = known.length === members.length || silentForMs >= silentAllowedMs;
-  if (!isKnown || known.length < quorum(members.length) || !known.every(hasRoom)) return freeingStep(facts);
+  if (!isKnown || known.length < quorum(members.length) || !known.every(hasSpace)) return freeingStep(facts);
   if (sinceDisarmedMs >= betweenDisarmsMs)
     return { action: 'disarm', alarms: standing, says: 'every database has room again: disarming the alarm' };
   if (strangers.length > 0) return ofStrangers(strangers);
@@ -82,7 +82,7 @@ export function spaceStep(facts: SpaceFacts): SpaceStep | null {
 }
 
 /** A foreign member can have a lower quota than this cluster. It raises the alarm again after each disarming. */
-function ofStrangers(members: readonly StoredMember[]): SpaceStep {
+function ofStrangers(members: readonly MemberDatabase[]): SpaceStep {
   const names = members.map(({ name, memberId }) => name || memberId).join(', ');
   return wait(
     `the alarm is from ${names}, which this cluster did not start: raise its --quota-backend-bytes, defragment it, or remove it`,
@@ -92,7 +92,7 @@ function ofStrangers(members: readonly StoredMember[]): SpaceStep {
 /** Defragments free space before it compacts any history. */
 function freeingStep(facts: SpaceFacts): SpaceStep {
   const { members, compacts, hourAgo, compacted, paused } = facts;
-  const allFull = members.filter(({ database }) => database !== null && !hasRoom(database));
+  const allFull = members.filter(({ database }) => database !== null && !hasSpace(database));
   const full = allFull.filter(({ foreign }) => !foreign);
   if (full.length === 0 && allFull.length > 0) return ofStrangers(allFull);
   if (full.length === 0) return wait('waiting for the members to report the size of their databases');
@@ -101,7 +101,7 @@ function freeingStep(facts: SpaceFacts): SpaceStep {
       .filter(({ healthy }) => healthy)
       .filter(({ database, sinceDefragmentedMs }) => database && suits(database) && sinceDefragmentedMs >= againMs)
       .sort((a, b) => Number(a.isLeader) - Number(b.isLeader))[0];
-  const fragmented = ready(retryDefragmentationMs, wouldHaveRoom);
+  const fragmented = ready(retryDefragmentationMs, wouldHaveSpace);
   const mayCompact = compacts && hourAgo !== null && hourAgo > (compacted?.revision ?? 0);
   if (fragmented === undefined && mayCompact)
     return { action: 'compact', revision: hourAgo, says: `compacting to revision ${hourAgo}, which is an hour old` };
@@ -133,7 +133,7 @@ function wait(says: string): SpaceStep {
 export function noSpaceProblem({ alarms, members }: SpaceFacts, { says }: SpaceStep): Problem {
   const raised = new Set(alarms.map(({ memberId }) => memberId));
   const sizes = members.flatMap(({ memberId, name, database }) =>
-    database !== null && (raised.has(memberId) || !hasRoom(database))
+    database !== null && (raised.has(memberId) || !hasSpace(database))
       ? [`${name} ${database.bytes} of ${database.quotaBytes}`]
       : [],
   );

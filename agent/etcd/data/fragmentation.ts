@@ -1,7 +1,7 @@
 /** Selects the next member whose database is defragmented. Pure. */
 import type { DatabaseSize } from '../reports/metrics.ts';
 
-export interface StoredMember {
+export interface MemberDatabase {
   readonly memberId: string;
   /** Empty if the member has not started. */
   readonly name: string;
@@ -39,15 +39,15 @@ export const defragmentAgainMs = 3_600_000;
  * member (etcd operations guide: maintenance, defragmentation).
  */
 export function defragmentationDecision(
-  members: readonly StoredMember[],
+  members: readonly MemberDatabase[],
   policy: DefragmentationPolicy,
 ): DefragmentationDecision | null {
   if (members.length === 0 || members.some(({ healthy }) => !healthy)) return null;
   const { abovePercent, fromBytes, quotaBytes } = policy;
-  const isFragmented = (member: StoredMember) =>
+  const isFragmented = (member: MemberDatabase) =>
     freePercent(member) > abovePercent && (member.database?.bytes ?? 0) >= fromBytes;
-  const delaysQuota = ({ database }: StoredMember) =>
-    database !== null && !hasRoom({ ...database, quotaBytes }) && wouldHaveRoom({ ...database, quotaBytes });
+  const delaysQuota = ({ database }: MemberDatabase) =>
+    database !== null && !hasSpace({ ...database, quotaBytes }) && wouldHaveSpace({ ...database, quotaBytes });
   const [next] = members
     .filter((member) => isFragmented(member) || delaysQuota(member))
     .filter(({ sinceDefragmentedMs }) => sinceDefragmentedMs >= defragmentAgainMs)
@@ -60,18 +60,18 @@ export function defragmentationDecision(
 }
 
 /** Share of the quota below which a database has enough space for writes. */
-const roomBelow = 0.9;
+const fullAt = 0.9;
 
-export function hasRoom({ bytes, quotaBytes }: Pick<DatabaseSize, 'bytes' | 'quotaBytes'>): boolean {
-  return bytes < roomBelow * quotaBytes;
+export function hasSpace({ bytes, quotaBytes }: Pick<DatabaseSize, 'bytes' | 'quotaBytes'>): boolean {
+  return bytes < fullAt * quotaBytes;
 }
 
 /** Whether the database has room after a defragmentation. */
-export function wouldHaveRoom({ inUseBytes, quotaBytes }: DatabaseSize): boolean {
-  return inUseBytes !== null && inUseBytes < roomBelow * quotaBytes;
+export function wouldHaveSpace({ inUseBytes, quotaBytes }: DatabaseSize): boolean {
+  return inUseBytes !== null && inUseBytes < fullAt * quotaBytes;
 }
 
-function freePercent({ database }: StoredMember): number {
+function freePercent({ database }: MemberDatabase): number {
   if (database === null || database.inUseBytes === null || database.bytes === 0) return 0;
   return Math.floor((1 - database.inUseBytes / database.bytes) * 100);
 }

@@ -3,11 +3,11 @@
  * index, and cannot know that it does. Pure.
  */
 import type { Mark } from '../formats/archive.ts';
-import type { MemberProgress } from './progress.ts';
+import type { RaftProgress } from './progress.ts';
 import { exactMs, farApartMs } from './timeline.ts';
 
 /** What a member reported, and when. */
-export interface Sample extends MemberProgress {
+export interface Sample extends RaftProgress {
   /** The leader that this member follows, or its own id; null if it knows none. */
   readonly leaderId: string | null;
   /** Of the store; null before 3.4. */

@@ -1,7 +1,7 @@
 /** Detects that a member's disk was reset to an older state: committed entries can never be missing from its log. */
 
 /** Progress that a member's etcd reports. */
-export interface MemberProgress {
+export interface RaftProgress {
   /** Lower-case hex. */
   readonly memberId: string;
   readonly clusterId: string;
@@ -12,7 +12,7 @@ export interface MemberProgress {
 }
 
 /** End of the write-ahead log on a disk. */
-export interface LogEnd {
+export interface LogOnDisk {
   readonly memberId: string;
   readonly clusterId: string;
   /** From the newest hard state. */
@@ -27,7 +27,7 @@ export interface LogEnd {
  * cluster, or the log contains the entry. A lower last index alone is legal, since a new leader replaces uncommitted
  * entries. The note of another member proves an old disk, since it is deleted before a new member starts.
  */
-export function missingFrom(log: LogEnd, noted: MemberProgress | null): string | null {
+export function missingFrom(log: LogOnDisk, noted: RaftProgress | null): string | null {
   if (noted === null || noted.clusterId !== log.clusterId) return null;
   if (noted.memberId !== log.memberId)
     return `it holds the data of member ${log.memberId}, but this instance has been member ${noted.memberId} since`;
@@ -41,7 +41,7 @@ export function missingFrom(log: LogEnd, noted: MemberProgress | null): string |
  * Returns the note to write; null if the current one is up to date. The values never decrease: after a restart, etcd
  * reports a lower commit index until a leader sends the current one.
  */
-export function nextNote(noted: MemberProgress | null, seen: MemberProgress): MemberProgress | null {
+export function nextNote(noted: RaftProgress | null, seen: RaftProgress): RaftProgress | null {
   if (noted === null || noted.memberId !== seen.memberId || noted.clusterId !== seen.clusterId) return seen;
   if (seen.commit <= noted.commit && seen.term <= noted.term) return null;
   return { ...seen, term: Math.max(seen.term, noted.term), commit: Math.max(seen.commit, noted.commit) };

@@ -1,5 +1,5 @@
 /** Finds the entry of the archived log that belongs to a time, and the times for which none can be found. Pure. */
-import { type ArchivedBaseKey, changesData, type LogPart, type Mark } from '../formats/archive.ts';
+import { type ArchivedBackupKey, changesData, type LogPart, type Mark } from '../formats/archive.ts';
 import { bytesIn, fieldsOf } from '../formats/protobuf.ts';
 import { entryPlace } from '../formats/wal.ts';
 
@@ -43,13 +43,13 @@ export function joined(timelines: readonly Timeline[]): Timeline {
 }
 
 /** Clients wrote at unknown times between these two, which can both be restored: epoch milliseconds. */
-export interface Stretch {
+export interface UntimedStretch {
   readonly fromMs: number;
   readonly toMs: number;
 }
 
 /** Returns the stretches between marks, of which `placeOf` refuses the times. */
-export function stretchesIn({ marks, writes }: Timeline): readonly Stretch[] {
+export function stretchesIn({ marks, writes }: Timeline): readonly UntimedStretch[] {
   return marks.slice(1).flatMap((after, at) => {
     const before = marks[at] as Mark;
     const isUnknown =
@@ -65,7 +65,7 @@ export interface End {
   readonly atMs: number;
 }
 
-export type Place =
+export type PlaceInLog =
   | ({ readonly kind: 'found' } & End)
   /** The archive has no write after this end, and does not tell whether there was one. */
   | ({ readonly kind: 'open' } & End)
@@ -75,17 +75,17 @@ export type Place =
 /**
  * Returns where a restore to a time ends.
  * @param timeline from the last mark before the time to the first one after it, as far as they exist
- * @param base complete before the time
+ * @param backup complete before the time
  */
-export function placeOf(toMs: number, timeline: Timeline, base: ArchivedBaseKey): Place {
+export function placeOf(toMs: number, timeline: Timeline, backup: ArchivedBackupKey): PlaceInLog {
   const at = timeline.marks.findLastIndex(({ atMs }) => atMs <= toMs);
   const [{ index = 0, atMs = 0, tookMs = 0 } = {}, after] = [timeline.marks[at], timeline.marks[at + 1]];
   // The backup can have entries up to `upTo`, and has all from before its beginning.
-  const before = { index: Math.max(index, base.upTo), atMs: Math.max(atMs, base.beganMs) };
-  const fromMs = Math.max(atMs, base.atMs);
+  const before = { index: Math.max(index, backup.upTo), atMs: Math.max(atMs, backup.beganMs) };
+  const fromMs = Math.max(atMs, backup.atMs);
   const isBetween = (one: number) => one > before.index && one <= (after?.index ?? one);
   const writes = timeline.writes.filter(isBetween);
-  if (toMs - Math.max(atMs - tookMs, base.beganMs) <= exactMs) return { kind: 'found', ...before };
+  if (toMs - Math.max(atMs - tookMs, backup.beganMs) <= exactMs) return { kind: 'found', ...before };
   if (after !== undefined) {
     if (writes.length === 0) return { kind: 'found', ...before };
     if (after.atMs - toMs <= exactMs) return { kind: 'found', index: after.index, atMs: after.atMs };
@@ -97,6 +97,6 @@ export function placeOf(toMs: number, timeline: Timeline, base: ArchivedBaseKey)
     }
   }
   // People write the time of a backup in whole seconds. Its log expires before it.
-  if (toMs - base.atMs < exactMs) return { kind: 'found', ...before };
+  if (toMs - backup.atMs < exactMs) return { kind: 'found', ...before };
   return writes.length === 0 ? { kind: 'open', ...before } : { kind: 'unknown', fromMs, toMs: after?.atMs ?? null };
 }

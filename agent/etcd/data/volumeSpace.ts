@@ -10,12 +10,12 @@ const logFile = 64 * mebibyte;
  * promoted.
  * @param database size at a healthy member
  */
-export function roomToJoin(database: number): number {
+export function spaceToJoin(database: number): number {
   return 2 * logFile + database + Math.max(database, logFile);
 }
 
 /** Returns the space for normal operation: the next log file, and the leader's snapshot if this member falls behind. */
-export function roomToRun(database: number): number {
+export function spaceToRun(database: number): number {
   return logFile + database;
 }
 

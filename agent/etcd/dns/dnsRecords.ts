@@ -14,7 +14,7 @@
  * healthy voters, those in its own region with priority 0 and the others with priority 10. Pure.
  */
 
-import type { Transport } from '../record/start.ts';
+import type { TransportMode } from '../record/start.ts';
 import { type KnownMember, ownMembers } from '../rules/knownMembers.ts';
 import { clientPort, peerPort } from './addresses.ts';
 import { canonicalName } from './dnsNames.ts';
@@ -55,7 +55,7 @@ export interface DnsFacts {
   readonly cluster: string;
   readonly zoneName: string;
   readonly ttlSeconds: number;
-  readonly transport: Transport;
+  readonly transport: TransportMode;
   /** The TLS port of the members, if they serve TLS. */
   readonly securePort: number;
   readonly members: readonly DnsMember[];

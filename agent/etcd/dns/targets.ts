@@ -1,7 +1,7 @@
 /** Decides which members are targets of the load balancer. Pure. */
 import type { DnsMember } from './dnsRecords.ts';
 
-export interface Target {
+export interface RegisteredTarget {
   /** IPv4 */
   readonly address: string;
   /** As in DescribeTargetHealth: `initial`, `healthy`, `unhealthy`, `draining`, `unused`, ... */
@@ -14,7 +14,7 @@ export interface TargetChanges {
 }
 
 /** Returns the changes after which the targets are the members in the client DNS records. */
-export function targetChanges(members: readonly DnsMember[], targets: readonly Target[]): TargetChanges {
+export function targetChanges(members: readonly DnsMember[], targets: readonly RegisteredTarget[]): TargetChanges {
   const wanted = members.filter(({ healthy, learner }) => healthy && !learner).map(({ address }) => address);
   const registered = targets.filter(isRegistered);
   // A new target needs a while to pass its health checks. Until then, the others serve.
@@ -27,7 +27,7 @@ export function targetChanges(members: readonly DnsMember[], targets: readonly T
 }
 
 /** Returns the next step of a member that is about to stop. */
-export function drainStep(own: string, targets: readonly Target[]): 'deregister' | 'wait' | 'done' {
+export function drainStep(own: string, targets: readonly RegisteredTarget[]): 'deregister' | 'wait' | 'done' {
   const target = targets.find(({ address }) => address === own);
   if (target === undefined || target.state === 'unused') return 'done';
   if (!isRegistered(target)) return 'wait';
@@ -37,6 +37,6 @@ export function drainStep(own: string, targets: readonly Target[]): 'deregister'
   return others.includes('initial') ? 'wait' : 'done';
 }
 
-function isRegistered({ state }: Target): boolean {
+function isRegistered({ state }: RegisteredTarget): boolean {
   return state !== 'draining' && state !== 'unused';
 }

@@ -1,12 +1,12 @@
 /**
- * The archive of a cluster: copies of the data (bases), and parts of the raft log since. Only committed entries are
+ * The archive of a cluster: backups, and parts of the raft log since. Only committed entries are
  * archived. They are the same on every member, so that each leader can continue the archive, and parts that overlap
- * agree. From a base on, the log can be replayed to each later entry. Pure.
+ * agree. From a backup on, the log can be replayed to each later entry. Pure.
  *
  * A part is a line of JSON and the entries (`encodePart`).
  */
 import type { DataHash } from '../data/memberData.ts';
-import { bytesIn, type Fields, fieldsOf, numberIn } from './protobuf.ts';
+import { bytesIn, fieldsOf, numberIn, type RawFields } from './protobuf.ts';
 import { type LogRecord, ofEntry, recordKinds } from './wal.ts';
 
 /**
@@ -99,8 +99,8 @@ export interface LogPartKey {
   readonly isTimed?: true;
 }
 
-/** A complete copy of the data. The object describes it (`LastBackup`). */
-export interface ArchivedBaseKey {
+/** A backup in the archive, below `base/`. The object describes it (`LastBackup`). */
+export interface ArchivedBackupKey {
   readonly key: string;
   readonly archive: string;
   /** Raft indexes: it contains all entries up to `from`, and none after `upTo`. */
@@ -115,7 +115,7 @@ export interface ArchivedBaseKey {
 const digits = (index: number) => String(index).padStart(16, '0');
 
 /**
- * Keys sort by the last index, so that a list can begin after a base. The bucket's lifecycle rule for `log/` needs this
+ * Keys sort by the last index, so that a list can begin after a backup. The bucket's lifecycle rule for `log/` needs this
  * prefix. A zero before the term means `isTimed`: 1.0 reads only keys that consist of these four numbers.
  */
 export function logPartKey(clusterToken: string, part: Omit<LogPartKey, 'key'>): string {
@@ -132,12 +132,12 @@ export function logPrefix(clusterToken: string, archive: string): string {
 }
 
 /** The key after which the parts with later entries follow. */
-export function logPartsAfter(clusterToken: string, { archive, from }: ArchivedBaseKey): string {
+export function logPartsAfter(clusterToken: string, { archive, from }: ArchivedBackupKey): string {
   return `${logPrefix(clusterToken, archive)}${digits(from)}-~`;
 }
 
-export function archivedBaseKey(clusterToken: string, base: Omit<ArchivedBaseKey, 'key'>): string {
-  const { archive, from, upTo, beganMs, atMs } = base;
+export function archivedBackupKey(clusterToken: string, backup: Omit<ArchivedBackupKey, 'key'>): string {
+  const { archive, from, upTo, beganMs, atMs } = backup;
   return `base/${clusterToken}/${archive}/${digits(from)}-${digits(upTo)}-${Math.floor(beganMs)}-${Math.ceil(atMs)}.json`;
 }
 
@@ -150,7 +150,7 @@ export function logPartIn(key: string): LogPartKey | null {
 }
 
 /** Returns null for a key of another kind of object. */
-export function archivedBaseIn(key: string): ArchivedBaseKey | null {
+export function archivedBackupIn(key: string): ArchivedBackupKey | null {
   const [, archive = '', ...numbers] = /^base\/[^/]+\/([^/]+)\/(\d+)-(\d+)-(\d+)-(\d+)\.json$/.exec(key) ?? [];
   const [from, upTo, beganMs, atMs] = numbers.map(Number);
   if (from === undefined || upTo === undefined || beganMs === undefined || atMs === undefined) return null;
@@ -255,7 +255,7 @@ export function changesData(record: LogRecord, healthKeys: readonly string[]): b
 }
 
 /** Releases before 3.0 have a v2 request without the wrapper, and so has `SYNC`. */
-function v2RequestIn(request: Fields): Fields {
+function v2RequestIn(request: RawFields): RawFields {
   const isBare = request[ofV2.method] instanceof Buffer && request[ofV2.path] instanceof Buffer;
   return isBare ? request : fieldsOf(bytesIn(request, ofRequest.v2));
 }

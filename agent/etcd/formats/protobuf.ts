@@ -58,7 +58,7 @@ function valueIn({ kind, of = {}, names }: Field, raw: Raw): unknown {
 /** A value on the wire. A number above 2^53, such as an id, is a bigint. */
 type Raw = number | bigint | Buffer;
 /** Values by field number. */
-export type Fields = readonly (Raw | undefined)[];
+export type RawFields = readonly (Raw | undefined)[];
 
 /** Lengths of the wire types with 64 and 32 bits. Type 0 is a varint, and type 2 begins with its length. */
 const fixedBytes: Readonly<Record<number, number>> = { 1: 8, 5: 4 };
@@ -68,7 +68,7 @@ const fixedBytes: Readonly<Record<number, number>> = { 1: 8, 5: 4 };
  * @param each gets every value, also those of a repeated field
  * @throws RangeError if the bytes are not a message
  */
-export function fieldsOf(bytes: Buffer, each?: (number: number, value: Raw) => void): Fields {
+export function fieldsOf(bytes: Buffer, each?: (number: number, value: Raw) => void): RawFields {
   const fields: (Raw | undefined)[] = [];
   for (let at = 0; at < bytes.length; ) {
     // Most numbers have one byte. The agent's Node interprets this code, so that a call costs more than the rest.
@@ -115,13 +115,13 @@ function exact(bytes: Buffer): bigint {
   return BigInt.asUintN(64, value);
 }
 
-export function numberIn(fields: Fields, number: number): number {
+export function numberIn(fields: RawFields, number: number): number {
   return Number(fields[number] ?? 0);
 }
 
 const none = Buffer.alloc(0);
 
-export function bytesIn(fields: Fields, number: number): Buffer {
+export function bytesIn(fields: RawFields, number: number): Buffer {
   const value = fields[number];
   return value instanceof Buffer ? value : none;
 }

@@ -12,7 +12,7 @@ export interface Configuration {
 }
 
 /** raftpb.ConfChange: 1 id, 2 type, 3 member, 4 context. */
-export interface MembershipChange {
+export interface LoggedChange {
   readonly index: number;
   readonly type: number;
   readonly member: bigint;
@@ -24,7 +24,7 @@ export const changeTypes = { addVoter: 0, remove: 1, update: 2, addLearner: 3 } 
 const membershipEntry = 1;
 
 /** @returns the membership change in a log entry; null for any other entry */
-export function membershipChangeIn({ data }: LogRecord): MembershipChange | null {
+export function membershipChangeIn({ data }: LogRecord): LoggedChange | null {
   const entry = fieldsOf(data);
   if (numberIn(entry, 1) !== membershipEntry) return null;
   const change = fieldsOf(bytesIn(entry, 4));
@@ -32,7 +32,7 @@ export function membershipChangeIn({ data }: LogRecord): MembershipChange | null
 }
 
 /** Returns the configuration after these changes. */
-export function configurationAfter(before: Configuration, changes: readonly MembershipChange[]): Configuration {
+export function configurationAfter(before: Configuration, changes: readonly LoggedChange[]): Configuration {
   const voters = new Set(before.voters);
   const learners = new Set(before.learners);
   for (const { type, member } of changes) {

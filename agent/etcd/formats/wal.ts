@@ -12,7 +12,7 @@
  * own. Each file begins with a record that carries the checksum over, the metadata, and the hard state.
  */
 import { crc32c } from './crc32c.ts';
-import { bytesIn, type Fields, fieldsOf, numberIn } from './protobuf.ts';
+import { bytesIn, fieldsOf, numberIn, type RawFields } from './protobuf.ts';
 
 export const recordKinds = { metadata: 1, entry: 2, hardState: 3, checksum: 4, snapshot: 5 } as const;
 
@@ -199,6 +199,6 @@ export function parseLogName(name: string): { readonly sequence: number; readonl
   return { sequence: Number.parseInt(sequence, 16), index: Number.parseInt(index, 16) };
 }
 
-function idIn(fields: Fields, field: number): string {
+function idIn(fields: RawFields, field: number): string {
   return BigInt((fields[field] as number | bigint | undefined) ?? 0).toString(16);
 }

@@ -1,7 +1,7 @@
 /** Builds the command line of etcd, with the flags that each minor supports. */
 import { initialCluster } from '../dns/addresses.ts';
 import type { BootstrapRecord } from '../record/record.ts';
-import type { Start, Transport } from '../record/start.ts';
+import type { Start, TransportMode } from '../record/start.ts';
 import { commonNames } from '../security/certificates.ts';
 import { urlsOf } from '../security/transport.ts';
 import { factsOf } from '../versions/minors.ts';
@@ -18,7 +18,7 @@ export interface MemberSpec {
   readonly members: readonly { readonly name: string; readonly peerUrl: string }[];
   readonly clusterToken: string;
   readonly clusterState: 'new' | 'existing';
-  readonly tuning?: Tuning;
+  readonly tuning?: SnapshotTuning;
   /** Enables the v2 API in 3.4 and 3.5, where it is off by default, while clients still have keys in it. */
   readonly v2Api?: boolean;
   /** TLS on both ports, with client certificates required; absent: plain HTTP. */
@@ -32,7 +32,7 @@ export interface MemberSpec {
 }
 
 /** Returns the transport of this member. */
-export function transportOf({ tls, alsoPlain }: Pick<MemberSpec, 'tls' | 'alsoPlain'>): Transport {
+export function transportOf({ tls, alsoPlain }: Pick<MemberSpec, 'tls' | 'alsoPlain'>): TransportMode {
   if (tls === undefined) return 'plain';
   return alsoPlain ? 'both' : 'tls';
 }
@@ -43,7 +43,7 @@ export function peerUrlOf(spec: MemberSpec): string {
 }
 
 /** Returns the part of a spec that sets the transport. */
-export function serving(transport: Transport, files: TlsFiles): Pick<MemberSpec, 'tls' | 'alsoPlain'> {
+export function serving(transport: TransportMode, files: TlsFiles): Pick<MemberSpec, 'tls' | 'alsoPlain'> {
   if (transport === 'plain') return {};
   return { tls: files, ...(transport === 'both' && { alsoPlain: true }) };
 }
@@ -69,7 +69,7 @@ export interface KeyPair {
   readonly key: string;
 }
 
-export interface Tuning {
+export interface SnapshotTuning {
   /** Committed entries between two raft snapshots. */
   readonly snapshotCount?: number;
 }

@@ -1,7 +1,7 @@
 /** Items of the cluster record, which all agents and tasks of a cluster share. items.ts lists all kinds. */
 
 import type { RaftTiming } from '../process/timing.ts';
-import type { Start, Transport } from './start.ts';
+import type { Start, TransportMode } from './start.ts';
 
 /** A member as ClusterBootstrap chose it. */
 export interface BootstrapMember {
@@ -64,7 +64,7 @@ export interface StartedRecord {
   readonly claimedAt: string;
 }
 
-export interface NewMember {
+export interface AddedMember {
   readonly peerUrl: string;
   readonly instanceId: string;
 }
@@ -93,7 +93,7 @@ export interface MembershipTurn {
   /** Epoch milliseconds; another agent may take the turn after that. */
   readonly untilMs?: number;
   /** The instance that was added last. Its member has no name before it starts. */
-  readonly newMember?: NewMember;
+  readonly newMember?: AddedMember;
   /** Foreign voters. They have the data if all instances are gone. */
   readonly outside?: OutsideMembers;
   /** Set while the holder restarts its member, which then has no client DNS records. */
@@ -178,9 +178,9 @@ export interface TransportRecord {
   /** ARN of the execution with this token. */
   readonly execution: string;
   /** Transport of every member after the last migration, or before the first one. */
-  readonly settled: Transport;
+  readonly settled: TransportMode;
   /** Target of the migration; absent: none. An abandoned migration keeps it. */
-  readonly moving?: Transport;
+  readonly moving?: TransportMode;
   /** ISO 8601 */
   readonly beganAt: string;
   /** ISO 8601; absent: in progress, or halted. */

@@ -7,7 +7,7 @@
  */
 export const transports = ['plain', 'both', 'tls'] as const;
 
-export type Transport = (typeof transports)[number];
+export type TransportMode = (typeof transports)[number];
 
 /** How a member is started. */
 export interface Start {
@@ -18,7 +18,7 @@ export interface Start {
   /** Whether the v2 API is enabled where it is off by default. */
   readonly v2Api: boolean;
   /** Absent: unchanged. */
-  readonly transport?: Transport;
+  readonly transport?: TransportMode;
   /** The certificates that etcd must have read at its start (`readAtStart`). Absent: any. */
   readonly read?: string;
 }

@@ -158,7 +158,7 @@ export function memberValues(facts: MemberFacts): Values<MemberMetric> {
   };
 }
 
-export interface ClusterFacts {
+export interface ClusterMetricFacts {
   readonly members: readonly KnownMember[];
   readonly wanted: number;
   /** X.Y.Z of each member that answers. */
@@ -185,7 +185,7 @@ export interface ClusterFacts {
   readonly nowMs: number;
 }
 
-export function clusterValues(facts: ClusterFacts): Values<ClusterMetric> {
+export function clusterValues(facts: ClusterMetricFacts): Values<ClusterMetric> {
   const { members, wanted, versions, findings, alarms, dns, differing } = facts;
   const corrupt = alarms?.filter((alarm) => alarm === 'CORRUPT').length ?? null;
   const voters = members.filter(({ name, isLearner }) => name !== '' && !isLearner);
@@ -224,7 +224,7 @@ function subject({ text }: Finding): string {
   return /\bi-[0-9a-f]+\b|the member [0-9a-f]+/.exec(text)?.[0] ?? text;
 }
 
-function lockValues({ lock, nowMs }: ClusterFacts): Values<ClusterMetric> {
+function lockValues({ lock, nowMs }: ClusterMetricFacts): Values<ClusterMetric> {
   if (lock === null) return {};
   if (lock === 'never taken' || lock.holder === undefined) return { LockHeld: 0, LockHeldFor: 0 };
   const sinceMs = Date.parse(lock.takenAt ?? '');

@@ -6,7 +6,7 @@ import { type LeaveFacts, leaveDecision } from './leaving.ts';
 import { quorum } from './membership.ts';
 import { type OtherMember, reachesFurther } from './recovery.ts';
 
-export interface InstanceFacts {
+export interface LeavingInstance {
   readonly instanceId: string;
   /** Whether the agent has uploaded the data as that of the last member. */
   readonly isStored: boolean;
@@ -70,7 +70,15 @@ export type LeaveStep = { readonly reason: string } & (
   | { readonly action: 'remove'; readonly memberId: string; readonly stopsFirst: boolean }
 );
 
-export function leaveStep({ instanceId, isStored, setAside, disk, dormant, done, cluster }: InstanceFacts): LeaveStep {
+export function leaveStep({
+  instanceId,
+  isStored,
+  setAside,
+  disk,
+  dormant,
+  done,
+  cluster,
+}: LeavingInstance): LeaveStep {
   if (isStored) return { action: 'store', as: 'unwanted', reason: 'the data is uploaded already' };
   if (setAside !== null) return { action: 'go', reason: setAside };
   if (disk === 'empty') return { action: 'go', reason: 'this instance was never a member' };

@@ -1,7 +1,7 @@
 /** Recognizes agents that etcd rejects because auth is on. Such a member may serve clients that have a user. Pure. */
 
 import { clientUrl } from '../dns/addresses.ts';
-import type { Transport } from '../record/start.ts';
+import type { TransportMode } from '../record/start.ts';
 import type { Problem } from '../reports/problems.ts';
 import { healthReasons } from '../reports/reasons.ts';
 import { commonNames } from '../security/certificates.ts';
@@ -9,7 +9,7 @@ import type { HealthVerdict } from './health.ts';
 
 interface AgentState {
   readonly address: string;
-  readonly transport: Transport;
+  readonly transport: TransportMode;
   readonly health: HealthVerdict;
 }
 

@@ -5,7 +5,7 @@ import { called, type KnownMember } from './knownMembers.ts';
 import { quorum } from './membership.ts';
 
 /** The list that one healthy member returns. */
-export interface MemberView {
+export interface ReportedMembers {
   /** Address at which it answered. */
   readonly address: string;
   readonly clusterId: string;
@@ -38,7 +38,7 @@ export interface OddView {
  * @param lasts whether a member has returned another list for long enough. Lists differ for a moment during a
  * membership change.
  */
-export function memberViewOf<View extends MemberView>(
+export function memberViewOf<View extends ReportedMembers>(
   views: readonly View[],
   incumbent: string | null,
   lasts: (address: string, differs: boolean) => boolean,
@@ -65,7 +65,7 @@ export function memberViewOf<View extends MemberView>(
 }
 
 /** @param views views with the same cluster id */
-function agreedView<View extends MemberView>(
+function agreedView<View extends ReportedMembers>(
   views: readonly View[],
   lasts: (address: string, differs: boolean) => boolean,
 ): ViewDecision<View> {
@@ -92,12 +92,12 @@ function agreedView<View extends MemberView>(
   };
 }
 
-function mostReturned<View extends MemberView>(views: readonly View[]): View {
+function mostReturned<View extends ReportedMembers>(views: readonly View[]): View {
   const count = (view: View) => views.filter((one) => listOf(one) === listOf(view)).length;
   return views.reduce((best, view) => (count(view) > count(best) ? view : best));
 }
 
-function listOf({ members }: MemberView): string {
+function listOf({ members }: ReportedMembers): string {
   return members
     .map(({ id, name, isLearner }) => `${id} ${name} ${isLearner}`)
     .sort()

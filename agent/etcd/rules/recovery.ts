@@ -68,11 +68,11 @@ export function isReplaced(
 }
 
 /** What `hasChosen` needs. */
-export type Choice = Pick<RecoveringRecord, 'chosenAt' | 'folder' | 'notLoaded'>;
+export type RecoveryChoice = Pick<RecoveringRecord, 'chosenAt' | 'folder' | 'notLoaded'>;
 
 /** Returns whether a recovery has chosen its data. The new cluster can have stored later data since. */
 export function hasChosen(
-  { chosenAt, folder, notLoaded = [] }: Choice,
+  { chosenAt, folder, notLoaded = [] }: RecoveryChoice,
   dormant: { readonly data: Pick<DormantRecord['data'], 'key' | 'member'> } | null,
 ): boolean {
   if (chosenAt !== undefined) return true;

@@ -1,14 +1,14 @@
 /** The URLs of a member for each transport, and the certificates that etcd reads only when it starts. Pure. */
 import { clientPort, clientUrl, peerUrl } from '../dns/addresses.ts';
 import type { BootstrapRecord, TransportRecord } from '../record/record.ts';
-import { type Transport, transports } from '../record/start.ts';
+import { type TransportMode, transports } from '../record/start.ts';
 import { factsOf } from '../versions/minors.ts';
 
 /**
  * Returns the next step of a migration; null at its end. Every member must serve both transports before one serves only
  * the new one.
  */
-export function nextTransport(from: Transport, to: Transport): Transport | null {
+export function nextTransport(from: TransportMode, to: TransportMode): TransportMode | null {
   const [here, there] = [transports.indexOf(from), transports.indexOf(to)];
   return here === there ? null : (transports[here + Math.sign(there - here)] ?? null);
 }
@@ -32,7 +32,7 @@ export interface Urls {
  * @param address private IPv4
  * @param keepsBeside whether a release that can serve both on one port also uses `besidePort`
  */
-export function urlsOf(version: string, address: string, transport: Transport, keepsBeside = false): Urls {
+export function urlsOf(version: string, address: string, transport: TransportMode, keepsBeside = false): Urls {
   const [plain, secure] = [clientUrl(address), clientUrl(address, true)];
   const { onePort } = factsOf(version).tls;
   const beside = onePort && !keepsBeside ? [] : [`https://${address}:${besidePort}`];
@@ -53,13 +53,13 @@ export function urlsOf(version: string, address: string, transport: Transport, k
  * Returns the port on which a member serves TLS.
  * @param isApart whether the client port is left to clients without TLS, so that they can be counted
  */
-export function securePort(version: string, transport: Transport, isApart = false): number {
+export function securePort(version: string, transport: TransportMode, isApart = false): number {
   return transport === 'both' && (isApart || !factsOf(version).tls.onePort) ? besidePort : clientPort;
 }
 
 export interface ClusterTransport {
   /** The last transport that all members served, which clients use. */
-  readonly settled: Transport;
+  readonly settled: TransportMode;
   /** Whether a migration may be in progress. */
   readonly moving: boolean;
 }
@@ -77,7 +77,7 @@ export function clusterTransport(
  * Returns the transport of new members. During a migration, also an abandoned one, they serve both. A cluster that
  * serves only TLS is opened to plain HTTP by the migration itself, and not by a new member.
  */
-export function newMemberTransport({ settled, moving }: ClusterTransport): Transport {
+export function newMemberTransport({ settled, moving }: ClusterTransport): TransportMode {
   return moving && settled !== 'tls' ? 'both' : settled;
 }
 

@@ -16,7 +16,7 @@ import { commonNames } from '../security/certificates.ts';
 import { type DeclaredUser, type DeclaredUsers, root } from './declaredUsers.ts';
 
 /** As in etcd's JSON gateway: the keys are base64. */
-export interface Permission {
+export interface KeyPermission {
   readonly permType: 'READ' | 'WRITE' | 'READWRITE';
   readonly key: string;
   readonly range_end: string;
@@ -28,7 +28,7 @@ export interface EtcdUsers {
   /** Roles of the existing users among `namesToRead`. */
   readonly rolesOf: ReadonlyMap<string, readonly string[]>;
   /** Permissions of their own roles, by user. */
-  readonly permissionsOf: ReadonlyMap<string, readonly Permission[]>;
+  readonly permissionsOf: ReadonlyMap<string, readonly KeyPermission[]>;
 }
 
 /** `untested`: etcd checks no password while auth is off. */
@@ -39,7 +39,11 @@ export type UserChange =
   | { readonly verb: 'addUser' | 'deleteUser' | 'setPassword' | 'discardPassword'; readonly user: string }
   | { readonly verb: 'addRole' | 'deleteRole'; readonly role: string }
   | { readonly verb: 'grantRole' | 'revokeRole'; readonly user: string; readonly role: string }
-  | { readonly verb: 'grantPermission' | 'revokePermission'; readonly role: string; readonly permission: Permission };
+  | {
+      readonly verb: 'grantPermission' | 'revokePermission';
+      readonly role: string;
+      readonly permission: KeyPermission;
+    };
 
 export interface UserFacts {
   readonly declared: DeclaredUsers;
@@ -132,9 +136,13 @@ function withoutRoot(etcd: EtcdUsers, user: string): readonly UserChange[] {
 }
 
 /** Grants first, so that a client whose prefix becomes longer or shorter always has one of the two. */
-function permissionChanges(role: string, present: readonly Permission[], wanted: readonly Permission[]): UserChange[] {
-  const sameRange = (a: Permission, b: Permission) => a.key === b.key && a.range_end === b.range_end;
-  const same = (a: Permission, b: Permission) => sameRange(a, b) && a.permType === b.permType;
+function permissionChanges(
+  role: string,
+  present: readonly KeyPermission[],
+  wanted: readonly KeyPermission[],
+): UserChange[] {
+  const sameRange = (a: KeyPermission, b: KeyPermission) => a.key === b.key && a.range_end === b.range_end;
+  const same = (a: KeyPermission, b: KeyPermission) => sameRange(a, b) && a.permType === b.permType;
   const missing = wanted.filter((one) => !present.some((other) => same(one, other)));
   // A grant replaces the type of a permission with the same range.
   const extra = present.filter(
@@ -146,7 +154,7 @@ function permissionChanges(role: string, present: readonly Permission[], wanted:
   ];
 }
 
-function permissionsFor({ read = [], readWrite = [] }: DeclaredUser): readonly Permission[] {
+function permissionsFor({ read = [], readWrite = [] }: DeclaredUser): readonly KeyPermission[] {
   return [...new Set([...readWrite, ...read])].map((prefix) => {
     const [key, end] = [Buffer.from(prefix), Buffer.from(prefix)];
     // The range ends at the next value of the last byte. UTF-8 has no byte 0xff, which would carry.

@@ -9,7 +9,7 @@ import { moveLeaderFrom, preferredSuccessors } from '../rules/leadership.ts';
 import { quorum } from '../rules/membership.ts';
 import { compareVersions, highestOf, isOlderMinor, minorOf, minorRange, minors } from './versions.ts';
 
-export interface StepFacts {
+export interface UpgradeStepFacts {
   /** Lower-case hex. */
   readonly ownId: string;
   /** How this member's etcd was started. */
@@ -35,7 +35,7 @@ export type StepDecision =
   | { readonly action: 'wait'; readonly reason: string }
   | { readonly action: 'refuse'; readonly reason: string };
 
-export function stepDecision(facts: StepFacts): StepDecision {
+export function stepDecision(facts: UpgradeStepFacts): StepDecision {
   const { runs, wanted, ownHealthy, members, ownId, leaderId, handedOver } = facts;
   if (hasInitialVersion(facts))
     return { action: 'wait', reason: `the leader has not raised the cluster version ${facts.clusterVersion} yet` };
@@ -60,13 +60,13 @@ export function stepDecision(facts: StepFacts): StepDecision {
  * A new cluster has etcd's minimum version until its leader reaches every member (etcdserver: monitorVersions). At no
  * other time does a member run a release that is more than one minor ahead.
  */
-function hasInitialVersion({ clusterVersion, runs }: StepFacts): boolean {
+function hasInitialVersion({ clusterVersion, runs }: UpgradeStepFacts): boolean {
   const [cluster, own] = [minorOf(clusterVersion ?? ''), minorOf(runs.version)];
   return cluster !== null && own !== null && minors.indexOf(own) - minors.indexOf(cluster) > 1;
 }
 
 /** Returns why the cluster version does not allow the wanted release, as a clause; null if it does. */
-function wrongVersion({ clusterVersion, wanted }: StepFacts): string | null {
+function wrongVersion({ clusterVersion, wanted }: UpgradeStepFacts): string | null {
   const [cluster, next] = [minorOf(clusterVersion ?? ''), minorOf(wanted.version)];
   if (next === null) return `etcd ${wanted.version} is not a version from ${minorRange}`;
   if (cluster === null) return null;

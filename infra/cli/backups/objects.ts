@@ -29,12 +29,12 @@ async function archivedObjects(client: S3Client, Bucket: string): Promise<readon
       }
     return found;
   }
-  const bases = await range('base/');
-  const borders = backupsIn(bases.map(({ key }) => key)).map((base) =>
-    logPartsAfter(base.key.split('/')[1] ?? '', base),
+  const backups = await range('base/');
+  const borders = backupsIn(backups.map(({ key }) => key)).map((backup) =>
+    logPartsAfter(backup.key.split('/')[1] ?? '', backup),
   );
   const ranges = [undefined, ...new Set(borders.sort())].map((after, at, all) => [after, all[at + 1]] as const);
-  const found = [bases];
+  const found = [backups];
   for await (const parts of inParallel(ranges, listsAtOnce, (limits) => range('log/', ...limits))) found.push(parts);
   return found.flat();
 }

@@ -1,7 +1,7 @@
 /** Finds the periods of which a restore accepts every second. */
 import { gunzipSync } from 'node:zlib';
-import { joined, type Stretch, timelineOf } from '#etcd/data/timeline.ts';
-import { archivedBaseIn, decodeParts, type LogPartKey } from '#etcd/formats/archive.ts';
+import { joined, timelineOf, type UntimedStretch } from '#etcd/data/timeline.ts';
+import { archivedBackupIn, decodeParts, type LogPartKey } from '#etcd/formats/archive.ts';
 import { healthKeys } from '../../../agent/clients/etcd/etcdClient.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
 import { type RestorablePeriod, restorablePeriods } from '../../../tasks/recovery/decide/archivedState.ts';
@@ -31,7 +31,7 @@ export async function restorableIn(
   const keys = allKeys.filter((key) => !lacksData(key, data));
   const read = async ({ key, first }: LogPartKey) =>
     joined(decodeParts(gunzipSync(await get(key))).map((part) => timelineOf(part, first, healthKeys)));
-  const [stretches, unread]: [Stretch[], string[]] = [[], []];
+  const [stretches, unread]: [UntimedStretch[], string[]] = [[], []];
   const resolved = (doubt: Doubt) =>
     stretchesOf(doubt, read).catch((error: Error) => {
       unread.push(`${doubt.state.parts[doubt.at]?.key}: ${error.message}`);
@@ -44,9 +44,11 @@ export async function restorableIn(
 
 /** Returns whether a key describes a backup whose data is missing. */
 function lacksData(key: string, data: readonly string[]): boolean {
-  const base = archivedBaseIn(key);
-  if (base === null) return false;
+  const backup = archivedBackupIn(key);
+  if (backup === null) return false;
   const [, clusterToken = ''] = key.split('/');
-  const prefix = bucketKeys.baseData({ ...base, clusterToken, atMs: base.beganMs, member: '' }).replace('.tar.gz', '');
+  const prefix = bucketKeys
+    .archivedBackupData({ ...backup, clusterToken, atMs: backup.beganMs, member: '' })
+    .replace('.tar.gz', '');
   return !data.some((one) => one.startsWith(prefix));
 }

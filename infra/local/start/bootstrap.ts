@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { paginateListExecutions, SFNClient, StartExecutionCommand } from '@aws-sdk/client-sfn';
 import { clientUrl } from '#etcd/dns/addresses.ts';
-import type { Transport } from '#etcd/record/start.ts';
+import type { TransportMode } from '#etcd/record/start.ts';
 import { Fault } from '#etcd/reports/faults.ts';
 import { clusterTransport } from '#etcd/security/transport.ts';
 import { readItem } from '../../../tasks/shared/aws/items.ts';
@@ -15,7 +15,7 @@ import type { LocalAws } from '../aws/localAws.ts';
 
 export interface Bootstrapped {
   readonly stateMachineArn: string;
-  readonly transport: Transport;
+  readonly transport: TransportMode;
   readonly members: readonly { readonly name: string; readonly clientUrl: string }[];
 }
 
@@ -94,7 +94,7 @@ async function nextChange(localAws: LocalAws): Promise<void> {
 }
 
 /** Returns the current members. The bootstrap record only has the first ones. */
-async function membersOf(localAws: LocalAws, transport: Transport): Promise<Bootstrapped['members']> {
+async function membersOf(localAws: LocalAws, transport: TransportMode): Promise<Bootstrapped['members']> {
   const instances = (await Promise.all(localAws.regions().map((region) => region.instances()))).flat();
   const running = instances.filter(({ state }) => state === 'running');
   return running.map(({ instanceId, address }) => ({
@@ -104,7 +104,7 @@ async function membersOf(localAws: LocalAws, transport: Transport): Promise<Boot
 }
 
 /** Returns the transport that clients must use. @throws Fault `RecordConflict` if the cluster record has none */
-async function transportOf(table: DynamoDBClient, TableName: string, cluster: string): Promise<Transport> {
+async function transportOf(table: DynamoDBClient, TableName: string, cluster: string): Promise<TransportMode> {
   const [bootstrap, record] = await Promise.all([
     readItem(table, TableName, cluster, 'bootstrap'),
     readItem(table, TableName, cluster, 'transport'),

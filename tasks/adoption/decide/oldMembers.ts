@@ -1,6 +1,6 @@
 /** The checks of the old members. Each returns one clause for each problem. Pure. */
 
-import { hasRoom } from '#etcd/data/fragmentation.ts';
+import { hasSpace } from '#etcd/data/fragmentation.ts';
 import { mebibyte } from '#etcd/data/volumeSpace.ts';
 import { areSecure, hostOf } from '#etcd/dns/addresses.ts';
 import { factsOf } from '#etcd/versions/minors.ts';
@@ -108,7 +108,7 @@ export function memoryProblems(members: Members): readonly string[] {
 /** A single member whose database reaches its quota stops all writes. */
 export function quotaProblems(members: Members, quotaMiB: number): readonly string[] {
   const bytes = Math.max(0, ...members.map(({ state }) => state?.databaseBytes ?? 0));
-  if (hasRoom({ bytes, quotaBytes: quotaMiB * mebibyte })) return [];
+  if (hasSpace({ bytes, quotaBytes: quotaMiB * mebibyte })) return [];
   return [
     `the old database has ${Math.round(bytes / mebibyte)} MiB, and quotaMiB is ${quotaMiB}: raise that and deploy, or compact and defragment the old members`,
   ];

@@ -1,8 +1,8 @@
 /** Finds the backup and the parts of the log that restore a state from the archive. Pure. */
-import { type ArchivedBaseKey, archivedBaseIn, type LogPartKey, logPartIn } from '#etcd/formats/archive.ts';
+import { type ArchivedBackupKey, archivedBackupIn, type LogPartKey, logPartIn } from '#etcd/formats/archive.ts';
 
 export interface ArchivedState {
-  readonly backup: ArchivedBaseKey;
+  readonly backup: ArchivedBackupKey;
   /** In order, without a gap. The last one contains the time, or is the newest. */
   readonly parts: readonly LogPartKey[];
   /** Epoch milliseconds. All writes that were acknowledged a second before can be restored. */
@@ -16,7 +16,7 @@ export interface ArchivedState {
  * @param keys of objects in the bucket
  * @param toMs epoch milliseconds; null: now
  */
-export function newestBackup(keys: readonly string[], toMs: number | null): ArchivedBaseKey | null {
+export function newestBackup(keys: readonly string[], toMs: number | null): ArchivedBackupKey | null {
   return backupsIn(keys).findLast(({ atMs }) => toMs === null || atMs <= toMs) ?? null;
 }
 
@@ -25,7 +25,7 @@ export function newestBackup(keys: readonly string[], toMs: number | null): Arch
  * @param log parts in the order of their keys
  * @param toMs as `newestBackup`
  */
-export function stateSince(backup: ArchivedBaseKey, log: readonly LogPartKey[], toMs: number | null): ArchivedState {
+export function stateSince(backup: ArchivedBackupKey, log: readonly LogPartKey[], toMs: number | null): ArchivedState {
   const parts: LogPartKey[] = [];
   let [next, atMs, endsAtGap] = [backup.from + 1, backup.beganMs, false];
   for (const part of log) {
@@ -86,6 +86,6 @@ export function partsIn(keys: readonly string[]): readonly LogPartKey[] {
 }
 
 /** Returns the backups of the archive, the oldest first. */
-export function backupsIn(keys: readonly string[]): readonly ArchivedBaseKey[] {
-  return keys.flatMap((key) => archivedBaseIn(key) ?? []).sort((one, other) => one.atMs - other.atMs);
+export function backupsIn(keys: readonly string[]): readonly ArchivedBackupKey[] {
+  return keys.flatMap((key) => archivedBackupIn(key) ?? []).sort((one, other) => one.atMs - other.atMs);
 }

@@ -5,11 +5,11 @@ import {
   exactMs,
   farApartMs,
   joined,
-  type Place,
+  type PlaceInLog,
   placeOf,
-  type Stretch,
   stretchesIn,
   type Timeline,
+  type UntimedStretch,
 } from '#etcd/data/timeline.ts';
 import type { ArchiveRecord, LogPartKey } from '#etcd/formats/archive.ts';
 import {
@@ -35,7 +35,7 @@ async function timelineBack(parts: readonly LogPartKey[], toMs: number, read: Re
 }
 
 /** @param state as returned by `stateSince` for the same time */
-export async function placeIn({ backup, parts }: ArchivedState, toMs: number, read: ReadTimeline): Promise<Place> {
+export async function placeIn({ backup, parts }: ArchivedState, toMs: number, read: ReadTimeline): Promise<PlaceInLog> {
   return placeOf(toMs, await timelineBack(parts, toMs, read), backup);
 }
 
@@ -51,7 +51,7 @@ export interface Refusal {
  * @param known the item `archive`, read before the parts were listed; null for the archive of another cluster
  */
 export function endOrRefusal(
-  place: Place,
+  place: PlaceInLog,
   state: ArchivedState,
   toMs: number,
   known: ArchiveRecord | null,
@@ -63,7 +63,7 @@ export function endOrRefusal(
 }
 
 /** A part whose key does not tell whether all of its times can be restored, with the parts from its backup on. */
-export interface Doubt extends Stretch {
+export interface Doubt extends UntimedStretch {
   readonly state: ArchivedState;
   /** Place of the part in `state.parts`. */
   readonly at: number;
@@ -84,7 +84,10 @@ export function doubtsIn(keys: readonly string[]): readonly Doubt[] {
 }
 
 /** Returns the stretches of a part that a restore refuses. */
-export async function stretchesOf({ state, at, fromMs, toMs }: Doubt, read: ReadTimeline): Promise<readonly Stretch[]> {
+export async function stretchesOf(
+  { state, at, fromMs, toMs }: Doubt,
+  read: ReadTimeline,
+): Promise<readonly UntimedStretch[]> {
   const { backup, parts } = state;
   const timeline = await timelineBack(parts.slice(0, at + 1), fromMs, read);
   const marks = [{ index: backup.upTo, atMs: backup.atMs }, ...timeline.marks.filter(({ atMs }) => atMs > backup.atMs)];
@@ -101,7 +104,7 @@ export async function stretchesOf({ state, at, fromMs, toMs }: Doubt, read: Read
  */
 export function periodsWithout(
   periods: readonly RestorablePeriod[],
-  stretches: readonly Stretch[],
+  stretches: readonly UntimedStretch[],
   keys: readonly string[],
 ): readonly RestorablePeriod[] {
   const backups = backupsIn(keys);

@@ -1,5 +1,5 @@
 /** Finds the backups and parts of the log that have expired. Pure. */
-import { type ArchivedBaseKey, logPartIn } from '#etcd/formats/archive.ts';
+import { type ArchivedBackupKey, logPartIn } from '#etcd/formats/archive.ts';
 import { backupsIn, newestBackup } from './archivedState.ts';
 
 export interface Retention {
@@ -20,17 +20,17 @@ export function firstNeeded(
   keys: readonly string[],
   nowMs: number,
   { restoreDays }: Retention,
-): ArchivedBaseKey | null {
+): ArchivedBackupKey | null {
   return newestBackup(keys, nowMs - restoreDays * dayMs);
 }
 
 /** Returns the expired backups before the first needed one: one of each day is kept for longer. */
 export function expiredBackups(
   keys: readonly string[],
-  first: ArchivedBaseKey,
+  first: ArchivedBackupKey,
   nowMs: number,
   { backupDays }: Retention,
-): readonly ArchivedBaseKey[] {
+): readonly ArchivedBackupKey[] {
   const days = new Set<number>();
   return backupsIn(keys).filter(({ atMs }) => {
     if (atMs >= first.atMs) return false;
@@ -50,7 +50,7 @@ export function copyTimeIn(key: string): number {
 }
 
 /** Returns whether a part of the log ends before the first needed backup. */
-export function isExpired(key: string, first: ArchivedBaseKey): boolean {
+export function isExpired(key: string, first: ArchivedBackupKey): boolean {
   const part = logPartIn(key);
   if (part === null) return false;
   return part.archive === first.archive ? part.last <= first.from : part.atMs < first.atMs;

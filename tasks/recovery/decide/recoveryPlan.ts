@@ -5,7 +5,7 @@ import type { ArchiveRecord } from '#etcd/formats/archive.ts';
 import { type AdoptionRecord, blocksJoining } from '#etcd/record/adoption.ts';
 import { type DormantRecord, isDormant } from '#etcd/record/dormant.ts';
 import type { RecoveringRecord, RestorePoint, StoredMemberData } from '#etcd/record/recoveryRecord.ts';
-import { type Choice, hasChosen, reachesFurther } from '#etcd/rules/recovery.ts';
+import { hasChosen, type RecoveryChoice, reachesFurther } from '#etcd/rules/recovery.ts';
 import { volumeFaultHeading } from '#etcd/rules/volumeFault.ts';
 import type { ClusterInstance } from '../../shared/decide/group.ts';
 import type { MemberReport } from '../../shared/decide/memberReports.ts';
@@ -76,7 +76,7 @@ export function lastStart(
 }
 
 /** Returns whether the cluster has started with the data of this recovery, also if it has stored later data since. */
-export function hasResumed(recovery: Choice, dormant: DormantRecord | null): boolean {
+export function hasResumed(recovery: RecoveryChoice, dormant: DormantRecord | null): boolean {
   if (dormant === null || !hasChosen(recovery, dormant)) return false;
   return dormant.resumedAt !== undefined || !dormant.data.key.startsWith(recovery.folder);
 }

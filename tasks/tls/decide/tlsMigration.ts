@@ -1,7 +1,7 @@
 /** Plans MigrateToTls from the members' transports, and finds the reasons against it. Pure. */
 
 import type { TransportRecord } from '#etcd/record/record.ts';
-import type { Transport } from '#etcd/record/start.ts';
+import type { TransportMode } from '#etcd/record/start.ts';
 import { nextTransport } from '#etcd/security/transport.ts';
 import { firstWithTls, servesTls } from '#etcd/versions/minors.ts';
 import { isSupported } from '#etcd/versions/versions.ts';
@@ -13,7 +13,7 @@ import type { CheckedTlsMigration, MigrationPlan } from '../tasks.ts';
  * Returns the transports in their order. All members change before the next one, so members and clients can always
  * connect.
  */
-export function transportsBetween(from: Transport, to: Transport): readonly Transport[] {
+export function transportsBetween(from: TransportMode, to: TransportMode): readonly TransportMode[] {
   const next = nextTransport(from, to);
   return next === null ? [] : [next, ...transportsBetween(next, to)];
 }
@@ -21,7 +21,7 @@ export function transportsBetween(from: Transport, to: Transport): readonly Tran
 /**
  * Returns the transport of all members. It is `both` if they differ, from which every other transport can be reached.
  */
-export function servedBy(surveys: readonly MemberSurvey[]): Transport {
+export function servedBy(surveys: readonly MemberSurvey[]): TransportMode {
   const [first = 'plain', ...others] = new Set(
     surveys.flatMap(({ survey }) => (survey === null ? [] : [survey.security.transport])),
   );
@@ -32,7 +32,7 @@ export function servedBy(surveys: readonly MemberSurvey[]): Transport {
  * Returns the next transport for every member, or null at the target. If members differ, as after a halted or reversed
  * migration, all of them change to `both` first.
  */
-export function nextStep(surveys: readonly MemberSurvey[], to: Transport): Transport | null {
+export function nextStep(surveys: readonly MemberSurvey[], to: TransportMode): TransportMode | null {
   const served = servedBy(surveys);
   const differ = surveys.some(({ survey }) => survey?.security.transport !== served);
   return differ ? 'both' : nextTransport(served, to);
@@ -46,7 +46,7 @@ function unableToServe({ instanceId, survey }: MemberSurvey): readonly string[] 
 }
 
 /** @param to null: the transport stays */
-export function migrationProblems(facts: ClusterFacts, to: Transport | null = null): Problems {
+export function migrationProblems(facts: ClusterFacts, to: TransportMode | null = null): Problems {
   const { lasting, passing } = operationProblems(facts, 'reconfigured');
   const hasUsers = facts.surveys.some(({ survey }) => survey?.authEnabled);
   return {
@@ -80,7 +80,7 @@ export function migrationPlan(
   return { cluster, from, to, transports, order, steps: transports.map((transport) => stepTexts[transport]) };
 }
 
-const stepTexts: Readonly<Record<Transport, string>> = {
+const stepTexts: Readonly<Record<TransportMode, string>> = {
   plain: 'Restart every member, one by one, to serve only plain HTTP.',
   both: 'Restart every member, one by one, to serve TLS in addition to plain HTTP. Peers use plain HTTP.',
   tls: 'Restart every member, one by one, to serve only TLS to clients and peers. Members then reject clients without a certificate of the cluster.',
@@ -92,8 +92,8 @@ export interface MigrationBegun {
   readonly token: number;
   /** ISO 8601 */
   readonly now: string;
-  readonly from: Transport;
-  readonly to: Transport;
+  readonly from: TransportMode;
+  readonly to: TransportMode;
 }
 
 /** Returns the record of a new or resumed migration. */

@@ -1,5 +1,5 @@
 /** The input of MigrateToTls. Pure. */
-import { type Transport, transports } from '#etcd/record/start.ts';
+import { type TransportMode, transports } from '#etcd/record/start.ts';
 import {
   dryRun,
   field,
@@ -22,6 +22,6 @@ export const tlsMigrationInput = machineInput({
   checked({ to, ...given }): CheckedTlsMigration {
     if (given.action === 'abandon') refuseWith('the action "abandon"', { to });
     else if (to === undefined) throw new InputFault('to', `is missing; allowed: "${transports.join('", "')}"`);
-    return { ...given, to: to as Transport };
+    return { ...given, to: to as TransportMode };
   },
 });

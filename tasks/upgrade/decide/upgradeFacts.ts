@@ -1,6 +1,6 @@
 /** Combines the members' surveys, and finds all reasons against an upgrade. Pure. */
 
-import { roomToRun } from '#etcd/data/volumeSpace.ts';
+import { spaceToRun } from '#etcd/data/volumeSpace.ts';
 import type { Flags } from '#etcd/process/flags.ts';
 import { knownBad } from '#etcd/versions/hops.ts';
 import { factsOf } from '#etcd/versions/minors.ts';
@@ -71,7 +71,7 @@ function replacementProblems(facts: UpgradeFacts, reports: readonly MemberReport
 
 function spaceProblems({ instanceId, survey }: MemberSurvey): string[] {
   if (survey === null) return [];
-  const needed = roomToRun(survey.dataBytes);
+  const needed = spaceToRun(survey.dataBytes);
   const mib = (bytes: number) => `${Math.ceil(bytes / 1024 ** 2)} MiB`;
   return [
     ...(survey.freeBytes >= needed

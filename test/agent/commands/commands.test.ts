@@ -2,13 +2,13 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import type { TaskTokens } from '../../../agent/clients/aws/taskToken.ts';
 import { type CommandReceiver, type CommandsOptions, createCommands } from '../../../agent/commands/index.ts';
 import type { Observation } from '../../../agent/duties/view/observe.ts';
-import { type CommandEnvelope, type Description, encodeCommand, type Outcome } from '../../../agent/protocol.ts';
+import { type CommandEnvelope, type CommandOutcome, type Description, encodeCommand } from '../../../agent/protocol.ts';
 import { eventually } from '../../cluster/cluster.ts';
 import { newFolder } from '../../folders.ts';
 import { healthyMember } from '../etcd/members.ts';
 
 let state: string;
-let delivered: [token: string, outcome: Outcome][];
+let delivered: [token: string, outcome: CommandOutcome][];
 let observations: number;
 let healthy: boolean;
 let events: string[];

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { MemberSpec } from '#etcd/process/arguments.ts';
-import type { Transport } from '#etcd/record/start.ts';
+import type { TransportMode } from '#etcd/record/start.ts';
 import { reconfigureMember } from '../../../agent/commands/reconfigureMember.ts';
 import { failing } from './fakeMember.ts';
 import { elapsedMs, inFakeTime } from './fakeTime.ts';
@@ -18,7 +18,10 @@ interface Given {
   readonly transport?: object;
 }
 
-async function reconfigured(transport: Transport, { spec = both, token = 7, obtains = 'old', ...given }: Given = {}) {
+async function reconfigured(
+  transport: TransportMode,
+  { spec = both, token = 7, obtains = 'old', ...given }: Given = {},
+) {
   const { context, events } = running(older, { token });
   if (spec === null) context.disk.member = () => null;
   else context.disk.keepMember(spec);
@@ -39,7 +42,7 @@ async function reconfigured(transport: Transport, { spec = both, token = 7, obta
 
 const restart = ['drain', older, 'undrain', 'present'];
 
-test.each<[string, Transport, Given, string[], number]>([
+test.each<[string, TransportMode, Given, string[], number]>([
   ['gets certificates before it restarts with TLS', 'both', { spec: specOf(older) }, ['obtain', ...restart], 800],
   ['restarts for files that etcd reads at its start', 'both', { obtains: 'new' }, ['obtain', ...restart], 800],
   ['does not restart for other files', 'both', {}, ['obtain', 'undrain', 'present'], 0],

@@ -27,14 +27,14 @@ const [first, second, third] = ['2026-01-01-corrupt', '2026-01-02-corrupt', '202
 test('without copies there is nothing to delete', () => {
   const copies = createCopies(layout);
   copies.release();
-  expect([copies.makeRoom(all), copies.kept(), copies.reclaimable()]).toEqual([[], null, 0]);
+  expect([copies.freeSpace(all), copies.kept(), copies.reclaimable()]).toEqual([[], null, 0]);
 });
 
 test('the first copy since the member was a healthy voter is kept, for any needed room', () => {
   setAside(first, second, third);
   const copies = createCopies(layout);
   expect(copies.reclaimable()).toBe(2_000);
-  expect(copies.makeRoom(all)).toEqual([second, third]);
+  expect(copies.freeSpace(all)).toEqual([second, third]);
   expect(left()).toEqual([first]);
   expect(copies.kept()).toEqual({ path: join(layout.setAside, first), bytes: 1_000 });
 });
@@ -55,12 +55,12 @@ test('a healthy voter needs no copy; the next one is kept again, also after a re
   createCopies(layout).release();
   setAside(third);
   const copies = createCopies(layout);
-  expect(copies.makeRoom(0)).toEqual([]);
+  expect(copies.freeSpace(0)).toEqual([]);
   expect(left()).toEqual([first, second, third]);
-  expect(copies.makeRoom(all)).toEqual([first, second]);
+  expect(copies.freeSpace(all)).toEqual([first, second]);
   expect(left()).toEqual([third]);
   copies.release();
-  expect(copies.makeRoom(all)).toEqual([third]);
+  expect(copies.freeSpace(all)).toEqual([third]);
 });
 
 test('no more copies are deleted than the room or the limit requires', () => {
@@ -68,5 +68,5 @@ test('no more copies are deleted than the room or the limit requires', () => {
   replace(fs, 'statfsSync', () => ({ bavail: 3 - left().length, bsize: 1_000 }));
   const copies = createCopies(layout);
   copies.limit(4);
-  expect(copies.makeRoom(1_000)).toEqual([second]);
+  expect(copies.freeSpace(1_000)).toEqual([second]);
 });

@@ -1,13 +1,13 @@
 /** The tasks of a migration to TLS. */
 import { expect, test } from 'vitest';
-import type { Transport } from '#etcd/record/start.ts';
+import type { TransportMode } from '#etcd/record/start.ts';
 import { setAgents } from './agents.ts';
 import { now } from './clock.ts';
 import { changes, fails, given, run, runTwice, setGroup, stored } from './localCluster.ts';
 
 const record = { token: 3, settled: 'plain', moving: 'tls', beganAt: 'then' };
 const input = { request: { action: 'migrate', to: 'tls' }, plan: { from: 'plain', to: 'tls' } };
-const serving = (transport: Transport) => ({ security: { transport, trusted: [], issuer: '', endsAt: null } });
+const serving = (transport: TransportMode) => ({ security: { transport, trusted: [], issuer: '', endsAt: null } });
 const recorded = (what: string) => ['write lock', 'write transport', `audit: ${what}`];
 
 export function tlsTests(): void {

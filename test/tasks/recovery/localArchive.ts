@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { beforeEach, vi } from 'vitest';
-import { archivedBaseKey, encodePart, type LogPart, logPartKey } from '#etcd/formats/archive.ts';
+import { archivedBackupKey, encodePart, type LogPart, logPartKey } from '#etcd/formats/archive.ts';
 import { newFolder } from '../../folders.ts';
 import { at, localAws, ms, now, record, useLocalCluster } from '../localCluster.ts';
 
@@ -54,7 +54,7 @@ export async function backup(from: number, seconds: number, { into, ...more }: P
   const place = { archive: more.archive ?? archive, from, upTo: from + 2, beganMs: ms(seconds - 1), atMs: ms(seconds) };
   const data = await put(`base/etcd/${place.archive}/${from}.tar.gz`, 'data', into);
   const about = { ...file, key: data, clusterId: 'c', writes: 50, revision: from, lastRevision: from, ...more };
-  return { key: await put(archivedBaseKey('etcd', place), JSON.stringify(about), into), data };
+  return { key: await put(archivedBackupKey('etcd', place), JSON.stringify(about), into), data };
 }
 
 /** Stores a part of the log, with marks at its fifth entry and five seconds later at its end. @returns its key */

@@ -18,7 +18,7 @@ beforeAll(async () => {
 const place = { clusterToken: 'etcd', archive: local.archive, atMs: ms(0), member: 'i-1' };
 beforeEach(async () => {
   await local.backup(8, 1);
-  await local.put(bucketKeys.baseData(place));
+  await local.put(bucketKeys.archivedBackupData(place));
 });
 
 const put = field(4, Buffer.from('x'));
@@ -115,6 +115,6 @@ test('a part that cannot be read and a backup without data are not listed', asyn
     unread: [`${key}: Access Denied`],
     seconds: [expect.arrayContaining([1, 2]), [40, 40]],
   });
-  local.remove(bucketKeys.baseData(place));
+  local.remove(bucketKeys.archivedBackupData(place));
   expect((await listed()).seconds).toEqual([]);
 });

@@ -16,11 +16,11 @@ export const services = {
   states: () => import('./states.ts'),
 };
 
-export type Service = keyof typeof services;
-type Exports<S extends Service> = Awaited<ReturnType<(typeof services)[S]>>;
+export type ServiceName = keyof typeof services;
+type Exports<S extends ServiceName> = Awaited<ReturnType<(typeof services)[S]>>;
 
 /** Input and output of each operation that has a command, by the operation's name. */
-export type Commands<S extends Service> = {
+export type ServiceCommands<S extends ServiceName> = {
   [Name in keyof Exports<S> as Name extends `${infer Operation}Command` ? Operation : never]: OfCommand<
     Exports<S>[Name]
   >;
@@ -35,7 +35,7 @@ type OfCommand<Class> = Class extends new (
   : never;
 
 /** The same for each operation that has a paginator. */
-export type Lists<S extends Service> = {
+export type Lists<S extends ServiceName> = {
   [Name in keyof Exports<S> as Name extends `paginate${infer Operation}` ? Operation : never]: OfList<Exports<S>[Name]>;
 };
 type OfList<Paginator> = Paginator extends (config: never, input: infer Input) => AsyncIterable<infer Output>

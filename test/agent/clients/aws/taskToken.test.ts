@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { AwsCallError } from '../../../../agent/clients/aws/awsErrors.ts';
 import { createTaskTokens } from '../../../../agent/clients/aws/taskToken.ts';
-import type { Outcome } from '../../../../agent/protocol.ts';
+import type { CommandOutcome } from '../../../../agent/protocol.ts';
 import { inFakeTime, startMs } from '../../commands/fakeTime.ts';
 
 /** The first `times` calls fail with the error. */
@@ -13,7 +13,7 @@ function failing(error?: Error, times = 0) {
   });
   return { call, atMs, log, ...createTaskTokens({ call } as never, log) };
 }
-const succeeded = { status: 'succeeded', result: { a: 1 } } as Outcome;
+const succeeded = { status: 'succeeded', result: { a: 1 } } as CommandOutcome;
 const throttled = new AwsCallError('ThrottlingException', 'slow');
 
 test('heartbeats and outcomes carry the token, and a cause has at most 32,768 characters', async () => {

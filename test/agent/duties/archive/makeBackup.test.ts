@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import { afterEach, expect, test, vi } from 'vitest';
 import type { BackupRecord } from '#etcd/data/backups.ts';
 import { type BackupsOptions, createBackups } from '../../../../agent/duties/archive/backups.ts';
-import { makeBackup, makeBase } from '../../../../agent/duties/archive/makeBackup.ts';
+import { makeArchivedBackup, makeBackup } from '../../../../agent/duties/archive/makeBackup.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import { newFolder } from '../../../folders.ts';
 import { healthyMember } from '../../etcd/members.ts';
@@ -86,7 +86,7 @@ test('a base is the data, then its description, and then the record names it', a
 
 test('a base without an archive says so, and is not locked by default', async () => {
   const { options, upload } = await follower({ record: { readArchive: async () => null } });
-  const base = await makeBase(options, 1_000);
+  const base = await makeArchivedBackup(options, 1_000);
   expect(base).toMatchObject({ archive: 'without-log', clusterId: null, archivedBytes: 0, writes: 0 });
   expect(upload.mock.calls.map((call) => call[4])).toEqual([undefined, undefined]);
 });
@@ -99,7 +99,7 @@ test.each([
   const behind = vi.fn(() => status);
   behind.mockImplementationOnce(() => vi.advanceTimersByTime(waitedMs) && { ...status, raftAppliedIndex: '39' });
   const { options } = await follower({ etcd: { '/maintenance/status': behind } });
-  const made = await makeBase(options, 1_000).catch((error: Error) => ({ archive: error.message }));
+  const made = await makeArchivedBackup(options, 1_000).catch((error: Error) => ({ archive: error.message }));
   expect(made.archive).toBe(outcome);
 });
 

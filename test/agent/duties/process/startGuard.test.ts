@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { LogEnd, MemberProgress } from '#etcd/data/progress.ts';
+import type { LogOnDisk, RaftProgress } from '#etcd/data/progress.ts';
 import type { MembershipTurns } from '../../../../agent/duties/membership/membershipTurns.ts';
 import { createStartGuard, type StartGuard } from '../../../../agent/duties/process/startGuard.ts';
 import type { StartCause } from '../../../../agent/duties/process/supervise.ts';
@@ -16,8 +16,8 @@ const restart: StartCause = { ...boot, meant: true };
 const failed: StartCause = { meant: false, lastOutput: 'panic: cannot use none as id', failures: 8 };
 
 let disk: { member: boolean; ran: boolean };
-let end: LogEnd | null;
-let progress: MemberProgress | null;
+let end: LogOnDisk | null;
+let progress: RaftProgress | null;
 let replaced: Replaced | null;
 let listed: readonly string[];
 let healthy: readonly string[];

@@ -1,7 +1,7 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import type { StoredMember } from '#etcd/data/fragmentation.ts';
+import type { MemberDatabase } from '#etcd/data/fragmentation.ts';
 import type { RevisionMark } from '#etcd/data/revisions.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import { createSpace, type SpaceOptions } from '../../../../agent/duties/upkeep/databaseSpace.ts';
@@ -60,7 +60,7 @@ test.each([
     readClusterView: async () => ({ seen: { members, peers } }),
     log: () => {},
   } as unknown as DefragmentationOptions);
-  await run({ memberId: 'id-i-full', name: 'i-full', database: null } as StoredMember, 'etcd has the alarm NOSPACE');
+  await run({ memberId: 'id-i-full', name: 'i-full', database: null } as MemberDatabase, 'etcd has the alarm NOSPACE');
   expect(calls).toEqual(expected);
 });
 

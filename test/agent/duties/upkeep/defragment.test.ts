@@ -1,6 +1,6 @@
 /** How the leader's agent reads the size of a database, and how long a defragmentation holds the turn. */
 import { expect, test, vi } from 'vitest';
-import type { StoredMember } from '#etcd/data/fragmentation.ts';
+import type { MemberDatabase } from '#etcd/data/fragmentation.ts';
 import { createDefragmentation, type DefragmentationOptions } from '../../../../agent/duties/upkeep/defragment.ts';
 import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
 import { knownMember } from '../../etcd/members.ts';
@@ -9,7 +9,7 @@ import { useTimersWithSleep } from '../../timersWithSleep.ts';
 import { gatewayStub } from '../gatewayStub.ts';
 import { busyTurns, createTrace, inOrder } from '../trace.ts';
 
-const member = { memberId: 'id-i-1', name: 'i-1', database: null } as StoredMember;
+const member = { memberId: 'id-i-1', name: 'i-1', database: null } as MemberDatabase;
 
 /** The leader i-1 answers, and the foreign member `old` does not. */
 async function cluster(more: object = {}) {

@@ -28,7 +28,7 @@ function volume(bytes: number | null, registration: object | null = null, seenHe
     peers: [...'bcd'].map((address) => ({ address, healthy: address !== 'c' })),
   };
   const [readClusterView, check, log] = [vi.fn(async (): Promise<object> => ({ seen })), vi.fn(), vi.fn()];
-  const copies = { release: vi.fn(), makeRoom: vi.fn((): string[] => []), kept: vi.fn((): object | null => null) };
+  const copies = { release: vi.fn(), freeSpace: vi.fn((): string[] => []), kept: vi.fn((): object | null => null) };
   const databaseBytes = vi.fn(async ({ address }) => ({ b: bytes, c: 2 * huge })[address as 'b'] ?? 1);
   const take = async (_: string, work: (turn: object) => Promise<{ changed: boolean }>) =>
     (await work({ check })).changed && done.push('changed');
@@ -59,7 +59,7 @@ test.each([
   async (_, registered, seen, released) => {
     const { round, copies, texts, readClusterView } = volume(5, registered, seen);
     await round();
-    expect([copies.makeRoom.mock.calls, texts()]).toEqual([[[64 * mebibyte + 5]], []]);
+    expect([copies.freeSpace.mock.calls, texts()]).toEqual([[[64 * mebibyte + 5]], []]);
     expect(copies.release).toHaveBeenCalledTimes(released);
     expect(readClusterView).not.toHaveBeenCalled();
   },
@@ -81,7 +81,7 @@ test('no copy is touched without the size of the database, the volume, or a view
   alone.readClusterView.mockResolvedValue({ seen: null });
   for (const { round, copies, dataVolume } of [silent, unmounted, alone]) {
     await round();
-    expect([copies.release.mock.calls, copies.makeRoom.mock.calls, hasRoomToRun({ dataVolume })]).toEqual([
+    expect([copies.release.mock.calls, copies.freeSpace.mock.calls, hasRoomToRun({ dataVolume })]).toEqual([
       [],
       [],
       true,
@@ -99,7 +99,7 @@ test.each([
   await round();
   vi.advanceTimersByTime(5_000);
   await round();
-  expect(copies.makeRoom).toHaveBeenCalledWith(64 * mebibyte + rest);
+  expect(copies.freeSpace).toHaveBeenCalledWith(64 * mebibyte + rest);
   expect([texts(), done, copies.release.mock.calls]).toEqual([[], [], []]);
 });
 
@@ -126,7 +126,7 @@ test.each<[string, (one: Volume) => unknown, string[]]>([
   await one.round();
   expect([one.texts(), one.done]).toEqual([[expect.stringContaining('needs 1073742080 MiB')], []]);
   vi.advanceTimersByTime(5_000);
-  one.copies.makeRoom.mockImplementation(() => {
+  one.copies.freeSpace.mockImplementation(() => {
     happen(one);
     return [];
   });
@@ -137,7 +137,7 @@ test.each<[string, (one: Volume) => unknown, string[]]>([
 test('deleted copies are logged', async () => {
   const { round, copies, log } = volume(5);
   await round();
-  copies.makeRoom.mockReturnValue(['/copy']);
+  copies.freeSpace.mockReturnValue(['/copy']);
   await round();
   expect(log.mock.calls).toEqual([
     ['copies deleted for room', { deleted: ['/copy'], bytes: 64 * mebibyte + 5 }, 'warn'],

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { noSpaceProblem, type SpaceFacts, type SpaceStep, spaceStep } from '#etcd/data/databaseSpace.ts';
-import type { StoredMember } from '#etcd/data/fragmentation.ts';
+import type { MemberDatabase } from '#etcd/data/fragmentation.ts';
 import { marked, type RevisionMark, revisionAnHourAgo } from '#etcd/data/revisions.ts';
 
 /** Sizes relative to a quota of 100 bytes. */
-const stored = (memberId: string, bytes: number, inUseBytes: number | null, more: Partial<StoredMember> = {}) => ({
+const stored = (memberId: string, bytes: number, inUseBytes: number | null, more: Partial<MemberDatabase> = {}) => ({
   memberId,
   name: `i-${memberId}`,
   healthy: true,

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { type MemberProgress, missingFrom, nextNote } from '#etcd/data/progress.ts';
+import { missingFrom, nextNote, type RaftProgress } from '#etcd/data/progress.ts';
 
 const ids = { memberId: 'a1', clusterId: 'c1' };
-const noted: MemberProgress = { ...ids, term: 3, commit: 420 };
+const noted: RaftProgress = { ...ids, term: 3, commit: 420 };
 
 describe('a log', () => {
   test.each([

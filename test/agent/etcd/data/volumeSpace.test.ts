@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { inMebibytes, leastVolume, roomToJoin, roomToRun } from '#etcd/data/volumeSpace.ts';
+import { inMebibytes, leastVolume, spaceToJoin, spaceToRun } from '#etcd/data/volumeSpace.ts';
 
 const mib = 1024 ** 2;
 
 test('a join needs room for the database and three log files, or twice the database and two', () => {
-  expect([0, 20, 100].map((database) => roomToJoin(database * mib) / mib)).toEqual([192, 212, 328]);
-  expect(roomToRun(100 * mib) / mib).toBe(164);
+  expect([0, 20, 100].map((database) => spaceToJoin(database * mib) / mib)).toEqual([192, 212, 328]);
+  expect(spaceToRun(100 * mib) / mib).toBe(164);
   expect(leastVolume(2048 * mib) / mib).toBe(6656);
 });
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import {
-  archivedBaseIn,
-  archivedBaseKey,
+  archivedBackupIn,
+  archivedBackupKey,
   archiveTime,
   decodeParts,
   encodePart,
@@ -50,21 +50,24 @@ test('a change of the membership has an effect for clients, whatever its bytes r
   expect(isOfClients({ kind: 2, data: message([1, 1, 1, v3(3, 'color')]) }, [])).toBe(true));
 
 const part = { archive: 'a', first: 5, last: 12, term: 3, atMs: 1_000.2 };
-const base = { archive: 'a', from: 12, upTo: 14, beganMs: 900.8, atMs: 1_000.2 };
-const [partKey, baseKey] = [logPartKey('token', part), archivedBaseKey('token', base)];
+const backup = { archive: 'a', from: 12, upTo: 14, beganMs: 900.8, atMs: 1_000.2 };
+const [partKey, backupKey] = [logPartKey('token', part), archivedBackupKey('token', backup)];
 
 test('the key of a part begins with its last index, and its time is rounded up', () => {
   expect(partKey).toBe('log/token/a/0000000000000012-0000000000000005-3-1001.gz');
-  expect([partKey, baseKey].map(logPartIn)).toEqual([{ ...part, atMs: 1_001, key: partKey }, null]);
+  expect([partKey, backupKey].map(logPartIn)).toEqual([{ ...part, atMs: 1_001, key: partKey }, null]);
 });
 
-test('the key of a base has its indexes, and times that include the whole backup', () => {
-  expect(baseKey).toBe('base/token/a/0000000000000012-0000000000000014-900-1001.json');
-  expect([baseKey, partKey].map(archivedBaseIn)).toEqual([{ ...base, beganMs: 900, atMs: 1_001, key: baseKey }, null]);
+test('the key of a backup has its indexes, and times that include the whole backup', () => {
+  expect(backupKey).toBe('base/token/a/0000000000000012-0000000000000014-900-1001.json');
+  expect([backupKey, partKey].map(archivedBackupIn)).toEqual([
+    { ...backup, beganMs: 900, atMs: 1_001, key: backupKey },
+    null,
+  ]);
 });
 
-test('a list after a base has only the parts with later entries', () => {
-  const after = logPartsAfter('token', { ...base, key: baseKey });
+test('a list after a backup has only the parts with later entries', () => {
+  const after = logPartsAfter('token', { ...backup, key: backupKey });
   expect([9, 12, 13, 100].filter((last) => logPartKey('token', { ...part, last }) > after)).toEqual([13, 100]);
 });
 

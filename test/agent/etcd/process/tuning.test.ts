@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { defragmentAgainMs, defragmentationDecision, type StoredMember } from '#etcd/data/fragmentation.ts';
+import { defragmentAgainMs, defragmentationDecision, type MemberDatabase } from '#etcd/data/fragmentation.ts';
 import { longestElectionMs, timingArguments, timingFor, worstRoundTripMs } from '#etcd/process/timing.ts';
 import { type EtcdTuning, isTunedAs, retuned, tuningArguments } from '#etcd/process/tuning.ts';
 import { type AgentSettings, agentSettings } from '#etcd/record/clusterSettings.ts';
@@ -95,7 +95,7 @@ describe('timing', () => {
 
 const megabyte = 1024 ** 2;
 const database = (bytes: number, inUseBytes: number | null) => ({ bytes, inUseBytes, quotaBytes: 2 ** 31 });
-const stored = (memberId: string, more: Partial<StoredMember> = {}): StoredMember => ({
+const stored = (memberId: string, more: Partial<MemberDatabase> = {}): MemberDatabase => ({
   memberId,
   name: memberId,
   healthy: true,
@@ -107,7 +107,7 @@ const stored = (memberId: string, more: Partial<StoredMember> = {}): StoredMembe
 const policy = { abovePercent: 50, fromBytes: 100 * megabyte, quotaBytes: 1000 * megabyte };
 
 describe('defragmentation', () => {
-  test.each<[string, StoredMember[], string | null]>([
+  test.each<[string, MemberDatabase[], string | null]>([
     ['of a follower before the leader', [stored('a', { isLeader: true }), stored('b')], 'b'],
     ['of the leader last', [stored('a', { isLeader: true }), stored('b', { sinceDefragmentedMs: 0 })], 'a'],
     ['of the most fragmented first', [stored('a'), stored('b', { database: database(200 * megabyte, megabyte) })], 'b'],

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  type ClusterFacts,
+  type ClusterMetricFacts,
   clusterMetrics,
   clusterValues,
   type MemberFacts,
@@ -32,7 +32,7 @@ const well: MemberFacts = {
 const member = (number: number, more: Partial<KnownMember> = {}) =>
   knownMember(`i-0000000${number}`, { id: `${number}`, ...more });
 
-const three: ClusterFacts = {
+const three: ClusterMetricFacts = {
   members: [member(1), member(2), member(3)],
   wanted: 3,
   versions: ['3.5.36', '3.5.36', '3.5.36'],
@@ -120,7 +120,7 @@ describe('a cluster', () => {
   const fourth = (more: Partial<KnownMember>) => ({ members: [...three.members, member(4, more)] });
   const freed = { cluster: 'etcd', item: 'lock', token: 3 } as const;
   const takenAt = '2026-01-01T00:58:30Z';
-  test.each<[string, Partial<ClusterFacts>, object]>([
+  test.each<[string, Partial<ClusterMetricFacts>, object]>([
     ['with one of three down', down(3, 1), { Voters: 3, HealthyVoters: 2, QuorumMargin: 0, MembersMissing: 1 }],
     ['with two of five down', down(5, 2), { HealthyVoters: 3, QuorumMargin: 0, MembersMissing: 2 }],
     ['with an unstarted voter', fourth({ name: '', healthy: false }), { Voters: 4, HealthyVoters: 3, QuorumMargin: 0 }],
@@ -146,7 +146,7 @@ describe('a cluster', () => {
   ])('%s', (_, facts, values) => expect(clusterValues({ ...three, ...facts })).toMatchObject(values));
 
   test('counts a dead member once, even if a second finding says that it cannot be removed', () => {
-    const findings: ClusterFacts['findings'] = [
+    const findings: ClusterMetricFacts['findings'] = [
       { kind: 'deadMember', text: 'the instance of i-0000000a is gone' },
       { kind: 'deadMember', text: 'i-0000000a cannot be removed: i-0000000b is down' },
       { kind: 'deadMember', text: 'the instance of i-0000000c is gone' },

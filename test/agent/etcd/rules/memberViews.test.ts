@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { type MemberView, memberProblems, memberViewOf } from '#etcd/rules/memberViews.ts';
+import { memberProblems, memberViewOf, type ReportedMembers } from '#etcd/rules/memberViews.ts';
 import { knownMember } from '../members.ts';
 
 /** Each letter is a member; capitals are learners. */
-const view = (address: string, list = 'abc', more: Partial<MemberView> = {}): MemberView => ({
+const view = (address: string, list = 'abc', more: Partial<ReportedMembers> = {}): ReportedMembers => ({
   address,
   clusterId: 'ours',
   leaderId: 'a',
@@ -19,7 +19,7 @@ const chosen = (address: string, ...odd: [string, boolean][]) => ({
 const none = (reason: string) => ({ view: null, reason });
 const differs = none('1 lists other members than 2');
 
-test.each<[string, MemberView[], object]>([
+test.each<[string, ReportedMembers[], object]>([
   ['the order of a list does not matter', [view('1'), view('2', 'cba')], chosen('1')],
   ['a quorum overrules another list', [view('1', 'abcd'), view('2'), view('3')], chosen('2', ['1', false])],
   ['learners do not count for it', [view('1'), view('2', 'abcD'), view('3', 'abcD')], chosen('2', ['1', false])],

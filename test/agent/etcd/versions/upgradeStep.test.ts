@@ -3,9 +3,9 @@ import { describe, expect, test } from 'vitest';
 import type { KnownMember } from '#etcd/rules/knownMembers.ts';
 import { quorum } from '#etcd/rules/membership.ts';
 import {
-  type StepFacts,
   stepDecision,
   stepTimeoutMs,
+  type UpgradeStepFacts,
   unsafeToRestore,
   versionChangedPast,
 } from '#etcd/versions/upgradeStep.ts';
@@ -15,7 +15,7 @@ import { knownMember } from '../members.ts';
 
 const member = (id: string, changes: Partial<KnownMember> = {}) => knownMember(`i-${id}`, { id, ...changes });
 const start = (version: string, snapshotCount = 0, v2Api = false) => ({ version, snapshotCount, v2Api });
-const facts = (changes: Partial<StepFacts> = {}): StepFacts => ({
+const facts = (changes: Partial<UpgradeStepFacts> = {}): UpgradeStepFacts => ({
   ownId: '1',
   runs: start('3.4.45'),
   wanted: start('3.5.36'),

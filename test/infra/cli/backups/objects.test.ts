@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { S3Client } from '@aws-sdk/client-s3';
 import { expect, test } from 'vitest';
-import { archivedBaseKey, logPartKey } from '#etcd/formats/archive.ts';
+import { archivedBackupKey, logPartKey } from '#etcd/formats/archive.ts';
 import { bucketKeys } from '../../../../agent/protocol.ts';
 import { describeArchive } from '../../../../infra/cli/backups/objects.ts';
 
@@ -12,8 +12,8 @@ const keys = [
   ...numbers(8).flatMap((number) => {
     const [from, atMs] = [number * 100, number * 100_000];
     return [
-      archivedBaseKey(clusterToken, { archive, from, upTo: from, beganMs: atMs, atMs }),
-      bucketKeys.baseData({ clusterToken, archive, atMs, member: 'i-1' }),
+      archivedBackupKey(clusterToken, { archive, from, upTo: from, beganMs: atMs, atMs }),
+      bucketKeys.archivedBackupData({ clusterToken, archive, atMs, member: 'i-1' }),
     ];
   }),
   ...numbers(800).map((before) => {

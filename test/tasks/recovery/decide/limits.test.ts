@@ -1,6 +1,6 @@
 /** The limits of the decisions in a recovery, and the exact texts of its plan. */
 import { expect, test } from 'vitest';
-import { archivedBaseKey, logPartKey } from '#etcd/formats/archive.ts';
+import { archivedBackupKey, logPartKey } from '#etcd/formats/archive.ts';
 import type { DormantRecord } from '#etcd/record/dormant.ts';
 import type { StoredMemberData } from '#etcd/record/recoveryRecord.ts';
 import * as archive from '../../../../tasks/recovery/decide/archivedState.ts';
@@ -11,7 +11,7 @@ import { recoverySteps } from '../../../../tasks/recovery/decide/recoverySteps.t
 import { indexOfRevision } from '../../../../tasks/recovery/decide/revisionSearch.ts';
 
 const place = (atMs: number, name = 'a') => ({ archive: name, from: 10, upTo: 12, beganMs: atMs - 10, atMs });
-const backupKey = (atMs: number, name = 'a') => archivedBaseKey('t', place(atMs, name));
+const backupKey = (atMs: number, name = 'a') => archivedBackupKey('t', place(atMs, name));
 const backup = (atMs: number) => ({ ...place(atMs), key: backupKey(atMs) });
 const part = (first: number, last: number, atMs: number, name = 'a') =>
   logPartKey('t', { archive: name, first, last, term: 2, atMs });

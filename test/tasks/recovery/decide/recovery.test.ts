@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { DataRecord } from '#etcd/data/memberData.ts';
-import { type ArchiveRecord, archivedBaseKey, type LogPartKey, logPartKey } from '#etcd/formats/archive.ts';
+import { type ArchiveRecord, archivedBackupKey, type LogPartKey, logPartKey } from '#etcd/formats/archive.ts';
 import type { DormantRecord, StoredData } from '#etcd/record/dormant.ts';
 import type { LockRecord } from '#etcd/record/record.ts';
 import type { RecoveringRecord, StoredMemberData } from '#etcd/record/recoveryRecord.ts';
@@ -37,7 +37,7 @@ import { recoverySteps } from '../../../../tasks/recovery/decide/recoverySteps.t
 import { indexOfRevision } from '../../../../tasks/recovery/decide/revisionSearch.ts';
 
 const backup = (archive: string, from: number, atMs: number) =>
-  archivedBaseKey('t', { archive, from, upTo: from + 2, beganMs: atMs - 10, atMs });
+  archivedBackupKey('t', { archive, from, upTo: from + 2, beganMs: atMs - 10, atMs });
 const part = (archive: string, first: number, last: number, atMs: number) =>
   logPartKey('t', { archive, first, last, term: 2, atMs });
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type Transport, transports } from '#etcd/record/start.ts';
+import { type TransportMode, transports } from '#etcd/record/start.ts';
 import type { MemberSecurity } from '../../../../agent/protocol.ts';
 import type { ClusterFacts } from '../../../../tasks/shared/decide/clusterFacts.ts';
 import { securityCommandId } from '../../../../tasks/shared/decide/commandIds.ts';
@@ -23,13 +23,17 @@ const [one, two] = ['1'.repeat(64), '2'.repeat(64)];
 
 const surveyOf = (name: string, security: Partial<MemberSecurity> = {}, seen: Seen = {}) =>
   surveyed(name, seen, { security: { transport: 'plain', trusted: [], issuer: '', endsAt: null, ...security } });
-const serving = (...served: readonly Transport[]) =>
+const serving = (...served: readonly TransportMode[]) =>
   served.map((transport, at) => surveyOf(names[at] ?? '', { transport }));
-const wanted = (transport: Transport, trusted: readonly string[] = [], issuer = '') => ({ transport, trusted, issuer });
+const wanted = (transport: TransportMode, trusted: readonly string[] = [], issuer = '') => ({
+  transport,
+  trusted,
+  issuer,
+});
 const silent = silentSurvey('i-1');
 
 describe('the next step', () => {
-  test.each<[Transport[], Transport, Transport | null]>([
+  test.each<[TransportMode[], TransportMode, TransportMode | null]>([
     [['plain', 'plain', 'plain'], 'both', 'both'],
     [['plain', 'plain', 'plain'], 'tls', 'both'],
     [['both', 'both', 'both'], 'tls', 'tls'],
@@ -98,7 +102,7 @@ describe('the next member', () => {
   });
 
   test('is a follower first, the leader last, and none at the end', () => {
-    const next = (served: readonly Transport[], previous = '') => chooseMember(serving(...served), both, previous);
+    const next = (served: readonly TransportMode[], previous = '') => chooseMember(serving(...served), both, previous);
     expect(next(['plain', 'plain', 'plain'])).toMatchObject({ next: { member: 'i-1', leads: false, remaining: 3 } });
     expect(next(['both', 'plain', 'plain'], 'i-1')).toMatchObject({ next: { member: 'i-2', remaining: 2 } });
     expect(next(['both', 'both', 'plain'], 'i-2')).toMatchObject({ next: { member: 'i-3', leads: true } });
@@ -201,7 +205,7 @@ describe('the record of a migration', () => {
   });
 });
 
-test.each<[Transport, boolean, boolean]>([
+test.each<[TransportMode, boolean, boolean]>([
   ['plain', true, true],
   ['plain', false, false],
   ['both', true, false],
