@@ -10,11 +10,15 @@ import { createInstances } from './clients/aws/group.ts';
 import { createMetadata, identityOf } from './clients/aws/metadata.ts';
 import { createRecord } from './clients/aws/record.ts';
 import { createTaskTokens } from './clients/aws/taskToken.ts';
+import { createEtcdMembership } from './clients/etcd/etcdMembership.ts';
+import { etcdUptimeSeconds } from './clients/etcd/etcdMetrics.ts';
 import { storeStopped, uploadReplaced } from './commands/backUp.ts';
-import { upgradeAccess } from './commands/commandContext.ts';
 import { createCommands } from './commands/index.ts';
 import { createBackups } from './duties/archive/backups.ts';
 import { createDormancy } from './duties/archive/goDormant.ts';
+import type { AgentBasics } from './duties/basics.ts';
+import type { AgentContext } from './duties/context.ts';
+import { createDraining } from './duties/dns/clusterDns.ts';
 import { createDns } from './duties/dns/dns.ts';
 import { withOldNames } from './duties/dns/oldNames.ts';
 import { withTargets } from './duties/dns/targets.ts';
@@ -32,15 +36,17 @@ import { createReleaseTaking, startTrial } from './duties/process/takeRelease.ts
 import { createTransport } from './duties/process/transport.ts';
 import { createTuning } from './duties/process/tuning.ts';
 import { createReports } from './duties/reports.ts';
-import { type DutyState, startDuties } from './duties/startDuties.ts';
 import { startStatus } from './duties/status.ts';
+import { type DutyState, startDuties } from './duties/table.ts';
 import { withBackOff } from './duties/view/backOff.ts';
 import { createClusterView } from './duties/view/clusterView.ts';
+import { etcdOverHttp } from './duties/view/etcdAccess.ts';
 import { judge, type Observation, observe } from './duties/view/observe.ts';
 import { createOtherMembers } from './duties/view/otherMembers.ts';
 import { shareObservations } from './duties/view/shareObservations.ts';
 import { shareRegions } from './duties/view/shareRegions.ts';
 import { createStackDeletion } from './duties/view/stackDeletion.ts';
+import type { Upload } from './host/bucket.ts';
 import { sha256OfFile } from './host/checksums.ts';
 import { systemClock } from './host/clock.ts';
 import { restoreFolder } from './host/dataArchive.ts';
@@ -86,32 +92,55 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
 
   const reports = createReports();
   let phase: PhaseReport = { phase: 'starting', reason: 'the agent has just started' };
+  const enter = (next: Description['phase'], reason: string, code: PhaseReport['code'] = 'other') => {
+    // An instance that leaves does not return to another phase.
+    if (phase.phase === 'left' || (phase.phase === 'leaving' && next !== 'left' && next !== 'leaving')) return;
+    phase = { phase: next, reason, code };
+  };
   const identity = await identityOf(metadata, (reason) =>
     log('instance metadata not available yet', { reason }, 'warn'),
   );
   const aws = createAws(metadata, identity.homeRegion, environment.awsEndpoint);
   const record = createRecord(aws, identity);
   const instancesIn = withBackOff((region) => createInstances(aws, region));
-  const instances = instancesIn(identity.region);
-  const turns = createMembershipTurns(record, identity.instanceId, { ...systemClock, epochMs: aws.nowMs });
   const volume = createDataVolume(layout, environment.supervisor === 'systemd');
+  const clock = { ...systemClock, awsMs: aws.nowMs, preciseMs: createHostTime(aws.nowMs) };
+  const upload: Upload = (...object) => aws.putObject(identity.bucket, ...object);
+  const basics: AgentBasics = {
+    identity,
+    clock,
+    log,
+    reports,
+    enter,
+    layout,
+    volume,
+    releases: releasesByChild(installedIn(layout.releases)),
+    restore: restoreByChild,
+    etcd: etcdOverHttp,
+    metadata,
+    aws,
+    record,
+    instances: instancesIn(identity.region),
+    instancesIn,
+    download: (key, timeoutMs) => aws.object(identity.bucket, key, timeoutMs),
+    upload,
+    uploadData: needing(volume, upload),
+  };
+  const turns = createMembershipTurns(record, identity.instanceId, { ...systemClock, epochMs: aws.nowMs });
   const disk = createDisk(layout, volume);
   const certificates = createCertificates({ ...identity, folder: layout.tls, volume, aws, log });
   const oldAccess = createOldAccess(aws, record);
   const transport = createTransport({ ...identity, certificates, disk, record, oldAccess, state: layout.state, log });
-  const sources = { identity, record, instancesIn, readRegions: shareRegions({ identity, instancesIn }) };
+  const sources = { ...basics, readRegions: shareRegions(basics) };
   const readClusterView = createClusterView({ ...sources, turns, transport: transport.ofClients });
-  const tuning = createTuning({ identity, layout, record, readClusterView, reports, log, versionOf });
+  const tuning = createTuning({ ...basics, readClusterView, versionOf });
   const notes = createMemberNotes(layout.state);
   const guard = createStartGuard({
-    identity,
+    ...basics,
     disk,
     notes,
     readClusterView,
-    record,
     turns,
-    reports,
-    log,
     readLog: () => readLogState(layout.dataDir, false),
     freeBytes: () => freeBytes(layout.dataVolume),
     hostProblem: () => hostProblemOf(volume, environment.listenAddress ?? identity.address),
@@ -135,11 +164,6 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
     () => supervisor.pid,
   );
 
-  const enter = (next: Description['phase'], reason: string, code: PhaseReport['code'] = 'other') => {
-    // An instance that leaves does not return to another phase.
-    if (phase.phase === 'left' || (phase.phase === 'leaving' && next !== 'left' && next !== 'leaving')) return;
-    phase = { phase: next, reason, code };
-  };
   const currentPhase = () => {
     if (phase.phase !== 'running') return phase;
     if (supervisor.held !== null) return { phase: 'starting' as const, reason: supervisor.held };
@@ -149,25 +173,25 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
   };
   const ofDns = { aws, cluster: identity.cluster, log, audit: record.audit, reports };
   const dns = withOldNames(withTargets(createDns(ofDns), identity.address, ofDns), ofDns);
-  const access = upgradeAccess(identity, dns, aws);
-  // An empty mount point must not be stored as the data of a member.
-  const upload = needing(volume, access.upload);
   const backups = createBackups({
-    identity,
-    layout,
-    record,
-    reports,
-    log,
-    upload,
+    ...basics,
+    upload: basics.uploadData,
     observe: observations.fresh,
-    nowMs: createHostTime(aws.nowMs),
+    nowMs: clock.preciseMs,
     async differs() {
       const [data, { member }] = await Promise.all([record.readData(), observations.fresh()]);
       return data?.findings.some(({ memberId }) => memberId === member?.id) === true;
     },
   });
   const userDataRevision = readJson<Pick<Description, 'userDataRevision'>>(layout.cluster)?.userDataRevision ?? 1;
-  let duties: DutyState | null = null;
+  let dutyState = (): DutyState => ({
+    housekeeping: null,
+    dns: null,
+    foreignMembers: [],
+    latency: null,
+    archiveBehindMs: null,
+    data: null,
+  });
   const describe = (observation: Observation): Description => ({
     instanceId: identity.instanceId,
     cluster: identity.cluster,
@@ -185,35 +209,32 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
     seesNoLeader: observation.seesNoLeader === true,
     problems: reports.all(),
     database: observation.database,
-    latency: duties?.latency ?? null,
-    housekeeping: duties?.round ?? null,
-    foreignMembers: duties?.foreignMembers ?? [],
-    dns: duties?.dns ?? null,
+    ...dutyState(),
     lastBackupAt: backups.lastAt,
     restoreTestedAt: backups.restoreTestedAt,
     holdsData: mayHoldMember(disk),
-    archiveBehindMs: duties?.archiveBehindMs ?? null,
-    data: duties?.data ?? null,
     command: null,
   });
 
   const current = async () => describe(await observations.fresh());
-  const releases = releasesByChild(installedIn(layout.releases));
-  const upgrade = {
-    identity,
-    layout,
+  const parts = {
+    ...basics,
     disk,
     supervisor,
-    record,
     turns,
-    log,
     transport,
     readClusterView,
     observe: observations.fresh,
     describe: current,
-    install: releases.install,
-    ...access,
-    upload,
+  };
+  const upgrade = {
+    ...parts,
+    ...createDraining(dns, identity.instanceId),
+    install: basics.releases.install,
+    upload: basics.uploadData,
+    nowMs: clock.awsMs,
+    membership: createEtcdMembership,
+    uptimeSeconds: etcdUptimeSeconds,
   };
   const commands = createCommands({
     state: layout.state,
@@ -245,55 +266,30 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => end(0));
   commands.resume();
 
-  const { download } = access;
-  const shared = {
-    ...sources,
-    layout,
-    disk,
+  const context: AgentContext = {
+    ...parts,
     notes,
-    turns,
-    instances,
-    metadata,
-    readClusterView,
-    others: createOtherMembers(sources),
-    log,
-    enter,
-    reports,
-    download,
-  };
-  duties = startDuties({
-    ...shared,
-    aws,
-    dns,
     tuning,
-    transport,
-    supervisor,
-    observe: observations.fresh,
-    describe: current,
-    volume,
-    volumeWaitMs: environment.volumeWaitMs,
+    others: createOtherMembers(sources),
+    dns,
     backups,
-    makeLastBackup: backups.makeLastBackup,
-    isDeleted: createStackDeletion({ ...shared, aws }),
-    dormancy: createDormancy({ ...shared, supervisor, upload, nowMs: aws.nowMs }),
-    uploadObject: access.upload,
-    upload: () => uploadReplaced(upgrade),
+    dormancy: createDormancy({ ...parts, upload: basics.uploadData, nowMs: clock.awsMs }),
+    volumeWaitMs: environment.volumeWaitMs,
+    isDeleted: createStackDeletion(basics),
+    uploadReplaced: () => uploadReplaced(upgrade),
     storeCopy: () => storeStopped(upgrade),
     takeRelease: createReleaseTaking({
-      identity,
+      ...basics,
       trial,
       running,
-      record,
-      download,
-      reports,
-      log,
       end,
       folder: layout.agentReleases,
       acceptedAfterMs: environment.acceptedAfterMs,
-      nowMs: aws.nowMs,
+      nowMs: clock.awsMs,
       excused: () => volume.fault() !== null,
       works: () => phase.phase !== 'starting' && (currentPhase().phase !== 'running' || supervisor.pid !== null),
     }),
-  });
-  await keepMember({ ...shared, releases, tuning, transport, restore: restoreByChild, nowMs: aws.nowMs }, supervisor);
+  };
+  dutyState = startDuties(context);
+  await keepMember({ ...context, nowMs: clock.awsMs }, supervisor);
 }

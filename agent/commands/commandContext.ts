@@ -1,22 +1,14 @@
 /** What the commands of an upgrade need from the agent. */
+
 import { Fault } from '#etcd/reports/faults.ts';
 import { holdsLock } from '#etcd/rules/lockRules.ts';
-import type { Aws } from '../clients/aws/aws.ts';
-import type { Identity } from '../clients/aws/identity.ts';
 import type { ClusterRecord } from '../clients/aws/record.ts';
-import {
-  createEtcdMembership,
-  type EtcdMembership,
-  type EtcdMembershipOptions,
-} from '../clients/etcd/etcdMembership.ts';
-import { etcdUptimeSeconds } from '../clients/etcd/etcdMetrics.ts';
+import type { EtcdMembership, EtcdMembershipOptions } from '../clients/etcd/etcdMembership.ts';
 import type { AgentParts } from '../duties/agentParts.ts';
-import type { Upload } from '../duties/archive/makeBackup.ts';
-import { createDraining, type Draining } from '../duties/dns/clusterDns.ts';
-import type { Dns } from '../duties/dns/dns.ts';
+import type { Draining } from '../duties/dns/clusterDns.ts';
 import type { Disk } from '../duties/process/disk.ts';
 import type { Transport } from '../duties/process/transport.ts';
-import type { Download } from '../host/download.ts';
+import type { Download, Upload } from '../host/bucket.ts';
 import type { Description } from '../protocol.ts';
 
 export interface CommandContext
@@ -80,20 +72,4 @@ export async function requireLock({ record, isSuperseded, fencingToken, identity
     'StaleToken',
     `${identity.instanceId} rejected the command: its fencing token ${fencingToken} is stale (current token ${lock?.token ?? 0}, ${lock?.holder === undefined ? 'lock free' : `held by ${lock.holder}`})`,
   );
-}
-
-/** Creates the access to DNS, to the other members and to the bucket. */
-export function upgradeAccess(
-  { instanceId, bucket }: Identity,
-  dns: Dns,
-  aws: Aws,
-): Pick<CommandContext, keyof Draining | 'membership' | 'uptimeSeconds' | 'upload' | 'download' | 'nowMs'> {
-  return {
-    upload: (...object) => aws.putObject(bucket, ...object),
-    download: (key, timeoutMs) => aws.object(bucket, key, timeoutMs),
-    nowMs: aws.nowMs,
-    ...createDraining(dns, instanceId),
-    membership: createEtcdMembership,
-    uptimeSeconds: (other) => etcdUptimeSeconds(other),
-  };
 }

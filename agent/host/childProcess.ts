@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { createAws } from '../clients/aws/aws.ts';
 import { createMetadata } from '../clients/aws/metadata.ts';
-import type { Download } from './download.ts';
+import type { Download } from './bucket.ts';
 import { type AgentEnvironment, type Layout, layoutBelow } from './layout.ts';
 
 /** The message is what the child has written to its standard error. */

@@ -8,8 +8,8 @@ import { officialSha256, officialSumsUrl, officialUrl, sumIn } from '#etcd/versi
 import { isSupported } from '#etcd/versions/versions.ts';
 import { open } from '../clients/http.ts';
 import { bucketKeys } from '../protocol.ts';
+import type { Download } from './bucket.ts';
 import { unpackVerified } from './checksums.ts';
-import type { Download } from './download.ts';
 import { makeFolder, removeDurably, renameDurably, syncTree } from './files.ts';
 import type { Log } from './log.ts';
 import { startTimeOf } from './processes.ts';

@@ -5,8 +5,8 @@ import { gunzipSync } from 'node:zlib';
 import { decodeParts } from '#etcd/formats/archive.ts';
 import type { LogRecord } from '#etcd/formats/wal.ts';
 import type { StoredData } from '#etcd/record/dormant.ts';
+import type { Download } from '../host/bucket.ts';
 import { unpackMember } from '../host/dataArchive.ts';
-import type { Download } from '../host/download.ts';
 import { addArchivedLog } from './archivedData.ts';
 import { type NewCluster, prepareNewCluster } from './newCluster.ts';
 

@@ -63,9 +63,12 @@ export function cutPower(world: World, host: Host): void {
 
 export function clockOf(world: World, life: Life): Clock {
   const { timeline, weather } = world;
+  const epochMs = () => timeline.nowMs + (weather.clockAheadMs.get(life.instanceId) ?? 0) + 1_700_000_000_000;
   return {
     monotonicMs: () => timeline.nowMs,
-    epochMs: () => timeline.nowMs + (weather.clockAheadMs.get(life.instanceId) ?? 0) + 1_700_000_000_000,
+    epochMs,
+    awsMs: epochMs,
+    preciseMs: epochMs,
     sleep: (ms) => later(world, life, ms, () => undefined),
   };
 }

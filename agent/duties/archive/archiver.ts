@@ -12,11 +12,12 @@ import type { Problem } from '#etcd/reports/problems.ts';
 import type { Identity } from '../../clients/aws/identity.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
+import type { Upload } from '../../host/bucket.ts';
 import type { Layout } from '../../host/layout.ts';
 import type { Log } from '../../host/log.ts';
 import { createLogTail, LogGap, type LogTail } from '../../host/logTail.ts';
 import type { Reports } from '../reports.ts';
-import { archiveUpload, type Upload } from './makeBackup.ts';
+import { archiveUpload } from './makeBackup.ts';
 import { uploadPart } from './uploadPart.ts';
 
 export interface ArchiverOptions {

@@ -2,14 +2,15 @@
  * Stores the data of the last member in the bucket before its instance is terminated: when no region wants members, or
  * all other members are lost. etcd is stopped first, so that no write is acknowledged after the copy was made.
  */
+
 import { isSuperseded, mostLostWrites, type StoredData } from '#etcd/record/dormant.ts';
 import { reachesFurther } from '#etcd/rules/recovery.ts';
 import type { Identity } from '../../clients/aws/identity.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { clientAt } from '../../clients/etcd/currentClient.ts';
+import type { Download, Upload } from '../../host/bucket.ts';
 import { sha256Of } from '../../host/checksums.ts';
 import { archiveMember } from '../../host/dataArchive.ts';
-import type { Download } from '../../host/download.ts';
 import { readLogState } from '../../host/etcdLog.ts';
 import type { Layout } from '../../host/layout.ts';
 import type { Log } from '../../host/log.ts';
@@ -17,7 +18,7 @@ import { markersOnRoot } from '../../host/markers.ts';
 import { bucketKeys } from '../../protocol.ts';
 import type { Disk } from '../process/disk.ts';
 import type { Supervisor } from '../process/supervise.ts';
-import { clusterTokenOf, type Upload } from './makeBackup.ts';
+import { clusterTokenOf } from './makeBackup.ts';
 
 export interface Dormancy {
   /** Whether the data is stored for a later start. etcd must not run again then. */

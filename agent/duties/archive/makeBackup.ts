@@ -4,11 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupFile, LastBackup } from '#etcd/data/backups.ts';
 import { archivedBackupKey } from '#etcd/formats/archive.ts';
 import { factsOf, needsV2Flag, servesV2Api } from '#etcd/versions/minors.ts';
-import type { Aws } from '../../clients/aws/aws.ts';
 import type { Identity } from '../../clients/aws/identity.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { clientAt } from '../../clients/etcd/currentClient.ts';
 import { snapshotOf } from '../../clients/etcd/etcdSnapshot.ts';
+import type { Upload } from '../../host/bucket.ts';
 import { archiveMember } from '../../host/dataArchive.ts';
 import type { Layout } from '../../host/layout.ts';
 import type { Log } from '../../host/log.ts';
@@ -24,14 +24,6 @@ export interface BackupAccess {
   readonly nowMs: () => number;
   readonly log: Log;
 }
-
-export type Upload = (
-  key: string,
-  content: AsyncIterable<Buffer>,
-  metadata: Readonly<Record<string, string>>,
-  timeoutMs: number,
-  lockedUntil?: string,
-) => ReturnType<Aws['putObject']>;
 
 export interface MadeBackup extends BackupFile {
   readonly etcdVersion: string;

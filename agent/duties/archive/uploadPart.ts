@@ -1,4 +1,5 @@
 /** Stores a part of the log in the cluster's bucket. */
+
 import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
@@ -6,7 +7,7 @@ import { farApartMs, stretchesIn, timelineOf } from '#etcd/data/timeline.ts';
 import { encodePart, type LogPart, logPartKey, type Mark } from '#etcd/formats/archive.ts';
 import { entryPlace, type LogRecord } from '#etcd/formats/wal.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
-import type { Upload } from './makeBackup.ts';
+import type { Upload } from '../../host/bucket.ts';
 
 const timeoutMs = 60_000;
 

@@ -36,7 +36,7 @@ test('a leader that leaves drains itself, and keeps DNS up to date without itsel
     [6, 'i-2', 'i-3'],
     [10, 'i-2', 'i-3'],
   ]);
-  expect([state.round, times('readRotation'), times('turn: leave')]).toEqual([null, [5], []]);
+  expect([state().housekeeping, times('readRotation'), times('turn: leave')]).toEqual([null, [5], []]);
   await until(14);
   expect(times('turn: leave')[0]).toBe(13.5);
 });
@@ -48,7 +48,7 @@ test('a leader stays in DNS while it cannot leave, and DNS stays unchanged witho
   await until(5);
   world.hasView = false;
   await until(10);
-  expect([calls('dns'), state.dns?.verdict, times('duty failed')]).toEqual([[[5, 'i-1', 'i-2']], 'inSync', []]);
+  expect([calls('dns'), state().dns?.verdict, times('duty failed')]).toEqual([[[5, 'i-1', 'i-2']], 'inSync', []]);
 });
 
 test('under the lock of an upgrade, a member that leaves changes only the lasting names', async () => {

@@ -1,18 +1,21 @@
 /** All duties of the agent of i-1, with fake parts and fake timers. */
 import { mkdirSync } from 'node:fs';
 import { onTestFinished, vi } from 'vitest';
+import type { AgentContext } from '../../../agent/duties/context.ts';
 import type { ReconcileFacts } from '../../../agent/duties/dns/dns.ts';
 import { createDisk } from '../../../agent/duties/process/disk.ts';
 import { createReports } from '../../../agent/duties/reports.ts';
-import { type DutyOptions, startDuties } from '../../../agent/duties/startDuties.ts';
+import { startDuties } from '../../../agent/duties/table.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';
 import { healthyMember, knownMember } from '../etcd/members.ts';
 import { answerRequests } from '../host/builtins.ts';
 import { useTimersWithSleep } from '../timersWithSleep.ts';
+import { contextWith } from './context.ts';
 import { volumeWithRoom } from './volumeWithRoom.ts';
 
 const second = () => Date.now() / 1_000;
+const awsMs = () => 1e12 + Date.now();
 export const until = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1_000 - Date.now());
 
 /** The member leads three, unless a test changes `world`. Another agent always has the turn. */
@@ -95,7 +98,9 @@ export function runningDuties(more: object = {}) {
     enter: noted('enter'),
     takeRelease: noted('takeRelease'),
     identity: { instanceId: 'i-1', address: '10.0.0.1', region: 'r', homeRegion: 'r', cluster: 'etcd' },
-    aws: { nowMs: () => 1e12 + Date.now() },
+    aws: { nowMs: awsMs },
+    clock: { awsMs, preciseMs: awsMs },
+    releases: { installed: () => true },
     metadata: { targetLifecycleState: async () => world.lifecycle },
     supervisor: { pid: 7, version: '3.5.36' },
     turns: { take: (purpose: string) => noted(`turn: ${purpose}`, () => ({ busy: world.reason }))(), settled() {} },
@@ -144,7 +149,7 @@ export function runningDuties(more: object = {}) {
   return {
     world,
     options,
-    state: startDuties(options as unknown as DutyOptions),
+    state: startDuties(contextWith(options as unknown as AgentContext)),
     /** Returns the seconds of the calls or log messages with this name. */
     times: (name: string) => named(name).map(({ at }) => at),
     /** Returns each of them as its second and its arguments. */

@@ -1,9 +1,11 @@
 /** The view of a cluster of three members, whose AWS, record and etcd are stubs. */
+
 import { AwsCallError } from '../../../agent/clients/aws/awsErrors.ts';
 import type { Ec2Instance, Group } from '../../../agent/clients/aws/group.ts';
 import type { ListedMember } from '../../../agent/clients/etcd/etcdClient.ts';
 import { createClusterView } from '../../../agent/duties/view/clusterView.ts';
 import type { Peer } from '../../../agent/duties/view/peers.ts';
+import { systemClock } from '../../../agent/host/clock.ts';
 
 const region = 'eu-west-1';
 export const ids = ['i-00000001', 'i-00000002', 'i-00000003'];
@@ -117,7 +119,7 @@ export function surroundings(facts: Facts) {
         throw new Error('nothing is changed here');
       },
     },
-    clock: { monotonicMs: () => clock.nowMs, epochMs: () => clock.nowMs, sleep: async () => {} },
+    clock: { ...systemClock, monotonicMs: () => clock.nowMs, epochMs: () => clock.nowMs, sleep: async () => {} },
   });
   return {
     reads,

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { expect, test, vi } from 'vitest';
-import type { Download } from '../../../agent/host/download.ts';
+import type { Download } from '../../../agent/host/bucket.ts';
 import { createReleases } from '../../../agent/host/releases.ts';
 import { tarOf } from '../../../agent/host/tar.ts';
 import { newFolder } from '../../folders.ts';

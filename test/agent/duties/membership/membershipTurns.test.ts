@@ -4,14 +4,14 @@ import type { MembershipTurn } from '#etcd/record/record.ts';
 import type { ClusterRecord } from '../../../../agent/clients/aws/record.ts';
 import { EtcdRefusal } from '../../../../agent/clients/etcd/etcdMembership.ts';
 import { createMembershipTurns, type TurnInHand } from '../../../../agent/duties/membership/membershipTurns.ts';
-import type { Clock } from '../../../../agent/host/clock.ts';
+import { type Clock, systemClock } from '../../../../agent/host/clock.ts';
 
 let turn: MembershipTurn | null;
 let trail: { what: string; why: string }[];
 let auditWorks: boolean;
 let nowMs: number;
 
-const clock: Clock = { monotonicMs: () => nowMs, epochMs: () => nowMs, sleep: async () => {} };
+const clock: Clock = { ...systemClock, monotonicMs: () => nowMs, epochMs: () => nowMs, sleep: async () => {} };
 const record = {
   readTurn: async () => turn,
   async replaceTurn(before: MembershipTurn | null, after: MembershipTurn) {

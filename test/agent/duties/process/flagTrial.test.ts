@@ -1,4 +1,5 @@
 /** Agents with their real supervisors and one record, around an etcd that accepts or refuses flags. */
+
 import { mkdirSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { beforeEach, describe, expect, test } from 'vitest';
@@ -8,6 +9,7 @@ import { createSupervisor, type StartCause } from '../../../../agent/duties/proc
 import { createTuning, type TuningOptions } from '../../../../agent/duties/process/tuning.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import type { Observation } from '../../../../agent/duties/view/observe.ts';
+import { systemClock } from '../../../../agent/host/clock.ts';
 import type { EtcdCommand, EtcdExitReport, EtcdProcess } from '../../../../agent/host/etcdProcess.ts';
 import { writeDurably } from '../../../../agent/host/files.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
@@ -82,7 +84,7 @@ async function startAgent(name: string, { version = '3.5.36', state = 'existing'
       onExit = listener;
     },
   };
-  const clock = { monotonicMs: () => nowMs, epochMs: () => nowMs, sleep: async () => {} };
+  const clock = { ...systemClock, monotonicMs: () => nowMs, epochMs: () => nowMs, sleep: async () => {} };
   const shared = { log: () => {}, versionOf: ({ binary }: EtcdCommand) => binary, clock };
   const reports = createReports();
   const readClusterView = async () => ({

@@ -1,6 +1,7 @@
 /**
  * A leader with a slow disk: the agents measure it, move the leadership and report it, and no other rule moves it back.
  */
+
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Latencies } from '#etcd/reports/latency.ts';
 import { relievedForMs } from '#etcd/rules/leadership.ts';
@@ -13,6 +14,7 @@ import {
 } from '../../../../agent/duties/upkeep/leadership.ts';
 import type { ClusterView } from '../../../../agent/duties/view/clusterView.ts';
 import type { Observation } from '../../../../agent/duties/view/observe.ts';
+import { systemClock } from '../../../../agent/host/clock.ts';
 
 /** `a` and `c` are a quorum in the home region, `b` is away. */
 const regions = { a: 'home', b: 'away', c: 'home' } as const;
@@ -65,7 +67,7 @@ function sync(name: Name): void {
 }
 
 function agentOf(name: Name, more: Partial<LeadershipOptions> = {}) {
-  const clock = { monotonicMs: () => nowMs, epochMs: () => nowMs, sleep: async () => undefined };
+  const clock = { ...systemClock, monotonicMs: () => nowMs, epochMs: () => nowMs, sleep: async () => undefined };
   const reports = createReports();
   const latencies = async (address: string) =>
     ({ fsync: new Map(synced[address as Name]), commit: new Map(), roundTrip: new Map() }) satisfies Latencies;

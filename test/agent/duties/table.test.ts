@@ -60,19 +60,19 @@ test('after a slow round, a duty waits at least half its interval, and for a mul
 
 const foreign = knownMember('old', { foreign: true });
 const listed = [{ id: 'id-old', name: 'old', healthy: true }];
-const ofFollower = { round: null, dns: null, data: null, foreignMembers: [], archiveBehindMs: null };
+const ofFollower = { housekeeping: null, dns: null, data: null, foreignMembers: [], archiveBehindMs: null };
 
 test('only the leader keeps house, updates DNS, compares the data and reports foreign members', async () => {
   const { world, state, options, times, calls, headings } = runningDuties();
   world.members.push(foreign);
   await until(10);
-  expect({ ...state }).toMatchObject({ round: { paused: null }, data: { odd: [] }, latency: { fsyncMs: 4 } });
-  expect([state.dns, state.foreignMembers]).toEqual([{ verdict: 'inSync', reason: 'unchanged' }, listed]);
+  expect(state()).toMatchObject({ housekeeping: { paused: null }, data: { odd: [] }, latency: { fsyncMs: 4 } });
+  expect([state().dns, state().foreignMembers]).toEqual([{ verdict: 'inSync', reason: 'unchanged' }, listed]);
   expect([headings(), times('leadership')]).toEqual([['foreign-member'], [5]]);
   world.leader = 'i-2';
   options.reports.set('space', [{ text: 'full', heading: 'database-near-quota' }]);
   await until(30);
-  expect([{ ...state }, headings()]).toMatchObject([ofFollower, []]);
+  expect([state(), headings()]).toMatchObject([ofFollower, []]);
   expect([times('dns'), times('readRotation'), times('duty failed')]).toEqual([[5, 10], [5, 10], []]);
   expect(calls('backup')).toEqual([
     [10, ['id-old']],
@@ -92,7 +92,10 @@ test('DNS is updated although the rotation cannot be read, but only the lasting 
   world.lock = { holder: 'arn:up', purpose: 'RollingUpgrade' };
   await until(10);
   expect([times('dns'), times('interrupted rotation not checked'), times('duty failed')]).toEqual([[5], [5, 10], []]);
-  expect([state.round?.paused, times('lasting names')]).toEqual(['arn:up holds the lock (RollingUpgrade)', [10]]);
+  expect([state().housekeeping?.paused, times('lasting names')]).toEqual([
+    'arn:up holds the lock (RollingUpgrade)',
+    [10],
+  ]);
 });
 
 test('the leader frees space only while etcd has an alarm', async () => {
@@ -114,7 +117,7 @@ test('during an adoption, a follower acts for an old leader, whose members are n
     members: [...world.members, foreign],
   });
   await until(10);
-  expect([state.foreignMembers, headings(), times('dns')]).toEqual([listed, [], [5, 10]]);
+  expect([state().foreignMembers, headings(), times('dns')]).toEqual([listed, [], [5, 10]]);
 });
 
 type Duties = ReturnType<typeof runningDuties>;
@@ -136,7 +139,7 @@ test('the agent shows the delay of a failing archive, and problems of the certif
   options.record.readArchive = () => Promise.reject(new Error('throttled'));
   options.transport.problems = () => [{ heading: 'not renewed' }];
   await until(5);
-  expect([state.archiveBehindMs, headings()]).toEqual([3_000, ['not renewed']]);
+  expect([state().archiveBehindMs, headings()]).toEqual([3_000, ['not renewed']]);
 });
 
 test('why a promotion or a restart waits is logged when the reason changes', async () => {

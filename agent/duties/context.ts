@@ -1,0 +1,48 @@
+import type { Description } from '../protocol.ts';
+import type { Backups } from './archive/backups.ts';
+import type { Dormancy } from './archive/goDormant.ts';
+import type { AgentBasics } from './basics.ts';
+import type { Dns } from './dns/dns.ts';
+import type { MembershipTurns } from './membership/membershipTurns.ts';
+import type { Disk } from './process/disk.ts';
+import type { MemberNotes } from './process/memberNotes.ts';
+import type { Supervisor } from './process/supervise.ts';
+import type { Transport } from './process/transport.ts';
+import type { Tuning } from './process/tuning.ts';
+import type { ReadClusterView } from './view/clusterView.ts';
+import type { Observation } from './view/observe.ts';
+import type { FindOthers } from './view/otherMembers.ts';
+
+/** What every duty gets. An agent has one, which agent.ts makes. */
+export interface AgentContext extends AgentBasics {
+  readonly disk: Disk;
+  readonly notes: MemberNotes;
+  readonly supervisor: Supervisor;
+  readonly transport: Transport;
+  readonly tuning: Tuning;
+  readonly turns: MembershipTurns;
+  readonly readClusterView: ReadClusterView;
+  readonly others: FindOthers;
+  /** Observes this member. The result is at most half a second old. */
+  readonly observe: () => Promise<Observation>;
+  readonly describe: () => Promise<Description>;
+  readonly dns: Dns;
+  readonly backups: Backups;
+  readonly dormancy: Dormancy;
+  /** How long a data volume may have a fault before its instance is replaced. */
+  readonly volumeWaitMs: number;
+  /**
+   * Whether the cluster's stack is being deleted. Members then leave without a quorum, and their data is not stored for
+   * a later start.
+   */
+  readonly isDeleted: () => Promise<boolean>;
+  /** Uploads a copy of this member's data before it is replaced. */
+  readonly uploadReplaced: () => Promise<void>;
+  /**
+   * Stops etcd permanently, uploads a copy of its data and returns the key.
+   * @throws Error; etcd runs again
+   */
+  readonly storeCopy: () => Promise<string>;
+  /** Checks once for a new release of the agent. */
+  readonly takeRelease: (isLeaving: boolean) => Promise<void>;
+}

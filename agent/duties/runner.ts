@@ -1,0 +1,53 @@
+/** Runs a duty of table.ts in a loop. */
+import type { PausingDuty } from '#etcd/rules/lockRules.ts';
+import { VolumeFault } from '../host/dataVolume.ts';
+import type { AgentContext } from './context.ts';
+import type { Observation } from './view/observe.ts';
+
+export interface Duty {
+  /** Its name in the log. */
+  readonly name: string;
+  readonly everyMs: number;
+  /** Whether it still runs after the termination of the instance has begun. */
+  readonly whileLeaving: boolean;
+  /**
+   * The rules that pause it, or a part of it, while an operation holds the lock. The duty applies them itself, right
+   * before its change: an operation can take the lock during a round.
+   */
+  readonly underLock: readonly PausingDuty[];
+  /** It pauses without the data volume: a read of one that hangs would block the agent. */
+  readonly readsVolume?: true;
+  /** Runs if this member leads. Otherwise `onFollower` runs, also if etcd does not answer. */
+  readonly onLeader?: (own: Observation) => unknown;
+  readonly onFollower?: (own: Observation) => unknown;
+  /** Runs on every member, after the other two. */
+  readonly run?: () => unknown;
+}
+
+/**
+ * Runs a round at each multiple of the interval, until the process ends. Duties with the same interval therefore share
+ * one observation of etcd, each of which costs a TLS handshake. Failures are logged, and the loop continues.
+ */
+export async function keepRunning(duty: Duty, context: AgentContext, isLeaving: () => boolean): Promise<never> {
+  const { clock, log, volume, observe } = context;
+  const { name, everyMs } = duty;
+
+  async function round(): Promise<void> {
+    if ((!duty.whileLeaving && isLeaving()) || (duty.readsVolume && volume.fault() !== null)) return;
+    if (duty.onLeader) {
+      const own = await observe();
+      await (own.member?.isLeader ? duty.onLeader(own) : duty.onFollower?.(own));
+    }
+    await duty.run?.();
+  }
+
+  for (;;) {
+    const nowMs = clock.monotonicMs();
+    // Not the time of the last round, in which a timer may fire again.
+    await clock.sleep(Math.ceil(nowMs / everyMs + 0.5) * everyMs - nowMs);
+    await round().catch((error: Error) => {
+      // One duty reports that fault. The others would log it several times a second.
+      if (!(error instanceof VolumeFault)) log('duty failed', { duty: name, error: error.message }, 'warn');
+    });
+  }
+}

@@ -1,0 +1,224 @@
+/** All that an agent does by itself, one row for each duty. runner.ts explains the columns. */
+import { answersReads } from '#etcd/rules/health.ts';
+import { createEtcdMembership } from '../clients/etcd/etcdMembership.ts';
+import { etcdUptimeSeconds } from '../clients/etcd/etcdMetrics.ts';
+import type { Description } from '../protocol.ts';
+import { followLog } from './archive/followLog.ts';
+import { endResumption } from './archive/resume.ts';
+import type { AgentContext } from './context.ts';
+import { createDraining } from './dns/clusterDns.ts';
+import { createLeaderWork } from './leaderWork.ts';
+import { leaveWhenTerminated } from './membership/leave.ts';
+import { createPeerUrlWatch, peerUrlFits } from './membership/ownPeerUrl.ts';
+import { createPromotion } from './membership/promote.ts';
+import { createQuorumLost } from './membership/quorumLost.ts';
+import { createReplacement } from './membership/replaceOwn.ts';
+import { keepReleaseInstalled } from './process/ownRelease.ts';
+import { noteProgressEveryMs } from './process/progress.ts';
+import { restartForSettings } from './process/restartForSettings.ts';
+import { createVolumeWatch, watchRootVolume, watchVolumeEveryMs } from './process/volumeWatch.ts';
+import { type Duty, keepRunning } from './runner.ts';
+import { withDataComparison } from './upkeep/compareData.ts';
+import { createDiskWatch } from './upkeep/diskWatch.ts';
+import { createIdleLeaderWatch } from './upkeep/idleLeader.ts';
+import { createLeadership } from './upkeep/leadership.ts';
+import { createMetrics, keepPublishing } from './upkeep/metrics.ts';
+import { createUserKeeping } from './upkeep/users.ts';
+import { createRoom } from './upkeep/volumeSpace.ts';
+import { createDataWatch } from './upkeep/watchData.ts';
+
+/** What the duties add to the description of the agent. */
+export type DutyState = Pick<
+  Description,
+  'housekeeping' | 'dns' | 'foreignMembers' | 'latency' | 'archiveBehindMs' | 'data'
+>;
+
+/** Starts all duties. They run until the process ends. Returns a function that returns their state. */
+export function startDuties(context: AgentContext): () => DutyState {
+  const { identity, log, observe, aws, tuning, transport, dns, reports, backups } = context;
+  const leader = createLeaderWork(context);
+  const leadership = createLeadership(context);
+  const disks = createDiskWatch(context);
+  const metrics = createMetrics(context);
+  const data = createDataWatch(context);
+  const archiving = followLog(context, () => data.agreed);
+  const watchVolume = createVolumeWatch(context);
+  const replaceOwn = createReplacement({ ...context, upload: context.uploadReplaced });
+  const keepUsers = createUserKeeping(context);
+  const watchQuorum = createQuorumLost(context);
+  const restartOptions = {
+    ...context,
+    ...createDraining(dns, identity.instanceId),
+    isStale: transport.isStale,
+    membership: createEtcdMembership,
+    uptimeSeconds: etcdUptimeSeconds,
+  };
+  let leaving = false;
+
+  /** Others can also join a cluster with a full database, so reads are enough. */
+  const serves = async () => answersReads((await observe()).seen) && (await peerUrlFits(context));
+
+  /** Logs why a duty waits, once for each reason. */
+  function loggingWait(event: string, work: () => Promise<string | null>): () => Promise<void> {
+    let logged: string | null = null;
+    return async () => {
+      const reason = await work();
+      if (reason !== null && reason !== logged) log(event, { reason });
+      logged = reason;
+    };
+  }
+
+  const duties: readonly Duty[] = [
+    { name: 'progress', everyMs: noteProgressEveryMs, whileLeaving: true, underLock: [], run: archiving.noteProgress },
+    { name: 'archive', everyMs: noteProgressEveryMs, whileLeaving: true, underLock: [], run: archiving.round },
+    {
+      name: 'promotion',
+      everyMs: 500,
+      whileLeaving: false,
+      underLock: [],
+      run: loggingWait('not promoted yet', createPromotion(context)),
+    },
+    {
+      name: 'housekeeping',
+      everyMs: 5_000,
+      whileLeaving: true,
+      underLock: ['changeMembers', 'dns', 'freeSpace'],
+      onLeader(own) {
+        metrics.saw(own.member?.leaderId ?? null);
+        return leaving ? leader.leadWhileLeaving() : leader.lead(own);
+      },
+      onFollower(own) {
+        metrics.saw(own.member?.leaderId ?? null);
+        leader.follow();
+      },
+    },
+    { name: 'room', everyMs: 10_000, whileLeaving: false, underLock: [], readsVolume: true, run: createRoom(context) },
+    {
+      name: 'volumes',
+      everyMs: watchVolumeEveryMs,
+      whileLeaving: true,
+      underLock: ['replaceDamagedData'],
+      run() {
+        watchRootVolume(context);
+        return watchVolume(leaving);
+      },
+    },
+    {
+      name: 'leadership',
+      everyMs: 5_000,
+      whileLeaving: true,
+      underLock: [],
+      async run() {
+        const disk = await disks.round();
+        await leadership.round({ observation: await observe(), disk, known: leader.state.known });
+      },
+    },
+    { name: 'adoption', everyMs: 5_000, whileLeaving: true, underLock: ['dns'], run: leader.actForOldLeader },
+    { name: 'idle leader', everyMs: 30_000, whileLeaving: false, underLock: [], run: createIdleLeaderWatch(context) },
+    {
+      name: 'data',
+      everyMs: 5_000,
+      // A member that leaves may have to wait until a differing one is replaced.
+      whileLeaving: true,
+      underLock: ['changeMembers'],
+      async run() {
+        const { member } = await observe();
+        await data.round(member?.isLeader === true);
+        if (!leaving) await replaceOwn(member?.id ?? null);
+      },
+    },
+    {
+      name: 'transport',
+      everyMs: 5_000,
+      whileLeaving: true,
+      underLock: [],
+      run() {
+        reports.set('certificates', transport.problems());
+        return transport.refresh();
+      },
+    },
+    {
+      name: 'peer URL',
+      everyMs: 5_000,
+      whileLeaving: false,
+      underLock: ['changeMembers'],
+      run: createPeerUrlWatch(context),
+    },
+    {
+      name: 'own release',
+      everyMs: 10_000,
+      whileLeaving: true,
+      underLock: [],
+      run: () => keepReleaseInstalled(context),
+    },
+    {
+      name: 'settings',
+      everyMs: 5_000,
+      whileLeaving: false,
+      underLock: ['restart', 'serveRenewed'],
+      readsVolume: true,
+      run: loggingWait('not restarted for new settings yet', () => restartForSettings(tuning, restartOptions)),
+    },
+    {
+      name: 'users',
+      everyMs: 5_000,
+      whileLeaving: true,
+      underLock: ['switchAuth'],
+      onLeader: () => keepUsers(true),
+      onFollower: () => keepUsers(false),
+    },
+    {
+      name: 'agent release',
+      everyMs: 5_000,
+      whileLeaving: true,
+      underLock: ['takeAgentRelease'],
+      run: () => context.takeRelease(leaving),
+    },
+    {
+      name: 'quorum',
+      everyMs: 10_000,
+      whileLeaving: true,
+      underLock: [],
+      readsVolume: true,
+      run: async () => watchQuorum(await observe()),
+    },
+    {
+      name: 'resumption',
+      everyMs: 1_000,
+      whileLeaving: true,
+      underLock: [],
+      run: () => endResumption(context, serves, aws.nowMs),
+    },
+    {
+      name: 'backup',
+      everyMs: 10_000,
+      whileLeaving: false,
+      underLock: ['backUp'],
+      run: () => backups.round(leader.state.foreignMembers.map(({ id }) => id)),
+    },
+    // Certificates live for at least a day.
+    { name: 'certificates', everyMs: 60_000, whileLeaving: true, underLock: [], run: () => transport.renew() },
+  ];
+
+  void leaveWhenTerminated({
+    ...context,
+    readClusterView: withDataComparison(context.readClusterView, context.uploadReplaced),
+    drainTarget: dns.drainTarget,
+    makeLastBackup: backups.makeLastBackup,
+    drain: leader.drain,
+    enter(phase, reason, code) {
+      leaving = true;
+      context.enter(phase, reason, code);
+    },
+  });
+  for (const duty of duties) void keepRunning(duty, context, () => leaving);
+  keepPublishing(metrics, log);
+  return () => ({
+    housekeeping: leader.state.round,
+    dns: leader.state.dns,
+    foreignMembers: leader.state.foreignMembers,
+    latency: disks.latency(),
+    archiveBehindMs: archiving.behindMs(),
+    data: data.state,
+  });
+}

@@ -1,0 +1,17 @@
+import type { AgentContext } from '../../../agent/duties/context.ts';
+import { createReports } from '../../../agent/duties/reports.ts';
+import { etcdOverHttp } from '../../../agent/duties/view/etcdAccess.ts';
+import { systemClock } from '../../../agent/host/clock.ts';
+import { type Partly, partly } from '../../partly.ts';
+
+/** The context of a duty, with the parts that a test gives. The clock and the access to etcd are real unless given. */
+export function contextWith(given: Partly<AgentContext>): AgentContext {
+  return partly({
+    log() {},
+    enter() {},
+    reports: createReports(),
+    ...given,
+    clock: { ...systemClock, ...given.clock },
+    etcd: { ...etcdOverHttp, ...given.etcd },
+  });
+}
