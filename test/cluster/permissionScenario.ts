@@ -65,9 +65,11 @@ const rotation: Step = async (cluster) => {
   await succeeds(cluster.ended(again));
 };
 
-/** Upgrades with both strategies, the second time with a stop and a resume. */
+/** Upgrades with both strategies, each with a stop and a resume. */
 const upgrades: Step = async (cluster) => {
-  await succeeds(upgrade(cluster, { to: '3.5.36', strategy: 'replace' }));
+  const replacing = await startUpgrade(cluster, { to: '3.5.36', strategy: 'replace' });
+  await stopAt(cluster, replacing, 'Upgrade by one hop with new instances');
+  await succeeds(upgrade(cluster, { action: 'resume' }));
   await stopAt(cluster, await startUpgrade(cluster, { to: '3.7.4' }), 'Upgrade by one hop');
   await succeeds(upgrade(cluster, { action: 'resume' }));
 };
