@@ -4,7 +4,6 @@ on:
   schedule:
     - cron: "17 1 * * *"
   workflow_dispatch:
-  workflow_call:
 
 permissions:
   contents: read
