@@ -6,7 +6,7 @@ import type { AgentContext } from './context.ts';
 import { drainedAfterMs, reconcileDns } from './dns/clusterDns.ts';
 import { createAdoptionWatch } from './membership/adoption.ts';
 import { createHousekeeping, type Housekept } from './membership/housekeeping.ts';
-import { createSpace } from './upkeep/databaseSpace.ts';
+import { createDatabaseSpace } from './upkeep/databaseSpace.ts';
 import { resumeLeftovers } from './upkeep/rotationLeftovers.ts';
 import type { ClusterState } from './view/clusterView.ts';
 import type { Observation } from './view/observe.ts';
@@ -36,7 +36,7 @@ export interface LeaderWork {
 export function createLeaderWork(context: AgentContext): LeaderWork {
   const { identity, record, dns, reports, log, aws } = context;
   const housekeeping = createHousekeeping(context);
-  const space = createSpace(context);
+  const space = createDatabaseSpace(context);
   const watchAdoption = createAdoptionWatch({ ...context, nowMs: aws.nowMs });
   const state: LeaderState = { round: null, known: null, dns: null, foreignMembers: [] };
   let forOldLeader: ClusterState | null = null;

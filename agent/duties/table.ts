@@ -24,7 +24,7 @@ import { createIdleLeaderWatch } from './upkeep/idleLeader.ts';
 import { createLeadership } from './upkeep/leadership.ts';
 import { createMetrics, keepPublishing } from './upkeep/metrics.ts';
 import { createUserKeeping } from './upkeep/users.ts';
-import { createRoom } from './upkeep/volumeSpace.ts';
+import { createVolumeSpace } from './upkeep/volumeSpace.ts';
 import { createDataWatch } from './upkeep/watchData.ts';
 
 /** What the duties add to the description of the agent. */
@@ -92,7 +92,14 @@ export function startDuties(context: AgentContext): () => DutyState {
         leader.follow();
       },
     },
-    { name: 'room', everyMs: 10_000, whileLeaving: false, underLock: [], readsVolume: true, run: createRoom(context) },
+    {
+      name: 'room',
+      everyMs: 10_000,
+      whileLeaving: false,
+      underLock: [],
+      readsVolume: true,
+      run: createVolumeSpace(context),
+    },
     {
       name: 'volumes',
       everyMs: watchVolumeEveryMs,

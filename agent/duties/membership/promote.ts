@@ -5,7 +5,7 @@ import { EtcdRefusal } from '../../clients/etcd/etcdMembership.ts';
 import { systemClock } from '../../host/clock.ts';
 import type { AgentParts } from '../agentParts.ts';
 import type { Disk } from '../process/disk.ts';
-import { hasRoomToRun } from '../upkeep/volumeSpace.ts';
+import { hasSpaceToRun } from '../upkeep/volumeSpace.ts';
 import { etcdOverHttp } from '../view/etcdAccess.ts';
 import { changesThrough } from '../view/peers.ts';
 
@@ -37,7 +37,7 @@ export function createPromotion(options: PromoteOptions): () => Promise<string |
     const neededMs = voters === 1 ? secondVoterMs : 0;
     if (following === null || before === null || clock.monotonicMs() - before.sinceMs < neededMs)
       return 'its etcd has not followed the leader for long enough';
-    return hasRoomToRun(layout) ? null : 'its data volume is nearly full';
+    return hasSpaceToRun(layout) ? null : 'its data volume is nearly full';
   }
 
   return async () => {

@@ -50,7 +50,7 @@ const callTimeoutMs = 1_500;
 /** Returns once this member has freed the history. etcd completes longer compactions itself. */
 const compactTimeoutMs = 60_000;
 
-export function createSpace(options: SpaceOptions): Space {
+export function createDatabaseSpace(options: SpaceOptions): Space {
   const { identity, record, aws, readClusterView, log, reports } = options;
   const defragmentation = createDefragmentation(options);
   let busy = false;

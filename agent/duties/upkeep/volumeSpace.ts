@@ -24,7 +24,7 @@ export interface RoomOptions
 }
 
 /** Returns one round. */
-export function createRoom(options: RoomOptions): () => Promise<void> {
+export function createVolumeSpace(options: RoomOptions): () => Promise<void> {
   const { identity, layout, disk, readClusterView, observe, reports, log, etcd = etcdOverHttp } = options;
   const copies = options.copies ?? createCopies(layout);
   const confirmations = createConfirmations();
@@ -73,7 +73,7 @@ export function createRoom(options: RoomOptions): () => Promise<void> {
 }
 
 /** Returns whether etcd can write its next log file. */
-export function hasRoomToRun(layout: Pick<Layout, 'dataVolume'>): boolean {
+export function hasSpaceToRun(layout: Pick<Layout, 'dataVolume'>): boolean {
   return isFree(layout, spaceToRun(0));
 }
 

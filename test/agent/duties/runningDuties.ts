@@ -12,7 +12,7 @@ import { healthyMember, knownMember } from '../etcd/members.ts';
 import { answerRequests } from '../host/builtins.ts';
 import { useTimersWithSleep } from '../timersWithSleep.ts';
 import { contextWith } from './context.ts';
-import { volumeWithRoom } from './volumeWithRoom.ts';
+import { volumeWithSpace } from './volumeWithSpace.ts';
 
 const second = () => Date.now() / 1_000;
 const awsMs = () => 1e12 + Date.now();
@@ -23,7 +23,7 @@ export function runningDuties(more: object = {}) {
   useTimersWithSleep();
   // The duties never end. They must not continue with real timers, so no fake may wait for real input.
   onTestFinished(() => void vi.clearAllTimers());
-  volumeWithRoom(() => 10_000);
+  volumeWithSpace(() => 10_000);
   const layout = layoutBelow(newFolder());
   for (const folder of [layout.state, layout.dataVolume]) mkdirSync(folder, { recursive: true });
   const world = {

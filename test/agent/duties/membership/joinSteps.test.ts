@@ -7,7 +7,7 @@ import { newFolder } from '../../../folders.ts';
 import { knownMember } from '../../etcd/members.ts';
 import { gatewayStub } from '../gatewayStub.ts';
 import { boundedEnter, busyTurns, createTrace, inOrder, membershipOf, noView, viewOf } from '../trace.ts';
-import { volumeWithRoom } from '../volumeWithRoom.ts';
+import { volumeWithSpace } from '../volumeWithSpace.ts';
 
 const two = [knownMember('i-1'), knownMember('i-2')];
 const unstarted = (at: string, more = {}) => knownMember(at, { name: '', healthy: false, ...more });
@@ -159,7 +159,7 @@ test('a join needs room for twice the database and two log files, and deletes sp
   for (const name of ['1', '2']) mkdirSync(`${layout.setAside}/${name}`, { recursive: true });
   const more = { layout, log: vi.fn(), etcd: { databaseBytes: inOrder(96 * 2 ** 20) } };
   let free = 319;
-  volumeWithRoom(() => free);
+  volumeWithSpace(() => free);
   const end = expect.stringMatching(/has 319 MiB left, and this member needs 320 MiB to join: enlarge .*, or move/);
   expect(await step([viewOf(two)], more)).toMatchObject({ done: [], end });
   expect(readdirSync(layout.setAside)).toEqual(['1']);

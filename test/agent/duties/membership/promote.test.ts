@@ -6,7 +6,7 @@ import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { knownMember } from '../../etcd/members.ts';
 import { freeTurns } from '../freeTurns.ts';
 import { busyTurns, createTrace, inOrder, membershipOf, noView, viewOf } from '../trace.ts';
-import { volumeWithRoom } from '../volumeWithRoom.ts';
+import { volumeWithSpace } from '../volumeWithSpace.ts';
 
 const leaderAddress = '127.0.0.2';
 
@@ -123,7 +123,7 @@ test.each<[string, object, Record<string, unknown>]>([
 });
 
 test('a learner without room for a log file is not promoted', async () => {
-  volumeWithRoom(() => 63);
+  volumeWithSpace(() => 63);
   expect(await secondRound([learning])).toEqual(['its data volume is nearly full']);
 });
 

@@ -10,7 +10,7 @@ import { createReports } from '../../../../agent/duties/reports.ts';
 import { VolumeFault } from '../../../../agent/host/dataVolume.ts';
 import { healthyMember, knownMember } from '../../etcd/members.ts';
 import { freeTurns } from '../freeTurns.ts';
-import { volumeWithRoom } from '../volumeWithRoom.ts';
+import { volumeWithSpace } from '../volumeWithSpace.ts';
 
 const down = (name: string, more = {}) => knownMember(name, { healthy: false, ...more });
 const up = (...names: string[]) => names.map((name) => knownMember(name));
@@ -152,7 +152,7 @@ test('an instance that leaves still gets its certificates, and requests nothing'
 test('a full root volume is reported until it has room', () => {
   const options = { identity: { instanceId: 'i-1' }, layout: { state: '/state' }, reports: createReports() };
   const found = [0, 500].map((mebibytes) => {
-    volumeWithRoom(() => mebibytes);
+    volumeWithSpace(() => mebibytes);
     watchRootVolume(options as never);
     return options.reports.all().map(({ heading }) => heading);
   });

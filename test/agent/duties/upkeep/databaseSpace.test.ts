@@ -4,7 +4,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import type { MemberDatabase } from '#etcd/data/fragmentation.ts';
 import type { RevisionMark } from '#etcd/data/revisions.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
-import { createSpace, type SpaceOptions } from '../../../../agent/duties/upkeep/databaseSpace.ts';
+import { createDatabaseSpace, type SpaceOptions } from '../../../../agent/duties/upkeep/databaseSpace.ts';
 import { createDefragmentation, type DefragmentationOptions } from '../../../../agent/duties/upkeep/defragment.ts';
 import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
 import { knownMember } from '../../etcd/members.ts';
@@ -30,7 +30,7 @@ test('revisions are recorded while an operation holds the lock, which a halted o
   const written: RevisionMark[] = [];
   const settings = { compactionHours: 24, defragmentAbovePercent: 50, defragmentFromMiB: 100 };
   const peers = [{ address, version: '3.5.36', clusterVersion: '3.5.0', healthy: true }];
-  const space = createSpace({
+  const space = createDatabaseSpace({
     identity: { address },
     record: {
       readRevisions: async () => null,

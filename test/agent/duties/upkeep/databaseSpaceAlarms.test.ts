@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { createReports } from '../../../../agent/duties/reports.ts';
-import { createSpace, type SpaceOptions } from '../../../../agent/duties/upkeep/databaseSpace.ts';
+import { createDatabaseSpace, type SpaceOptions } from '../../../../agent/duties/upkeep/databaseSpace.ts';
 import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
 import { knownMember } from '../../etcd/members.ts';
 import { deadlines } from '../../host/builtins.ts';
@@ -44,7 +44,7 @@ async function cluster(...given: Size[]) {
   const record = { readRevisions: async () => world, writeRevisions: vi.fn(), readLock: vi.fn(), audit: vi.fn() };
   const [readClusterView, check] = [vi.fn(async (): Promise<object> => ({ seen })), vi.fn()];
   const take = vi.fn(async (_, work) => ({ busy: (await work({ check })).changed ? expect.fail('changed') : null }));
-  const space = createSpace({
+  const space = createDatabaseSpace({
     identity: { address: addresses[0] },
     record,
     readClusterView,

@@ -2,15 +2,15 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import {
-  createRoom,
-  hasRoomToRun,
+  createVolumeSpace,
+  hasSpaceToRun,
   databaseBytes as largestDatabase,
   type RoomOptions,
 } from '../../../../agent/duties/upkeep/volumeSpace.ts';
 import { newFolder } from '../../../folders.ts';
 import { healthyMember, knownMember } from '../../etcd/members.ts';
 import { membershipOf } from '../trace.ts';
-import { volumeWithRoom } from '../volumeWithRoom.ts';
+import { volumeWithSpace } from '../volumeWithSpace.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
 afterEach(() => void vi.useRealTimers());
@@ -32,7 +32,7 @@ function volume(bytes: number | null, registration: object | null = null, seenHe
   const databaseBytes = vi.fn(async ({ address }) => ({ b: bytes, c: 2 * huge })[address as 'b'] ?? 1);
   const take = async (_: string, work: (turn: object) => Promise<{ changed: boolean }>) =>
     (await work({ check })).changed && done.push('changed');
-  const round = createRoom({
+  const round = createVolumeSpace({
     identity: { instanceId: 'a' },
     layout: { dataVolume, dataDir: dataVolume },
     readClusterView,
@@ -81,7 +81,7 @@ test('no copy is touched without the size of the database, the volume, or a view
   alone.readClusterView.mockResolvedValue({ seen: null });
   for (const { round, copies, dataVolume } of [silent, unmounted, alone]) {
     await round();
-    expect([copies.release.mock.calls, copies.freeSpace.mock.calls, hasRoomToRun({ dataVolume })]).toEqual([
+    expect([copies.release.mock.calls, copies.freeSpace.mock.calls, hasSpaceToRun({ dataVolume })]).toEqual([
       [],
       [],
       true,
@@ -104,14 +104,14 @@ test.each([
 });
 
 test.each([39, 63, 64, 65])('a learner with the whole snapshot and %i MiB can be promoted, or leaves', async (free) => {
-  volumeWithRoom(() => free);
+  volumeWithSpace(() => free);
   const { round, dataVolume, done } = volume(30, learner);
   mkdirSync(`${dataVolume}/member/snap`, { recursive: true });
   writeFileSync(`${dataVolume}/member/snap/db`, Buffer.alloc(30));
   await round();
   vi.advanceTimersByTime(5_000);
   await round();
-  expect(done.includes('remove id-a')).toBe(!hasRoomToRun({ dataVolume }));
+  expect(done.includes('remove id-a')).toBe(!hasSpaceToRun({ dataVolume }));
 });
 
 test.each<[string, (one: Volume) => unknown, string[]]>([

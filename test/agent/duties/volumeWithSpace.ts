@@ -2,6 +2,6 @@ import fs from 'node:fs';
 import { replace } from '../host/builtins.ts';
 
 /** Makes every volume report this many free MiB until the test ends. */
-export function volumeWithRoom(mebibytes: () => number): void {
+export function volumeWithSpace(mebibytes: () => number): void {
   replace(fs, 'statfsSync', () => ({ bavail: mebibytes(), bsize: 2 ** 20 }));
 }
