@@ -95,7 +95,6 @@ function checked(name: OperationName, fields: Input, typed: Request['typed']): I
     return Object.fromEntries(Object.keys(fields).map((field) => [field, plain[field]]));
   } catch (error) {
     if (!(error instanceof InputFault)) throw error;
-    const problem = error.problem.replace(/(?<!")\b(put|prefix|[a-z]+[A-Z]\w*)\b(?!")/g, optionFor);
-    throw refusal(`${optionFor(error.field)} ${problem}`);
+    throw refusal(error.renamed(optionFor));
   }
 }

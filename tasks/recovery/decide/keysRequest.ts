@@ -21,10 +21,12 @@ export const keysInput = machineInput({
     const range = (['key', 'prefix'] as const).filter((name) => given[name] !== undefined);
     const writes = (['put', 'dryRun'] as const).filter((name) => given[name]);
     const [other] = [...range, ...writes];
-    if (snapshot && other) throw new InputFault('snapshot', `writes all keys to a file, so ${other} must be omitted`);
-    if (!snapshot && range.length !== 1) throw new InputFault('key', 'or prefix must be set, but not both');
+    if (snapshot && other)
+      throw new InputFault('snapshot', (named) => `writes all keys to a file, so ${named(other)} must be omitted`);
+    if (!snapshot && range.length !== 1)
+      throw new InputFault('key', (named) => `or ${named('prefix')} must be set, but not both`);
     const option = (['onlyMissing', 'withLeases'] as const).find((name) => given[name]);
-    if (option && writes.length === 0) throw new InputFault(option, 'needs put, or a dry run');
+    if (option && writes.length === 0) throw new InputFault(option, (named) => `needs ${named('put')}, or a dry run`);
     return { ...given, ...(snapshot && { snapshot }), to } as CheckedKeys;
   },
 });

@@ -23,7 +23,7 @@ export function layoutRefusal(layout: RegionMembers): string | null {
   const members = total(layout);
   if (members > mostMembers) return `makes ${members} members in total; allowed: at most ${mostMembers}`;
   if (home < quorum(members))
-    return `would take the quorum from the home region: it would have ${home} of ${members} members, but the quorum is ${quorum(members)}, so the loss of the other region would stop all writes; allowed: fewer than homeMembers`;
+    return `would take the quorum from the home region: it would have ${home} of ${members} members, but the quorum is ${quorum(members)}, so the loss of the other region would stop all writes; allowed: fewer than in the home region`;
   return null;
 }
 

@@ -34,9 +34,9 @@ export const regionInput = machineInput({
     if (region === undefined)
       throw new InputFault(
         'addRegion',
-        'is missing; set it to the region to add, or set leaveRegion to the region to leave',
+        (named) => `is missing; set it to the region to add, or set ${named('leaveRegion')} to the region to leave`,
       );
-    if (leaveRegion !== undefined) refuseWith('leaveRegion', { addRegion });
+    if (leaveRegion !== undefined) refuseWith((named) => named('leaveRegion'), { addRegion });
     if (homeMembers === undefined)
       throw new InputFault('homeMembers', 'is missing; set it to the number of members in the home region');
     const layout = { region, homeMembers, secondMembers: secondMembers ?? 0 };
@@ -44,12 +44,13 @@ export const regionInput = machineInput({
       // The same rule as in the settings: an even number tolerates no more failures than the odd number below it.
       if (homeMembers % 2 === 0)
         throw new InputFault('homeMembers', 'must be 1, 3, 5 or 7 if all members are in one region');
-      if (secondMembers) throw new InputFault('secondMembers', 'must be 0 or omitted with leaveRegion');
+      if (secondMembers)
+        throw new InputFault('secondMembers', (named) => `must be 0 or omitted with ${named('leaveRegion')}`);
       return { ...given, ...layout, action: 'leave' };
     }
-    const wrong = secondMembers
-      ? layoutRefusal({ home: homeMembers, second: secondMembers })
-      : 'must be 1, 2 or 3 with addRegion';
+    if (!secondMembers)
+      throw new InputFault('secondMembers', (named) => `must be 1, 2 or 3 with ${named('addRegion')}`);
+    const wrong = layoutRefusal({ home: homeMembers, second: secondMembers });
     if (wrong !== null) throw new InputFault('secondMembers', wrong);
     return { ...given, ...layout, action: 'add' };
   },

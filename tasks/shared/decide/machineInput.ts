@@ -13,16 +13,29 @@ export interface Refusal {
   readonly message: string;
 }
 
+/** A text that can mention other fields. `named` returns what its reader calls a field, such as a command's option. */
+type Wording = string | ((named: (field: string) => string) => string);
+
+function textOf(wording: Wording, named = (field: string) => field): string {
+  return typeof wording === 'string' ? wording : wording(named);
+}
+
 export class InputFault extends Fault {
   readonly field: string;
   /** As `message` of a refusal. */
-  readonly problem: string;
+  readonly wording: Wording;
 
-  constructor(field: string, problem: string, example?: object) {
+  constructor(field: string, wording: Wording, example?: object) {
+    const problem = textOf(wording);
     const sentence = /[.?]$/.test(problem) ? problem : `${problem}.`;
     super('InvalidInput', `${field} ${example ? `${sentence} Example input: ${JSON.stringify(example)}` : problem}`);
     this.field = field;
-    this.problem = problem;
+    this.wording = wording;
+  }
+
+  /** Returns the sentence with other names for its fields. */
+  renamed(named: (field: string) => string): string {
+    return `${named(this.field)} ${textOf(this.wording, named)}`;
   }
 }
 
@@ -65,7 +78,7 @@ export function machineInput<Entries extends v.ObjectEntries, Checked>(
       const plain = Object.entries(parsed.output).filter(([name]) => name in typed);
       return { checked: definition.checked(parsed.output, typed), plain: Object.fromEntries(plain) };
     } catch (error) {
-      throw error instanceof InputFault ? new InputFault(error.field, error.problem, definition.example) : error;
+      throw error instanceof InputFault ? new InputFault(error.field, error.wording, definition.example) : error;
     }
   };
   return {
@@ -77,7 +90,7 @@ export function machineInput<Entries extends v.ObjectEntries, Checked>(
         parse(input, nowMs);
         return null;
       } catch (error) {
-        if (error instanceof InputFault) return { field: error.field, message: error.problem };
+        if (error instanceof InputFault) return { field: error.field, message: textOf(error.wording) };
         throw error;
       }
     },
@@ -119,9 +132,9 @@ export function field<Schema extends v.GenericSchema, const Default extends v.De
 }
 
 /** Refuses the first of the fields that is set. @param other what excludes them, such as `the action "undo"` */
-export function refuseWith(other: string, fields: Fields): void {
+export function refuseWith(other: Wording, fields: Fields): void {
   const set = Object.keys(fields).find((name) => fields[name] !== undefined);
-  if (set !== undefined) throw new InputFault(set, `must be omitted with ${other}`);
+  if (set !== undefined) throw new InputFault(set, (named) => `must be omitted with ${textOf(other, named)}`);
 }
 
 export const dryRun = field(boolean, 'Returns the plan, and changes nothing.', false);

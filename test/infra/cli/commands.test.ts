@@ -78,6 +78,8 @@ test.each([
   ['recover --revision x', /^--revision is /],
   ['migrate regions --home-members 3', /^--add-region is missing.* or set --leave-region/],
   ['restore --key a --only-missing', /^--only-missing needs --put/],
+  ['restore --key a --to a-put-b', /^--to is "a-put-b";/],
+  ['restore --snapshot a --key b', /so --key must be omitted/],
   ['restore --snapshot a --out b', /exclude each other/],
   ['backup --dry-run', /Unknown option '--dry-run'/],
   ['list --data a --region eu-west-1', /--region/],
