@@ -1,5 +1,6 @@
 /** Asks, starts a state machine, and shows its progress and its result. */
 import { DescribeExecutionCommand, SFNClient } from '@aws-sdk/client-sfn';
+import type { RecoveryPlan } from '../../../tasks/recovery/tasks.ts';
 import { readLock } from '../../../tasks/shared/aws/record.ts';
 import { isRelativeTime } from '../../../tasks/shared/decide/timeReaders.ts';
 import { commandFor } from '../operator/clusterLocation.ts';
@@ -18,12 +19,9 @@ export async function operate(request: Request, outputs: Outputs): Promise<numbe
   const { implied, destroys, missed }: Operation = operations[name];
   useForTasks(outputs);
   const given = request.repeats ? { ...(await haltedInput(request)), ...request.input } : request.input;
-  const input = { ...implied?.(given, output(outputs, 'ClusterName')), ...given };
-  // The machine has this rule too, but it gets a fixed time from here.
-  if (machine === 'RecoverCluster' && isRelativeTime(request.typed.to) && (await readLock())?.purpose === machine)
-    throw refusal(
-      '--to moves with the clock, and another recovery holds the lock. Omit --to to resume it, or give a date and a time',
-    );
+  // RecoverCluster refuses a time such as "10m ago" while a recovery has halted, so it needs the time as typed.
+  const relative = machine === 'RecoverCluster' && isRelativeTime(request.typed.to) && { to: request.typed.to };
+  let input: Input = { ...implied?.(given, output(outputs, 'ClusterName')), ...given, ...relative };
   const effect = !yes && watch === null && input.dryRun !== true && destroys?.(input);
   if (effect) {
     requireTerminal();
@@ -31,6 +29,7 @@ export async function operate(request: Request, outputs: Outputs): Promise<numbe
     if (planned.status !== 'SUCCEEDED') return print(json ? jsonText(planned) : resultText(name, planned), 1);
     say(resultText(name, planned));
     await confirm(`Cluster ${planned.cluster}: ${effect}`);
+    if (relative) input = { ...input, to: (planned.output as RecoveryPlan).to };
   }
   const result = await execute({ ...request, input }, outputs);
   const succeeded = result.status === 'SUCCEEDED';
