@@ -79,23 +79,20 @@ export function withoutConstructs(value: unknown, keys: readonly string[] = []):
 
 /** @throws Fault `InvalidInput` for a token in a setting that the stacks of two regions use */
 export function refuseTokensAcrossRegions(settings: Settings): void {
-  const { tags, archiveReaders, clientCidrs, metricsCidrs, hostedZone, legacyNames, httpProxy, noProxy, runbookUrl } =
-    settings;
-  const shared = {
-    ...(settings.regions && {
-      tags,
-      clientCidrs,
-      metricsCidrs,
-      hostedZone,
-      legacyNames,
-      httpProxy,
-      noProxy,
-      runbookUrl,
-    }),
-    ...(settings.copyRegion && { tags, archiveReaders }),
-  };
-  for (const [name, value] of Object.entries(shared))
-    if (/\$\{Token\[(?!Lookup\.)/.test(JSON.stringify(value) ?? ''))
+  const shared: (keyof Settings)[] = settings.copyRegion ? ['tags', 'archiveReaders'] : [];
+  if (settings.regions)
+    shared.push(
+      'tags',
+      'clientCidrs',
+      'metricsCidrs',
+      'hostedZone',
+      'legacyNames',
+      'httpProxy',
+      'noProxy',
+      'runbookUrl',
+    );
+  for (const name of shared)
+    if (/\$\{Token\[(?!Lookup\.)/.test(JSON.stringify(settings[name] ?? null)))
       throw new Fault(
         'InvalidInput',
         `etcd-appliance.${name} has a token, but the cluster has stacks in two regions that use it, and an export only exists in its own region; allowed: the value as text`,
