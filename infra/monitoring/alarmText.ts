@@ -1,6 +1,7 @@
 /** The description of an alarm, which is all that a pager shows. CloudWatch allows 1,024 characters (PutMetricAlarm). */
 import { Stack } from 'aws-cdk-lib';
 import type { Construct } from 'constructs';
+import type { Heading } from '#etcd/reports/headings.ts';
 import { stackNames } from '../names.ts';
 import type { Settings } from '../settings/settings.ts';
 import { dashboardUrl } from './consoleLinks.ts';
@@ -8,13 +9,12 @@ import { dashboardUrl } from './consoleLinks.ts';
 /**
  * Returns the problem, a link, and the first commands. The runbook has no public address: without `runbookUrl`, the
  * link opens the dashboard.
- * @param heading anchor in docs/runbook.md
  */
 export function alarmText(
   scope: Construct,
   { cluster, regions, runbookUrl }: Pick<Settings, 'cluster' | 'regions' | 'runbookUrl'>,
   problem: string,
-  heading: string,
+  heading: Heading,
 ): string {
   const home = regions?.[0].region ?? Stack.of(scope).region;
   return [

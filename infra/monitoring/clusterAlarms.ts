@@ -3,6 +3,7 @@ import { Duration } from 'aws-cdk-lib';
 import { Alarm, ComparisonOperator, type IMetric, MathExpression, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
 import type { Construct } from 'constructs';
 import { untestedAfterSeconds } from '#etcd/data/backups.ts';
+import type { Heading } from '#etcd/reports/headings.ts';
 import { slowFsyncMs } from '#etcd/reports/latency.ts';
 import { lateShare } from '#etcd/security/certificates.ts';
 import { clientEndsHeading } from '#etcd/security/clientCertificates.ts';
@@ -14,7 +15,7 @@ interface Row {
   readonly id: string;
   /** Problem, as the part of the alarm's description after the cluster's name. */
   readonly problem: string;
-  readonly heading: string;
+  readonly heading: Heading;
   readonly metric: IMetric;
   /** Default: `at least`. */
   readonly is?: 'at least' | 'below';
@@ -66,9 +67,9 @@ function rows({ cluster, members, certificateDays }: Settings): readonly Row[] {
             problem: 'if another member fails, the quorum is lost',
             heading: 'quorum-at-risk',
             metric: of('QuorumMargin', 'Minimum'),
-            is: 'below' as const,
+            is: 'below',
             periods: 3,
-          },
+          } as const,
         ]),
     {
       id: 'NoLeader',

@@ -1,4 +1,4 @@
-/** The anchors in docs/runbook.md that problems and faults name. Released agents send them, so none may be renamed. */
+/** The anchors in docs/runbook.md that problems, faults and alarms name. Released agents send them, so none may be renamed. */
 export const headings = [
   'adoption-halted',
   'adoption-pending',
@@ -68,6 +68,7 @@ export const headings = [
   'restore-test-overdue',
   'revisions-not-raised',
   'root-volume-full',
+  'rotation-failed',
   'slow-disk',
   'slow-network',
   'stale-token',
