@@ -1,4 +1,4 @@
-# Each alert is named after its heading in docs/runbook.md.
+# Each alert is named after its heading in docs/runbook.md. For links, set runbook_url in prometheus.yml.
 groups:
   - name: etcd-appliance
     rules:
@@ -10,7 +10,8 @@ groups:
           severity: critical
         annotations:
           summary: "etcd {{ $labels.cluster }}: no member has a leader, so reads and writes fail"
-          runbook: docs/runbook.md#no-leader
+          runbook: "In the folder of your CDK app, run: npx etcd-appliance runbook no-leader"
+          runbook_url: "{{ with $externalLabels.runbook_url }}{{ . }}#no-leader{{ end }}"
       - alert: QuorumAtRisk
         expr: |
           sum by (cluster) (etcd_server_has_leader{job="etcd"}) <= floor(count by (cluster) (up{job="etcd"}) / 2) + 1
@@ -20,7 +21,8 @@ groups:
           severity: critical
         annotations:
           summary: "etcd {{ $labels.cluster }}: if another member fails, the quorum is lost"
-          runbook: docs/runbook.md#quorum-at-risk
+          runbook: "In the folder of your CDK app, run: npx etcd-appliance runbook quorum-at-risk"
+          runbook_url: "{{ with $externalLabels.runbook_url }}{{ . }}#quorum-at-risk{{ end }}"
       - alert: MemberNotHealthy
         expr: |
           up{job="etcd"} == 0 or etcd_server_has_leader{job="etcd"} == 0
@@ -29,7 +31,8 @@ groups:
           severity: warning
         annotations:
           summary: "etcd {{ $labels.cluster }}: {{ $labels.instance }} does not answer, or has no leader"
-          runbook: docs/runbook.md#member-not-healthy
+          runbook: "In the folder of your CDK app, run: npx etcd-appliance runbook member-not-healthy"
+          runbook_url: "{{ with $externalLabels.runbook_url }}{{ . }}#member-not-healthy{{ end }}"
       - alert: MemberCrashLooping
         expr: |
           changes(process_start_time_seconds{job="etcd"}[10m]) > 5
@@ -38,7 +41,8 @@ groups:
           severity: warning
         annotations:
           summary: "etcd {{ $labels.cluster }}: etcd on {{ $labels.instance }} restarts repeatedly"
-          runbook: docs/runbook.md#member-crash-looping
+          runbook: "In the folder of your CDK app, run: npx etcd-appliance runbook member-crash-looping"
+          runbook_url: "{{ with $externalLabels.runbook_url }}{{ . }}#member-crash-looping{{ end }}"
       - alert: NoSpace
         expr: |
           etcd_mvcc_db_total_size_in_bytes{job="etcd"} / etcd_server_quota_backend_bytes{job="etcd"} >= 0.99
@@ -47,7 +51,8 @@ groups:
           severity: critical
         annotations:
           summary: "etcd {{ $labels.cluster }}: the database of {{ $labels.instance }} has reached its quota, so writes fail"
-          runbook: docs/runbook.md#no-space
+          runbook: "In the folder of your CDK app, run: npx etcd-appliance runbook no-space"
+          runbook_url: "{{ with $externalLabels.runbook_url }}{{ . }}#no-space{{ end }}"
       - alert: DatabaseNearQuota
         expr: |
           etcd_mvcc_db_total_size_in_bytes{job="etcd"} / etcd_server_quota_backend_bytes{job="etcd"} > 0.8
@@ -56,7 +61,8 @@ groups:
           severity: warning
         annotations:
           summary: "etcd {{ $labels.cluster }}: the database of {{ $labels.instance }} uses more than 80 % of its quota"
-          runbook: docs/runbook.md#database-near-quota
+          runbook: "In the folder of your CDK app, run: npx etcd-appliance runbook database-near-quota"
+          runbook_url: "{{ with $externalLabels.runbook_url }}{{ . }}#database-near-quota{{ end }}"
       - alert: SlowDisk
         expr: |
           histogram_quantile(0.99, sum by (cluster, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job="etcd"}[5m]))) > 0.1
@@ -66,7 +72,8 @@ groups:
           severity: warning
         annotations:
           summary: "etcd {{ $labels.cluster }}: the disk of {{ $labels.instance }} is slow"
-          runbook: docs/runbook.md#slow-disk
+          runbook: "In the folder of your CDK app, run: npx etcd-appliance runbook slow-disk"
+          runbook_url: "{{ with $externalLabels.runbook_url }}{{ . }}#slow-disk{{ end }}"
       - alert: SlowNetwork
         expr: |
           histogram_quantile(0.99, sum by (cluster, instance, le) (rate(etcd_network_peer_round_trip_time_seconds_bucket{job="etcd"}[5m]))) > 0.4
@@ -75,7 +82,8 @@ groups:
           severity: warning
         annotations:
           summary: "etcd {{ $labels.cluster }}: round trips from {{ $labels.instance }} take more than 400 ms"
-          runbook: docs/runbook.md#slow-network
+          runbook: "In the folder of your CDK app, run: npx etcd-appliance runbook slow-network"
+          runbook_url: "{{ with $externalLabels.runbook_url }}{{ . }}#slow-network{{ end }}"
       - alert: VersionSkew
         expr: |
           count by (cluster) (count by (cluster, server_version) (etcd_server_version{job="etcd"})) > 1
@@ -84,7 +92,8 @@ groups:
           severity: warning
         annotations:
           summary: "etcd {{ $labels.cluster }}: members have run different versions for two hours"
-          runbook: docs/runbook.md#version-skew
+          runbook: "In the folder of your CDK app, run: npx etcd-appliance runbook version-skew"
+          runbook_url: "{{ with $externalLabels.runbook_url }}{{ . }}#version-skew{{ end }}"
       # With several clusters, add a rule for each: absent(up{job="etcd", cluster="NAME"}).
       - alert: MetricsMissing
         expr: |
@@ -94,4 +103,5 @@ groups:
           severity: warning
         annotations:
           summary: "etcd: Prometheus finds no member"
-          runbook: docs/runbook.md#metrics-missing
+          runbook: "In the folder of your CDK app, run: npx etcd-appliance runbook metrics-missing"
+          runbook_url: "{{ with $externalLabels.runbook_url }}{{ . }}#metrics-missing{{ end }}"

@@ -2,6 +2,9 @@
 # ec2:DescribeAvailabilityZones. DNS would not do: it omits the members that are not healthy.
 global:
   scrape_interval: 15s
+  # Address of your copy of the runbook, as in the setting runbookUrl. Each alert then links to its heading.
+  # external_labels:
+  #   runbook_url: https://git.example.org/etcd/runbook.md
 rule_files:
   - alerts.yml
 scrape_configs:

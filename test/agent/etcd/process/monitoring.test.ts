@@ -34,7 +34,7 @@ test.each(['3.5.36', '3.7.4'])('etcd %s restarts without the flags once the sett
 
 test('the alerts and the panels are named after headings of the runbook', () => {
   const read = (file: string) => readFileSync(new URL(`../../../../docs/monitoring/${file}`, import.meta.url), 'utf8');
-  const alerts = [...read('alerts.yml').matchAll(/alert: (\w+)[\s\S]*?runbook\.md#([\w-]+)/g)];
+  const alerts = [...read('alerts.yml').matchAll(/alert: (\w+)[\s\S]*?etcd-appliance runbook ([\w-]+)"\n.*#\2\{/g)];
   for (const [, name = '', anchor = ''] of alerts) expect(name.toLowerCase()).toBe(anchor.replaceAll('-', ''));
   const titles = JSON.parse(read('dashboard.json')).panels.map(({ title }: { title: string }) => title);
   const anchors = [
