@@ -23,7 +23,7 @@ export function graphOf(definition: Definition): string {
     'digraph machine {',
     '  graph [rankdir=TB, nodesep=0.2, ranksep=0.12, bgcolor=transparent, fontname="Helvetica", margin=0.1];',
     `  node [fontname="Helvetica", fontsize=${layoutFontSize}, shape=box, style=rounded, margin="0.16,0.05", height=0.28];`,
-    '  edge [fontname="Helvetica", fontsize=11, arrowsize=0.6];',
+    `  edge [fontname="Helvetica", fontsize=${layoutFontSize}, arrowsize=0.6];`,
     `  ${quote('Start')} [label="Start", shape=oval, class="terminal", margin=0.02, fontsize=11, id="machine-start"];`,
     `  ${quote('End')} [label="End", shape=oval, class="terminal", margin=0.02, fontsize=11, id="machine-end"];`,
     ...drawing.lines.map((line) => `  ${line}`),
@@ -63,6 +63,9 @@ class Drawing {
     if (inner.length === 0) this.node(name, state);
     for (const { next, label } of transitions(state).reverse())
       this.edge(leave, next, label, 'transition', before.includes(next));
+    // Graphviz keeps the order within a row only if edges connect its nodes.
+    const numbered = transitions(state).flatMap(({ next }) => (/ \d of \d$/.test(next) ? stateId(next) : []));
+    if (numbered.length > 1) this.lines.push(`{ rank=same; edge [style=invis]; ${numbered.sort().join(' -> ')} }`);
     if (state.End === true || state.Type === 'Succeed') {
       this.lines.push(`${leave} -> ${quote(exit)} [weight=5, class="transition"];`);
     }

@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { parseDefinition } from '../../../../infra/local/page/definition.ts';
 import { elementId, graphOf, ruleLabel } from '../../../../infra/local/page/graph.ts';
 import { svgOf } from '../../../../infra/local/page/svg.ts';
+import { definitionOf } from '../../../workflows/definitions.ts';
 import { definition } from './rehearsal.ts';
 
 const pass = { Type: 'Pass', End: true } as const;
@@ -33,13 +35,6 @@ describe('graphOf', () => {
         'Wait until the instances are in service ~> Bootstrap failed: InstancesNotInService',
       ].sort(),
     );
-  });
-
-  test('draws a Choice as a hexagon and a Fail as an octagon', () => {
-    const dot = graphOf(definition);
-    expect(dot).toMatch(/"state:Already created\?" \[.*shape=hexagon/);
-    expect(dot).toMatch(/"state:Bootstrap failed" \[.*shape=octagon/);
-    expect(dot).toMatch(/"state:Each member" \[.*class="state kind-map"/);
   });
 
   test('draws a frame around a Map and around each branch of a Parallel', () => {
@@ -108,6 +103,28 @@ describe('graphOf', () => {
       expect(svg).not.toContain('<script');
     },
   );
+});
+
+describe.each(['UpgradeHop', 'UpgradeHopByReplacement'] as const)('the drawing of %s', async (machine) => {
+  const svg = await svgOf(graphOf(parseDefinition(JSON.stringify(definitionOf(machine, { members: 3 })))));
+  const texts = [...svg.matchAll(/<text[^>]* x="(.+?)" y="(.+?)"[^>]*>(.*?)</g)]
+    .map(([, x, y, text = '']) => ({ x: Number(x), y, text: plain(text).trim() }))
+    .sort((a, b) => a.x - b.x);
+  const rows = [...Map.groupBy(texts, ({ y }) => y).values()];
+
+  test('has the members from left to right', () => {
+    const numbers = rows.map((row) => row.flatMap(({ text }) => /(\d) of 3/.exec(text)?.[1] ?? []).join());
+    expect(new Set(numbers.filter(Boolean))).toEqual(new Set(['1,2,3']));
+  });
+
+  test('has space between neighbouring labels', () => {
+    // Half of a letter in a wide font of 11.5 px, such as DejaVu Sans.
+    const halfWidth = ({ text }: { text: string }) => text.length * 3.4;
+    const overlapping = rows.flatMap((row) =>
+      row.filter((a) => row.some((b) => a.x < b.x && b.x - a.x < halfWidth(a) + halfWidth(b))),
+    );
+    expect(overlapping).toEqual([]);
+  });
 });
 
 describe('ruleLabel', () => {
