@@ -6,8 +6,10 @@ import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createMarkBook } from '#etcd/data/markBook.ts';
 import type { ArchiveRecord } from '#etcd/formats/archive.ts';
+import type { BootstrapRecord } from '#etcd/record/record.ts';
 import { progressOf } from '../../agent/clients/etcd/etcdProgress.ts';
 import { createArchiver } from '../../agent/duties/archive/archiver.ts';
+import { partly } from '../partly.ts';
 
 export interface ArchivedMember {
   readonly address: string;
@@ -25,7 +27,7 @@ const archiver = createArchiver({
   identity: { cluster: 'bench', instanceId: 'i-1' },
   layout: { dataDir },
   record: {
-    readBootstrap: async () => ({ clusterToken: 'bench', createdAt: '2026-01-01T00:00:00Z' }) as never,
+    readBootstrap: async () => partly<BootstrapRecord>({ clusterToken: 'bench', createdAt: '2026-01-01T00:00:00Z' }),
     readArchive: async () => known,
     readSettings: async () => null,
     async writeArchive(next) {

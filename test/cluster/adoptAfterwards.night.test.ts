@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { clientPort } from '#etcd/dns/addresses.ts';
-import type { ClusterSettings } from '#etcd/record/clusterSettings.ts';
 import { presentToEtcd } from '../../agent/clients/etcd/etcdHttp.ts';
 import { read, write } from '../../infra/local/rehearse/kv.ts';
 import { deployCluster } from '../../infra/local/start/deploy.ts';
@@ -39,7 +38,7 @@ async function namesFollow(cluster: TestCluster): Promise<string> {
 async function deployWithoutAdopt(cluster: TestCluster): Promise<void> {
   const clusterIds = async () => (await cluster.members()).map(({ status }) => status?.member?.clusterId);
   const before = await clusterIds();
-  const { legacyNames } = (await itemOf<ClusterSettings>(cluster, 'settings')) ?? {};
+  const { legacyNames } = (await itemOf(cluster, 'settings')) ?? {};
   const settings = { legacyNames, clientCidrs: ['127.0.0.0/8'], compactionHours: 24 };
   const outputs = await deployCluster(
     cluster.localAws,

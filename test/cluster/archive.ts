@@ -3,8 +3,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { EC2Client, TerminateInstancesCommand } from '@aws-sdk/client-ec2';
-import type { BackupRecord } from '#etcd/data/backups.ts';
-import type { ArchiveRecord } from '#etcd/formats/archive.ts';
 import type { StoredObject } from '../../infra/local/aws/s3/store.ts';
 import { readFolder, write } from '../../infra/local/rehearse/kv.ts';
 import { newestBackup, partsIn, stateSince } from '../../tasks/recovery/decide/archivedState.ts';
@@ -38,10 +36,7 @@ export async function archived(cluster: TestCluster): Promise<string> {
   const atMs = await eventually('the archive', async () => {
     // A part is stored once clients write.
     await writeAll(cluster, 'marker', 1);
-    const [archive, backup] = [
-      await itemOf<ArchiveRecord>(cluster, 'archive'),
-      await itemOf<BackupRecord>(cluster, 'backup'),
-    ];
+    const [archive, backup] = [await itemOf(cluster, 'archive'), await itemOf(cluster, 'backup')];
     const [one] = await cluster.members();
     if (archive?.clusterId !== one?.status?.member?.clusterId || backup?.last?.archive !== archive?.id) return null;
     const keys = archiveKeys(cluster);

@@ -5,7 +5,7 @@ import { GetPublicKeyCommand, KMSClient } from '@aws-sdk/client-kms';
 import { marshall } from '@aws-sdk/util-dynamodb';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { authorityPartition, type CertificateAuthorityRecord } from '#etcd/record/authorityRecord.ts';
+import { authorityPartition } from '#etcd/record/authorityRecord.ts';
 import { certificateUses, signedKeys } from '#etcd/security/certificates.ts';
 import type { Instance } from '../../infra/local/aws/ec2/instance.ts';
 import { createTestAuthority } from '../tasks/certificates/testAuthority.ts';
@@ -37,8 +37,7 @@ const keysHash = ({ keys }: Pick<KeyPairs, 'keys'>) => hash('sha256', signedKeys
 
 const auditOf = async (action: string) => (await auditTrail(cluster)).filter(({ what }) => what.startsWith(action));
 const partition = authorityPartition('etcd');
-const authority = async () =>
-  (await itemsOf(cluster, 'certificates', partition))[0] as unknown as CertificateAuthorityRecord;
+const authority = async () => (await itemsOf(cluster, 'certificates', partition))[0] ?? expect.unreachable();
 const putAuthority = (revision: number, certificates: readonly object[]) =>
   putItem(cluster, { cluster: partition, item: 'certificates', revision, certificates });
 
@@ -117,7 +116,7 @@ describe('the signer, for an instance of the cluster', () => {
     expect(trusted).toEqual([made?.certificate]);
     // The new CA certificate has the same key and name, so certificates from before stay valid.
     const [before, after] = [own, made].map((one) => new X509Certificate(one?.certificate ?? ''));
-    expect([after?.subject, after?.publicKey.equals(before?.publicKey as never)]).toEqual([before?.subject, true]);
+    expect([after?.subject, before && after?.publicKey.equals(before.publicKey)]).toEqual([before?.subject, true]);
   });
 
   test('issues nothing if the record trusts an authority without a deployed key', async () => {

@@ -1,7 +1,6 @@
 /** A cluster with capacity 0 stores its data in the bucket, and starts with it when the capacity is raised again. */
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { DormantRecord } from '#etcd/record/dormant.ts';
 import { readFolder, write } from '../../infra/local/rehearse/kv.ts';
 import { testInAll } from '../inAll.ts';
 import { createdCluster, eventually, type TestCluster, within } from './cluster.ts';
@@ -22,7 +21,7 @@ beforeAll(async () => {
 afterAll(() => cluster?.close());
 
 const setCapacity = (size: number) => updateGroup(cluster, { MinSize: size, DesiredCapacity: size });
-const dormant = () => itemOf<DormantRecord>(cluster, 'dormant');
+const dormant = () => itemOf(cluster, 'dormant');
 
 async function expectAllKeys(members: readonly Member[]): Promise<void> {
   for (const { address } of members) {

@@ -1,7 +1,6 @@
 /** Flags of etcd through the life of one cluster: refused, corrected, restored, inherited and downgraded. */
 import { expect, onTestFinished, test } from 'vitest';
 import { hasCheckpoints } from '#etcd/process/flags.ts';
-import type { FlagsRecord } from '#etcd/process/flagTrial.ts';
 import { argumentsOf } from '../../agent/host/processes.ts';
 import { write } from '../../infra/local/rehearse/kv.ts';
 import { deployCluster } from '../../infra/local/start/deploy.ts';
@@ -76,5 +75,5 @@ test('members run with the last flags that etcd accepted', async () => {
   await gone(cluster, instanceId);
   const joined = (await allHaveGoodFlags()).find((one) => !after.some((old) => old.instanceId === one.instanceId));
   expect(joined?.status?.etcd.starts).toBe(1);
-  expect((await itemOf<FlagsRecord>(cluster, 'flags'))?.proven).toContain('max-request-bytes=10485760');
+  expect((await itemOf(cluster, 'flags'))?.proven).toContain('max-request-bytes=10485760');
 });

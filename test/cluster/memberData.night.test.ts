@@ -95,7 +95,7 @@ test('the agents only report a difference without a majority, and upload and rep
 test('a leader with different data transfers the leadership, and the agents replace one member a day', async () => {
   const members = await written();
   await eventually('the record has all members as agreed voters', async () => {
-    const { agreedVoters = [] } = (await itemOf<{ agreedVoters?: string[] }>(cluster, 'data')) ?? {};
+    const { agreedVoters = [] } = (await itemOf(cluster, 'data')) ?? {};
     return members.every(({ status }) => agreedVoters.includes(status?.member?.id ?? ''));
   });
   const odd = members.find(({ status }) => !status?.member?.isLeader) as Member;

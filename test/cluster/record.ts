@@ -1,26 +1,33 @@
 /** Reads and writes items of the cluster record. */
 import { GetItemCommand, PutItemCommand, paginateQuery, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
-import type { ArchiveRecord } from '#etcd/formats/archive.ts';
-import type { AuditRecord } from '#etcd/record/audit.ts';
-import type { LockRecord, TimingRecord } from '#etcd/record/record.ts';
-import type { RotationRecord } from '#etcd/record/rotationRecord.ts';
+import type { AuthorityItems, ItemName, Items } from '#etcd/record/items.ts';
 import { listed } from '../../tasks/shared/aws/pages.ts';
 import { eventually, type TestCluster } from './cluster.ts';
 
-export async function itemOf<Item>({ localAws, outputs }: TestCluster, item: string): Promise<Item | null> {
+export async function itemOf<Name extends ItemName>(
+  { localAws, outputs }: TestCluster,
+  item: Name,
+): Promise<Items[Name] | null> {
   const Key = marshall({ cluster: outputs.ClusterName, item });
   const command = new GetItemCommand({ TableName: outputs.TableName, Key, ConsistentRead: true });
   const { Item } = await localAws.services.dynamodbClient.send(command);
-  return Item === undefined ? null : (unmarshall(Item) as Item);
+  return Item === undefined ? null : (unmarshall(Item) as Items[Name]);
 }
 
-/** Returns the items whose name has this prefix, oldest first. @param partition defaults to that of the cluster */
-export async function itemsOf(
+type AnyItems = Items & AuthorityItems;
+/** The type of the items whose name has this prefix. */
+type ItemAt<Prefix> = Prefix extends keyof AnyItems ? AnyItems[Prefix] : Record<string, unknown>;
+
+/**
+ * Returns the items whose name has this prefix, oldest first.
+ * @param partition defaults to that of the cluster
+ */
+export async function itemsOf<Prefix extends string>(
   { localAws, outputs }: TestCluster,
-  prefix: string,
+  prefix: Prefix,
   partition = outputs.ClusterName,
-): Promise<readonly Record<string, unknown>[]> {
+): Promise<readonly ItemAt<Prefix>[]> {
   const pages = paginateQuery(
     { client: localAws.services.dynamodbClient },
     {
@@ -31,7 +38,7 @@ export async function itemsOf(
       ExpressionAttributeValues: marshall({ ':cluster': partition, ':prefix': prefix }),
     },
   );
-  return listed(pages, (page) => page.Items?.map((item) => unmarshall(item)));
+  return listed(pages, (page) => page.Items?.map((item) => unmarshall(item) as ItemAt<Prefix>));
 }
 
 /** Replaces an item. @param item with its keys `cluster` and `item` */
@@ -59,15 +66,14 @@ export async function setInRecord(
   );
 }
 
-export const lockOf = (cluster: TestCluster) => itemOf<LockRecord>(cluster, 'lock');
-export const timingOf = (cluster: TestCluster) => itemOf<TimingRecord>(cluster, 'timing');
-export const rotationOf = (cluster: TestCluster) => itemOf<RotationRecord>(cluster, 'rotation');
-export const auditTrail = async (cluster: TestCluster) =>
-  (await itemsOf(cluster, 'audit#')) as unknown as readonly AuditRecord[];
+export const lockOf = (cluster: TestCluster) => itemOf(cluster, 'lock');
+export const timingOf = (cluster: TestCluster) => itemOf(cluster, 'timing');
+export const rotationOf = (cluster: TestCluster) => itemOf(cluster, 'rotation');
+export const auditTrail = (cluster: TestCluster) => itemsOf(cluster, 'audit#');
 
 /** Names the archive. It stays the same as long as its log has no gap. */
 export const archiveIn = (cluster: TestCluster) =>
-  eventually('the archive', async () => (await itemOf<ArchiveRecord>(cluster, 'archive'))?.id);
+  eventually('the archive', async () => (await itemOf(cluster, 'archive'))?.id);
 
 /** Clears the holder of the operation lock, as the runbook describes. */
 export async function clearLock(cluster: TestCluster): Promise<void> {

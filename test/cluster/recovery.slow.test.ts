@@ -4,15 +4,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { BackupRecord, BackupRequestRecord } from '#etcd/data/backups.ts';
-import {
-  type ArchiveRecord,
-  archivedBackupIn,
-  archivedBackupKey,
-  archiveTime,
-  logPartKey,
-} from '#etcd/formats/archive.ts';
-import type { RecoveringRecord } from '#etcd/record/recoveryRecord.ts';
+import { archivedBackupIn, archivedBackupKey, archiveTime, logPartKey } from '#etcd/formats/archive.ts';
 import { commonNames } from '#etcd/security/certificates.ts';
 import { progressOf } from '../../agent/clients/etcd/etcdProgress.ts';
 import type { TlsIdentity } from '../../agent/clients/http.ts';
@@ -64,7 +56,7 @@ async function missingOf(folder: string, count: number): Promise<readonly string
 async function compared(): Promise<void> {
   await eventually('a comparison of the members', async () => {
     await writeAll(cluster, 'marker', 1);
-    const { checkpoint } = (await itemOf<ArchiveRecord>(cluster, 'archive')) ?? {};
+    const { checkpoint } = (await itemOf(cluster, 'archive')) ?? {};
     // A restore test needs a backup from before the comparison.
     return checkpoint && newestBackup(archiveKeys(cluster), Date.parse(checkpoint.at));
   });
@@ -176,8 +168,8 @@ test('all members and disks are lost: the archive has the writes, their revision
 /** Waits for the backup that a failed restore test has made due. */
 function newBackup(): Promise<unknown> {
   return eventually('the requested backup', async () => {
-    const { at = '' } = (await itemOf<BackupRequestRecord>(cluster, 'backup-request')) ?? {};
-    return ((await itemOf<BackupRecord>(cluster, 'backup'))?.last?.at ?? '') >= at;
+    const { at = '' } = (await itemOf(cluster, 'backup-request')) ?? {};
+    return ((await itemOf(cluster, 'backup'))?.last?.at ?? '') >= at;
   });
 }
 
@@ -285,7 +277,7 @@ testInAll('a restore can be undone', async () => {
   await writeAll(cluster, 'since', 20);
   await archived(cluster);
   await leavesOut({ action: 'undo' }, 20);
-  const { members: [replaced = ''] = [] } = (await itemOf<RecoveringRecord>(cluster, 'recovering')) ?? {};
+  const { members: [replaced = ''] = [] } = (await itemOf(cluster, 'recovering')) ?? {};
   await setInRecord(cluster, `copy#${replaced}`, 'data.etcdVersion', '3.5.999');
   const { cause } = await recover(cluster, { action: 'undo', confirm: 'etcd' });
   expect(cause).toContain('etcd 3.5.999 for');
@@ -314,7 +306,7 @@ testInAll('after a total loss, users log in with their passwords', async () => {
   // That entry can be a health check, which waits for the next write of a client.
   await before('--user=root:secret', 'put', 'marker', 'v');
   await eventually('the archive', async () => {
-    const { last } = (await itemOf<ArchiveRecord>(cluster, 'archive')) ?? {};
+    const { last } = (await itemOf(cluster, 'archive')) ?? {};
     return last !== undefined && last.index >= commit;
   });
   await terminateThroughEc2(cluster, await cluster.members());

@@ -3,7 +3,6 @@
  * join.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { BackupRecord } from '#etcd/data/backups.ts';
 import { mostLostWrites } from '#etcd/record/dormant.ts';
 import type { LockRecord } from '#etcd/record/record.ts';
 import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
@@ -42,9 +41,9 @@ afterAll(() => cluster?.close());
 
 async function anotherBackup(): Promise<void> {
   await setInRecord(cluster, 'backup', 'last.at', new Date(0).toISOString());
-  const { at: before } = (await itemOf<BackupRecord>(cluster, 'backup'))?.last ?? {};
+  const { at: before } = (await itemOf(cluster, 'backup'))?.last ?? {};
   await eventually('another backup', async () => {
-    const { at } = (await itemOf<BackupRecord>(cluster, 'backup'))?.last ?? {};
+    const { at } = (await itemOf(cluster, 'backup'))?.last ?? {};
     return at !== undefined && at !== before;
   });
 }
@@ -108,7 +107,7 @@ test('without the data of the last backup, the one before and the log since rest
   await anotherBackup();
   const to = await archived(cluster);
   const { store } = cluster.localAws.services.s3;
-  const { key = '' } = (await itemOf<BackupRecord>(cluster, 'backup'))?.last ?? {};
+  const { key = '' } = (await itemOf(cluster, 'backup'))?.last ?? {};
   store.delete(cluster.outputs.BucketName ?? '', key);
   const { output, cause } = await recover(cluster, { to, confirm: 'etcd', dryRun: true });
   expect([cause, output]).toEqual([undefined, expect.stringContaining('the archive until')]);

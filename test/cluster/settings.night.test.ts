@@ -72,9 +72,9 @@ describe('a running cluster', () => {
     const addresses = members.map(({ address }) => address);
     const [first = ''] = addresses;
     for (let round = 0; round < 120; round++) await write(first, etcd, 'big', `${round}`.padEnd(40_000, 'x'));
-    const call = async (address: string, path: string, body: object): Promise<Record<string, string>> => {
+    const call = async (address: string, path: string, body: object) => {
       const post = { address, path: `/v3${path}`, method: 'POST', body: JSON.stringify(body), timeoutMs: 10_000 };
-      return JSON.parse((await exchangeWithEtcd(post)).body) as Record<string, string>;
+      return JSON.parse((await exchangeWithEtcd(post)).body) as { header: { revision: string }; dbSize?: string };
     };
     const sizeOf = async (address: string) => Number((await call(address, '/maintenance/status', {})).dbSize);
     await setInRecord(cluster, 'settings', 'quotaMiB', 4);
@@ -83,7 +83,7 @@ describe('a running cluster', () => {
         status?.problems.some(({ text }) => text.includes('stays at 2048 MiB until every database has room in 4 MiB')),
       ),
     );
-    const { header } = (await call(first, '/kv/range', { key: 'YQ==' })) as unknown as { header: { revision: string } };
+    const { header } = await call(first, '/kv/range', { key: 'YQ==' });
     await call(first, '/kv/compaction', { revision: header.revision, physical: true });
     const before = await Promise.all(addresses.map(sizeOf));
     for (const size of before) expect(size).toBeGreaterThan(4_000_000);

@@ -7,7 +7,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import type { BackupRecord } from '#etcd/data/backups.ts';
 import { factsOf } from '#etcd/versions/minors.ts';
 import { exchangeWithEtcd } from '../../agent/clients/etcd/etcdHttp.ts';
 import { keysOf, type StoredKey } from '../../agent/clients/etcd/etcdKeys.ts';
@@ -39,7 +38,7 @@ const during: Readonly<Record<string, (cluster: TestCluster) => Promise<string |
     const isBase = { service: 's3', operation: /^PUT .*\/base\//, times: 1 } as const;
     cluster.localAws.services.disturbances.add({ ...isBase, kind: 'delay', delayMs: 20_000 });
     await setInRecord(cluster, 'backup', 'last.archive', 'another');
-    await eventually('a backup', async () => ((await itemOf<BackupRecord>(cluster, 'backup'))?.busyUntilMs ?? 0) > 0);
+    await eventually('a backup', async () => ((await itemOf(cluster, 'backup'))?.busyUntilMs ?? 0) > 0);
     return null;
   },
   async 'during an upgrade'(cluster) {
@@ -90,7 +89,7 @@ test.each([
     const before = await settled(cluster, 3);
     const traffic = startTraffic({ cluster, etcd, addresses: () => before.map(({ address }) => address) });
     await eventually('writes', async () => traffic.acknowledged.length > 100);
-    await eventually('the first backup', async () => (await itemOf<BackupRecord>(cluster, 'backup'))?.last);
+    await eventually('the first backup', async () => (await itemOf(cluster, 'backup'))?.last);
     const { address: member = '' } = leaderFirst(before).at(-1) ?? {};
     await createLeaseAndUser({ address: member, version: etcd });
     const execution = await during[when]?.(cluster);

@@ -1,6 +1,5 @@
 /** Conditions between two minors, which RollingUpgrade fulfils itself or reports. */
 import { afterEach, expect, test } from 'vitest';
-import type { ArchiveRecord } from '#etcd/formats/archive.ts';
 import { exchangeWithEtcd } from '../../agent/clients/etcd/etcdHttp.ts';
 import { read, write } from '../../infra/local/rehearse/kv.ts';
 import { eventually, succeeds, type TestCluster } from './cluster.ts';
@@ -70,7 +69,7 @@ test('keys of the v2 API survive new instances in 3.5 and the loss of all member
   await write(await address(), ofV2, 'late', 'yes');
   const writtenAt = new Date().toISOString();
   await eventually('the key is archived', async () => {
-    const { at = '' } = (await itemOf<ArchiveRecord>(cluster, 'archive')) ?? {};
+    const { at = '' } = (await itemOf(cluster, 'archive')) ?? {};
     return at > writtenAt;
   });
   const all = await cluster.members();

@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { GetSecretValueCommand, PutSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { clientUrl } from '#etcd/dns/addresses.ts';
-import type { ArchiveRecord } from '#etcd/formats/archive.ts';
 import { createEtcdAuth } from '../../agent/clients/etcd/etcdAuth.ts';
 import { callByGrpc } from '../../agent/clients/etcd/etcdCall.ts';
 import type { TlsIdentity } from '../../agent/clients/http.ts';
@@ -126,11 +125,7 @@ test('auth waits for a certificate without a user, and is then enabled without a
   expect(await startCommand(process.execPath, dismissal).ended).toMatchObject({ code: 0 });
   await within(60_000, 'auth', async () => (await auth().status()).enabled);
   const enabledAt = new Date().toISOString();
-  await within(
-    60_000,
-    'the archive',
-    async () => ((await itemOf<ArchiveRecord>(cluster, 'archive'))?.at ?? '') > enabledAt,
-  );
+  await within(60_000, 'the archive', async () => ((await itemOf(cluster, 'archive'))?.at ?? '') > enabledAt);
   for (const stop of writers) expect(new Set(await stop())).toEqual(new Set(['ok']));
   const members = await settled(cluster, 3, 60_000);
   expect(members.map(({ status }) => [status?.etcd.starts, status?.problems])).toEqual(Array(3).fill([1, []]));

@@ -21,49 +21,79 @@ type Node = any;
 
 const methods = new Map(Object.entries({ min: 'max', max: 'min', some: 'every', every: 'some' }));
 
+/** A node of the syntax tree, with the field of its parent that has it. */
+interface Place {
+  readonly node: Node;
+  readonly parent: Node;
+  readonly key: string;
+}
+
+type Change = Pick<Fault, 'what' | 'around' | 'inside'>;
+
 /** Returns outer faults before those inside them. Types, texts for people and logs get none. */
 export function faultsIn(file: string, source: string): readonly Fault[] {
-  const faults: Fault[] = [];
-  const textOf = ({ start, end }: Node) => source.slice(start, end).replace(/\s+/g, ' ').slice(0, 90);
-  function add(node: Node, what: string, around: Fault['around'], inside?: Fault['inside']): void {
+  function below(place: Place): Fault[] {
+    const { node, key } = place;
+    if (/^(TS(?!As|Satisfies|NonNull)|Import|TemplateLiteral)/.test(node.type) || key === 'key') return [];
+    if (node.type === 'CallExpression' && /^(\w+\.)?log$/.test(textOf(node.callee, source))) return [];
     const { start, end } = node;
-    const line = source.slice(0, start).split('\n').length;
-    faults.push({ file, line, what: `${textOf(node)}  =>  ${what}`, start, end, around, ...(inside && { inside }) });
+    const own = [...forcedValues(place).map(forced), ...otherChanges(place, source)].map(({ what, ...change }) => {
+      const line = source.slice(0, start).split('\n').length;
+      return { file, line, what: `${textOf(node, source)}  =>  ${what}`, start, end, ...change };
+    });
+    return [...own, ...childrenOf(node).flatMap(below)];
   }
-  const force = (node: Node, value: boolean) =>
-    add(node, `${value}`, [`faults.${value ? 'always' : 'never'}(ID, `, ')']);
+  return below({ node: parseAst(source, { lang: 'ts' }), parent: null, key: 'program' });
+}
 
-  function visit(node: Node, parent: Node, key: string): void {
-    const { type, operator, value, left, right, property } = node;
-    if (/^(TS(?!As|Satisfies|NonNull)|Import|TemplateLiteral)/.test(type) || key === 'key') return;
-    if (type === 'CallExpression' && /^(\w+\.)?log$/.test(textOf(node.callee))) return;
-    const isCondition = key === 'test' && ['IfStatement', 'ConditionalExpression'].includes(parent.type);
-    if (isCondition && type !== 'LogicalExpression') for (const forced of [false, true]) force(node, forced);
-    const isOperand = parent?.type === 'LogicalExpression' && parent.operator !== '??' && operator !== parent.operator;
-    // An object is true already, as in `...(has && { field })`.
-    if (isOperand && !(parent.operator === '&&' && /^(Object|Array)Expression$/.test(type)))
-      force(node, parent.operator === '&&');
-    if (type === 'Literal' && typeof value === 'boolean') force(node, !value);
-    if (type === 'Literal' && typeof value === 'number') {
-      const changed = value >= 1_000 && value % 1_000 === 0 ? value / 1_000 : value + 1;
-      add(node, `${changed}`, [`faults.other(ID, ${changed}, `, ')']);
-    }
-    if (type === 'BinaryExpression' && operator in swapped) {
-      const start = source.indexOf(operator, left.end);
-      const inside = { start, end: start + operator.length, text: `, '${operator}',` };
-      if (start < right.start) add(node, swapped[operator as Operator], ['faults.operate(ID, ', ')'], inside);
-    }
-    if (type === 'MemberExpression' && key === 'callee' && !node.optional && methods.has(property.name)) {
-      const text = `[faults.other(ID, '${methods.get(property.name)}', '${property.name}')]`;
-      add(node, `${methods.get(property.name)}`, ['', ''], { start: property.start - 1, end: property.end, text });
-    }
-    if (type === 'ExpressionStatement' && !/^(super|(\w+\.)?log)\(/.test(textOf(node)))
-      add(node, 'omitted', ['{ if (!faults.isOn(ID)) ', ' }']);
-    for (const [name, child] of Object.entries(node))
-      for (const one of [child].flat() as Node[]) if (typeof one?.type === 'string') visit(one, node, name);
+function textOf({ start, end }: Node, source: string): string {
+  return source.slice(start, end).replace(/\s+/g, ' ').slice(0, 90);
+}
+
+function childrenOf(parent: Node): Place[] {
+  return Object.entries<Node>(parent).flatMap(([key, child]) =>
+    [child].flat().flatMap((node) => (typeof node?.type === 'string' ? [{ node, parent, key }] : [])),
+  );
+}
+
+function forced(value: boolean): Change {
+  return { what: `${value}`, around: [`faults.${value ? 'always' : 'never'}(ID, `, ')'] };
+}
+
+/** Returns the constants that can replace a condition, an operand of one, or a boolean. */
+function forcedValues({ node: { type, operator, value }, parent, key }: Place): boolean[] {
+  const values: boolean[] = [];
+  const isCondition = key === 'test' && ['IfStatement', 'ConditionalExpression'].includes(parent.type);
+  if (isCondition && type !== 'LogicalExpression') values.push(false, true);
+  const isOperand = parent?.type === 'LogicalExpression' && parent.operator !== '??' && operator !== parent.operator;
+  // An object is true already, as in `...(has && { field })`.
+  if (isOperand && !(parent.operator === '&&' && /^(Object|Array)Expression$/.test(type)))
+    values.push(parent.operator === '&&');
+  if (type === 'Literal' && typeof value === 'boolean') values.push(!value);
+  return values;
+}
+
+/** Changes a number, an operator or a method, or omits a statement. */
+function otherChanges({ node, key }: Place, source: string): Change[] {
+  const { type, operator, value, left, right, property } = node;
+  if (type === 'Literal' && typeof value === 'number') {
+    const changed = value >= 1_000 && value % 1_000 === 0 ? value / 1_000 : value + 1;
+    return [{ what: `${changed}`, around: [`faults.other(ID, ${changed}, `, ')'] }];
   }
-  visit(parseAst(source, { lang: 'ts' }), null, '');
-  return faults;
+  if (type === 'BinaryExpression' && operator in swapped) {
+    const start = source.indexOf(operator, left.end);
+    const inside = { start, end: start + operator.length, text: `, '${operator}',` };
+    return start < right.start
+      ? [{ what: swapped[operator as Operator], around: ['faults.operate(ID, ', ')'], inside }]
+      : [];
+  }
+  const method = type === 'MemberExpression' && key === 'callee' && !node.optional && methods.get(property.name);
+  if (method) {
+    const text = `[faults.other(ID, '${method}', '${property.name}')]`;
+    return [{ what: method, around: ['', ''], inside: { start: property.start - 1, end: property.end, text } }];
+  }
+  const canOmit = type === 'ExpressionStatement' && !/^(super|(\w+\.)?log)\(/.test(textOf(node, source));
+  return canOmit ? [{ what: 'omitted', around: ['{ if (!faults.isOn(ID)) ', ' }'] }] : [];
 }
 
 /** @param faults of this file with their numbers, in the order of `faultsIn` @param switches path of switches.ts */

@@ -10,7 +10,7 @@ import type { ArchiveRecord } from '#etcd/formats/archive.ts';
 import { field, message } from '#etcd/formats/protobuf.ts';
 import { logWriter } from '#etcd/formats/walFile.ts';
 import type { ReportedProgress } from '../../agent/clients/etcd/etcdProgress.ts';
-import { type ArchiverOptions, createArchiver } from '../../agent/duties/archive/archiver.ts';
+import { createArchiver } from '../../agent/duties/archive/archiver.ts';
 import { createMarking } from '../../agent/duties/archive/marking.ts';
 import { createReports } from '../../agent/duties/reports.ts';
 import { newFolder } from '../folders.ts';
@@ -93,6 +93,7 @@ export function archivingCluster(random: Random) {
         working++;
         if (uploads === 'fail') throw new Error('SlowDown');
         world.bucket.set(key, bytes);
+        return { bytes: bytes.length, sha256: 'unused' };
       },
       marks,
       nowMs,
@@ -100,7 +101,7 @@ export function archivingCluster(random: Random) {
       agreedData: () => null,
       reports: createReports(),
       log: () => {},
-    } as unknown as ArchiverOptions);
+    });
     async function everySecond(work: () => Promise<unknown>): Promise<void> {
       for (await whileAlive(random.below(1_000)); ; ) await Promise.all([whileAlive(1_000), work().catch(() => {})]);
     }

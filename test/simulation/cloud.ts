@@ -92,15 +92,7 @@ export function createCloud(options: CloudOptions, desired: number): Cloud {
 
   function look(): void {
     const { nowMs } = timeline;
-    for (const one of instances) {
-      if (one.lifecycle === 'Terminating:Wait' && one.hookDeadlineMs <= nowMs) {
-        watch.say('GROUP', `the hook of ${one.instanceId} has timed out`);
-        watch.count('hooks timed out');
-        proceed(one);
-      }
-      const broken = one.state === 'shutting-down' || one.state === 'terminated';
-      if (one.lifecycle === 'InService' && broken && random.chance(0.1)) terminate(one.instanceId);
-    }
+    for (const one of instances) checkOn(one);
     for (const old of instances.filter(
       ({ state, endedAtMs }) => state === 'terminated' && nowMs - endedAtMs > describedMs,
     ))
@@ -110,6 +102,16 @@ export function createCloud(options: CloudOptions, desired: number): Cloud {
     else for (const one of wanted.slice(0, wanted.length - cloud.desired)) terminate(one.instanceId);
     note();
     timeline.after(lookEveryMs, look);
+  }
+
+  function checkOn(instance: CloudInstance): void {
+    if (instance.lifecycle === 'Terminating:Wait' && instance.hookDeadlineMs <= timeline.nowMs) {
+      watch.say('GROUP', `the hook of ${instance.instanceId} has timed out`);
+      watch.count('hooks timed out');
+      proceed(instance);
+    }
+    const broken = instance.state === 'shutting-down' || instance.state === 'terminated';
+    if (instance.lifecycle === 'InService' && broken && random.chance(0.1)) terminate(instance.instanceId);
   }
 
   function launch(): void {

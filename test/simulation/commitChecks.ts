@@ -1,7 +1,7 @@
 /** Rules for membership changes, checked when a change commits. */
 import { quorum } from '#etcd/rules/membership.ts';
 import type { Change, ConfigMember } from './etcdRules.ts';
-import type { Life } from './life.ts';
+import type { Proposer } from './life.ts';
 import type { Watch } from './watch.ts';
 
 export interface Commit {
@@ -14,7 +14,7 @@ export interface Commit {
   readonly addedBy: ReadonlyMap<string, string>;
   readonly inGroup: (instanceId: string) => boolean;
   readonly change: Change;
-  readonly by: Life;
+  readonly by: Proposer;
   readonly memberId: string;
   readonly before: readonly ConfigMember[];
   readonly after: readonly ConfigMember[];

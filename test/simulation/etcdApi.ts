@@ -4,7 +4,7 @@ import type { EtcdDisk } from './etcdDisk.ts';
 import { type EtcdRequests, Refused } from './etcdRequests.ts';
 import { downgradeRefusal } from './etcdUpgrades.ts';
 import { type V3Store, v3Requests } from './etcdV3Store.ts';
-import type { World } from './world.ts';
+import type { EtcdWorld } from './world.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 
@@ -22,7 +22,7 @@ const since: Readonly<Record<string, string>> = {
   '/cluster/member/promote': '3.4.0',
 };
 
-export function createEtcdApi({ etcd }: World, requests: EtcdRequests, store: V3Store): EtcdApi {
+export function createEtcdApi({ etcd }: EtcdWorld, requests: EtcdRequests, store: V3Store): EtcdApi {
   const { quorum, change } = requests;
 
   type Method = (disk: EtcdDisk, body: Body) => Promise<object>;

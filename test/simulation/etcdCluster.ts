@@ -7,10 +7,10 @@ import { createRequests, type EtcdRequests } from './etcdRequests.ts';
 import { createV2Api, type V2Api } from './etcdV2.ts';
 import { createV2Store, type V2Store } from './etcdV2Store.ts';
 import { createV3Store, noKeys, type SavedKeys, type V3Store } from './etcdV3Store.ts';
-import type { World } from './world.ts';
+import type { EtcdWorld } from './world.ts';
 
 export interface Cluster {
-  readonly world: World;
+  readonly world: EtcdWorld;
   /** By data directory. */
   readonly disks: Map<string, EtcdDisk>;
   readonly requests: EtcdRequests;
@@ -45,7 +45,7 @@ export function createCluster(
       return (all.find(({ node }) => node === etcd.leader) ?? all[0])?.version ?? '';
     },
   });
-  const world = { ...around, etcd, lives: [] } as unknown as World;
+  const world = { ...around, etcd };
   const requests = createRequests(world, disks, { clusterId, entries });
   const v2Store = createV2Store();
 

@@ -6,7 +6,7 @@ import { quorum } from '#etcd/rules/membership.ts';
 import { checkCommit } from './commitChecks.ts';
 import { type EtcdNode, runs } from './etcdNode.ts';
 import { type Change, type ConfigMember, noticesSilence, refusal } from './etcdRules.ts';
-import type { Life } from './life.ts';
+import type { Proposer } from './life.ts';
 import type { Random } from './random.ts';
 import type { Timeline } from './timeline.ts';
 import type { Watch } from './watch.ts';
@@ -14,7 +14,7 @@ import type { Weather } from './weather.ts';
 
 export interface Proposal {
   readonly change: Change;
-  readonly by: Life;
+  readonly by: Proposer;
   /** Undefined while it is unknown. */
   outcome: { readonly committed: boolean; readonly memberId: string } | undefined;
 }
@@ -47,7 +47,7 @@ export interface EtcdModel {
   /** Call this before and after each change of a process, a connection or the configuration. */
   settle(): void;
   /** Proposes a change through a node. Returns the reason for a rejection, or the proposal. */
-  propose(through: EtcdNode, change: Change, by: Life): string | Proposal;
+  propose(through: EtcdNode, change: Change, by: Proposer): string | Proposal;
   /** Moves the leadership. Returns false if the leader does not hand over. */
   moveLeader(from: EtcdNode, toId: string): boolean;
   publish(memberId: string, name: string): void;
@@ -253,7 +253,7 @@ export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
     return (lastWellMs.get(silent.data?.memberId ?? '') ?? -1) > Math.max(member.startedAtMs, silent.startedAtMs);
   }
 
-  function propose(through: EtcdNode, change: Change, by: Life): string | Proposal {
+  function propose(through: EtcdNode, change: Change, by: Proposer): string | Proposal {
     const connectedSince = (node: EtcdNode | undefined, ms: number) =>
       node !== undefined && ((runs(node) && timeline.nowMs - node.connectedAtMs >= ms) || isMissedBy(through, node));
     const refused = refusal(change, {

@@ -6,7 +6,7 @@ import { later } from './calls.ts';
 import { firstConfiguration } from './etcdModel.ts';
 import { type EtcdNode, runs } from './etcdNode.ts';
 import type { Life } from './life.ts';
-import type { World } from './world.ts';
+import type { EtcdWorld, World } from './world.ts';
 
 export function processFor(world: World, life: Life, node: EtcdNode): EtcdProcess {
   const { timeline, watch } = world;
@@ -57,7 +57,7 @@ function whyNotStopped({ etcd, cloud, watch }: World, life: Life, node: EtcdNode
   return well.length >= quorum(voters.length) ? null : `${well.length} other voters of ${voters.length} are well`;
 }
 
-export function endEtcd({ etcd, watch }: World, node: EtcdNode, how: string, lastOutput: string): void {
+export function endEtcd({ etcd, watch }: EtcdWorld, node: EtcdNode, how: string, lastOutput: string): void {
   if (node.pid === null) return;
   etcd.settle();
   node.pid = null;
@@ -69,7 +69,7 @@ export function endEtcd({ etcd, watch }: World, node: EtcdNode, how: string, las
   onExit(how);
 }
 
-export function startEtcd(world: World, node: EtcdNode, { arguments: given }: EtcdCommand): void {
+export function startEtcd(world: EtcdWorld, node: EtcdNode, { arguments: given }: EtcdCommand): void {
   const { timeline, etcd, watch, random } = world;
   const flag = (name: string) => given.find((one) => one.startsWith(`--${name}=`))?.slice(name.length + 3) ?? '';
   node.pid = ++node.starts;
@@ -92,7 +92,7 @@ export function startEtcd(world: World, node: EtcdNode, { arguments: given }: Et
 }
 
 /** Regularly publishes the member's name until it is known, and ends a removed member. */
-function watchOver(world: World, node: EtcdNode, pid: number, name: string): void {
+function watchOver(world: EtcdWorld, node: EtcdNode, pid: number, name: string): void {
   const { timeline, etcd } = world;
   if (node.pid !== pid || node.data === null) return;
   const own = etcd.memberOf(node);
@@ -109,7 +109,7 @@ function watchOver(world: World, node: EtcdNode, pid: number, name: string): voi
 /** Returns an option of the command line; empty if it is absent. */
 export type Flag = (name: string) => string;
 
-function form(world: World, node: EtcdNode, flag: Flag): string | null {
+function form(world: EtcdWorld, node: EtcdNode, flag: Flag): string | null {
   const { etcd, watch, timeline } = world;
   const first = firstConfiguration(flag('initial-cluster'));
   const own = first.find(({ peerUrl }) => isAt([peerUrl], node.address));
@@ -125,7 +125,7 @@ function form(world: World, node: EtcdNode, flag: Flag): string | null {
 }
 
 /** Gets the member list from the initial members, as etcd does before it writes anything. */
-function enter(world: World, node: EtcdNode, flag: Flag): string | null {
+function enter(world: EtcdWorld, node: EtcdNode, flag: Flag): string | null {
   const { etcd } = world;
   const told = firstConfiguration(flag('initial-cluster')).map(({ peerUrl: url }) => url);
   const peer = etcd.nodes.find(
@@ -146,7 +146,7 @@ function enter(world: World, node: EtcdNode, flag: Flag): string | null {
   return null;
 }
 
-function write({ etcd, watch }: World, node: EtcdNode, memberId: string, wholeUntilMs: number): void {
+function write({ etcd, watch }: EtcdWorld, node: EtcdNode, memberId: string, wholeUntilMs: number): void {
   if (etcd.ran.has(memberId))
     watch.violated(`${node.instanceId} starts the member ${memberId}, which has run before, on an empty disk`);
   etcd.ran.add(memberId);

@@ -6,9 +6,8 @@ import { clusterVersionOf, compareVersions } from '#etcd/versions/versions.ts';
 import type { EtcdDisk } from './etcdDisk.ts';
 import { type Entry, type EtcdNode, runs, type Store } from './etcdNode.ts';
 import type { Change, ConfigMember } from './etcdRules.ts';
-import type { Life } from './life.ts';
 import { slowSyncMs } from './weather.ts';
-import type { World } from './world.ts';
+import type { EtcdWorld } from './world.ts';
 
 /** Returns the content of a log entry: raftpb.ConfChange, 2 type, 3 member, 4 context. */
 export function changeEntry(id: string, change: Change): Buffer {
@@ -58,7 +57,7 @@ const firstDecisionMs = 100;
  * @param restored log of a cluster that continues from restored data, and its id in hex
  */
 export function createRequests(
-  world: World,
+  world: EtcdWorld,
   disks: ReadonlyMap<string, EtcdDisk>,
   restored: { readonly clusterId: string | null; readonly entries: readonly Entry[] },
 ): EtcdRequests {
@@ -112,8 +111,8 @@ export function createRequests(
       }
     },
     async change(node, change) {
-      const by = { instanceId: node.instanceId, address: node.address, changedIn: [], lookBeganMs: 0, token: 0 };
-      const proposal = etcd.propose(node, change, by as unknown as Life);
+      const by = { instanceId: node.instanceId, changedIn: [], lookBeganMs: 0, token: 0 };
+      const proposal = etcd.propose(node, change, by);
       if (typeof proposal === 'string') throw new Refused(proposal);
       for (const untilMs = timeline.nowMs + longestMs; proposal.outcome === undefined; await wait(5))
         if (timeline.nowMs > untilMs) break;

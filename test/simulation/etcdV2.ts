@@ -28,28 +28,29 @@ export function createV2Api(requests: EtcdRequests, store: V2Store, timeline: Ti
     }));
 
   async function keys(disk: EtcdDisk, { method, url, body }: V2Request): Promise<V2Answer> {
-    const path =
-      decodeURIComponent(url.pathname)
-        .replace(/^\/v2\/keys/, '')
-        .replace(/(?<=.)\/$/, '') || '/';
+    const path = keyOf(url);
     const reads = method === 'GET' || method === 'HEAD';
     // Without `quorum`, a member answers alone.
     if (!reads || url.searchParams.get('quorum') === 'true') await requests.quorum(disk.node);
     const found = store.read(path, url.searchParams.get('recursive') === 'true');
     const form = Object.fromEntries(new URLSearchParams(`${url.searchParams}&${body}`));
-    const { value = '', ttl, prevExist, prevValue = found?.value } = form;
-    if (found !== null && (prevExist === 'false' || prevValue !== found.value))
-      return { status: 412, body: { message: prevExist ? 'Key already exists' : 'Compare failed', cause: path } };
+    const { value = '', ttl } = form;
+    const message = found && failedCondition(form, found.value);
+    if (message !== null) return { status: 412, body: { message, cause: path } };
     if (ttl !== undefined)
       timeline.after(Number(ttl) * 1_000, () => store.read(path, false)?.value === value && store.remove(path));
-    if (method === 'PUT') store.write(path, value);
+    if (method === 'PUT') return put(path, value, found === null);
     if (method === 'DELETE') store.remove(path);
     if (!reads) requests.commit('v2');
-    if (method === 'PUT')
-      return { status: found === null ? 201 : 200, body: { action: 'set', node: { key: path, value } } };
     if (found === null) return { status: 404, body: { errorCode: 100, message: 'Key not found', cause: path } };
     const headers = { 'x-raft-index': String(disk.firstIndex + disk.last), 'x-raft-term': '1' };
     return { status: 200, headers, body: { action: reads ? 'get' : 'delete', node: found } };
+  }
+
+  function put(key: string, value: string, isNew: boolean): V2Answer {
+    store.write(key, value);
+    requests.commit('v2');
+    return { status: isNew ? 201 : 200, body: { action: 'set', node: { key, value } } };
   }
 
   async function members(disk: EtcdDisk, { method, url, body }: V2Request): Promise<V2Answer> {
@@ -88,6 +89,18 @@ export function createV2Api(requests: EtcdRequests, store: V2Store, timeline: Ti
     });
     return { ...answered, headers: { ...headers, 'x-etcd-cluster-id': requests.clusterId() } };
   };
+}
+
+function keyOf({ pathname }: URL): string {
+  const path = decodeURIComponent(pathname).replace(/^\/v2\/keys/, '');
+  return path.replace(/(?<=.)\/$/, '') || '/';
+}
+
+/** Returns why the conditions of a request do not hold for a key that exists; null if they do. */
+function failedCondition(form: Readonly<Record<string, string>>, value: string | undefined): string | null {
+  const { prevExist, prevValue = value } = form;
+  if (prevExist !== 'false' && prevValue === value) return null;
+  return prevExist ? 'Key already exists' : 'Compare failed';
 }
 
 /** etcd: v2http, membersHandler and writeError. */

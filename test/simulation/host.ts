@@ -19,6 +19,7 @@ import { withBackOff } from '../../agent/duties/view/backOff.ts';
 import { createClusterView } from '../../agent/duties/view/clusterView.ts';
 import type { Clock } from '../../agent/host/clock.ts';
 import { layoutBelow } from '../../agent/host/layout.ts';
+import { partly } from '../partly.ts';
 import { later } from './calls.ts';
 import type { CloudInstance } from './cloud.ts';
 import { instancesFor } from './cloudAccess.ts';
@@ -166,7 +167,7 @@ export function startAgent(world: World, host: Host): void {
     trustOldCluster: async () => {},
     present: () => {},
   };
-  const releases = { installed: () => binary, install: async () => binary } as unknown as BootOptions['releases'];
+  const releases = partly<BootOptions['releases']>({ installed: () => binary, install: async () => binary });
   // Settings that change etcd's flags change no membership. Only the time for reading them matters here.
   const tuning = {
     refresh: () =>

@@ -12,3 +12,6 @@ export interface Life {
   token: number;
   readonly changedIn: number[];
 }
+
+/** The origin of a change of the membership. */
+export type Proposer = Pick<Life, 'instanceId' | 'lookBeganMs' | 'token' | 'changedIn'>;

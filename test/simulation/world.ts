@@ -8,14 +8,18 @@ import type { Timeline } from './timeline.ts';
 import type { Watch } from './watch.ts';
 import type { Weather } from './weather.ts';
 
-export interface World {
+/** What the model of etcd needs. Under the whole product, the local AWS replaces the other parts. */
+export interface EtcdWorld {
   readonly timeline: Timeline;
   readonly random: Random;
   readonly weather: Weather;
   readonly watch: Watch;
+  readonly etcd: EtcdModel;
+}
+
+export interface World extends EtcdWorld {
   readonly cloud: Cloud;
   readonly store: RecordStore;
-  readonly etcd: EtcdModel;
   /** All runs of agents since the start. */
   readonly lives: Life[];
 }

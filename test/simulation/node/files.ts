@@ -20,9 +20,13 @@ export function filesOf(owner: SimulatedProcess): { readonly fs: object; readonl
     const mount = owner.env.ETCD_AGENT_ROOT === undefined ? undefined : machine.conditions.mountOf(path);
     if (mount === 'fails' && name !== 'existsSync') throw fault('EIO', name);
     if (mount === 'works' && name === 'statSync') return onOtherDevice(real(path, ...args.slice(1)));
-    const isFull = machine.conditions.isFull(path);
-    if (isFull && needsSpace(name, args[1])) throw fault('ENOSPC', name);
-    if (name === 'statfsSync') return { ...fs.statfsSync(path), bsize: 4_096, bavail: isFull ? 0 : 2 ** 22 };
+    if (needsSpace(name, args[1]) && machine.conditions.isFull(path)) throw fault('ENOSPC', name);
+    return callAt(path, name, real, args);
+  }
+
+  function callAt(path: string, name: string, real: Any, args: unknown[]): unknown {
+    if (name === 'statfsSync')
+      return { ...fs.statfsSync(path), bsize: 4_096, bavail: machine.conditions.isFull(path) ? 0 : 2 ** 22 };
     // Real processes delete cached files that seem old.
     if (name === 'utimesSync') return real(path, new Date(), new Date());
     if (pairs.has(name)) args[1] = here(args[1]);

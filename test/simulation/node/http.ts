@@ -99,7 +99,7 @@ export function networkingOf(owner: SimulatedProcess, dateOf: () => string) {
     const { method = 'GET', path, signal, socketPath } = given;
     const host = `${given.hostname ?? given.host}:${given.port ?? (isSecure ? 443 : 80)}`;
     const place = socketPath ?? host;
-    const { options, idle } = (given.agent as unknown as Agent | undefined) || fallback;
+    const { options, idle } = given.agent instanceof Agent ? given.agent : fallback;
     const kept = (idle.get(place) ?? []).filter(({ destroyed }) => !destroyed);
     idle.set(place, kept);
     const client = isSecure ? ({ ...given, ...options } as Presented) : null;

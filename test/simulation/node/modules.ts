@@ -64,8 +64,8 @@ export function surroundingsOf(owner: SimulatedProcess): Surroundings {
   return { require, globals };
 }
 
-function dateOf(nowMs: () => number): DateConstructor {
-  class SimulatedDate extends Date {
+function dateOf(nowMs: () => number) {
+  return class SimulatedDate extends Date {
     constructor(...args: readonly unknown[]) {
       super(...((args.length === 0 ? [nowMs()] : args) as [number]));
     }
@@ -75,8 +75,7 @@ function dateOf(nowMs: () => number): DateConstructor {
     static override [Symbol.hasInstance](value: unknown): boolean {
       return Object.prototype.toString.call(value) === '[object Date]';
     }
-  }
-  return SimulatedDate as unknown as DateConstructor;
+  };
 }
 
 /** Shared, because the signal of every request aborts in the end, and a stack trace is expensive. */

@@ -6,8 +6,7 @@ import type { SimulatedProcess } from './machine.ts';
 type Fields = Record<string | symbol, unknown>;
 
 export function processObject(own: () => SimulatedProcess): NodeJS.Process {
-  const events = new EventEmitter() as unknown as Fields;
-  const real = process as unknown as Fields;
+  const events = new EventEmitter();
   const fields: Fields = {
     ppid: 1,
     exitCode: undefined,
@@ -32,8 +31,8 @@ export function processObject(own: () => SimulatedProcess): NodeJS.Process {
       if (name in fields) return fields[name];
       if (['pid', 'env', 'stdout', 'stderr', 'stdin'].includes(String(name))) return own()[name as 'pid'];
       if (name === 'argv') return ['node', ...own().args.slice(1)];
-      const from = name in events ? events : real;
-      const value = from[name];
+      const from = name in events ? events : process;
+      const value: unknown = Reflect.get(from, name);
       return typeof value === 'function' ? value.bind(from) : value;
     },
     set(_, name, value) {

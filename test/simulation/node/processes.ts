@@ -39,7 +39,7 @@ export function createMachine(
       if (signal === 0 || !to.alive) return true;
       if (signal === 'SIGSTOP' || signal === 'SIGCONT') to.pause(signal === 'SIGSTOP');
       else if (signal !== 'SIGKILL' && to.object.listenerCount(signal) > 0)
-        to.guard(() => (to.object as unknown as EventEmitter).emit(signal, signal));
+        to.guard(() => to.object.emit(signal, signal));
       else to.end(null, signal);
       return true;
     },
@@ -121,7 +121,7 @@ function createProcess(
       owner.wires.add(wire);
       wire.once('close', () => owner.wires.delete(wire));
     },
-    receive: (message) => owner.guard(() => (owner.object as unknown as EventEmitter).emit('message', message)),
+    receive: (message) => owner.guard(() => owner.object.emit('message', message, undefined)),
     end(code, signal) {
       if (!alive) return;
       alive = false;

@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clientUrl, isAt } from '#etcd/dns/addresses.ts';
 import { type AdoptionRecord, hasReached } from '#etcd/record/adoption.ts';
-import type { ClusterSettings } from '#etcd/record/clusterSettings.ts';
 import { oldLockKeys } from '#etcd/rules/adoptionSteps.ts';
 import { callV2, membersAt } from '../../../infra/local/aws/predecessor/appliance.ts';
 import { oldNameAddresses, oldState } from '../../cluster/adoption.ts';
@@ -14,7 +13,7 @@ import type { Story } from './scenario.ts';
 import { diskOf, doom, type Host, hostsOf, oldHostsOf, type Scene } from './scene.ts';
 import { execute, until } from './waits.ts';
 
-export const adoptionOf = ({ cluster }: Scene) => itemOf<AdoptionRecord>(cluster, 'adoption');
+export const adoptionOf = ({ cluster }: Scene) => itemOf(cluster, 'adoption');
 
 export const unconfirmed = { observeSeconds: 5 };
 
@@ -66,7 +65,7 @@ export async function repairOldCluster(scene: Scene): Promise<void> {
     scene.watch.say('OPERATOR', `terminates ${instanceId}`);
     await region.services.ec2.terminate(instanceId, 'the operator');
   }
-  const settings = await itemOf<ClusterSettings>(scene.cluster, 'settings');
+  const settings = await itemOf(scene.cluster, 'settings');
   const endpoints = oldHostsOf(scene)
     .filter((host) => isMember(scene, host))
     .map(({ address }) => clientUrl(address));

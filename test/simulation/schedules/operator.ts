@@ -43,32 +43,48 @@ export async function calm(scene: Scene): Promise<void> {
  */
 export async function complete(stage: Stage, scenario: Operation, failed: string | null, first: readonly string[]) {
   const { scene } = stage;
-  const { machine, request, reached } = scenario;
-  const recovers = machine === 'RecoverCluster';
   for (let [failure, left, faults] = [failed, attempts, 0]; ; left--) {
     await calm(scene);
     if (faults !== scene.faults) [left, faults] = [attempts, scene.faults];
-    const { holder, purpose } = (await lockOf(scene.cluster)) ?? {};
-    const isRecovered = recovers && scene.serving !== scene.clusters[0];
-    const adoption = machine === 'AdoptCluster' ? await adoptionOf(scene) : undefined;
-    const isCreated =
-      adoption === undefined ? machine !== 'ClusterBootstrap' || failure === null : hasReached(adoption, 'adopted');
-    const exists = recovers ? isRecovered : isCreated;
-    if (holder === undefined && exists) {
+    const seen = await situationOf(scene, scenario, failure);
+    if (seen.holder === undefined && seen.exists) {
       const members = await converged(scene);
-      if (reached?.(members, first, scene.cluster) ?? (failure === null || isRecovered)) return;
+      if (scenario.reached?.(members, first, scene.cluster) ?? (failure === null || seen.isRecovered)) return;
     }
     if (left < 0) throw new Error(`the runbook does not complete the operation: ${failure ?? 'it has no result'}`);
-    if (!exists && /bootstrap-member-missing|disk that no longer exists/.test(failure ?? ''))
-      await startOver(stage, scenario);
-    if (adoption !== undefined) await repairOldCluster(scene);
-    await sleep((attempts - left) * 15_000);
-    const halted = purpose === machine ? scenario : scenarios['RotateInstances/3.5'];
-    const input = afterRollback(adoption) ?? request;
-    failure = await (holder === undefined ? execute(scene, machine, input) : unhalt(scene, halted, left > 1));
-    // Only a later execution with the request shows the result.
-    if (holder !== undefined) failure ??= 'it had halted';
+    failure = await tryAgain(stage, scenario, seen, left);
   }
+}
+
+type Situation = Awaited<ReturnType<typeof situationOf>>;
+
+/** `exists`: whether there is the cluster that the operation works on or creates. */
+async function situationOf(scene: Scene, { machine }: Operation, failure: string | null) {
+  const { holder, purpose } = (await lockOf(scene.cluster)) ?? {};
+  const recovers = machine === 'RecoverCluster';
+  const isRecovered = recovers && scene.serving !== scene.clusters[0];
+  const adoption = machine === 'AdoptCluster' ? await adoptionOf(scene) : undefined;
+  const isCreated =
+    adoption === undefined ? machine !== 'ClusterBootstrap' || failure === null : hasReached(adoption, 'adopted');
+  return { failure, holder, purpose, adoption, isRecovered, exists: recovers ? isRecovered : isCreated };
+}
+
+/**
+ * Repairs what the runbook names, and runs one more execution.
+ * @param left number of attempts that are left
+ * @returns as `failureOf`
+ */
+async function tryAgain(stage: Stage, scenario: Operation, seen: Situation, left: number): Promise<string | null> {
+  const { scene } = stage;
+  const { machine, request } = scenario;
+  if (!seen.exists && /bootstrap-member-missing|disk that no longer exists/.test(seen.failure ?? ''))
+    await startOver(stage, scenario);
+  if (seen.adoption !== undefined) await repairOldCluster(scene);
+  await sleep((attempts - left) * 15_000);
+  if (seen.holder === undefined) return execute(scene, machine, afterRollback(seen.adoption) ?? request);
+  const halted = seen.purpose === machine ? scenario : scenarios['RotateInstances/3.5'];
+  // Only a later execution with the request shows the result.
+  return (await unhalt(scene, halted, left > 1)) ?? 'it had halted';
 }
 
 /** docs/runbook.md#bootstrap-member-missing. No client uses a cluster before it is created. */

@@ -1,6 +1,5 @@
 /** Plays one schedule. This file and what it imports run in a simulated process. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { BackupRecord } from '#etcd/data/backups.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import type { Restoration } from '../../../tasks/rotation/decide/rotationRecord.ts';
 import { openTestCluster, prepareTestCluster, succeeds } from '../../cluster/cluster.ts';
@@ -105,7 +104,7 @@ async function prepare(scene: Scene, { redeployed }: Scenario): Promise<string> 
   const { cluster } = scene;
   await succeeds(cluster.ended(cluster.firstExecution));
   if (redeployed) await deployCluster(cluster.localAws, await prepareTestCluster(redeployed));
-  await until(async () => ((await itemOf<BackupRecord>(cluster, 'backup'))?.last ? null : 'there is no backup'));
+  await until(async () => ((await itemOf(cluster, 'backup'))?.last ? null : 'there is no backup'));
   scene.watch.say('OPERATOR', 'has a cluster');
   return JSON.stringify(await itemsOf(cluster, ''));
 }
