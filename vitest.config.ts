@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 // Ends only a test that hangs: nothing may fail because the machine is busy.
 const timeout = 1_800_000;
@@ -8,11 +9,26 @@ const common = { testTimeout: timeout, hookTimeout: timeout, teardownTimeout: ti
 const clusters = ['test/cluster/**/*.test.ts', 'test/simulation/**/*.test.ts', 'test/applications/*.test.ts'];
 const background = ['test/simulation/schedules/eachState.night.test.ts'];
 
+/** These files take minutes. Without durations of an earlier run, Vitest would start the largest files first. */
+const longest = [
+  /schedules\/(eachState|safety|operations|seeds)\./,
+  /cluster\/(upgrade|package|permissions)\.release/,
+  /cluster\/(recovery|adopt|start|rotate)\.slow/,
+];
+
+class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification) => [...longest, /./].findIndex((one) => one.test(moduleId));
+    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
+  }
+}
+
 export default defineConfig({
   test: {
+    sequence: { sequencer: LongestFirst },
+    // Other files start in the order of their projects' names.
     projects: [
-      // Vitest starts projects in the order of their names, so the longest files start first. This one has the lowest
-      // priority, and therefore no time limit.
+      // It has the lowest priority, and therefore no time limit.
       { test: { name: 'background', include: background, testTimeout: 0 } },
       { test: { ...common, name: 'clusters', include: clusters, exclude: background, isolate: true } },
       // Other files share the modules that they load, which halves their CPU time.

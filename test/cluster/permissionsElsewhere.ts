@@ -27,7 +27,7 @@ export const elsewhere: readonly { readonly of: RegExp; readonly why: string }[]
   },
   {
     of: /^DeployTasksRole\w* /,
-    why: 'Deployments that fail, that omit a region or that use an existing VPC: test/cluster/firstDeployment.slow.test.ts, test/cluster/regionStacks.night.test.ts, test/tasks/deploy/preflight.slow.test.ts.',
+    why: 'Deployments that fail, that omit a region or that use an existing VPC: test/cluster/firstDeployment.release.test.ts, test/cluster/regionStacks.night.test.ts, test/tasks/deploy/preflight.slow.test.ts.',
   },
   {
     of: /^MemberRole\w* (s3:\w+ on \S*\/data\/\*|cloudformation:DescribeStacks |autoscaling:RecordLifecycleActionHeartbeat )/,
