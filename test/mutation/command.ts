@@ -7,51 +7,54 @@ import { orUsage, wholeNumber } from '../options.ts';
 import { seeded } from '../simulation/random.ts';
 import { filesOf } from '../suites.ts';
 import { type Fault, faultsIn } from './faults.ts';
-import { copyProject, failedTrials, type Planned, plannedTrials } from './trials.ts';
+import { copyProject, failedTrials, isSimulated, type Limits, type Planned, plannedTrials } from './trials.ts';
 
 const usage = `Usage: npm run mutate -- [FILE ...] [OPTIONS]
 
 Puts small faults into the code, one at a time: a condition that is always true or false, a boundary, a number, an
-omitted statement. Prints those that the tests of \`npm test\` do not notice. It runs no clusters of real etcd,
-and for each fault at most three simulated scenarios of a file, so the tests can notice more.
+omitted statement. Prints those that the tests of \`npm test\` and \`npm run test:release\` do not notice. It runs no
+clusters of real etcd, and for each fault at most three simulated scenarios of a file, so the tests can notice more.
 Without a FILE, it uses the folders in which a fault can cost data. A FILE can be a pattern.
 
   --faults N       number of faults, chosen at random (100; with a FILE, all)
   --seed N         chooses other faults (1)
   --tests PATTERN  only the test files whose path matches this regular expression
   --reach          only prints the faults that no test reaches, which takes one run of the tests
+  --minutes N      starts no trial after this time, and counts the faults that are left as not noticed (no limit)
   --workers N      tests in parallel (${availableParallelism()})
 `;
 const risky = ['agent/{clients,commands,duties,etcd,host,restore}/**/*.ts', 'tasks/**/*.ts', 'workflows/*.ts'];
 /** They run the code in other processes, read it as text, or do not use it. */
-const unsuitable = /^test\/(cluster|infra|bench|mutation|linearizability)\/|^test\/architecture/;
+const unsuitable = /^test\/(cluster|infra|applications|bench|mutation|linearizability)\/|^test\/architecture/;
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
 const { values, positionals } = orUsage(usage, () =>
   parseArgs({
     allowPositionals: true,
-    options: { faults: text, seed: text, tests: text, workers: text, reach: flag, help: { ...flag, short: 'h' } },
+    options: {
+      faults: text,
+      seed: text,
+      tests: text,
+      workers: text,
+      minutes: text,
+      reach: flag,
+      help: { ...flag, short: 'h' },
+    },
   }),
 );
 const print = (line: string) => process.stdout.write(`${line}\n`);
 const progress = (line: string) => process.stderr.write(`${line}\n`);
 
 if (values.help) print(usage);
-else
-  main(
-    ...orUsage(
-      usage,
-      () => [chosenFaults(), chosenTests(), wholeNumber(values, 'workers', availableParallelism())] as const,
-    ),
-  );
+else main(...orUsage(usage, () => [chosenFaults(), chosenTests(), chosenLimits()] as const));
 
-function main(faults: readonly Fault[], tests: readonly string[], workers: number): void {
+function main(faults: readonly Fault[], tests: readonly string[], limits: Limits): void {
   const copy = mkdtempSync(join(tmpdir(), 'mutate-'));
   process.once('exit', () => rmSync(copy, { recursive: true, force: true })).once('SIGINT', () => process.exit(130));
   copyProject(copy, faults);
   progress(`${faults.length} faults. Running ${tests.length} test files to see which of them reach each fault`);
-  const planned = plannedTrials(copy, faults, tests, workers);
-  const found = values.reach ? new Set(planned.keys()) : foundFaults(copy, planned, workers);
+  const planned = plannedTrials(copy, faults, tests, limits.workers);
+  const found = values.reach ? new Set(planned.keys()) : foundFaults(copy, [...planned.values()], limits);
   for (const [id, { file, line, what }] of faults.entries())
     if (!found.has(id)) print(`${file}:${line} ${planned.has(id) ? 'not noticed' : 'not reached'}: ${what}`);
   const byFolder = Map.groupBy(faults.keys(), (id) => folderOf(faults[id]?.file ?? ''));
@@ -63,15 +66,29 @@ function main(faults: readonly Fault[], tests: readonly string[], workers: numbe
   }
 }
 
-/** Most faults fail their shortest trial. Each round runs twice as many trials of the others. */
-function foundFaults(copy: string, planned: ReadonlyMap<number, readonly Planned[]>, workers: number): Set<number> {
+/**
+ * Most faults fail their shortest trial. Each round runs twice as many trials of the others. Simulations take seconds,
+ * and get only the faults that no other test notices.
+ * @param planned the trials of each fault
+ */
+function foundFaults(copy: string, planned: readonly (readonly Planned[])[], limits: Limits): Set<number> {
   const found = new Set<number>();
-  for (let size = 1; ; size *= 2) {
-    const trials = [...planned].flatMap(([id, all]) => (found.has(id) ? [] : all.slice(size - 1, 2 * size - 1)));
-    if (trials.length === 0) return found;
-    progress(`${found.size} found. Running ${trials.length} trials`);
-    for (const { fault } of failedTrials(copy, trials, workers)) found.add(fault);
+  for (const simulated of [false, true]) {
+    const lists = planned.map((all) => all.filter(({ file }) => isSimulated(file) === simulated));
+    for (let size = 1; Date.now() < limits.untilMs; size *= 2) {
+      const trials = lists.flatMap((all) => all.slice(size - 1, 2 * size - 1)).filter(({ fault }) => !found.has(fault));
+      if (trials.length === 0) break;
+      progress(`${found.size} found after ${Math.round(process.uptime())} s. Running ${trials.length} trials`);
+      for (const fault of failedTrials(copy, trials, limits)) found.add(fault);
+    }
   }
+  if (Date.now() >= limits.untilMs) progress('The time is over. More trials could notice more faults');
+  return found;
+}
+
+function chosenLimits(): Limits {
+  const untilMs = Date.now() + 60_000 * wholeNumber(values, 'minutes', 999_999);
+  return { workers: wholeNumber(values, 'workers', availableParallelism()), untilMs };
 }
 
 function folderOf(file: string): string {
@@ -92,7 +109,9 @@ function chosenFaults(): readonly Fault[] {
 
 function chosenTests(): readonly string[] {
   const pattern = new RegExp(values.tests ?? '');
-  const tests = filesOf('usual').filter((file) => !unsuitable.test(file) && pattern.test(file));
-  if (tests.length === 0) throw new RangeError(`--tests is '${values.tests}'; allowed: a pattern of files of npm test`);
+  const tests = [...filesOf('usual'), ...filesOf('release')].filter(
+    (file) => !unsuitable.test(file) && pattern.test(file),
+  );
+  if (tests.length === 0) throw new RangeError(`--tests is '${values.tests}'; allowed: a pattern of test files`);
   return tests;
 }

@@ -1,7 +1,7 @@
 /** Runs a test file in a worker of Vitest: to see which tests reach which faults, or with one fault on. */
 import { writeFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
-import { afterAll, afterEach, beforeEach, expect, vi } from 'vitest';
+import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { IsOn } from './switches.ts';
 
 /** By the name of the test. The empty name stands for the import of the file, and for its hooks. */
@@ -54,8 +54,18 @@ export interface Trial {
   readonly ms: number;
 }
 
+export interface Patience {
+  /** On the time limits. */
+  readonly factor?: number;
+  /** A trial that starts later passes. Epoch milliseconds. */
+  readonly untilMs?: number;
+}
+
 /** Runs tests with a fault until one fails. */
-export async function withFault({ fault, tests, atImport, ms }: Trial, load: () => Promise<unknown>): Promise<void> {
+export async function withFault(trial: Trial & Patience, load: () => Promise<unknown>): Promise<void> {
+  const { fault, tests, atImport, ms, factor = 1, untilMs = Number.POSITIVE_INFINITY } = trial;
+  killAfter(factor * (15_000 + 6 * ms));
+  if (performance.timeOrigin + process.uptime() * 1_000 > untilMs) return void test('is too late', () => {});
   let failed = false;
   let hits = 0;
   setSwitch((id) => {
@@ -63,9 +73,8 @@ export async function withFault({ fault, tests, atImport, ms }: Trial, load: () 
     if (id === fault && ++hits > mostHits) throw new Error('the fault has timed out in a loop');
     return id === fault;
   });
-  killAfter(15_000 + 6 * ms);
   // Many faults let a test wait for ever.
-  vi.setConfig({ testTimeout: 1_500 + 3 * ms });
+  vi.setConfig({ testTimeout: factor * (1_500 + 3 * ms) });
   beforeEach(({ skip }) => skip(failed || !tests.includes(testName())));
   afterEach(({ task }) => {
     failed ||= task.result?.state === 'fail';

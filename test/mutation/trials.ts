@@ -3,13 +3,22 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { type Fault, withFaults } from './faults.ts';
-import type { Reached, Trial } from './inWorker.ts';
+import type { Patience, Reached, Trial } from './inWorker.ts';
 
 const project = join(import.meta.dirname, '..', '..');
 
 export interface Planned extends Trial {
   readonly file: string;
 }
+
+export interface Limits {
+  readonly workers: number;
+  /** No trial starts later. Epoch milliseconds. */
+  readonly untilMs: number;
+}
+
+export const isSimulated = (file: string): boolean => file.startsWith('test/simulation/');
+const hasScenarios = (file: string) => file.startsWith('test/simulation/schedules/');
 
 export function copyProject(copy: string, faults: readonly Fault[]): void {
   const listed = execFileSync('git', ['ls-files', '-co', '--exclude-standard'], { cwd: project, encoding: 'utf8' });
@@ -28,9 +37,11 @@ export function copyProject(copy: string, faults: readonly Fault[]): void {
 export function plannedTrials(
   copy: string,
   faults: readonly Fault[],
-  files: readonly string[],
+  given: readonly string[],
   workers: number,
 ): Map<number, Planned[]> {
+  // The longest files start first.
+  const files = given.toSorted((a, b) => Number(hasScenarios(b)) - Number(hasScenarios(a)));
   const reportOf = (index: number) => join(copy, `reached-${index}.json`);
   const calls = files.map((file, index) => ({ file, call: 'noteReached', given: reportOf(index) }));
   // Only a new worker imports all modules again.
@@ -57,13 +68,16 @@ function trialsOf(copy: string, file: string, { '': outside, ...tests }: Reached
   const sharesState = /beforeAll\(/.test(readFileSync(join(copy, file), 'utf8'));
   const hits = names.flatMap((name) => tests[name]?.faults.map((fault) => ({ fault, name })) ?? []);
   const byFault = Map.groupBy(hits, ({ fault }) => fault);
-  return [...new Set([...(outside?.faults ?? []), ...byFault.keys()])].map((fault) => {
+  return [...new Set([...(outside?.faults ?? []), ...byFault.keys()])].flatMap((fault) => {
     const atImport = outside?.faults.includes(fault) === true;
     const reaching = atImport ? names : (byFault.get(fault) ?? []).map(({ name }) => name);
-    const few = file.startsWith('test/simulation/') ? threeOf(reaching) : reaching;
+    const few = isSimulated(file) ? threeOf(reaching) : reaching;
     const chosen = sharesState ? names.slice(0, names.indexOf(reaching.at(-1) ?? '') + 1) : few;
-    const ms = chosen.reduce((sum, name) => sum + (tests[name]?.ms ?? 0), sharesState || atImport ? 200 : 0);
-    return { file, fault, tests: chosen, atImport, ms };
+    // With a trial for each scenario, the shortest one of all files runs first.
+    return (hasScenarios(file) ? chosen.map((name) => [name]) : [chosen]).map((some) => {
+      const ms = some.reduce((sum, name) => sum + (tests[name]?.ms ?? 0), sharesState || atImport ? 200 : 0);
+      return { file, fault, tests: some, atImport, ms };
+    });
   });
 }
 
@@ -72,10 +86,20 @@ function threeOf(names: readonly string[]): readonly string[] {
   return [...new Set([0.2, 0.5, 0.8].map((share) => names[Math.floor(share * names.length)] ?? ''))];
 }
 
-/** @returns the trials in which a test has failed because of the fault */
-export function failedTrials(copy: string, trials: readonly Planned[], workers: number): readonly Planned[] {
-  function run(chosen: readonly Planned[], isolate: boolean, instead = {}): Record<Outcome, Planned[]> {
-    const calls = chosen.map(({ file, ...given }) => ({ file, call: 'withFault', given: { ...given, ...instead } }));
+/** Milliseconds that the first scenario of a worker needs to bundle and compile the programs. */
+const warmUpMs = 8_000;
+
+/** Returns the faults because of which a test has failed. */
+export function failedTrials(copy: string, trials: readonly Planned[], { workers, untilMs }: Limits): number[] {
+  function run(
+    chosen: readonly Planned[],
+    isolate: boolean,
+    instead: Partial<Trial & Patience>,
+  ): Record<Outcome, Planned[]> {
+    const calls = chosen.map(({ file, ms, ...trial }) => {
+      const given = { ...trial, ms: ms + (hasScenarios(file) ? warmUpMs : 0), ...instead };
+      return { file, call: 'withFault', given };
+    });
     const outcomes = calls.length === 0 ? [] : vitest(copy, calls, { isolate, maxWorkers: workers });
     const {
       passed = [],
@@ -88,15 +112,20 @@ export function failedTrials(copy: string, trials: readonly Planned[], workers: 
     const rest = run(left, isolate, instead);
     return { passed: [...passed, ...rest.passed], failed: [...failed, ...rest.failed], hung: [...hung, ...rest.hung] };
   }
-  // Simulations change the environment of their worker.
-  const groups = Map.groupBy(trials, ({ file }) => file.startsWith('test/simulation/'));
-  return [...groups.values()].flatMap((group) => {
-    const first = run(group, false);
-    // A busy machine or another trial of the same worker also causes timeouts.
-    const alone = run(first.hung, true);
-    return [...first.failed, ...alone.failed, ...run(alone.hung, true, { fault: -1 }).passed];
-  });
+  const shortestFirst = trials.toSorted((a, b) => a.ms - b.ms);
+  const first = run(shortestFirst, false, { untilMs });
+  const found = first.failed.map(({ fault }) => fault);
+  // A busy machine or another trial of the same worker also causes timeouts. So a timeout counts only if it repeats
+  // with twice the time in a new worker, and the tests then pass in the usual time without the fault.
+  const doubtful = first.hung.filter(({ fault }) => !found.includes(fault));
+  const alone = run(doubtful, true, { untilMs, factor: 2 });
+  return [...found, ...[...alone.failed, ...run(alone.hung, true, { fault: -1 }).passed].map(({ fault }) => fault)];
 }
+
+/** Lets Vitest start the files in the order of their numbers. */
+const inOrder = `sequence: { sequencer: class {
+  sort = (files) => files.toSorted((a, b) => a.moduleId.localeCompare(b.moduleId, 'en', { numeric: true }));
+} }`;
 
 /**
  * Runs each call of inWorker.ts as a test file.
@@ -122,14 +151,24 @@ function vitest(copy: string, calls: readonly { file: string; call: string; give
     reporters: ['json'],
     outputFile: report,
     silent: true,
+    cache: false,
+    fsModuleCachePath: join(copy, 'transformed'),
     ...options,
   };
-  writeFileSync(join(copy, 'vitest.config.ts'), `export default ${JSON.stringify({ test })};\n`);
+  writeFileSync(
+    join(copy, 'vitest.config.ts'),
+    `export default { test: { ...${JSON.stringify(test)}, ${inOrder} } };\n`,
+  );
   mkdirSync(join(copy, 'tmp'), { recursive: true });
   spawnSync(process.execPath, [join('node_modules', 'vitest', 'vitest.mjs'), 'run'], {
     cwd: copy,
     stdio: 'ignore',
-    env: { ...process.env, TMPDIR: join(copy, 'tmp') },
+    env: {
+      ...process.env,
+      TMPDIR: join(copy, 'tmp'),
+      NODE_COMPILE_CACHE: join(copy, 'compiled'),
+      STOP_AFTER_TRANSCRIPT: 'yes',
+    },
   });
   const results: readonly Result[] = JSON.parse(readFileSync(report, 'utf8')).testResults;
   const byFile = new Map(results.map((result) => [basename(result.name), result]));

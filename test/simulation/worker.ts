@@ -36,5 +36,5 @@ export function createWorker(folder: string): (job: Job, keepTrace?: boolean) =>
 }
 
 parentPort?.on('message', async ({ job, keepTrace }: { job: Job; keepTrace: boolean }) => {
-  parentPort?.postMessage(await ('steps' in job ? runSchedule(job, keepTrace) : simulate({ ...job, keepTrace })));
+  parentPort?.postMessage(await ('steps' in job ? runSchedule(job, { keepTrace }) : simulate({ ...job, keepTrace })));
 });

@@ -16,18 +16,26 @@ import type { Schedule } from './schedule.ts';
 
 let bundle: Promise<string> | undefined;
 
-/** Runs a schedule until its end, its first violation or the signal. */
-export async function runSchedule(schedule: Schedule, keepTrace = false, signal?: AbortSignal): Promise<Outcome> {
+interface RunOptions {
+  readonly keepTrace?: boolean;
+  readonly signal?: AbortSignal;
+  /** In virtual time. */
+  readonly untilMs?: number;
+}
+
+/** Runs a schedule until its end, its first violation, the signal or the given time. */
+export async function runSchedule(schedule: Schedule, options: RunOptions): Promise<Outcome> {
+  const { keepTrace = false, signal, untilMs = Number.POSITIVE_INFINITY } = options;
   bundle ??= prepare();
   const file = await bundle;
   // Work that only the first run does would change its timing.
   const { cluster, redeployed, deployedLater } = scenarios[schedule.scenario];
-  for (const options of [cluster, redeployed, deployedLater]) if (options) await prepareTestCluster(options);
+  for (const one of [cluster, redeployed, deployedLater]) if (one) await prepareTestCluster(one);
 
   const simulation = createSimulation({ seed: schedule.seed, keepTrace, packages: { vitest } });
   const { watch, checks, machine } = simulation;
   const violated = new Promise<void>((resolve) =>
-    checks.add(() => (watch.violations.length > 0 || signal?.aborted) && resolve()),
+    checks.add(() => (watch.violations.length > 0 || signal?.aborted || machine.timeline.nowMs > untilMs) && resolve()),
   );
   const unhandled = (error: Error) => watch.violated(`a program did not handle ${error.stack}`);
   const folder = mkdtempSync(join(tmpdir(), 'schedule-'));

@@ -5,7 +5,7 @@ import { operationNames, type ScenarioName } from './scenarios.ts';
 import { replayOf, type Schedule, scheduleOf, stepsIn } from './schedule.ts';
 
 async function keepsGuarantees(schedule: Schedule, signal: AbortSignal): Promise<void> {
-  const { violations } = await runSchedule(schedule, false, signal);
+  const { violations } = await runSchedule(schedule, { signal });
   expect(violations, replayOf(schedule)).toEqual([]);
 }
 

@@ -1,7 +1,8 @@
 /**
  * Compares what happens in a scenario without faults with its file in `transcripts`. After an intended change,
- * `npm test -- test/simulation/schedules --update` writes the files again: read their difference before you commit it.
+ * `npm test -- schedules/operations schedules/safety --update` writes the files again: read their difference.
  */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'vitest';
 import { steadySeed } from '../random.ts';
@@ -13,9 +14,19 @@ import { transcriptOf } from './transcript.ts';
 export function testTranscripts(names: readonly ScenarioName[]): void {
   test.for(names)('%s keeps all guarantees, and has its transcript', async (scenario, { expect, signal }) => {
     const schedule = { scenario, seed: steadySeed, steps: [] };
-    const { violations, trace } = await runSchedule(schedule, true, signal);
-    expect(violations, replayOf(schedule)).toEqual([]);
     const file = join(import.meta.dirname, 'transcripts', `${scenario.replace('/', '-')}.txt`);
+    const { violations, trace } = await runSchedule(schedule, { keepTrace: true, signal, untilMs: lastMsOf(file) });
+    expect(violations, replayOf(schedule)).toEqual([]);
     await expect(transcriptOf(trace), replayOf(schedule)).toMatchFileSnapshot(file);
   });
+}
+
+/**
+ * Returns the virtual time at which a run stops. `npm run mutate` only needs to know that the transcript differs, and a
+ * scenario that is stuck would wait for 20 virtual minutes.
+ */
+function lastMsOf(file: string): number {
+  if (process.env.STOP_AFTER_TRANSCRIPT === undefined) return Number.POSITIVE_INFINITY;
+  const last = readFileSync(file, 'utf8').trimEnd().split('\n').at(-1) ?? '';
+  return (Number.parseInt(last, 10) + 10) * 1_000;
 }
