@@ -3,7 +3,7 @@
  * Unlike a listing, it also has the hidden keys, which begin with an underscore.
  */
 import { readFileSync } from 'node:fs';
-import { bytesIn, fieldsOf } from '#etcd/formats/protobuf.ts';
+import { snapshotIn } from '#etcd/formats/raftSnapshot.ts';
 import { type EtcdClient, v2Folder } from '../clients/etcd/etcdClient.ts';
 import { newestSnapshot } from './etcdFiles.ts';
 
@@ -28,7 +28,7 @@ export async function v2KeysOf(client: Pick<EtcdClient, 'v2Keys'>, dataDir: stri
 /** Returns the top-level keys and folders of clients. @throws Error as `v2KeysInSnapshot` */
 export function topKeysInSnapshot(dataDir: string): readonly string[] {
   const paths = v2KeysInSnapshot(dataDir, Number.POSITIVE_INFINITY);
-  return [...new Set(paths.map((path) => `/${path.split('/')[1] ?? ''}`))];
+  return [...new Set(paths.map((path) => `/${path.split('/')[1]}`))];
 }
 
 /**
@@ -38,18 +38,12 @@ export function topKeysInSnapshot(dataDir: string): readonly string[] {
 export function v2KeysInSnapshot(dataDir: string, most: number): readonly string[] {
   const newest = newestSnapshot(dataDir);
   if (newest === null) return [];
-  const root = storeIn(readFileSync(newest));
+  const { Root } = JSON.parse(snapshotIn(readFileSync(newest)).store.toString()) as { Root: Node };
   // Client keys are below /1, etcd's own below /0 (etcdserver: StoreKeysPrefix, StoreClusterPrefix).
-  return leaves(root.Children?.['1'])
+  return leaves(Root.Children?.['1'])
     .map((path) => path.replace(/^\/1/, ''))
     .filter((path) => !path.startsWith(v2Folder))
     .slice(0, most);
-}
-
-/** snappb.snapshot: 2 data; raftpb.Snapshot: 1 data. */
-function storeIn(file: Buffer): Node {
-  const snapshot = bytesIn(fieldsOf(file), 2);
-  return (JSON.parse(bytesIn(fieldsOf(snapshot), 1).toString()) as { Root: Node }).Root;
 }
 
 function leaves(node: Node | undefined): string[] {

@@ -4,9 +4,8 @@
  */
 import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { message } from '#etcd/formats/protobuf.ts';
 import { type EntryPlace, entryPlace, type LogRecord, recordKinds } from '#etcd/formats/wal.ts';
-import { logWriter } from '#etcd/formats/walFile.ts';
+import { hardStateRecord, logName, logWriter, metadataRecord } from '#etcd/formats/walFile.ts';
 import { compareVersions } from '#etcd/versions/versions.ts';
 import { snapshotFiles, snapshotIndexOf } from '../host/etcdFiles.ts';
 import { logFilesIn } from '../host/etcdLog.ts';
@@ -54,19 +53,16 @@ export async function addArchivedLog(archived: ArchivedData): Promise<number> {
   }
   async function* records(): AsyncGenerator<readonly LogRecord[]> {
     // No member in particular: `prepareNewCluster` chooses one.
-    yield [
-      { kind: recordKinds.metadata, data: message([0, 1]) },
-      { kind: recordKinds.snapshot, data: snapshot.record },
-    ];
+    yield [metadataRecord(0n, 1n), { kind: recordKinds.snapshot, data: snapshot.record }];
     for await (const batch of entriesAfter(snapshot, folder, names, log.from)) yield batch.filter(isNew);
     for await (const batch of entries) yield batch.filter(isNew);
-    yield [{ kind: recordKinds.hardState, data: message([last.term, 0, last.index]) }];
+    yield [hardStateRecord(last.term, last.index)];
   }
   await mkdir(fresh, { mode: 0o700 });
   await writeLog(fresh, { padded: compareVersions(version, '3.0.0') >= 0, fileBytes }, records());
   await rm(folder, { recursive: true });
   await rename(fresh, folder);
-  // Etcd may start from the newest one, which the new log does not record.
+  // etcd may start from the newest one, which the new log does not record.
   for (const path of snapshotFiles(dataDir)) if (snapshotIndexOf(path) !== snapshot.index) await rm(path);
   return last.index;
 }
@@ -84,8 +80,7 @@ async function writeLog(
   const rest = records[Symbol.asyncIterator]();
   for (let [sequence, next] = [0, await rest.next()]; !next.done; sequence++) {
     const { begin, add } = logWriter(padded);
-    const name = `${sequence.toString(16).padStart(16, '0')}-${'0'.repeat(16)}.wal`;
-    const file = await open(join(folder, name), 'w', 0o600);
+    const file = await open(join(folder, logName(sequence, 0)), 'w', 0o600);
     try {
       // Unlike `write`, it throws if the disk takes only a part.
       await file.writeFile(begin);

@@ -92,11 +92,14 @@ export interface Lease {
   readonly ttlSeconds: number;
 }
 
+/** Field numbers of leasepb.Lease. */
+const ofLease = { ttl: 2 } as const;
+
 /** The key is the id, big-endian. leasepb.Lease: 2 TTL. @throws Error as valuesIn */
 export function leasesIn(database: string): readonly Lease[] {
   return valuesIn(database, 'lease').map(({ key, value }) => ({
     id: key.readBigUInt64BE(),
-    ttlSeconds: numberIn(fieldsOf(value), 2),
+    ttlSeconds: numberIn(fieldsOf(value), ofLease.ttl),
   }));
 }
 

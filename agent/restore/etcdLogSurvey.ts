@@ -1,8 +1,7 @@
 /** Reads a whole write-ahead log, and finds the snapshot that etcd would start from. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { crc32c } from '#etcd/formats/crc32c.ts';
-import { bytesIn, decode, fieldsOf, message, numberIn } from '#etcd/formats/protobuf.ts';
+import { configurationIn, hasRightChecksum, snapshotIn, snapshotRecord } from '#etcd/formats/raftSnapshot.ts';
 import { type Configuration, type LoggedChange, membershipChangeIn } from '#etcd/formats/soleMember.ts';
 import {
   type EntryPlace,
@@ -17,7 +16,8 @@ import {
 import { snapshotFiles } from '../host/etcdFiles.ts';
 
 export interface LogSurvey {
-  readonly memberId: string;
+  /** null if the log has no metadata. */
+  readonly memberId: string | null;
   readonly term: number;
   readonly commit: number;
   readonly snapshots: readonly (EntryPlace & { readonly record: Buffer })[];
@@ -27,7 +27,7 @@ export interface LogSurvey {
 }
 
 export async function surveyLog(folder: string, names: readonly string[]): Promise<LogSurvey> {
-  let memberId = '';
+  let memberId: string | null = null;
   let hard = { term: 0, commit: 0 };
   const snapshots: (EntryPlace & { record: Buffer })[] = [];
   let changes: LoggedChange[] = [];
@@ -36,32 +36,37 @@ export async function surveyLog(folder: string, names: readonly string[]): Promi
   let last = 0;
   let from = 0;
   let number = 0;
+
+  function addEntry(record: LogRecord): void {
+    const place = entryPlace(record);
+    if (place.index <= last) {
+      changes = changes.filter(({ index }) => index < place.index);
+      terms = terms.filter(({ index }) => index < place.index);
+    }
+    if (terms.at(-1)?.term !== place.term) terms.push(place);
+    const change = membershipChangeIn(record);
+    if (change !== null) changes.push(change);
+    last = place.index;
+  }
+
+  function addSnapshot(record: LogRecord): void {
+    const snapshot = snapshotPlace(record);
+    snapshots.push({ ...snapshot, record: record.data });
+    const term = terms.findLast(({ index }) => index <= snapshot.index)?.term ?? snapshot.term;
+    // A snapshot of an entry that the log contains replaces nothing (raft: restore).
+    if (snapshot.index <= last && term === snapshot.term) return;
+    from = number;
+    last = snapshot.index;
+    changes = [];
+    terms = [];
+  }
+
   for await (const record of allRecords(folder, names)) {
     number++;
     if (record.kind === recordKinds.metadata) memberId = metadataIn(record).memberId;
     if (record.kind === recordKinds.hardState) hard = hardStateIn(record);
-    if (record.kind === recordKinds.entry) {
-      const place = entryPlace(record);
-      if (place.index <= last) {
-        changes = changes.filter(({ index }) => index < place.index);
-        terms = terms.filter(({ index }) => index < place.index);
-      }
-      if (terms.at(-1)?.term !== place.term) terms.push(place);
-      const change = membershipChangeIn(record);
-      if (change !== null) changes.push(change);
-      last = place.index;
-    }
-    if (record.kind === recordKinds.snapshot) {
-      const snapshot = snapshotPlace(record);
-      snapshots.push({ ...snapshot, record: record.data });
-      const term = terms.findLast(({ index }) => index <= snapshot.index)?.term ?? snapshot.term;
-      // A snapshot of an entry that the log contains replaces nothing (raft: restore).
-      if (snapshot.index <= last && term === snapshot.term) continue;
-      from = number;
-      last = snapshot.index;
-      changes = [];
-      terms = [];
-    }
+    if (record.kind === recordKinds.entry) addEntry(record);
+    if (record.kind === recordKinds.snapshot) addSnapshot(record);
   }
   return { memberId, ...hard, snapshots, changes, from };
 }
@@ -72,41 +77,20 @@ export interface RaftSnapshot extends EntryPlace {
   readonly record: Buffer;
 }
 
-const confState = {
-  voters: { number: 1, kind: 'integer', repeated: true },
-  learners: { number: 2, kind: 'integer', repeated: true },
-} as const;
-
 /**
  * Returns the snapshot that etcd would start from: the newest committed one with a record in the log and an intact
  * file.
  */
 export async function newestSnapshot(dataDir: string, { snapshots, commit }: LogSurvey): Promise<RaftSnapshot> {
   for (const path of snapshotFiles(dataDir).toReversed()) {
-    const found = snapshotIn(await readFile(path));
-    if (found === null || found.index > commit) continue;
+    const file = await readFile(path);
+    if (!hasRightChecksum(file)) continue;
+    const found = snapshotIn(file);
     const recorded = snapshots.find(({ index, term }) => index === found.index && term === found.term);
-    if (recorded !== undefined) return { ...found, record: recorded.record };
+    if (recorded !== undefined && found.index <= commit) return { ...recorded, configuration: configurationIn(found) };
   }
   const configuration = { voters: new Set<bigint>(), learners: new Set<bigint>() };
-  return { index: 0, term: 0, record: message([0, 0]), configuration };
-}
-
-/**
- * Returns where a raft snapshot belongs, with a new record for the log; null if the file is damaged. snappb.snapshot: 1
- * checksum, 2 data; raftpb.Snapshot: 2 metadata; raftpb.SnapshotMetadata: 1 configuration, 2 index, 3 term;
- * walpb.Snapshot: 1 index, 2 term, 3 configuration.
- */
-function snapshotIn(content: Buffer): RaftSnapshot | null {
-  const file = fieldsOf(content);
-  const data = bytesIn(file, 2);
-  if (crc32c(0, data) !== numberIn(file, 1)) return null;
-  const metadata = fieldsOf(bytesIn(fieldsOf(data), 2));
-  const [index, term] = [numberIn(metadata, 2), numberIn(metadata, 3)];
-  const { voters = [], learners = [] } = decode(confState, bytesIn(metadata, 1)) as Record<string, string[]>;
-  const ids = (texts: readonly string[]) => new Set(texts.map(BigInt));
-  const configuration = { voters: ids(voters), learners: ids(learners) };
-  return { index, term, record: message([index, term, bytesIn(metadata, 1)]), configuration };
+  return { index: 0, term: 0, record: snapshotRecord({ index: 0, term: 0 }), configuration };
 }
 
 /**

@@ -11,7 +11,6 @@
  */
 import { open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { message } from '#etcd/formats/protobuf.ts';
 import {
   configurationAfter,
   entriesOfSoleMember,
@@ -27,7 +26,7 @@ import {
   recordsIn,
   snapshotPlace,
 } from '#etcd/formats/wal.ts';
-import { logWriter } from '#etcd/formats/walFile.ts';
+import { hardStateRecord, logName, logWriter, metadataRecord } from '#etcd/formats/walFile.ts';
 import { compareVersions } from '#etcd/versions/versions.ts';
 import { snapshotFiles, snapshotIndexOf } from '../host/etcdFiles.ts';
 import { type LogState, logFilesIn, readLogState } from '../host/etcdLog.ts';
@@ -87,19 +86,14 @@ async function replaceLog(folder: string, wanted: NewCluster): Promise<void> {
     try {
       // Unlike `write`, it throws if the disk takes only a part.
       await file.writeFile(begin);
-      for await (const batch of newRecords(
-        log,
-        { snapshot, first },
-        entriesAfter(snapshot, folder, names, log.from),
-        wanted,
-      ))
+      const kept = entriesAfter(snapshot, folder, names, log.from);
+      for await (const batch of newRecords(log, { snapshot, first }, kept, wanted))
         await file.writeFile(Buffer.concat(batch.map(add)));
       await file.sync();
     } finally {
       await file.close();
     }
-    const hex = (number: number) => number.toString(16).padStart(16, '0');
-    await rename(fresh, join(folder, `${hex(newest.sequence + 1)}-${hex(first.index)}.wal`));
+    await rename(fresh, join(folder, logName(newest.sequence + 1, first.index)));
     sync(folder);
   } catch (error) {
     // Frees the space on a full disk.
@@ -108,7 +102,7 @@ async function replaceLog(folder: string, wanted: NewCluster): Promise<void> {
   }
 }
 
-/** @param snapshots from which the old log and the new one begin */
+/** The old log begins at `snapshot`, and the new one at `first`. */
 async function* newRecords(
   log: LogSurvey,
   { snapshot, first }: { readonly snapshot: RaftSnapshot; readonly first: RaftSnapshot },
@@ -117,12 +111,10 @@ async function* newRecords(
 ): AsyncGenerator<readonly LogRecord[]> {
   const changed = log.changes.filter((change) => change.index > snapshot.index);
   const configuration = configurationAfter(snapshot.configuration, changed);
+  if (log.memberId === null) throw new Error('the log names no member');
   // Data from the archive belongs to no member in particular.
   const member = BigInt(`0x${log.memberId}`) || ([...configuration.voters][0] ?? 0n);
-  yield [
-    { kind: recordKinds.metadata, data: message([member, BigInt(`0x${clusterId}`)]) },
-    { kind: recordKinds.snapshot, data: first.record },
-  ];
+  yield [metadataRecord(member, BigInt(`0x${clusterId}`)), { kind: recordKinds.snapshot, data: first.record }];
   const raisedBy = first.index - snapshot.index;
   let { index, term } = snapshot;
   for await (const batch of kept) {
@@ -140,7 +132,7 @@ async function* newRecords(
   for (const { id, ttlSeconds } of keepsLeasesFromSeconds > 0 ? leasesIn(databaseIn(dataDir)) : [])
     if (ttlSeconds < keepsLeasesFromSeconds)
       changes.push(entryWithoutLease({ term, index: index + changes.length + 1 }, id));
-  yield [...changes, { kind: recordKinds.hardState, data: message([term, 0, index + changes.length]) }];
+  yield [...changes, hardStateRecord(term, index + changes.length)];
 }
 
 /**
@@ -150,22 +142,28 @@ async function removeOldLog(folder: string, { dataDir, clusterId }: NewCluster):
   const old: string[] = [];
   const recorded = new Set<number>();
   for (const name of logFilesIn(folder)) {
-    const snapshots: number[] = [];
-    // Later files of a restored log have no metadata.
-    let isOld = true;
-    for (const record of recordsIn(await beginningOf(join(folder, name)), true)) {
-      if (record.kind === recordKinds.snapshot) snapshots.push(snapshotPlace(record).index);
-      if (record.kind !== recordKinds.metadata) continue;
-      isOld = metadataIn(record).clusterId !== clusterId;
-      if (isOld) break;
-    }
-    if (isOld) old.push(name);
+    const snapshots = snapshotsOfCluster(clusterId, await beginningOf(join(folder, name)));
+    if (snapshots === null) old.push(name);
     else for (const index of snapshots) recorded.add(index);
   }
   if (old.length === 0) return;
   for (const path of snapshotFiles(dataDir)) if (!recorded.has(snapshotIndexOf(path))) await rm(path);
   for (const name of old) await rm(join(folder, name));
   sync(folder);
+}
+
+/** Returns the indexes of the snapshots that a log file records; null if it does not belong to this cluster. */
+function snapshotsOfCluster(clusterId: string, file: Buffer): readonly number[] | null {
+  const snapshots: number[] = [];
+  // Later files of a restored log have no metadata.
+  let isOwn = false;
+  for (const record of recordsIn(file, true)) {
+    if (record.kind === recordKinds.snapshot) snapshots.push(snapshotPlace(record).index);
+    if (record.kind !== recordKinds.metadata) continue;
+    isOwn = metadataIn(record).clusterId === clusterId;
+    if (!isOwn) break;
+  }
+  return isOwn ? snapshots : null;
 }
 
 /** Returns the part of a log file that has the metadata, and in a new log the only snapshot. */

@@ -5,9 +5,9 @@
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { crc32c } from '#etcd/formats/crc32c.ts';
-import { bytesIn, fieldsOf, message, numberIn } from '#etcd/formats/protobuf.ts';
-import type { LogRecord } from '#etcd/formats/wal.ts';
+import { fieldsOf, messageOf, numberIn } from '#etcd/formats/protobuf.ts';
+import { snapshotFile, snapshotIn, snapshotRecord } from '#etcd/formats/raftSnapshot.ts';
+import { type LogRecord, ofEntry } from '#etcd/formats/wal.ts';
 import { snapshotName } from '../host/etcdFiles.ts';
 import { sync } from '../host/files.ts';
 import { databaseIn, raiseAppliedIndex } from './database.ts';
@@ -29,30 +29,21 @@ export async function raiseSnapshot(dataDir: string, snapshot: RaftSnapshot, to:
   if (to <= snapshot.index || !raiseAppliedIndex(databaseIn(dataDir), snapshot.index, to - snapshot.index))
     return snapshot;
   const folder = join(dataDir, 'member', 'snap');
-  const { store, configuration } =
-    snapshot.index === 0 ? empty : contentOf(await readFile(join(folder, snapshotName(snapshot))));
-  const raised = { ...snapshot, index: to, term: Math.max(1, snapshot.term) };
-  // etcdLogSurvey.ts describes the formats.
-  const content = message([store, message([configuration, to, raised.term])]);
-  const path = join(folder, snapshotName(raised));
-  await writeFile(path, message([crc32c(0, content), content]), { mode: 0o600 });
+  const content = snapshot.index === 0 ? empty : snapshotIn(await readFile(join(folder, snapshotName(snapshot))));
+  const place = { index: to, term: Math.max(1, snapshot.term) };
+  const path = join(folder, snapshotName(place));
+  await writeFile(path, snapshotFile({ ...content, ...place }), { mode: 0o600 });
   for (const written of [path, folder]) sync(written);
-  return { ...raised, record: message([to, raised.term, configuration]) };
+  return { ...snapshot, ...place, record: snapshotRecord({ ...content, ...place }) };
 }
 
 /** A log without a snapshot has all membership changes. With `{}`, etcd keeps its empty v2 store (v2store: Recovery). */
-const empty = { store: Buffer.from('{}'), configuration: Buffer.alloc(0) };
+const empty = { store: Buffer.from('{}'), confState: Buffer.alloc(0) };
 
-/** Before 3.5, only the file has the configuration, and its record in the log does not. */
-function contentOf(file: Buffer): { readonly store: Buffer; readonly configuration: Buffer } {
-  const snapshot = fieldsOf(bytesIn(fieldsOf(file), 2));
-  return { store: bytesIn(snapshot, 1), configuration: bytesIn(fieldsOf(bytesIn(snapshot, 2)), 1) };
-}
-
-/** raftpb.Entry: 1 type, 2 term, 3 index, 4 data. */
 export function raisedEntry(record: LogRecord, by: number): LogRecord {
   if (by === 0) return record;
   const entry = fieldsOf(record.data);
-  const data = (entry[4] as Buffer | undefined) ?? null;
-  return { ...record, data: message([numberIn(entry, 1), numberIn(entry, 2), numberIn(entry, 3) + by, data]) };
+  const [type, term] = [numberIn(entry, ofEntry.type), numberIn(entry, ofEntry.term)];
+  const index = numberIn(entry, ofEntry.index) + by;
+  return { ...record, data: messageOf(ofEntry, { type, term, index, data: entry[ofEntry.data] }) };
 }

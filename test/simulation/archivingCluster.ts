@@ -7,13 +7,14 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { createMarkBook } from '#etcd/data/markBook.ts';
 import type { ArchiveRecord } from '#etcd/formats/archive.ts';
-import { field, message } from '#etcd/formats/protobuf.ts';
+import { field } from '#etcd/formats/protobuf.ts';
 import { logWriter } from '#etcd/formats/walFile.ts';
 import type { ReportedProgress } from '../../agent/clients/etcd/etcdProgress.ts';
 import { createArchiver } from '../../agent/duties/archive/archiver.ts';
 import { createMarking } from '../../agent/duties/archive/marking.ts';
 import { createReports } from '../../agent/duties/reports.ts';
 import { newFolder } from '../folders.ts';
+import { message } from '../protobuf.ts';
 import type { Random } from './random.ts';
 
 const stepMs = 50;

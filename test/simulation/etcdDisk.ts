@@ -2,10 +2,10 @@
 import { appendFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32c } from '#etcd/formats/crc32c.ts';
-import { message } from '#etcd/formats/protobuf.ts';
 import { recordKinds } from '#etcd/formats/wal.ts';
 import { logWriter } from '#etcd/formats/walFile.ts';
 import { compareVersions } from '#etcd/versions/versions.ts';
+import { message } from '../protobuf.ts';
 import { databaseOf } from './etcdDatabase.ts';
 import type { Entry, EtcdNode } from './etcdNode.ts';
 import type { V2Store } from './etcdV2Store.ts';

@@ -2,12 +2,13 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { bytesIn, fieldsOf, message, numberIn } from '#etcd/formats/protobuf.ts';
+import { bytesIn, fieldsOf, numberIn } from '#etcd/formats/protobuf.ts';
 import { changeTypes, membershipChangeIn } from '#etcd/formats/soleMember.ts';
 import { type LogRecord, metadataIn, recordKinds, recordsIn, snapshotPlace } from '#etcd/formats/wal.ts';
 import { logWriter } from '#etcd/formats/walFile.ts';
 import { compareVersions } from '#etcd/versions/versions.ts';
 import { logFilesIn } from '../../agent/host/etcdLog.ts';
+import { message } from '../protobuf.ts';
 import { type Cluster, createCluster } from './etcdCluster.ts';
 import { databaseIn, databaseOf } from './etcdDatabase.ts';
 import { createEtcdDisk } from './etcdDisk.ts';

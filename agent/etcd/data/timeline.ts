@@ -1,7 +1,8 @@
 /** Finds the entry of the archived log that belongs to a time, and the times for which none can be found. Pure. */
+
 import { type ArchivedBackupKey, changesData, type LogPart, type Mark } from '../formats/archive.ts';
 import { bytesIn, fieldsOf } from '../formats/protobuf.ts';
-import { entryPlace } from '../formats/wal.ts';
+import { entryPlace, ofEntry } from '../formats/wal.ts';
 
 /** A restore has every write acknowledged this long before its time, and none sent this long after it. */
 export const exactMs = 1_000;
@@ -28,7 +29,7 @@ export function timelineOf(
     // A new leader begins with index and time from the record, and that time can belong to an earlier entry.
     marks: marks.filter(({ index, tookMs }) => index >= first || tookMs !== undefined),
     writes: indexes(entries.filter((entry) => changesData(entry, healthKeys))),
-    elections: indexes(entries.filter(({ data }) => bytesIn(fieldsOf(data), 4).length === 0)),
+    elections: indexes(entries.filter(({ data }) => bytesIn(fieldsOf(data), ofEntry.data).length === 0)),
   };
 }
 

@@ -1,5 +1,5 @@
 /**
- * The part of Protocol Buffers that etcd's messages need (protobuf.dev: Encoding). `fieldsOf`, `field` and `message`
+ * The part of Protocol Buffers that etcd's messages need (protobuf.dev: Encoding). `fieldsOf` and `messageOf`
  * read and write the wire format. They copy nothing, which the entries of the log need. On top of them, `decode` and
  * `encode` follow the JSON mapping: 64-bit numbers as decimal strings, bytes in base64, default values omitted. Pure.
  */
@@ -119,6 +119,11 @@ export function numberIn(fields: RawFields, number: number): number {
   return Number(fields[number] ?? 0);
 }
 
+/** Returns a number that can need all 64 bits. */
+export function idIn(fields: RawFields, number: number): bigint {
+  return BigInt((fields[number] as number | bigint | undefined) ?? 0);
+}
+
 const none = Buffer.alloc(0);
 
 export function bytesIn(fields: RawFields, number: number): Buffer {
@@ -126,9 +131,17 @@ export function bytesIn(fields: RawFields, number: number): Buffer {
   return value instanceof Buffer ? value : none;
 }
 
-/** Encodes a message with consecutive field numbers from 1 on; null: omitted. */
-export function message(fields: readonly (Raw | null)[]): Buffer {
-  return Buffer.concat(fields.map((value, at) => (value === null ? Buffer.alloc(0) : field(at + 1, value))));
+/**
+ * Encodes the fields that have a value.
+ * @param numbers of the fields by name, in ascending order
+ */
+export function messageOf<Name extends string>(
+  numbers: Readonly<Record<Name, number>>,
+  values: { readonly [Key in NoInfer<Name>]?: Raw | undefined },
+): Buffer {
+  const parts: Buffer[] = [];
+  for (const name in numbers) if (values[name] !== undefined) parts.push(field(numbers[name], values[name]));
+  return Buffer.concat(parts);
 }
 
 /** Encodes one field of a message. */

@@ -2,8 +2,8 @@
  * Creates the log entries that reduce a lost cluster to one member, as `--force-new-cluster` does (etcd:
  * server/etcdserver/raft.go, createConfigChangeEnts), and set its peer URL.
  */
-import { bytesIn, field, fieldsOf, message, numberIn } from './protobuf.ts';
-import { type EntryPlace, type LogRecord, recordKinds } from './wal.ts';
+import { bytesIn, fieldsOf, idIn, messageOf, numberIn } from './protobuf.ts';
+import { type EntryPlace, type LogRecord, ofEntry, recordKinds } from './wal.ts';
 
 /** Member ids in raft's format. */
 export interface Configuration {
@@ -11,7 +11,13 @@ export interface Configuration {
   readonly learners: ReadonlySet<bigint>;
 }
 
-/** raftpb.ConfChange: 1 id, 2 type, 3 member, 4 context. */
+/** Field numbers of raftpb.ConfChange, and of etcdserverpb.InternalRaftRequest, RequestHeader and LeaseRevokeRequest. */
+const ofChange = { id: 1, type: 2, member: 3, context: 4 } as const;
+const ofRequest = { leaseRevoke: 9, header: 100, authDisable: 1011 } as const;
+const ofHeader = { user: 2, authRevision: 3 } as const;
+const ofRevocation = { id: 1 } as const;
+
+/** A membership change in the log. */
 export interface LoggedChange {
   readonly index: number;
   readonly type: number;
@@ -23,12 +29,16 @@ export const changeTypes = { addVoter: 0, remove: 1, update: 2, addLearner: 3 } 
 /** raftpb.EntryType: 0 is a client's write. etcd does not use type 2. */
 const membershipEntry = 1;
 
-/** @returns the membership change in a log entry; null for any other entry */
+/** Returns the membership change in a log entry; null for any other entry. */
 export function membershipChangeIn({ data }: LogRecord): LoggedChange | null {
   const entry = fieldsOf(data);
-  if (numberIn(entry, 1) !== membershipEntry) return null;
-  const change = fieldsOf(bytesIn(entry, 4));
-  return { index: numberIn(entry, 3), type: numberIn(change, 2), member: BigInt((change[3] as number | bigint) ?? 0) };
+  if (numberIn(entry, ofEntry.type) !== membershipEntry) return null;
+  const change = fieldsOf(bytesIn(entry, ofEntry.data));
+  return {
+    index: numberIn(entry, ofEntry.index),
+    type: numberIn(change, ofChange.type),
+    member: idIn(change, ofChange.member),
+  };
 }
 
 /** Returns the configuration after these changes. */
@@ -66,34 +76,34 @@ export function entriesOfSoleMember({ voters, learners }: Configuration, sole: S
   const changes = [
     // Comes first, since raft panics without a voter.
     ...(learners.has(member)
-      ? [message([0, changeTypes.addVoter, member, json(`${attributes},"isPromote":true`)])]
+      ? [{ type: changeTypes.addVoter, member, context: json(`${attributes},"isPromote":true`) }]
       : []),
-    ...others.map((id) => message([0, changeTypes.remove, id, null])),
-    message([0, changeTypes.update, member, json(attributes)]),
+    ...others.map((id) => ({ type: changeTypes.remove, member: id })),
+    { type: changeTypes.update, member, context: json(attributes) },
   ];
-  return changes.map((change, at) => ({
-    kind: recordKinds.entry,
-    data: message([membershipEntry, term, lastIndex + 1 + at, change]),
-  }));
+  return changes.map((change, at) =>
+    entryOf(membershipEntry, { term, index: lastIndex + 1 + at }, messageOf(ofChange, { id: 0, ...change })),
+  );
 }
 
-/** Returns the entry that disables auth, from 3.0 on. etcdserverpb.InternalRaftRequest: 1011. */
+/** Returns the entry that disables auth, from 3.0 on. */
 export function entryWithoutAuth(place: EntryPlace): LogRecord {
-  return entryOfRoot(place, field(1011, Buffer.alloc(0)));
+  return entryOfRoot(place, messageOf(ofRequest, { authDisable: Buffer.alloc(0) }));
 }
 
-/** Returns the entry that revokes a lease and deletes its keys. etcdserverpb.InternalRaftRequest: 9, with 1 id. */
+/** Returns the entry that revokes a lease and deletes its keys. */
 export function entryWithoutLease(place: EntryPlace, id: bigint): LogRecord {
-  return entryOfRoot(place, field(9, message([id])));
+  return entryOfRoot(place, messageOf(ofRequest, { leaseRevoke: messageOf(ofRevocation, { id }) }));
 }
 
-/**
- * While auth is on, the user `root` exists and has all permissions. etcdserverpb.InternalRaftRequest: 100 header (2 user
- * name, 3 revision of the users).
- */
-function entryOfRoot({ term, index }: EntryPlace, request: Buffer): LogRecord {
-  const header = message([null, Buffer.from('root'), Number.MAX_SAFE_INTEGER]);
-  return { kind: recordKinds.entry, data: message([0, term, index, Buffer.concat([field(100, header), request])]) };
+/** While auth is on, the user `root` exists and has all permissions. */
+function entryOfRoot(place: EntryPlace, request: Buffer): LogRecord {
+  const header = messageOf(ofHeader, { user: Buffer.from('root'), authRevision: Number.MAX_SAFE_INTEGER });
+  return entryOf(0, place, Buffer.concat([messageOf(ofRequest, { header }), request]));
+}
+
+function entryOf(type: number, place: EntryPlace, data: Buffer): LogRecord {
+  return { kind: recordKinds.entry, data: messageOf(ofEntry, { type, ...place, data }) };
 }
 
 /** etcd expects ids as 64-bit numbers, which JSON.stringify cannot write. */

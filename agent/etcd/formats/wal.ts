@@ -12,16 +12,16 @@
  * own. Each file begins with a record that carries the checksum over, the metadata, and the hard state.
  */
 import { crc32c } from './crc32c.ts';
-import { bytesIn, fieldsOf, numberIn, type RawFields } from './protobuf.ts';
+import { bytesIn, fieldsOf, idIn, numberIn } from './protobuf.ts';
 
 export const recordKinds = { metadata: 1, entry: 2, hardState: 3, checksum: 4, snapshot: 5 } as const;
 
 /** Field numbers of walpb.Record, raftpb.Entry, raftpb.HardState, walpb.Snapshot and etcdserverpb.Metadata. */
-const ofRecord = { kind: 1, checksum: 2, data: 3 } as const;
+export const ofRecord = { kind: 1, checksum: 2, data: 3 } as const;
 export const ofEntry = { type: 1, term: 2, index: 3, data: 4 } as const;
-const ofHardState = { term: 1, commit: 3 } as const;
-const ofSnapshot = { index: 1, term: 2 } as const;
-const ofMetadata = { member: 1, cluster: 2 } as const;
+export const ofHardState = { term: 1, vote: 2, commit: 3 } as const;
+export const ofSnapshotRecord = { index: 1, term: 2, confState: 3 } as const;
+export const ofMetadata = { member: 1, cluster: 2 } as const;
 
 export interface LogRecord {
   /** One of `recordKinds`. */
@@ -37,7 +37,7 @@ export interface EntryPlace {
 
 /** Sectors are written atomically. A sector of zeros inside a record was never written (etcd: isTornEntry). */
 const sectorBytes = 512;
-const lengthBytes = 8;
+export const lengthBytes = 8;
 
 /** A record in a file. */
 export interface PlacedRecord extends LogRecord {
@@ -183,13 +183,16 @@ export function hardStateIn({ data }: LogRecord): { readonly term: number; reado
 
 export function snapshotPlace({ data }: LogRecord): EntryPlace {
   const fields = fieldsOf(data);
-  return { term: numberIn(fields, ofSnapshot.term), index: numberIn(fields, ofSnapshot.index) };
+  return { term: numberIn(fields, ofSnapshotRecord.term), index: numberIn(fields, ofSnapshotRecord.index) };
 }
 
-/** Returns ids in lower-case hex without leading zeros */
+/** Returns ids in lower-case hex without leading zeros. */
 export function metadataIn({ data }: LogRecord): { readonly memberId: string; readonly clusterId: string } {
   const fields = fieldsOf(data);
-  return { memberId: idIn(fields, ofMetadata.member), clusterId: idIn(fields, ofMetadata.cluster) };
+  return {
+    memberId: idIn(fields, ofMetadata.member).toString(16),
+    clusterId: idIn(fields, ofMetadata.cluster).toString(16),
+  };
 }
 
 /** Returns sequence number and index from a file's name; null for other files. */
@@ -197,8 +200,4 @@ export function parseLogName(name: string): { readonly sequence: number; readonl
   const [, sequence, index] = /^([0-9a-f]{16})-([0-9a-f]{16})\.wal$/.exec(name) ?? [];
   if (sequence === undefined || index === undefined) return null;
   return { sequence: Number.parseInt(sequence, 16), index: Number.parseInt(index, 16) };
-}
-
-function idIn(fields: RawFields, field: number): string {
-  return BigInt((fields[field] as number | bigint | undefined) ?? 0).toString(16);
 }

@@ -1,7 +1,7 @@
 /** Writes a file of etcd's write-ahead log. `wal.ts` describes the format. */
 import { crc32c } from './crc32c.ts';
-import { message } from './protobuf.ts';
-import { type LogRecord, recordKinds } from './wal.ts';
+import { messageOf } from './protobuf.ts';
+import { type LogRecord, ofHardState, ofMetadata, ofRecord, recordKinds } from './wal.ts';
 
 /**
  * Returns functions that encode the frames of a log's first file in order. Checksums start at 0.
@@ -10,7 +10,7 @@ import { type LogRecord, recordKinds } from './wal.ts';
 export function logWriter(padded: boolean): { readonly begin: Buffer; readonly add: (record: LogRecord) => Buffer } {
   let checksum = 0;
   return {
-    begin: frame(recordKinds.checksum, 0, null, padded),
+    begin: frame(recordKinds.checksum, 0, undefined, padded),
     add({ kind, data }) {
       checksum = crc32c(checksum, data);
       return frame(kind, checksum, data, padded);
@@ -18,8 +18,20 @@ export function logWriter(padded: boolean): { readonly begin: Buffer; readonly a
   };
 }
 
-function frame(kind: number, checksum: number, data: Buffer | null, padded: boolean): Buffer {
-  const record = message([kind, checksum, data]);
+export function metadataRecord(member: bigint, cluster: bigint): LogRecord {
+  return { kind: recordKinds.metadata, data: messageOf(ofMetadata, { member, cluster }) };
+}
+
+export function hardStateRecord(term: number, commit: number): LogRecord {
+  return { kind: recordKinds.hardState, data: messageOf(ofHardState, { term, vote: 0, commit }) };
+}
+
+export function logName(sequence: number, index: number): string {
+  return `${[sequence, index].map((number) => number.toString(16).padStart(16, '0')).join('-')}.wal`;
+}
+
+function frame(kind: number, checksum: number, data: Buffer | undefined, padded: boolean): Buffer {
+  const record = messageOf(ofRecord, { kind, checksum, data });
   const padding = padded ? -record.length & 7 : 0;
   const length = Buffer.alloc(8);
   length.writeUInt32LE(record.length);

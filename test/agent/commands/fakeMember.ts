@@ -5,10 +5,10 @@ import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
-import { message } from '#etcd/formats/protobuf.ts';
 import type { CommandContext } from '../../../agent/commands/commandContext.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';
+import { message } from '../../protobuf.ts';
 import { deadlines } from '../host/builtins.ts';
 import { startMs } from './fakeTime.ts';
 

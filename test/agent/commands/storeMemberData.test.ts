@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { message } from '#etcd/formats/protobuf.ts';
 import { logWriter } from '#etcd/formats/walFile.ts';
 import { storeMemberData } from '../../../agent/commands/storeMemberData.ts';
 import { markersOnRoot } from '../../../agent/host/markers.ts';
+import { message } from '../../protobuf.ts';
 import { contextWith, failing, put } from './fakeMember.ts';
 
 function member({ record = {}, ...parts }: Record<string, object> = {}) {

@@ -2,8 +2,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { crc32c } from '#etcd/formats/crc32c.ts';
-import { message } from '#etcd/formats/protobuf.ts';
 import { type LogRecord, recordKinds } from '#etcd/formats/wal.ts';
+import { message } from '../../protobuf.ts';
 
 export const metadata: LogRecord = { kind: recordKinds.metadata, data: message([0xa1, 0xc1]) };
 export const hardState = (term: number, commit: number) => ({

@@ -1,10 +1,10 @@
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { message } from '#etcd/formats/protobuf.ts';
 import { entryPlace, type LogRecord, recordKinds } from '#etcd/formats/wal.ts';
 import { createLogTail, LogGap, type LogTail } from '../../../agent/host/logTail.ts';
 import { newFolder } from '../../folders.ts';
+import { message } from '../../protobuf.ts';
 import { logFile } from '../logFile.ts';
 import { openFilesIn } from './openFiles.ts';
 

@@ -1,9 +1,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { message } from '#etcd/formats/protobuf.ts';
 import { v2KeysInSnapshot, v2KeysOf } from '../../../agent/host/v2Snapshot.ts';
 import { newFolder } from '../../folders.ts';
+import { message } from '../../protobuf.ts';
 
 const leaf = (path: string) => ({ Path: path, Children: null });
 const store = {

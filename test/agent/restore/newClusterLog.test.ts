@@ -3,11 +3,12 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { crc32c } from '#etcd/formats/crc32c.ts';
-import { bytesIn, fieldsOf, message } from '#etcd/formats/protobuf.ts';
+import { bytesIn, fieldsOf } from '#etcd/formats/protobuf.ts';
 import { membershipChangeIn } from '#etcd/formats/soleMember.ts';
 import { entryPlace, hardStateIn, type LogRecord, recordKinds, recordsIn } from '#etcd/formats/wal.ts';
 import { prepareNewCluster } from '../../../agent/restore/newCluster.ts';
 import { newFolder } from '../../folders.ts';
+import { message } from '../../protobuf.ts';
 import { logFile } from '../logFile.ts';
 
 let dataDir: string;

@@ -2,10 +2,10 @@
 import fs from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { message } from '#etcd/formats/protobuf.ts';
 import { recordKinds } from '#etcd/formats/wal.ts';
 import type { ArchivedState } from '../../../tasks/recovery/decide/archivedState.ts';
 import { deadlines, replace } from '../../agent/host/builtins.ts';
+import { message } from '../../protobuf.ts';
 import { at, deny, execution, fault, localAws, ms, record } from '../localCluster.ts';
 import { withPauses } from '../pauses.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';

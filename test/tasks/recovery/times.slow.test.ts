@@ -1,9 +1,10 @@
 /** Which times of an archive are restored, refused and listed. The parts are as 1.0 wrote them. */
 import { beforeAll, beforeEach, expect, test } from 'vitest';
-import { field, message } from '#etcd/formats/protobuf.ts';
+import { field } from '#etcd/formats/protobuf.ts';
 import { recordKinds } from '#etcd/formats/wal.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
 import { restorableIn } from '../../../infra/cli/backups/periods.ts';
+import { message } from '../../protobuf.ts';
 import { at, localAws, ms, record } from '../localCluster.ts';
 import { withPauses } from '../pauses.ts';
 import * as local from './localArchive.ts';

@@ -1,12 +1,12 @@
 /** When a call uses gRPC instead of the gateway, and the calls that always do. */
 import { describe, expect, test } from 'vitest';
-import { message } from '#etcd/formats/protobuf.ts';
 import { commonNames } from '#etcd/security/certificates.ts';
 import { callEtcd } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { hashAt } from '../../../../agent/clients/etcd/etcdHash.ts';
 import { presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
 import { addAgentUser, authenticate, deleteAgentUser } from '../../../../agent/clients/etcd/etcdUsers.ts';
+import { message } from '../../../protobuf.ts';
 import { deadlines } from '../../host/builtins.ts';
 import { address, frame, grpcReplies, httpReplies, identity } from './wire.ts';
 

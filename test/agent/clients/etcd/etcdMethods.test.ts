@@ -1,8 +1,8 @@
 /** Names and field numbers are those of etcd's api/etcdserverpb/rpc.proto. */
 import { expect, test } from 'vitest';
-import { message } from '#etcd/formats/protobuf.ts';
 import { callByGrpc } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { methodAt } from '../../../../agent/clients/etcd/etcdMethods.ts';
+import { message } from '../../../protobuf.ts';
 import { address, frame, grpcReplies } from './wire.ts';
 
 /** The values of the fields 1, 2, and so on. null: omitted. */

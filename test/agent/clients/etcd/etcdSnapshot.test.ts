@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import { message } from '#etcd/formats/protobuf.ts';
 import { presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
 import { snapshotOf } from '../../../../agent/clients/etcd/etcdSnapshot.ts';
+import { message } from '../../../protobuf.ts';
 import { deadlines } from '../../host/builtins.ts';
 import { address, frame, grpcReplies, httpReplies, identity, type Reply, streamed } from './wire.ts';
 

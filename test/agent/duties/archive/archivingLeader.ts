@@ -6,11 +6,12 @@ import { gunzipSync } from 'node:zlib';
 import { vi } from 'vitest';
 import { createMarkBook } from '#etcd/data/markBook.ts';
 import { type ArchiveRecord, decodeParts, type LogPart, logPartIn } from '#etcd/formats/archive.ts';
-import { field, message } from '#etcd/formats/protobuf.ts';
+import { field } from '#etcd/formats/protobuf.ts';
 import { logWriter } from '#etcd/formats/walFile.ts';
 import { type ArchiverOptions, createArchiver } from '../../../../agent/duties/archive/archiver.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import { newFolder } from '../../../folders.ts';
+import { message } from '../../../protobuf.ts';
 
 export const put = (bytes = 1) => field(4, Buffer.alloc(bytes, 'x'));
 export const probe = field(5, message([Buffer.from('etcd-appliance/health/i-1')]));

@@ -1,12 +1,12 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { message } from '#etcd/formats/protobuf.ts';
 import { recordKinds } from '#etcd/formats/wal.ts';
 import { createQuorumLost } from '../../../../agent/duties/membership/quorumLost.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import type { Observation } from '../../../../agent/duties/view/observe.ts';
 import { newFolder } from '../../../folders.ts';
+import { message } from '../../../protobuf.ts';
 import { logFile } from '../../logFile.ts';
 
 let dataDir: string;

@@ -11,7 +11,8 @@ import {
   logPartKey,
   logPartsAfter,
 } from '#etcd/formats/archive.ts';
-import { field, message } from '#etcd/formats/protobuf.ts';
+import { field } from '#etcd/formats/protobuf.ts';
+import { message } from '../../../protobuf.ts';
 
 const partWith = (...texts: string[]) =>
   ({ cluster: 'etcd', entries: texts.map((text) => ({ kind: 2, data: Buffer.from(text) })) }) as unknown as LogPart;

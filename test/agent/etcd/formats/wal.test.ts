@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { crc32c } from '#etcd/formats/crc32c.ts';
-import { field, fieldsOf, message } from '#etcd/formats/protobuf.ts';
+import { field, fieldsOf } from '#etcd/formats/protobuf.ts';
 import {
   entryPlace,
   hardStateIn,
@@ -14,6 +14,7 @@ import {
   recordsIn,
   snapshotPlace,
 } from '#etcd/formats/wal.ts';
+import { message } from '../../../protobuf.ts';
 import { logFile } from '../../logFile.ts';
 
 /** The start of a log of etcd 2.0.5 and 3.5.36: checksum, metadata, the empty snapshot. */
