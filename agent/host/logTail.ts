@@ -5,6 +5,7 @@ import {
   entryPlace,
   hardStateIn,
   type LogRecord,
+  lengthBytes,
   parseLogName,
   recordAt,
   recordBefore,
@@ -65,30 +66,25 @@ export function createLogTail(dataDir: string, first: number): LogTail {
     }
   }
 
-  /** @returns how many bytes to read next from the new place in the file; 0: nothing more was written */
+  /**
+   * Takes the records in bytes that were read at the current place in the file.
+   * @returns how many bytes to read next from the new place; 0: nothing more was written
+   */
   function consume(bytes: Buffer): number {
     if (file === null) return 0;
-    let { at, checksum } = file;
-    const offset = at;
     // A new leader begins in the middle of a file.
     const before = entries.length === 0 ? recordBefore(bytes, next) : null;
-    if (before !== null) [at, checksum] = [offset + before.end, before.checksum];
-    let wanted = 0;
-    for (;;) {
-      const record = recordAt(bytes, at - offset, checksum);
-      if (record === null || !('kind' in record)) {
-        // A chunk can end within a record.
-        const isCut = record === null ? bytes.length - (at - offset) < 8 : record.end > bytes.length;
-        if (isCut) wanted = record === null ? 8 : record.end - (at - offset);
-        break;
-      }
+    let { end: at, checksum } = before ?? { end: 0, checksum: file.checksum };
+    let record = recordAt(bytes, at, checksum);
+    for (; record !== null && 'kind' in record; record = recordAt(bytes, at, checksum)) {
       if (record.kind === recordKinds.entry) append(record);
       if (record.kind === recordKinds.hardState) settled = Math.max(settled, hardStateIn(record).commit);
-      at = record.end + offset;
-      checksum = record.checksum;
+      ({ end: at, checksum } = record);
     }
-    file = { ...file, at, checksum };
-    return wanted;
+    file = { ...file, at: file.at + at, checksum };
+    // A chunk can end within a record, or within its length.
+    const end = record?.end ?? at + lengthBytes;
+    return end > bytes.length ? end - at : 0;
   }
 
   function append(record: LogRecord): void {

@@ -59,34 +59,46 @@ export function createMarkBook(): MarkBook {
     if (newest?.index === before.commit && untilMs > newest.atMs) add(before, untilMs, 0);
   }
 
+  /** Settles what is known about the time from one sample of a leader to the next. */
+  function endInterval(before: Sample, commit: number, isSameLeader: boolean): void {
+    const hasRisen = commit > before.commit;
+    if (isSameLeader && hasRisen) prove();
+    if (!isSameLeader || commit !== before.commit) unproven = null;
+    if (!isSameLeader || hasRisen) endQuiet(before, isSameLeader);
+  }
+
+  /** Marks the index of a leader's sample if the agent has seen it rise. Returns whether the index has a mark. */
+  function markIndex(sample: Sample, before: Sample | null): boolean {
+    const { commit, atMs } = sample;
+    // The clock was set back, or the disks of all members.
+    marks.length = marks.findLastIndex((mark) => mark.atMs <= atMs && mark.index <= commit) + 1;
+    if (marks.at(-1)?.index === commit) return true;
+    unproven ??= sample;
+    const isRiseSeen = before !== null && commit > before.commit;
+    if (!isRiseSeen || atMs - before.atMs > farApartMs) return false;
+    prove();
+    if (marks.length > mostMarks) marks = marks.slice(mostMarks / 10);
+    return true;
+  }
+
   return {
     note(sample) {
       const { memberId, leaderId, clusterId, term, commit, atMs, tookMs } = sample;
       if (tookMs > exactMs) return false;
       if (last?.clusterId !== clusterId) [marks, last, unproven] = [[], null, null];
-      const isSameLeader = leaderId === last?.memberId && term === last.term;
+      const before = last;
+      const isSameLeader = leaderId === before?.memberId && term === before.term;
       if (leaderId !== memberId) {
         if (!isSameLeader) return false;
         confirmedMs = atMs - tookMs;
         prove();
         return false;
       }
-      const before = last;
-      const hasRisen = before !== null && commit > before.commit;
-      if (isSameLeader && hasRisen) prove();
-      if (!isSameLeader || commit !== before?.commit) unproven = null;
-      if (before !== null && (!isSameLeader || hasRisen)) endQuiet(before, isSameLeader);
+      if (before !== null) endInterval(before, commit, isSameLeader);
       last = sample;
       // A new leader reports the old term, and possibly an old index, until it has committed an entry of its own.
       if (!isSameLeader && term === before?.term) return false;
-      // The clock was set back, or the disks of all members.
-      marks.length = marks.findLastIndex((mark) => mark.atMs <= atMs && mark.index <= commit) + 1;
-      if (marks.at(-1)?.index === commit) return true;
-      unproven ??= sample;
-      if (!hasRisen || atMs - before.atMs > farApartMs) return false;
-      prove();
-      if (marks.length > mostMarks) marks = marks.slice(mostMarks / 10);
-      return true;
+      return markIndex(sample, before);
     },
     after: (mark, upTo) =>
       marks.filter(
