@@ -53,3 +53,13 @@ test('a cluster replaces all three members one by one, and clients follow them b
   const left = (await auditTrail(cluster)).filter(({ why }) => why === 'Auto Scaling terminates its instance');
   expect(left.map(({ who }) => who).sort()).toEqual([...old].sort());
 });
+
+test('the only member of a cluster hands its data to its successor', async () => {
+  cluster = await createdCluster({ members: 1, etcd });
+  const watch = await watchMembers(cluster, etcd);
+  const [only] = leaderFirst(await settled(cluster, 1));
+  const traffic = startTraffic({ cluster, etcd });
+  await replace(cluster, only.instanceId);
+  await expectNoLoss(traffic, etcd, await afterScenario(cluster, watch, { size: 1 }));
+  expect(traffic.acknowledged.length).toBeGreaterThan(0);
+});

@@ -173,6 +173,9 @@ function decide(
     registered: registration === null || registration.started ? null : registration,
     sinceChangeMs: seen.sinceChangeMs,
     restartedBy: restarted,
+    terminating: seen.group.instances
+      .filter(({ lifecycleState }) => lifecycleState.startsWith('Terminating'))
+      .map(({ instanceId }) => instanceId),
     leaderId: seen.leaderId,
   });
 }

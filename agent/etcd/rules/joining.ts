@@ -21,6 +21,8 @@ export interface JoinFacts {
   readonly restartedBy: string | null;
   /** Absent or null: unknown. */
   readonly leaderId?: string | null;
+  /** Instances that the group of the new member's region terminates. */
+  readonly terminating?: readonly string[];
 }
 
 export type JoinDecision =
@@ -32,7 +34,8 @@ export type JoinDecision =
 
 /**
  * Decides one step. Removes a dead member, or one that this disk cannot continue, before it adds the new one. Adds one
- * member at a time, and never more than the region's group wants. Requires that the cluster keeps its quorum while the
+ * member at a time, and never more than the region's group wants, except for a
+ * member that waits for its successor. Requires that the cluster keeps its quorum while the
  * new member is down (etcd: runtime reconfiguration, "remove first, then add"; a learner does not count).
  */
 export function joinDecision(facts: JoinFacts): JoinDecision {
@@ -60,11 +63,15 @@ export function joinDecision(facts: JoinFacts): JoinDecision {
   const newMember = own.find(isNewMember);
   if (newMember !== undefined) return wait(`${called(newMember)} is joining, and only one member joins at a time`);
   const here = membersIn(self.region, members);
-  // Without learners, a member that leaves a cluster of two waits for its successor (see leaving.ts).
-  const joinsFirst = members.length === 2 && here === wanted && !factsOf(facts.version).learners;
-  if (here >= wanted && !joinsFirst)
+  if (here > wanted || (here === wanted && !waitsForSuccessor(facts)))
     return wait(`${self.region} has ${here} members, but the desired capacity is ${wanted}: one has to leave first`);
   return addition(facts);
+}
+
+/** Returns whether a member cannot leave before the new one has joined: the only one, or without learners one of two. */
+function waitsForSuccessor({ members, version, terminating = [] }: JoinFacts): boolean {
+  if (!factsOf(version).learners) return members.length === 2;
+  return members.length === 1 && members.every(({ name }) => terminating.includes(name));
 }
 
 /** Members in the new member's own zone come first. */

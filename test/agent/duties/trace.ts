@@ -36,7 +36,7 @@ export function inOrder<Answer>(...answers: readonly (Answer | Error)[]): () => 
 /** Returns a view of the cluster in which these members run 3.5 at the address of their name, and `i-1` leads. */
 export function viewOf(members: readonly { readonly name: string; readonly healthy: boolean }[], more: object = {}) {
   const peers = members.map(({ name, healthy }) => ({ address: name, healthy, version: '3.5.36' }));
-  const group = { desiredCapacity: 3 };
+  const group = { desiredCapacity: 3, instances: [] };
   const regions = [{ region: 'r', wanted: 3, group: null }];
   const facts = { leaderId: 'id-i-1', version: '3.5.36', sinceChangeMs: 60_000, instances: [], odd: [], outside: null };
   return { seen: { members, peers, group, regions, ...facts, ...more } };

@@ -36,7 +36,7 @@ async function joined(joining: Joining = {}) {
   const done: string[] = [];
   let steps = 0;
   const seen = {
-    group: { desiredCapacity: 1 + members.filter((one) => one.region === region).length },
+    group: { desiredCapacity: 1 + members.filter((one) => one.region === region).length, instances: [] },
     members,
     peers: [{ address: '10.0.0.1', version: '3.5.36', healthy: true }],
     version: '3.5.36',

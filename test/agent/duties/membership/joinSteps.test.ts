@@ -286,7 +286,7 @@ test.each([
   ['no member is removed', 'fresh', viewOf([...two, knownMember('i-3', { healthy: false, instance: 'gone' })])],
   ['none is added', 'capacity', viewOf(two)],
 ])('%s if only older answers of AWS allow it', async (_, newer, older) => {
-  const full = viewOf(two, { group: { desiredCapacity: 2 } });
+  const full = viewOf(two, { group: { desiredCapacity: 2, instances: [] } });
   const first = inOrder(true, false);
   const readClusterView = async (need: string) => ((await first()) || need !== newer ? older : full);
   expect((await step([], { readClusterView })).done.at(-1)).toBe('unchanged');

@@ -65,6 +65,13 @@ const anyJoining: fc.Arbitrary<JoinFacts> = fc.record({
 });
 
 describe('a new member', () => {
+  test('joins the only member if that is being terminated, since it cannot leave first', () => {
+    const alone = { members: [a], wanted: 1, terminating: ['a'] };
+    expect(joinDecision(joining(alone))).toMatchObject({ action: 'add', asLearner: true });
+    for (const other of [{ terminating: ['b'] }, { wanted: 0 }, old, { members: [a, b, c], wanted: 3 }])
+      expect(joinDecision(joining({ ...alone, ...other })).action).toBe('wait');
+  });
+
   test('is added only if the quorum survives its failure, one at a time, never beyond the group’s capacity', () => {
     forMany(2_000, anyJoining, (facts) => {
       const decision = joinDecision(facts);
