@@ -102,9 +102,9 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
   );
   const aws = createAws(metadata, identity.homeRegion, environment.awsEndpoint);
   const record = createRecord(aws, identity);
-  const instancesIn = withBackOff((region) => createInstances(aws, region));
-  const volume = createDataVolume(layout, environment.supervisor === 'systemd');
   const clock = { ...systemClock, awsMs: aws.nowMs, preciseMs: createHostTime(aws.nowMs) };
+  const instancesIn = withBackOff((region) => createInstances(aws, region), clock);
+  const volume = createDataVolume(layout, environment.supervisor === 'systemd');
   const upload: Upload = (...object) => aws.putObject(identity.bucket, ...object);
   const basics: AgentBasics = {
     identity,
@@ -131,8 +131,8 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
   const certificates = createCertificates({ ...identity, folder: layout.tls, volume, aws, log });
   const oldAccess = createOldAccess(aws, record);
   const transport = createTransport({ ...identity, certificates, disk, record, oldAccess, state: layout.state, log });
-  const sources = { ...basics, readRegions: shareRegions(basics) };
-  const readClusterView = createClusterView({ ...sources, turns, transport: transport.ofClients });
+  const readRegions = shareRegions(basics);
+  const readClusterView = createClusterView(basics, readRegions, turns, transport.ofClients);
   const tuning = createTuning({ ...basics, readClusterView, versionOf });
   const notes = createMemberNotes(layout.state);
   const guard = createStartGuard({
@@ -162,6 +162,7 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
   const observations = shareObservations(
     () => observe(identity, supervisor, transport),
     () => supervisor.pid,
+    clock,
   );
 
   const currentPhase = () => {
@@ -171,8 +172,7 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
     const reason = [`etcd exits repeatedly: ${supervisor.supervision.lastExit}`, guard.plan ?? []].flat().join('; ');
     return { phase: 'crashLooping' as const, reason };
   };
-  const ofDns = { aws, cluster: identity.cluster, log, audit: record.audit, reports };
-  const dns = withOldNames(withTargets(createDns(ofDns), identity.address, ofDns), ofDns);
+  const dns = withOldNames(withTargets(createDns(basics), basics), basics);
   const backups = createBackups({
     ...basics,
     upload: basics.uploadData,
@@ -270,7 +270,7 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
     ...parts,
     notes,
     tuning,
-    others: createOtherMembers(sources),
+    others: createOtherMembers(basics, readRegions),
     dns,
     backups,
     dormancy: createDormancy({ ...parts, upload: basics.uploadData, nowMs: clock.awsMs }),

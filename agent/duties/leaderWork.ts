@@ -64,7 +64,7 @@ export function createLeaderWork(context: AgentContext): LeaderWork {
     state,
     async lead(own) {
       if (state.known?.regions.every(({ group }) => group?.suspendedProcesses.length === 0) !== true)
-        await resumeLeftovers({ ...context, homeRegion: identity.homeRegion, nowMs: aws.nowMs }).catch((error: Error) =>
+        await resumeLeftovers(context).catch((error: Error) =>
           log('interrupted rotation not checked', { error: error.message }, 'warn'),
         );
       const kept = await housekeeping.round();

@@ -209,7 +209,7 @@ export function startDuties(context: AgentContext): () => DutyState {
 
   void leaveWhenTerminated({
     ...context,
-    readClusterView: withDataComparison(context.readClusterView, context.uploadReplaced),
+    readClusterView: withDataComparison(context),
     drainTarget: dns.drainTarget,
     makeLastBackup: backups.makeLastBackup,
     drain: leader.drain,
@@ -219,7 +219,7 @@ export function startDuties(context: AgentContext): () => DutyState {
     },
   });
   for (const duty of duties) void keepRunning(duty, context, () => leaving);
-  keepPublishing(metrics, log);
+  void keepPublishing(metrics, context);
   return () => ({
     housekeeping: leader.state.round,
     dns: leader.state.dns,

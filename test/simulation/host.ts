@@ -1,4 +1,5 @@
 /** One instance from boot to end: its disk, its etcd, and the real agent's duties, which crash and restart. */
+
 import type { TlsFiles } from '#etcd/process/arguments.ts';
 import type { MemberObservation } from '#etcd/rules/health.ts';
 import type { Identity } from '../../agent/clients/aws/identity.ts';
@@ -17,8 +18,10 @@ import { createSupervisor } from '../../agent/duties/process/supervise.ts';
 import { createReports } from '../../agent/duties/reports.ts';
 import { withBackOff } from '../../agent/duties/view/backOff.ts';
 import { createClusterView } from '../../agent/duties/view/clusterView.ts';
+import { shareRegions } from '../../agent/duties/view/shareRegions.ts';
 import type { Clock } from '../../agent/host/clock.ts';
 import { layoutBelow } from '../../agent/host/layout.ts';
+import { contextWith } from '../agent/duties/context.ts';
 import { partly } from '../partly.ts';
 import { later } from './calls.ts';
 import type { CloudInstance } from './cloud.ts';
@@ -109,7 +112,8 @@ export function startAgent(world: World, host: Host): void {
   const record = recordFor(world, life);
   const instances = withBackOff(() => instancesFor(world, life), clock, world.random.next)(identity.region);
   const turns = createMembershipTurns(record, instanceId, clock);
-  const around = createClusterView({ identity, record, instancesIn: () => instances, turns, etcd: access, clock });
+  const basics = contextWith({ identity, record, instancesIn: () => instances, etcd: access, clock });
+  const around = createClusterView(basics, shareRegions(basics), turns, () => 'plain');
   const { node } = host;
   const { notes } = host.disk;
   const guard = createStartGuard({

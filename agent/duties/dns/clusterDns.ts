@@ -1,7 +1,24 @@
-/** Derives the DNS records from the view of the cluster. */
+/**
+ * Derives the DNS records from the view of the cluster. Each writer writes all records from its own view, so writers
+ * need no lock among themselves, and the leader's agent corrects what an outdated view has caused. No agent writes
+ * without a view.
+ *
+ * | writer | when | while an operation holds the lock |
+ * | --- | --- | --- |
+ * | the leader's agent, also while it leaves (leaderWork.ts) | every 5 s, if the records differ | only the lasting names, unless the lock has `allowsJoining` |
+ * | a member that leaves (leaderWork.ts) | once, to drain itself | the same |
+ * | a member that restarts, for settings or for a command (process/restartMember.ts) | to drain itself in its turn, and to undrain itself afterwards | all records, if lockRules.ts or the operation lets it restart |
+ * | the first healthy new voter of an adoption (membership/adoption.ts) | every 5 s while an old member leads, which has no agent | nothing, unless the lock has `allowsJoining` |
+ * | AdoptCluster, through an agent (commands/adoption.ts) | to switch the old names, and to restore them in a rollback | only the old names |
+ * | a deployment (tasks/deploy/removeRecords.ts) | deletes the records with the stack, or when the zone or the cluster's name changes | the same as without the lock |
+ *
+ * An agent that writes all records also updates the load balancer's targets (targets.ts) and, once an adoption has
+ * switched them, the old names (oldNames.ts).
+ */
 
 import { dnsMembers } from '#etcd/dns/dnsRecords.ts';
 import { writesOldNames } from '#etcd/record/adoption.ts';
+import type { KnownMember } from '#etcd/rules/knownMembers.ts';
 import { securePort } from '#etcd/security/transport.ts';
 import type { Log } from '../../host/log.ts';
 import type { ClusterState } from '../view/clusterView.ts';
@@ -21,23 +38,23 @@ export function reconcileDns(dns: Dns, seen: ClusterState, exceptions: Exception
   return dns.reconcile(dnsFacts(seen, exceptions));
 }
 
-export function dnsFacts(seen: ClusterState, { leaving = '', drained, paused }: Exceptions = {}): ReconcileFacts {
+export function dnsFacts(seen: ClusterState, { leaving, drained, paused }: Exceptions = {}): ReconcileFacts {
   const { settings, members, instances: known, regions, version, transport, adoption } = seen;
   const addressOf = (name: string) => known.find(({ instanceId }) => instanceId === name)?.address;
   const { hostedZone, recordTtlSeconds, legacyNames, loadBalancer } = settings;
   const instances = regions.flatMap(({ group }) => group?.instances ?? []);
   const terminating = instances.filter(({ lifecycleState }) => lifecycleState.startsWith('Terminating'));
   const going = new Set(terminating.map(({ instanceId }) => instanceId));
-  const advertised = members.map((member) =>
-    [drained, seen.drained].includes(member.name) || member.differs ? { ...member, healthy: false } : member,
-  );
+  // A member that has not started has no name.
+  const isHidden = ({ name, differs }: KnownMember) => name === '' || [drained, seen.drained].includes(name) || differs;
+  const advertised = members.map((member) => (isHidden(member) ? { ...member, healthy: false } : member));
   const listed = members.map(({ name }) => name);
   const zone = { zoneId: hostedZone.id, zoneName: hostedZone.name, ttlSeconds: recordTtlSeconds };
   const facts = {
     ...zone,
     transport,
     securePort: securePort(version, transport, legacyNames !== undefined),
-    members: dnsMembers(advertised, going, new Set([leaving]), addressOf),
+    members: dnsMembers(advertised, going, new Set(leaving === undefined ? [] : [leaving]), addressOf),
     regions: regions.map(({ region }) => region),
   };
   if (paused) return { ...facts, paused };

@@ -1,7 +1,6 @@
 /**
  * Reconciles the cluster's DNS records with what Route 53 contains, not with what was written last. It repairs manual
- * changes and leaves records of others alone. The leader's agent runs it every few seconds. While an operation holds the
- * lock, it changes only the lasting names.
+ * changes and leaves records of others alone. clusterDns.ts lists who calls it, and when.
  */
 
 import { type Batch, isOfSeveralByLatency } from '#etcd/dns/dnsBatches.ts';
@@ -16,24 +15,10 @@ import {
   unusable,
 } from '#etcd/dns/dnsRecords.ts';
 import type { AdoptionRecord, LegacyNames } from '#etcd/record/adoption.ts';
-import type { Aws } from '../../clients/aws/aws.ts';
 import { AwsCallError } from '../../clients/aws/awsErrors.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
-import type { Log } from '../../host/log.ts';
-import { createServedNames, type ServedNames } from './servedNames.ts';
-
-export interface DnsOptions {
-  readonly aws: Aws;
-  /** Name of the cluster. */
-  readonly cluster: string;
-  readonly log: Log;
-  readonly audit: ClusterRecord['audit'];
-  /** A monotonic clock, in milliseconds. */
-  readonly nowMs?: () => number;
-  /** Replaced in tests. */
-  readonly servedNames?: ServedNames;
-}
+import type { AgentBasics } from '../basics.ts';
+import { createServedNames } from './servedNames.ts';
 
 export type ReconcileFacts = Omit<DnsFacts, 'cluster'> & {
   /** Id of the hosted zone, which distinguishes private and public zones with the same name. */
@@ -63,7 +48,8 @@ export interface Dns {
   reconcile(facts: ReconcileFacts): Promise<DnsState>;
   /**
    * Takes the next step to deregister this instance from the load balancer.
-   * @returns whether its target is unused @throws Error if Elastic Load Balancing does not answer
+   * @returns whether its target is unused
+   * @throws Error if Elastic Load Balancing does not answer
    */
   drainTarget?(targetGroupArn: string): Promise<boolean>;
 }
@@ -95,9 +81,8 @@ function isSlowDown(error: unknown): boolean {
   return error instanceof AwsCallError && slowDown.has(error.code);
 }
 
-export function createDns(options: DnsOptions): Dns {
-  const { aws, cluster, log, audit, nowMs = () => performance.now() } = options;
-  const { servedNames = createServedNames(nowMs) } = options;
+export function createDns({ identity: { cluster }, aws, record, log, clock }: AgentBasics): Dns {
+  const servedNames = createServedNames(clock);
   const zone = createHostedZone(aws);
   /** Suppresses requests until this time unless the facts change, and holds the state to return. */
   let quiet: { readonly untilMs: number; readonly facts: string | null; readonly state: DnsState } | null = null;
@@ -106,7 +91,7 @@ export function createDns(options: DnsOptions): Dns {
   let alikeUntilMs = Number.NEGATIVE_INFINITY;
   /** The name `CLUSTER.ZONE` is left out until this time: the stack of this region may still be that of 1.0. */
   let deniedUntilMs = Number.NEGATIVE_INFINITY;
-  let logged = '';
+  let logged: string | null = null;
 
   /** @param again whether Route 53 has already rejected a batch in this round */
   async function reconcileOnce(facts: ReconcileFacts, again = false): Promise<DnsState> {
@@ -115,9 +100,9 @@ export function createDns(options: DnsOptions): Dns {
     const domain = clusterDomain(cluster, facts.zoneName);
     const members = await servedNames(facts, domain);
     const sets = await zone.recordSets(facts.zoneId, domain);
-    const isDenied = nowMs() < deniedUntilMs;
+    const isDenied = clock.monotonicMs() < deniedUntilMs;
     const taken = sets.some((one) => isMade(one, domain) && isOfSeveralByLatency(one));
-    const alike = nowMs() < alikeUntilMs && !taken;
+    const alike = clock.monotonicMs() < alikeUntilMs && !taken;
     const regions = alike ? facts.regions.slice(0, 1) : facts.regions;
     const decision = dnsDecision({ ...facts, cluster, members, regions, ...(isDenied && { skipped: [domain] }) }, sets);
     if (decision.verdict === 'change') return change(facts, decision, again);
@@ -146,12 +131,12 @@ export function createDns(options: DnsOptions): Dns {
       } catch (error) {
         const domain = clusterDomain(cluster, facts.zoneName);
         if (isDenial(error) && batch.changes.some(({ recordSet }) => recordSet.name === domain)) {
-          deniedUntilMs = nowMs() + withoutMs;
+          deniedUntilMs = clock.monotonicMs() + withoutMs;
           return reconcileOnce(facts, again);
         }
         if (again || !batch.doubtful || !isRefusal(error)) throw error;
         // Route 53 rejected this batch only. The same records for both regions are better than none, or outdated ones.
-        alikeUntilMs = nowMs() + withoutMs;
+        alikeUntilMs = clock.monotonicMs() + withoutMs;
         log('latency records rejected', { reason: (error as Error).message, until: answeredAlike }, 'warn');
         return reconcileOnce(facts, true);
       }
@@ -159,7 +144,10 @@ export function createDns(options: DnsOptions): Dns {
     return { verdict: 'changed', reason: made.join(', '), desired, actual };
   }
 
-  /** @returns the changes @throws Error as HostedZone.change */
+  /**
+   * Returns the changes as text.
+   * @throws Error as HostedZone.change
+   */
   async function submit(zoneId: string, { changes }: Batch, { desired, actual }: DnsDecision): Promise<string> {
     const what = changes.map(({ action, recordSet }) => `${action} ${titleOf(recordSet)}`).join(', ');
     await zone.change(zoneId, changes, `etcd-appliance: cluster ${cluster}`);
@@ -167,12 +155,14 @@ export function createDns(options: DnsOptions): Dns {
     const names = new Set(changes.map(({ recordSet }) => recordSet.name));
     const changed = (sets: readonly RecordSet[]) =>
       Object.fromEntries(sets.filter(({ name }) => names.has(name)).map((set) => [titleOf(set), set.values]));
-    await audit({
-      what: 'DNS records changed',
-      why: 'the hosted zone did not match the members',
-      before: changed(actual),
-      after: changed(desired),
-    }).catch((error: Error) => log('dns change not in the audit trail', { reason: error.message }, 'error'));
+    await record
+      .audit({
+        what: 'DNS records changed',
+        why: 'the hosted zone did not match the members',
+        before: changed(actual),
+        after: changed(desired),
+      })
+      .catch((error: Error) => log('dns change not in the audit trail', { reason: error.message }, 'error'));
     return what;
   }
 
@@ -184,18 +174,18 @@ export function createDns(options: DnsOptions): Dns {
     // Jitter: other clusters of the account are throttled at the same moment.
     const waitMs = isThrottled ? pauseMs * (1 + Math.random()) : pauseMs;
     const state = unknown(`${why}; next retry in ${Math.ceil(waitMs / 1_000)} s`);
-    quiet = { untilMs: nowMs() + waitMs, facts: null, state };
+    quiet = { untilMs: clock.monotonicMs() + waitMs, facts: null, state };
     return state;
   }
 
   async function reconcile(facts: ReconcileFacts): Promise<DnsState> {
     const text = JSON.stringify(facts);
-    if (quiet !== null && nowMs() < quiet.untilMs && (quiet.facts ?? text) === text) return quiet.state;
+    if (quiet !== null && clock.monotonicMs() < quiet.untilMs && (quiet.facts ?? text) === text) return quiet.state;
     quiet = null;
     try {
       const state = await reconcileOnce(facts);
       pauseMs = 0;
-      if (state.verdict !== 'changed') quiet = { untilMs: nowMs() + lookAgainMs, facts: text, state };
+      if (state.verdict !== 'changed') quiet = { untilMs: clock.monotonicMs() + lookAgainMs, facts: text, state };
       return state;
     } catch (error) {
       return failed(error as Error);

@@ -6,21 +6,23 @@ import { titleOf } from '#etcd/dns/dnsRecords.ts';
 import { foreignValues, oldSetsIn, setsBefore, setsOfMembers } from '#etcd/dns/oldNames.ts';
 import { hasReached } from '#etcd/record/adoption.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
-import type { Reports } from '../reports.ts';
-import { type Dns, type DnsOptions, lookAgainMs, type ReconcileFacts } from './dns.ts';
+import type { AgentBasics } from '../basics.ts';
+import { type Dns, lookAgainMs, type ReconcileFacts } from './dns.ts';
 
 export interface DnsWithOldNames extends Dns {
-  /** Changes only the old names. @throws Error if Route 53 does not answer, or no member serves */
+  /**
+   * Changes only the old names.
+   * @throws Error if Route 53 does not answer, or no member serves
+   */
   reconcileOldNames(facts: ReconcileFacts): Promise<void>;
 }
 
 const reportedMs = 3_600_000;
 
-export function withOldNames(dns: Dns, options: DnsOptions & { readonly reports: Reports }): DnsWithOldNames {
-  const { aws, cluster, audit, log, reports, nowMs = () => performance.now() } = options;
+export function withOldNames(dns: Dns, { identity, aws, record, log, reports, clock }: AgentBasics): DnsWithOldNames {
   const zone = createHostedZone(aws);
-  let checked = { facts: '', atMs: 0 };
-  let overwritten = { text: '', atMs: Number.NEGATIVE_INFINITY };
+  let checked: { readonly facts: string; readonly atMs: number } | null = null;
+  let overwritten: { readonly text: string; readonly atMs: number } | null = null;
 
   async function reconcileOldNames({ oldNames, ...facts }: ReconcileFacts): Promise<void> {
     if (oldNames === undefined) return;
@@ -32,21 +34,26 @@ export function withOldNames(dns: Dns, options: DnsOptions & { readonly reports:
     const actual = oldSetsIn(await zone.recordSets(hostedZoneId, canonicalName(domain)), domain);
     const changes = changesBetween(desired, actual).flat();
     if (changes.length === 0) return;
-    await zone.change(hostedZoneId, changes, `etcd-appliance: cluster ${cluster}`);
+    await zone.change(hostedZoneId, changes, `etcd-appliance: cluster ${identity.cluster}`);
     log('old names changed', { what: changes.map(({ action, recordSet }) => `${action} ${titleOf(recordSet)}`) });
     const foreign = hasReached(adoption, 'removing') ? foreignValues(actual, domain) : [];
     const text = `something else had changed the names below ${domain} to ${foreign.join(', ')}, and the agent has corrected them: check that no old instance runs etcd`;
-    if (foreign.length > 0) overwritten = { text, atMs: nowMs() };
+    if (foreign.length > 0) overwritten = { text, atMs: clock.monotonicMs() };
     const [before, after] = [actual, desired].map((sets) =>
       Object.fromEntries(sets.map((s) => [titleOf(s), s.values])),
     );
-    await audit({ what: 'old DNS names changed', why: foreign.length > 0 ? text : adoption.phase, before, after });
+    await record.audit({
+      what: 'old DNS names changed',
+      why: foreign.length > 0 ? text : adoption.phase,
+      before,
+      after,
+    });
   }
 
-  async function problemOf(facts: ReconcileFacts): Promise<string> {
+  async function problemOf(facts: ReconcileFacts): Promise<string | null> {
     try {
       await reconcileOldNames(facts);
-      return nowMs() - overwritten.atMs < reportedMs ? overwritten.text : '';
+      return overwritten !== null && clock.monotonicMs() - overwritten.atMs < reportedMs ? overwritten.text : null;
     } catch (error) {
       return `the names below ${facts.oldNames?.domain} are not up to date: ${(error as Error).message}`;
     }
@@ -57,11 +64,11 @@ export function withOldNames(dns: Dns, options: DnsOptions & { readonly reports:
     reconcileOldNames,
     async reconcile(facts) {
       const text = JSON.stringify(facts);
-      if (facts.oldNames === undefined || (text === checked.facts && nowMs() - checked.atMs < lookAgainMs))
+      if (facts.oldNames === undefined || (text === checked?.facts && clock.monotonicMs() - checked.atMs < lookAgainMs))
         return dns.reconcile(facts);
-      checked = { facts: text, atMs: nowMs() };
+      checked = { facts: text, atMs: clock.monotonicMs() };
       const [state, problem] = await Promise.all([dns.reconcile(facts), problemOf(facts)]);
-      reports.set('old names', problem === '' ? [] : [{ text: problem, heading: 'old-names' }], 6 * lookAgainMs);
+      reports.set('old names', problem === null ? [] : [{ text: problem, heading: 'old-names' }], 6 * lookAgainMs);
       return state;
     },
   };

@@ -1,11 +1,16 @@
 /** Reads which names the members' server certificates contain, so that no name points to a member that lacks it. */
+
 import { canonicalName } from '#etcd/dns/dnsNames.ts';
 import type { DnsFacts, DnsMember } from '#etcd/dns/dnsRecords.ts';
 import { lastingNames } from '#etcd/dns/endpointNames.ts';
 import { shakeHands } from '../../clients/etcd/etcdHttp.ts';
+import type { Clock } from '../../host/clock.ts';
 
-/** Returns the members with `certified`. Never throws. @param domain canonical */
-export type ServedNames = (
+/**
+ * Returns the members with `certified`. Never throws.
+ * @param domain canonical
+ */
+type ServedNames = (
   facts: Pick<DnsFacts, 'members' | 'transport' | 'securePort'>,
   domain: string,
 ) => Promise<readonly DnsMember[]>;
@@ -14,7 +19,7 @@ const timeoutMs = 1_500;
 /** A certificate with all names is read again after this time: each read costs a TLS handshake. */
 const validMs = 60_000;
 
-export function createServedNames(nowMs: () => number, shake = shakeHands): ServedNames {
+export function createServedNames(clock: Pick<Clock, 'monotonicMs'>, shake = shakeHands): ServedNames {
   /** By instance id. */
   const known = new Map<string, { readonly names: readonly string[]; readonly atMs: number }>();
   return async ({ members, transport, securePort }, domain) => {
@@ -22,12 +27,12 @@ export function createServedNames(nowMs: () => number, shake = shakeHands): Serv
     for (const name of known.keys()) if (!members.some((member) => member.name === name)) known.delete(name);
     const isCurrent = ({ name }: DnsMember) => {
       const { names = [], atMs = 0 } = known.get(name) ?? {};
-      return nowMs() - atMs < validMs && lastingNames(domain).every((one) => names.includes(one));
+      return clock.monotonicMs() - atMs < validMs && lastingNames(domain).every((one) => names.includes(one));
     };
     const serving = members.filter(({ healthy, lastResort, learner }) => !learner && (healthy || lastResort));
     const read = async ({ name, address }: DnsMember) => {
       const handshake = await shake(address, timeoutMs, securePort);
-      if (handshake !== null) known.set(name, { names: handshake.names.map(canonicalName), atMs: nowMs() });
+      if (handshake !== null) known.set(name, { names: handshake.names.map(canonicalName), atMs: clock.monotonicMs() });
     };
     await Promise.all(serving.filter((member) => !isCurrent(member)).map(read));
     return members.map((member) => ({ ...member, certified: known.get(member.name)?.names ?? null }));

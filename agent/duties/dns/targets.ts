@@ -1,8 +1,9 @@
 /** Keeps the targets of the load balancer up to date, together with the DNS records. */
+
 import { drainStep, targetChanges } from '#etcd/dns/targets.ts';
 import { createTargetGroup } from '../../clients/aws/targetGroup.ts';
-import type { Reports } from '../reports.ts';
-import { type Dns, type DnsOptions, lookAgainMs, type ReconcileFacts } from './dns.ts';
+import type { AgentBasics } from '../basics.ts';
+import { type Dns, lookAgainMs, type ReconcileFacts } from './dns.ts';
 
 /**
  * A deregistration resets the connections of the member's clients, so one missed probe must not cause it. A member that
@@ -10,18 +11,17 @@ import { type Dns, type DnsOptions, lookAgainMs, type ReconcileFacts } from './d
  */
 const unwantedForMs = 30_000;
 
-/** @param address of this instance */
-export function withTargets(dns: Dns, address: string, options: DnsOptions & { readonly reports: Reports }): Dns {
-  const { aws, log, reports, nowMs = () => performance.now() } = options;
-  let checked = { members: '', atMs: 0 };
+export function withTargets(dns: Dns, { identity: { address }, aws, log, reports, clock }: AgentBasics): Dns {
+  const nowMs = clock.monotonicMs;
+  let checked: { readonly members: string; readonly atMs: number } | null = null;
   let unwantedSince = new Map<string, number>();
 
   async function reconcileTargets({ targetGroupArn, members }: ReconcileFacts): Promise<void> {
     const text = JSON.stringify(members);
-    if (targetGroupArn === undefined || (text === checked.members && nowMs() - checked.atMs < lookAgainMs)) return;
+    if (targetGroupArn === undefined || (text === checked?.members && nowMs() - checked.atMs < lookAgainMs)) return;
     const group = createTargetGroup(aws, targetGroupArn);
     const { register, deregister: unwanted } = targetChanges(members, await group.targets());
-    const before = nowMs() - checked.atMs < unwantedForMs ? unwantedSince : null;
+    const before = checked !== null && nowMs() - checked.atMs < unwantedForMs ? unwantedSince : null;
     unwantedSince = new Map(unwanted.map((target) => [target, before?.get(target) ?? nowMs()]));
     const deregister = unwanted.filter((target) => nowMs() - (unwantedSince.get(target) ?? 0) >= unwantedForMs);
     await group.register(register);

@@ -4,6 +4,7 @@ import { type DataVerdict, dataVerdict, type HashedMember, notComparable } from 
 import type { AgreedData } from '#etcd/formats/archive.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { hashAt } from '../../clients/etcd/etcdHash.ts';
+import type { AgentContext } from '../context.ts';
 import type { ClusterState, ReadClusterView } from '../view/clusterView.ts';
 import { peerOf } from '../view/peers.ts';
 
@@ -72,12 +73,10 @@ const freshForMs = 60_000;
 
 /**
  * Returns a reader that also compares the members' data, at most once a minute. Used before this member leaves the
- * cluster.
- * @param save stores this member's data. Called once if no majority shows whose data is right, since it may be this one
+ * cluster. If no majority shows whose data is right, it uploads this member's data once, since it may be that one.
  */
 export function withDataComparison(
-  readClusterView: ReadClusterView,
-  save: () => Promise<void>,
+  { readClusterView, uploadReplaced, clock }: AgentContext,
   compare: CompareData = compareData,
 ): ReadClusterView {
   let odd: readonly string[] = [];
@@ -87,12 +86,12 @@ export function withDataComparison(
   return async (need) => {
     const view = await readClusterView(need);
     if (view.seen === null) return view;
-    if (performance.now() - comparedAtMs >= freshForMs) {
+    if (clock.monotonicMs() - comparedAtMs >= freshForMs) {
       const { result } = await compare(view.seen);
       odd = result.verdict === 'majority' ? result.odd : [];
-      failure = result.verdict === 'split' && !isSaved ? await failureOf(save) : null;
+      failure = result.verdict === 'split' && !isSaved ? await failureOf(uploadReplaced) : null;
       isSaved ||= result.verdict === 'split' && failure === null;
-      comparedAtMs = performance.now();
+      comparedAtMs = clock.monotonicMs();
     }
     if (failure !== null) throw failure;
     const members = view.seen.members.map((member) =>

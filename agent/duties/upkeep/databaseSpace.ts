@@ -14,23 +14,13 @@ import { type DefragmentationPolicy, defragmentationDecision } from '#etcd/data/
 import { betweenMarksMs, marked, revisionAnHourAgo } from '#etcd/data/revisions.ts';
 import { mebibyte } from '#etcd/data/volumeSpace.ts';
 import { compactsHistory } from '#etcd/process/tuning.ts';
-import type { Aws } from '../../clients/aws/aws.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { createEtcdClient, type EtcdClient } from '../../clients/etcd/etcdClient.ts';
-import type { Reports } from '../reports.ts';
+import type { AgentContext } from '../context.ts';
 import type { ClusterState } from '../view/clusterView.ts';
 import { readPauseReason } from '../view/operationLock.ts';
-import { createDefragmentation, type DefragmentationOptions } from './defragment.ts';
+import { createDefragmentation } from './defragment.ts';
 
-export interface SpaceOptions extends DefragmentationOptions {
-  readonly identity: Pick<Identity, 'address'>;
-  readonly record: ClusterRecord;
-  readonly aws: Pick<Aws, 'nowMs'>;
-  readonly reports: Reports;
-}
-
-export interface SpaceRound {
+export interface DatabaseSpaceRound {
   /** The state that housekeeping has read; null if it paused. This duty then reads it if necessary. */
   readonly seen: ClusterState | null;
   /** Why housekeeping paused. */
@@ -39,9 +29,9 @@ export interface SpaceRound {
   readonly alarmed: boolean;
 }
 
-export interface Space {
+export interface DatabaseSpace {
   /** Takes at most one step, and none while an earlier one runs. Never throws. */
-  round(round: SpaceRound): Promise<void>;
+  round(round: DatabaseSpaceRound): Promise<void>;
   /** Clears the reports when this member no longer leads. */
   clearReports(): void;
 }
@@ -50,9 +40,9 @@ const callTimeoutMs = 1_500;
 /** Returns once this member has freed the history. etcd completes longer compactions itself. */
 const compactTimeoutMs = 60_000;
 
-export function createDatabaseSpace(options: SpaceOptions): Space {
-  const { identity, record, aws, readClusterView, log, reports } = options;
-  const defragmentation = createDefragmentation(options);
+export function createDatabaseSpace(context: AgentContext): DatabaseSpace {
+  const { identity, record, readClusterView, log, reports, clock } = context;
+  const defragmentation = createDefragmentation(context);
   let busy = false;
   let notedAtMs = Number.NEGATIVE_INFINITY;
   let compacted: { readonly revision: number; readonly atMs: number } | null = null;
@@ -70,15 +60,15 @@ export function createDatabaseSpace(options: SpaceOptions): Space {
     return known?.clusterId === clusterId ? known.marks : [];
   }
 
-  const isMarkDue = () => performance.now() - notedAtMs >= betweenMarksMs;
+  const isMarkDue = () => clock.monotonicMs() - notedAtMs >= betweenMarksMs;
 
   async function noteRevision(seen: ClusterState): Promise<void> {
     if (!isMarkDue()) return;
     const compacts = compactsHistory(seen.settings);
     const revision = compacts ? await own(seen, callTimeoutMs).revision() : null;
-    const marks = revision === null ? null : marked(await marksOf(seen), { atMs: aws.nowMs(), revision });
+    const marks = revision === null ? null : marked(await marksOf(seen), { atMs: clock.awsMs(), revision });
     if (marks !== null) await record.writeRevisions({ clusterId: seen.clusterId, marks });
-    notedAtMs = performance.now();
+    notedAtMs = clock.monotonicMs();
   }
 
   async function relieve(seen: ClusterState): Promise<void> {
@@ -87,17 +77,17 @@ export function createDatabaseSpace(options: SpaceOptions): Space {
     const { members } = await client.members();
     const stored = await defragmentation.stored(seen, true);
     const isSilent = stored.some(({ healthy, database }) => !healthy || database === null);
-    silentSinceMs = isSilent ? (silentSinceMs ?? performance.now()) : null;
+    silentSinceMs = isSilent ? (silentSinceMs ?? clock.monotonicMs()) : null;
     const facts: SpaceFacts = {
       alarms,
       listed: members.map(({ id }) => id),
       members: stored,
-      silentForMs: silentSinceMs === null ? 0 : performance.now() - silentSinceMs,
+      silentForMs: silentSinceMs === null ? 0 : clock.monotonicMs() - silentSinceMs,
       compacts: compactsHistory(seen.settings),
-      hourAgo: revisionAnHourAgo(await marksOf(seen), aws.nowMs()),
-      compacted: compacted && { revision: compacted.revision, sinceMs: performance.now() - compacted.atMs },
-      sinceDisarmedMs: performance.now() - disarmedAtMs,
-      paused: await readPauseReason('freeSpace', record, aws.nowMs()),
+      hourAgo: revisionAnHourAgo(await marksOf(seen), clock.awsMs()),
+      compacted: compacted && { revision: compacted.revision, sinceMs: clock.monotonicMs() - compacted.atMs },
+      sinceDisarmedMs: clock.monotonicMs() - disarmedAtMs,
+      paused: await readPauseReason('freeSpace', record, clock.awsMs()),
     };
     const step = spaceStep(facts);
     reports.set('space', step === null ? [] : [noSpaceProblem(facts, step)]);
@@ -110,7 +100,7 @@ export function createDatabaseSpace(options: SpaceOptions): Space {
       log('compaction at the quota', { revision: step.revision });
       await record.audit({ what: `history compacted to revision ${step.revision}`, why: 'etcd has the alarm NOSPACE' });
       await own(seen, compactTimeoutMs).compact(step.revision);
-      compacted = { revision: step.revision, atMs: performance.now() };
+      compacted = { revision: step.revision, atMs: clock.monotonicMs() };
     }
     const member = members.find(({ memberId }) => step.action === 'defragment' && memberId === step.memberId);
     if (member !== undefined) await defragmentation.run(member, 'etcd has the alarm NOSPACE');
@@ -118,7 +108,8 @@ export function createDatabaseSpace(options: SpaceOptions): Space {
 
   async function disarm(alarms: readonly RaisedAlarm[], why: string, seen: ClusterState): Promise<void> {
     for (const alarm of alarms) await own(seen, callTimeoutMs).disarm(alarm);
-    if (alarms.some(({ memberId }) => seen.members.some(({ id }) => id === memberId))) disarmedAtMs = performance.now();
+    if (alarms.some(({ memberId }) => seen.members.some(({ id }) => id === memberId)))
+      disarmedAtMs = clock.monotonicMs();
     log('alarms disarmed', { alarms, why });
     await record.audit({ what: 'alarms of etcd disarmed', why, before: alarms });
     reports.set('space', []);

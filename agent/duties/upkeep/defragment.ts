@@ -1,24 +1,13 @@
 /** Defragments the database of one member at a time. Runs in the leader's agent. */
-import { setTimeout as sleep } from 'node:timers/promises';
+
 import type { MemberDatabase } from '#etcd/data/fragmentation.ts';
 import { mebibyte } from '#etcd/data/volumeSpace.ts';
 import { canPause, type KnownMember, ownMembers } from '#etcd/rules/knownMembers.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { etcdQuotaBytes } from '../../clients/etcd/etcdMetrics.ts';
-import type { Log } from '../../host/log.ts';
-import type { MembershipTurns } from '../membership/membershipTurns.ts';
-import type { Tuning } from '../process/tuning.ts';
-import type { ClusterState, ClusterView } from '../view/clusterView.ts';
+import type { AgentContext } from '../context.ts';
+import type { ClusterState } from '../view/clusterView.ts';
 import { type Peer, peerOf } from '../view/peers.ts';
-
-export interface DefragmentationOptions {
-  readonly record: Pick<ClusterRecord, 'audit'>;
-  readonly turns: MembershipTurns;
-  readonly readClusterView: () => Promise<ClusterView>;
-  readonly log: Log;
-  readonly tuning: Pick<Tuning, 'current'>;
-}
 
 export interface Defragmentation {
   /**
@@ -37,13 +26,8 @@ const bytesPerMs = 10_000;
 /** How long the turn is held. The member then does not answer, which prevents all other changes. */
 const heldMs = 10_000;
 
-export function createDefragmentation({
-  record,
-  turns,
-  readClusterView,
-  log,
-  tuning,
-}: DefragmentationOptions): Defragmentation {
+export function createDefragmentation(context: AgentContext): Defragmentation {
+  const { record, turns, readClusterView, log, tuning, clock } = context;
   const done = new Map<string, number>();
 
   async function stored(seen: ClusterState, member: KnownMember, alarmed: boolean) {
@@ -58,13 +42,13 @@ export function createDefragmentation({
       healthy: peer?.healthy ?? false,
       isLeader: memberId === seen.leaderId,
       database: (await client?.database(quota).catch(() => null)) ?? null,
-      sinceDefragmentedMs: performance.now() - (done.get(memberId) ?? Number.NEGATIVE_INFINITY),
+      sinceDefragmentedMs: clock.monotonicMs() - (done.get(memberId) ?? Number.NEGATIVE_INFINITY),
       ...(foreign && { foreign }),
     };
   }
 
   async function defragment(peer: Peer, { name, memberId, database: before }: MemberDatabase, why: string) {
-    done.set(memberId, performance.now());
+    done.set(memberId, clock.monotonicMs());
     log('defragmentation begins', { member: name, reason: why });
     const timeoutMs = Math.max(leastTimeoutMs, Math.ceil((before?.inUseBytes ?? before?.bytes ?? 0) / bytesPerMs));
     await createEtcdClient({ ...peer, timeoutMs }).defragment();
@@ -94,7 +78,7 @@ export function createDefragmentation({
           () => null,
           (error: Error) => error,
         );
-        await Promise.race([running, sleep(heldMs, null, { ref: false })]);
+        await Promise.race([running, clock.sleep(heldMs)]);
         return unchanged;
       });
       if (busy !== null) log('defragmentation postponed', { member: member.name, reason: busy });

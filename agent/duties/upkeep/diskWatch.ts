@@ -1,4 +1,5 @@
 /** Measures the disk latency of this member. Compares it with the other members while it is high. */
+
 import { clientAddressesOf } from '#etcd/dns/addresses.ts';
 import {
   fasterThanOwn,
@@ -11,15 +12,8 @@ import {
 } from '#etcd/reports/latency.ts';
 import { createEtcdClient, type ListedMember } from '../../clients/etcd/etcdClient.ts';
 import { exchangeWithEtcd } from '../../clients/etcd/etcdHttp.ts';
-import { type Clock, systemClock } from '../../host/clock.ts';
+import type { AgentContext } from '../context.ts';
 import type { Observation } from '../view/observe.ts';
-
-export interface DiskWatchOptions {
-  readonly identity: { readonly address: string };
-  readonly observe: () => Promise<Observation>;
-  readonly access?: LatencyAccess;
-  readonly clock?: Pick<Clock, 'monotonicMs'>;
-}
 
 export interface LatencyAccess {
   /** Returns null if the member does not answer. */
@@ -67,8 +61,10 @@ interface Sample {
   readonly latencies: Latencies;
 }
 
-export function createDiskWatch(options: DiskWatchOptions): DiskWatch {
-  const { identity, observe, access = overHttp, clock = systemClock } = options;
+export function createDiskWatch(
+  { identity, observe, clock }: AgentContext,
+  access: LatencyAccess = overHttp,
+): DiskWatch {
   let samples: readonly Sample[] = [];
   let others = new Map<string, Latencies>();
   let slowSinceMs: number | null = null;
@@ -76,12 +72,25 @@ export function createDiskWatch(options: DiskWatchOptions): DiskWatch {
 
   /** Returns the latency since the last round, or since the member's start if it had no fsync since then. */
   async function fsyncAt(member: ListedMember): Promise<readonly [string, number | null] | null> {
-    const now = await access.latencies(clientAddressesOf(member)[0] ?? '');
+    const [address] = clientAddressesOf(member);
+    const now = address === undefined ? null : await access.latencies(address);
     const { id } = member;
     if (now === null) return null;
     const fsyncMs = latencyBetween(others.get(id) ?? null, now).fsyncMs ?? latencyBetween(null, now).fsyncMs;
     others.set(id, now);
     return [id, fsyncMs];
+  }
+
+  /** Returns the other voters with faster disks. */
+  async function fasterVoters({ seen, member }: Observation, own: LatencyP99, timesOut: boolean) {
+    if (seen.serverVersion === null) return [];
+    const listed = await access.members(identity.address, seen.serverVersion).catch(() => []);
+    const voters = listed.filter(({ id, isLearner }) => id !== member?.id && !isLearner);
+    const answers = new Map((await Promise.all(voters.map(fsyncAt))).filter((answer) => answer !== null));
+    const faster = fasterThanOwn({ own, timesOut, others: answers });
+    return voters
+      .filter(({ id }) => faster.includes(id))
+      .map((voter) => ({ member: voter, fsyncMs: answers.get(voter.id) ?? 0 }));
   }
 
   return {
@@ -93,7 +102,8 @@ export function createDiskWatch(options: DiskWatchOptions): DiskWatch {
     },
     async round() {
       const beganAtMs = clock.monotonicMs();
-      const [{ seen, member }, latencies] = await Promise.all([observe(), access.latencies(identity.address)]);
+      const [observation, latencies] = await Promise.all([observe(), access.latencies(identity.address)]);
+      const { seen, member } = observation;
       const before = samples.at(-1);
       const recent = samples.filter(({ atMs }) => beganAtMs - atMs <= keptForMs);
       samples = latencies === null ? recent : [...recent, { atMs: beganAtMs, latencies }];
@@ -109,13 +119,7 @@ export function createDiskWatch(options: DiskWatchOptions): DiskWatch {
         last = { slowForMs: 0, fsyncMs, fast: [] };
         return last;
       }
-      const listed = await access.members(identity.address, seen.serverVersion ?? '').catch(() => []);
-      const voters = listed.filter(({ id, isLearner }) => id !== member?.id && !isLearner);
-      const answers = new Map((await Promise.all(voters.map(fsyncAt))).filter((answer) => answer !== null));
-      const faster = fasterThanOwn({ own, timesOut, others: answers });
-      const fast = voters
-        .filter(({ id }) => faster.includes(id))
-        .map((voter) => ({ member: voter, fsyncMs: answers.get(voter.id) ?? 0 }));
+      const fast = await fasterVoters(observation, own, timesOut);
       slowSinceMs = fast.length === 0 ? null : (slowSinceMs ?? before?.atMs ?? beganAtMs);
       last = { slowForMs: slowSinceMs === null ? 0 : beganAtMs - slowSinceMs, fsyncMs, fast };
       return last;

@@ -3,10 +3,11 @@
  * failure. Their group runs the hook too, and lists them until it times out after 15 minutes (public reports:
  * getsocial-rnd/ecs-drain-lambda issue 6, cattle-ops/terraform-aws-gitlab-runner pull request 1117).
  */
+
 import type { Instances } from '../../clients/aws/group.ts';
 import type { Log } from '../../host/log.ts';
 import { clusterTag, groupNameOf, terminationHook } from '../../protocol.ts';
-import type { AgentParts } from '../agentParts.ts';
+import type { AgentBasics } from '../basics.ts';
 import { hasEnded } from '../view/memberPlaces.ts';
 import type { RegionView } from '../view/regionViews.ts';
 
@@ -40,7 +41,7 @@ export async function releaseEndedHere({
   identity: { cluster },
   instances,
   log,
-}: Pick<AgentParts, 'identity' | 'instances' | 'log'>): Promise<void> {
+}: Pick<AgentBasics, 'identity' | 'instances' | 'log'>): Promise<void> {
   try {
     const [group, known] = await Promise.all([
       instances.group(groupNameOf(cluster)),

@@ -3,28 +3,20 @@
  * Only the leader's agent archives writes, updates DNS, removes dead members and frees space. etcd itself keeps
  * running. A member that this cluster did not start has no agent.
  */
+
 import { called } from '#etcd/rules/knownMembers.ts';
 import { moveLeaderFrom, takeoverAfterMs } from '#etcd/rules/leadership.ts';
 import { compareVersions } from '#etcd/versions/versions.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
-import { systemClock } from '../../host/clock.ts';
-import type { AgentParts } from '../agentParts.ts';
-import { etcdOverHttp } from '../view/etcdAccess.ts';
+import type { AgentContext } from '../context.ts';
 import { peerOf } from '../view/peers.ts';
 import { handOver } from './handOver.ts';
-
-export interface IdleLeaderOptions extends Pick<AgentParts, 'readClusterView' | 'log' | 'etcd' | 'clock'> {
-  readonly identity: Pick<Identity, 'instanceId'>;
-  readonly record: Pick<ClusterRecord, 'readDuties' | 'relieve' | 'audit'>;
-}
 
 /** The leader's agent writes its note about once a minute. */
 const lateAfterMs = 105_000;
 
 /** Returns one round, to be called about twice a minute in the agent of every member. */
-export function createIdleLeaderWatch(options: IdleLeaderOptions): () => Promise<void> {
-  const { identity, record, readClusterView, log, etcd = etcdOverHttp, clock = systemClock } = options;
+export function createIdleLeaderWatch(context: AgentContext): () => Promise<void> {
+  const { identity, record, readClusterView, log, etcd, clock } = context;
   /** The leader and its last note, and since when this agent has read the same. */
   let idle: { readonly note: string; readonly sinceMs: number } | null = null;
 

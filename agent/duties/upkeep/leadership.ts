@@ -1,24 +1,16 @@
 /**
  * Moves the leadership to the preferred member. The leader's own agent decides, since only the leader can transfer it.
  */
+
 import { isAt } from '#etcd/dns/addresses.ts';
 import { slowDiskProblem } from '#etcd/reports/latency.ts';
 import type { KnownMember } from '#etcd/rules/knownMembers.ts';
 import { leadershipDecision, slowAllowedMs } from '#etcd/rules/leadership.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
-import { systemClock } from '../../host/clock.ts';
-import type { AgentParts } from '../agentParts.ts';
+import type { AgentContext } from '../context.ts';
 import type { ClusterState } from '../view/clusterView.ts';
-import { etcdOverHttp } from '../view/etcdAccess.ts';
 import type { Observation } from '../view/observe.ts';
 import type { DiskRound } from './diskWatch.ts';
 import { handOver } from './handOver.ts';
-
-export interface LeadershipOptions extends Pick<AgentParts, 'readClusterView' | 'log' | 'reports' | 'etcd' | 'clock'> {
-  readonly identity: Pick<Identity, 'address' | 'instanceId'>;
-  readonly record: Pick<ClusterRecord, 'audit' | 'relieve'>;
-}
 
 export interface LeadershipRound {
   readonly observation: Observation;
@@ -32,12 +24,12 @@ export interface Leadership {
   round(round: LeadershipRound): Promise<void>;
 }
 
-export function createLeadership(options: LeadershipOptions): Leadership {
-  const { identity, record, readClusterView, log, reports, etcd = etcdOverHttp, clock = systemClock } = options;
+export function createLeadership(context: AgentContext): Leadership {
+  const { identity, record, readClusterView, log, reports, etcd, clock } = context;
   let inRegions = 1;
   let awaySinceMs: number | null = null;
   let movedAtMs = Number.NEGATIVE_INFINITY;
-  let logged = '';
+  let logged: string | null = null;
   let refused = 0;
   /** Set while the disk is slow. It keeps the first values, so that the reported text does not change. */
   let slow: { readonly disk: DiskRound; movedTo: string | null } | null = null;
@@ -61,7 +53,8 @@ export function createLeadership(options: LeadershipOptions): Leadership {
     const version = observation.seen.serverVersion;
     if (version === null) return null;
     if (seen !== null) return { members: seen.members, version };
-    return mustKnow ? { members: listedBy(observation, disk), version } : null;
+    const ownId = observation.member?.id ?? null;
+    return mustKnow && ownId !== null ? { members: listedBy(ownId, disk), version } : null;
   }
 
   async function move(successors: readonly KnownMember[], reason: string, relieve: boolean, version: string) {
@@ -121,10 +114,10 @@ interface Members {
   readonly version: string;
 }
 
-function listedBy({ member }: Observation, { fast }: DiskRound): readonly KnownMember[] {
+function listedBy(ownId: string, { fast }: DiskRound): readonly KnownMember[] {
   const place = { instance: 'unknown', zone: null, region: null } as const;
   const answering = fast.map(({ member: one }) => ({ ...one, ...place, healthy: true }));
-  const own = { id: member?.id ?? '', name: '', peerUrls: [], isLearner: false, healthy: true };
+  const own = { id: ownId, name: '', peerUrls: [], isLearner: false, healthy: true };
   return [{ ...own, ...place }, ...answering];
 }
 

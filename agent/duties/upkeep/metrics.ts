@@ -2,7 +2,7 @@
  * Publishes metrics of this member once a minute to the log and to CloudWatch. The leader's agent also publishes those
  * of the cluster.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+
 import { clientPort } from '#etcd/dns/addresses.ts';
 import {
   type ClusterMetric,
@@ -16,7 +16,6 @@ import {
 } from '#etcd/reports/metrics.ts';
 import { wantedAtLeast } from '#etcd/rules/regions.ts';
 import type { CertifiedClient } from '#etcd/security/clientCertificates.ts';
-import type { Aws } from '../../clients/aws/aws.ts';
 import { putLogEvents } from '../../clients/aws/logEvents.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { addressesConnectedTo } from '../../host/connections.ts';
@@ -24,20 +23,14 @@ import { keptNote } from '../../host/keptNote.ts';
 import type { Log } from '../../host/log.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import type { Description } from '../../protocol.ts';
-import type { AgentParts } from '../agentParts.ts';
-
-export interface MetricsOptions extends Pick<AgentParts, 'identity' | 'layout' | 'record' | 'readClusterView' | 'log'> {
-  readonly aws: Aws;
-  /** Returns the state of this member. */
-  readonly describe: () => Promise<Description>;
-}
+import type { AgentContext } from '../context.ts';
 
 export interface Metrics {
   /** Records the current leader and the connected hosts. Both are counted between two records. */
   saw(leaderId: string | null): void;
   /**
-   * Publishes the member's record and, on the leader, the cluster's. @throws Error if CloudWatch rejected it; the log
-   * contains it anyway
+   * Publishes the member's record and, on the leader, the cluster's.
+   * @throws Error if CloudWatch rejected it; the log contains it anyway
    */
   publish(): Promise<void>;
 }
@@ -47,19 +40,17 @@ const firstAfterMs = 5_000;
 const callTimeoutMs = 1_500;
 
 /** Publishes until the process ends. */
-export function keepPublishing(metrics: Metrics, log: Log): void {
-  void (async () => {
-    for (let pauseMs = firstAfterMs; ; pauseMs = untilNextRecordMs(Date.now())) {
-      await sleep(pauseMs);
-      await metrics
-        .publish()
-        .catch((error: Error) => log('metrics not in CloudWatch', { reason: error.message }, 'warn'));
-    }
-  })();
+export async function keepPublishing(metrics: Metrics, { clock, log }: AgentContext): Promise<never> {
+  for (let pauseMs = firstAfterMs; ; pauseMs = untilNextRecordMs(clock.epochMs())) {
+    await clock.sleep(pauseMs);
+    await metrics
+      .publish()
+      .catch((error: Error) => log('metrics not in CloudWatch', { reason: error.message }, 'warn'));
+  }
 }
 
-export function createMetrics(options: MetricsOptions): Metrics {
-  const { identity, layout, aws, record, readClusterView, log, describe } = options;
+export function createMetrics(context: AgentContext): Metrics {
+  const { identity, layout, aws, record, readClusterView, log, describe, clock } = context;
   const starts = countStart(layout.state, log);
   let leader: string | null = null;
   let leaderChanges = 0;
@@ -89,7 +80,7 @@ export function createMetrics(options: MetricsOptions): Metrics {
       leaderChanges,
       agentRestarts: starts.restarts(),
       etcdCrashes: starts.crashes(etcd.crashes),
-      certificateSecondsLeft: tls == null ? null : Math.round((Date.parse(tls.endsAt) - aws.nowMs()) / 1000),
+      certificateSecondsLeft: tls == null ? null : Math.round((Date.parse(tls.endsAt) - clock.awsMs()) / 1000),
       latency,
     });
     leaderChanges = 0;
@@ -149,7 +140,7 @@ export function createMetrics(options: MetricsOptions): Metrics {
       testedAt: restoreTestedAt ?? bootstrap?.createdAt ?? null,
       testFailed,
       lock,
-      nowMs: aws.nowMs(),
+      nowMs: clock.awsMs(),
     });
   }
 
@@ -168,7 +159,7 @@ export function createMetrics(options: MetricsOptions): Metrics {
     async publish() {
       const described = await describe();
       if (described.phase === 'left') return;
-      const atMs = aws.nowMs();
+      const atMs = clock.awsMs();
       const { cluster, instanceId } = identity;
       const own = ofMember(described);
       const settings = await record.readSettings().catch((error: Error) => error);

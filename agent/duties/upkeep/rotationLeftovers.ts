@@ -2,33 +2,21 @@
  * Resumes Auto Scaling processes that a rotation suspended if its execution was stopped or its lease expired. Does not
  * change the desired capacity: a surplus member is harmless, and the next execution or an operator corrects it.
  */
-import { leftBehind } from '#etcd/record/rotationRecord.ts';
-import type { Instances } from '../../clients/aws/group.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
-import type { Log } from '../../host/log.ts';
 
-export interface LeftoversOptions {
-  readonly record: Pick<ClusterRecord, 'readRotation' | 'readLock' | 'readSettings' | 'audit'>;
-  readonly instancesIn: (region: string) => Pick<Instances, 'group' | 'resumeProcesses'>;
-  /** Region of a rotation that names none. */
-  readonly homeRegion: string;
-  readonly log: Log;
-  /** Epoch milliseconds by the clock that leases use. */
-  readonly nowMs: () => number;
-}
+import { leftBehind } from '#etcd/record/rotationRecord.ts';
+import type { AgentContext } from '../context.ts';
 
 /**
- * Runs one check, in the leader's agent. @throws Error if the record or Auto Scaling does not answer; nothing is
- * changed then
+ * Runs one check, in the leader's agent.
+ * @throws Error if the record or Auto Scaling does not answer; nothing is changed then
  */
-export async function resumeLeftovers(options: LeftoversOptions): Promise<void> {
-  const { record, instancesIn, homeRegion, log, nowMs } = options;
+export async function resumeLeftovers({ identity, record, instancesIn, log, clock }: AgentContext): Promise<void> {
   const begun = await record.readRotation();
   if (begun === null || begun.restoredAt !== undefined) return;
-  const left = leftBehind(begun, await record.readLock(), nowMs());
+  const left = leftBehind(begun, await record.readLock(), clock.awsMs());
   const groupName = (await record.readSettings())?.groupName;
   if (left === null || groupName === undefined) return;
-  const region = begun.region ?? homeRegion;
+  const region = begun.region ?? identity.homeRegion;
   const instances = instancesIn(region);
   const { suspendedProcesses } = await instances.group(groupName);
   const processes = begun.suspended.filter((process) => suspendedProcesses.includes(process));

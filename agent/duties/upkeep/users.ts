@@ -1,4 +1,5 @@
 /** The leader's agent keeps the declared users of etcd, and switches auth as the setting `auth` says. */
+
 import type { ClusterSettings } from '#etcd/record/clusterSettings.ts';
 import type { Problem } from '#etcd/reports/problems.ts';
 import { clusterTransport } from '#etcd/security/transport.ts';
@@ -11,17 +12,11 @@ import {
   userChanges,
 } from '#etcd/users/userChanges.ts';
 import { authWaits, notApplied, unfitForUsers, unusedPasswords } from '#etcd/users/userProblems.ts';
-import type { Aws } from '../../clients/aws/aws.ts';
 import { readPassword } from '../../clients/aws/passwords.ts';
 import { type AuthStatus, createEtcdAuth, type EtcdAuth } from '../../clients/etcd/etcdAuth.ts';
 import { etcdVersionAt } from '../../clients/etcd/etcdClient.ts';
-import { systemClock } from '../../host/clock.ts';
-import type { AgentParts } from '../agentParts.ts';
+import type { AgentContext } from '../context.ts';
 import { readPauseReason } from '../view/operationLock.ts';
-
-export interface UsersOptions extends Pick<AgentParts, 'identity' | 'record' | 'reports' | 'log' | 'clock'> {
-  readonly aws: Pick<Aws, 'call'>;
-}
 
 type Passwords = ReadonlyMap<string, string>;
 
@@ -35,8 +30,8 @@ const settleMs = 1_000;
 const versionTimeoutMs = 3_000;
 
 /** Returns the round of the duty. Changed settings and a new leadership are checked at once. */
-export function createUserKeeping(options: UsersOptions): (leads: boolean) => Promise<void> {
-  const { identity, record, aws, reports, log, clock = systemClock } = options;
+export function createUserKeeping(context: AgentContext): (leads: boolean) => Promise<void> {
+  const { identity, record, aws, reports, log, clock } = context;
   let last: { readonly settings: string; readonly nextAtMs: number } | null = null;
   let failures = 0;
   /** The facts stay valid while `key` is the same. */
@@ -78,8 +73,16 @@ export function createUserKeeping(options: UsersOptions): (leads: boolean) => Pr
       if (paused !== null) return [notApplied(`${paused}. Auth is disabled afterwards`)];
       await switchAuth(etcd, false);
     }
-    if (settings.users === undefined && auth !== true) return [];
+    return settings.users === undefined && auth !== true ? [] : applySettings(etcd, settings, status);
+  }
 
+  /** Makes etcd's users those of the settings, and then enables auth if it is wanted. */
+  async function applySettings(
+    etcd: EtcdAuth,
+    settings: ClusterSettings,
+    status: AuthStatus,
+  ): Promise<readonly Problem[]> {
+    const { users: declared = {}, auth } = settings;
     const { passwords, unread } = await readPasswords(declared);
     let facts = await readFacts(etcd, settings, passwords);
     const changes = userChanges(facts);

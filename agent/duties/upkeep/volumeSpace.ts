@@ -1,33 +1,25 @@
 /** Keeps enough free space on the data volume for a recovery of the member, and reports if there is none. */
 
 import { inMebibytes, spaceToRun } from '#etcd/data/volumeSpace.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { type Copies, createCopies } from '../../host/copies.ts';
 import { freeBytes, sizeOf } from '../../host/files.ts';
 import type { Layout } from '../../host/layout.ts';
-import type { AgentParts } from '../agentParts.ts';
+import type { AgentContext } from '../context.ts';
 import { removeMember } from '../membership/removeMember.ts';
-import { type Disk, isLearners } from '../process/disk.ts';
+import { isLearners } from '../process/disk.ts';
 import type { ClusterState } from '../view/clusterView.ts';
 import { createConfirmations } from '../view/confirmations.ts';
-import { type EtcdAccess, etcdOverHttp } from '../view/etcdAccess.ts';
+import type { EtcdAccess } from '../view/etcdAccess.ts';
 import { judge } from '../view/observe.ts';
 import { changesThrough } from '../view/peers.ts';
 
-export interface RoomOptions
-  extends Pick<AgentParts, 'layout' | 'turns' | 'readClusterView' | 'observe' | 'reports' | 'log' | 'etcd'> {
-  readonly identity: Pick<Identity, 'instanceId'>;
-  readonly disk: Pick<Disk, 'registration' | 'member'>;
-  readonly record: Pick<ClusterRecord, 'audit'>;
-  readonly copies?: Copies;
-}
-
 /** Returns one round. */
-export function createVolumeSpace(options: RoomOptions): () => Promise<void> {
-  const { identity, layout, disk, readClusterView, observe, reports, log, etcd = etcdOverHttp } = options;
-  const copies = options.copies ?? createCopies(layout);
-  const confirmations = createConfirmations();
+export function createVolumeSpace(
+  context: AgentContext,
+  copies: Copies = createCopies(context.layout),
+): () => Promise<void> {
+  const { identity, layout, disk, readClusterView, observe, reports, log, etcd, clock } = context;
+  const confirmations = createConfirmations(clock.monotonicMs);
 
   function freeSpace(bytes: number): void {
     const deleted = copies.freeSpace(bytes);
@@ -35,8 +27,12 @@ export function createVolumeSpace(options: RoomOptions): () => Promise<void> {
   }
 
   function report(needed: number | null): void {
-    const text = needed === null ? '' : `${fullText(identity.instanceId, needed)}${takenBy(copies)}`;
-    reports.set('room', needed === null ? [] : [{ text, heading: 'data-volume-full' }]);
+    if (needed === null) {
+      reports.set('room', []);
+      return;
+    }
+    const text = `the data volume of ${identity.instanceId} is nearly full: etcd needs ${inMebibytes(needed)} free there; enlarge the volume${takenBy(copies)}`;
+    reports.set('room', [{ text, heading: 'data-volume-full' }]);
   }
 
   async function ofMember(): Promise<void> {
@@ -50,7 +46,7 @@ export function createVolumeSpace(options: RoomOptions): () => Promise<void> {
   }
 
   /**
-   * A learner needs the rest of the leader's snapshot, which replaces everything in its snapshot folder, and the room
+   * A learner needs the rest of the leader's snapshot, which replaces everything in its snapshot folder, and the space
    * without which it is not promoted.
    */
   async function ofLearner(memberId: string): Promise<void> {
@@ -61,7 +57,7 @@ export function createVolumeSpace(options: RoomOptions): () => Promise<void> {
     freeSpace(needed);
     const lacks = !isFree(layout, needed);
     report(lacks ? spaceToRun(database) : null);
-    if (confirmations.confirmed(memberId, lacks)) await withdraw(memberId, options);
+    if (confirmations.confirmed(memberId, lacks)) await withdraw(memberId, context);
   }
 
   return async () => {
@@ -81,10 +77,6 @@ function isFree({ dataVolume }: Pick<Layout, 'dataVolume'>, bytes: number): bool
   return (freeBytes(dataVolume) ?? bytes) >= bytes;
 }
 
-function fullText(instanceId: string, needed: number): string {
-  return `the data volume of ${instanceId} is nearly full: etcd needs ${inMebibytes(needed)} free there; enlarge the volume`;
-}
-
 /** Describes the copy that must stay. */
 export function takenBy(copies: Copies): string {
   const kept = copies.kept();
@@ -99,11 +91,11 @@ export async function databaseBytes({ peers }: Pick<ClusterState, 'peers'>, etcd
 }
 
 /**
- * Removes a learner without room: it would never become a voter, and would block other joins. Its etcd then exits, and
+ * Removes a learner without space: it would never become a voter, and would block other joins. Its etcd then exits, and
  * the instance joins again once there is enough space.
  */
-async function withdraw(memberId: string, options: RoomOptions): Promise<void> {
-  const { turns, readClusterView, identity } = options;
+async function withdraw(memberId: string, context: AgentContext): Promise<void> {
+  const { turns, readClusterView, identity } = context;
   await turns.take('withdraw', async (turn) => {
     const { seen } = await readClusterView('fresh');
     const members = seen?.members ?? [];
@@ -111,7 +103,7 @@ async function withdraw(memberId: string, options: RoomOptions): Promise<void> {
     const through = seen === null ? undefined : changesThrough(seen);
     if (own === undefined || !own.isLearner || through === undefined) return { changed: false, result: null };
     const why = `the data volume of ${identity.instanceId} has no room for the database`;
-    await removeMember(options, turn, {
+    await removeMember(context, turn, {
       memberId,
       members,
       through,

@@ -2,6 +2,7 @@
  * Compares the members' data about once a minute, records which members differ, and reports them. Runs in the leader's
  * agent.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import {
   confirmations,
@@ -13,16 +14,10 @@ import {
 import type { AgreedData } from '#etcd/formats/archive.ts';
 import type { Problem } from '#etcd/reports/problems.ts';
 import { called, type KnownMember } from '#etcd/rules/knownMembers.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
-import { systemClock } from '../../host/clock.ts';
 import type { DifferingData } from '../../protocol.ts';
-import type { AgentParts } from '../agentParts.ts';
+import type { AgentContext } from '../context.ts';
+import type { ClusterState } from '../view/clusterView.ts';
 import { type CompareData, compareData } from './compareData.ts';
-
-export interface WatchDataOptions extends Pick<AgentParts, 'readClusterView' | 'reports' | 'log' | 'clock'> {
-  readonly record: Pick<ClusterRecord, 'readData' | 'writeData'>;
-  readonly compare?: CompareData;
-}
 
 export interface DataWatch {
   /** Runs one round, every few seconds. It compares the data once the pause since the last comparison is over. */
@@ -46,13 +41,13 @@ const blindAfterMs = 3_600_000;
 const heading = 'members-hold-different-data';
 const nothing: RecordedData = { findings: [], agreedVoters: [] };
 
-export function createDataWatch(options: WatchDataOptions): DataWatch {
-  const { record, readClusterView, reports, log, compare = compareData, clock = systemClock } = options;
+export function createDataWatch(context: AgentContext, compare: CompareData = compareData): DataWatch {
+  const { record, readClusterView, reports, log, clock } = context;
   let state: DataWatch['state'] = null;
   let agreed: AgreedData | null = null;
   let nextAtMs: number | null = null;
   let comparedAtMs = 0;
-  let logged = '';
+  let logged: string | null = null;
 
   function stop(): void {
     [state, agreed] = [null, null];
@@ -63,18 +58,24 @@ export function createDataWatch(options: WatchDataOptions): DataWatch {
   async function round(): Promise<void> {
     const now = clock.monotonicMs();
     if (nextAtMs !== null && now < nextAtMs) return;
-    const view = await readClusterView();
-    if (view.seen === null) return;
-    const { members, settings, version } = view.seen;
-    const everyMs = settings.compareDataSeconds * 1000;
-    if (nextAtMs === null) {
-      const found = (await record.readData()) ?? nothing;
-      // Confirmations must be apart, and the previous leader may have compared a moment ago.
-      nextAtMs = now + (found.findings.length > 0 ? everyMs : Math.min(everyMs, firstAfterMs));
-      comparedAtMs = now;
-      return report(found, null, members, now);
-    }
-    const { result, slowestMs, agreed: found } = await compare(view.seen);
+    const { seen } = await readClusterView();
+    if (seen === null) return;
+    const everyMs = seen.settings.compareDataSeconds * 1000;
+    await (nextAtMs === null ? takeOver(seen, everyMs, now) : compareAndRecord(seen, everyMs, now));
+  }
+
+  /** Reports what the previous leader has found, and schedules the first comparison. */
+  async function takeOver({ members }: ClusterState, everyMs: number, now: number): Promise<void> {
+    const found = (await record.readData()) ?? nothing;
+    // Confirmations must be apart, and the previous leader may have compared a moment ago.
+    nextAtMs = now + (found.findings.length > 0 ? everyMs : Math.min(everyMs, firstAfterMs));
+    comparedAtMs = now;
+    report(found, null, members, now);
+  }
+
+  async function compareAndRecord(seen: ClusterState, everyMs: number, now: number): Promise<void> {
+    const { members, version } = seen;
+    const { result, slowestMs, agreed: found } = await compare(seen);
     agreed = found;
     nextAtMs = clock.monotonicMs() + Math.max(everyMs, slowestMs < noticedMs ? 0 : pausePerHash * slowestMs);
     if (result.verdict !== 'unknown' || notComparable([version]) !== null) comparedAtMs = now;
@@ -103,18 +104,11 @@ export function createDataWatch(options: WatchDataOptions): DataWatch {
   ): void {
     const disagreeing = members.filter(({ id }) => split?.between.includes(id)).map(called);
     state = { odd: findings.map(({ name }) => name), split: disagreeing };
-    reports.set('data', [
-      ...findings.map((finding) =>
-        oddProblem(
-          finding,
-          members.some(({ id, foreign }) => id === finding.memberId && foreign === true),
-        ),
-      ),
-      ...(split === undefined ? [] : [splitProblem(disagreeing, split.revision)]),
-      ...(blind === null || now - comparedAtMs < blindAfterMs
-        ? []
-        : [{ text: `the members' data has not been compared for over an hour: ${blind}`, heading } as const]),
-    ]);
+    const problems = findings.map((finding) => oddProblem(finding, members));
+    if (split !== undefined) problems.push(splitProblem(disagreeing, split.revision));
+    if (blind !== null && now - comparedAtMs >= blindAfterMs)
+      problems.push({ text: `the members' data has not been compared for over an hour: ${blind}`, heading });
+    reports.set('data', problems);
   }
 
   return {
@@ -128,12 +122,13 @@ export function createDataWatch(options: WatchDataOptions): DataWatch {
   };
 }
 
-function oddProblem({ name, revision, times }: DataFinding, foreign: boolean): Problem {
-  const next = foreign
-    ? 'this cluster did not start it: replace it yourself'
-    : times < confirmations
+function oddProblem({ memberId, name, revision, times }: DataFinding, members: readonly KnownMember[]): Problem {
+  const byAgent =
+    times < confirmations
       ? `its agent replaces it if ${confirmations} comparisons in a row find this`
       : 'its agent uploads its data and replaces it';
+  const isForeign = members.some(({ id, foreign }) => id === memberId && foreign);
+  const next = isForeign ? 'this cluster did not start it: replace it yourself' : byAgent;
   return {
     text: `the data of ${name} differs from that of the majority at revision ${revision}: clients are not sent to it, and ${next}`,
     heading,

@@ -2,7 +2,7 @@
 import { backOffAfter } from '#etcd/rules/regionReads.ts';
 import { AwsCallError } from '../../clients/aws/awsErrors.ts';
 import type { Instances } from '../../clients/aws/group.ts';
-import { type Clock, systemClock } from '../../host/clock.ts';
+import type { Clock } from '../../host/clock.ts';
 
 type InstancesIn = (region: string) => Instances;
 
@@ -13,7 +13,7 @@ type InstancesIn = (region: string) => Instances;
  */
 export function withBackOff(
   instancesIn: InstancesIn,
-  clock: Pick<Clock, 'monotonicMs'> = systemClock,
+  clock: Pick<Clock, 'monotonicMs'>,
   chance: () => number = Math.random,
 ): InstancesIn {
   const regions = new Map<string, Instances>();

@@ -12,20 +12,17 @@ import type { Need, Signs } from '#etcd/rules/regionReads.ts';
 import { wantedInAll } from '#etcd/rules/regions.ts';
 import { factsOf } from '#etcd/versions/minors.ts';
 import { compareVersions } from '#etcd/versions/versions.ts';
-import type { Ec2Instance, Group, Instances } from '../../clients/aws/group.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
+import type { Ec2Instance, Group } from '../../clients/aws/group.ts';
 import type { ListedMember } from '../../clients/etcd/etcdClient.ts';
-import { type Clock, systemClock } from '../../host/clock.ts';
+import type { AgentBasics } from '../basics.ts';
 import type { MembershipTurns } from '../membership/membershipTurns.ts';
 import { createConfirmations } from './confirmations.ts';
-import { type EtcdAccess, etcdOverHttp } from './etcdAccess.ts';
 import { createMemberInstances, instanceOf } from './memberInstances.ts';
 import { hasEnded } from './memberPlaces.ts';
 import { createMemberQuery, runningAddresses } from './memberQuery.ts';
 import type { Peer } from './peers.ts';
 import type { RegionView } from './regionViews.ts';
-import { type Reading, type ReadRegions, shareRegions } from './shareRegions.ts';
+import type { Reading, ReadRegions } from './shareRegions.ts';
 import { hasNewLeaver, signsOf } from './signs.ts';
 
 export interface ClusterState {
@@ -87,20 +84,6 @@ export function isAlone(view: ClusterView): boolean {
   return view.seen === null ? view.alone === true : view.seen.members.length === 1;
 }
 
-export interface ClusterViewOptions {
-  readonly identity: Identity;
-  readonly record: ClusterRecord;
-  /** Auto Scaling and EC2 of a region. */
-  readonly instancesIn: (region: string) => Instances;
-  /** Default: a reader for this view alone. */
-  readonly readRegions?: ReadRegions;
-  readonly turns: MembershipTurns;
-  readonly etcd?: EtcdAccess;
-  readonly clock?: Clock;
-  /** The last known transport of the cluster. */
-  readonly transport?: () => TransportMode;
-}
-
 /**
  * After this time, a cluster that was the only one on our instances stays the valid one, even if an instance reports
  * another later. RecoverCluster terminates the members of the old cluster before the new one starts.
@@ -109,12 +92,16 @@ const incumbentAfterMs = 60_000;
 /** Longer than an election, and than a disk that does not answer for a moment. */
 const leaderlessMs = 60_000;
 
-export function createClusterView(options: ClusterViewOptions): ReadClusterView {
-  const { identity, record, turns, etcd = etcdOverHttp, clock = systemClock } = options;
-  const transport = options.transport ?? (() => 'plain');
+/** @param transport returns the last known transport of the cluster */
+export function createClusterView(
+  basics: AgentBasics,
+  readRegions: ReadRegions,
+  turns: Pick<MembershipTurns, 'state'>,
+  transport: () => TransportMode,
+): ReadClusterView {
+  const { identity, record, etcd, clock } = basics;
   const confirmations = createConfirmations(clock.monotonicMs);
-  const { readRegions = shareRegions(options) } = options;
-  const findInstance = createMemberInstances(options);
+  const findInstance = createMemberInstances(basics);
 
   let cluster: { readonly id: string; readonly sinceMs: number } | null = null;
 
@@ -145,7 +132,7 @@ export function createClusterView(options: ClusterViewOptions): ReadClusterView 
     async function viewWith(reading: Reading): Promise<{ view: ClusterView; signs: Signs }> {
       const answers = await query(reading.regions);
       const view = await viewOf(recorded, reading, answers);
-      const hasLeaver = need !== 'members' && view.seen !== null && (await hasNewLeaver(view.seen, options));
+      const hasLeaver = need !== 'members' && view.seen !== null && (await hasNewLeaver(view.seen, basics));
       return { view, signs: { ...signsOf(view.seen, reading.regions, answers, identity.instanceId), hasLeaver } };
     }
 

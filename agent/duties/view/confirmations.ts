@@ -16,7 +16,7 @@ export const confirmMs = 5_000;
 export const forgottenMs = 30_000;
 
 /** @param nowMs a monotonic clock */
-export function createConfirmations(nowMs: () => number = () => performance.now()): Confirmations {
+export function createConfirmations(nowMs: () => number): Confirmations {
   const since = new Map<string, { readonly firstMs: number; readonly lastMs: number }>();
   return {
     confirmed(id, holds, forMs = confirmMs) {

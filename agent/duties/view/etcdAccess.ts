@@ -1,4 +1,4 @@
-/** How the duties reach etcd. It is a parameter, so that tests can replace it. */
+/** How the duties reach etcd. It is a part of the context, so that tests can replace it. */
 import { factsOf } from '#etcd/versions/minors.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { cancelDowngrade } from '../../clients/etcd/etcdDowngrade.ts';

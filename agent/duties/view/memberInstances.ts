@@ -1,21 +1,15 @@
 /** Finds the instance of a listed member, and decides from several answers of EC2 whether it is gone. */
+
 import { isAt } from '#etcd/dns/addresses.ts';
 import type { AddedMember } from '#etcd/record/record.ts';
 import type { KnownMember } from '#etcd/rules/knownMembers.ts';
 import { confirmedAfterMs } from '#etcd/rules/regionReads.ts';
-import type { Ec2Instance, Instances } from '../../clients/aws/group.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
+import type { Ec2Instance } from '../../clients/aws/group.ts';
 import type { ListedMember } from '../../clients/etcd/etcdClient.ts';
+import type { AgentBasics } from '../basics.ts';
 import { createConfirmations } from './confirmations.ts';
 import { createMemberPlaces, hasEnded } from './memberPlaces.ts';
 import type { Reading } from './shareRegions.ts';
-
-export interface MemberInstancesOptions {
-  readonly identity: Pick<Identity, 'region'>;
-  readonly record: Pick<ClusterRecord, 'readStarted'>;
-  readonly instancesIn: (region: string) => Instances;
-}
 
 /** @throws Error as `FindPlace` */
 export type FindInstance = (
@@ -25,7 +19,7 @@ export type FindInstance = (
 ) => Promise<Pick<KnownMember, 'zone' | 'region' | 'instance' | 'foreign'>>;
 
 /** An answer is evidence once, with the time of its request: reading it again confirms nothing. */
-export function createMemberInstances({ identity, record, instancesIn }: MemberInstancesOptions): FindInstance {
+export function createMemberInstances({ identity, record, instancesIn }: AgentBasics): FindInstance {
   const place = createMemberPlaces(record, identity.region);
   let evidenceAtMs = 0;
   const confirmations = createConfirmations(() => evidenceAtMs);

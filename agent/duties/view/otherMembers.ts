@@ -1,18 +1,10 @@
 /** Finds all other instances that are or were members of this cluster, in all regions, and whether they still exist. */
+
 import type { OtherMember } from '#etcd/rules/recovery.ts';
 import { noSigns } from '#etcd/rules/regionReads.ts';
-import type { Instances } from '../../clients/aws/group.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
+import type { AgentBasics } from '../basics.ts';
 import { createMemberPlaces } from './memberPlaces.ts';
 import type { ReadRegions } from './shareRegions.ts';
-
-export interface OtherMembersOptions {
-  readonly identity: Identity;
-  readonly record: Pick<ClusterRecord, 'readSettings' | 'readStarted' | 'readLog'>;
-  readonly instancesIn: (region: string) => Instances;
-  readonly readRegions: ReadRegions;
-}
 
 /**
  * @param listed names of the members that this member's etcd lists; empty if it does not answer
@@ -28,7 +20,10 @@ export type FindOthers = (
 }>;
 
 /** The returned function throws an Error if the record, or AWS in this agent's own region, does not answer. */
-export function createOtherMembers({ identity, record, instancesIn, readRegions }: OtherMembersOptions): FindOthers {
+export function createOtherMembers(
+  { identity, record, instancesIn }: AgentBasics,
+  readRegions: ReadRegions,
+): FindOthers {
   return async (listed, need) => {
     const settings = await record.readSettings();
     if (settings === null) throw new Error('the deployment has not written the settings of this cluster yet');

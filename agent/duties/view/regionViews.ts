@@ -6,6 +6,8 @@
 import type { ClusterSettings } from '#etcd/record/clusterSettings.ts';
 import type { RegionDemand } from '#etcd/rules/regions.ts';
 import { type Ec2Instance, type Group, type Instances, NoSuchGroup } from '../../clients/aws/group.ts';
+import { clusterTag } from '../../protocol.ts';
+import type { AgentBasics } from '../basics.ts';
 
 export interface RegionView extends RegionDemand {
   /** null if the region does not answer or has no such group: not deployed yet, or deleted. */
@@ -14,13 +16,6 @@ export interface RegionView extends RegionDemand {
   readonly instances: readonly Ec2Instance[];
   /** Why the region is unknown; null if it is known. */
   readonly reason: string | null;
-}
-
-export interface RegionViewsOptions {
-  /** Region of this agent. */
-  readonly ownRegion: string;
-  readonly instancesIn: (region: string) => Instances;
-  readonly tag: { readonly key: string; readonly value: string };
 }
 
 /** Returns the regions in the cluster's settings, and always this agent's own. */
@@ -40,43 +35,37 @@ const silentForMs = 5_000;
  */
 export type ViewRegions = (settings: ClusterSettings, before?: readonly RegionView[]) => Promise<readonly RegionView[]>;
 
-export function createRegionViews(options: RegionViewsOptions, nowMs: () => number): ViewRegions {
-  const { ownRegion } = options;
+export function createRegionViews({ identity, instancesIn, clock }: AgentBasics): ViewRegions {
   const silent = new Map<string, { readonly view: RegionView; readonly untilMs: number }>();
 
+  async function view(region: string, groupName: string, before?: RegionView): Promise<RegionView> {
+    const there = instancesIn(region);
+    const [group, instances] = await Promise.all([
+      groupIn(there, groupName),
+      before?.instances ?? there.withTag(clusterTag, identity.cluster),
+    ]);
+    return { region, wanted: wantedBy(group), group, instances, reason: null };
+  }
+
   async function viewOrSilence(region: string, groupName: string, before?: RegionView): Promise<RegionView> {
-    if (region === ownRegion) return view(region, groupName, options, before);
+    if (region === identity.region) return view(region, groupName, before);
     const known = silent.get(region);
-    if (known !== undefined && known.untilMs > nowMs()) return known.view;
+    if (known !== undefined && known.untilMs > clock.monotonicMs()) return known.view;
     silent.delete(region);
     try {
-      return await view(region, groupName, options, before);
+      return await view(region, groupName, before);
     } catch (error) {
       const unknown = { region, wanted: null, group: null, instances: [], reason: (error as Error).message };
-      silent.set(region, { view: unknown, untilMs: nowMs() + silentForMs });
+      silent.set(region, { view: unknown, untilMs: clock.monotonicMs() + silentForMs });
       return unknown;
     }
   }
 
   return (settings, before = []) => {
     const answerOf = (region: string) => before.find((one) => one.region === region && one.reason === null);
-    const regions = regionsOf(settings, ownRegion);
+    const regions = regionsOf(settings, identity.region);
     return Promise.all(regions.map((region) => viewOrSilence(region, settings.groupName, answerOf(region))));
   };
-}
-
-async function view(
-  region: string,
-  groupName: string,
-  { instancesIn, tag }: RegionViewsOptions,
-  before?: RegionView,
-): Promise<RegionView> {
-  const there = instancesIn(region);
-  const [group, instances] = await Promise.all([
-    groupIn(there, groupName),
-    before?.instances ?? there.withTag(tag.key, tag.value),
-  ]);
-  return { region, wanted: wantedBy(group), group, instances, reason: null };
 }
 
 /** Returns null if the region has no such group. @throws Error if it does not answer */

@@ -1,9 +1,4 @@
-/**
- * Shares one observation of etcd between callers within a short time: the status endpoint, waiting commands, and
- * duties.
- */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { type Clock, systemClock } from '../../host/clock.ts';
+import type { Clock } from '../../host/clock.ts';
 import type { Observation } from './observe.ts';
 
 export interface SharedObservations {
@@ -31,7 +26,7 @@ interface SharedObservation {
 export function shareObservations(
   observe: () => Promise<Observation>,
   currentPid: () => number | null,
-  { monotonicMs }: Pick<Clock, 'monotonicMs'> = systemClock,
+  clock: Clock,
 ): SharedObservations {
   let latest: SharedObservation | null = null;
   let last: Observation | null = null;
@@ -41,10 +36,10 @@ export function shareObservations(
   }
 
   function observeOnce(withinMs: number): SharedObservation {
-    const young = latest !== null && monotonicMs() - latest.atMs <= withinMs;
+    const young = latest !== null && clock.monotonicMs() - latest.atMs <= withinMs;
     if (latest !== null && young && (latest.value === null || holds(latest.value))) return latest;
     const answer = observe();
-    const begun: SharedObservation = { atMs: monotonicMs(), answer, value: null };
+    const begun: SharedObservation = { atMs: clock.monotonicMs(), answer, value: null };
     answer.then(
       (value) => {
         begun.value = value;
@@ -60,8 +55,9 @@ export function shareObservations(
     fresh: () => observeOnce(freshMs).answer,
     async within(patienceMs) {
       const { answer } = observeOnce(statusMs);
-      if (last === null || !holds(last)) return answer;
-      return Promise.race([answer, sleep(patienceMs, last, { ref: false })]);
+      const before = last;
+      if (before === null || !holds(before)) return answer;
+      return Promise.race([answer, clock.sleep(patienceMs).then(() => before)]);
     },
   };
 }

@@ -1,4 +1,5 @@
 /** Shares the answers of EC2 and Auto Scaling among all readers of an agent. etcd/rules/regionReads.ts decides their age. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { ClusterSettings } from '#etcd/record/clusterSettings.ts';
 import {
@@ -12,10 +13,7 @@ import {
   noSigns,
   type Signs,
 } from '#etcd/rules/regionReads.ts';
-import type { Instances } from '../../clients/aws/group.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import { type Clock, systemClock } from '../../host/clock.ts';
-import { clusterTag } from '../../protocol.ts';
+import type { AgentBasics } from '../basics.ts';
 import { createRegionViews, type RegionView, regionsOf } from './regionViews.ts';
 
 /** The answers for one view. */
@@ -34,21 +32,15 @@ export interface Reading {
 /** @throws Error if a read is due, and this agent's own region does not answer. Older answers are not returned then */
 export type ReadRegions = (settings: ClusterSettings, need: Need) => Promise<Reading>;
 
-export interface ShareRegionsOptions {
-  readonly identity: Pick<Identity, 'cluster' | 'region'>;
-  readonly instancesIn: (region: string) => Instances;
-  readonly clock?: Pick<Clock, 'monotonicMs'>;
-}
-
 interface Answers extends LastRead {
   /** The names of the group and of the regions. */
   readonly question: string;
   readonly regions: readonly RegionView[];
 }
 
-export function shareRegions({ identity, instancesIn, clock = systemClock }: ShareRegionsOptions): ReadRegions {
-  const tag = { key: clusterTag, value: identity.cluster };
-  const viewRegions = createRegionViews({ ownRegion: identity.region, instancesIn, tag }, clock.monotonicMs);
+export function shareRegions(basics: AgentBasics): ReadRegions {
+  const { identity, clock } = basics;
+  const viewRegions = createRegionViews(basics);
   let last: Answers | null = null;
   let pending: Promise<Answers> | null = null;
 

@@ -1,8 +1,8 @@
 /** Finds the signs that the last answers of EC2 and Auto Scaling are outdated (etcd/rules/regionReads.ts). */
+
 import { type KnownMember, ownMembers } from '#etcd/rules/knownMembers.ts';
 import type { Signs } from '#etcd/rules/regionReads.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
+import type { AgentBasics } from '../basics.ts';
 import { type Peer, peerOf } from './peers.ts';
 import type { RegionView } from './regionViews.ts';
 
@@ -51,7 +51,7 @@ export function signsOf(
  */
 export async function hasNewLeaver(
   { members, regions }: { readonly members: readonly KnownMember[]; readonly regions: readonly RegionView[] },
-  { identity, record }: { identity: Pick<Identity, 'instanceId'>; record: Pick<ClusterRecord, 'isLeaving'> },
+  { identity, record }: AgentBasics,
 ): Promise<boolean> {
   const staying = regions
     .flatMap(({ group }) => group?.instances ?? [])

@@ -2,16 +2,8 @@
  * Detects that the cluster is being deleted with its stack. A desired capacity of 0 alone is not a deletion: the data
  * is kept then.
  */
-import type { Aws } from '../../clients/aws/aws.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
-import { systemClock } from '../../host/clock.ts';
-import type { AgentParts } from '../agentParts.ts';
+import type { AgentBasics } from '../basics.ts';
 import { groupIn, regionsOf, wantedBy } from './regionViews.ts';
-
-export interface StackDeletionOptions extends Pick<AgentParts, 'identity' | 'instancesIn' | 'log' | 'clock'> {
-  readonly record: Pick<ClusterRecord, 'readSettings'>;
-  readonly aws: Pick<Aws, 'pages'>;
-}
 
 /**
  * States of the home region's stack. The second region's stack may be deleted later. A creation that is rolled back has
@@ -26,8 +18,14 @@ const askEveryMs = 3_000;
  * Reads the state each time, so that nothing outlives a failed deletion. Without an answer, the stack counts as not
  * deleted: members leave one by one, and the data is kept.
  */
-export function createStackDeletion(options: StackDeletionOptions): () => Promise<boolean> {
-  const { identity, record, instancesIn, aws, log, clock = systemClock } = options;
+export function createStackDeletion({
+  identity,
+  record,
+  instancesIn,
+  aws,
+  log,
+  clock,
+}: AgentBasics): () => Promise<boolean> {
   let last = { deleted: false, untilMs: Number.NEGATIVE_INFINITY };
 
   async function isDeleted(): Promise<boolean> {

@@ -1,3 +1,4 @@
+import type { Aws } from '../../../agent/clients/aws/aws.ts';
 import type { AgentContext } from '../../../agent/duties/context.ts';
 import { createReports } from '../../../agent/duties/reports.ts';
 import { etcdOverHttp } from '../../../agent/duties/view/etcdAccess.ts';
@@ -14,4 +15,9 @@ export function contextWith(given: Partly<AgentContext>): AgentContext {
     clock: { ...systemClock, ...given.clock },
     etcd: { ...etcdOverHttp, ...given.etcd },
   });
+}
+
+/** AWS with one fake for all operations. The type of an answer depends on the operation, so it is not checked. */
+export function awsAnswering(call: (service: string, operation: string, input: object) => Promise<unknown>): Aws {
+  return { call, pages: call } as Aws;
 }

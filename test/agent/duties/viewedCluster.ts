@@ -5,7 +5,8 @@ import type { Ec2Instance, Group } from '../../../agent/clients/aws/group.ts';
 import type { ListedMember } from '../../../agent/clients/etcd/etcdClient.ts';
 import { createClusterView } from '../../../agent/duties/view/clusterView.ts';
 import type { Peer } from '../../../agent/duties/view/peers.ts';
-import { systemClock } from '../../../agent/host/clock.ts';
+import { shareRegions } from '../../../agent/duties/view/shareRegions.ts';
+import { contextWith } from './context.ts';
 
 const region = 'eu-west-1';
 export const ids = ['i-00000001', 'i-00000002', 'i-00000003'];
@@ -80,8 +81,8 @@ export function surroundings(facts: Facts) {
   /** The services of the lists that were read. */
   const reads: ('autoscaling' | 'ec2')[] = [];
   const [requested, queried] = [[] as string[], [] as (readonly string[])[]];
-  const readClusterView = createClusterView({
-    identity: { region, cluster: 'etcd', instanceId: 'i-00000001' } as never,
+  const context = contextWith({
+    identity: { region, cluster: 'etcd', instanceId: 'i-00000001' },
     record: {
       readSettings: async () => ({ groupName: 'group', regions: [] }),
       relievedMembers: async () => [],
@@ -89,38 +90,32 @@ export function surroundings(facts: Facts) {
       isLeaving: async () => false,
       readStarted: async (name: string) => (claims.includes(name) ? { claim: 'x', zone: `${region}a` } : null),
       ...facts.record,
-    } as never,
-    instancesIn: () =>
-      ({
-        async group() {
-          reads.push('autoscaling');
-          return { ...group(), ...(await facts.group?.()) };
-        },
-        async withTag() {
-          reads.push('ec2');
-          return [...instances];
-        },
-        async byId(id: string) {
-          requested.push(id);
-          if (!/^i-[0-9a-f]+$/.test(id)) throw new AwsCallError('InvalidInstanceID.Malformed', id);
-          return null;
-        },
-      }) as never,
-    turns: { state: async () => ({ sinceChangeMs: 60_000, newMember, outside }) } as never,
+    },
+    instancesIn: () => ({
+      async group() {
+        reads.push('autoscaling');
+        return { ...group(), ...(await facts.group?.()) };
+      },
+      async withTag() {
+        reads.push('ec2');
+        return [...instances];
+      },
+      async byId(id: string) {
+        requested.push(id);
+        if (!/^i-[0-9a-f]+$/.test(id)) throw new AwsCallError('InvalidInstanceID.Malformed', id);
+        return null;
+      },
+    }),
     etcd: {
       async peers(addresses) {
         queried.push(addresses);
         return addresses.filter((one) => answering().includes(one) && !silent.includes(one)).map(peer);
       },
-      databaseBytes: async () => 0,
-      servesV2: async () => false,
-      cancelDowngrade: async () => false,
-      membership: () => {
-        throw new Error('nothing is changed here');
-      },
     },
-    clock: { ...systemClock, monotonicMs: () => clock.nowMs, epochMs: () => clock.nowMs, sleep: async () => {} },
+    turns: { state: async () => ({ sinceChangeMs: 60_000, newMember, outside }) },
+    clock: { monotonicMs: () => clock.nowMs },
   });
+  const readClusterView = createClusterView(context, shareRegions(context), context.turns, () => 'plain');
   return {
     reads,
     requested,

@@ -8,10 +8,11 @@ import {
 } from '../../../../agent/duties/dns/clusterDns.ts';
 import type { Dns, DnsState, ReconcileFacts } from '../../../../agent/duties/dns/dns.ts';
 import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
+import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
 
-function cluster(more: object = {}, recordTtlSeconds = 10, verdict = 'changed') {
-  const seen = {
+function cluster(more: object = {}, recordTtlSeconds = 10, verdict: DnsState['verdict'] = 'changed') {
+  const seen = partly<ClusterState>({
     settings: { hostedZone: { id: 'Z1', name: 'etcd.internal' }, recordTtlSeconds },
     members: [knownMember('i-1'), knownMember('i-2')],
     instances: [1, 2].map((host) => ({ instanceId: `i-${host}`, address: `10.0.0.${host}` })),
@@ -19,9 +20,14 @@ function cluster(more: object = {}, recordTtlSeconds = 10, verdict = 'changed') 
     version: '2.3.8',
     transport: 'both',
     ...more,
-  } as unknown as ClusterState;
+  });
   const facts: ReconcileFacts[] = [];
-  const dns: Dns = { reconcile: async (given) => ({ verdict, count: facts.push(given) }) as unknown as DnsState };
+  const dns = partly<Dns>({
+    async reconcile(given) {
+      facts.push(given);
+      return { verdict };
+    },
+  });
   const served = () => facts.at(-1)?.members.flatMap(({ name, healthy }) => (healthy ? [name] : []));
   return { seen, dns, facts, served };
 }
@@ -53,11 +59,14 @@ test.each([
   ['inSync', 3_600, 300_000],
   ['unknown', 10, 0],
   ['notOurs', 10, 0],
-])('with records that are %s and a TTL of %i s, a drained member waits %i ms', async (verdict, ttl, waitMs) => {
-  const { dns, seen, served } = cluster({}, ttl, verdict);
-  expect(await drainMember({ ...createDraining(dns, 'i-1'), log: () => {} }, seen)).toBe(waitMs);
-  expect(served()).toEqual(['i-2']);
-});
+] as const)(
+  'with records that are %s and a TTL of %i s, a drained member waits %i ms',
+  async (verdict, ttl, waitMs) => {
+    const { dns, seen, served } = cluster({}, ttl, verdict);
+    expect(await drainMember({ ...createDraining(dns, 'i-1'), log: () => {} }, seen)).toBe(waitMs);
+    expect(served()).toEqual(['i-2']);
+  },
+);
 
 test('a member that cannot be drained does not wait', async () => {
   const drain = () => Promise.reject(new Error('throttled'));

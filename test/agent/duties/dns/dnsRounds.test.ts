@@ -1,9 +1,11 @@
 /** When the DNS duty reads and changes the zone again. Route 53 is a stub. */
+
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { RecordSet } from '#etcd/dns/dnsRecords.ts';
 import { AwsCallError } from '../../../../agent/clients/aws/awsErrors.ts';
-import { createDns, type DnsOptions, type ReconcileFacts } from '../../../../agent/duties/dns/dns.ts';
+import { createDns, type ReconcileFacts } from '../../../../agent/duties/dns/dns.ts';
 import { listing } from '../../clients/aws/listings.ts';
+import { awsAnswering, contextWith } from '../context.ts';
 
 /** A zone that has the desired records after each change. It rejects latency records. */
 function zone() {
@@ -12,14 +14,14 @@ function zone() {
     if (JSON.stringify(input).includes('"Region"')) throw new AwsCallError('InvalidChangeBatch', 'no');
     return listing(world.sets);
   });
-  const options = {
-    aws: { call: route53 },
-    cluster: 'etcd',
-    log: () => {},
-    audit: async () => {},
-    nowMs: () => world.nowMs,
-  };
-  const dns = createDns(options as unknown as DnsOptions);
+  const dns = createDns(
+    contextWith({
+      identity: { cluster: 'etcd' },
+      aws: awsAnswering(route53),
+      record: { audit: async () => {} },
+      clock: { monotonicMs: () => world.nowMs },
+    }),
+  );
   /** Runs a round this time after the one before. @returns the state, and the methods of its requests */
   async function after(ms: number, more: Partial<ReconcileFacts> = {}) {
     world.nowMs += ms;
@@ -81,7 +83,7 @@ test.each([
 test('an agent without the permission for the domain maintains all other names, and tries again later', async () => {
   const { after, world, route53 } = zone();
   const domain = 'etcd.etcd.internal.';
-  const allowed = route53.getMockImplementation() as never;
+  const allowed = route53.getMockImplementation() ?? expect.fail();
   route53.mockImplementation(async (_service, _operation, input) => {
     if (JSON.stringify(input).includes(`"Name":"${domain}"`)) throw new AwsCallError('AccessDenied', 'no');
     return listing(world.sets);

@@ -1,9 +1,13 @@
 /** The DNS names of an adopted cluster. */
+
 import type { ChangeResourceRecordSetsRequest } from '@aws-sdk/client-route-53';
 import { expect, test, vi } from 'vitest';
-import type { ReconcileFacts } from '../../../../agent/duties/dns/dns.ts';
+import type { AdoptionRecord } from '#etcd/record/adoption.ts';
+import type { DnsState, ReconcileFacts } from '../../../../agent/duties/dns/dns.ts';
 import { withOldNames } from '../../../../agent/duties/dns/oldNames.ts';
+import { partly } from '../../../partly.ts';
 import { listing } from '../../clients/aws/listings.ts';
+import { awsAnswering, contextWith } from '../context.ts';
 
 const domain = 'v1.example.org';
 const host = `i-00000001.${domain}.`;
@@ -24,17 +28,17 @@ const setsOf = (sets: Sets) =>
     return { name, type, ttlSeconds: 5, values, routing: 'simple' } as const;
   });
 
-function facts(phase: string, { healthy = true, before = ofOld } = {}): ReconcileFacts {
+function facts(phase: AdoptionRecord['phase'], { healthy = true, before = ofOld } = {}): ReconcileFacts {
   const adoption = { phase, old: { records: setsOf(before), members: [{ name: 'o2', address: '10.9.0.2' }] } };
   const members = [{ name: 'i-00000001', address: '10.0.0.1', healthy, learner: false, region: null }];
-  return { ttlSeconds: 5, members, oldNames: { domain, hostedZoneId: 'Z1', adoption, listed: [] } } as never;
+  return partly({ ttlSeconds: 5, members, oldNames: { domain, hostedZoneId: 'Z1', adoption, listed: [] } });
 }
 
 /** The zone also has a record of the operator. Changes are recorded, but not applied. */
 function names(sets: Sets) {
   const world = { sets, nowMs: 50_000, reads: 0, changes: [] as string[] };
-  const route53 = vi.fn(async (_service: string, _operation: string, input: ChangeResourceRecordSetsRequest) => {
-    const { ChangeBatch, ...read } = input;
+  const route53 = vi.fn(async (_service: string, _operation: string, input: object) => {
+    const { ChangeBatch, ...read }: Partial<ChangeResourceRecordSetsRequest> = input;
     expect(read).toMatchObject({ HostedZoneId: 'Z1', ...(!ChangeBatch && { StartRecordName: `${domain}.` }) });
     if (!ChangeBatch) world.reads++;
     for (const { Action, ResourceRecordSet } of ChangeBatch?.Changes ?? [])
@@ -42,20 +46,23 @@ function names(sets: Sets) {
     return listing(setsOf({ ...world.sets, [`www.${domain}. A`]: ['10.8.0.1'] }));
   });
   const [audit, set] = [vi.fn(), vi.fn()];
-  const options = {
-    aws: { call: route53 },
-    cluster: 'main',
-    audit,
-    log() {},
-    reports: { set },
-    nowMs: () => world.nowMs,
-  };
-  const dns = withOldNames({ reconcile: async (given: object) => ({ own: given }) } as never, options as never);
+  const own = vi.fn(async () => partly<DnsState>({ verdict: 'inSync' }));
+  const dns = withOldNames(
+    { reconcile: own },
+    contextWith({
+      identity: { cluster: 'main' },
+      aws: awsAnswering(route53),
+      record: { audit },
+      reports: { set },
+      clock: { monotonicMs: () => world.nowMs },
+    }),
+  );
   /** Runs the duty after a pause. @returns the problems that it reports */
   async function reported(given: ReconcileFacts, afterMs = 0) {
     world.nowMs += afterMs;
     set.mockClear();
-    expect(await dns.reconcile(given)).toEqual({ own: given });
+    own.mockClear();
+    expect([await dns.reconcile(given), own.mock.calls]).toEqual([{ verdict: 'inSync' }, [[given]]]);
     return set.mock.calls;
   }
   return { dns, world, audit, route53, reported };
@@ -112,7 +119,8 @@ test('a failure is reported, and does not affect the own names', async () => {
 
 test('the zone is read again after 10 s, or when the facts change', async () => {
   const { world, reported } = names(ofNew);
-  const readsAfter = (ms: number, phase = 'serving') => reported(facts(phase), ms).then(() => world.reads);
+  const readsAfter = (ms: number, phase: AdoptionRecord['phase'] = 'serving') =>
+    reported(facts(phase), ms).then(() => world.reads);
   const reads = [await readsAfter(0), await readsAfter(9_999), await readsAfter(1), await readsAfter(0, 'removing')];
   expect(reads).toEqual([1, 1, 2, 3]);
 });

@@ -5,13 +5,10 @@ import { createServedNames } from '../../../../agent/duties/dns/servedNames.ts';
 test('a certificate is read until it has all names, and a failed handshake keeps what is known', async () => {
   const domain = 'etcd.etcd.internal';
   const world = { nowMs: 0, names: null as readonly string[] | null, handshakes: 0 };
-  const servedNames = createServedNames(
-    () => world.nowMs,
-    async () => {
-      world.handshakes++;
-      return world.names && { names: world.names, serial: null, offersHttp2: true };
-    },
-  );
+  const servedNames = createServedNames({ monotonicMs: () => world.nowMs }, async () => {
+    world.handshakes++;
+    return world.names && { names: world.names, serial: null, offersHttp2: true };
+  });
   const members = [{ name: 'i-1', address: '10.0.0.1', healthy: true, learner: false, region: null }];
   async function read(names: readonly string[] | null, laterMs = 5_000) {
     Object.assign(world, { names, nowMs: world.nowMs + laterMs });

@@ -1,24 +1,27 @@
 /** The agent's use of a load balancer, against the API of the local AWS. */
+
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { createAws } from '../../../../agent/clients/aws/aws.ts';
 import type { Metadata } from '../../../../agent/clients/aws/metadata.ts';
 import { awaitUnusedTarget, createDraining, reconcileDns } from '../../../../agent/duties/dns/clusterDns.ts';
-import type { Dns, DnsState } from '../../../../agent/duties/dns/dns.ts';
+import type { Dns } from '../../../../agent/duties/dns/dns.ts';
 import { withTargets } from '../../../../agent/duties/dns/targets.ts';
 import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
 import { type LocalAws, openLocalAws } from '../../../../infra/local/aws/localAws.ts';
 import { newFolder } from '../../../folders.ts';
+import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
+import { contextWith } from '../context.ts';
 
 const arn = 'arn:aws:elasticloadbalancing:eu-west-1:123456789012:targetgroup/etcd/1';
-const seen = {
+const seen = partly<ClusterState>({
   settings: { hostedZone: { id: 'Z1', name: 'etcd.internal' }, loadBalancer: { targetGroupArn: arn } },
   members: [knownMember('i-1'), knownMember('i-2')],
   instances: [1, 2].map((host) => ({ instanceId: `i-${host}`, address: `10.0.0.${host}` })),
   regions: [],
   version: '3.5.36',
   transport: 'tls',
-} as unknown as ClusterState;
+});
 const sick = { ...seen, members: [knownMember('i-1', { healthy: false }), knownMember('i-2')] };
 let localAws: LocalAws;
 let dns: Dns;
@@ -30,12 +33,15 @@ beforeEach(async () => {
   localAws = await openLocalAws({ folder: newFolder() });
   const group = { arn, port: 2379, initialMs: 20_000, delayMs: 10_000, terminatesConnections: true, targets: [] };
   localAws.services.elb.groups.put(arn, group);
-  const metadata = { credentials: async () => localAws.credentials } as unknown as Metadata;
+  const metadata = partly<Metadata>({ credentials: async () => localAws.credentials });
   const aws = createAws(metadata, 'eu-west-1', localAws.endpoint);
-  const reports = { set: (_: string, [one]: object[], forMs: number) => problems.push({ ...one, forMs }) } as never;
-  const log = (_: string, fields: unknown) => void logged.push(fields);
-  const options = { aws, reports, cluster: 'etcd', log, audit: async () => {} };
-  dns = withTargets({ reconcile: async () => ({ verdict: 'inSync' }) as DnsState }, '10.0.0.1', options);
+  const context = contextWith({
+    identity: { address: '10.0.0.1' },
+    aws,
+    reports: { set: (_, [one], forMs) => void problems.push({ ...one, forMs }) },
+    log: (_, fields) => void logged.push(fields),
+  });
+  dns = withTargets({ reconcile: async () => partly({ verdict: 'inSync' }) }, context);
   [problems, logged, waitedMs] = [[], [], 0];
   vi.useFakeTimers({ toFake: ['Date', 'performance'] });
 });
@@ -111,7 +117,7 @@ test('the targets of unchanged members are read every 10 s, and never without a 
   vi.advanceTimersByTime(60_000);
   await reconcileDns(dns, seen);
   localAws.services.elb.groups.delete(arn);
-  await reconcileDns(dns, { ...sick, settings: { hostedZone: seen.settings.hostedZone } } as never);
+  await reconcileDns(dns, { ...sick, settings: partly({ hostedZone: seen.settings.hostedZone }) });
   vi.advanceTimersByTime(9_999);
   await reconcileDns(dns, seen);
   expect(problems).toEqual([]);

@@ -1,8 +1,11 @@
 /** The last checks before a member with differing data removes itself, and what the leader reports about it. */
+
 import { expect, test, vi } from 'vitest';
+import type { AgentContext } from '../../../../agent/duties/context.ts';
 import { createReplacement, type ReplaceOwnOptions } from '../../../../agent/duties/membership/replaceOwn.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
-import { createDataWatch, type WatchDataOptions } from '../../../../agent/duties/upkeep/watchData.ts';
+import { createDataWatch } from '../../../../agent/duties/upkeep/watchData.ts';
+import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
 
 const finding = { memberId: 'id-a', name: 'a', revision: 50, times: 3 };
@@ -41,7 +44,7 @@ function cluster() {
     turns: { take },
     etcd: { membership: ({ address = '', timeoutMs = 0 }) => ({ remove: remove(`${address} in ${timeoutMs} ms`) }) },
     clock: { monotonicMs: () => world.nowMs },
-  } as unknown as ReplaceOwnOptions & WatchDataOptions;
+  } as unknown as ReplaceOwnOptions & AgentContext;
   const texts = () => parts.reports.all().map(({ text }) => text);
   return {
     ...parts,
@@ -51,7 +54,7 @@ function cluster() {
     record,
     texts,
     round: createReplacement(options),
-    watch: createDataWatch(options),
+    watch: createDataWatch(options, partly(parts.compare)),
   };
 }
 type Cluster = ReturnType<typeof cluster>;

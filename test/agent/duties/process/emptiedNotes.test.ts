@@ -1,4 +1,5 @@
 /** A power cut or a damaged disk can empty the agent's files. The agent must start without them, and restart etcd. */
+
 import { mkdirSync, readdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
@@ -8,11 +9,12 @@ import { createDormancy, type DormancyOptions } from '../../../../agent/duties/a
 import { createDisk } from '../../../../agent/duties/process/disk.ts';
 import { createSupervisor, type SuperviseOptions } from '../../../../agent/duties/process/supervise.ts';
 import { createTuning, type TuningOptions } from '../../../../agent/duties/process/tuning.ts';
-import { createMetrics, type MetricsOptions } from '../../../../agent/duties/upkeep/metrics.ts';
+import { createMetrics } from '../../../../agent/duties/upkeep/metrics.ts';
 import { type Layout, layoutBelow } from '../../../../agent/host/layout.ts';
 import { markersOnData, markersOnRoot } from '../../../../agent/host/markers.ts';
 import type { CommandEnvelope } from '../../../../agent/protocol.ts';
 import { newFolder } from '../../../folders.ts';
+import { contextWith } from '../context.ts';
 
 let layout: Layout;
 beforeEach(() => {
@@ -38,7 +40,7 @@ test('the agent starts with emptied notes, and reads the copy of how its member 
     createSupervisor({ state, log, etcd: { onExit: log } } as unknown as SuperviseOptions).supervision.starts,
   ).toBe(0);
   expect(createTuning({ identity: {}, layout, log } as unknown as TuningOptions).current()).toBeNull();
-  createMetrics({ layout, log } as unknown as MetricsOptions);
+  createMetrics(contextWith({ layout }));
   expect(openLedger(ledger).unfinished()).toEqual([]);
   expect(disk.member()).toEqual(spec);
   // The data of another owner would be set aside.

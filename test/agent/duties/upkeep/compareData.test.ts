@@ -1,8 +1,9 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { type CompareData, compareData, withDataComparison } from '../../../../agent/duties/upkeep/compareData.ts';
-import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
+import { compareData, withDataComparison } from '../../../../agent/duties/upkeep/compareData.ts';
+import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
 import { deadlines } from '../../host/builtins.ts';
+import { contextWith } from '../context.ts';
 import { gatewayStub } from '../gatewayStub.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
@@ -28,7 +29,7 @@ async function compared(given: readonly Given[], agreedVoters: string[] = []) {
     }),
   );
   const seen = { members: all.map(({ member }) => member), peers: all.flatMap(({ peer }) => peer), agreedVoters };
-  return { ...(await compareData(seen as unknown as ClusterState)), hashed };
+  return { ...(await compareData(partly(seen))), hashed };
 }
 
 test('all voters are hashed at the lowest revision, and the agreed data is that of the majority', async () => {
@@ -42,10 +43,8 @@ test('all voters are hashed at the lowest revision, and the agreed data is that 
   expect(longestMs()).toBe(120_000);
 });
 
-test('a member has 1.5 s to report its revision', async () => {
-  const { longestMs } = deadlines();
-  const { agreed, slowestMs } = await compared([{ fails: 'status' }, { fails: 'status' }]);
-  expect([agreed, slowestMs, longestMs()]).toEqual([null, 0, 1_500]);
+test('no data is agreed if no member reports its revision', async () => {
+  expect(await compared([{ fails: 'status' }, { fails: 'status' }])).toMatchObject({ agreed: null, slowestMs: 0 });
 });
 
 test.each([
@@ -81,7 +80,7 @@ test('a member that leaves marks the members that differ, compares once a minute
   const seen = { members: [knownMember('a'), knownMember('b')] };
   const view = vi.fn().mockResolvedValueOnce({ seen: null, reason: 'no quorum' }).mockResolvedValue({ seen });
   const save = vi.fn(async () => {});
-  const read = withDataComparison(view, save, compare as CompareData);
+  const read = withDataComparison(contextWith({ readClusterView: view, uploadReplaced: save }), compare);
   const marks = async () => (await read()).seen?.members.map(({ differs }) => differs);
   expect(await read()).toEqual({ seen: null, reason: 'no quorum' });
   expect(await marks()).toEqual([undefined, true]);

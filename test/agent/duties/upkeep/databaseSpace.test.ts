@@ -3,11 +3,12 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import type { MemberDatabase } from '#etcd/data/fragmentation.ts';
 import type { RevisionMark } from '#etcd/data/revisions.ts';
-import { createReports } from '../../../../agent/duties/reports.ts';
-import { createDatabaseSpace, type SpaceOptions } from '../../../../agent/duties/upkeep/databaseSpace.ts';
-import { createDefragmentation, type DefragmentationOptions } from '../../../../agent/duties/upkeep/defragment.ts';
+import { createDatabaseSpace } from '../../../../agent/duties/upkeep/databaseSpace.ts';
+import { createDefragmentation } from '../../../../agent/duties/upkeep/defragment.ts';
 import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
+import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
+import { contextWith } from '../context.ts';
 import { freeTurns } from '../freeTurns.ts';
 
 let etcd: Server;
@@ -30,18 +31,18 @@ test('revisions are recorded while an operation holds the lock, which a halted o
   const written: RevisionMark[] = [];
   const settings = { compactionHours: 24, defragmentAbovePercent: 50, defragmentFromMiB: 100 };
   const peers = [{ address, version: '3.5.36', clusterVersion: '3.5.0', healthy: true }];
-  const space = createDatabaseSpace({
-    identity: { address },
-    record: {
-      readRevisions: async () => null,
-      writeRevisions: async ({ marks }: { marks: readonly RevisionMark[] }) => void written.push(...marks),
-    },
-    aws: { nowMs: () => 1_000 },
-    turns: freeTurns(),
-    readClusterView: async () => ({ seen: { clusterId: 'c', members: [], settings, peers } }),
-    reports: createReports(),
-    log: () => {},
-  } as unknown as SpaceOptions);
+  const space = createDatabaseSpace(
+    contextWith({
+      identity: { address },
+      record: {
+        readRevisions: async () => null,
+        writeRevisions: async ({ marks }) => void written.push(...marks),
+      },
+      clock: { awsMs: () => 1_000 },
+      turns: freeTurns(),
+      readClusterView: async () => ({ seen: { clusterId: 'c', members: [], settings, peers } }),
+    }),
+  );
   await space.round({ seen: null, paused: 'arn:up holds the lock', alarmed: false });
   expect(written).toEqual([{ atMs: 1_000, revision: 70 }]);
 });
@@ -54,23 +55,26 @@ test.each([
   const others = Array.from({ length: size - 1 }, (_, index) => knownMember(`i-${index}`, { healthy: index > 0 }));
   const members = [knownMember('i-full', { peerUrls: [`http://${address}:2380`] }), ...others];
   const peers = [{ address, version: '3.5.36', clusterVersion: '3.5.0', healthy: true }];
-  const { run } = createDefragmentation({
-    record: { audit: async () => {} },
-    turns: freeTurns(),
-    readClusterView: async () => ({ seen: { members, peers } }),
-    log: () => {},
-  } as unknown as DefragmentationOptions);
+  const { run } = createDefragmentation(
+    contextWith({
+      record: { audit: async () => {} },
+      turns: freeTurns(),
+      readClusterView: async () => ({ seen: { members, peers } }),
+    }),
+  );
   await run({ memberId: 'id-i-full', name: 'i-full', database: null } as MemberDatabase, 'etcd has the alarm NOSPACE');
   expect(calls).toEqual(expected);
 });
 
 test('a database counts as full at the quota that the members run with, not at the configured one', async () => {
   const address = addressOf();
-  const { stored } = createDefragmentation({
-    tuning: { current: () => ({ quotaMiB: 4 }) },
-  } as unknown as DefragmentationOptions);
+  const { stored } = createDefragmentation(
+    contextWith({
+      tuning: { current: () => ({ quotaMiB: 4 }) },
+    }),
+  );
   const members = [knownMember('i-1', { peerUrls: [`http://${address}:2380`] })];
   const peers = [{ address, version: '3.2.32', clusterVersion: '3.2.0', healthy: true }];
-  const seen = { members, peers, settings: { quotaMiB: 2 } } as unknown as ClusterState;
+  const seen = partly<ClusterState>({ members, peers, settings: { quotaMiB: 2 } });
   expect((await stored(seen, true))[0]?.database).toMatchObject({ bytes: 5, quotaBytes: 4 * 1024 ** 2 });
 });

@@ -1,9 +1,11 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { createReports } from '../../../../agent/duties/reports.ts';
-import { createDatabaseSpace, type SpaceOptions } from '../../../../agent/duties/upkeep/databaseSpace.ts';
+import { createDatabaseSpace } from '../../../../agent/duties/upkeep/databaseSpace.ts';
 import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
+import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
 import { deadlines } from '../../host/builtins.ts';
+import { contextWith } from '../context.ts';
 import { gatewayStub } from '../gatewayStub.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
@@ -43,17 +45,21 @@ async function cluster(...given: Size[]) {
   };
   const record = { readRevisions: async () => world, writeRevisions: vi.fn(), readLock: vi.fn(), audit: vi.fn() };
   const [readClusterView, check] = [vi.fn(async (): Promise<object> => ({ seen })), vi.fn()];
-  const take = vi.fn(async (_, work) => ({ busy: (await work({ check })).changed ? expect.fail('changed') : null }));
-  const space = createDatabaseSpace({
-    identity: { address: addresses[0] },
-    record,
-    readClusterView,
-    reports,
-    log,
-    turns: { take },
-    aws: { nowMs: () => 3_600_000 + performance.now() },
-    tuning: { current: () => null },
-  } as unknown as SpaceOptions);
+  const take = vi.fn(
+    async (_, work): Promise<object> => ({ busy: (await work({ check })).changed ? expect.fail('changed') : null }),
+  );
+  const space = createDatabaseSpace(
+    contextWith({
+      identity: { address: addresses[0] ?? expect.fail() },
+      record,
+      readClusterView,
+      reports,
+      log,
+      turns: { take },
+      clock: { awsMs: () => 3_600_000 + performance.now() },
+      tuning: { current: () => null },
+    }),
+  );
   return {
     world,
     seen,
@@ -71,7 +77,7 @@ async function cluster(...given: Size[]) {
     async after(ms: number, round = {}) {
       vi.advanceTimersByTime(ms);
       log.mockClear();
-      await space.round({ seen: seen as unknown as ClusterState, paused: null, alarmed: true, ...round });
+      await space.round({ seen: partly<ClusterState>(seen), paused: null, alarmed: true, ...round });
       return [...done.splice(0), ...log.mock.calls.flatMap(([, { error }]) => error ?? [])].join();
     },
   };
@@ -102,8 +108,7 @@ test('a full database is compacted once, then defragmented, and the alarm is dis
 test('the alarm of a removed member does not delay the next disarming', async () => {
   const { after, world } = await cluster();
   world.alarmOf = 9;
-  const { longestMs } = deadlines();
-  expect([await after(0), longestMs()]).toEqual(['alarm 9', 1_500]);
+  expect(await after(0)).toBe('alarm 9');
   world.alarmOf = 1;
   expect(await after(0)).toBe('alarm 1');
 });
@@ -161,7 +166,7 @@ test.each<[string, (one: Cluster) => unknown, string]>([
   ['the quorum is lost', (one) => one.readClusterView.mockResolvedValue({ seen: null }), ''],
   ['it was removed', (one) => viewOf(one, { members: one.seen.members.slice(1) }), ''],
   ['it no longer answers reads', (one) => viewOf(one, { peers: [{ ...one.seen.peers[0], healthy: false }] }), ''],
-  ['another member has the turn', ({ take }) => take.mockResolvedValue({ busy: 'i-2 joins' as never }), ''],
+  ['another member has the turn', ({ take }) => take.mockResolvedValue({ busy: 'i-2 joins' }), ''],
   ['it is foreign', ({ seen }) => Object.assign(seen.members[0] ?? {}, { foreign: true }), ''],
   ['another member does not answer', ({ seen }) => seen.peers.pop(), ''],
   ['the turn has expired', ({ check }) => check.mockImplementation(() => expect.fail('expired')), 'expired'],

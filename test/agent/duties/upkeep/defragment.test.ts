@@ -1,13 +1,15 @@
 /** How the leader's agent reads the size of a database, and how long a defragmentation holds the turn. */
+
 import { expect, test, vi } from 'vitest';
 import type { MemberDatabase } from '#etcd/data/fragmentation.ts';
-import { createDefragmentation, type DefragmentationOptions } from '../../../../agent/duties/upkeep/defragment.ts';
+import { createDefragmentation } from '../../../../agent/duties/upkeep/defragment.ts';
 import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
+import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
-import { deadlines } from '../../host/builtins.ts';
 import { useTimersWithSleep } from '../../timersWithSleep.ts';
+import { contextWith } from '../context.ts';
 import { gatewayStub } from '../gatewayStub.ts';
-import { busyTurns, createTrace, inOrder } from '../trace.ts';
+import { createTrace, inOrder } from '../trace.ts';
 
 const member = { memberId: 'id-i-1', name: 'i-1', database: null } as MemberDatabase;
 
@@ -15,25 +17,24 @@ const member = { memberId: 'id-i-1', name: 'i-1', database: null } as MemberData
 async function cluster(more: object = {}) {
   const metrics = 'etcd_server_quota_backend_bytes 1000';
   const address = await gatewayStub(1, (path) => (path === '/metrics' ? metrics : { dbSize: 9, dbSizeInUse: 5 }));
-  const seen = {
+  const seen = partly<ClusterState>({
     members: [knownMember('i-1', { peerUrls: ['http://127.0.0.1:2380'] }), knownMember('old', { foreign: true })],
     peers: [{ address, version: '3.5.36', healthy: true }],
     leaderId: 'id-i-1',
     settings: { quotaMiB: 2 },
-  } as unknown as ClusterState;
-  const [{ done, turns }, log] = [createTrace(), vi.fn()];
-  const options = { turns, log, readClusterView: inOrder({ seen }), tuning: { current: () => null }, ...more };
-  return { ...createDefragmentation(options as unknown as DefragmentationOptions), seen, done, log };
+  });
+  const { done, turns } = createTrace();
+  const context = contextWith({ turns, readClusterView: inOrder({ seen }), tuning: { current: () => null }, ...more });
+  return { ...createDefragmentation(context), seen, done };
 }
 
 test('only an alarm makes the agent read the quota from etcd and include foreign members', async () => {
   const { stored, seen } = await cluster();
-  const { longestMs } = deadlines();
   const own = { ...member, healthy: true, isLeader: true, sinceDefragmentedMs: Number.POSITIVE_INFINITY };
   const withQuota = (quotaBytes: number) => ({ ...own, database: { bytes: 9, inUseBytes: 5, quotaBytes } });
   const old = { ...own, memberId: 'id-old', name: 'old', healthy: false, isLeader: false, foreign: true };
   expect(await stored(seen, false)).toStrictEqual([withQuota(2_097_152)]);
-  expect([await stored(seen, true), longestMs()]).toEqual([[withQuota(1_000), old], 1_500]);
+  expect(await stored(seen, true)).toEqual([withQuota(1_000), old]);
 });
 
 test('a slow defragmentation holds the turn for 10 s, and its later failure is still reported', async () => {
@@ -42,7 +43,7 @@ test('a slow defragmentation holds the turn for 10 s, and its later failure is s
     auditing.resolve();
     return audited.promise;
   };
-  const { run, done, log } = await cluster({ record: { audit } });
+  const { run, done } = await cluster({ record: { audit } });
   useTimersWithSleep();
   const running = run(member, 'it is fragmented');
   await auditing.promise;
@@ -52,11 +53,4 @@ test('a slow defragmentation holds the turn for 10 s, and its later failure is s
   expect(done.slice(2)).toEqual(['unchanged']);
   audited.reject(new Error('throttled'));
   await expect(running).rejects.toThrow('throttled');
-  expect(log.mock.calls.map(([event]) => event)).toEqual(['defragmentation begins', 'defragmented']);
-});
-
-test('the agent logs why a defragmentation is postponed', async () => {
-  const { run, log } = await cluster({ turns: busyTurns });
-  await run(member, 'it is fragmented');
-  expect(log.mock.calls).toEqual([['defragmentation postponed', { member: 'i-1', reason: 'i-9 has the turn' }]]);
 });

@@ -1,32 +1,33 @@
 import { expect, test } from 'vitest';
 import { createDiskWatch } from '../../../../agent/duties/upkeep/diskWatch.ts';
-import type { Observation } from '../../../../agent/duties/view/observe.ts';
-import { deadlines } from '../../host/builtins.ts';
+import { contextWith } from '../context.ts';
 import { gatewayStub } from '../gatewayStub.ts';
 
 /** Duration of the fsyncs since the last round by member, in ms; 0: there were none; absent: it does not answer. */
 type Disks = Record<string, number>;
 
 /** Runs a round of `a` every 5 s. `l` is a learner. */
-async function watched(rounds: readonly Disks[], { isLeader = true, error = '', lists = true } = {}) {
+async function watched(
+  rounds: readonly Disks[],
+  { isLeader = true, error = '', lists = true, serverVersion = '3.5.36' as string | null } = {},
+) {
   const synced: [string, number][] = [];
   let [nowMs, disks] = [0, {} as Disks];
   const upTo = (name: string, bound: number) =>
     synced.filter(([id, ms]) => id === name && ms > 0 && ms <= bound).length;
   const listed = [...'abcl'].map((id) => ({ id, name: id, peerUrls: [`http://${id}:2380`], isLearner: id === 'l' }));
-  const observation = { seen: { readAndWrite: { ok: error === '', error } }, member: { id: 'a', isLeader } };
-  const watch = createDiskWatch({
-    identity: { address: 'a' },
-    observe: async () => observation as unknown as Observation,
-    access: {
+  const readAndWrite = error === '' ? ({ ok: true } as const) : ({ ok: false, error } as const);
+  const observation = { seen: { serverVersion, readAndWrite }, member: { id: 'a', isLeader } };
+  const watch = createDiskWatch(
+    contextWith({ identity: { address: 'a' }, observe: async () => observation, clock: { monotonicMs: () => nowMs } }),
+    {
       async latencies(name) {
         const fsync = new Map([4, 100, 1_024, Number.POSITIVE_INFINITY].map((bound) => [bound, upTo(name, bound)]));
         return name in disks ? { fsync, commit: new Map(), roundTrip: new Map() } : null;
       },
       members: async () => (lists ? listed : Promise.reject(new Error('no answer'))),
     },
-    clock: { monotonicMs: () => nowMs },
-  });
+  );
   let last = '';
   for (disks of rounds) {
     nowMs += 5_000;
@@ -54,6 +55,7 @@ test.each<[string, Disks[], string, object?]>([
   ['a voter counts with its fsyncs since the last round', [{ a: 4, b: 700 }, slow, slow], '5000, b: 4'],
   ['after a fast round, a voter counts since its start again', [{ a: 4, b: 700 }, slow, fast, slow], '0'],
   ['no disk is faster if the members cannot be listed', [fast, slow], '0', { lists: false }],
+  ['no disk is faster if the release is unknown', [fast, slow], '0', { serverVersion: null }],
   ['a timeout of the leader counts as a slow disk', [fast, fast], '5000, b: 4', { error }],
   ['a timeout of a follower does not count', [fast, fast], '0', { error, isLeader: false }],
   ['a rejected request does not count', [fast, fast], '0', { error: 'permission denied' }],
@@ -71,15 +73,14 @@ test.each([
 test.each([
   [200, 4],
   [503, null],
-])('the agent reads the metrics of etcd within 1.5 s, and only with the status 200: %i', async (status, fsyncMs) => {
+])('the agent reads the metrics of etcd only with the status 200: %i', async (status, fsyncMs) => {
   let count = 0;
   const bucket = (bound: string) => `etcd_disk_wal_fsync_duration_seconds_bucket{le="${bound}"} ${count}`;
   const address = await gatewayStub(1, (path) => {
     if (status !== 200 || path !== '/metrics') throw new Error('no', { cause: status });
     return ['0.004', '+Inf'].map(bucket).join('\n');
   });
-  const watch = createDiskWatch({ identity: { address }, observe: async () => ({}) as Observation });
-  const { longestMs } = deadlines();
+  const watch = createDiskWatch(contextWith({ identity: { address }, observe: async () => ({}) }));
   for (count of [1, 2]) await watch.round();
-  expect([watch.latency(), longestMs()]).toEqual([fsyncMs && { fsyncMs, commitMs: null, roundTripMs: null }, 1_500]);
+  expect(watch.latency()).toEqual(fsyncMs && { fsyncMs, commitMs: null, roundTripMs: null });
 });

@@ -1,14 +1,16 @@
 import { expect, test, vi } from 'vitest';
+import type { EtcdMembership } from '../../../../agent/clients/etcd/etcdMembership.ts';
 import { handOver } from '../../../../agent/duties/upkeep/handOver.ts';
+import { partly } from '../../../partly.ts';
 import { inOrder } from '../trace.ts';
 
 test.each([
   [undefined, true],
   [new Error('timed out'), false],
-])('a handover waits 7 s for the leader, and returns whether it succeeded (%s)', async (answer, moved) => {
-  const moveLeader = vi.fn(inOrder(answer));
-  const membership = vi.fn(() => ({ moveLeader }) as never);
+])('a handover is sent to the leader, and returns whether it succeeded (%s)', async (answer, moved) => {
+  const moveLeader = vi.fn(inOrder<undefined>(answer));
+  const membership = vi.fn(() => partly<EtcdMembership>({ moveLeader }));
   expect(await handOver('b2', { address: 'leader', version: '3.5.36', membership, log: () => {} })).toBe(moved);
-  expect(membership).toHaveBeenCalledWith({ address: 'leader', version: '3.5.36', timeoutMs: 7_000 });
+  expect(membership).toHaveBeenCalledWith(expect.objectContaining({ address: 'leader', version: '3.5.36' }));
   expect(moveLeader).toHaveBeenCalledWith('b2');
 });

@@ -1,9 +1,12 @@
 /** A leader whose agent hangs or does not reach AWS: another member takes over, once, and only with a working agent. */
+
 import { beforeEach, expect, test } from 'vitest';
 import type { KnownMember } from '#etcd/rules/knownMembers.ts';
-import { createIdleLeaderWatch, type IdleLeaderOptions } from '../../../../agent/duties/upkeep/idleLeader.ts';
+import { createIdleLeaderWatch } from '../../../../agent/duties/upkeep/idleLeader.ts';
 import type { ClusterView } from '../../../../agent/duties/view/clusterView.ts';
+import type { Partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
+import { contextWith } from '../context.ts';
 
 const names = ['i-a', 'i-b', 'i-c'];
 let nowMs: number;
@@ -22,7 +25,7 @@ let rounds: Map<string, () => Promise<void>>;
 const members = () =>
   names.map((name) => knownMember(name, { relieved: done.includes(`${name} relieved`), ...changes[name] }));
 /** A reader that only looks for the members still has older answers. */
-const readClusterView = async (need?: string): Promise<ClusterView> =>
+const readClusterView = async (need?: string): Promise<Partly<ClusterView>> =>
   isAwsDown && !(hasOlderAnswers && need === 'members')
     ? { seen: null, reason: 'EC2 does not answer' }
     : {
@@ -30,7 +33,7 @@ const readClusterView = async (need?: string): Promise<ClusterView> =>
           members: members(),
           leaderId: `id-${leader}`,
           peers: names.map((address) => ({ address, version, healthy: true })),
-        } as never,
+        },
       };
 
 function watchOf(instanceId: string): () => Promise<void> {
@@ -41,19 +44,18 @@ function watchOf(instanceId: string): () => Promise<void> {
       leader = id.replace('id-', '');
     },
   });
-  const options = {
+  const context = contextWith({
     identity: { instanceId },
     record: {
-      readDuties: async () => lastAt && { at: lastAt },
+      readDuties: async () => (lastAt === null ? null : { at: lastAt }),
       relieve: async (name: string) => void done.push(`${name} relieved`),
-      audit: async ({ what, why }: Record<string, string>) => void audited.push(`${what}: ${why}`),
+      audit: async ({ what, why }) => void audited.push(`${what}: ${why}`),
     },
     readClusterView,
-    log: () => undefined,
     etcd: { membership },
     clock: { monotonicMs: () => nowMs },
-  };
-  return createIdleLeaderWatch(options as unknown as IdleLeaderOptions);
+  });
+  return createIdleLeaderWatch(context);
 }
 
 beforeEach(() => {

@@ -5,16 +5,15 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Latencies } from '#etcd/reports/latency.ts';
 import { relievedForMs } from '#etcd/rules/leadership.ts';
+import type { AgentContext } from '../../../../agent/duties/context.ts';
 import { createReports, type Reports } from '../../../../agent/duties/reports.ts';
 import { createDiskWatch, type DiskWatch } from '../../../../agent/duties/upkeep/diskWatch.ts';
-import {
-  createLeadership,
-  type Leadership,
-  type LeadershipOptions,
-} from '../../../../agent/duties/upkeep/leadership.ts';
-import type { ClusterView } from '../../../../agent/duties/view/clusterView.ts';
+import { createLeadership, type Leadership } from '../../../../agent/duties/upkeep/leadership.ts';
+import type { ClusterState, ClusterView } from '../../../../agent/duties/view/clusterView.ts';
 import type { Observation } from '../../../../agent/duties/view/observe.ts';
-import { systemClock } from '../../../../agent/host/clock.ts';
+import type { Partly } from '../../../partly.ts';
+import { partly } from '../../../partly.ts';
+import { contextWith } from '../context.ts';
 
 /** `a` and `c` are a quorum in the home region, `b` is away. */
 const regions = { a: 'home', b: 'away', c: 'home' } as const;
@@ -37,7 +36,7 @@ let agents: Record<Name, { watch: DiskWatch; leadership: Leadership; reports: Re
 
 const listed = (name: Name) => ({ id: name, name: `i-${name}`, peerUrls: [`http://${name}:2380`], isLearner: false });
 const readClusterView = async (): Promise<ClusterView> => ({
-  seen: {
+  seen: partly<ClusterState>({
     members: names.map((name) => ({
       ...listed(name),
       healthy: !unhealthy.includes(name),
@@ -47,16 +46,16 @@ const readClusterView = async (): Promise<ClusterView> => ({
       relieved: nowMs - (relievedAtMs[name] ?? Number.NEGATIVE_INFINITY) < relievedForMs,
     })),
     regions: [{}, {}],
-  } as never,
+  }),
 });
 
 function observationOf(name: Name): Observation {
   const hangs = disks[leader] === null;
-  const readAndWrite = hangs ? { ok: false, error: 'no answer within 1500 ms' } : { ok: true };
-  return {
+  const readAndWrite = hangs ? ({ ok: false, error: 'no answer within 1500 ms' } as const) : ({ ok: true } as const);
+  return partly({
     seen: { serverVersion: '3.5.36', readAndWrite },
     member: { id: name, isLeader: name === leader },
-  } as unknown as Observation;
+  });
 }
 
 function sync(name: Name): void {
@@ -66,36 +65,30 @@ function sync(name: Name): void {
     if (takenMs <= bound) synced[name].set(bound, (synced[name].get(bound) ?? 0) + 5);
 }
 
-function agentOf(name: Name, more: Partial<LeadershipOptions> = {}) {
-  const clock = { ...systemClock, monotonicMs: () => nowMs, epochMs: () => nowMs, sleep: async () => undefined };
+function agentOf(name: Name, more: Partly<AgentContext> = {}) {
   const reports = createReports();
   const latencies = async (address: string) =>
     ({ fsync: new Map(synced[address as Name]), commit: new Map(), roundTrip: new Map() }) satisfies Latencies;
-  const watch = createDiskWatch({
-    identity: { address: name },
-    observe: async () => observationOf(name),
-    access: { latencies, members: async () => names.map(listed) },
-    clock,
-  });
   const moveLeader = async (to: string) => {
     moves.push(`${leader} to ${to}`);
     if (unreachable.includes(to)) throw new Error('etcdserver: request timed out');
     leader = to as Name;
   };
-  const leadership = createLeadership({
+  const context = contextWith({
     identity: { address: name, instanceId: `i-${name}` },
     record: {
       audit: async ({ what }) => void audited.push(what),
       relieve: async () => void Object.assign(relievedAtMs, { [name]: nowMs }),
     },
     readClusterView,
-    log: () => undefined,
+    observe: async () => observationOf(name),
     reports,
-    etcd: { membership: () => ({ moveLeader }) } as never,
-    clock,
+    etcd: { membership: () => ({ moveLeader }) },
+    clock: { monotonicMs: () => nowMs },
     ...more,
   });
-  return { watch, leadership, reports };
+  const watch = createDiskWatch(context, { latencies, members: async () => names.map(listed) });
+  return { watch, leadership: createLeadership(context), reports };
 }
 
 beforeEach(() => {
@@ -268,6 +261,6 @@ test.each([
   const { leadership } = agentOf('a', { log });
   const observation = { seen: { serverVersion }, member: { id: 'a', isLeader: true } } as Observation;
   const disk = { slowForMs, fsyncMs: 700, fast: [{ member: listed('c'), fsyncMs: 4 }] };
-  await leadership.round({ observation, disk, known: known as never });
+  await leadership.round({ observation, disk, known: partly<ClusterState | null>(known) });
   expect([moves, log.mock.calls]).toEqual([[], []]);
 });

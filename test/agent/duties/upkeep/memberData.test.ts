@@ -1,13 +1,15 @@
 /** Comparison of the members' data by the leader's agent, and the replacement of a member that differs. */
-import { beforeEach, describe, expect, test, vi } from 'vitest';
+
+import { beforeEach, describe, expect, test } from 'vitest';
 import type { DataFinding, DataVerdict, RecordedData } from '#etcd/data/memberData.ts';
 import { createReplacement, type ReplaceOwnOptions } from '../../../../agent/duties/membership/replaceOwn.ts';
 import { createReports, type Reports } from '../../../../agent/duties/reports.ts';
 import { type CompareData, withDataComparison } from '../../../../agent/duties/upkeep/compareData.ts';
 import { createDataWatch, type DataWatch } from '../../../../agent/duties/upkeep/watchData.ts';
 import type { ClusterState, ClusterView } from '../../../../agent/duties/view/clusterView.ts';
-import type { Clock } from '../../../../agent/host/clock.ts';
+import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
+import { contextWith } from '../context.ts';
 import { freeTurns } from '../freeTurns.ts';
 
 const ids = ['a', 'b', 'c'];
@@ -72,7 +74,7 @@ const readClusterView = async (): Promise<ClusterView> => {
     sinceChangeMs: 60_000,
     version: world.version,
   };
-  return { seen: { ...rest, members, peers } as unknown as ClusterState };
+  return { seen: partly<ClusterState>({ ...rest, members, peers }) };
 };
 
 const record = {
@@ -96,8 +98,8 @@ const texts = () => reports.all().map(({ text }) => text);
 describe('the agent of the leader', () => {
   let watch: DataWatch;
   beforeEach(() => {
-    const clock = { monotonicMs: () => world.nowMs } as Clock;
-    watch = createDataWatch({ record, readClusterView, reports, log: () => {}, compare, clock });
+    const clock = { monotonicMs: () => world.nowMs };
+    watch = createDataWatch(contextWith({ record, readClusterView, reports, clock }), compare);
   });
   async function until(ms: number, leads = true): Promise<void> {
     for (; world.nowMs < ms; world.nowMs += 5_000) await watch.round(leads);
@@ -182,21 +184,17 @@ test('a member that leaves stores its data first if no majority shows whose data
     if (failing) throw new Error('S3 does not answer');
     world.done.push('saved');
   };
-  vi.useFakeTimers({ toFake: ['performance'] });
-  try {
-    const read = withDataComparison(readClusterView, save, compare);
-    world.result = { verdict: 'split', revision: 50, between: ['a', 'c'] };
-    await expect(read()).rejects.toThrow('S3 does not answer');
-    failing = false;
-    await expect(read()).rejects.toThrow('S3 does not answer');
-    vi.advanceTimersByTime(60_000);
-    expect((await read()).seen?.members).toHaveLength(3);
-    vi.advanceTimersByTime(60_000);
-    await read();
-    expect(world.done).toEqual(['saved']);
-  } finally {
-    vi.useRealTimers();
-  }
+  const clock = { monotonicMs: () => world.nowMs };
+  const read = withDataComparison(contextWith({ readClusterView, uploadReplaced: save, clock }), compare);
+  world.result = { verdict: 'split', revision: 50, between: ['a', 'c'] };
+  await expect(read()).rejects.toThrow('S3 does not answer');
+  failing = false;
+  await expect(read()).rejects.toThrow('S3 does not answer');
+  world.nowMs += 60_000;
+  expect((await read()).seen?.members).toHaveLength(3);
+  world.nowMs += 60_000;
+  await read();
+  expect(world.done).toEqual(['saved']);
 });
 
 describe('the agent of the member that differs', () => {

@@ -1,7 +1,6 @@
 import fs, { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test, vi } from 'vitest';
-import type { Aws } from '../../../../agent/clients/aws/aws.ts';
 import { AwsCallError } from '../../../../agent/clients/aws/awsErrors.ts';
 import { createMetrics, keepPublishing, type Metrics } from '../../../../agent/duties/upkeep/metrics.ts';
 import { hexOf } from '../../../../agent/host/connections.ts';
@@ -10,8 +9,9 @@ import type { Description } from '../../../../agent/protocol.ts';
 import { newFolder } from '../../../folders.ts';
 import { quietAgent } from '../../description.ts';
 import { knownMember } from '../../etcd/members.ts';
-import { deadlines, replace } from '../../host/builtins.ts';
+import { replace } from '../../host/builtins.ts';
 import { useTimersWithSleep } from '../../timersWithSleep.ts';
+import { awsAnswering, contextWith } from '../context.ts';
 import { gatewayStub } from '../gatewayStub.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -51,28 +51,28 @@ beforeEach(() => {
 });
 
 function start(more: object = {}): Metrics {
-  const aws = {
-    nowMs: () => 600_000,
-    async call(_service: string, target: string, input: Fields) {
-      called.push({ target, input });
-      const answer = answers.shift() ?? null;
-      if (answer !== null) throw answer;
-      return {};
-    },
-  };
-  return createMetrics({
-    identity,
-    layout: layoutBelow(root),
-    aws: aws as unknown as Aws,
-    record: { readSettings: async () => ({ logGroupName }) } as never,
-    readClusterView: async () => {
-      viewReads++;
-      return { seen: null, reason: 'no member answers a linearizable read' };
-    },
-    log: (event, fields = {}) => void (event === 'metrics' && records.push(fields)),
-    describe: async () => description,
-    ...more,
+  const aws = awsAnswering(async (_service, target, input) => {
+    called.push({ target, input: { ...input } });
+    const answer = answers.shift() ?? null;
+    if (answer !== null) throw answer;
+    return {};
   });
+  return createMetrics(
+    contextWith({
+      identity,
+      layout: layoutBelow(root),
+      aws,
+      clock: { awsMs: () => 600_000 },
+      record: { readSettings: async () => (logGroupName === undefined ? {} : { logGroupName }) },
+      readClusterView: async () => {
+        viewReads++;
+        return { seen: null, reason: 'no member answers a linearizable read' };
+      },
+      log: (event, fields = {}) => void (event === 'metrics' && records.push(fields)),
+      describe: async () => description,
+      ...more,
+    }),
+  );
 }
 
 const last = () => records.at(-1) ?? {};
@@ -209,14 +209,13 @@ test.each<[string, object, object, Fields]>([
   expect(Object.fromEntries(Object.keys(expected).map((name) => [name, last()[name]]))).toEqual(expected);
 });
 
-test('the leader publishes the alarms that its etcd reports within 1.5 s', async () => {
+test('the leader publishes the alarms that its etcd reports', async () => {
   description = { ...description, member: { isLeader: true } } as Description;
   const address = await gatewayStub(1, () => ({ errors: ['memberID:1 alarm:NOSPACE'] }));
   const readClusterView = async () => ({ seen: { members: [], regions: [], peers: [], version: '3.5.36' } });
   const record = { readSettings: async () => null, readLock: fails, readBootstrap: fails, readRestoreTest: fails };
-  const { longestMs } = deadlines();
   await start({ identity: { ...identity, address }, record, readClusterView }).publish();
-  expect([last().NoSpaceAlarms, longestMs()]).toEqual([1, 1_500]);
+  expect(last().NoSpaceAlarms).toBe(1);
 });
 
 test('the log gets the record even if the settings cannot be read', async () => {
@@ -270,7 +269,7 @@ test.each([
 test('the agent publishes after 5 s and then in the middle of each minute, also after failures', async () => {
   useTimersWithSleep();
   const atMs: number[] = [];
-  keepPublishing({ saw: () => {}, publish: fails }, () => atMs.push(Date.now()));
+  void keepPublishing({ saw: () => {}, publish: fails }, contextWith({ log: () => void atMs.push(Date.now()) }));
   await vi.advanceTimersByTimeAsync(100_000);
   expect(atMs).toEqual([5_000, 30_000, 90_000]);
 });

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { LockRecord } from '#etcd/record/record.ts';
 import { leaseToleranceMs, leftBehind, type RotationRecord } from '#etcd/record/rotationRecord.ts';
 import { resumeLeftovers } from '../../../../agent/duties/upkeep/rotationLeftovers.ts';
+import { contextWith } from '../context.ts';
 
 const rotation: RotationRecord = {
   cluster: 'etcd',
@@ -42,22 +43,24 @@ describe('the leader’s agent', () => {
   ) {
     const resumed: [string, string, readonly string[]][] = [];
     const audited: string[] = [];
-    await resumeLeftovers({
-      record: {
-        readRotation: async () => begun,
-        readLock: async () => lock,
-        readSettings: async () => settings as never,
-        audit: async ({ what }) => void audited.push(what),
-      },
-      instancesIn: (region) => ({
-        group: async () =>
-          ({ suspendedProcesses: region === 'home' || region === begun?.region ? suspendedProcesses : [] }) as never,
-        resumeProcesses: async (group, processes) => void resumed.push([region, group, processes]),
+    await resumeLeftovers(
+      contextWith({
+        record: {
+          readRotation: async () => begun,
+          readLock: async () => lock,
+          readSettings: async () => settings,
+          audit: async ({ what }) => void audited.push(what),
+        },
+        instancesIn: (region) => ({
+          group: async () => ({
+            suspendedProcesses: region === 'home' || region === begun?.region ? suspendedProcesses : [],
+          }),
+          resumeProcesses: async (group, processes) => void resumed.push([region, group, processes]),
+        }),
+        identity: { homeRegion: 'home' },
+        clock: { awsMs: () => now },
       }),
-      homeRegion: 'home',
-      log: () => {},
-      nowMs: () => now,
-    });
+    );
     return { resumed, audited };
   }
   const free: LockRecord = { cluster: 'etcd', item: 'lock', token: 4 };

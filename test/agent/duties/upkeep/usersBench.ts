@@ -1,4 +1,5 @@
 /** The duty for users on two real members with TLS. The record and Secrets Manager are plain objects. */
+
 import { generateKeyPairSync, sign } from 'node:crypto';
 import { clientUrl } from '#etcd/dns/addresses.ts';
 import type { ClusterSettings } from '#etcd/record/clusterSettings.ts';
@@ -10,14 +11,14 @@ import { callByGrpc } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
 import type { TlsIdentity } from '../../../../agent/clients/http.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
-import { createUserKeeping, type UsersOptions } from '../../../../agent/duties/upkeep/users.ts';
-import { systemClock } from '../../../../agent/host/clock.ts';
+import { createUserKeeping } from '../../../../agent/duties/upkeep/users.ts';
 import { makeCertificate } from '../../../../tasks/certificates/certificate.ts';
 import { authorityContents } from '../../../../tasks/certificates/decide/certificateContents.ts';
 import { clientContents } from '../../../../tasks/certificates/decide/clientCertificate.ts';
 import { eventually } from '../../../cluster/cluster.ts';
 import { ask, startTlsCluster } from '../../../cluster/tlsMembers.ts';
 import { authorityOf } from '../../../tasks/certificates/testAuthority.ts';
+import { awsAnswering, contextWith } from '../context.ts';
 
 export type UsersBench = Awaited<ReturnType<typeof startUsersBench>>;
 
@@ -63,28 +64,28 @@ export async function startUsersBench(version: string) {
     nowMs: 0,
   };
   const reports = createReports();
-  const options = {
+  const context = contextWith({
     identity: { address, cluster: 'test' },
     reports,
-    log: (...line: unknown[]) => world.written.push(line),
-    clock: { ...systemClock, monotonicMs: () => world.nowMs },
+    log: (...line: unknown[]) => void world.written.push(line),
+    clock: { monotonicMs: () => world.nowMs },
     record: {
       readSettings: async () => world.settings,
       readBootstrap: async () => ({ members: [{ peerUrl: 'https://' }] }),
       readTransport: async () => null,
       readAdoption: async () => null,
       readLock: async () => world.lock,
-      readCertifiedClients: () => (world.clients instanceof Error ? Promise.reject(world.clients) : world.clients),
-      audit: async (entry: unknown) => world.written.push(entry),
+      readCertifiedClients: async () =>
+        world.clients instanceof Error ? Promise.reject(world.clients) : world.clients,
+      audit: async (entry: unknown) => void world.written.push(entry),
     },
-    aws: {
-      async call(_service: string, _target: string, { SecretId }: { SecretId: string }) {
-        if (!world.secrets.has(SecretId)) throw new Error('ResourceNotFoundException');
-        return { SecretString: world.secrets.get(SecretId) };
-      },
-    },
-  } as unknown as UsersOptions;
-  const duty = createUserKeeping(options);
+    aws: awsAnswering(async (_service, _target, input) => {
+      const SecretId = 'SecretId' in input ? String(input.SecretId) : '';
+      if (!world.secrets.has(SecretId)) throw new Error('ResourceNotFoundException');
+      return { SecretString: world.secrets.get(SecretId) };
+    }),
+  });
+  const duty = createUserKeeping(context);
 
   /** Calls by gRPC, by default as the agent. @returns the answer; `message` has the error */
   async function call(path: string, body: object, identity?: TlsIdentity, at = address) {

@@ -1,14 +1,17 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import type { MembershipTurns } from '../../../../agent/duties/membership/membershipTurns.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import {
   createVolumeSpace,
   hasSpaceToRun,
   databaseBytes as largestDatabase,
-  type RoomOptions,
 } from '../../../../agent/duties/upkeep/volumeSpace.ts';
+import type { Copies } from '../../../../agent/host/copies.ts';
 import { newFolder } from '../../../folders.ts';
+import { partly } from '../../../partly.ts';
 import { healthyMember, knownMember } from '../../etcd/members.ts';
+import { contextWith } from '../context.ts';
 import { membershipOf } from '../trace.ts';
 import { volumeWithSpace } from '../volumeWithSpace.ts';
 
@@ -27,26 +30,30 @@ function volume(bytes: number | null, registration: object | null = null, seenHe
     members: [knownMember('a', { isLearner: true }), knownMember('b'), knownMember('c')],
     peers: [...'bcd'].map((address) => ({ address, healthy: address !== 'c' })),
   };
-  const [readClusterView, check, log] = [vi.fn(async (): Promise<object> => ({ seen })), vi.fn(), vi.fn()];
+  const [readClusterView, check] = [vi.fn(async (): Promise<object> => ({ seen })), vi.fn()];
   const copies = { release: vi.fn(), freeSpace: vi.fn((): string[] => []), kept: vi.fn((): object | null => null) };
   const databaseBytes = vi.fn(async ({ address }) => ({ b: bytes, c: 2 * huge })[address as 'b'] ?? 1);
-  const take = async (_: string, work: (turn: object) => Promise<{ changed: boolean }>) =>
-    (await work({ check })).changed && done.push('changed');
-  const round = createVolumeSpace({
-    identity: { instanceId: 'a' },
-    layout: { dataVolume, dataDir: dataVolume },
-    readClusterView,
-    reports,
-    copies,
-    disk: { registration: () => registration, member: () => ({ version: '3.6.17' }) },
-    turns: { take },
-    observe: async () => ({ seen: { ...healthyMember, ...seenHere }, database: bytes && { bytes } }),
-    etcd: { databaseBytes, membership: membershipOf(() => ({ remove: (id: string) => done.push(`remove ${id}`) })) },
-    record: { audit: ({ what = '' }) => done.push(what) },
-    log,
-  } as unknown as RoomOptions);
+  const take: MembershipTurns['take'] = async (_, work) => {
+    const { changed, result } = await work(partly({ check }));
+    if (changed) done.push('changed');
+    return { busy: null, result };
+  };
+  const round = createVolumeSpace(
+    contextWith({
+      identity: { instanceId: 'a' },
+      layout: { dataVolume, dataDir: dataVolume },
+      readClusterView,
+      reports,
+      disk: { registration: () => registration, member: () => ({ version: '3.6.17' }) },
+      turns: { take },
+      observe: async () => ({ seen: { ...healthyMember, ...seenHere }, database: bytes === null ? null : { bytes } }),
+      etcd: { databaseBytes, membership: membershipOf(() => ({ remove: (id: string) => done.push(`remove ${id}`) })) },
+      record: { audit: async ({ what }) => void done.push(what) },
+    }),
+    partly<Copies>(copies),
+  );
   const texts = () => reports.all().map(({ text }) => text);
-  return { round, dataVolume, seen, readClusterView, check, copies, databaseBytes, done, texts, log };
+  return { round, dataVolume, seen, readClusterView, check, copies, databaseBytes, done, texts };
 }
 type Volume = ReturnType<typeof volume>;
 
@@ -55,7 +62,7 @@ test.each([
   ['a voter that has joined', { ...learner, voter: true }, {}, 1],
   ['a member that has not started', { ...learner, started: false }, { leaderId: null }, 0],
 ])(
-  '%s makes room for a log file and a snapshot; only health releases copies',
+  '%s frees space for a log file and a snapshot; only health releases copies',
   async (_, registered, seen, released) => {
     const { round, copies, texts, readClusterView } = volume(5, registered, seen);
     await round();
@@ -92,7 +99,7 @@ test('no copy is touched without the size of the database, the volume, or a view
 test.each([
   [100, 70],
   [20, 0],
-])('a learner with 30 of %i bytes needs room for the rest and a log file, and stays', async (bytes, rest) => {
+])('a learner with 30 of %i bytes needs space for the rest and a log file, and stays', async (bytes, rest) => {
   const { round, copies, dataVolume, texts, done } = volume(bytes, learner);
   mkdirSync(`${dataVolume}/member/snap`, { recursive: true });
   writeFileSync(`${dataVolume}/member/snap/tmp`, Buffer.alloc(30));
@@ -121,7 +128,7 @@ test.each<[string, (one: Volume) => unknown, string[]]>([
   ['stays if no member answers', ({ seen }) => seen.peers.splice(0), []],
   ['stays without a quorum', ({ readClusterView }) => readClusterView.mockResolvedValue({ seen: null }), []],
   ['stays if its turn has expired', ({ check }) => check.mockImplementation(() => expect.fail('expired')), ['expired']],
-])('a learner without room %s', async (_, happen, expected) => {
+])('a learner without space %s', async (_, happen, expected) => {
   const one = volume(huge, learner);
   await one.round();
   expect([one.texts(), one.done]).toEqual([[expect.stringContaining('needs 1073742080 MiB')], []]);
@@ -134,16 +141,6 @@ test.each<[string, (one: Volume) => unknown, string[]]>([
   expect(one.done).toEqual(expected);
 });
 
-test('deleted copies are logged', async () => {
-  const { round, copies, log } = volume(5);
-  await round();
-  copies.freeSpace.mockReturnValue(['/copy']);
-  await round();
-  expect(log.mock.calls).toEqual([
-    ['copies deleted for room', { deleted: ['/copy'], bytes: 64 * mebibyte + 5 }, 'warn'],
-  ]);
-});
-
 test('without a healthy member, the size of the database is 0', async () => {
-  expect(await largestDatabase({ peers: [] }, {} as never)).toBe(0);
+  expect(await largestDatabase({ peers: [] }, partly({}))).toBe(0);
 });

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { AwsCallError } from '../../../../agent/clients/aws/awsErrors.ts';
 import type { Instances } from '../../../../agent/clients/aws/group.ts';
 import { withBackOff } from '../../../../agent/duties/view/backOff.ts';
+import { partly } from '../../../partly.ts';
 
 const throttled = new AwsCallError('RequestLimitExceeded', 'Request limit exceeded.');
 
@@ -10,14 +11,17 @@ function regions(chance: number) {
   const world = { error: throttled as Error | null, nowMs: 0, sent: [] as string[] };
   const instancesIn = withBackOff(
     (region) => {
-      const send =
-        (name: string, fails = false) =>
-        async () => {
-          world.sent.push(`${name} ${world.nowMs / 1_000}`);
-          if (fails && region === 'near' && world.error !== null) throw world.error;
-        };
-      const reads = { group: send('group'), withTag: send('list', true), byId: send('one', true) };
-      return { ...reads, completeLifecycleAction: send('complete') } as unknown as Instances;
+      async function send<Answer>(name: string, answer: Answer, fails = false): Promise<Answer> {
+        world.sent.push(`${name} ${world.nowMs / 1_000}`);
+        if (fails && region === 'near' && world.error !== null) throw world.error;
+        return answer;
+      }
+      return partly<Instances>({
+        group: () => send('group', {}),
+        withTag: () => send('list', [], true),
+        byId: () => send('one', null, true),
+        completeLifecycleAction: () => send('complete', undefined),
+      });
     },
     { monotonicMs: () => world.nowMs },
     () => chance,

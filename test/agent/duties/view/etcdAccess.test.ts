@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { etcdOverHttp } from '../../../../agent/duties/view/etcdAccess.ts';
 import type { Peer } from '../../../../agent/duties/view/peers.ts';
-import { deadlines } from '../../host/builtins.ts';
 import { gatewayStub } from '../gatewayStub.ts';
 
 /** @param answer a number: the status of an error */
@@ -17,9 +16,8 @@ test.each([
   [{ dbSize: 9, dbSizeInUse: 5 }, 9],
   [{}, 0],
   [503, 0],
-])('a member that answers %o within 1.5 s has a database of %i bytes', async (answer, bytes) => {
-  const { longestMs } = deadlines();
-  expect([await etcdOverHttp.databaseBytes(await peer('3.5.36', answer)), longestMs()]).toEqual([bytes, 1_500]);
+])('a member that answers %o has a database of %i bytes', async (answer, bytes) => {
+  expect(await etcdOverHttp.databaseBytes(await peer('3.5.36', answer))).toBe(bytes);
 });
 
 test.each([

@@ -1,8 +1,11 @@
 /** Whether a member's instance is gone. The AWS API of each region does not know instances of the other region. */
+
 import { describe, expect, test, vi } from 'vitest';
 import type { Ec2Instance, Group, Instances } from '../../../../agent/clients/aws/group.ts';
+import type { ClusterRecord } from '../../../../agent/clients/aws/record.ts';
 import { createMemberPlaces } from '../../../../agent/duties/view/memberPlaces.ts';
 import type { RegionView } from '../../../../agent/duties/view/regionViews.ts';
+import { partly } from '../../../partly.ts';
 
 const [home, away] = ['eu-west-1', 'eu-central-1'];
 
@@ -39,15 +42,18 @@ function view(region: string, { group = {}, listed = {}, silent = false }: There
 
 /** The state of the instance `i-1`, as an agent in the home region reads it. */
 function seen(there: Readonly<Record<string, There>>, claims: Readonly<Record<string, string>> = {}) {
-  const place = createMemberPlaces({ readStarted: async (name) => ({ zone: claims[name] }) as never }, home);
+  const place = createMemberPlaces(
+    { readStarted: async (name) => partly({ ...(claims[name] && { zone: claims[name] }) }) },
+    home,
+  );
   const instancesIn = (region: string) =>
-    ({
+    partly<Instances>({
       byId: async (id: string) => {
         if (there[region]?.silent || there[region]?.throttled) throw new Error(`${region} does not answer`);
         const state = there[region]?.byId?.[id];
         return state === undefined ? null : instance(region, id, state);
       },
-    }) as unknown as Instances;
+    });
   return place(
     'i-1',
     Object.entries(there).map(([region, facts]) => view(region, facts)),
@@ -55,6 +61,8 @@ function seen(there: Readonly<Record<string, There>>, claims: Readonly<Record<st
   );
 }
 
+type StartedItem = Awaited<ReturnType<ClusterRecord['readStarted']>>;
+const knowsNone = () => partly<Instances>({ byId: async () => null });
 const waits = { 'i-1': 'Terminating:Wait' };
 
 describe('in one region', () => {
@@ -84,14 +92,14 @@ describe('in one region', () => {
   });
 
   test('an instance is not gone if AWS does not respond', async () => {
-    await expect(seen({ [home]: { ...{}, silent: true } })).resolves.toMatchObject({ gone: false });
+    await expect(seen({ [home]: { silent: true } })).resolves.toMatchObject({ gone: false });
   });
 });
 
 describe('a member that neither AWS nor the record knows', () => {
   test('is foreign and never gone', async () => {
     const place = createMemberPlaces({ readStarted: async () => null }, home);
-    const refuse = () => ({ byId: () => Promise.reject(new Error('EC2 is not asked')) }) as unknown as Instances;
+    const refuse = () => partly<Instances>({ byId: () => Promise.reject(new Error('EC2 is not asked')) });
     for (const name of ['old-1', 'i-0123456789abcdef0', null])
       expect(await place(name, [view(home, {})], refuse)).toEqual({
         zone: null,
@@ -104,14 +112,13 @@ describe('a member that neither AWS nor the record knows', () => {
 
   test('belongs to this cluster if its instance is in the group, and is unknown if only the record could tell', async () => {
     const inGroup = createMemberPlaces({ readStarted: async () => null }, home);
-    const answers = () => ({ byId: async () => null }) as unknown as Instances;
-    expect(await inGroup('i-1', [view(home, { group: { 'i-1': 'InService' } })], answers)).toMatchObject({
+    expect(await inGroup('i-1', [view(home, { group: { 'i-1': 'InService' } })], knowsNone)).toMatchObject({
       foreign: false,
     });
     const silent = createMemberPlaces({ readStarted: () => Promise.reject(new Error('no answer')) }, home);
     const listed = view(home, { group: { 'i-1': 'InService' } });
-    expect(await silent('i-1', [listed], answers)).toMatchObject({ foreign: false, gone: false });
-    await expect(silent('i-1', [view(home, {})], answers)).rejects.toThrow('unknown whether i-1');
+    expect(await silent('i-1', [listed], knowsNone)).toMatchObject({ foreign: false, gone: false });
+    await expect(silent('i-1', [view(home, {})], knowsNone)).rejects.toThrow('unknown whether i-1');
   });
 });
 
@@ -152,20 +159,19 @@ describe('in two regions', () => {
 
 test('an instance keeps the zone that EC2 or its claim has reported once', async () => {
   const refuse = () => Promise.reject(new Error('no answer'));
-  const instancesIn = () => ({ byId: async () => null }) as unknown as Instances;
   for (const listed of [{ 'i-1': 'running' }, {}]) {
-    let readStarted = async () => ({ zone: `${away}a` }) as never;
+    let readStarted = async () => partly<StartedItem>({ zone: `${away}a` });
     const place = createMemberPlaces({ readStarted: () => readStarted() }, home);
-    await place('i-1', [view(away, { listed })], instancesIn);
+    await place('i-1', [view(away, { listed })], knowsNone);
     readStarted = refuse;
-    expect(await place('i-1', [view(home, {})], instancesIn)).toMatchObject({ region: away, gone: false });
+    expect(await place('i-1', [view(home, {})], knowsNone)).toMatchObject({ region: away, gone: false });
   }
 });
 
 test('an instance of unknown region is not gone while a region has no group', async () => {
-  const place = createMemberPlaces({ readStarted: async () => ({}) as never }, home);
+  const place = createMemberPlaces({ readStarted: async () => partly({}) }, home);
   const regions = [view(home, {}), view(away, { silent: true })];
-  expect(await place('i-1', regions, () => ({ byId: async () => null }) as never)).toMatchObject({ gone: false });
+  expect(await place('i-1', regions, knowsNone)).toMatchObject({ gone: false });
 });
 
 test('an instance that is shutting down is live only while its group lists it', async () => {
@@ -177,12 +183,12 @@ test('an instance that is shutting down is live only while its group lists it', 
 test('the claim of an instance is read once, also if it has no zone, and not for an unknown id', async () => {
   const readStarted = vi.fn().mockResolvedValue({});
   const place = createMemberPlaces({ readStarted }, home);
-  for (const id of ['i-1', 'i-1', null]) await place(id, [view(home, {})], () => ({ byId: async () => null }) as never);
+  for (const id of ['i-1', 'i-1', null]) await place(id, [view(home, {})], knowsNone);
   expect(readStarted.mock.calls).toEqual([['i-1']]);
 });
 
 test('an instance that EC2 lists without a zone is not foreign, also without a claim', async () => {
   const place = createMemberPlaces({ readStarted: async () => null }, home);
   const regions = [{ ...view(home, {}), instances: [{ ...instance(home, 'i-1', 'running'), zone: '' }] }];
-  expect(await place('i-1', regions, () => ({}) as never)).toMatchObject({ foreign: false, live: true });
+  expect(await place('i-1', regions, knowsNone)).toMatchObject({ foreign: false, live: true });
 });

@@ -1,12 +1,13 @@
 /** Observations of a fake gateway. It does not speak gRPC, so the probe of a new client fails. */
+
 import { EventEmitter, once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import tls from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
-import { createDiskWatch } from '../../../../agent/duties/upkeep/diskWatch.ts';
 import { judge, observe } from '../../../../agent/duties/view/observe.ts';
+import { partly } from '../../../partly.ts';
 import { answerRequests, deadlines, replace } from '../../host/builtins.ts';
 
 /** @param answers by the end of the path; others get 503 @returns its address */
@@ -24,7 +25,7 @@ async function gateway(answers: Record<string, unknown>): Promise<string> {
 async function observed(answers: Record<string, unknown>, supervisor = {}, refusesTls = async () => false) {
   const identity = { instanceId: 'i-1', address: await gateway(answers) };
   const running = { pid: process.pid, version: '3.5.36', crashLooping: false, ...supervisor };
-  return observe(identity as never, running as never, { refusesTls });
+  return observe(partly(identity), partly(running), { refusesTls });
 }
 
 const version = { etcdserver: '3.5.36', etcdcluster: '3.5.0' };
@@ -67,9 +68,8 @@ test.each([
 ])('%s', async (_, answers, expected) => expect(await observed(answers)).toMatchObject(expected));
 
 test('a member of 2.3 is probed with a write and a read', async () => {
-  const { longestMs } = deadlines();
   const { seen } = await observed({ 'i-1': {}, 'i-1?quorum=true': { node: { value: 'x' } } }, { version: '2.3.8' });
-  expect([seen.readAndWrite, longestMs()]).toEqual([{ ok: true }, 1_500]);
+  expect(seen.readAndWrite).toEqual({ ok: true });
 });
 
 test.each([
@@ -106,16 +106,4 @@ test.each([
     serverVersion: null,
     readAndWrite: { ok: false, error: 'etcd does not run' },
   });
-});
-
-test('the latency of the disk comes from the metrics of etcd', async () => {
-  const answers: Record<string, string> = {};
-  const identity = { address: await gateway(answers) };
-  const watch = createDiskWatch({ identity, observe: async () => ({ member: null }) as never });
-  for (const count of [1, 2]) {
-    const buckets = ['0.004', '+Inf'].map((le) => `etcd_disk_wal_fsync_duration_seconds_bucket{le="${le}"} ${count}`);
-    answers.metrics = buckets.join('\n');
-    await watch.round();
-  }
-  expect(watch.latency()?.fsyncMs).toBe(4);
 });

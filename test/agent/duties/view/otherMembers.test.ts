@@ -1,11 +1,10 @@
 import { expect, test } from 'vitest';
-import type { StartedRecord } from '#etcd/record/record.ts';
 import type { Ec2Instance, Instances } from '../../../../agent/clients/aws/group.ts';
-import type { Identity } from '../../../../agent/clients/aws/identity.ts';
 import { createOtherMembers } from '../../../../agent/duties/view/otherMembers.ts';
 import { shareRegions } from '../../../../agent/duties/view/shareRegions.ts';
+import { contextWith } from '../context.ts';
 
-const identity = { instanceId: 'i-1', cluster: 'test', region: 'eu-west-1' } as Identity;
+const identity = { instanceId: 'i-1', cluster: 'test', region: 'eu-west-1' };
 
 /** Instances as EC2 describes them; those with a claim were members. */
 function othersOf(states: Readonly<Record<string, string>>, claimed: readonly string[], inGroup: readonly string[]) {
@@ -24,17 +23,17 @@ function othersOf(states: Readonly<Record<string, string>>, claimed: readonly st
     byId: async () => null,
   };
   const silent: Partial<Instances> = { ...there, withTag: () => Promise.reject(new Error('timed out')) };
-  const instancesIn = (region: string) => (region === 'far' ? silent : there) as Instances;
-  return createOtherMembers({
+  const instancesIn = (region: string) => (region === 'far' ? silent : there);
+  const basics = contextWith({
     identity,
     record: {
-      readSettings: async () => ({ groupName: 'members', regions: [{ region: 'far' }] }) as never,
-      readStarted: async (member) => (claimed.includes(member) ? ({ zone: 'eu-west-1a' } as StartedRecord) : null),
+      readSettings: async () => ({ groupName: 'members', regions: [{ region: 'far' }] }),
+      readStarted: async (member) => (claimed.includes(member) ? { zone: 'eu-west-1a' } : null),
       readLog: async () => null,
     },
     instancesIn,
-    readRegions: shareRegions({ identity, instancesIn }),
   });
+  return createOtherMembers(basics, shareRegions(basics));
 }
 
 const summary = async (find: ReturnType<typeof createOtherMembers>, listed: readonly string[]) =>
@@ -64,6 +63,7 @@ test('a region that does not answer is reported, since it may have other members
 });
 
 test('the other members are unknown until the deployment has written the settings', async () => {
-  const find = createOtherMembers({ identity, record: { readSettings: async () => null } } as never);
+  const basics = contextWith({ identity, record: { readSettings: async () => null } });
+  const find = createOtherMembers(basics, shareRegions(basics));
   await expect(find([])).rejects.toThrow('the deployment has not written the settings of this cluster yet');
 });

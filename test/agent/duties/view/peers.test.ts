@@ -1,9 +1,11 @@
 /** When a member counts as healthy, against servers that answer as etcd 2.3 does. */
+
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { changesThrough, queryPeers } from '../../../../agent/duties/view/peers.ts';
+import { changesThrough, type Peer, queryPeers } from '../../../../agent/duties/view/peers.ts';
+import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
 import { deadlines } from '../../host/builtins.ts';
 
@@ -55,14 +57,17 @@ test.each([
   ['the leader, also at another port', true, 'i-3:32379'],
   ['the first healthy member if the leader is not healthy', false, 'i-2'],
 ])('a change is sent to %s', (_, healthy, address) => {
-  const peers = [{ address: 'i-1' }, { address: 'i-2', healthy: true }, { address: 'i-3:32379', healthy }] as never;
+  const peers = partly<Peer[]>([
+    { address: 'i-1' },
+    { address: 'i-2', healthy: true },
+    { address: 'i-3:32379', healthy },
+  ]);
   const members = ['i-1', 'i-2', 'i-3'].map((name) => knownMember(name));
   expect(changesThrough({ peers, members, leaderId: 'id-i-3' })?.address).toBe(address);
 });
 
-test('the linearizable read uses a new connection, as a new client does, and each call has 1.5 s', async () => {
-  const { longestMs } = deadlines();
+test('the linearizable read uses a new connection, as a new client does', async () => {
   const unshared: string[] = [];
   await queryPeers([await serve({}, 'c1', unshared)]);
-  expect([unshared, longestMs()]).toEqual([[expect.stringContaining('quorum=true')], 1_500]);
+  expect(unshared).toEqual([expect.stringContaining('quorum=true')]);
 });

@@ -1,17 +1,21 @@
 import { expect, test } from 'vitest';
-import { NoSuchGroup } from '../../../../agent/clients/aws/group.ts';
+import { type Group, NoSuchGroup } from '../../../../agent/clients/aws/group.ts';
 import { createRegionViews, regionsOf } from '../../../../agent/duties/view/regionViews.ts';
+import { partly } from '../../../partly.ts';
+import { contextWith } from '../context.ts';
 import { inOrder } from '../trace.ts';
 
 let nowMs = 0;
 const three = { desiredCapacity: 3 };
 
 /** Returns a function that reads the demand of the regions `far` and `own`. The settings name only the first. */
-function demands(far: () => Promise<unknown>, own: () => Promise<unknown> = inOrder(three)) {
-  const instancesIn = (region: string) => ({ group: region === 'far' ? far : own, withTag: inOrder([]) }) as never;
-  const view = createRegionViews({ ownRegion: 'own', instancesIn, tag: { key: 'k', value: 'v' } }, () => nowMs);
+function demands(far: () => Promise<Partial<Group>>, own: () => Promise<Partial<Group>> = inOrder(three)) {
+  const instancesIn = (region: string) => ({ group: region === 'far' ? far : own, withTag: inOrder([]) });
+  const view = createRegionViews(
+    contextWith({ identity: { region: 'own' }, instancesIn, clock: { monotonicMs: () => nowMs } }),
+  );
   return async () =>
-    (await view({ regions: [{ region: 'far' }] } as never)).map(({ wanted, reason }) => wanted ?? reason);
+    (await view(partly({ regions: [{ region: 'far' }] }))).map(({ wanted, reason }) => wanted ?? reason);
 }
 
 test.each([
@@ -33,5 +37,5 @@ test('there is no view if the agent’s own region does not answer', async () =>
 });
 
 test('the agent’s own region is read once if the settings name it', () => {
-  expect(regionsOf({ regions: [{ region: 'own' }, { region: 'far' }] } as never, 'own')).toEqual(['own', 'far']);
+  expect(regionsOf(partly({ regions: [{ region: 'own' }, { region: 'far' }] }), 'own')).toEqual(['own', 'far']);
 });

@@ -2,9 +2,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Observation } from '../../../../agent/duties/view/observe.ts';
 import { shareObservations } from '../../../../agent/duties/view/shareObservations.ts';
+import { systemClock } from '../../../../agent/host/clock.ts';
 import { resultAfter, useTimersWithSleep } from '../../timersWithSleep.ts';
 
 beforeEach(useTimersWithSleep);
+
+/** The date of the machine may jump, so it must not be used. */
+const clock = { ...systemClock, epochMs: () => expect.fail('not monotonic') };
 
 const seenOf = (pid: number | null) => ({ pid }) as Observation;
 
@@ -14,6 +18,7 @@ describe('an observation', () => {
     const shared = shareObservations(
       async () => seenOf(++looks),
       () => 1,
+      clock,
     );
     expect(await Promise.all([shared.fresh(), shared.fresh(), shared.within(10)])).toEqual([1, 1, 1].map(seenOf));
     expect(looks).toBe(1);
@@ -28,6 +33,7 @@ describe('an observation', () => {
         return seenOf(before);
       },
       () => pid,
+      clock,
     );
     expect(await shared.within(1_000)).toEqual(seenOf(1));
     pid = null;
@@ -44,6 +50,7 @@ describe('an observation', () => {
         return seenOf(1);
       },
       () => 1,
+      clock,
     );
     await shared.fresh();
     vi.advanceTimersByTime(1_100);
@@ -56,7 +63,7 @@ describe('an observation', () => {
     ['the status', 'within', 1_000],
   ] as const)('serves %s (%s) for %i ms', async (_, how, ms) => {
     const observe = vi.fn(async () => seenOf(1));
-    const shared = shareObservations(observe, () => 1);
+    const shared = shareObservations(observe, () => 1, clock);
     const counts: number[] = [];
     for (const waitMs of [7_000, ms, 1]) {
       vi.advanceTimersByTime(waitMs);
@@ -64,25 +71,6 @@ describe('an observation', () => {
       counts.push(observe.mock.calls.length);
     }
     expect(counts).toEqual([1, 1, 2]);
-  });
-
-  test('expires by the monotonic clock, not by the machine’s date', async () => {
-    let looks = 0;
-    let nowMs = 1_000;
-    const shared = shareObservations(
-      async () => seenOf(++looks),
-      () => looks,
-      { monotonicMs: () => nowMs },
-    );
-    const real = Date.now;
-    try {
-      await shared.fresh();
-      Date.now = () => real() - 3_600_000;
-      nowMs += 600;
-      expect(await shared.fresh()).toEqual(seenOf(2));
-    } finally {
-      Date.now = real;
-    }
   });
 
   test('that fails rejects its callers, and the next call observes again', async () => {
@@ -93,6 +81,7 @@ describe('an observation', () => {
         return seenOf(1);
       },
       () => 1,
+      clock,
     );
     await expect(shared.fresh()).rejects.toThrow('etcd is gone');
     vi.advanceTimersByTime(600);

@@ -1,9 +1,11 @@
 /**
  * Members leave without a quorum only with the whole cluster: no region wants members, and the stack is being deleted.
  */
+
 import { expect, test } from 'vitest';
-import { type Instances, NoSuchGroup } from '../../../../agent/clients/aws/group.ts';
-import { createStackDeletion, type StackDeletionOptions } from '../../../../agent/duties/view/stackDeletion.ts';
+import { NoSuchGroup } from '../../../../agent/clients/aws/group.ts';
+import { createStackDeletion } from '../../../../agent/duties/view/stackDeletion.ts';
+import { awsAnswering, contextWith } from '../context.ts';
 
 const stackId = 'arn:aws:cloudformation:eu-west-1:1:stack/etcd-etcd/x';
 
@@ -16,28 +18,24 @@ interface Facts {
 
 function detection({ groups, status, ...settings }: Facts, more: object = {}): () => Promise<boolean> {
   const regions = Object.keys(groups).map((region) => ({ region, members: 3 }));
-  const options = {
+  const basics = contextWith({
     identity: { region: 'eu-west-1', homeRegion: 'eu-west-1' },
     record: { readSettings: async () => ({ groupName: 'g', regions, stackId, ...settings }) },
-    instancesIn: (region: string) =>
-      ({
-        async group() {
-          const desiredCapacity = groups[region] ?? null;
-          if (desiredCapacity === null) throw new NoSuchGroup('no such group');
-          return { desiredCapacity, deleting: false };
-        },
-      }) as unknown as Instances,
-    aws: {
-      async pages(_service: string, _action: string, input: object) {
-        expect(input).toEqual({ StackName: stackId });
-        if (status instanceof Error) throw status;
-        return [{ Stacks: [] }, { Stacks: [{ StackStatus: status }] }];
+    instancesIn: (region: string) => ({
+      async group() {
+        const desiredCapacity = groups[region] ?? null;
+        if (desiredCapacity === null) throw new NoSuchGroup('no such group');
+        return { desiredCapacity, deleting: false };
       },
-    },
-    log: () => {},
+    }),
+    aws: awsAnswering(async (_service, _action, input) => {
+      expect(input).toEqual({ StackName: stackId });
+      if (status instanceof Error) throw status;
+      return [{ Stacks: [] }, { Stacks: [{ StackStatus: status }] }];
+    }),
     ...more,
-  };
-  return createStackDeletion(options as unknown as StackDeletionOptions);
+  });
+  return createStackDeletion(basics);
 }
 
 test.each<[string, Facts, boolean]>([

@@ -1,4 +1,5 @@
 /** The diagnosis depends on the codes of reasons. It depends on their words only for agents of 1.0. */
+
 import { describe, expect, test } from 'vitest';
 import { healthReasons, type ReasonCode } from '#etcd/reports/reasons.ts';
 import { createRecord } from '../../../../agent/clients/aws/record.ts';
@@ -6,10 +7,13 @@ import { success } from '../../../../agent/clients/etcd/etcdAnswers.ts';
 import { createHousekeeping } from '../../../../agent/duties/membership/housekeeping.ts';
 import { join } from '../../../../agent/duties/membership/join.ts';
 import { createClusterView } from '../../../../agent/duties/view/clusterView.ts';
+import { shareRegions } from '../../../../agent/duties/view/shareRegions.ts';
 import type { Description } from '../../../../agent/protocol.ts';
 import type { StatusFacts } from '../../../../infra/cli/status/facts.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems.ts';
 import { memberView } from '../../../../infra/local/page/members.ts';
+import { contextWith } from '../../../agent/duties/context.ts';
+import { freeTurns } from '../../../agent/duties/freeTurns.ts';
 import { agent, healthy, instance } from './healthy.ts';
 
 /** Returns the headings of the problems of a cluster whose agents all report the same. */
@@ -85,7 +89,7 @@ test('waiting for a running operation is no problem', async () => {
 describe('while calls to DynamoDB fail', () => {
   const aws = { nowMs: () => 0, call: () => Promise.reject(new Error('slow down')) };
   const record = createRecord(aws as never, { cluster: 'etcd', table: 'etcd' } as never);
-  const parts = { record, identity: {}, log: () => {} } as never;
+  const parts = contextWith({ record, identity: {} });
 
   test('the agents report one problem, which explains why instances wait', async () => {
     const { round } = await createHousekeeping(parts).round();
@@ -93,7 +97,8 @@ describe('while calls to DynamoDB fail', () => {
   });
 
   test('the view of the cluster and a write have the code', async () => {
-    expect(await createClusterView(parts)()).toMatchObject({ seen: null, code: 'recordUnreachable' });
+    const read = createClusterView(parts, shareRegions(parts), freeTurns(), () => 'plain');
+    expect(await read()).toMatchObject({ seen: null, code: 'recordUnreachable' });
     await expect(record.noteLeaving()).rejects.toMatchObject({ reasonCode: 'recordUnreachable' });
   });
 });
