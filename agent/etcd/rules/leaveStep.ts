@@ -1,8 +1,11 @@
-/** Decides the next step of an instance that is being terminated, from all facts that its agent has read. Pure. */
+/**
+ * The whole procedure of an instance that is being terminated, with or without a quorum: back up, drain, stop, remove,
+ * or store the data. `mayLeave.ts` decides whether the membership allows the removal. Pure.
+ */
 import { type DormantRecord, isDormant } from '../record/dormant.ts';
 import type { LogEnd } from '../record/recoveryRecord.ts';
 import { called, canPause, ownMembers } from './knownMembers.ts';
-import { type LeaveFacts, leaveDecision } from './leaving.ts';
+import { type LeaveFacts, leaveDecision } from './mayLeave.ts';
 import { quorum } from './membership.ts';
 import { type OtherMember, reachesFurther } from './recovery.ts';
 

@@ -12,7 +12,7 @@ import { etcdArguments } from '#etcd/process/arguments.ts';
 import { joinDecision } from '#etcd/rules/joining.ts';
 import type { KnownMember } from '#etcd/rules/knownMembers.ts';
 import { awayAllowedMs, leadershipDecision, preferredSuccessors } from '#etcd/rules/leadership.ts';
-import { leaveDecision } from '#etcd/rules/leaving.ts';
+import { leaveDecision } from '#etcd/rules/mayLeave.ts';
 import { knownMember } from '../members.ts';
 
 /** `null`: the member did not respond. */

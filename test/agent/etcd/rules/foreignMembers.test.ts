@@ -4,7 +4,7 @@ import { clusterValues } from '#etcd/reports/metrics.ts';
 import { housekeepingDecision, newMemberDeadlineMs } from '#etcd/rules/housekeeping.ts';
 import { joinDecision } from '#etcd/rules/joining.ts';
 import { canPause, type KnownMember, settleMs } from '#etcd/rules/knownMembers.ts';
-import { leaveDecision } from '#etcd/rules/leaving.ts';
+import { leaveDecision } from '#etcd/rules/mayLeave.ts';
 import { membersIn, wantedAtLeast } from '#etcd/rules/regions.ts';
 import { knownMember as member } from '../members.ts';
 

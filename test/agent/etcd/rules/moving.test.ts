@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { housekeepingDecision, newMemberDeadlineMs } from '#etcd/rules/housekeeping.ts';
 import { type JoinFacts, joinDecision } from '#etcd/rules/joining.ts';
 import { type KnownMember, settleMs } from '#etcd/rules/knownMembers.ts';
-import { type LeaveFacts, leaveDecision } from '#etcd/rules/leaving.ts';
+import { type LeaveFacts, leaveDecision } from '#etcd/rules/mayLeave.ts';
 import { quorum } from '#etcd/rules/membership.ts';
 import { forMany } from '../../../forAll.ts';
 import { knownMember as member } from '../members.ts';

@@ -1,4 +1,7 @@
-/** Decides the next step of a member whose instance is being terminated. Pure. */
+/**
+ * Decides whether a cluster with a quorum can lose a member that leaves, and which member takes over its leadership.
+ * This is one question of `leaveStep.ts`, which decides the whole procedure. Pure.
+ */
 
 import { factsOf } from '../versions/minors.ts';
 import { compareVersions } from '../versions/versions.ts';
