@@ -69,7 +69,7 @@ export async function exchange(request: HttpRequest): Promise<HttpAnswer> {
   return read(request, await open(request));
 }
 
-/** Reads the rest of a response. @throws Error as exchange */
+/** Reads the rest of a response. Throws like `exchange`. */
 export async function read(
   request: Pick<HttpRequest, 'method' | 'url' | 'longestAnswer'>,
   response: IncomingMessage,
@@ -89,7 +89,7 @@ export async function read(
   return { status: response.statusCode ?? 0, headers: response.headers, body: Buffer.concat(chunks).toString('utf8') };
 }
 
-/** Returns the response once its headers have arrived. The timeout also covers the body. @throws HandshakeFailed */
+/** Returns the response once its headers have arrived. The timeout also covers the body. Throws HandshakeFailed. */
 export async function open(request: HttpRequest): Promise<IncomingMessage> {
   const { method, url, headers = {}, body, timeoutMs, newConnection } = request;
   const { agent, request: send } = url.startsWith('https:')

@@ -106,7 +106,7 @@ export async function releaseOldCluster(step: AdoptionStep, context: AdoptionCon
   });
 }
 
-/** Tries one of the members at random, since the leader may not reach the first. @returns the reason to check again */
+/** Tries one of the members at random, since the leader may not reach the first. Returns the reason to check again. */
 async function moveLeader(to: readonly KnownMember[], seen: ClusterState, context: AdoptionContext): Promise<string> {
   const successor = to[Math.floor(Math.random() * to.length)];
   const leader = seen.members.find(({ id }) => id === seen.leaderId);

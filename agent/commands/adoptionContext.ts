@@ -24,7 +24,7 @@ const pauseMs = 1_000;
 
 type Deadline = { readonly timeoutMs: number };
 
-/** Returns the record, as long as the operation holds the lock. @throws Fault `StaleToken` */
+/** Returns the record, as long as the operation holds the lock. Throws Fault `StaleToken`. */
 export function adoptionOf(context: AdoptionContext): Promise<AdoptionRecord> {
   return retry('the cluster record was not read', { timeoutMs: 60_000 }, context, async () => {
     return (await context.record.readAdoption()) ?? 'it contains no adoption';

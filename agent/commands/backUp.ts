@@ -69,7 +69,7 @@ export async function knownState({
 
 const replacedTimeoutMs = 3_600_000;
 
-/** Uploads the data of this member before the member is replaced. @throws Fault `BackupFailed` */
+/** Uploads the data of this member before the member is replaced. Throws Fault `BackupFailed`. */
 export async function uploadReplaced(context: BackupAccess): Promise<void> {
   const backup = async () => makeBackup(context, await keyFor('replaced', context), replacedTimeoutMs);
   await backedUp(context, backup());
@@ -86,7 +86,7 @@ async function backedUp({ identity }: BackupAccess, backup: Promise<BackupFile>)
   }
 }
 
-/** Stops etcd permanently and uploads its data. @returns the key @throws Fault `BackupFailed`; etcd runs again */
+/** Stops etcd permanently and uploads its data. Returns the key. Throws Fault `BackupFailed`; etcd runs again. */
 export async function storeStopped(context: BackupAccess & Pick<CommandContext, 'supervisor'>): Promise<string> {
   let key = '';
   await context.supervisor.swap(async () => {

@@ -117,7 +117,7 @@ export async function takeRaftSnapshot(
   );
 }
 
-/** Returns a client for the version that this member reports now. @throws Error if it does not answer */
+/** Returns a client for the version that this member reports now. Throws if it does not answer. */
 export function ownClient({ identity }: CommandContext): Promise<CurrentClient> {
   return clientAt(identity.address, callTimeoutMs);
 }

@@ -194,7 +194,7 @@ function sinceMs({ entry }: StoredCommand): number {
 function createFencing(state: string) {
   const marker = markersOnRoot(state).fencingToken;
   const written = () => Number(marker.read()) || 0;
-  /** The token of a command that only reads, if the disk had no room for it. */
+  /** The token of a command that only reads, if the disk had no space for it. */
   let unwritten = 0;
   const newest = () => Math.max(written(), unwritten);
   return {

@@ -56,7 +56,7 @@ export function onlyReads({ command }: CommandEnvelope): boolean {
 export function openLedger(folder: string, log: Log = () => {}): Ledger {
   prune(folder);
   const fileOf = (id: string) => join(folder, `${createHash('sha256').update(id).digest('hex')}.json`);
-  /** The entries for which the disk had no room. */
+  /** The entries for which the disk had no space. */
   const unwritten = new Map<string, StoredCommand>();
   const find = (id: string) => unwritten.get(id) ?? readJson<StoredCommand>(fileOf(id));
   let prunedAtMs = Date.now();

@@ -108,7 +108,7 @@ export async function swap(
   await swapEtcd(how, context).catch((error: Error) => failedSwap(error, progress, context));
 }
 
-/** Gives up after the third failure. @throws Fault `CommandFailed` */
+/** Gives up after the third failure. Throws Fault `CommandFailed`. */
 function failedSwap(error: Error, progress: StepProgress, { identity }: CommandContext): never {
   progress.failedSwaps++;
   if (progress.failedSwaps < mostFailedSwaps) throw error;

@@ -16,7 +16,7 @@ export function sha256OfFile(file: string): Promise<string> {
   return sha256Of(createReadStream(file));
 }
 
-/** Writes the content to a file. @throws Error if its SHA-256 differs */
+/** Writes the content to a file. Throws if its SHA-256 differs. */
 export function saveVerified(content: Readable, file: string, sha256: string): Promise<void> {
   return pipeVerified(content, sha256, [createWriteStream(file, { mode: 0o600 })]);
 }

@@ -20,7 +20,10 @@ export class ChildFailed extends Error {
   }
 }
 
-/** @param input a line for its standard input, which stays open until the child ends @throws ChildFailed */
+/**
+ * @param input a line for its standard input, which stays open until the child ends
+ * @throws ChildFailed
+ */
 export function runChild(args: readonly string[], input = ''): Promise<void> {
   const program = process.argv[1] ?? '';
   return new Promise((resolve, reject) => {

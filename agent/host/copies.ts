@@ -12,8 +12,8 @@ export interface Copies {
   /** Marks all present copies as no longer needed, once the member is a healthy voter again. */
   release(): void;
   /**
-   * Deletes copies, oldest first, until this many bytes are free or only the needed one is left. @returns the deleted
-   * ones
+   * Deletes copies, oldest first, until this many bytes are free or only the needed one is left.
+   * @returns the deleted ones
    */
   freeSpace(bytes: number): readonly string[];
   /** Deletes copies, oldest first, until at most this many are left. Keeps the needed one. */

@@ -83,7 +83,7 @@ async function contentOf(file: FileHandle, name: string): Promise<TarFile> {
   return { name, bytes, content: content as AsyncIterable<Buffer> };
 }
 
-/** Unpacks an archive into a new folder. @throws Error as unpackVerified */
+/** Unpacks an archive into a new folder. Throws like `unpackVerified`. */
 export async function unpackMember(content: Readable, dataDir: string, sha256: string): Promise<void> {
   rmSync(dataDir, { recursive: true, force: true });
   // etcd 2.x needs this folder, also without a snapshot.

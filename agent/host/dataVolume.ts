@@ -25,7 +25,7 @@ export class VolumeFault extends Error {
 export interface DataVolume {
   /** Returns null if the volume can be used. */
   fault(): VolumeFault | null;
-  /** Runs work that reads or writes the volume. @throws VolumeFault before it, or in place of its result */
+  /** Runs work that reads or writes the volume. Throws VolumeFault before it, or in place of its result. */
   use<Result>(work: () => Result): Result;
   /** Writes and syncs a small file, to find a fault or its end. It does not resolve while the volume hangs. */
   probe(): Promise<void>;

@@ -24,7 +24,7 @@ export function writeDurably(path: string, content: string, mode = 0o600): void 
   const fresh = `${path}.new`;
   const file = openSync(fresh, 'w', mode);
   try {
-    // Unlike writeSync, it fails if the volume has room for only a part.
+    // Unlike writeSync, it fails if the volume has space for only a part.
     writeFileSync(file, content);
     fsyncSync(file);
   } finally {
@@ -64,7 +64,7 @@ export async function syncTree(folder: string): Promise<void> {
   }
 }
 
-/** Unlike `existsSync`, it does not take a failed read for a missing file. @throws Error then */
+/** Unlike `existsSync`, it does not take a failed read for a missing file. Throws then. */
 export function isThere(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false }) !== undefined;
 }

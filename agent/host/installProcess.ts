@@ -25,7 +25,9 @@ export function releasesByChild(there: Installed): Releases {
 }
 
 /**
- * Installs a release as the agent does. @returns path of the binary @throws Fault `InvalidInput`, `ReleaseUnavailable`
+ * Installs a release as the agent does.
+ * @returns path of the binary
+ * @throws Fault `InvalidInput`, `ReleaseUnavailable`
  */
 export async function installRelease(environment: AgentEnvironment, version: string): Promise<string> {
   if (!isSupported(version))

@@ -46,7 +46,7 @@ export function createLogTail(dataDir: string, first: number): LogTail {
 
   const isFull = () => settled >= next && entries.reduce((sum, { data }) => sum + data.length, 0) >= readBytes;
 
-  /** Reads what was appended to the current file. @returns whether there was something */
+  /** Reads what was appended to the current file. Returns whether there was something. */
   async function readFile(): Promise<boolean> {
     if (file === null) return false;
     const { name, at: begin } = file;

@@ -23,7 +23,10 @@ export interface Marker<Value> {
   write(value: Value): void;
 }
 
-/** The markers on the root volume. They survive a loss of the data volume. @param folder `state` of the layout */
+/**
+ * The markers on the root volume. They survive a loss of the data volume.
+ * @param folder `state` of the layout
+ */
 export function markersOnRoot(folder: string) {
   return {
     /** Exists once etcd has written to the data volume: from then on, its member may have voted. Contains the time. */

@@ -39,7 +39,10 @@ export interface Releases extends Installed {
 const sumTimeoutMs = 10_000;
 const archiveTimeoutMs = 300_000;
 
-/** @param bucket name of the cluster's bucket @param download reads from it */
+/**
+ * @param bucket name of the cluster's bucket
+ * @param download reads from it
+ */
 export function createReleases(folder: string, bucket: string, download: Download, log: Log): Releases {
   const arch = process.arch === 'arm64' ? 'arm64' : 'amd64';
   const binary = (version: string) => join(folder, version, 'etcd');

@@ -100,7 +100,7 @@ export function systemdUnit(place: UnitPlace = {}): EtcdProcess {
       mkdirSync(command.dataDir, { recursive: true, mode: 0o700 });
       // Recursive, since the agent writes restored data as root. Does not follow links.
       await run('chown', '-hR', 'etcd:etcd', command.dataDir, ...(command.keys ?? []));
-      // In place, which needs no room on a full root volume. After a power cut, the next start writes it again.
+      // In place, which needs no space on a full root volume. After a power cut, the next start writes it again.
       if (readIfThere(unitFile) !== text) writeFileSync(unitFile, text);
       await run('systemctl', 'daemon-reload');
       const before = await show();

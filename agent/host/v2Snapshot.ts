@@ -25,7 +25,7 @@ export async function v2KeysOf(client: Pick<EtcdClient, 'v2Keys'>, dataDir: stri
   return found.flat();
 }
 
-/** Returns the top-level keys and folders of clients. @throws Error as `v2KeysInSnapshot` */
+/** Returns the top-level keys and folders of clients. Throws like `v2KeysInSnapshot`. */
 export function topKeysInSnapshot(dataDir: string): readonly string[] {
   const paths = v2KeysInSnapshot(dataDir, Number.POSITIVE_INFINITY);
   return [...new Set(paths.map((path) => `/${path.split('/')[1]}`))];

@@ -27,7 +27,7 @@ export interface ArchivedData {
 /** etcd: wal.SegmentSizeBytes */
 const segmentBytes = 64 * 1024 * 1024;
 
-/** @returns index of the last entry @throws Error if an entry is missing */
+/** Returns the index of the last entry. Throws if an entry is missing. */
 export async function addArchivedLog(archived: ArchivedData): Promise<number> {
   const { dataDir, version, entries, until = Number.POSITIVE_INFINITY, fileBytes = segmentBytes } = archived;
   const [folder, fresh] = ['wal', 'wal.new'].map((name) => join(dataDir, 'member', name)) as [string, string];

@@ -95,7 +95,7 @@ export interface Lease {
 /** Field numbers of leasepb.Lease. */
 const ofLease = { ttl: 2 } as const;
 
-/** The key is the id, big-endian. leasepb.Lease: 2 TTL. @throws Error as valuesIn */
+/** The key is the id, big-endian. Throws like `valuesIn`. */
 export function leasesIn(database: string): readonly Lease[] {
   return valuesIn(database, 'lease').map(({ key, value }) => ({
     id: key.readBigUInt64BE(),

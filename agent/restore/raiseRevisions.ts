@@ -106,7 +106,7 @@ export async function hasV2Keys(address: string, dataDir: string): Promise<boole
   return (node?.nodes ?? []).length > 0 || v2KeysInSnapshot(dataDir, 1).length > 0;
 }
 
-/** Writes a key of the v3 API. @returns its revision @throws Error as passRevisions */
+/** Writes a key of the v3 API. Returns its revision. Throws like `passRevisions`. */
 export async function writtenRevision(address: string, version: string): Promise<number> {
   const { header } = JSON.parse(await post(address, version, 'put', { key })) as {
     readonly header?: { readonly revision?: string };

@@ -37,7 +37,7 @@ const downloadTimeoutMs = 3_600_000;
 /** What a restore needs of the record. */
 export type StoredDataKeys = Pick<StoredData, 'key' | 'sha256' | 'etcdVersion' | 'v2Api' | 'log' | 'until'>;
 
-/** Opens what the record describes. @throws Error if the backup is missing */
+/** Opens what the record describes. Throws if the backup is missing. */
 export async function openStored(stored: StoredDataKeys, download: Download): Promise<StoredContent> {
   const { key, sha256, log = [], until } = stored;
   const data = await objectAt(key, download);

@@ -16,8 +16,8 @@ export interface Aws extends Calls, Objects {
    */
   invoke(functionArn: string, payload: object, timeoutMs: number): Promise<Record<string, unknown>>;
   /**
-   * Signs an STS request that proves this instance's identity to the certificate signer. @param keysHash as
-   * `identityRequest`
+   * Signs an STS request that proves this instance's identity to the certificate signer.
+   * @param keysHash as `identityRequest`
    */
   proveIdentity(keysHash: string): Promise<IdentityProof>;
   /** Epoch milliseconds of AWS's clock, for time stamps that other instances or the control plane compare. */

@@ -35,7 +35,7 @@ export interface Calls {
     input: InputOf<ServiceCommands<S>[Operation]>,
     options?: CallOptions,
   ): Promise<OutputOf<ServiceCommands<S>[Operation]>>;
-  /** Returns all pages of a list. Any page can be empty. @throws as `call`, for any page */
+  /** Returns all pages of a list. Any page can be empty. Throws like `call`, for any page. */
   pages<S extends ServiceName, Operation extends keyof Lists<S> & string>(
     service: S,
     operation: Operation,

@@ -33,7 +33,10 @@ interface SdkError extends NodeJS.ErrnoException {
   readonly Messages?: { readonly Message?: string | readonly string[] };
 }
 
-/** Translates an error of the SDK. @param operation service and action, for the message */
+/**
+ * Translates an error of the SDK.
+ * @param operation service and action, for the message
+ */
 export function failureOf(operation: string, error: SdkError): Error {
   const { $fault, $metadata: { httpStatusCode: status } = {}, Code, Messages, name, message, code } = error;
   if (Messages?.Message) return new AwsCallError('InvalidChangeBatch', [Messages.Message].flat().join('; '), operation);

@@ -36,7 +36,7 @@ export class NoSuchGroup extends Error {
 export interface Instances {
   /** @throws NoSuchGroup; Error if Auto Scaling does not answer */
   group(name: string): Promise<Group>;
-  /** Returns every instance with this tag that EC2 still knows. @throws Error if a page is missing */
+  /** Returns every instance with this tag that EC2 still knows. Throws if a page is missing. */
   withTag(key: string, value: string): Promise<readonly Ec2Instance[]>;
   /**
    * Returns an instance by its id; null if EC2 reports that the id does not exist, which it also does for instances of

@@ -14,7 +14,7 @@ export interface HostedZone {
    * @throws Error if a page is missing or incomplete
    */
   recordSets(zoneId: string, domain: string): Promise<readonly RecordSet[]>;
-  /** Submits one batch. @throws AwsCallError, `InvalidChangeBatch` if the zone has changed */
+  /** Submits one batch. Throws AwsCallError, `InvalidChangeBatch` if the zone has changed. */
   change(zoneId: string, changes: readonly RecordChange[], comment: string): Promise<void>;
 }
 

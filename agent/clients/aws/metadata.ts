@@ -94,7 +94,7 @@ export function createMetadata(
   };
 }
 
-/** Retries requests without a response. @throws Error as exchange */
+/** Retries requests without a response. Throws like `exchange`. */
 async function exchangeWithRetries(request: HttpRequest): Promise<HttpAnswer> {
   for (let attempt = 1; ; attempt++) {
     try {

@@ -43,8 +43,8 @@ export function checkedIdentity(given: Readonly<Record<keyof Identity, unknown>>
 }
 
 /**
- * Returns the first line: an instance profile has one role. @throws Error if it is not a valid role name (IAM:
- * CreateRole)
+ * Returns the first line: an instance profile has one role.
+ * @throws Error if it is not a valid role name (IAM: CreateRole)
  */
 export function checkedRole(lines: string): string {
   const role = lines.split('\n')[0] ?? '';

@@ -77,7 +77,7 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
     return Object.fromEntries(Object.entries(relievedAtMs).filter(([, atMs]) => aws.nowMs() - atMs < relievedForMs));
   }
 
-  /** Replaces the item if it is unchanged, with the next token. @returns false if another agent was faster */
+  /** Replaces the item if it is unchanged, with the next token. Returns false if another agent was faster. */
   function replace<Name extends 'flags' | 'dormant' | 'backup' | 'agentRelease'>(
     item: Name,
     before: Items[Name] | null,
@@ -155,8 +155,8 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
     },
     readDataReplacement: () => get('data-replacement'),
     /**
-     * Records that this member is being replaced because of its data. @returns false if another one was replaced less
-     * than a day ago
+     * Records that this member is being replaced because of its data.
+     * @returns false if another one was replaced less than a day ago
      */
     claimDataReplacement(memberId: string): Promise<boolean> {
       const fields = { memberId, name: instanceId, at: now() };
@@ -166,7 +166,8 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
       return put('data-replacement', fields, { text, names, values: { ':memberId': memberId, ':dayAgo': dayAgo } });
     },
     /**
-     * Writes the claim with the instance's zone unless another one exists. @returns whether this claim is in the record
+     * Writes the claim with the instance's zone unless another one exists.
+     * @returns whether this claim is in the record
      */
     claimStart(member: string, claim: string, zone: string): Promise<boolean> {
       const fields = { claim, zone, claimedAt: now() };
@@ -177,7 +178,7 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
         values: { ':claim': claim },
       });
     },
-    /** Replaces the turn if it is unchanged. @returns false if another agent was faster */
+    /** Replaces the turn if it is unchanged. Returns false if another agent was faster. */
     replaceTurn(before: MembershipTurn | null, after: Fields<MembershipTurn>): Promise<boolean> {
       if (before === null) return put('membership', after, isAbsent);
       const held = before.holder === undefined ? 'attribute_not_exists(#holder)' : '#holder = :holder';

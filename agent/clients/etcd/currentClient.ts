@@ -8,7 +8,10 @@ export interface CurrentClient {
   readonly cluster: string | null;
 }
 
-/** Returns the first of these members that answers, and its X.Y.Z. @throws Error of the first one if none answers */
+/**
+ * Returns the first of these members that answers, and its X.Y.Z.
+ * @throws Error of the first one if none answers
+ */
 export function firstAnswering(addresses: readonly string[], timeoutMs: number) {
   const answers = addresses.map(async (address) => {
     return { address, version: (await etcdVersionAt(address, timeoutMs)).server };
@@ -16,7 +19,7 @@ export function firstAnswering(addresses: readonly string[], timeoutMs: number) 
   return Promise.any(answers).catch(({ errors }: AggregateError) => Promise.reject(errors[0]));
 }
 
-/** Reads the version, then returns a client for it. @throws Error if etcd does not answer */
+/** Reads the version, then returns a client for it. Throws if etcd does not answer. */
 export async function clientAt(address: string, timeoutMs: number): Promise<CurrentClient> {
   const { server, cluster } = await etcdVersionAt(address, timeoutMs);
   const client = createEtcdClient({ address, version: server, clusterVersion: cluster, timeoutMs });

@@ -18,7 +18,7 @@ export interface AuthStatus {
 export interface EtcdAuth {
   status(): Promise<AuthStatus>;
   readUsers(declared: DeclaredUsers): Promise<EtcdUsers>;
-  /** Needs auth to be on. @throws Error if etcd neither accepts nor rejects the password */
+  /** Needs auth to be on. Throws if etcd neither accepts nor rejects the password. */
   accepts(user: string, password: string): Promise<boolean>;
   /** @param passwords by gateway user */
   change(change: UserChange, passwords: ReadonlyMap<string, string>): Promise<void>;

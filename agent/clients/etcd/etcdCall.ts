@@ -41,21 +41,21 @@ export interface EtcdCredentials {
  */
 export const authRefusal = /CommonName of client|user name is empty|user( name)? not found|permission denied/;
 
-/** Returns the response in the gateway's format. @throws Error if there was none before the deadline */
+/** Returns the response in the gateway's format. Throws if there was none before the deadline. */
 export async function callEtcd(call: EtcdCall): Promise<HttpAnswer> {
   if (call.newConnection || call.credentials) return callByGrpc(call);
   const answer = await callGateway(call);
   return presentedToEtcd() !== null && isRefused(answer.status, answer.body) ? callByGrpc(call) : answer;
 }
 
-/** Calls anonymously: while auth is on, every request is rejected. @throws as callEtcd */
+/** Calls anonymously: while auth is on, every request is rejected. Throws like `callEtcd`. */
 export function callGateway({ version, path, body, newConnection: _, ...call }: EtcdCall): Promise<HttpAnswer> {
   const headers = { 'content-type': 'application/json' };
   const full = `${factsOf(version).gatewayPrefix}${path}`;
   return exchangeWithEtcd({ ...call, method: 'POST', path: full, headers, body: JSON.stringify(body) });
 }
 
-/** Calls by gRPC, also for methods that the release's gateway does not have. @throws as callEtcd */
+/** Calls by gRPC, also for methods that the release's gateway does not have. Throws like `callEtcd`. */
 export async function callByGrpc(call: EtcdCall): Promise<HttpAnswer> {
   try {
     const message = await reachEtcd(call.address, (url, tls) => grpcMessage(grpcRequest(call, url, tls)));
@@ -82,7 +82,8 @@ export interface SnapshotChunk {
 }
 
 /**
- * Yields the chunks of a snapshot of the database. @throws Error if etcd rejects the call, or the stream is interrupted
+ * Yields the chunks of a snapshot of the database.
+ * @throws Error if etcd rejects the call, or the stream is interrupted
  */
 export async function* snapshotChunks(
   address: string,

@@ -45,7 +45,7 @@ export interface EtcdClient {
    * compacted.
    */
   compact(revision: number): Promise<void>;
-  /** Reads a key through the quorum, whether or not it exists. @throws Error with etcd's message */
+  /** Reads a key through the quorum, whether or not it exists. Throws etcd's message. */
   linearizableRead(): Promise<void>;
   /**
    * Writes a key and reads it back linearizably. A member that answers has applied all entries committed before.
@@ -66,7 +66,7 @@ export interface EtcdClient {
   revision(): Promise<number | null>;
   /** Whether auth is on, which rejects anonymous requests. */
   authEnabled(): Promise<boolean>;
-  /** Lists the users, which only the role root may do. From 3.0 on. @throws Error with etcd's message */
+  /** Lists the users, which only the role root may do. From 3.0 on. Throws etcd's message. */
   probeAsRoot(): Promise<void>;
   /**
    * Returns the keys and folders directly below a folder of the v2 store (default: all of it), without hidden ones;
@@ -247,7 +247,7 @@ export const healthKeys: readonly string[] = [healthPrefix, `/1${v2Folder}/`];
 
 const pathOfV2 = (key: string) => `/v2/keys${key.split('/').map(encodeURIComponent).join('/')}`;
 
-/** Returns the version that the etcd at this address reports. @throws Error if it does not answer */
+/** Returns the version that the etcd at this address reports. Throws if it does not answer. */
 export async function etcdVersionAt(address: string, timeoutMs: number): Promise<VersionAnswer> {
   const answer = await exchangeWithEtcd({ address, method: 'GET', path: '/version', timeoutMs });
   const parsed = parseVersionAnswer(answer.body);

@@ -17,7 +17,7 @@ export async function enableDowngrade(member: Member, clusterVersion: string): P
     success(await call(member, { action, version: clusterVersion }), `the downgrade to ${clusterVersion}`);
 }
 
-/** @returns whether a downgrade was in progress @throws Error if etcd does not answer, or has not cancelled it */
+/** Returns whether a downgrade was in progress. Throws if etcd does not answer, or has not cancelled it. */
 export async function cancelDowngrade(member: Member): Promise<boolean> {
   // From 3.6 on, etcd answers every CANCEL with success (etcdserver: downgradeCancel), but reports the downgrade.
   const reports = compareVersions(member.version, '3.6.0') >= 0;

@@ -46,7 +46,7 @@ export async function exchangeWithEtcd(request: EtcdRequest): Promise<HttpAnswer
   return tlsFirst(request, exchange);
 }
 
-/** Returns the response once its headers have arrived. @throws Error as exchangeWithEtcd */
+/** Returns the response once its headers have arrived. Throws like `exchangeWithEtcd`. */
 export async function openEtcd(request: EtcdRequest): Promise<IncomingMessage> {
   return tlsFirst(request, open);
 }

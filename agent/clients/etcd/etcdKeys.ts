@@ -22,7 +22,7 @@ const longestAnswer = 256 * 1024 ** 2;
 /** The errors of this client, and of the gateway, which returns at most 4 MiB before etcd 3.4.17. */
 const tooLong = /the answer is longer than|received message larger than max/;
 
-/** Yields the keys in their order, as etcd returns them. @throws Error if etcd rejects the call */
+/** Yields the keys in their order, as etcd returns them. Throws if etcd rejects the call. */
 export async function* keysOf(place: KeyServer, range: KeyRange): AsyncGenerator<readonly StoredKey[]> {
   if ('key' in range) return yield (await page(place, { key: base64(range.key) })).kvs ?? [];
   const prefix = Buffer.from(range.prefix);
@@ -68,13 +68,17 @@ function endOf(prefix: Buffer): Buffer {
   return end;
 }
 
-/** Writes a key without a lease. @throws Error with etcd's message */
+/** Writes a key without a lease. Throws etcd's message. */
 export async function putKey(place: KeyServer, { key, value = '' }: StoredKey): Promise<void> {
   const path = '/kv/put';
   success(await callEtcd({ ...place, path, body: { key, value }, timeoutMs: callMs }), path);
 }
 
-/** Returns a key as the cluster has it now; null if it does not exist. @param key base64 @throws as putKey */
+/**
+ * Returns a key as the cluster has it now; null if it does not exist.
+ * @param key base64
+ * @throws as putKey
+ */
 export async function readKey(place: KeyServer, key: string): Promise<StoredKey | null> {
   const path = '/kv/range';
   const call = { ...place, path, body: { key }, timeoutMs: callMs, longestAnswer };
@@ -83,7 +87,7 @@ export async function readKey(place: KeyServer, key: string): Promise<StoredKey 
   return kvs[0] ?? null;
 }
 
-/** Writes a key with its lease, unless it exists or the lease does not. @throws as putKey */
+/** Writes a key with its lease, unless it exists or the lease does not. Throws like `putKey`. */
 export async function createKey(
   place: KeyServer,
   { key, value = '', lease }: StoredKey,
@@ -102,7 +106,7 @@ export async function createKey(
 /** etcd's error (rpctypes: ErrGRPCLeaseNotFound). */
 const noLease = /requested lease not found/;
 
-/** Returns whether a lease exists, without renewing it. From 3.1 on. @throws as putKey */
+/** Returns whether a lease exists, without renewing it. From 3.1 on. Throws like `putKey`. */
 export async function hasLease(place: KeyServer, lease: string): Promise<boolean> {
   const path = '/kv/lease/timetolive';
   const answer = await callEtcd({ ...place, path, body: { ID: lease }, timeoutMs: callMs });

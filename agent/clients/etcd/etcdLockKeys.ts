@@ -4,13 +4,19 @@ import { exchangeWithEtcd } from './etcdHttp.ts';
 
 const timeoutMs = 3_000;
 
-/** Returns the value as this member has it; null if the key does not exist. @param key begins with a slash */
+/**
+ * Returns the value as this member has it; null if the key does not exist.
+ * @param key begins with a slash
+ */
 export async function readV2Key(address: string, key: string): Promise<string | null> {
   const answer = await exchangeWithEtcd({ address, method: 'GET', path: `/v2/keys${key}`, timeoutMs });
   return answer.status === 404 ? null : ((success(answer, key) as { node: { value?: string } }).node.value ?? '');
 }
 
-/** Writes a key without a TTL. @param onlyNew whether an existing key stays as it is */
+/**
+ * Writes a key without a TTL.
+ * @param onlyNew whether an existing key stays as it is
+ */
 export async function writeV2Key(address: string, key: string, value: string, onlyNew: boolean): Promise<void> {
   const body = String(new URLSearchParams({ value, ...(onlyNew && { prevExist: 'false' }) }));
   const headers = { 'content-type': 'application/x-www-form-urlencoded' };

@@ -9,18 +9,18 @@ import { callEtcd } from './etcdCall.ts';
 import { exchangeWithEtcd } from './etcdHttp.ts';
 
 export interface EtcdMembership {
-  /** @returns the new member's id @throws EtcdRefusal */
+  /** Returns the new member's id. Throws EtcdRefusal. */
   add(peerUrl: string, asLearner: boolean): Promise<string>;
-  /** Succeeds if the member does not exist. @throws EtcdRefusal */
+  /** Succeeds if the member does not exist. Throws EtcdRefusal. */
   remove(memberId: string): Promise<void>;
-  /** Changes a member's peer URL, which the others use from then on. @throws EtcdRefusal */
+  /** Changes a member's peer URL, which the others use from then on. Throws EtcdRefusal. */
   update(memberId: string, peerUrl: string): Promise<void>;
   /**
-   * From 3.4 on. Succeeds if the member is a voter already. @throws EtcdRefusal, also while the learner has not caught
-   * up
+   * From 3.4 on. Succeeds if the member is a voter already.
+   * @throws EtcdRefusal, also while the learner has not caught up
    */
   promote(memberId: string): Promise<void>;
-  /** From 3.3 on. Only the leader accepts it. @throws EtcdRefusal */
+  /** From 3.3 on. Only the leader accepts it. Throws EtcdRefusal. */
   moveLeader(toMemberId: string): Promise<void>;
 }
 

@@ -106,7 +106,10 @@ const table: Readonly<Record<string, EtcdMethod>> = {
   '/maintenance/snapshot': method('Maintenance/Snapshot', {}, { header, remaining_bytes: integer(2), blob: bytes(3) }),
 };
 
-/** @param path without the gateway's prefix @throws RangeError if it is unknown */
+/**
+ * @param path without the gateway's prefix
+ * @throws RangeError if it is unknown
+ */
 export function methodAt(path: string): EtcdMethod {
   const found = table[path];
   if (found === undefined) throw new RangeError(`etcd has no method at ${path}`);

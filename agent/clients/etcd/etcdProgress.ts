@@ -19,7 +19,10 @@ export interface ReportedProgress extends RaftProgress {
   readonly revision: number | null;
 }
 
-/** @param version X.Y.Z of the member @throws Error if it does not answer */
+/**
+ * @param version X.Y.Z of the member
+ * @throws Error if it does not answer
+ */
 export async function progressOf(address: string, version: string): Promise<ReportedProgress> {
   const progress = compareVersions(version, '3.4.0') < 0 ? await byV2(address) : await byV3(address, version);
   if (progress.memberId === '' || progress.clusterId === '' || !(progress.commit > 0 && progress.term > 0))

@@ -10,7 +10,7 @@ const name = commonNames.client;
 /** etcd hashes a password with bcrypt, which takes long on a small instance. */
 const timeoutMs = 3_000;
 
-/** Returns a token for further calls. @throws Error with etcd's message */
+/** Returns a token for further calls. Throws etcd's message. */
 export async function authenticate(target: Target, user: string, password: string): Promise<string> {
   const answer = await callByGrpc({ ...target, path: '/auth/authenticate', body: { name: user, password }, timeoutMs });
   return String(success(answer, `the user ${user}`).token);

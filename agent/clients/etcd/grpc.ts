@@ -122,7 +122,7 @@ function endCall(session: ClientHttp2Session, drains: boolean): void {
   if (left === 0 && draining.has(session)) session.destroy();
 }
 
-/** Returns the only message of a unary call. @throws as grpcMessages */
+/** Returns the only message of a unary call. Throws like `grpcMessages`. */
 export async function grpcMessage(request: GrpcRequest): Promise<Buffer> {
   let last: Buffer | null = null;
   for await (const message of grpcMessages(request)) last = message;

@@ -19,7 +19,7 @@ export interface DefragmentationPolicy {
   readonly abovePercent: number;
   /** Smaller files are not defragmented, in bytes. */
   readonly fromBytes: number;
-  /** The configured quota. A member keeps a higher one until every database has room in this one. */
+  /** The configured quota. A member keeps a higher one until every database has space in this one. */
   readonly quotaBytes: number;
 }
 
@@ -66,7 +66,7 @@ export function hasSpace({ bytes, quotaBytes }: Pick<DatabaseSize, 'bytes' | 'qu
   return bytes < fullAt * quotaBytes;
 }
 
-/** Whether the database has room after a defragmentation. */
+/** Whether the database has space after a defragmentation. */
 export function wouldHaveSpace({ inUseBytes, quotaBytes }: DatabaseSize): boolean {
   return inUseBytes !== null && inUseBytes < fullAt * quotaBytes;
 }

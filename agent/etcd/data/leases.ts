@@ -25,7 +25,10 @@ export function leaseRule(
   return choice === 'keep' || earlier === undefined ? {} : { revokesLeases: earlier };
 }
 
-/** Returns the shortest TTL in seconds with which a lease is kept. @param revoked undefined: none */
+/**
+ * Returns the shortest TTL in seconds with which a lease is kept.
+ * @param revoked undefined: none
+ */
 export function keptFromSeconds(revoked: RevokedLeases | undefined, nowMs: number): number {
   if (revoked === undefined) return 0;
   if (revoked === 'all') return Number.MAX_SAFE_INTEGER;

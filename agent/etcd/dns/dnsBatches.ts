@@ -71,7 +71,10 @@ function present(batches: readonly Batch[]): readonly Batch[] {
   return batches.filter(({ changes }) => changes.length > 0);
 }
 
-/** Returns the first groups that fit into one batch. @param groups each is included completely or not at all */
+/**
+ * Returns the first groups that fit into one batch.
+ * @param groups each is included completely or not at all
+ */
 export function withinLimits(groups: readonly Group[]): readonly RecordChange[] {
   let records = 0;
   let characters = 0;

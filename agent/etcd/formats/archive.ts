@@ -167,7 +167,7 @@ export function encodePart({ entries, ...about }: LogPart): Buffer {
   return Buffer.concat([Buffer.from(`${JSON.stringify({ ...about, lengths })}\n`), ...bytes]);
 }
 
-/** Returns the parts that follow each other in `content`. @throws Error if one is truncated */
+/** Returns the parts that follow each other in `content`. Throws if one is truncated. */
 export function decodeParts(content: Buffer): readonly LogPart[] {
   const parts: LogPart[] = [];
   for (let at = 0; at < content.length; ) {

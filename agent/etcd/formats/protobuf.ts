@@ -34,7 +34,7 @@ function rawOf({ kind, of = {}, names = [] }: Field, value: unknown): Raw {
   return BigInt(kind === 'enum' ? names.indexOf(String(value)) : (value as number));
 }
 
-/** Skips unknown fields. @throws RangeError if the bytes are not a message */
+/** Skips unknown fields. Throws RangeError if the bytes are not a message. */
 export function decode(of: Message, bytes: Buffer): Record<string, unknown> {
   const byNumber = new Map(Object.entries(of).map(([name, known]) => [known.number, { name, known }]));
   const value: Record<string, unknown> = {};

@@ -138,7 +138,10 @@ export function startOf(spec: MemberSpec): Start {
   return { version, snapshotCount: tuning?.snapshotCount ?? 0, v2Api, transport: transportOf(spec) };
 }
 
-/** Returns the member's spec with these changes. @param files used if TLS is new */
+/**
+ * Returns the member's spec with these changes.
+ * @param files used if TLS is new
+ */
 export function startedAs(spec: MemberSpec, start: Start, files?: TlsFiles): MemberSpec {
   const { version, snapshotCount, v2Api, transport } = start;
   const { snapshotCount: _, ...tuning } = spec.tuning ?? {};

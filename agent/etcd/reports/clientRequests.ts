@@ -10,7 +10,10 @@ export interface ClientCounts {
   readonly streams: number;
 }
 
-/** @param metrics the body of `/metrics` @param version X.Y.Z */
+/**
+ * @param metrics the body of `/metrics`
+ * @param version X.Y.Z
+ */
 export function clientCounts(metrics: string, version: string): ClientCounts {
   const samples = metrics.split('\n').filter((line) => !line.startsWith('#'));
   const sum = (...patterns: readonly RegExp[]) =>

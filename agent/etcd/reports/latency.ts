@@ -44,7 +44,10 @@ export function latenciesIn(page: string): Latencies {
   return found;
 }
 
-/** Returns the latency between two pages. @param before null: since etcd's start */
+/**
+ * Returns the latency between two pages.
+ * @param before null: since etcd's start
+ */
 export function latencyBetween(before: Latencies | null, after: Latencies): LatencyP99 {
   const of = (kind: keyof Latencies) => p99(before?.[kind] ?? null, after[kind]);
   return { fsyncMs: of('fsync'), commitMs: of('commit'), roundTripMs: of('roundTrip') };

@@ -36,7 +36,10 @@ export function identityRequest(keysHash: string) {
 /** Sorted, as Signature Version 4 requires it. */
 const signedHeaders = `content-length;content-type;host;x-amz-date;x-amz-security-token;${keysHeader}`;
 
-/** Returns the headers for a proof. @param region region of the signature and of the endpoint */
+/**
+ * Returns the headers for a proof.
+ * @param region region of the signature and of the endpoint
+ */
 export function proofHeaders(
   { accessKeyId, sessionToken, date, signature }: IdentityProof,
   region: string,
@@ -50,7 +53,8 @@ export function proofHeaders(
 }
 
 /**
- * Returns the values of a signed request that the signer needs. @throws Error if it was signed without a session token
+ * Returns the values of a signed request that the signer needs.
+ * @throws Error if it was signed without a session token
  */
 export function proofIn(headers: Readonly<Record<string, string>>): IdentityProof {
   const { 'x-amz-date': date, 'x-amz-security-token': sessionToken, authorization = '' } = headers;

@@ -29,7 +29,10 @@ export interface CertifiedClient {
   readonly dismissed: boolean;
 }
 
-/** Returns the items of the signer's partition with a prefix. @param from the smallest text after the prefix */
+/**
+ * Returns the items of the signer's partition with a prefix.
+ * @param from the smallest text after the prefix
+ */
 export type QueryClientItems = (prefix: ClientItemPrefix, from?: string) => Promise<readonly ClientItem[]>;
 
 /** Returns all clients that ever got a certificate, ordered by name. */
