@@ -1,5 +1,5 @@
 /** What the commands of AdoptCluster share. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { poll } from './poll.ts';
 import type { AdoptionRecord } from '#etcd/record/adoption.ts';
 import { Fault } from '#etcd/reports/faults.ts';
 import type { Aws } from '../clients/aws/aws.ts';
@@ -20,8 +20,6 @@ export interface AdoptionParts {
 
 export type AdoptionContext = Omit<CommandContext, keyof AdoptionParts> & AdoptionParts;
 
-const pauseMs = 1_000;
-
 type Deadline = { readonly timeoutMs: number };
 
 /** Returns the record, as long as the operation holds the lock. Throws Fault `StaleToken`. */
@@ -36,20 +34,20 @@ export function adoptionOf(context: AdoptionContext): Promise<AdoptionRecord> {
  * @param failure the beginning of the fault's message
  * @throws Fault `AdoptionStalled` with the last reason, or `StaleToken`
  */
-export async function retry<Result extends object>(
+export function retry<Result extends object>(
   failure: string,
   { timeoutMs }: Deadline,
   context: AdoptionContext,
   attempt: () => Promise<Result | string>,
 ): Promise<Result> {
-  for (; ; await sleep(pauseMs)) {
-    const outcome = await requireLock(context)
-      .then(attempt)
-      .catch((error: Error) => (error.name === 'StaleToken' ? Promise.reject(error) : error.message));
-    if (typeof outcome !== 'string') return outcome;
-    if (performance.now() - context.receivedAtMs >= timeoutMs)
-      throw new Fault('AdoptionStalled', `${failure} within ${timeoutMs / 1_000} s: ${outcome}`);
-  }
+  return poll(
+    { everyMs: 1_000, withinMs: timeoutMs, sinceMs: context.receivedAtMs },
+    () =>
+      requireLock(context)
+        .then(attempt)
+        .catch((error: Error) => (error.name === 'StaleToken' ? Promise.reject(error) : error.message)),
+    (why) => new Fault('AdoptionStalled', `${failure} within ${timeoutMs / 1_000} s: ${why}`),
+  );
 }
 
 /** Does the same as `retry`, with the state of the cluster for each attempt. */

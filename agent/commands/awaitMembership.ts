@@ -1,5 +1,6 @@
 /** Waits for membership changes of other instances. Polls this member's own list, which costs etcd no consensus. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { poll } from './poll.ts';
 import { Fault } from '#etcd/reports/faults.ts';
 import { judge } from '../duties/view/observe.ts';
 import type { AwaitMemberGoneInput, AwaitNewMemberInput, Commands, NewMember } from '../protocol.ts';
@@ -40,20 +41,19 @@ export async function awaitNewMember(
  * Waits until a member has left.
  * @throws Fault `MemberNotGone` at the deadline
  */
-export async function awaitMemberGone(
+export function awaitMemberGone(
   { name, timeoutMs }: AwaitMemberGoneInput,
   context: Context,
 ): Promise<Commands['awaitMemberGone']['result']> {
-  for (;;) {
+  const attempt = async () => {
     const { member, healthy } = await readMembers(context);
     if (healthy && member?.members.every((listed) => listed.name !== name))
       return { gone: name, waitedMs: waitedMs(context) };
-    if (waitedMs(context) >= timeoutMs) {
-      const seen = healthy ? `${context.name} still lists it` : `${context.name} is not healthy itself`;
-      throw new Fault('MemberNotGone', `the member ${name} did not leave within ${timeoutMs / 1000} s: ${seen}`);
-    }
-    await sleep(pollMs);
-  }
+    return healthy ? `${context.name} still lists it` : `${context.name} is not healthy itself`;
+  };
+  const failure = (seen: string) =>
+    new Fault('MemberNotGone', `the member ${name} did not leave within ${timeoutMs / 1000} s: ${seen}`);
+  return poll({ everyMs: pollMs, withinMs: timeoutMs, sinceMs: context.receivedAtMs }, attempt, failure);
 }
 
 async function readMembers({ observe }: Context) {

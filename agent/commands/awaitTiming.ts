@@ -32,12 +32,11 @@ export async function awaitTiming(
     // starts.
     if (waitedMs >= timeoutMs + members * withDataMs(0)) {
       const interval = `the heartbeat interval of ${timing.heartbeatIntervalMs} ms`;
-      const why = !known
-        ? `has not read ${interval} from the cluster record`
-        : applied && health.verdict !== 'healthy'
-          ? `runs with ${interval} and is not healthy: ${health.reasons.join('; ')}`
-          : `has not restarted with ${interval}: all other members must be healthy first`;
-      throw new Fault('MemberNotHealthy', `${identity.instanceId} ${why}`);
+      const failure = (why: string) => new Fault('MemberNotHealthy', `${identity.instanceId} ${why}`);
+      if (!known) throw failure(`has not read ${interval} from the cluster record`);
+      if (applied && health.verdict !== 'healthy')
+        throw failure(`runs with ${interval} and is not healthy: ${health.reasons.join('; ')}`);
+      throw failure(`has not restarted with ${interval}: all other members must be healthy first`);
     }
     await sleep(pollMs);
   }

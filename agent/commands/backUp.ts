@@ -1,6 +1,7 @@
 /** Backs up this member to the cluster's bucket, so that the cluster can be restored as it was before an operation. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { poll } from './poll.ts';
 import type { BackupFile } from '#etcd/data/backups.ts';
+import type { DataVerdict } from '#etcd/data/memberData.ts';
 import { Fault } from '#etcd/reports/faults.ts';
 import { called } from '#etcd/rules/knownMembers.ts';
 import {
@@ -24,13 +25,18 @@ import type { CommandContext } from './commandContext.ts';
 export async function backUp(input: BackUpInput, context: CommandContext): Promise<BackedUp> {
   const seen = await knownState(context);
   const { result } = await compareData(seen);
-  const differing = result.verdict === 'unknown' ? [] : 'odd' in result ? result.odd : result.between;
+  const differing = differingIn(result);
   if (differing.length === 0) return backedUp(context, recordedBackup(context, input.timeoutMs));
   const names = seen.members.filter(({ id }) => differing.includes(id)).map(called);
   throw new Fault(
     'BackupFailed',
     `${context.identity.instanceId} was not backed up: ${names.join(' and ')} hold different data than other members (docs/runbook.md#members-hold-different-data)`,
   );
+}
+
+function differingIn(result: DataVerdict): readonly string[] {
+  if (result.verdict === 'unknown') return [];
+  return 'odd' in result ? result.odd : result.between;
 }
 
 /** Makes a backup and records it as the last backup, unless another member makes one at the same time. */
@@ -47,24 +53,12 @@ async function recordedBackup(context: CommandContext, timeoutMs: number): Promi
 }
 
 /** The state can be unknown for a moment, for example while a member restarts. */
-const knownWithinMs = 60_000;
-const pollMs = 1_000;
+const untilKnown = { everyMs: 1_000, withinMs: 60_000 };
 
-export async function knownState({
-  identity,
-  readClusterView,
-}: Pick<CommandContext, 'identity' | 'readClusterView'>): Promise<ClusterState> {
-  const deadline = performance.now() + knownWithinMs;
-  for (;;) {
-    const view = await readClusterView();
-    if (view.seen !== null) return view.seen;
-    if (performance.now() >= deadline)
-      throw new Fault(
-        'BackupFailed',
-        `${identity.instanceId} was not backed up, because the members' data could not be compared: ${view.reason}`,
-      );
-    await sleep(pollMs);
-  }
+export function knownState(context: Pick<CommandContext, 'identity' | 'readClusterView'>): Promise<ClusterState> {
+  const failure = `${context.identity.instanceId} was not backed up, because the members' data could not be compared`;
+  const read = () => context.readClusterView().then((view) => (view.seen === null ? view.reason : view.seen));
+  return poll(untilKnown, read, (why) => new Fault('BackupFailed', `${failure}: ${why}`));
 }
 
 const replacedTimeoutMs = 3_600_000;
@@ -90,7 +84,7 @@ async function backedUp({ identity }: BackupAccess, backup: Promise<BackupFile>)
 export async function storeStopped(context: BackupAccess & Pick<CommandContext, 'supervisor'>): Promise<string> {
   let key = '';
   await context.supervisor.swap(async () => {
-    ({ key } = await copyStoppedData({ operation: 'left', timeoutMs: replacedTimeoutMs }, context));
+    ({ key } = await backUpStopped({ operation: 'left', timeoutMs: replacedTimeoutMs }, context));
     return null;
   });
   return key;
@@ -100,7 +94,7 @@ export async function storeStopped(context: BackupAccess & Pick<CommandContext, 
  * Uploads the whole data directory of this member, database included. etcd must be stopped.
  * @throws Fault `BackupFailed`
  */
-export async function copyStoppedData({ operation, timeoutMs }: BackUpInput, context: BackupAccess): Promise<BackedUp> {
+export async function backUpStopped({ operation, timeoutMs }: BackUpInput, context: BackupAccess): Promise<BackedUp> {
   const { identity, layout } = context;
   const member = identity.instanceId;
   try {

@@ -1,6 +1,5 @@
 /** Changes the peer URL of this member in the member list when its scheme changes. */
-
-import { setTimeout as sleep } from 'node:timers/promises';
+import { poll } from './poll.ts';
 import { isAt } from '#etcd/dns/addresses.ts';
 import { type MemberSpec, peerUrlOf } from '#etcd/process/arguments.ts';
 import { changeTimeoutMs } from '../clients/etcd/etcdMembership.ts';
@@ -9,8 +8,7 @@ import { changesThrough } from '../duties/view/peers.ts';
 import type { CommandContext } from './commandContext.ts';
 
 /** If this member led, the others elect a new leader first. */
-const answerWithinMs = 10_000;
-const pollMs = 500;
+const untilAnswered = { everyMs: 500, withinMs: 10_000 };
 
 /**
  * Changes the URL through another member while this one is stopped, so that no peer dials a scheme that this member
@@ -25,17 +23,14 @@ export async function movePeerUrl(
   context: CommandContext,
 ): Promise<void> {
   if (peerUrlOf(from) === peerUrlOf(to)) return;
-  const deadline = performance.now() + answerWithinMs;
-  for (;;) {
+  const attempt = async () => {
     const view = await context.readClusterView();
     // A single member has changed it before it stopped.
-    if (isAlone(view) === stopped) return;
-    const why = view.seen === null ? view.reason : await changePeerUrl(view.seen, peerUrlOf(to), context);
-    if (why === null) return;
-    if (performance.now() > deadline)
-      throw new Error(`the peer URL of ${context.identity.instanceId} was not changed: ${why}`);
-    await sleep(pollMs);
-  }
+    if (isAlone(view) === stopped) return null;
+    return view.seen === null ? view.reason : changePeerUrl(view.seen, peerUrlOf(to), context);
+  };
+  const failure = `the peer URL of ${context.identity.instanceId} was not changed`;
+  await poll(untilAnswered, attempt, (why) => new Error(`${failure}: ${why}`));
 }
 
 /** @returns why it was not changed; null once all healthy members list the URL */

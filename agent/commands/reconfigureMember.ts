@@ -1,5 +1,5 @@
 /** Changes the transport of a member, or its certificate authority, with the same safety checks as an upgrade. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { poll } from './poll.ts';
 import { startOf } from '#etcd/process/arguments.ts';
 import { Fault } from '#etcd/reports/faults.ts';
 import type { ReconfiguredMember, ReconfigureMemberInput } from '../protocol.ts';
@@ -7,8 +7,7 @@ import { type CommandContext, requireLock } from './commandContext.ts';
 import { upgradeMember } from './upgradeMember.ts';
 
 /** etcd reads its certificates at each handshake, so the first handshake shows the new one. */
-const shownWithinMs = 10_000;
-const pollMs = 200;
+const untilShown = { everyMs: 200, withinMs: 10_000 };
 
 /** @throws Fault `CertificatesNotIssued` if the signer returns no matching certificates; as upgradeMember */
 export async function reconfigureMember(
@@ -37,10 +36,7 @@ async function obtained(input: ReconfigureMemberInput, { identity, transport }: 
 }
 
 async function requireShown({ identity, transport }: CommandContext): Promise<void> {
-  const deadline = performance.now() + shownWithinMs;
-  while (!(await transport.isShown())) {
-    if (performance.now() > deadline)
-      throw new Fault('MemberNotUpgraded', `etcd on ${identity.instanceId} does not serve its new certificate`);
-    await sleep(pollMs);
-  }
+  const failure = `etcd on ${identity.instanceId} does not serve its new certificate`;
+  const attempt = async () => ((await transport.isShown()) ? null : failure);
+  await poll(untilShown, attempt, (why) => new Fault('MemberNotUpgraded', why));
 }

@@ -3,6 +3,7 @@
  * allows it.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { poll } from './poll.ts';
 import { type MemberSpec, startedAs } from '#etcd/process/arguments.ts';
 import { type Start, sameStart } from '#etcd/record/start.ts';
 import { Fault } from '#etcd/reports/faults.ts';
@@ -17,16 +18,18 @@ import { swapEtcd } from './swapEtcd.ts';
 
 const healthyWithinMs = 60_000;
 /** Time for the other members to be a quorum, for the turn, and for retries of the record. */
-const safeWithinMs = 300_000;
+const untilSafe = { everyMs: 1_000, withinMs: 300_000 };
 const pollMs = 200;
-const betweenAttemptsMs = 1_000;
 /** How much of etcd's log the error message contains, in characters. */
 const shown = 1_500;
 
-/** Returns whether this operation already gave up this release, and its agent exited while it restored the old one. */
-export function gaveUpBefore(start: Start, { disk, fencingToken }: CommandContext): boolean {
+/**
+ * Returns why this operation already gave up this release, if its agent exited while it restored the old one; null if
+ * it has not.
+ */
+export function earlierFailure(start: Start, { disk, fencingToken }: CommandContext): string | null {
   const failed = disk.failedSwap();
-  return failed !== null && failed.fencingToken === fencingToken && sameStart(failed.start, start);
+  return failed?.fencingToken === fencingToken && sameStart(failed.start, start) ? failed.why : null;
 }
 
 /**
@@ -35,9 +38,9 @@ export function gaveUpBefore(start: Start, { disk, fencingToken }: CommandContex
  */
 export async function giveUp(start: Start, wrong: string, context: CommandContext): Promise<Fault> {
   const { identity, disk, supervisor, fencingToken, log } = context;
-  const before = gaveUpBefore(start, context) ? disk.failedSwap() : null;
+  const before = earlierFailure(start, context);
   const words = (await supervisor.lastOutput().catch(() => '')).trim().slice(-shown);
-  const why = before?.why ?? `${wrong}; the last lines of etcd's log: ${words}`;
+  const why = before ?? `${wrong}; the last lines of etcd's log: ${words}`;
   try {
     disk.noteFailedSwap({ start, fencingToken, why });
   } catch (error) {
@@ -82,7 +85,12 @@ const refusesDowngrade = /cannot be downgraded|invalid downgrade/i;
 async function swapWhenSafe(from: MemberSpec, to: MemberSpec, context: CommandContext): Promise<void> {
   const binary = await context.install(to.version);
   const next = { ...to, clusterState: 'existing' as const };
-  await whenSafe(context, (turn) => restartWithOldRelease(from, next, binary, turn, context));
+  const note = () => context.disk.keepMember(next);
+  await whenSafe(context, async (turn) => {
+    context.log('rolling back to the old release', { from: from.version, to: next.version }, 'error');
+    turn.check();
+    await swapEtcd({ from, to: next, binary, what: 'rolled back', why: 'it did not become healthy', note }, context);
+  });
 }
 
 /**
@@ -91,7 +99,6 @@ async function swapWhenSafe(from: MemberSpec, to: MemberSpec, context: CommandCo
  * the turn
  */
 async function whenSafe(context: CommandContext, work: (turn: TurnInHand) => Promise<void>): Promise<void> {
-  const deadline = performance.now() + safeWithinMs;
   let hasBegun = false;
   const attempt = async (): Promise<string | null> => {
     const taken = await context.turns.take('rolled back', async (turn) => {
@@ -104,15 +111,12 @@ async function whenSafe(context: CommandContext, work: (turn: TurnInHand) => Pro
     });
     return taken.busy ?? taken.result;
   };
-  for (;;) {
-    const against = await attempt().catch((error: Error) => {
+  await poll(untilSafe, () =>
+    attempt().catch((error: Error) => {
       if (hasBegun || error instanceof Fault) throw error;
       return error.message;
-    });
-    if (against === null) return;
-    if (performance.now() > deadline) throw new Error(against);
-    await sleep(betweenAttemptsMs);
-  }
+    }),
+  );
 }
 
 async function unsafeNow({ readClusterView, supervisor, identity }: CommandContext): Promise<string | null> {
@@ -125,16 +129,3 @@ async function unsafeNow({ readClusterView, supervisor, identity }: CommandConte
   });
 }
 
-async function restartWithOldRelease(
-  runs: MemberSpec,
-  to: MemberSpec,
-  binary: string,
-  turn: TurnInHand,
-  context: CommandContext,
-): Promise<void> {
-  const { disk, log } = context;
-  log('rolling back to the old release', { from: runs.version, to: to.version }, 'error');
-  turn.check();
-  const [why, note] = ['it did not become healthy', () => disk.keepMember(to)] as const;
-  await swapEtcd({ from: runs, to, binary, what: 'rolled back', why, note }, context);
-}

@@ -27,8 +27,8 @@ export interface StepProgress extends RestartProgress {
   stoppedAtMs: number | null;
   /** When it first answered a read and a write with the new release. */
   healthyAtMs: number | null;
-  /** The last reason for waiting. */
-  lastReason: string;
+  /** The last reason for waiting; null if the step has not waited. */
+  lastReason: string | null;
   /** Result of `flawOf` for the last observation. */
   flaw: string | null;
 }

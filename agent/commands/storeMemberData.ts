@@ -4,7 +4,7 @@ import { readLogState } from '../host/etcdLog.ts';
 import { isShortage } from '../host/files.ts';
 import { markersOnRoot } from '../host/markers.ts';
 import type { Commands } from '../protocol.ts';
-import { copyStoppedData } from './backUp.ts';
+import { backUpStopped } from './backUp.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
 
 /**
@@ -27,8 +27,8 @@ export async function storeMemberData(
   const etcdVersion = supervisor.version ?? member?.version ?? null;
   const store = async () => {
     const log = endOfLog(layout.dataDir);
-    const copy = await copyStoppedData({ operation: 'recover-cluster', timeoutMs }, context);
-    const data = { ...copy, etcdVersion, v2Api: member?.v2Api === true, log };
+    const backup = await backUpStopped({ operation: 'recover-cluster', timeoutMs }, context);
+    const data = { ...backup, etcdVersion, v2Api: member?.v2Api === true, log };
     // Without this, the data would be unknown if the execution and this instance ended now.
     await record.writeCopy({ dormantToken, data });
     recovery.write({ token, data });

@@ -2,7 +2,7 @@
  * Restarts etcd with another release, newer or older, and writes an audit entry. Refuses releases that are older than
  * the cluster version.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { poll } from './poll.ts';
 import { type MemberSpec, startOf } from '#etcd/process/arguments.ts';
 import { versionChangedPast } from '#etcd/versions/upgradeStep.ts';
 import { isOlderMinor } from '#etcd/versions/versions.ts';
@@ -50,19 +50,16 @@ export async function swapEtcd(
 }
 
 /** If this member led, the others elect a new leader first. */
-const answerWithinMs = 10_000;
-const pollMs = 1_000;
+const untilAnswered = { everyMs: 1_000, withinMs: 10_000 };
 
 /** Reads the cluster version from the other members while this one is stopped. */
 async function requireOldClusterVersion(from: string, to: string, { readClusterView }: CommandContext): Promise<void> {
   if (!isOlderMinor(to, from)) return;
-  const deadline = performance.now() + answerWithinMs;
-  for (;;) {
+  await poll(untilAnswered, async () => {
     const view = await readClusterView();
     const answers = view.seen?.peers.map(({ clusterVersion }) => clusterVersion) ?? [];
     const against = versionChangedPast(to, answers, isAlone(view));
-    if (against === null) return;
-    if (answers.length > 0 || performance.now() > deadline) throw new Error(against);
-    await sleep(pollMs);
-  }
+    if (against !== null && answers.length > 0) throw new Error(against);
+    return against;
+  });
 }

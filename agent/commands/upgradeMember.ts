@@ -14,7 +14,7 @@ import { judge } from '../duties/view/observe.ts';
 import { dataSize } from '../host/etcdFiles.ts';
 import type { UpgradedMember } from '../protocol.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
-import { gaveUpBefore, giveUp } from './restoreRelease.ts';
+import { earlierFailure, giveUp } from './restoreRelease.ts';
 import {
   flawOf,
   logAndWait,
@@ -39,11 +39,12 @@ export async function upgradeMember(input: StepInput, context: CommandContext): 
     failedSwaps: 0,
     stoppedAtMs: null,
     healthyAtMs: null,
-    lastReason: '',
+    lastReason: null,
     flaw: null,
   };
   try {
-    if (gaveUpBefore(input, context)) throw await giveUp(input, '', context);
+    const failure = earlierFailure(input, context);
+    if (failure !== null) throw await giveUp(input, failure, context);
     return await untilUpgraded(input, await context.install(input.version), progress, context);
   } catch (error) {
     // An earlier agent may also have drained it. If another operation has the lock, that operation undrains it.
@@ -58,47 +59,51 @@ async function untilUpgraded(
   progress: StepProgress,
   context: CommandContext,
 ): Promise<UpgradedMember> {
-  const { disk, identity, layout, supervisor } = context;
-  const longestMs = stepTimeoutMs(input.timeoutMs, dataSize(layout.dataDir));
+  const longestMs = stepTimeoutMs(input.timeoutMs, dataSize(context.layout.dataDir));
   // After a restart of the agent, the time of the stop is unknown, so the timeout starts again.
   const beganAtMs = performance.now();
   for (;;) {
     const deadline = (progress.stoppedAtMs ?? beganAtMs) + longestMs;
     const view = await context.readClusterView();
-    const spec = disk.member();
-    if (spec === null) throw new Fault('CommandFailed', `${identity.instanceId} is not a member`);
-    const swapped = sameStart(startedNow(spec, context), input);
-    const hopeless = supervisor.crashLooping ? 'it exits repeatedly' : progress.flaw;
-    if (swapped && hopeless !== null) throw await giveUp(input, hopeless, context);
+    const swapped = await isSwapped(input, progress, context);
     if (context.isSuperseded()) await requireLock(context);
     const late = performance.now() > deadline;
-    if (view.seen === null) {
-      if (late) throw await tooLate(swapped, input, view.reason, context);
-      if (!swapped && isDownAlone(view, context))
-        await unlessUnknown(swapInTurn(input, binary, progress, context), progress, context);
-      else await logAndWait(progress, view.reason, context);
-      continue;
-    }
-    const decision = await decide(input, view.seen, progress, context);
-    if (decision.action === 'done') return finished(input, view.seen, progress, context);
+    const decision =
+      view.seen === null
+        ? decideWithoutView(view.reason, !late && !swapped && isDownAlone(view, context))
+        : await decide(input, view.seen, progress, context);
+    if (decision.action === 'done') return finished(input, view, progress, context);
     if (decision.action === 'refuse') throw new Fault('UpgradeNotPossible', decision.reason);
-    // The pending step explains best why the member did not get further.
-    const waitsFor = decision.action === 'wait' ? decision.reason : progress.lastReason;
-    if (late) throw await tooLate(swapped, input, waitsFor || 'the timeout was reached first', context);
+    if (late) throw await tooLate(swapped, input, awaited(decision, progress), context);
     if (decision.action === 'wait') await logAndWait(progress, decision.reason, context);
     else if (decision.action === 'awaitHealthy') await ownHealth(input, deadline, progress, context);
     else await unlessUnknown(swapInTurn(input, binary, progress, context), progress, context);
   }
 }
 
-async function tooLate(swapped: boolean, input: StepInput, why: string, context: CommandContext): Promise<Fault> {
-  if (swapped) return notUpgraded(input, why, context);
-  return new Fault('UnsafeToStop', `${context.identity.instanceId} was not stopped: ${why}`);
+/** Returns whether etcd was started as requested. Rolls it back and throws if it cannot become healthy that way. */
+async function isSwapped(input: StepInput, { flaw }: StepProgress, context: CommandContext): Promise<boolean> {
+  const spec = context.disk.member();
+  if (spec === null) throw new Fault('CommandFailed', `${context.identity.instanceId} is not a member`);
+  if (!sameStart(startedNow(spec, context), input)) return false;
+  const hopeless = context.supervisor.crashLooping ? 'it exits repeatedly' : flaw;
+  if (hopeless !== null) throw await giveUp(input, hopeless, context);
+  return true;
+}
+
+function decideWithoutView(reason: string, maySwap: boolean): StepDecision {
+  return maySwap ? { action: 'swap' } : { action: 'wait', reason };
+}
+
+/** The pending step explains best why the member did not get further. */
+function awaited(decision: StepDecision, { lastReason }: StepProgress): string {
+  return decision.action === 'wait' ? decision.reason : (lastReason ?? 'the timeout was reached first');
 }
 
 /** Leaves a healthy member as it is: the upgrade stops because of another one. */
-async function notUpgraded(input: StepInput, why: string, context: CommandContext): Promise<Fault> {
+async function tooLate(swapped: boolean, input: StepInput, why: string, context: CommandContext): Promise<Fault> {
   const { identity, observe } = context;
+  if (!swapped) return new Fault('UnsafeToStop', `${identity.instanceId} was not stopped: ${why}`);
   const { verdict } = judge(await observe(), { version: input.version });
   if (verdict !== 'healthy') return giveUp(input, `it was not healthy in time: ${why}`, context);
   return new Fault(
@@ -154,11 +159,11 @@ async function swapInTurn(
   async function next(): Promise<{ view: ClusterView; step: RestartStep }> {
     await requireLock(context);
     const view = await context.readClusterView();
-    if (view.seen === null) {
-      const isSafe = isDownAlone(view, context);
-      return { view, step: isSafe ? { action: 'restart' } : { action: 'wait', reason: view.reason } };
-    }
-    return { view, step: restartStepOf(await decide(input, view.seen, progress, context)) };
+    const decision =
+      view.seen === null
+        ? decideWithoutView(view.reason, isDownAlone(view, context))
+        : await decide(input, view.seen, progress, context);
+    return { view, step: restartStepOf(decision) };
   }
   const restart = {
     purpose: 'upgrade',
@@ -178,13 +183,13 @@ function restartStepOf(decision: StepDecision): RestartStep {
 
 async function finished(
   { version }: StepInput,
-  seen: ClusterState,
+  view: ClusterView,
   { handedOver, stoppedAtMs, healthyAtMs }: StepProgress,
   context: CommandContext,
 ): Promise<UpgradedMember> {
   const { identity, receivedAtMs } = context;
   const now = performance.now();
-  await undrainMember({ seen }, context);
+  await undrainMember(view, context);
   return {
     member: identity.instanceId,
     version,

@@ -65,5 +65,5 @@ test.each([
   [11_000, fault('MemberNotUpgraded', 'etcd on i-1 does not serve its new certificate')],
 ])('etcd has 10 s to serve its new certificate: it takes %i ms', async (ms, outcome) => {
   const transport = { isShown: async () => elapsedMs() >= ms };
-  expect(await reconfigured('both', { transport })).toMatchObject({ ...outcome, ms: Math.min(ms, 10_200) });
+  expect(await reconfigured('both', { transport })).toMatchObject({ ...outcome, ms: 10_000 });
 });

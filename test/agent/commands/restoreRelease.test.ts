@@ -37,8 +37,8 @@ test.each<[string, Partial<World>]>([
 });
 
 test.each<[string, Partial<World>, string, number]>([
-  ['the others are no quorum', { others: [true, false], reached: true }, '1 of 3 voters are healthy without', 301_100],
-  ['the cluster is unknown', { viewFails: true }, 'not restored: no other member reports that it is healthy', 301_500],
+  ['the others are no quorum', { others: [true, false], reached: true }, '1 of 3 voters are healthy without', 300_100],
+  ['the cluster is unknown', { viewFails: true }, 'not restored: no other member reports that it is healthy', 300_500],
   ['the operation has lost the lock', { token: 8 }, 'not restored: i-1 rejected the command', 100],
   ['no previous release is recorded', { previous: null }, 'no previous release is recorded', 100],
   [

@@ -62,7 +62,7 @@ test.each<[string, object, string?]>([
   ['etcdserver: timeout', view(), 'etcdserver: timeout'],
 ])('etcd does not start with a new scheme if the peer URL stays for 10 s: %s', async (why, seen, refusal) => {
   const message = `the peer URL of i-1 was not changed: ${why}`;
-  expect(await swapped(secure, () => seen, refusal)).toMatchObject({ message, ms: 10_500, events: ['stop'] });
+  expect(await swapped(secure, () => seen, refusal)).toMatchObject({ message, ms: 10_000, events: ['stop'] });
 });
 
 test.each<[string, string, () => object]>([
@@ -78,7 +78,7 @@ test.each<[string, string, () => object]>([
 });
 
 test.each<[string, object, number]>([
-  ['no other member reports the cluster version', unknown, 11_000],
+  ['no other member reports the cluster version', unknown, 10_000],
   [
     'the cluster version is 3.5.0, so etcd 3.4.45 can no longer start',
     view([], [{ ...peer, clusterVersion: '3.5.0' }]),
