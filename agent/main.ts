@@ -72,11 +72,14 @@ async function status(): Promise<number> {
 
 function statusText({ instanceId, cluster, phase, reason, etcd, member, health, problems }: Description): string {
   const reasons = health.verdict === 'healthy' ? [] : health.reasons.map((line) => `          ${line}`);
+  const runs = etcd.pid === null ? 'not running' : `${etcd.version}, process ${etcd.pid}`;
+  const lastExit = etcd.lastExit === null ? '' : `; last: ${etcd.lastExit}`;
+  const leader = member?.isLeader ? 'leader' : `leader ${member?.leaderId}`;
   return [
     `member    ${instanceId} of cluster ${cluster}`,
     `agent     ${phase}: ${reason}`,
-    `etcd      ${etcd.pid === null ? 'not running' : `${etcd.version}, process ${etcd.pid}`}; ${etcd.starts} starts, ${etcd.crashes} after a crash${etcd.lastExit === null ? '' : `; last: ${etcd.lastExit}`}`,
-    `cluster   ${member === null ? 'unknown' : `${member.clusterId}, version ${member.clusterVersion}, ${member.members.length} members, ${member.isLeader ? 'leader' : `leader ${member.leaderId}`}`}`,
+    `etcd      ${runs}; ${etcd.starts} starts, ${etcd.crashes} after a crash${lastExit}`,
+    `cluster   ${member === null ? 'unknown' : `${member.clusterId}, version ${member.clusterVersion}, ${member.members.length} members, ${leader}`}`,
     `health    ${health.verdict}`,
     ...reasons,
     ...problems.map(({ text, heading }) => `problem   ${text} (docs/runbook.md#${heading})`),

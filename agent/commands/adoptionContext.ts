@@ -1,5 +1,5 @@
 /** What the commands of AdoptCluster share. */
-import { poll } from './poll.ts';
+
 import type { AdoptionRecord } from '#etcd/record/adoption.ts';
 import { Fault } from '#etcd/reports/faults.ts';
 import type { Aws } from '../clients/aws/aws.ts';
@@ -9,6 +9,7 @@ import type { OldAccess } from '../duties/process/oldAccess.ts';
 import type { Transport } from '../duties/process/transport.ts';
 import type { ClusterState } from '../duties/view/clusterView.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
+import { poll } from './poll.ts';
 
 export interface AdoptionParts {
   readonly aws: Aws;

@@ -1,5 +1,5 @@
 /** Backs up this member to the cluster's bucket, so that the cluster can be restored as it was before an operation. */
-import { poll } from './poll.ts';
+
 import type { BackupFile } from '#etcd/data/backups.ts';
 import type { DataVerdict } from '#etcd/data/memberData.ts';
 import { Fault } from '#etcd/reports/faults.ts';
@@ -16,6 +16,7 @@ import type { ClusterState } from '../duties/view/clusterView.ts';
 import { archiveMember } from '../host/dataArchive.ts';
 import { type BackedUp, type BackUpInput, bucketKeys } from '../protocol.ts';
 import type { CommandContext } from './commandContext.ts';
+import { poll } from './poll.ts';
 
 /**
  * Backs up this member for the cluster. Fails if members hold different data: the backup could contain the wrong data,

@@ -32,7 +32,7 @@ export async function prepareDowngrade(
   const { address, instanceId: member } = identity;
   let last = '';
   while (performance.now() - receivedAtMs <= timeoutMs) {
-    if (!isOlderMinor(clusterVersion, disk.member()?.version ?? '')) return { member };
+    if (!isOlderMinor(clusterVersion, disk.member()?.version ?? null)) return { member };
     try {
       const { server: version, cluster, storage } = await etcdVersionAt(address, callTimeoutMs);
       if (cluster === clusterVersion && storage === clusterVersion) return { member };
@@ -74,7 +74,7 @@ export async function awaitClusterVersion(
         return { member: identity.instanceId, clusterVersion: cluster ?? '', raftIndex: await client.raftIndex() };
       }
       last = `it reports ${cluster ?? 'none'}`;
-      if (mayBeDowngrading(version, cluster) && isOlderMinor(cluster ?? '', clusterVersion) && !context.isSuperseded())
+      if (mayBeDowngrading(version, cluster) && isOlderMinor(cluster, clusterVersion) && !context.isSuperseded())
         await cancelDowngrade({ address: identity.address, version });
     } catch (error) {
       last = (error as Error).message;

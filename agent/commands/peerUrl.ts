@@ -1,11 +1,12 @@
 /** Changes the peer URL of this member in the member list when its scheme changes. */
-import { poll } from './poll.ts';
+
 import { isAt } from '#etcd/dns/addresses.ts';
 import { type MemberSpec, peerUrlOf } from '#etcd/process/arguments.ts';
 import { changeTimeoutMs } from '../clients/etcd/etcdMembership.ts';
 import { type ClusterState, isAlone } from '../duties/view/clusterView.ts';
 import { changesThrough } from '../duties/view/peers.ts';
 import type { CommandContext } from './commandContext.ts';
+import { poll } from './poll.ts';
 
 /** If this member led, the others elect a new leader first. */
 const untilAnswered = { everyMs: 500, withinMs: 10_000 };

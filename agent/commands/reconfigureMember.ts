@@ -1,9 +1,10 @@
 /** Changes the transport of a member, or its certificate authority, with the same safety checks as an upgrade. */
-import { poll } from './poll.ts';
+
 import { startOf } from '#etcd/process/arguments.ts';
 import { Fault } from '#etcd/reports/faults.ts';
 import type { ReconfiguredMember, ReconfigureMemberInput } from '../protocol.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
+import { poll } from './poll.ts';
 import { upgradeMember } from './upgradeMember.ts';
 
 /** etcd reads its certificates at each handshake, so the first handshake shows the new one. */

@@ -3,7 +3,6 @@
  * allows it.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { poll } from './poll.ts';
 import { type MemberSpec, startedAs } from '#etcd/process/arguments.ts';
 import { type Start, sameStart } from '#etcd/record/start.ts';
 import { Fault } from '#etcd/reports/faults.ts';
@@ -13,6 +12,7 @@ import type { TurnInHand } from '../duties/membership/membershipTurns.ts';
 import { isAlone } from '../duties/view/clusterView.ts';
 import { judge } from '../duties/view/observe.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
+import { poll } from './poll.ts';
 import { startedNow } from './stepActions.ts';
 import { swapEtcd } from './swapEtcd.ts';
 
@@ -128,4 +128,3 @@ async function unsafeNow({ readClusterView, supervisor, identity }: CommandConte
     members: view.seen?.members ?? null,
   });
 }
-

@@ -62,11 +62,16 @@ async function connect(address: string, { oldAccess }: AdoptionContext) {
   // A member without a quorum may not answer this call.
   const [hasUsers, authProblem] = await attempt(own.authEnabled());
   const isDenied = hasUsers && (await attempt(own.probeAsRoot()))[1] !== '';
-  const users = hasUsers === null ? null : hasUsers ? (isDenied ? 'withoutAgent' : 'withAgent') : 'none';
+  const users = hasUsers === null ? null : usersOf(hasUsers, isDenied === true);
   const credentials = isDenied && presentedToEtcd() !== null && (await oldAccess.credentials({ address, version }));
   const client = credentials ? createEtcdClient({ address, version, clusterVersion, timeoutMs, credentials }) : own;
   if (credentials) await client.probeAsRoot();
   return { address, version, clusterVersion, client, users, authProblem, list: await client.members() } as const;
+}
+
+function usersOf(hasUsers: boolean, isDenied: boolean): OldClusterSurvey['users'] {
+  if (!hasUsers) return 'none';
+  return isDenied ? 'withoutAgent' : 'withAgent';
 }
 
 /** With what the member has answered about users; null: unknown. */

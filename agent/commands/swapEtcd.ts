@@ -2,7 +2,7 @@
  * Restarts etcd with another release, newer or older, and writes an audit entry. Refuses releases that are older than
  * the cluster version.
  */
-import { poll } from './poll.ts';
+
 import { type MemberSpec, startOf } from '#etcd/process/arguments.ts';
 import { versionChangedPast } from '#etcd/versions/upgradeStep.ts';
 import { isOlderMinor } from '#etcd/versions/versions.ts';
@@ -10,6 +10,7 @@ import { isAlone } from '../duties/view/clusterView.ts';
 import { commandOf } from '../host/etcdProcess.ts';
 import type { CommandContext } from './commandContext.ts';
 import { movePeerUrl } from './peerUrl.ts';
+import { poll } from './poll.ts';
 
 export interface EtcdSwap {
   readonly from: MemberSpec;

@@ -26,7 +26,8 @@ const mostNames = 20;
  */
 export async function checkV2Store(context: CommandContext): Promise<Commands['checkV2Store']['result']> {
   const { identity, layout, disk } = context;
-  const version = disk.member()?.version ?? '';
+  const version = disk.member()?.version;
+  if (version === undefined) throw new Fault('CommandFailed', `${identity.instanceId} is not a member`);
   // etcd 3.6 starts only without v2 keys, and its etcdutl no longer has this check.
   if (compareVersions(version, '3.6.0') >= 0) return { member: identity.instanceId };
   await context.install(version);

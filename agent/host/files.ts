@@ -64,7 +64,7 @@ export async function syncTree(folder: string): Promise<void> {
   }
 }
 
-/** Unlike `existsSync`, it does not take a failed read for a missing file. Throws then. */
+/** Unlike `existsSync`, it throws after a failed read, and does not take it for a missing file. */
 export function isThere(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false }) !== undefined;
 }

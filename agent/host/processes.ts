@@ -43,11 +43,11 @@ export function startTimeOf(pid: number): string | null {
 /** Node has no call that waits for another's process. */
 const watchEveryMs = 200;
 
-/** Calls the listener once when a process that is not a child of this one is gone. */
-export function whenGone({ pid, startTime }: ProcessIdentity, listener: () => void): void {
+/** Calls the listener once when a process that is not a child of this one is gone. Without a start time, it is. */
+export function whenGone(pid: number, startTime: string | null, listener: () => void): void {
   const watch = setInterval(() => {
     try {
-      if (startTimeOf(pid) === startTime) return;
+      if (startTime !== null && startTimeOf(pid) === startTime) return;
     } catch {
       // A shortage of file descriptors: unknown.
       return;

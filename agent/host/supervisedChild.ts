@@ -36,7 +36,7 @@ export function supervisedChild(pidFile: string, logFile: string): EtcdProcess {
       current = found;
       note(found);
       const foundAtMs = performance.now();
-      whenGone(found, () => ended(foundAtMs, 'exit status unknown: no agent was watching'));
+      whenGone(found.pid, found.startTime, () => ended(foundAtMs, 'exit status unknown: no agent was watching'));
       return true;
     },
     async start({ binary, arguments: args }) {

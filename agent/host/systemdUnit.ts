@@ -41,8 +41,7 @@ export function systemdUnit(place: UnitPlace = {}): EtcdProcess {
   function watch(state: UnitState, startedAtMs: number): void {
     current = state.pid;
     last = state;
-    // Without a start time, it has ended already.
-    whenGone({ pid: state.pid, startTime: startTimeOf(state.pid) ?? '' }, async () => {
+    whenGone(state.pid, startTimeOf(state.pid), async () => {
       const exitedAtMs = performance.now();
       const how = await answered(howItEnded);
       current = null;
@@ -77,7 +76,7 @@ export function systemdUnit(place: UnitPlace = {}): EtcdProcess {
     },
     async lastOutput() {
       const { invocation, pid } = last ?? (await show());
-      if (invocation === '') return '';
+      if (invocation === null) return '';
       // journald may not have read etcd's last lines yet. Without the sync, the read below can only lack these.
       await run('journalctl', '--sync').catch(() => undefined);
       // A selection by time would fail after the clock was set. Lines that journald reads after the exit can lack the
@@ -96,7 +95,7 @@ export function systemdUnit(place: UnitPlace = {}): EtcdProcess {
     },
     async start(command) {
       const text = unitText(command, permit);
-      last = { invocation: '', pid: 0 };
+      last = { invocation: null, pid: 0 };
       mkdirSync(command.dataDir, { recursive: true, mode: 0o700 });
       // Recursive, since the agent writes restored data as root. Does not follow links.
       await run('chown', '-hR', 'etcd:etcd', command.dataDir, ...(command.keys ?? []));
@@ -139,8 +138,8 @@ interface UnitState {
   readonly how: string;
   /** Whether systemd failed before the program ran. That says nothing about etcd's data. */
   readonly isNotExecuted: boolean;
-  /** systemd's id of the last run. */
-  readonly invocation: string;
+  /** systemd's id of the last run; null if it knows none. */
+  readonly invocation: string | null;
 }
 
 const properties = 'ActiveState,ExecMainPID,ExecMainCode,ExecMainStatus,InvocationID';
@@ -154,7 +153,7 @@ function stateIn(shown: string): UnitState {
     how: exitText(code, status),
     // systemd.exec(5): Process Exit Codes.
     isNotExecuted: code === 1 && status >= 200 && status <= 245,
-    invocation: value('InvocationID'),
+    invocation: value('InvocationID') || null,
   };
 }
 

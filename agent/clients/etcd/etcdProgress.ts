@@ -35,13 +35,13 @@ export async function progressOf(address: string, version: string): Promise<Repo
  * @param ownAddress of the member that lists the others
  */
 export function createProgressOfMember(ownAddress: string): (id: string) => Promise<ReportedProgress> {
-  let members: readonly { readonly id: string; readonly address: string }[] = [];
+  let members: readonly { readonly id: string; readonly address: string | null }[] = [];
   let known: { readonly id: string; readonly address: string; readonly version: string } | null = null;
 
   async function find(id: string) {
     if (!members.some((one) => one.id === id)) {
       const listed = await (await clientAt(ownAddress, timeoutMs)).client.members();
-      members = listed.members.map((one) => ({ id: one.id, address: clientAddressesOf(one)[0] ?? '' }));
+      members = listed.members.map((one) => ({ id: one.id, address: clientAddressesOf(one)[0] ?? null }));
     }
     const address = members.find((one) => one.id === id)?.address;
     if (!address) throw new Error(`etcd at ${ownAddress} lists no address of member ${id}`);
@@ -71,10 +71,11 @@ async function byV2(address: string): Promise<ReportedProgress> {
     state?: string;
     leaderInfo?: { leader?: string };
   };
-  const [memberId, followed] = [trimmed(id ?? ''), trimmed(leaderInfo?.leader ?? '')];
+  const [memberId, named] = [trimmed(id ?? ''), trimmed(leaderInfo?.leader ?? '')];
+  const followed = named === memberId ? null : nonZero(named);
   return {
     memberId,
-    leaderId: state === 'StateLeader' ? memberId : followed === memberId ? null : nonZero(followed),
+    leaderId: state === 'StateLeader' ? memberId : followed,
     clusterId: trimmed(String(headers['x-etcd-cluster-id'] ?? '')),
     term: Number(headers['x-raft-term']),
     commit: Number(headers['x-raft-index']),

@@ -57,7 +57,7 @@ export function ownMembers(members: readonly KnownMember[]): readonly KnownMembe
 }
 
 /** Returns whether the other voters are a quorum without this member. */
-export function canPause(id: string, members: readonly KnownMember[]): boolean {
+export function canPause(id: string | null, members: readonly KnownMember[]): boolean {
   const voters = members.filter(({ isLearner }) => !isLearner);
   return voters.filter((voter) => voter.healthy && voter.id !== id).length >= quorum(voters.length);
 }

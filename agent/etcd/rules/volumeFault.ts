@@ -24,7 +24,7 @@ export function reasonToWait(facts: VolumeFaultFacts): string | null {
   const { own, members, leaving, suspended } = facts;
   if (own?.healthy) return 'its etcd still serves';
   const sound = members.map((member) => (member.differs ? { ...member, healthy: false } : member));
-  if (!canPause(own?.id ?? '', sound)) return 'the other members are not a healthy quorum without it';
+  if (!canPause(own?.id ?? null, sound)) return 'the other members are not a healthy quorum without it';
   // A healthy member that leaves may be waiting for this one to go. The successor of another member is not awaited:
   // etcd adds no member while a voter is down (etcdserver: mayAddMember).
   const first = leaving.find((id) => !members.some(({ name, healthy }) => name === id && healthy));

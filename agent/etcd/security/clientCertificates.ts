@@ -46,13 +46,14 @@ export async function certifiedClients(query: QueryClientItems, nowMs: number): 
     .map(([name, certificates]): CertifiedClient => {
       const newest = certificates.reduce((a, b) => (orderOf(b) > orderOf(a) ? b : a));
       const valid = certificates.filter(isValid);
+      const ifValid = endsSoon(newest, nowMs) ? 'endsSoon' : 'valid';
       return {
         name,
         serial: newest.serial,
         notAfter: newest.notAfter,
         ...(newest.issuedAt !== undefined && { issuedAt: newest.issuedAt }),
         gateway: newest.gateway === true,
-        state: !isValid(newest) ? 'ended' : endsSoon(newest, nowMs) ? 'endsSoon' : 'valid',
+        state: isValid(newest) ? ifValid : 'ended',
         validWithCommonName: valid.some(({ gateway }) => !gateway),
         validForGateway: valid.some(({ gateway }) => gateway),
         dismissed: dismissed.has(newest.serial),

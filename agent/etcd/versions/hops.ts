@@ -156,7 +156,7 @@ export function takesPartInDowngrades(version: string): boolean {
 /** Returns whether a downgrade can be the reason that a member reports an older cluster version than its own. */
 export function mayBeDowngrading(version: string, clusterVersion: string | null): boolean {
   const minor = minorOf(version);
-  return minor !== null && hopInto(minor).downgrade !== undefined && isOlderMinor(clusterVersion ?? '', version);
+  return minor !== null && hopInto(minor).downgrade !== undefined && isOlderMinor(clusterVersion, version);
 }
 
 /** Returns why an upgrade must not stop at a release, as a clause; null if it may. */

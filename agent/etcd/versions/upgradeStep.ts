@@ -61,13 +61,13 @@ export function stepDecision(facts: UpgradeStepFacts): StepDecision {
  * other time does a member run a release that is more than one minor ahead.
  */
 function hasInitialVersion({ clusterVersion, runs }: UpgradeStepFacts): boolean {
-  const [cluster, own] = [minorOf(clusterVersion ?? ''), minorOf(runs.version)];
+  const [cluster, own] = [minorOf(clusterVersion), minorOf(runs.version)];
   return cluster !== null && own !== null && minors.indexOf(own) - minors.indexOf(cluster) > 1;
 }
 
 /** Returns why the cluster version does not allow the wanted release, as a clause; null if it does. */
 function wrongVersion({ clusterVersion, wanted }: UpgradeStepFacts): string | null {
-  const [cluster, next] = [minorOf(clusterVersion ?? ''), minorOf(wanted.version)];
+  const [cluster, next] = [minorOf(clusterVersion), minorOf(wanted.version)];
   if (next === null) return `etcd ${wanted.version} is not a version from ${minorRange}`;
   if (cluster === null) return null;
   const steps = minors.indexOf(next) - minors.indexOf(cluster);

@@ -27,14 +27,15 @@ export function isSupported(version: string): boolean {
 }
 
 /** `3.5.36` -> `3.5`; null if it is not a version of a supported minor. */
-export function minorOf(version: string): Minor | null {
-  const parsed = parseVersion(version);
+export function minorOf(version: string | null): Minor | null {
+  const parsed = version === null ? null : parseVersion(version);
   if (parsed === null) return null;
   return minors.find((minor) => minor === `${parsed.major}.${parsed.minor}`) ?? null;
 }
 
 /**
- * Returns `X.Y.0`, the cluster version of this release; empty for 2.0, which reports none, and for an unknown version.
+ * Returns `X.Y.0`, the cluster version of this release as commands send it: empty for 2.0, which reports none, and for
+ * an unknown version.
  */
 export function clusterVersionOf(version: string): string {
   const minor = minorOf(version);
@@ -50,9 +51,10 @@ export function compareVersions(a: string, b: string): number {
   return left.major - right.major || left.minor - right.minor || left.patch - right.patch;
 }
 
-/** Returns whether `a` belongs to an older minor than `b`; false if one of them is not supported. */
-export function isOlderMinor(a: string, b: string): boolean {
-  return isSupported(a) && isSupported(b) && minorOf(a) !== minorOf(b) && compareVersions(a, b) < 0;
+/** Returns whether `a` belongs to an older minor than `b`; false if one of them is unknown or not supported. */
+export function isOlderMinor(a: string | null, b: string | null): boolean {
+  const [left, right] = [minorOf(a), minorOf(b)];
+  return left !== null && right !== null && minors.indexOf(left) < minors.indexOf(right);
 }
 
 function requireVersion(text: string): Version {
