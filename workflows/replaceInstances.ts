@@ -60,10 +60,8 @@ export function replaceInstances(machine: MachineScope, held: Held, props: Membe
   begin.next(choose).next(another);
   gone.next(note).next(pause).next(choose);
   add.next(joined).next(healthy).next(terminate).next(gone);
-  const numbered = (position: string) => new Pass(scope, `Begin with instance ${position}`).next(add);
-  // A Choice state needs at least one rule (Amazon States Language: Choice State), and one member would give it none.
-  const counts = members !== undefined && members > 1;
-  const first = counts ? byPosition(new Choice(scope, 'Which instance is next?'), members, numbered) : add;
+  const branch = (position: string) => new Pass(scope, `Begin with instance ${position}`).next(add);
+  const first = members === undefined ? add : byPosition(scope, 'Which instance is next?', { members, branch });
   another
     .when(Condition.stringEquals('$.next.step', 'replace'), first)
     .when(Condition.stringEquals('$.next.step', 'leave'), leaves.next(gone))

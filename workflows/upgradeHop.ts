@@ -69,7 +69,10 @@ type MemberTask =
   | 'awaitClusterVersion'
   | 'takeRaftSnapshot';
 
-/** Returns whether a hop replaces the instances. @param at path of the object with `strategy` and `hop` */
+/**
+ * Returns whether a hop replaces the instances.
+ * @param at path of the object with `strategy` and `hop`
+ */
 export function replacesInstances(at: Path): Condition {
   const kinds = ['minor', 'patch'].map((kind) => Condition.stringEquals(`${at}.hop.kind`, kind));
   return Condition.and(Condition.stringEquals(`${at}.strategy`, 'replace'), Condition.or(...kinds));
@@ -135,7 +138,6 @@ export function upgradeHop(machine: MachineScope, props: ClusterTimes, strategy:
     { ...held, hop: '$.hop', previous: '$.next.member' },
     '$.next',
   );
-  const which = new Choice(scope, 'Which member is next?');
   const pause = new Wait(scope, 'Pause before the next member', {
     time: WaitTime.secondsPath('$.pauseBetweenMembersSeconds'),
   });
@@ -168,14 +170,13 @@ export function upgradeHop(machine: MachineScope, props: ClusterTimes, strategy:
     .when(Condition.booleanEquals('$.hop.checksV2Store', true), empty.next(prepared))
     .when(Condition.stringEquals('$.hop.kind', 'downgrade'), lowered.next(prepared))
     .otherwise(prepared);
-  which.when(Condition.stringEquals('$.next.step', 'done'), reported, { comment: 'none' });
-  byPosition(which, props.members, (position) =>
+  const branch = (position: string) =>
     ofMember(`Upgrade member ${position}`, 'upgradeMember', '$.next.member', {
       pauseSeconds: '$.pauseBetweenMembersSeconds',
     })
       .addCatch(explain, caught)
-      .next(pause),
-  );
+      .next(pause);
+  const which = byPosition(scope, 'Which member is next?', { members: props.members, branch, done: reported });
   pause.next(choose).next(which);
   reported.next(needed.when(Condition.booleanEquals('$.hop.raftSnapshot', true), taken).otherwise(note));
   taken.next(note).next(done);

@@ -1,7 +1,7 @@
 /** The definitions of all state machines with all their optional states, without a synthesis of the whole app. */
 import { App, Stack } from 'aws-cdk-lib';
 import { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
-import type { CfnStateMachine } from 'aws-cdk-lib/aws-stepfunctions';
+import type { CfnStateMachine, StateMachine } from 'aws-cdk-lib/aws-stepfunctions';
 import type { OperationFunctions } from '../../infra/operations/functions.ts';
 import { createMachines, type MachineName, type Machines } from '../../infra/operations/machines.ts';
 import { parseSettings, type Settings } from '../../infra/settings/settings.ts';
@@ -54,7 +54,7 @@ function machinesWith(given: Settings) {
   return createMachines(
     stack,
     given,
-    functions as unknown as OperationFunctions,
+    functions as OperationFunctions & typeof functions,
     functionOf('signer'),
   ) as Required<Machines>;
 }
@@ -63,9 +63,15 @@ const usual = machinesWith(settings);
 
 export const machineNames = Object.keys(usual) as MachineName[];
 
-/** @param changed settings */
-export function definitionOf(name: MachineName, changed?: Partial<Settings>): Definition {
-  const machine = (changed ? machinesWith({ ...settings, ...changed }) : usual)[name];
+/** Returns the definitions with other settings. */
+export function definitionsWith(given: Settings): (name: MachineName) => Definition {
+  const machines = machinesWith(given);
+  return (name) => definitionIn(machines[name]);
+}
+
+export const definitionOf = (name: MachineName): Definition => definitionIn(usual[name]);
+
+function definitionIn(machine: StateMachine): Definition {
   const { definitionString } = machine.node.defaultChild as CfnStateMachine;
   const resolved = machine.stack.resolve(definitionString);
   const parts = [resolved['Fn::Join']?.[1] ?? resolved].flat() as readonly unknown[];

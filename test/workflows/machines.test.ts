@@ -3,27 +3,44 @@
 import validate from 'asl-validator';
 import { describe, expect, test } from 'vitest';
 import { isFaultName } from '#etcd/reports/faults.ts';
+import { parseSettings } from '../../infra/settings/settings.ts';
 import { type Operation, operations } from '../../tasks/operations.ts';
 import {
   type Definition,
   definitionOf,
+  definitionsWith,
   inputOf,
   machineNames,
   type State,
+  settings,
   statesOf,
   taskOf,
   waits,
 } from './definitions.ts';
 
+/** The validator needs 0.3 s for a definition, so it skips those that differ from a valid one only in their times. */
+const valid = new Set<string>();
+
+// The largest cluster is first, because it has the longest timeouts.
+describe.each([7, 5, 3, 1])('with %i members', (members) => {
+  const definitions = definitionsWith(members === 1 ? parseSettings({ members }) : { ...settings, members });
+
+  test.each(machineNames)('%s is valid Amazon States Language', (machine) => {
+    const definition = definitions(machine);
+    expect(
+      statesOf(definition).filter(([, { Type, Choices = [] }]) => Type === 'Choice' && Choices.length === 0),
+    ).toEqual([]);
+    const shape = JSON.stringify(definition).replaceAll(/(?<=Seconds":)[1-9]\d*/g, '1');
+    if (valid.has(shape)) return;
+    expect(validate(definition).errorsText('\n')).toBe('');
+    valid.add(shape);
+  });
+});
+
 describe.each(machineNames)('%s', (machine) => {
   const definition = definitionOf(machine);
   const states = statesOf(definition);
   const tasks = states.filter(([, { Type }]) => Type === 'Task');
-
-  test('is valid Amazon States Language', () => {
-    // The validator modifies its argument.
-    expect(validate(definitionOf(machine)).errorsText('\n')).toBe('');
-  });
 
   test('catches every failure, except of the state that explains it', () => {
     const bare = Object.entries(definition.States)

@@ -4,7 +4,16 @@ import { stepTimeoutMs } from '#etcd/versions/upgradeStep.ts';
 import type { MachineName } from '../../infra/operations/machines.ts';
 import { longestSeconds } from '../../workflows/clusterBootstrap.ts';
 import { longestMeasuringSeconds } from '../../workflows/measureRoundTrips.ts';
-import { definitionOf, inputOf, machineNames, type State, settings, statesOf, waits } from './definitions.ts';
+import {
+  definitionOf,
+  definitionsWith,
+  inputOf,
+  machineNames,
+  type State,
+  settings,
+  statesOf,
+  waits,
+} from './definitions.ts';
 
 const states = Object.fromEntries(machineNames.map((name) => [name, new Map(statesOf(definitionOf(name)))]));
 function stateOf(machine: MachineName, name: string): State {
@@ -194,7 +203,7 @@ test.each<MachineName>(['RecoverCluster', 'ClusterBootstrap'])(
   '%s can poll as long as it may wait, within the 25,000 events of a history',
   (machine) => {
     const longest = { quotaMiB: 8_192, instancesInServiceTimeoutSeconds: 3_600 };
-    const definition = definitionOf(machine, longest);
+    const definition = definitionsWith({ ...settings, ...longest })(machine);
     const waitSeconds =
       machine === 'ClusterBootstrap' ? longest.instancesInServiceTimeoutSeconds : definition.TimeoutSeconds;
     const pauses = statesOf(definition).flatMap(([, { Seconds }]) => Seconds ?? []);
