@@ -130,13 +130,28 @@ export function parseDefinition(text: string): Machine {
   } catch (error) {
     throw invalidDefinition(`INVALID_JSON_DESCRIPTION: ${error instanceof Error ? error.message : String(error)}`);
   }
-  const problems = unsupportedIn(json);
+  const machine = json as JsonObject & Machine;
+  const unsupported = unsupportedIn(json);
+  const problems = unsupported.length > 0 ? unsupported : choicesWithoutRules(machine);
   if (problems.length > 0)
     throw invalidDefinition(problems.map((each) => `SCHEMA_VALIDATION_FAILED: ${each}`).join(', '));
-  const machine = json as JsonObject & Machine;
   if (checked.size >= maxCached) checked.clear();
   checked.set(text, machine);
   return machine;
+}
+
+/** A Choice state needs at least one rule (Amazon States Language: Choice State). */
+function choicesWithoutRules({ States }: Machine, place = ''): readonly string[] {
+  return Object.entries(States).flatMap(([name, state]) => {
+    const here = `${place}/States/${name}`;
+    if (state.Type === 'Map') return choicesWithoutRules(state.ItemProcessor, `${here}/ItemProcessor`);
+    if (state.Type === 'Parallel')
+      return (state.Branches ?? []).flatMap((branch, index) =>
+        choicesWithoutRules(branch, `${here}/Branches[${index}]`),
+      );
+    // The field can also be missing.
+    return state.Type === 'Choice' && !state.Choices?.length ? [`must have at least one rule at ${here}/Choices`] : [];
+  });
 }
 
 const invalidDefinition = (message: string) =>

@@ -44,6 +44,12 @@ const cases: readonly (readonly [string, unknown, string])[] = [
     'at /States/Only/Parameters/InvocationType',
   ],
   ['Catch without Next', only(task('f', { End: true, Catch: [{ ErrorEquals: ['A'] }] })), 'Catch[0]/Next'],
+  ['a choice without rules', only({ Type: 'Choice', Choices: [] }), 'at least one rule at /States/Only/Choices'],
+  [
+    'a choice with only a default, in a map in a branch',
+    only({ Type: 'Parallel', Branches: [map({}, only({ Type: 'Choice', Default: 'Only' }))], End: true }),
+    'at least one rule at /States/Only/Branches[0]/States/Only/ItemProcessor/States/Only/Choices',
+  ],
   ['an unknown operator', choice({ Variable: '$.a', StringLike: 'a', Next: 'Ask' }), 'at /States/Ask/Choices[0]'],
   [
     'a filter in a rule',
