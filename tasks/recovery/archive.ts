@@ -127,7 +127,10 @@ export async function isIntact(backup: ArchivedBackupKey): Promise<boolean> {
   return hash.digest('hex') === sha256;
 }
 
-/** Returns the parts of the log since a backup. @param toMs as `stateSince` */
+/**
+ * Returns the parts of the log since a backup.
+ * @param toMs as `stateSince`
+ */
 export async function partsSince(
   backup: ArchivedBackupKey,
   toMs: number | null,
@@ -154,12 +157,18 @@ export async function readDescription(key: string, bucket?: string): Promise<Las
   return JSON.parse(String(await getObject(key, bucket))) as LastBackup;
 }
 
-/** Returns a part of the log. @throws DamagedLog; Error if S3 does not answer */
+/**
+ * Returns a part of the log.
+ * @throws DamagedLog; Error if S3 does not answer
+ */
 export async function readPart(part: LogPartKey, bucket?: string): Promise<LogPart> {
   return (await checkedPart(part, bucket)).decoded;
 }
 
-/** Reads these parts of the log. @throws DamagedLog for the first part that is damaged; Error if S3 does not answer */
+/**
+ * Reads these parts of the log.
+ * @throws DamagedLog for the first part that is damaged; Error if S3 does not answer
+ */
 export async function readAll(parts: readonly LogPartKey[]): Promise<void> {
   for await (const _ of inParallel(parts, partsAtOnce(32), (part) => readPart(part)));
 }
@@ -174,8 +183,9 @@ export async function releaseOf(
 ): Promise<string> {
   const last = parts.at(-1);
   const [described, end] = await Promise.all([readDescription(backup.key, bucket), last && readPart(last, bucket)]);
-  const isOlder = end === undefined || isOlderMinor(end.etcdVersion, described.clusterVersion ?? '');
-  return (isOlder ? described : end).etcdVersion;
+  const { etcdVersion, clusterVersion } = described;
+  if (end === undefined) return etcdVersion;
+  return clusterVersion != null && isOlderMinor(end.etcdVersion, clusterVersion) ? etcdVersion : end.etcdVersion;
 }
 
 /**
@@ -219,7 +229,11 @@ async function checkedPart(part: LogPartKey, bucket?: string): Promise<CheckedPa
   }
 }
 
-/** Merges small parts of the log into few objects below `prefix`. @returns their keys @throws as readPart */
+/**
+ * Merges small parts of the log into few objects below `prefix`.
+ * @returns their keys
+ * @throws as readPart
+ */
 export async function mergeLog(
   parts: readonly LogPartKey[],
   prefix: string,

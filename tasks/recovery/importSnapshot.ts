@@ -99,8 +99,9 @@ function unread(error: Error): never {
 
 /** Without the permission to list a bucket, S3 also denies a missing object. */
 async function opened(url: string) {
-  const { bucket, key } = snapshotPlace(url) ?? { bucket: '', key: '' };
-  return openObject(key, bucket).catch((error: Error) => {
+  const place = snapshotPlace(url);
+  if (place === null) throw new UnusableFile('it is not the URL of an object in S3');
+  return openObject(place.key, place.bucket).catch((error: Error) => {
     if (!['NoSuchKey', 'NoSuchBucket', 'AccessDenied', 'InvalidObjectState'].includes(error.name)) throw error;
     const readable = `s3://${environment('BUCKET')}/snapshots/`;
     throw new UnusableFile(

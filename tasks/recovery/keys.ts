@@ -76,7 +76,10 @@ async function readBehindMs(execution: string): Promise<number | 'unknown'> {
   return areMembers.includes(true) ? 'unknown' : 0;
 }
 
-/** Starts to write or compare the keys through a member. @throws Fault `PreflightFailed` if none accepts writes */
+/**
+ * Starts to write or compare the keys through a member.
+ * @throws Fault `PreflightFailed` if none accepts writes
+ */
 export const putKeys: Handler<'putKeys'> = async ({ execution, object, request = {}, taskToken }) => {
   const reports = await describeRunning(await clusterInstances(), execution);
   const member = reports.find(({ description }) => description?.health.verdict === 'healthy');

@@ -1,4 +1,5 @@
 /** The tasks that stop and replace the members of the old cluster. */
+
 import { isDormant } from '#etcd/record/dormant.ts';
 import { Fault } from '#etcd/reports/faults.ts';
 import { hasChosen, loadAttempts } from '#etcd/rules/recovery.ts';
@@ -10,7 +11,8 @@ import { renewLease, startUnderLock } from '../shared/lease.ts';
 import { ownRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { clusterToken } from './archive.ts';
 import { copiesOf, keepCopy } from './copies.ts';
-import { changesSince, differingIn, lastStart, oldMembers, pointText, silences } from './decide/recoveryPlan.ts';
+import { lastStart } from './decide/recoveryPhase.ts';
+import { changesSince, differingIn, oldMembers, pointText, silences } from './decide/recoveryPlan.ts';
 import { findInstances, hasStarted } from './findInstances.ts';
 import { readServing } from './readCluster.ts';
 import { findState } from './restorePoints.ts';
@@ -34,18 +36,11 @@ export const beginRecovery: Handler<'beginRecovery'> = async (input) => {
     readLock(),
   ]);
   const isBegun = plan.folder !== null || before?.token === token;
-  const problems =
-    typeof found === 'string'
-      ? [found]
-      : [
-          ...silences(found),
-          ...(isBegun
-            ? []
-            : [
-                ...changesSince(plan, { before, serving: await readServing(found.reports) }),
-                ...(await expiredSince(plan)),
-              ]),
-        ];
+  const problems = typeof found === 'string' ? [found] : [...silences(found)];
+  if (typeof found !== 'string' && !isBegun) {
+    const serving = await readServing(found.reports);
+    problems.push(...changesSince(plan, { before, serving }), ...(await expiredSince(plan)));
+  }
   if (typeof found === 'string' || problems.length > 0) {
     // Another operation may have left the lock, and its work unfinished.
     const isUnused = !isBegun && lock?.since === undefined;

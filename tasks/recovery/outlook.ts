@@ -1,10 +1,12 @@
 /** Reads the release and the leases of the data that a recovery will probably choose (storeRecoveredData.ts). */
+
 import { leaseRule, type RevokedLeases } from '#etcd/data/leases.ts';
 import type { StoredDataKeys } from '../../agent/restore/storedData.ts';
 import { DamagedLog, releaseOf } from './archive.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import { type Outlook, revokedOfArchive, revokedOfCopy, revokedOfStart } from './decide/clientEffects.ts';
-import { bestCopy, holdsData, isOlder, lastStart, type RecoveryFacts } from './decide/recoveryPlan.ts';
+import { lastStart } from './decide/recoveryPhase.ts';
+import { bestCopy, holdsData, isOlder, type RecoveryFacts } from './decide/recoveryPlan.ts';
 import type { ClusterFacts } from './readCluster.ts';
 import { ttlsOfState, ttlsOfStored } from './restored.ts';
 

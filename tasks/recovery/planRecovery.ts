@@ -1,15 +1,15 @@
 import { isDormant } from '#etcd/record/dormant.ts';
-import type { RestorePoint } from '#etcd/record/recoveryRecord.ts';
 import { Fault } from '#etcd/reports/faults.ts';
 import { raisingRelease } from '../../agent/restore/raiseRevisions.ts';
 import type { Handler } from '../operations.ts';
 import { handler as storeRelease } from '../shared/storeRelease.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import { clientEffects, leaseCounts } from './decide/clientEffects.ts';
-import { type Course, courseOf, relativeTimeRefusals } from './decide/recoveryPhase.ts';
+import { type Course, courseOf, leaseRefusals, relativeTimeRefusals } from './decide/recoveryPhase.ts';
 import { holdsData, isOlder, oldMembers, type RecoveryFacts, recoveryRefusals } from './decide/recoveryPlan.ts';
 import { recoverySteps } from './decide/recoverySteps.ts';
 import { snapshotAmong } from './decide/snapshotRules.ts';
+import type { ImportedSnapshot } from './importSnapshot.ts';
 import { earlierState, laterWrites, newestUntilMs, writesPerSecond } from './leftOut.ts';
 import { readOutlook, releaseOfArchive, type TestedState } from './outlook.ts';
 import { type ClusterFacts, readCluster } from './readCluster.ts';
@@ -29,7 +29,7 @@ export const handler: Handler<'planRecovery'> = async ({ execution, request: ask
   const chosen = courseOf(asked, found, requested?.checksum);
   const file = chosen.continued === null ? requested : null;
   const course = file === null ? chosen : { ...chosen, from: [file.data] };
-  const { cluster, recovering, dormant, archive: known } = found;
+  const { cluster, dormant } = found;
   const { request, continued, isChosen, from } = course;
   const facts: RecoveryFacts = {
     ...found,
@@ -40,18 +40,13 @@ export const handler: Handler<'planRecovery'> = async ({ execution, request: ask
     hasStart: dormant !== null,
   };
   const { archived } = facts;
-  const refusals = [...relativeTimeRefusals(asked, found), ...recoveryRefusals(facts)];
+  const refusals = [...relativeTimeRefusals(asked, found), ...leaseRefusals(course), ...recoveryRefusals(facts)];
   if (refusals.length > 0)
     throw new Fault('PreflightFailed', `cluster ${cluster} was not changed: ${refusals.join('; ')}`);
   // The old members are terminated before a new one needs it.
   if (!isChosen && !request.dryRun) for (const version of await releasesOf(facts)) await storeRelease({ version });
   const { to, leases } = request;
-  // A recovery that is continued has tested it before it stopped the members.
-  const isUntested = continued === null && to !== null && archived !== null;
-  const tested = isUntested
-    ? await testRestorePoint(archived, to)
-    : { until: continued?.until ?? null, ...(file && { ttls: file.ttls }) };
-  const undone = from !== null && file === null ? recovering : null;
+  const tested = await testedState(course, archived, file);
   const outlook = isChosen ? null : await readOutlook(facts, found, tested);
   const nowMs = Date.now();
   const counts = outlook && leaseCounts(outlook, nowMs);
@@ -63,27 +58,40 @@ export const handler: Handler<'planRecovery'> = async ({ execution, request: ask
     ...(found.serving.verdict === 'unknown' && { mayServe: found.serving.members }),
     archived: archived && { at: new Date(archived.atMs).toISOString(), base: archived.backup.key },
     from,
-    number: continued?.number ?? nextNumber(recovering, file?.revision ?? null),
-    writes: continued?.writes ?? known?.writes ?? 0,
-    laterWrites: (isChosen ? continued?.laterWrites : facts.laterWrites) ?? 0,
-    newestUntil: continued?.newestUntil ?? new Date(newestUntilMs(request, archived, undone)).toISOString(),
-    folder: continued?.folder ?? null,
+    ...recordedValues(course, found, facts, file),
     ...(leases !== undefined && { leases }),
     ...(counts !== null && { leaseCounts: counts }),
-    steps: [
-      ...recoverySteps(facts),
-      ...(file === null ? [] : [file.hasAuth ? withAuth : withoutAuth]),
-      ...(outlook === null ? [] : clientEffects(outlook, nowMs)),
-    ],
+    steps: [...recoverySteps(facts), ...authSteps(file), ...(outlook === null ? [] : clientEffects(outlook, nowMs))],
     ...(asked.isRelative && {
       warnings: [`the same input means a later time when it is started again. For this state, use "to": "${to}"`],
     }),
   };
 };
 
-const withAuth = 'The file has auth on, and it stays on. Add the user of the agents, with the role root.';
-const withoutAuth =
-  'Warning: the file has auth off, so the new cluster serves without auth until you, or the setting auth, turn it on.';
+/** Returns the values for the item `recovering`. A recovery that is continued keeps its own. */
+function recordedValues(
+  { request, continued, isChosen, from }: Course,
+  { recovering, archive }: ClusterFacts,
+  facts: RecoveryFacts,
+  file: ImportedSnapshot | null,
+) {
+  const undone = from !== null && file === null ? recovering : null;
+  return {
+    number: continued?.number ?? nextNumber(recovering, file?.revision ?? null),
+    writes: continued?.writes ?? archive?.writes ?? 0,
+    laterWrites: (isChosen ? continued?.laterWrites : facts.laterWrites) ?? 0,
+    newestUntil: continued?.newestUntil ?? new Date(newestUntilMs(request, facts.archived, undone)).toISOString(),
+    folder: continued?.folder ?? null,
+  };
+}
+
+function authSteps(file: ImportedSnapshot | null): readonly string[] {
+  if (file === null) return [];
+  if (file.hasAuth) return ['The file has auth on, and it stays on. Add the user of the agents, with the role root.'];
+  return [
+    'Warning: the file has auth off, so the new cluster serves without auth until you, or the setting auth, turn it on.',
+  ];
+}
 
 /** Reads what the archive has of the requested state. */
 async function readArchived({ request: { to }, from, copies, isChosen }: Course, found: ClusterFacts) {
@@ -133,7 +141,14 @@ async function releasesOf({
  * succeeds.
  * @throws Fault `PreflightFailed`
  */
-async function testRestorePoint(state: ArchivedState, to: RestorePoint): Promise<TestedState> {
+async function testedState(
+  { request: { to }, continued }: Course,
+  state: ArchivedState | null,
+  file: ImportedSnapshot | null,
+): Promise<TestedState> {
+  // A recovery that is continued has tested it before it stopped the members.
+  if (continued !== null) return { until: continued.until ?? null };
+  if (to === null || state === null) return { until: null, ...(file && { ttls: file.ttls }) };
   if (typeof to !== 'string') return { until: await entryOfRevision(state, to.revision) };
   const until = await lastEntryAt(state, to);
   const ttls = await ttlsOfState(state, until).catch((error: Error) => {

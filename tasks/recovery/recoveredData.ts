@@ -71,7 +71,8 @@ async function newRevisions(storing: Storing): Promise<Pick<StoredData, 'raisesR
   const seconds = factsOf(etcdVersion).dataApi === 'v2' ? (Date.now() - Date.parse(newestUntil)) / 1_000 : 0;
   const seen = laterWrites + number * mostLostWrites + Math.ceil(seconds * healthChecksPerSecond);
   // Adds the revisions that the last start skipped, unless this data is newer.
-  const isFromBefore = from !== null || Date.parse(newestUntil) < Date.parse(before?.resumedAt ?? '');
+  const isFromBefore =
+    from !== null || (before?.resumedAt !== undefined && Date.parse(newestUntil) < Date.parse(before.resumedAt));
   const { passesRevisions = 0 } = (isFromBefore ? before?.data : data) ?? {};
   const passes = { passesRevisions: seen + passesRevisions };
   const release = raisingRelease(etcdVersion);

@@ -8,7 +8,10 @@ import { type ImportedSnapshot, importSnapshot } from './importSnapshot.ts';
 import type { ClusterFacts } from './readCluster.ts';
 import type { CheckedRecovery } from './tasks.ts';
 
-/** Returns null if the request names none. @throws Fault `PreflightFailed` as `importSnapshot` */
+/**
+ * Returns null if the request names none.
+ * @throws Fault `PreflightFailed` as `importSnapshot`
+ */
 export async function requestedSnapshot(
   { snapshot, confirm, dryRun }: CheckedRecovery,
   { cluster, reports, dormant }: ClusterFacts,

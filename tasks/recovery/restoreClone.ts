@@ -115,7 +115,10 @@ interface Source {
   /** Raft index of the last entry to restore; null: all entries. */
   readonly until: number | null;
   readonly revision: number | null;
-  /** Returns the data. @param folder in the cluster's bucket, for its log */
+  /**
+   * Returns the data.
+   * @param folder in the cluster's bucket, for its log
+   */
   dataIn(folder: string): Promise<StoredData>;
 }
 

@@ -102,7 +102,10 @@ export async function entryOfRevision({ backup, parts }: ArchivedState, revision
   return index;
 }
 
-/** Returns the raft index of the last entry to restore; null: all entries. @throws Fault as entryOfRevision */
+/**
+ * Returns the raft index of the last entry to restore; null: all entries.
+ * @throws Fault as entryOfRevision
+ */
 export async function lastEntryOf(state: ArchivedState, to: RestorePoint | null): Promise<number | null> {
   if (to === null) return null;
   return typeof to === 'string' ? lastEntryAt(state, to) : entryOfRevision(state, to.revision);

@@ -40,12 +40,18 @@ export async function withRestored<Result>(
   return withData(data, ({ run, folder }) => run((address) => use({ address, version, folder, description })));
 }
 
-/** Restores a state as `withRestored` does. @returns the TTL of each of its leases, in seconds */
+/**
+ * Restores a state as `withRestored` does.
+ * @returns the TTL of each of its leases, in seconds
+ */
 export async function ttlsOfState(state: State, until: number | null): Promise<readonly number[]> {
   return ttlsOf((await dataOf(state, until)).data);
 }
 
-/** Restores the data of a member. @returns as `ttlsOfState` */
+/**
+ * Restores the data of a member.
+ * @returns as `ttlsOfState`
+ */
 export function ttlsOfStored(stored: StoredDataKeys): Promise<readonly number[]> {
   const open = () => openStored(stored, (key) => openObject(key));
   return ttlsOf({ version: stored.etcdVersion, v2Api: stored.v2Api, open });

@@ -52,7 +52,10 @@ async function kindOf(file: string): Promise<FileKind> {
   return kindOfFile(await buffer(createReadStream(file, { end: 511 })));
 }
 
-/** The names are those of etcd's server/storage/schema. @throws UnusableFile for a database of another program */
+/**
+ * The names are those of etcd's server/storage/schema.
+ * @throws UnusableFile for a database of another program
+ */
 function factsOfDatabase(database: string): Omit<SnapshotFacts, 'checksum'> {
   const entry = (bucket: string, name: string) => valuesIn(database, bucket).find(({ key }) => String(key) === name);
   if (valuesIn(database, 'meta').length === 0) throw new UnusableFile('it is a database, but not one of etcd');

@@ -1,3 +1,4 @@
+import type { ArchiveRecord } from '#etcd/formats/archive.ts';
 import { type DormantRecord, isDormant, type StoredData } from '#etcd/record/dormant.ts';
 import type { RecoveringRecord, StoredMemberData } from '#etcd/record/recoveryRecord.ts';
 import { hasChosen, loadAttempts } from '#etcd/rules/recovery.ts';
@@ -6,6 +7,7 @@ import { readArchive, readDormant } from '../shared/aws/record.ts';
 import { renewLease } from '../shared/lease.ts';
 import { ownRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { copiesOf } from './copies.ts';
+import type { ArchivedState } from './decide/archivedState.ts';
 import { revokedOfArchive, revokedOfCopy, revokedOfStart } from './decide/clientEffects.ts';
 import { bestCopy, isOlder } from './decide/recoveryPlan.ts';
 import { flawText } from './decide/trust.ts';
@@ -54,38 +56,51 @@ async function chosenData(
   all: readonly StoredMemberData[],
   before: DormantRecord | null,
 ): Promise<StoredData> {
-  const { to, until, from, folder, resumedAt, startedWith, differing, notLoaded = [] } = record;
+  const { to, from, resumedAt, startedWith, differing, notLoaded = [] } = record;
   const isNewest = to === null && from === null;
   // The last member has stored it since the recovery began.
   if (isNewest && all.length === 0 && notLoaded.length === 0 && isDormant(before)) return ofStart(before.data);
   const copies = (from ?? all).filter(({ member }) => !notLoaded.includes(member));
   const hasArchive = from === null && !notLoaded.includes('archive');
   const archived = hasArchive ? await findState(to, isNewest && copies.length > 0) : null;
-  const known = { archive: await readArchive(), differing };
-  const copy = bestCopy(to, copies, archived, { ...known, resumedAt });
+  const archive = await readArchive();
+  const copy = bestCopy(to, copies, archived, { archive, differing, resumedAt });
   if (copy !== null) return { ...ofMember(copy), ...(from !== null && { revokesLeases: revokedOfCopy(copy) }) };
-  const nothing = new Error(
-    notLoaded.length === 0
-      ? 'there is no data to restore'
-      : `etcd could not load any data (${notLoaded.join(', ')}). To restore an earlier state instead, add "to" and "confirm"`,
-  );
-  if (!hasArchive) throw nothing;
+  if (!hasArchive) throw nothingToRestore(notLoaded);
   // The archive has no backup since the last start, so the data of that start is newer.
   if (isNewest && startedWith !== undefined && isOlder(archived, record))
     return { ...ofStart(startedWith), revokesLeases: revokedOfStart(startedWith) };
+  return archivedData(record, copies, archived, archive);
+}
+
+/** Returns the data of the archive, or a copy that reaches further than its intact part. */
+async function archivedData(
+  { to, until, folder, differing, notLoaded = [] }: RecoveringRecord,
+  copies: readonly StoredMemberData[],
+  archived: ArchivedState | null,
+  archive: ArchiveRecord | null,
+): Promise<StoredData> {
+  const isNewest = to === null;
   // An earlier state was restored before the members stopped (planRecovery.ts).
   const { state, ...damaged } = isNewest ? await intactState(archived, copies.length > 0) : { state: archived };
   // Without its damaged objects, the archive can end before the log of a member.
-  const better = isNewest ? bestCopy(null, copies, state, known) : null;
+  const better = isNewest ? bestCopy(null, copies, state, { archive, differing }) : null;
   if (better !== null) return { ...ofMember(better), ...damaged };
-  if (state === null) throw nothing;
+  if (state === null) throw nothingToRestore(notLoaded);
   // The plan has relied on a member for the entries that the archive lacks.
-  const flaw = isNewest && notLoaded.length > 0 ? await readFlaw(state, known.archive) : null;
+  const flaw = isNewest && notLoaded.length > 0 ? await readFlaw(state, archive) : null;
   if (flaw?.kind === 'incomplete')
     throw new Error(`etcd could not load the data of ${notLoaded.join(', ')}, and ${flawText(flaw)}`);
   // The end of the archive can have been stored since the plan.
   const last = typeof to === 'string' ? await lastEntryAt(state, to) : (until ?? (await lastEntryOf(state, to)));
   return { ...(await dataOfArchive(state, last, folder)), revokesLeases: revokedOfArchive(state, to), ...damaged };
+}
+
+function nothingToRestore(notLoaded: readonly string[]): Error {
+  if (notLoaded.length === 0) return new Error('there is no data to restore');
+  return new Error(
+    `etcd could not load any data (${notLoaded.join(', ')}). To restore an earlier state instead, add "to" and "confirm"`,
+  );
 }
 
 function ofStart(data: StoredData): StoredData {

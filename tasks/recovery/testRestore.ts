@@ -69,14 +69,17 @@ const staleAfterMs = 8 * 3_600_000;
 function usableCheckpoint(
   { id, at, checkpoint }: ArchiveRecord,
   backups: readonly string[],
-  requestedAt = '',
+  requestedAt?: string,
 ): Checkpoint | null {
   if (checkpoint === undefined) return null;
   const comparedAtMs = Date.parse(checkpoint.at);
   const isFresh = Date.parse(at) - comparedAtMs < staleAfterMs;
   const backup = newestBackup(backups, comparedAtMs);
   if (!isFresh || backup?.archive !== id) return null;
-  const isReplaced = backup.beganMs < Date.parse(requestedAt) && backup.key !== newestBackup(backups, null)?.key;
+  const isReplaced =
+    requestedAt !== undefined &&
+    backup.beganMs < Date.parse(requestedAt) &&
+    backup.key !== newestBackup(backups, null)?.key;
   return isReplaced ? null : checkpoint;
 }
 

@@ -13,7 +13,10 @@ import { openObject, putObject } from '../shared/aws/objects.ts';
 export interface Workspace {
   /** Deleted afterwards. */
   readonly folder: string;
-  /** Returns the path of etcd. @throws Fault `ReleaseUnavailable` */
+  /**
+   * Returns the path of etcd.
+   * @throws Fault `ReleaseUnavailable`
+   */
   install(version: string): Promise<string>;
   tool(version: string, name: Tool): Promise<string>;
 }

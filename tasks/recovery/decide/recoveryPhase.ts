@@ -1,12 +1,18 @@
-/** Finds the phase of the last recovery, and what a request does in that phase. Pure. */
+/**
+ * Decides whether RecoverCluster continues the last recovery or begins a new one: `recoveryPhase` finds the phase, and
+ * `actions` has what a request does in it. Pure.
+ *
+ * agent/etcd/rules/recovery.ts decides whether a recovery has the lock and has chosen its data, because agents use the
+ * same rules. serving.ts decides whether the members serve.
+ */
 import type { ArchiveRecord } from '#etcd/formats/archive.ts';
-import type { DormantRecord } from '#etcd/record/dormant.ts';
+import { type DormantRecord, isDormant } from '#etcd/record/dormant.ts';
 import type { LockRecord } from '#etcd/record/record.ts';
 import type { RecoveringRecord, StoredMemberData } from '#etcd/record/recoveryRecord.ts';
-import { hasChosen, recoveryUnderLock } from '#etcd/rules/recovery.ts';
+import { hasChosen, type RecoveryChoice, recoveryUnderLock } from '#etcd/rules/recovery.ts';
 import type { MemberReport } from '../../shared/decide/memberReports.ts';
 import type { CheckedRecovery } from '../tasks.ts';
-import { hasResumed, lastStart, pointText } from './recoveryPlan.ts';
+import { pointText } from './recoveryPlan.ts';
 import type { Serving } from './serving.ts';
 import { snapshotAmong } from './snapshotRules.ts';
 
@@ -43,8 +49,17 @@ export function recoveryPhase({ reports, serving, recovering, dormant, lock, arc
   if (hasStarted && serving.verdict === 'no') return 'none';
   if (hasChosen(halted, dormant)) return 'chosen';
   const runs = reports.some(({ description }) => description !== null && description.etcd.pid !== null);
-  const hasArchivedSince = Date.parse(archive?.at ?? '') > Date.parse(lock?.takenAt ?? '') + stopsWithinMs;
+  const hasArchivedSince =
+    archive !== null &&
+    lock?.takenAt !== undefined &&
+    Date.parse(archive.at) > Date.parse(lock.takenAt) + stopsWithinMs;
   return runs || hasArchivedSince ? 'ranAgain' : 'stopped';
+}
+
+/** Returns whether the cluster has started with the data of this recovery, also if it has stored later data since. */
+export function hasResumed(recovery: RecoveryChoice, dormant: DormantRecord | null): boolean {
+  if (dormant === null || !hasChosen(recovery, dormant)) return false;
+  return dormant.resumedAt !== undefined || !dormant.data.key.startsWith(recovery.folder);
 }
 
 type Action =
@@ -103,8 +118,18 @@ export function relativeTimeRefusals({ isRelative }: CheckedRecovery, facts: Pha
   return [`a recovery${to} has halted. To continue it, omit "to". To restore another state, give its exact time`];
 }
 
+/** The leases to revoke are part of the chosen data, so a request that waits for it cannot change them. */
+export function leaseRefusals({ isChosen, request, continued }: Course): readonly string[] {
+  if (!isChosen || request.leases === continued?.leases) return [];
+  return [
+    'the halted recovery has chosen its data already, and which leases it revokes. Resume it without "leases", or free the lock (docs/runbook.md#lock-held) and restore a state with "to"',
+  ];
+}
+
+/** Returns whether a request names the state of the last recovery, or no state. */
 function asksForSame({ action, to }: CheckedRecovery, recovering: RecoveringRecord | null, checksum?: string): boolean {
   if (checksum !== undefined) return recovering?.from?.[0]?.snapshotChecksum === checksum;
+  // An undo restores copies of members. The only other source in `from` is a snapshot file.
   if (action === 'undo') return recovering?.from !== null && snapshotAmong(recovering?.from) === null;
   return to === null || (recovering?.to != null && pointText(to) === pointText(recovering.to));
 }
@@ -119,4 +144,20 @@ function replacedData({ recovering, copies, dormant, serving }: PhaseFacts): rea
   const { differing, notLoaded = [] } = recovering;
   const sound = copies.filter(({ member }) => ![...differing, ...notLoaded].includes(member));
   return sound.length > 0 ? sound : copies;
+}
+
+/**
+ * Returns when the old cluster had last started from stored data, as in the item `recovering`. What members stored
+ * before that is older, and its log cannot be compared.
+ */
+export function lastStart(
+  before: RecoveringRecord | null,
+  dormant: DormantRecord | null,
+): Pick<RecoveringRecord, 'dormantToken' | 'resumedAt' | 'startedWith'> {
+  const { token: dormantToken = 0, resumedAt, data } = dormant ?? {};
+  // The cluster has not started with the data that a recovery has chosen.
+  const isWaiting = isDormant(dormant) && dormant.data.key.includes('/recovered-');
+  if (!isWaiting || before === null)
+    return { dormantToken, resumedAt, startedWith: resumedAt === undefined ? undefined : data };
+  return { dormantToken: before.dormantToken, resumedAt: before.resumedAt, startedWith: before.startedWith };
 }

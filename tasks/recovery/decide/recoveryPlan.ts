@@ -3,9 +3,9 @@
 import { confirmations, type DataRecord } from '#etcd/data/memberData.ts';
 import type { ArchiveRecord } from '#etcd/formats/archive.ts';
 import { type AdoptionRecord, blocksJoining } from '#etcd/record/adoption.ts';
-import { type DormantRecord, isDormant } from '#etcd/record/dormant.ts';
+import type { DormantRecord } from '#etcd/record/dormant.ts';
 import type { RecoveringRecord, RestorePoint, StoredMemberData } from '#etcd/record/recoveryRecord.ts';
-import { hasChosen, type RecoveryChoice, reachesFurther } from '#etcd/rules/recovery.ts';
+import { reachesFurther } from '#etcd/rules/recovery.ts';
 import { volumeFaultHeading } from '#etcd/rules/volumeFault.ts';
 import type { ClusterInstance } from '../../shared/decide/group.ts';
 import type { MemberReport } from '../../shared/decide/memberReports.ts';
@@ -31,8 +31,6 @@ export interface RecoveryFacts {
   /** The copies that an unfinished recovery has made. */
   readonly copies: readonly StoredMemberData[];
   readonly isContinued: boolean;
-  /** The halted recovery that this one continues. */
-  readonly continued?: Pick<RecoveringRecord, 'leases'> | null;
   /** Whether the groups of all regions want no instances. */
   readonly isUnwanted: boolean;
   /** Whether the halted recovery has chosen its data already. */
@@ -59,28 +57,6 @@ export interface RecoveryFacts {
   readonly hasStart: boolean;
 }
 
-/**
- * Returns when the old cluster had last started from stored data, as in the item `recovering`. What members stored
- * before that is older, and its log cannot be compared.
- */
-export function lastStart(
-  before: RecoveringRecord | null,
-  dormant: DormantRecord | null,
-): Pick<RecoveringRecord, 'dormantToken' | 'resumedAt' | 'startedWith'> {
-  const { token: dormantToken = 0, resumedAt, data } = dormant ?? {};
-  // The cluster has not started with the data that a recovery has chosen.
-  const isWaiting = isDormant(dormant) && dormant.data.key.includes('/recovered-');
-  if (!isWaiting || before === null)
-    return { dormantToken, resumedAt, startedWith: resumedAt === undefined ? undefined : data };
-  return { dormantToken: before.dormantToken, resumedAt: before.resumedAt, startedWith: before.startedWith };
-}
-
-/** Returns whether the cluster has started with the data of this recovery, also if it has stored later data since. */
-export function hasResumed(recovery: RecoveryChoice, dormant: DormantRecord | null): boolean {
-  if (dormant === null || !hasChosen(recovery, dormant)) return false;
-  return dormant.resumedAt !== undefined || !dormant.data.key.startsWith(recovery.folder);
-}
-
 export const holdsData = ({ description }: MemberReport) => description?.holdsData === true;
 
 /** Returns the instances that hold data of the old cluster. */
@@ -99,30 +75,14 @@ export function oldMembers({
 
 const keeping = '. To keep the newest data, and end the halted recovery, free the lock (docs/runbook.md#lock-held)';
 
-const leasesChosen =
-  'the halted recovery has chosen its data already, and which leases it revokes. Resume it without "leases", or free the lock (docs/runbook.md#lock-held) and restore a state with "to"';
-
 /** Returns why the cluster is not recovered, each reason with the next step. */
 export function recoveryRefusals(facts: RecoveryFacts): readonly string[] {
-  const { cluster, request, serving, archived, flaw, from, copies, isChosen, dormant } = facts;
-  if (isChosen) return request.leases === facts.continued?.leases ? [] : [leasesChosen];
+  const { cluster, request, archived, flaw, from, copies, isChosen } = facts;
+  if (isChosen) return [];
   const { to, confirm, dryRun } = request;
   const isEarlier = to !== null || from !== null;
-  if (from?.length === 0) return ['there is nothing to undo: the last recovery replaced no data'];
-  if (serving.verdict === 'yes' && !isEarlier)
-    return [
-      `it answers reads and writes, and needs no recovery. To restore an earlier state, add "to" with a time, and "confirm"${facts.isContinued ? keeping : ''}`,
-    ];
-  if (serving.verdict === 'unknown' && !isEarlier && confirm !== cluster)
-    return [`${mayServeText(serving)}. To stop and replace these members anyway, add "confirm": "${cluster}"`];
-  if (isEarlier && confirm !== cluster && !dryRun)
-    return [
-      `the cluster will not have the writes after ${to === null ? (snapshotAmong(from) ?? 'the last recovery') : pointText(to)}. Confirm that with "confirm": "${cluster}"${facts.isContinued ? keeping : ''}`,
-    ];
-  if (dormant !== null && !isEarlier && !facts.isContinued)
-    return [
-      'it has no members, and the next instance starts it with the stored data (docs/runbook.md#cluster-dormant). To restore another state, add "to" with a time, and "confirm"',
-    ];
+  const refusal = isEarlier ? earlierRefusal(facts) : newestRefusal(facts);
+  if (refusal !== null) return [refusal];
   const hasMemberData = oldMembers(facts).length + copies.length > 0;
   const hasData = hasMemberData || facts.hasStart;
   const hasGap = flaw !== null && !isEarlier && !(hasMemberData && coversArchive(facts));
@@ -131,6 +91,24 @@ export function recoveryRefusals(facts: RecoveryFacts): readonly string[] {
     ...(hasGap && confirm !== cluster && !dryRun ? [gapText(flaw, cluster)] : []),
     ...(archived === null && from === null && (to !== null || !hasData) ? [missingText(to)] : []),
   ];
+}
+
+/** Returns why an earlier state is not restored, or null. */
+function earlierRefusal({ cluster, request, from, isContinued }: RecoveryFacts): string | null {
+  if (from?.length === 0) return 'there is nothing to undo: the last recovery replaced no data';
+  if (request.confirm === cluster || request.dryRun) return null;
+  const state = request.to === null ? (snapshotAmong(from) ?? 'the last recovery') : pointText(request.to);
+  return `the cluster will not have the writes after ${state}. Confirm that with "confirm": "${cluster}"${isContinued ? keeping : ''}`;
+}
+
+/** Returns why the newest state may need no recovery, or null. */
+function newestRefusal({ cluster, request, serving, dormant, isContinued }: RecoveryFacts): string | null {
+  if (serving.verdict === 'yes')
+    return `it answers reads and writes, and needs no recovery. To restore an earlier state, add "to" with a time, and "confirm"${isContinued ? keeping : ''}`;
+  if (serving.verdict === 'unknown' && request.confirm !== cluster)
+    return `${mayServeText(serving)}. To stop and replace these members anyway, add "confirm": "${cluster}"`;
+  if (dormant === null || isContinued) return null;
+  return 'it has no members, and the next instance starts it with the stored data (docs/runbook.md#cluster-dormant). To restore another state, add "to" with a time, and "confirm"';
 }
 
 /** Returns whether the log of a member is known to have the entries that are missing in the archive. */

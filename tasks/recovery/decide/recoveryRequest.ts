@@ -7,7 +7,10 @@ import { isRelativeTime, readTime } from '../../shared/decide/timeReaders.ts';
 import type { CheckedRecovery } from '../tasks.ts';
 import { snapshotPlace, snapshotUrlForm } from './snapshotRules.ts';
 
-/** Reads a state of the archive. @param nowMs as in `time` */
+/**
+ * Reads a state of the archive.
+ * @param nowMs as in `time`
+ */
 export function restorePoint(nowMs?: number) {
   const allowed = 'a time with its zone, such as "2026-12-17T14:02:10Z" or "10m ago", or {"revision": 123456}';
   return reader<RestorePoint>(allowed, (value) => {

@@ -12,7 +12,8 @@ export function recoverySteps(facts: RecoveryFacts): readonly string[] {
   const { archived, copies, isChosen, flaw, laterWrites, newestAt, request, writesPerSecond } = facts;
   const capacity = facts.isUnwanted ? ['Wait until you restore the capacity of the Auto Scaling group.'] : [];
   if (isChosen) return [...capacity, 'Wait for the new cluster, whose data an earlier execution has chosen.'];
-  const members = oldMembers(facts).join(', ');
+  const old = oldMembers(facts);
+  const [hasMembers, members] = [old.length > 0, old.join(', ')];
   const from = archived && new Date(archived.atMs).toISOString();
   const period = facts.from === null && from !== null ? ` from ${from} to ${newestAt}` : '';
   const stop = [
@@ -23,7 +24,7 @@ export function recoverySteps(facts: RecoveryFacts): readonly string[] {
     `Terminate ${members}.${facts.isUnwanted ? '' : ' The Auto Scaling group launches new instances.'}`,
   ];
   const isNewest = request.to === null && facts.from === null;
-  const isArchived = isNewest && members === '' && copies.length === 0 && from !== null;
+  const isArchived = isNewest && !hasMembers && copies.length === 0 && from !== null;
   const lost = `A part of the archive is missing or damaged: the writes from ${from} to ${flaw?.until} cannot be restored.`;
   const writes = writesPerSecond === null ? '' : `, about ${Math.round(writesPerSecond * archivedWithinSeconds)}`;
   const amount = `usually those of less than ${archivedWithinSeconds} seconds${writes}`;
@@ -32,13 +33,13 @@ export function recoverySteps(facts: RecoveryFacts): readonly string[] {
   return [
     ...obstacles(facts).map((text) => `Not possible yet: ${text}`),
     ...(facts.serving.verdict === 'unknown' ? [`Warning: ${mayServeText(facts.serving)}.`] : []),
-    ...(members === '' ? [] : stop),
+    ...(hasMembers ? stop : []),
     ...capacity,
     `Start a new cluster with the data of ${sourceOf(facts)}. The other instances join it.`,
-    ...(members === '' || differing.length === 0 ? [] : [worse]),
+    ...(hasMembers && differing.length > 0 ? [worse] : []),
     ...(flaw === null ? [] : [lost]),
     ...(isArchived ? [`Writes after ${from} are lost: ${amount}.`] : []),
-    ...(isNewest && members !== '' && newestAt !== null
+    ...(isNewest && hasMembers && newestAt !== null
       ? [`Writes after ${newestAt} are missing if only the lost members had them: ${amount}.`]
       : []),
   ];

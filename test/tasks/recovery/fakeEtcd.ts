@@ -48,7 +48,10 @@ interface Start {
   readonly command: string;
 }
 
-/** Replaces etcd until the test ends. @param kvs the answer to each range */
+/**
+ * Replaces etcd until the test ends.
+ * @param kvs the answer to each range
+ */
 export function fakeEtcd({ kvs = [] as readonly object[], compactRevision = 5 } = {}) {
   const starts: Start[] = [];
   replace(childProcess, 'spawn', (_program: string, args: string[]) => {

@@ -13,7 +13,10 @@ export const bucket = 'etcd-test';
 export const archive = '20261217T100000Z-i-1';
 const store = () => localAws.services.s3.store;
 
-/** Registers the hooks of a test file. @returns the temporary folder of the tasks */
+/**
+ * Registers the hooks of a test file.
+ * @returns the temporary folder of the tasks
+ */
 export function useLocalArchive(environment: Readonly<Record<string, string>> = {}): string {
   const TMPDIR = newFolder();
   // A restore finds these releases installed. It starts etcd only with the backup of fakeEtcd.ts.
@@ -57,7 +60,10 @@ export async function backup(from: number, seconds: number, { into, ...more }: P
   return { key: await put(archivedBackupKey('etcd', place), JSON.stringify(about), into), data };
 }
 
-/** Stores a part of the log, with marks at its fifth entry and five seconds later at its end. @returns its key */
+/**
+ * Stores a part of the log, with marks at its fifth entry and five seconds later at its end.
+ * @returns its key
+ */
 export function part(first: number, last: number, seconds: number, { into, ...more }: Place & Partial<LogPart> = {}) {
   const mark = (index: number, atMs: number) => ({ index, atMs, revision: index });
   const marks = [mark(first + 4, ms(seconds - 5)), mark(last, ms(seconds))];

@@ -235,7 +235,7 @@ test.each([{ to: at(15) }, { snapshot: 's3://files/etcd.db' }])(
   async (from) => {
     await record({ bootstrap: {}, deletion: { dormantToken: 1 }, dormant: { token: 1, data: storedData() } });
     vi.stubEnv('RESTORE_FROM', JSON.stringify(from));
-    await expect(restoreClone(held as never)).rejects.toThrow('has stored other data');
+    await expect(restoreClone(held)).rejects.toThrow('has stored other data');
   },
 );
 

@@ -1,6 +1,8 @@
 /** A failed restore test and an operator's request make a backup due, which the next test restores. */
+
 import { beforeAll, expect, test, vi } from 'vitest';
-import { backupIsDue } from '#etcd/data/backups.ts';
+import { type BackupRecord, backupIsDue } from '#etcd/data/backups.ts';
+import { partly } from '../../partly.ts';
 import { at, fault, item, ms, now, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import { archived, backup, storedData, useLocalArchive } from './localArchive.ts';
@@ -18,7 +20,11 @@ async function isDue(): Promise<boolean> {
   const requestedAt = (await item('backup-request'))?.at;
   const member = { healthy: true, isLeader: false, isLearner: false, differs: false };
   const facts = { nowMs: ms(3_600), createdAtMs: 0, member, voters: 3, archive: null, copyRegion: 'none', requestedAt };
-  return backupIsDue({ ...facts, clusterVersion: null, record: { last: { at: at(0) }, busyUntilMs: 0 } as never });
+  return backupIsDue({
+    ...facts,
+    clusterVersion: null,
+    record: partly<BackupRecord>({ last: { at: at(0) }, busyUntilMs: 0 }),
+  });
 }
 
 test.each([

@@ -25,7 +25,10 @@ beforeEach(async () => {
 const put = field(4, Buffer.from('x'));
 const probe = field(5, message([Buffer.from('etcd-appliance/health/i-1')]));
 
-/** Stores ten entries. @param marks index and second of each */
+/**
+ * Stores ten entries.
+ * @param marks index and second of each
+ */
 function part(first: number, marks: readonly (readonly [number, number])[], contents: readonly Buffer[] = [put]) {
   const entries = Array.from({ length: 10 }, (_, n) => ({
     kind: recordKinds.entry,

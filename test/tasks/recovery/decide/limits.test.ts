@@ -1,14 +1,18 @@
 /** The limits of the decisions in a recovery, and the exact texts of its plan. */
+
 import { expect, test } from 'vitest';
 import { archivedBackupKey, logPartKey } from '#etcd/formats/archive.ts';
 import type { DormantRecord } from '#etcd/record/dormant.ts';
 import type { StoredMemberData } from '#etcd/record/recoveryRecord.ts';
+import type { Description } from '../../../../agent/protocol.ts';
 import * as archive from '../../../../tasks/recovery/decide/archivedState.ts';
 import { expiredBackups, isExpired } from '../../../../tasks/recovery/decide/expiredBackups.ts';
 import { keysInput } from '../../../../tasks/recovery/decide/keysRequest.ts';
+import { lastStart } from '../../../../tasks/recovery/decide/recoveryPhase.ts';
 import * as plan from '../../../../tasks/recovery/decide/recoveryPlan.ts';
 import { recoverySteps } from '../../../../tasks/recovery/decide/recoverySteps.ts';
 import { indexOfRevision } from '../../../../tasks/recovery/decide/revisionSearch.ts';
+import { type Partly, partly } from '../../../partly.ts';
 
 const place = (atMs: number, name = 'a') => ({ archive: name, from: 10, upTo: 12, beganMs: atMs - 10, atMs });
 const backupKey = (atMs: number, name = 'a') => archivedBackupKey('t', place(atMs, name));
@@ -73,7 +77,7 @@ test.each([
 );
 
 test('stored data counts as the last start only after the cluster has started with it', () => {
-  expect(plan.lastStart(null, { token: 7, data: { key: 'a' } } as DormantRecord)).toEqual({ dormantToken: 7 });
+  expect(lastStart(null, { token: 7, data: { key: 'a' } } as DormantRecord)).toEqual({ dormantToken: 7 });
   expect(plan.isOlder(null, {})).toBe(false);
 });
 
@@ -82,10 +86,11 @@ test('without an archive, a member with an empty log is chosen', () => {
   expect(plan.bestCopy(null, [copy], null)).toBe(copy);
 });
 
-const report = (instanceId: string, description: object | null) => ({ instanceId, description });
+type Given = Partly<plan.RecoveryFacts>;
+const report = (instanceId: string, description: Partly<Description> | null) => ({ instanceId, description });
 const member = report('i-1', { holdsData: true, answersReads: false });
-const facts = (more: object, to: string | null = null) =>
-  ({
+const facts = (more: Given, to: string | null = null) =>
+  partly<plan.RecoveryFacts>({
     cluster: 'orders',
     request: { to, confirm: to && 'orders', stopped: [], dryRun: false },
     held: [],
@@ -104,12 +109,12 @@ const facts = (more: object, to: string | null = null) =>
     laterWrites: null,
     writesPerSecond: null,
     ...more,
-  }) as unknown as plan.RecoveryFacts;
+  });
 
 test('the instance with the claim is replaced only if its agent answers', () =>
   expect(plan.oldMembers(facts({ reports: [report('i-1', null)], dormant: { claim: member } }))).toEqual([]));
 
-test.each<[string, object, string | null, string]>([
+test.each<[string, Given, string | null, string]>([
   ['a member serves', { reports: [member], serving: { verdict: 'yes' } }, null, 'it answers reads'],
   [
     'only members have data, for a time',
@@ -127,7 +132,7 @@ const terminate = 'Terminate i-1. The Auto Scaling group launches new instances.
 const start = (source: string) => `Start a new cluster with the data of ${source}. The other instances join it.`;
 const end = '1970-01-01T00:00:00.200Z';
 const fromArchive = start(`the archive until ${end} (entry 20 of the log)`);
-test.each<[string, object, string | null, string[]]>([
+test.each<[string, Given, string | null, string[]]>([
   [
     'the archive alone',
     { differing: ['i-1'] },
@@ -140,7 +145,9 @@ test.each<[string, object, string | null, string[]]>([
     { reports: [member], archived: null, newestAt: null, laterWrites: 2, differing: ['i-1'] },
     null,
     [
-      ...[stop, 'Leave out about 2 newer writes. They stay in the bucket.', terminate],
+      stop,
+      'Leave out about 2 newer writes. They stay in the bucket.',
+      terminate,
       start('the member whose log reaches furthest'),
       'The data of i-1 differs from that of the other members, and is only used if there is no other.',
     ],

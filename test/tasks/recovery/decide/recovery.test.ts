@@ -21,13 +21,12 @@ import {
   isExpired,
 } from '../../../../tasks/recovery/decide/expiredBackups.ts';
 import { keysInput } from '../../../../tasks/recovery/decide/keysRequest.ts';
+import { hasResumed, lastStart } from '../../../../tasks/recovery/decide/recoveryPhase.ts';
 import {
   bestCopy,
   changesSince,
   differingIn,
-  hasResumed,
   isOlder,
-  lastStart,
   oldMembers,
   type RecoveryFacts,
   recoveryRefusals,
@@ -35,6 +34,7 @@ import {
 import { recoveryInput } from '../../../../tasks/recovery/decide/recoveryRequest.ts';
 import { recoverySteps } from '../../../../tasks/recovery/decide/recoverySteps.ts';
 import { indexOfRevision } from '../../../../tasks/recovery/decide/revisionSearch.ts';
+import { partly } from '../../../partly.ts';
 
 const backup = (archive: string, from: number, atMs: number) =>
   archivedBackupKey('t', { archive, from, upTo: from + 2, beganMs: atMs - 10, atMs });
@@ -335,7 +335,7 @@ test.each([{}, { action: 'undo' }, { to: { revision: 1 }, confirm: 'orders', sto
 );
 test('the data of a member certainly differs after three comparisons', () => {
   const findings = [2, 3].map((times) => ({ name: `i-${times}`, times }));
-  expect(differingIn({ findings } as unknown as DataRecord)).toEqual(['i-3']);
+  expect(differingIn(partly<DataRecord>({ findings }))).toEqual(['i-3']);
 });
 test('times are converted to UTC', () =>
   expect(recoveryInput.read({ to: '2026-12-17T15:02+01:00' }).to).toBe('2026-12-17T14:02:00.000Z'));

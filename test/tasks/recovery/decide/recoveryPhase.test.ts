@@ -6,13 +6,14 @@ import {
   relativeTimeRefusals,
 } from '../../../../tasks/recovery/decide/recoveryPhase.ts';
 import { recoveryInput } from '../../../../tasks/recovery/decide/recoveryRequest.ts';
+import { type Partly, partly } from '../../../partly.ts';
 
 const to = '2026-12-17T10:00:00.000Z';
 const halted = { token: 5, to, from: null, folder: 'recovered-5/', differing: [], dormantToken: 0 };
 const lock = { token: 5, holder: 'first', takenAt: '2026-12-17T11:00:00Z' };
 const member = (pid: number | null) => [{ instanceId: 'i-1', description: { etcd: { pid } } }];
-const facts = (more: object) =>
-  ({
+const facts = (more: Partly<PhaseFacts>) =>
+  partly<PhaseFacts>({
     cluster: 'etcd',
     reports: member(null),
     serving: { verdict: 'no' },
@@ -22,11 +23,11 @@ const facts = (more: object) =>
     lock,
     archive: null,
     ...more,
-  }) as unknown as PhaseFacts;
+  });
 const chosen = { ...halted, chosenAt: to };
 const ended = { ...chosen, endedAt: to };
 
-test.each<[string, object, string, string]>([
+test.each<[string, Partly<PhaseFacts>, string, string]>([
   ['there was none', { recovering: null }, 'none', 'begins'],
   ['its lock was freed', { lock: { token: 5 } }, 'none', 'begins'],
   ['its cluster was lost again', { recovering: ended }, 'none', 'begins'],
