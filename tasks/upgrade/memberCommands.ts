@@ -1,4 +1,7 @@
-/** Tasks that send a hop's command to one member's agent, which finishes the state. @throws Fault as startUnderLock */
+/**
+ * Tasks that send a hop's command to one member's agent, which finishes the state.
+ * @throws Fault as startUnderLock
+ */
 import type { CommandName, Commands } from '../../agent/protocol.ts';
 import type { Handler } from '../operations.ts';
 import { memberHealthyTimeoutMs } from '../shared/aws/environment.ts';

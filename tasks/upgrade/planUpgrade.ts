@@ -21,7 +21,8 @@ export const handler: Handler<'planUpgrade'> = async ({ execution, request }) =>
   if (request.action === 'abandon') return abandonment(execution, cluster);
   const halted = request.to === '' ? await readUpgrade() : null;
   // A rollback returns to the release before the current hop, which a new instance has not installed.
-  const releases = await obtainableReleases([halted?.to ?? knownRelease(request.to), halted?.current?.from ?? '']);
+  const before = halted?.current === undefined ? [] : [halted.current.from];
+  const releases = await obtainableReleases([halted?.to ?? knownRelease(request.to), ...before]);
   const { loadBalancer, flags = [] } = (await readSettings()) ?? {};
   const hasLoadBalancer = loadBalancer !== undefined;
   const { facts, problems } = await settledFacts(

@@ -28,8 +28,9 @@ export interface LadderFacts {
   readonly versions: readonly string[];
   /**
    * Oldest release that the cluster has run, as X.Y.Z. The log may contain entries of that release and of later ones.
+   * Null: unknown.
    */
-  readonly bornAt: string;
+  readonly bornAt: string | null;
   /** Whether every member has taken a raft snapshot since the last change of the cluster version. */
   readonly snapshotsCover: boolean;
   readonly authEnabled: boolean;

@@ -1,6 +1,9 @@
 /**
  * Plans the hops from the current release to the target, one minor release at a time, with the conditions of each hop.
  * Pure.
+ *
+ * agent/etcd/versions/hops.ts has what each minor requires. This file turns that into refusals (`refusedGates`), into
+ * stops before the hop (`preparingStops`), and into the checks that workflows/upgradeHop.ts runs (`hopOf`).
  */
 import { hopInto, knownBad, ladderSnapshotCount, nextMinor, type Sourced } from '#etcd/versions/hops.ts';
 import { factsOf } from '#etcd/versions/minors.ts';
@@ -59,37 +62,43 @@ function stopsBetween(facts: LadderFacts, from: string, to: string): Stop[] | st
   const target = minorOf(to) as Minor;
   const stops: Stop[] = [];
   let at = from;
-  const goTo = (next: string, into: Minor | null, v2?: Stop['v2']) => {
-    stops.push({ from: at, to: next, into, ...(v2 && { v2 }) });
-    at = next;
-  };
   for (let minor = minorOf(from) as Minor; minor !== target; ) {
     const next = nextMinor(minor) as Minor;
-    const begun = begunVersion(facts.versions, next);
-    const least = begun === null ? leastPatch(facts, next) : null;
-    if (least !== null && compareVersions(at, least.value) < 0) {
-      const patch = facts.releaseOf(minor, least.value);
-      if (patch === null) return unavailable(minor, least);
-      goTo(patch, null);
-    }
-    if (begun === null) for (const v2 of v2Stops(facts, from, next)) goTo(at, null, v2);
-    if (stops.length === 0 && begun === null && needsSnapshotFirst(facts, minor, next)) goTo(at, null);
+    const begun = highestOf(facts.versions.filter((version) => minorOf(version) === next));
+    // If a halted upgrade has begun the hop, it has prepared it.
+    const preparing = begun === null ? preparingStops(facts, from, at, next) : [];
+    if (typeof preparing === 'string') return preparing;
     const stop = next === target ? to : (begun ?? stopIn(facts, next));
     if (stop === null) return `no release of etcd ${next} is available: ${uploadAdvice(next)}`;
-    goTo(stop, next);
-    minor = next;
+    stops.push(...preparing, { from: preparing.at(-1)?.to ?? at, to: stop, into: next });
+    [at, minor] = [stop, next];
   }
-  if (at !== to) goTo(to, null);
+  if (at !== to) stops.push({ from: at, to, into: null });
   // After a halted patch rollback, the member with the lowest release may have the target already.
-  const [highest = to] = [...facts.versions].sort((a, b) => compareVersions(b, a));
+  const highest = highestOf(facts.versions) ?? to;
   if (stops.length === 0 && highest !== to) stops.push({ from: highest, to, into: null });
   return stops;
 }
 
-/** Returns the release of this minor that some members run already, because an upgrade was halted. */
-function begunVersion(versions: readonly string[], next: Minor): string | null {
-  const begun = versions.filter((version) => minorOf(version) === next).sort(compareVersions);
-  return begun.at(-1) ?? null;
+/**
+ * Returns the stops that meet the requirements of the next minor, or a refusal if a release is not available.
+ * @param from release at the start of the upgrade
+ * @param at release after the earlier stops
+ */
+function preparingStops(facts: LadderFacts, from: string, at: string, next: Minor): Stop[] | string {
+  const minor = minorOf(at) as Minor;
+  const least = leastPatch(facts, next);
+  const stops: Stop[] = [];
+  if (least !== null && compareVersions(at, least.value) < 0) {
+    const patch = facts.releaseOf(minor, least.value);
+    if (patch === null) return unavailable(minor, least);
+    stops.push({ from: at, to: patch, into: null });
+  }
+  const release = stops[0]?.to ?? at;
+  const restart = { from: release, to: release, into: null };
+  stops.push(...v2Stops(facts, from, next).map((v2) => ({ ...restart, v2 })));
+  // Any earlier stop takes the raft snapshot.
+  return at === from && stops.length === 0 && needsSnapshotFirst(facts, minor, next) ? [restart] : stops;
 }
 
 /**
@@ -115,7 +124,8 @@ function uploadAdvice(minor: Minor): string {
 }
 
 function needsSnapshotFirst({ snapshotsCover, bornAt }: LadderFacts, minor: Minor, next: Minor): boolean {
-  return hopInto(next).raftSnapshot !== undefined && !snapshotsCover && minorOf(bornAt) !== minor;
+  const mayHaveOlderEntries = bornAt === null || minorOf(bornAt) !== minor;
+  return hopInto(next).raftSnapshot !== undefined && !snapshotsCover && mayHaveOlderEntries;
 }
 
 /**
@@ -126,7 +136,7 @@ function v2Stops(
   from: string,
   next: Minor,
 ): readonly ('open' | 'delete')[] {
-  if (next !== '3.6' || !deletesV2Keys) return [];
+  if (hopInto(next).emptyV2Store === undefined || !deletesV2Keys) return [];
   const served = v2Api || (compareVersions(from, '3.4.0') < 0 && (v2Keys?.length ?? 0) > 0);
   if (served) return ['delete'];
   return v2Keys === null ? ['open', 'delete'] : [];
@@ -149,8 +159,9 @@ function refusedGates({ authEnabled, v2Keys, deletesV2Keys }: LadderFacts, into:
 function hopOf(facts: LadderFacts, { from, to, into, v2 }: Stop, next: Stop | null): Hop {
   const raftSnapshot = next?.into != null && hopInto(next.into).raftSnapshot !== undefined;
   const keepsV2Api = facts.v2Api || (facts.v2Keys?.length ?? 0) > 0;
+  const withinMinor = from === to && (raftSnapshot || v2 !== undefined) ? 'restart' : 'patch';
   return {
-    kind: into !== null ? 'minor' : from === to && (raftSnapshot || v2 !== undefined) ? 'restart' : 'patch',
+    kind: into === null ? withinMinor : 'minor',
     from,
     to,
     snapshotCount: raftSnapshot ? ladderSnapshotCount(facts.dataBytes) : 0,
@@ -165,28 +176,20 @@ function hopOf(facts: LadderFacts, { from, to, into, v2 }: Stop, next: Stop | nu
 
 function gatesOf(facts: LadderFacts, from: string, into: Minor): Gate[] {
   const hop = hopInto(into);
+  const gateOf = (gate: Gate['gate'], state: Gate['state'], what?: Sourced<unknown>): Gate[] =>
+    what === undefined ? [] : [{ gate, state, reason: what.reason, source: what.source }];
   const least = leastPatch(facts, into);
-  const planned = (gate: Gate['gate'], what?: Sourced<unknown>): Gate[] =>
-    what === undefined ? [] : [{ gate, state: 'planned', reason: what.reason, source: what.source }];
   return [
-    ...(least === null
-      ? []
-      : [
-          {
-            gate: 'leastPatch' as const,
-            state: facts.versions.every((version) => compareVersions(version, least.value) >= 0)
-              ? ('met' as const)
-              : ('planned' as const),
-            reason: `every member runs ${least.value} or later: ${least.reason} (here ${from})`,
-            source: least.source,
-          },
-        ]),
-    ...(hop.authOff === undefined
-      ? []
-      : [{ gate: 'authOff' as const, state: 'met' as const, reason: hop.authOff.reason, source: hop.authOff.source }]),
-    ...planned('raftSnapshot', hop.raftSnapshot),
-    ...planned('v3Key', hop.v3Key),
-    ...planned('emptyV2Store', hop.emptyV2Store),
-    ...planned('swapOnly', hop.swapOnly),
+    ...(least === null ? [] : [patchGate(facts, from, least)]),
+    ...gateOf('authOff', 'met', hop.authOff),
+    ...gateOf('raftSnapshot', 'planned', hop.raftSnapshot),
+    ...gateOf('v3Key', 'planned', hop.v3Key),
+    ...gateOf('emptyV2Store', 'planned', hop.emptyV2Store),
+    ...gateOf('swapOnly', 'planned', hop.swapOnly),
   ];
+}
+
+function patchGate({ versions }: LadderFacts, from: string, { value, reason, source }: Sourced<string>): Gate {
+  const state = versions.every((version) => compareVersions(version, value) >= 0) ? 'met' : 'planned';
+  return { gate: 'leastPatch', state, reason: `every member runs ${value} or later: ${reason} (here ${from})`, source };
 }

@@ -4,7 +4,10 @@ import { compareVersions, highestOf, type Minor, minorOf } from '#etcd/versions/
 import type { Hop } from '../tasks.ts';
 import { type Ladder, type LadderFacts, plainHop } from './hop.ts';
 
-/** @param from highest release that a member runs @param to release of an older minor */
+/**
+ * @param from highest release that a member runs
+ * @param to release of an older minor
+ */
 export function planLadderDown(facts: LadderFacts, from: string, to: string): Ladder {
   const hops: Hop[] = [];
   for (let at = from; at !== to; at = hops.at(-1)?.to ?? to) {

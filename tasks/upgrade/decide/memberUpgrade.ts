@@ -8,15 +8,12 @@ export function upgradeTo({ to, snapshotCount, v2Api }: Hop): MemberChange {
     step: 'upgrade',
     change: 'upgrade',
     sets: 'its release or its flags',
-    isDone: (survey) =>
-      sameStart(
-        {
-          version: survey.description.etcd.version ?? '',
-          snapshotCount: survey.snapshotCount,
-          v2Api: survey.v2Api,
-        },
-        { version: to, snapshotCount, v2Api },
-      ),
+    isDone: (survey) => {
+      const { version } = survey.description.etcd;
+      if (version === null) return false;
+      const running = { version, snapshotCount: survey.snapshotCount, v2Api: survey.v2Api };
+      return sameStart(running, { version: to, snapshotCount, v2Api });
+    },
     repairsSilent: true,
   };
 }

@@ -100,7 +100,7 @@ export function v2Problems({ surveys }: Pick<UpgradeFacts, 'surveys'>): readonly
  */
 function clusterVersionProblems(surveys: readonly MemberSurvey[]): string[] {
   const known = surveys.flatMap(({ survey }) => survey?.description ?? []);
-  const running = new Set(known.map(({ etcd }) => minorOf(etcd.version ?? '')));
+  const running = new Set(known.map(({ etcd }) => (etcd.version === null ? null : minorOf(etcd.version))));
   const [minor] = running;
   if (running.size !== 1 || minor == null) return [];
   return known.flatMap(({ instanceId, member }) => {
@@ -128,13 +128,15 @@ export function ladderFacts(
   const v2Api = known.some((survey) => survey.v2Api);
   // A hop deletes the keys before it restarts members without the v2 API. They cannot list the keys afterwards.
   const hasDeleted = upgrade?.v2Keys === 'deleted' || (upgrade?.current?.deletesV2Keys === true && !v2Api);
-  const [createdWith, downgradedTo] = [bootstrap?.etcdVersion ?? versions[0] ?? '', upgrade?.downgradedTo ?? ''];
+  const createdWith = bootstrap?.etcdVersion ?? versions[0] ?? null;
+  const downgradedTo = upgrade?.downgradedTo ?? null;
+  const hasRunOlder = createdWith !== null && downgradedTo !== null && isOlderMinor(downgradedTo, createdWith);
   return {
     v2Keys: found,
     v2Api,
     deletesV2Keys: deletes && !(isUnfinished && hasDeleted),
     versions,
-    bornAt: isOlderMinor(downgradedTo, createdWith) ? downgradedTo : createdWith,
+    bornAt: hasRunOlder ? downgradedTo : createdWith,
     snapshotsCover:
       versionChange !== null && known.every(({ snapshotIndex }) => snapshotIndex >= versionChange.raftIndex),
     authEnabled: known.some(({ authEnabled }) => authEnabled),

@@ -76,8 +76,9 @@ export function planUpgrade(
 /** Returns a sentence for each new release on the way that cannot run with the flags. */
 function flagRefusals({ flags = [] }: UpgradeFacts, hops: readonly Hop[]): string[] {
   return hops.flatMap(({ from, to }) => {
-    const unfit = from === to ? '' : unfitFlags(to, flags).join(', and ');
-    return unfit === '' ? [] : [`members would run etcd ${to}, but ${unfit}: change the settings and deploy first`];
+    const unfit = from === to ? [] : unfitFlags(to, flags);
+    if (unfit.length === 0) return [];
+    return [`members would run etcd ${to}, but ${unfit.join(', and ')}: change the settings and deploy first`];
   });
 }
 
@@ -219,26 +220,26 @@ function stepsOf(hops: readonly Hop[], order: UpgradePlan['order'], to: string):
   const names = order.map(({ member, leads }) => `${member}${leads ? ' (currently the leader)' : ''}`).join(', then ');
   return [
     'take the lock of the cluster',
-    ...hops.map((hop) => {
-      const why = hop.deletesV2Keys
-        ? 'without the v2 API, after its keys are deleted'
-        : hop.v2Api
-          ? 'with the v2 API on'
-          : 'so that it takes a raft snapshot';
-      if (hop.kind === 'finish')
-        return `wait until every member is healthy with ${hop.to} and reports the cluster version ${hop.clusterVersion}`;
-      const what = hop.kind === 'restart' ? `restart every member with ${hop.to} ${why}` : `${hop.from} to ${hop.to}`;
-      const versionChange = changesMinor(hop)
-        ? `, then wait until every member reports the cluster version ${hop.clusterVersion}`
-        : '';
-      const backup = changesMinor(hop) ? ', after a backup' : '';
-      const storage =
-        hop.kind === 'downgrade' ? ` and after every member has the storage version ${hop.clusterVersion}` : '';
-      const snapshot = hop.raftSnapshot ? ', then take a raft snapshot on every member' : '';
-      return `${what}${backup}${storage}: one member at a time (${names})${versionChange}${snapshot}`;
-    }),
+    ...hops.map((hop) => stepOf(hop, names)),
     `release the lock: every member runs ${to}`,
   ];
+}
+
+function stepOf(hop: Hop, names: string): string {
+  const { kind, from, to, clusterVersion } = hop;
+  if (kind === 'finish')
+    return `wait until every member is healthy with ${to} and reports the cluster version ${clusterVersion}`;
+  const what = kind === 'restart' ? `restart every member with ${to} ${restartReason(hop)}` : `${from} to ${to}`;
+  const backup = changesMinor(hop) ? ', after a backup' : '';
+  const storage = kind === 'downgrade' ? ` and after every member has the storage version ${clusterVersion}` : '';
+  const wait = changesMinor(hop) ? `, then wait until every member reports the cluster version ${clusterVersion}` : '';
+  const snapshot = hop.raftSnapshot ? ', then take a raft snapshot on every member' : '';
+  return `${what}${backup}${storage}: one member at a time (${names})${wait}${snapshot}`;
+}
+
+function restartReason({ deletesV2Keys, v2Api }: Hop): string {
+  if (deletesV2Keys) return 'without the v2 API, after its keys are deleted';
+  return v2Api ? 'with the v2 API on' : 'so that it takes a raft snapshot';
 }
 
 function refused(reason: string): Planned {

@@ -67,9 +67,10 @@ export function withFinishedHop(
   endedAt: string,
 ): UpgradeRecord {
   const { current: _, ...rest } = record;
-  const clusterVersion = reported[0]?.clusterVersion ?? '';
+  // It is empty for etcd 2.0, which has none.
+  const clusterVersion = reported[0]?.clusterVersion || null;
   const raftIndex = Math.max(0, ...reported.map((member) => member.raftIndex));
-  const changed = record.versionChange?.clusterVersion !== clusterVersion && clusterVersion !== '';
+  const changed = clusterVersion !== null && record.versionChange?.clusterVersion !== clusterVersion;
   return {
     ...rest,
     done: [...record.done, { to, endedAt }],

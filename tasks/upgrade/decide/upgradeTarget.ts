@@ -15,7 +15,8 @@ export function targetOf({ surveys, releases }: UpgradeFacts, wanted: string): T
   if (isSupported(wanted)) return { to: wanted, warnings: [] };
   const known = surveys.flatMap(({ survey }) => survey ?? []);
   const running = highestOf(known.map(({ description }) => description.etcd.version));
-  const usable = [running ?? '', ...releasesFor(known, releases).map(({ version }) => version)].filter(
+  const available = releasesFor(known, releases).map(({ version }) => version);
+  const usable = (running === null ? available : [running, ...available]).filter(
     (version) => isSupported(version) && knownBad(version) === null && [minorOf(version), 'latest'].includes(wanted),
   );
   const newest = knownRelease(wanted);

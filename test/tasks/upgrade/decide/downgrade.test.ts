@@ -3,8 +3,9 @@ import type { UpgradeRecord } from '#etcd/record/record.ts';
 import { plainHop } from '../../../../tasks/upgrade/decide/hop.ts';
 import type { UpgradeFacts } from '../../../../tasks/upgrade/decide/upgradeFacts.ts';
 import { backupsOf, planUpgrade } from '../../../../tasks/upgrade/decide/upgradePlan.ts';
-import { begunUpgrade, withHop } from '../../../../tasks/upgrade/decide/upgradeRecord.ts';
+import { type Beginning, begunUpgrade, withHop } from '../../../../tasks/upgrade/decide/upgradeRecord.ts';
 import { upgradeInput } from '../../../../tasks/upgrade/decide/upgradeRequest.ts';
+import { partly } from '../../../partly.ts';
 import { factsOf, names, surveyOf } from '../../shared/decide/surveys.ts';
 
 const releases = ['3.5.31', '3.5.32', '3.5.36', '3.6.17', '3.7.4'].map(
@@ -63,8 +64,13 @@ test('a downgrade waits for the storage version, and leaves the v2 store alone',
   }));
 
 const hop = plainHop('downgrade', '3.6.17', '3.5.36');
-const begun = { to: '3.5.36', token: 7, done: [], versionChange: { clusterVersion: '3.6.0', raftIndex: 0 } };
-const halted = withHop(begun as unknown as UpgradeRecord, hop);
+const begun = partly<UpgradeRecord>({
+  to: '3.5.36',
+  token: 7,
+  done: [],
+  versionChange: { clusterVersion: '3.6.0', raftIndex: 0 },
+});
+const halted = withHop(begun, hop);
 const lock = { cluster: 'etcd', item: 'lock', holder: 'first', token: 7 } as const;
 
 test('a downgrade has a backup, and can be rolled back although the cluster version has changed', () => {
@@ -78,7 +84,7 @@ test('a cluster that was created with 3.6 and has run 3.5 takes a raft snapshot 
   const { bootstrap } = running('3.6.17');
   const facts = running('3.6.17', { bootstrap: bootstrap && { ...bootstrap, etcdVersion: '3.6.17' } });
   expect(planned(facts, { to: '3.7.4' })).toBe('3.6.17: minor 3.6.17 3.7.4');
-  const beginning = { request: upgradeInput.read({ to: '3.7.4' }), plan: {} } as never;
+  const beginning = partly<Beginning>({ request: upgradeInput.read({ to: '3.7.4' }), plan: {} });
   const later = withHop(
     begunUpgrade({ ...halted, endedAt: 'earlier' }, beginning),
     plainHop('downgrade', '3.7.4', '3.6.17'),
@@ -90,7 +96,7 @@ test('a cluster that was created with 3.6 and has run 3.5 takes a raft snapshot 
 });
 
 test('the record keeps the oldest release of all downgrades, and no earlier change of the cluster version', () => {
-  const twice = withHop(withHop(begun as unknown as UpgradeRecord, plainHop('downgrade', '3.7.4', '3.6.17')), hop);
+  const twice = withHop(withHop(begun, plainHop('downgrade', '3.7.4', '3.6.17')), hop);
   const current = { from: '3.6.17', to: '3.5.36' };
   expect(twice).toEqual({ to: '3.5.36', token: 7, done: [], current, downgradedTo: '3.5.36' });
 });

@@ -7,6 +7,7 @@ import { factsOf } from '#etcd/versions/minors.ts';
 import { compareVersions, type Minor, minorOf, minors } from '#etcd/versions/versions.ts';
 import type { LadderFacts } from '../../../../tasks/upgrade/decide/hop.ts';
 import { planLadder } from '../../../../tasks/upgrade/decide/ladder.ts';
+import type { Hop } from '../../../../tasks/upgrade/tasks.ts';
 import { forMany } from '../../../forAll.ts';
 
 const newest = (minor: Minor, least: string | null) => {
@@ -15,7 +16,7 @@ const newest = (minor: Minor, least: string | null) => {
 };
 const facts = (versions: readonly string[], changes: Partial<LadderFacts> = {}): LadderFacts => ({
   versions,
-  bornAt: versions[0] ?? '',
+  bornAt: versions[0] ?? null,
   snapshotsCover: false,
   authEnabled: false,
   v2Keys: null,
@@ -36,6 +37,23 @@ const path = (...args: Parameters<typeof hops>) => hops(...args).map(({ kind, to
 function refusal(from: readonly string[], to: string, changes: Partial<LadderFacts> = {}): string {
   const ladder = planLadder(facts(from, changes), to);
   return ladder.verdict === 'refused' ? ladder.reasons.join('; ') : 'planned';
+}
+
+/**
+ * @param at release before the hop
+ * @param from releases of the members at the start
+ */
+function expectSupported(hop: Hop, at: string, from: readonly string[]): void {
+  expect([at, [...from].sort(compareVersions).at(-1)]).toContain(hop.from);
+  const [here, there] = [minorOf(at) as Minor, minorOf(hop.to) as Minor];
+  if (hop.kind === 'minor') {
+    expect(nextMinor(here)).toBe(there);
+    const { leastPatch } = hopInto(there);
+    const begun = from.some((one) => minorOf(one) === there);
+    if (leastPatch !== undefined && !begun) expect(compareVersions(at, leastPatch.value)).toBeGreaterThanOrEqual(0);
+  } else if (hop.kind === 'downgrade') expect([minorOf(hop.from), there >= '3.5']).toEqual([nextMinor(there), true]);
+  else expect(there).toBe(here);
+  if (!from.includes(hop.to)) expect(knownBad(hop.to)).toBeNull();
 }
 
 describe('the upgrade path', () => {
@@ -195,18 +213,7 @@ describe('the upgrade path', () => {
         const lowest = [...from].sort(compareVersions)[0] ?? '';
         let at = lowest;
         for (const hop of ladder.hops) {
-          expect([at, [...from].sort(compareVersions).at(-1)]).toContain(hop.from);
-          const [here, there] = [minorOf(at) as Minor, minorOf(hop.to) as Minor];
-          if (hop.kind === 'minor') {
-            expect(nextMinor(here)).toBe(there);
-            const { leastPatch } = hopInto(there);
-            const begun = from.some((one) => minorOf(one) === there);
-            if (leastPatch !== undefined && !begun)
-              expect(compareVersions(at, leastPatch.value)).toBeGreaterThanOrEqual(0);
-          } else if (hop.kind === 'downgrade')
-            expect([minorOf(hop.from), there >= '3.5']).toEqual([nextMinor(there), true]);
-          else expect(there).toBe(here);
-          if (!from.includes(hop.to)) expect(knownBad(hop.to)).toBeNull();
+          expectSupported(hop, at, from);
           at = hop.to;
         }
         if (ladder.hops.length > 0) expect(at).toBe(to);

@@ -260,7 +260,7 @@ describe('the plan', () => {
         ],
       },
     });
-    const noted = { ...halted, current: undefined } as unknown as UpgradeRecord;
+    const { current: _, ...noted } = halted;
     expect(planned({ ...lastSwapped, upgrade: noted }, { action: 'resume' })).toMatchObject({ plan: { hops: [] } });
     // A hop that was halted in the middle is planned again.
     const [first, ...others] = names.map((name) => surveyOf(name));
@@ -278,7 +278,7 @@ describe('the plan', () => {
       plan: { hops: [{ kind: 'rollBack', to: '3.5.36' }] },
     });
     // A rollback may restore a release that is not allowed as a target.
-    const bad = { ...back, from: '3.5.1', to: '3.5.1', current: undefined } as unknown as UpgradeRecord;
+    const { current: _, ...bad } = { ...back, from: '3.5.1', to: '3.5.1' };
     const surveys = names.map((name) => surveyOf(name, { version: '3.5.1' }));
     expect(planned({ upgrade: bad, lock: heldLock, surveys }, { action: 'resume' })).toMatchObject({
       plan: { hops: [] },
