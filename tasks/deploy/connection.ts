@@ -21,8 +21,8 @@ export interface Pair {
   readonly cluster: string;
   /** The home region is first, as in all other pairs. */
   readonly regions: readonly [string, string];
-  /** Empty if unknown. The VPC is then found by the cluster's tag. */
-  readonly vpcIds: readonly [string, string];
+  /** Null if unknown. The VPC is then found by the cluster's tag. */
+  readonly vpcIds: readonly [string | null, string | null];
   readonly blocks: readonly [readonly string[], readonly string[]];
   /** Null if the zone must not change. */
   readonly hostedZoneId: string | null;
@@ -32,7 +32,10 @@ export interface Pair {
   readonly zoneStays?: boolean;
 }
 
-/** Parses the properties of a custom resource. @throws Error with the name of an invalid property */
+/**
+ * Parses the properties of a custom resource.
+ * @throws Error with the name of an invalid property
+ */
 export function pairOf(properties: Readonly<Record<string, string>>): Pair {
   const two = (name: string, separator = ','): [string, string] => {
     const [home, other, more] = (properties[name] ?? '').split(separator);
@@ -41,28 +44,40 @@ export function pairOf(properties: Readonly<Record<string, string>>): Pair {
     return [home, other];
   };
   const [homeBlocks, otherBlocks] = two('MemberBlocks', ';');
+  const regions = two('Regions');
+  const [homeVpc, otherVpc] = two('VpcIds');
   return {
     cluster: properties.Cluster ?? '',
-    regions: two('Regions'),
-    vpcIds: two('VpcIds'),
+    regions,
+    vpcIds: [homeVpc || null, otherVpc || null],
     blocks: [homeBlocks.split(','), otherBlocks.split(',')],
     hostedZoneId: properties.HostedZoneId ?? null,
     zoneStays: properties.ZoneStays === 'true',
   };
 }
 
+/** @throws Error if the stack has not set it */
+export function secondVpcOf({ vpcIds: [, vpcId] }: Pair): string {
+  if (vpcId === null) throw new Error('the property VpcIds has no id for the second region');
+  return vpcId;
+}
+
 async function readPeeringFacts(pair: Pair): Promise<PeeringFacts> {
   const [home, other] = await networksOf(pair);
   const [homeVpc, otherVpc] = [home?.vpcId ?? pair.vpcIds[0], other?.vpcId ?? pair.vpcIds[1]];
   const connections =
-    homeVpc === '' || otherVpc === '' ? [] : await connectionsBetween(pair.regions[0], pair.cluster, homeVpc, otherVpc);
+    homeVpc === null || otherVpc === null
+      ? []
+      : await connectionsBetween(pair.regions[0], pair.cluster, homeVpc, otherVpc);
   const zoneVpcs = pair.hostedZoneId === null ? null : await vpcsOfZone(pair.hostedZoneId);
   return { home, other, homeBlocks: pair.blocks[0], otherBlocks: pair.blocks[1], connections, zoneVpcs };
 }
 
 function networksOf({ cluster, regions, vpcIds, blocks }: Pair) {
-  const find = (index: 0 | 1) =>
-    findNetwork(regions[index], vpcIds[index] === '' ? { cluster } : { vpcId: vpcIds[index] }, blocks[index]);
+  const find = (index: 0 | 1) => {
+    const vpcId = vpcIds[index];
+    return findNetwork(regions[index], vpcId === null ? { cluster } : { vpcId }, blocks[index]);
+  };
   return Promise.all([find(0), find(1)]);
 }
 
@@ -70,7 +85,10 @@ function networksOf({ cluster, regions, vpcIds, blocks }: Pair) {
 const deadlineMs = 220_000;
 const pauseMs = 2_000;
 
-/** Connects the regions. @param before properties of the previous deployment, whose obsolete routes are deleted */
+/**
+ * Connects the regions.
+ * @param before properties of the previous deployment, whose obsolete routes are deleted
+ */
 export function connect(pair: Pair, before?: Pair): Promise<void> {
   const [home, other] = before?.blocks ?? [[], []];
   return carryOut(pair, (facts) => connectionPlan(facts, { home, other }));
@@ -90,35 +108,51 @@ function changeable(pair: Pair): Pair {
   return pair.zoneStays ? { ...pair, hostedZoneId: null } : pair;
 }
 
+/** What the earlier rounds of calls have found. */
+interface Progress {
+  /** Without a hosted zone that no longer exists. */
+  pair: Pair;
+  /** Ids of the requested connections. */
+  readonly requested: Set<string>;
+  /** Why the last round was not enough. */
+  obstacle: string;
+}
+
 /** @throws Error if the plan is refused, AWS rejects a call, a connection fails, or the timeout passes */
 async function carryOut(pair: Pair, plan: (facts: PeeringFacts) => PeeringPlan): Promise<void> {
-  const asked = new Set<string>();
-  let wanted = pair;
+  const progress: Progress = { pair, requested: new Set(), obstacle: 'no call was made' };
   const deadline = Date.now() + deadlineMs;
-  let last = 'no call was made';
   while (Date.now() < deadline) {
-    const seen = await readPeeringFacts(wanted);
-    const failed = seen.connections.find(({ id, status }) => asked.has(id) && !liveStatuses.includes(status));
+    const seen = await readPeeringFacts(progress.pair);
+    const failed = seen.connections.find(
+      ({ id, status }) => progress.requested.has(id) && !liveStatuses.includes(status),
+    );
     if (failed !== undefined) throw refused(`the peering connection ${failed.id} has the status ${failed.status}`);
     const planned = plan(seen);
     if ('refused' in planned) throw refused(planned.refused);
     if (planned.calls.length === 0 && planned.waitsFor === null) return;
-    last = planned.waitsFor ?? last;
-    for (const call of planned.calls) {
-      try {
-        const connection = await perform(call, wanted, seen);
-        if (connection !== null) asked.add(connection);
-      } catch (error) {
-        const { name, message } = error as Error;
-        const meaning = meaningOf(call, name);
-        if (meaning === 'failed') throw error;
-        if (meaning === 'gone') wanted = { ...wanted, hostedZoneId: null };
-        last = `${call.call}: ${name}: ${message}`;
-      }
-    }
+    progress.obstacle = planned.waitsFor ?? progress.obstacle;
+    for (const call of planned.calls) await attempt(call, seen, progress);
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
-  throw refused(`the networks of the regions are not ready after ${deadlineMs / 1000} s: ${last}`);
+  throw refused(`the networks of the regions are not ready after ${deadlineMs / 1000} s: ${progress.obstacle}`);
+}
+
+/**
+ * Makes one call, and notes its result in `progress`.
+ * @throws Error if no later round can succeed
+ */
+async function attempt(call: PeeringCall, seen: PeeringFacts, progress: Progress): Promise<void> {
+  try {
+    const connection = await perform(call, progress.pair, seen);
+    if (connection !== null) progress.requested.add(connection);
+  } catch (error) {
+    const { name, message } = error as Error;
+    const meaning = meaningOf(call, name);
+    if (meaning === 'failed') throw error;
+    if (meaning === 'gone') progress.pair = { ...progress.pair, hostedZoneId: null };
+    progress.obstacle = `${call.call}: ${name}: ${message}`;
+  }
 }
 
 function refused(why: string): Error {
@@ -126,13 +160,9 @@ function refused(why: string): Error {
 }
 
 /** Makes one call. Returns the id of a requested connection, or null. */
-async function perform(
-  call: PeeringCall,
-  { cluster, regions, vpcIds, hostedZoneId }: Pair,
-  { home, other }: PeeringFacts,
-): Promise<string | null> {
+async function perform(call: PeeringCall, pair: Pair, { home, other }: PeeringFacts): Promise<string | null> {
+  const { cluster, regions, hostedZoneId } = pair;
   const [homeRegion, secondRegion] = regions;
-  const vpcId = vpcIds[1];
   switch (call.call) {
     case 'requestConnection':
       return home === null || other === null ? null : requestConnection(cluster, home, other);
@@ -150,10 +180,10 @@ async function perform(
       await deleteRoute(call.region, call.table, call.destination);
       return null;
     case 'associateZone':
-      await associateZone(hostedZoneId ?? '', secondRegion, vpcId);
+      if (hostedZoneId !== null) await associateZone(hostedZoneId, secondRegion, secondVpcOf(pair));
       return null;
     case 'disassociateZone':
-      await disassociateZone(hostedZoneId ?? '', secondRegion, vpcId);
+      if (hostedZoneId !== null) await disassociateZone(hostedZoneId, secondRegion, secondVpcOf(pair));
       return null;
   }
 }

@@ -61,8 +61,8 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
  * Judges a second region without a group. Its own preflight would refuse the deployment only after the home region is
  * complete.
  */
-async function refusedElsewhere({ Other = '' }: Properties, account: string): Promise<readonly string[]> {
-  if (Other === '') return [];
+async function refusedElsewhere({ Other }: Properties, account: string): Promise<readonly string[]> {
+  if (!Other) return [];
   const { Region = '', ...properties } = JSON.parse(Other) as Properties;
   if ((await findGroup(Region)) !== null) return [];
   const judged = judgeDeployment(await readFacts({ region: Region, account }, properties, null, true));
@@ -89,20 +89,13 @@ async function readFacts(
   before: Choice | null,
   isNew: boolean,
 ): Promise<DeploymentFacts> {
-  const {
-    InstanceType = '',
-    InstanceTypes = '',
-    Zones = '',
-    VpcId = '',
-    SubnetIds = '',
-    HostedZoneName = '',
-  } = properties;
+  const { InstanceType, InstanceTypes = '', Zones, VpcId, SubnetIds, HostedZoneName = '' } = properties;
   const instanceTypes = InstanceTypes.split(',');
-  const makesVpc = isNew && VpcId === '';
+  const makesVpc = isNew && !VpcId;
   const [offered, available, quotas, { own, running }, inUse, freePlan, taken, zoneId, vpcLacks] = await Promise.all([
     describeTypes(
       region,
-      [InstanceType, before?.instanceType ?? '', ...instanceTypes].filter((name) => name !== ''),
+      [InstanceType, before?.instanceType, ...instanceTypes].flatMap((name) => name || []),
     ),
     availabilityZones(region),
     quotasIn(region),
@@ -110,17 +103,17 @@ async function readFacts(
     makesVpc ? networksInUse(region, account) : null,
     isOnFreePlan(),
     isNew ? namesTaken(properties) : [],
-    VpcId === '' ? null : otherZoneIn(region, properties),
-    VpcId === '' ? [] : lackingForDns(region, VpcId),
+    VpcId ? otherZoneIn(VpcId, region, properties) : null,
+    VpcId ? lackingForDns(region, VpcId) : [],
   ]);
   return {
     cluster: environment('CLUSTER'),
     region,
     members: Number(properties.Members),
-    ...(InstanceType !== '' && { instanceType: InstanceType }),
+    ...(InstanceType && { instanceType: InstanceType }),
     instanceTypes,
     architecture: properties.Architecture ?? '',
-    zones: Zones === '' ? Number(properties.ZoneCount) : Zones.split(','),
+    zones: Zones ? Zones.split(',') : Number(properties.ZoneCount),
     before,
     offered,
     available,
@@ -131,8 +124,7 @@ async function readFacts(
     taken,
     hostedZone: zoneId === null ? null : { name: HostedZoneName, id: zoneId },
     vpcLacks,
-    cutOff:
-      SubnetIds === '' ? [] : own.filter((one) => one.vpcId === VpcId && !SubnetIds.split(',').includes(one.subnetId)),
+    cutOff: SubnetIds ? own.filter((one) => one.vpcId === VpcId && !SubnetIds.split(',').includes(one.subnetId)) : [],
   };
 }
 
@@ -145,11 +137,10 @@ async function quotasIn(region: string): Promise<DeploymentFacts['quotas']> {
  * Returns the id of another zone with the name of the cluster's zone in an existing VPC, or null. A VPC can only have
  * one zone of each name.
  */
-async function otherZoneIn(region: string, properties: Properties) {
-  const { VpcId = '', HostedZoneName = '', HostedZoneId = '' } = properties;
-  const found = await hostedZoneIn(VpcId, region, HostedZoneName);
+async function otherZoneIn(vpcId: string, region: string, { HostedZoneName = '', HostedZoneId }: Properties) {
+  const found = await hostedZoneIn(vpcId, region, HostedZoneName);
   if (found === null || found === HostedZoneId) return null;
-  return HostedZoneId === '' && found === (await deployedSettings())?.hostedZone.id ? null : found;
+  return !HostedZoneId && found === (await deployedSettings())?.hostedZone.id ? null : found;
 }
 
 function deployedSettings(): ReturnType<typeof readSettings> {
@@ -172,17 +163,11 @@ async function refuseOldStack(): Promise<void> {
   );
 }
 
-async function namesTaken({ Table = '', Bucket = '', Role = '' }: Properties) {
-  const [table, bucket, role] = await Promise.all([
-    Table !== '' && hasTable(Table),
-    Bucket !== '' && hasBucket(Bucket),
-    Role !== '' && hasRole(Role),
-  ]);
-  return [
-    table ? `the table ${Table}` : '',
-    bucket ? `the bucket ${Bucket}` : '',
-    role ? `the role ${Role}` : '',
-  ].filter((name) => name !== '');
+async function namesTaken({ Table, Bucket, Role }: Properties): Promise<readonly string[]> {
+  const taken = async (kind: string, name: string | undefined, exists: (name: string) => Promise<boolean>) =>
+    name && (await exists(name)) ? [`the ${kind} ${name}`] : [];
+  const all = [taken('table', Table, hasTable), taken('bucket', Bucket, hasBucket), taken('role', Role, hasRole)];
+  return (await Promise.all(all)).flat();
 }
 
 async function refuseEmptyReturn(region: string, { ImportedBucket }: Properties): Promise<void> {
@@ -193,8 +178,8 @@ async function refuseEmptyReturn(region: string, { ImportedBucket }: Properties)
 }
 
 /** Refuses settings without a region that has members. If a region does not answer, the deployment fails. */
-async function refuseDroppedRegions({ Regions = '' }: Properties): Promise<void> {
-  if (Regions === '') return;
+async function refuseDroppedRegions({ Regions }: Properties): Promise<void> {
+  if (!Regions) return;
   const regions = Regions.split(',');
   const dropped = droppedRegions((await readSettings())?.regions, regions);
   const groups = (await Promise.all(dropped.map((region) => findGroup(region)))).filter((group) => group !== null);

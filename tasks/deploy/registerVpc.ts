@@ -1,6 +1,6 @@
 import { deleteParameter, putParameter } from '../shared/aws/parameters.ts';
 import { homeRegion } from '../shared/aws/regions.ts';
-import { disconnect, pairOf } from './connection.ts';
+import { disconnect, pairOf, secondVpcOf } from './connection.ts';
 import type { CustomResourceEvent, Outcome } from './respond.ts';
 
 /**
@@ -14,6 +14,6 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
   if (event.RequestType === 'Delete') {
     await disconnect(pair);
     await deleteParameter(homeRegion(), Parameter);
-  } else await putParameter(homeRegion(), Parameter, pair.vpcIds[1]);
+  } else await putParameter(homeRegion(), Parameter, secondVpcOf(pair));
   return { physicalId: Parameter };
 }

@@ -21,8 +21,8 @@ export interface DeploymentFacts {
   readonly architecture: string;
   /** Zones of an existing VPC's subnets, all of which are used, or the number of zones for a new VPC. */
   readonly zones: readonly string[] | number;
-  /** Choice of the previous deployment of this stack. */
-  readonly before: Choice | null;
+  /** Choice of the previous deployment of this stack. Without a type, only its zones are kept. */
+  readonly before: (Pick<Choice, 'zones'> & Partial<Choice>) | null;
   readonly offered: readonly OfferedType[];
   /** Availability zones of the region, in alphabetical order. */
   readonly available: readonly string[];
@@ -133,8 +133,8 @@ export function judgeDeployment(facts: DeploymentFacts): Choice | { readonly ref
  * @param last choice that CloudFormation has, which may be that of the failed update
  * @param undone value of the setting `instanceType` in the failed update. It is not kept as an earlier choice
  */
-export function restoredChoice(facts: DeploymentFacts, last: Choice, undone = ''): Choice {
-  const chosen = choose(last.instanceType === undone ? { ...facts, before: { ...last, instanceType: '' } } : facts);
+export function restoredChoice(facts: DeploymentFacts, last: Choice, undone?: string): Choice {
+  const chosen = choose(last.instanceType === undone ? { ...facts, before: { zones: last.zones } } : facts);
   return 'refused' in chosen ? last : { instanceType: chosen.type.name, zones: chosen.zones };
 }
 

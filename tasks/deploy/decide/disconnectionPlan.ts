@@ -11,11 +11,11 @@ import {
 /**
  * Returns the remaining calls. The plan is empty once the regions are disconnected. Connections without the cluster's
  * tag and unrelated routes stay.
- * @param otherVpc id of the second VPC, which may no longer exist
+ * @param otherVpc id of the second VPC, which may no longer exist; null: unknown
  */
-export function disconnectionPlan(facts: PeeringFacts, otherVpc: string): PeeringPlan {
+export function disconnectionPlan(facts: PeeringFacts, otherVpc: string | null): PeeringPlan {
   const { home, other, homeBlocks, otherBlocks, connections, zoneVpcs } = facts;
-  const zone: PeeringCall[] = zoneVpcs?.includes(otherVpc) ? [{ call: 'disassociateZone' }] : [];
+  const zone: PeeringCall[] = otherVpc !== null && zoneVpcs?.includes(otherVpc) ? [{ call: 'disassociateZone' }] : [];
   const routes = [...routesOf(home, otherBlocks, connections), ...routesOf(other, homeBlocks, connections)];
   const ours = connections.filter((one) => one.ours && [...liveStatuses, 'deleting'].includes(one.status));
   const deletable = ours.filter(({ status }) => status === 'active' || status === 'pending-acceptance');

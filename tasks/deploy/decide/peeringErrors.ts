@@ -10,7 +10,10 @@ export type Meaning = 'again' | 'gone' | 'failed';
 const passing =
   /NotFound|VPCAssociationNotFound|AlreadyExists|InvalidStateTransition|IncorrectState|ConcurrentModification|PriorRequestNotComplete/;
 
-/** Returns the meaning of an error. @param error its name */
+/**
+ * Returns the meaning of an error.
+ * @param error its name
+ */
 export function meaningOf({ call }: Pick<PeeringCall, 'call'>, error: string): Meaning {
   // The VPC no longer exists (Route 53: DisassociateVPCFromHostedZone), even if GetHostedZone still lists it.
   if (call === 'disassociateZone' && error === 'InvalidVPCId') return 'gone';

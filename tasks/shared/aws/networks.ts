@@ -101,10 +101,7 @@ export async function connectionsBetween(
   homeVpc: string,
   otherVpc: string,
 ): Promise<readonly Connection[]> {
-  const asked = [
-    [homeVpc, otherVpc],
-    [otherVpc, homeVpc],
-  ].map(async ([requester = '', accepter = '']) => {
+  const requested = async (requester: string, accepter: string) => {
     const Filters = [filter('requester-vpc-info.vpc-id', requester), filter('accepter-vpc-info.vpc-id', accepter)];
     const pages = paginateDescribeVpcPeeringConnections({ client: client(region) }, { Filters });
     const connections = await listed(pages, (page) => page.VpcPeeringConnections);
@@ -112,12 +109,16 @@ export async function connectionsBetween(
       const ours = Tags.some(({ Key, Value }) => Key === clusterTag && Value === cluster);
       return { id, requester, accepter, status: Status?.Code ?? '', ours };
     });
-  });
-  return (await Promise.all(asked)).flat();
+  };
+  return (await Promise.all([requested(homeVpc, otherVpc), requested(otherVpc, homeVpc)])).flat();
 }
 
 /** Requests a peering connection and returns its id. */
-export async function requestConnection(cluster: string, home: RegionNetwork, other: RegionNetwork): Promise<string> {
+export async function requestConnection(
+  cluster: string,
+  home: RegionNetwork,
+  other: RegionNetwork,
+): Promise<string | null> {
   const { VpcPeeringConnection } = await client(home.region).send(
     new CreateVpcPeeringConnectionCommand({
       VpcId: home.vpcId,
@@ -126,10 +127,13 @@ export async function requestConnection(cluster: string, home: RegionNetwork, ot
       TagSpecifications: [{ ResourceType: 'vpc-peering-connection', Tags: [{ Key: clusterTag, Value: cluster }] }],
     }),
   );
-  return VpcPeeringConnection?.VpcPeeringConnectionId ?? '';
+  return VpcPeeringConnection?.VpcPeeringConnectionId ?? null;
 }
 
-/** Accepts a peering connection. @param region of the accepter (EC2: AcceptVpcPeeringConnection) */
+/**
+ * Accepts a peering connection.
+ * @param region of the accepter (EC2: AcceptVpcPeeringConnection)
+ */
 export async function acceptConnection(region: string, VpcPeeringConnectionId: string): Promise<void> {
   await client(region).send(new AcceptVpcPeeringConnectionCommand({ VpcPeeringConnectionId }));
 }
@@ -138,7 +142,10 @@ export async function deleteConnection(region: string, VpcPeeringConnectionId: s
   await client(region).send(new DeleteVpcPeeringConnectionCommand({ VpcPeeringConnectionId }));
 }
 
-/** Adds a route. @param how `replaceRoute` if the table has a route with the same destination */
+/**
+ * Adds a route.
+ * @param how `replaceRoute` if the table has a route with the same destination
+ */
 export async function setRoute(
   how: 'createRoute' | 'replaceRoute',
   region: string,

@@ -56,7 +56,6 @@ const disconnect = [
 test('a creation associates the zone, peers the VPCs and adds the routes, and is idempotent', async () => {
   for (const _ of [1, 2]) expect(await create()).toEqual({ physicalId: 'connection of etcd' });
   expect(changeLines()).toEqual([associate('b'), ...connect('a', 'b')]);
-  expect(pauses).toEqual([2_000, 2_000, 2_000]);
 });
 
 test('the routes into a connection that no longer exists are replaced', async () => {

@@ -29,7 +29,7 @@ describe('disconnecting', () => {
     return {
       cluster: 'etcd',
       regions: ['eu-west-1', 'eu-central-1'],
-      vpcIds: ['', 'vpc-gone'],
+      vpcIds: [null, 'vpc-gone'],
       blocks: [['10.42.3.0/24'], ['10.43.3.0/24']],
       hostedZoneId: id,
     };

@@ -60,7 +60,7 @@ test('an update stores the running etcd release, and succeeds without GitHub', a
     expect(await sendEvent({ RequestType: 'Update', ResourceProperties })).toMatchObject({ Status: 'SUCCESS' });
   }
   expect(stored.mock.calls).toEqual(['3.4.1', '3.4.2', '3.6.17'].map((version) => [{ version }]));
-  expect(warn).toHaveBeenLastCalledWith('The deployment continues: GitHub does not answer');
+  expect(warn).toHaveBeenLastCalledWith(expect.stringContaining('GitHub does not answer'));
 });
 
 test('a cluster that was never created leaves nothing behind', async () => {

@@ -19,7 +19,10 @@ beforeAll(async () => {
 });
 afterAll(() => aws.close());
 
-/** Deletes the resource while an operation pauses for a day. @returns the status of the operation */
+/**
+ * Deletes the resource while an operation pauses for a day.
+ * @returns the status of the operation
+ */
 async function deleted(status: StackStatus): Promise<string | undefined> {
   const definition = JSON.stringify({
     StartAt: 'Pause',
