@@ -6,7 +6,10 @@ import { stayingIds } from '../shared/decide/group.ts';
 import { describeMembers, retryTransientProblems } from '../shared/queryAgents.ts';
 import { stillListed } from './decide/oldGroup.ts';
 
-/** Returns why old instances may still be members. @throws Error if the record or the group cannot be read */
+/**
+ * Returns why old instances may still be members.
+ * @throws Error if the record or the group cannot be read
+ */
 export function oldMemberProblems(execution: string, old: OldCluster): Promise<readonly string[]> {
   return retryTransientProblems(async () => {
     const problems = stillListed(await listedOld(execution, old));

@@ -24,8 +24,8 @@ import { oldMemberProblems } from './listedOldMembers.ts';
 export const handler: Handler<'planAdoption'> = async ({ execution, request, admitsClients }) => {
   const cluster = environment('CLUSTER');
   const refuse = (problems: readonly (string | null)[]) => {
-    const all = problems.filter((one) => one !== null).join('; ');
-    if (all !== '') throw new Fault('PreflightFailed', `AdoptCluster has changed nothing: ${all}`);
+    const all = problems.filter((one) => one !== null);
+    if (all.length > 0) throw new Fault('PreflightFailed', `AdoptCluster has changed nothing: ${all.join('; ')}`);
   };
   const [lock, adoption, bootstrap, settings] = await Promise.all([
     readLock(),

@@ -2,7 +2,10 @@ import type { Handler } from '../operations.ts';
 import { environment } from '../shared/aws/environment.ts';
 import { checkBootstrapInput } from './decide/bootstrapRequest.ts';
 
-/** Validates the input of ClusterBootstrap before anything is read or written. @throws Fault `InvalidInput` */
+/**
+ * Validates the input of ClusterBootstrap before anything is read or written.
+ * @throws Fault `InvalidInput`
+ */
 export const handler: Handler<'checkRequest'> = async ({ request, startTime }) => {
   const { cluster } = checkBootstrapInput(request, environment('CLUSTER'));
   const timeoutMs = Number(environment('INSTANCES_IN_SERVICE_TIMEOUT_SECONDS')) * 1000;

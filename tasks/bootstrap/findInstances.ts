@@ -7,7 +7,10 @@ import type { GroupInstance } from '../shared/decide/group.ts';
 import { searchRegions } from './decide/members.ts';
 import type { FoundInstance } from './tasks.ts';
 
-/** Returns the instances in service. @throws Fault `InstancesNotInService` once the deadline has passed */
+/**
+ * Returns the instances in service.
+ * @throws Fault `InstancesNotInService` once the deadline has passed
+ */
 export const handler: Handler<'findInstances'> = async ({ deadline }) => {
   const search = await searchGroups();
   const { verdict, reason } = search;

@@ -7,7 +7,10 @@ import { commandId } from '../shared/decide/commandIds.ts';
 import { agreementOf } from './decide/agreement.ts';
 import { commandState } from './decide/commandState.ts';
 
-/** Sends the command to wait until etcd is healthy. @throws Fault as startCommand */
+/**
+ * Sends the command to wait until etcd is healthy.
+ * @throws Fault as startCommand
+ */
 export const awaitMemberHealth: Handler<'awaitMemberHealth'> = async (input) => {
   const { execution, attempt, member, members, etcdVersion, taskToken } = input;
   return startCommand(member.instanceId, {
@@ -18,7 +21,10 @@ export const awaitMemberHealth: Handler<'awaitMemberHealth'> = async (input) => 
   });
 };
 
-/** Reads the status of a command from the agent's ledger after a lost callback. @throws Fault as awaitMemberHealth */
+/**
+ * Reads the status of a command from the agent's ledger after a lost callback.
+ * @throws Fault as awaitMemberHealth
+ */
 export const describeMember: Handler<'describeMember'> = async ({ execution, attempt, member }) => {
   const asked = commandId(execution, 'awaitHealthy', member.name, attempt);
   // The id contains the time: for a repeated id, the agent would return the result of the first query.
@@ -27,7 +33,10 @@ export const describeMember: Handler<'describeMember'> = async ({ execution, att
   return commandState(reply.entry, member.name, attempt);
 };
 
-/** Checks that all members report the same cluster. @throws Fault `MembersDisagree`, with the differences */
+/**
+ * Checks that all members report the same cluster.
+ * @throws Fault `MembersDisagree`, with the differences
+ */
 export const confirmMembership: Handler<'confirmMembership'> = async ({ members }) => {
   const agreement = agreementOf(members);
   if (agreement.verdict === 'disagreed') throw new Fault('MembersDisagree', agreement.reasons.join('; '));

@@ -20,7 +20,10 @@ import {
   X509CertificateGenerator,
 } from './library.ts';
 
-/** Signs a message. @returns DER of the `Ecdsa-Sig-Value` (RFC 3279, 2.2.3) of the SHA-256 of the message */
+/**
+ * Signs a message.
+ * @returns DER of the `Ecdsa-Sig-Value` (RFC 3279, 2.2.3) of the SHA-256 of the message
+ */
 export type Sign = (message: Uint8Array) => Promise<Uint8Array>;
 
 export interface Made {

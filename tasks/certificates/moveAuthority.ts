@@ -33,7 +33,10 @@ export async function authorityState(): Promise<AuthorityState> {
   };
 }
 
-/** Performs one step of a rotation. @throws Fault `InvalidInput`, `LockHeld` or `RecordConflict` */
+/**
+ * Performs one step of a rotation.
+ * @throws Fault `InvalidInput`, `LockHeld` or `RecordConflict`
+ */
 export async function moveAuthority(event: MoveAuthorityInput): Promise<AuthorityAfterMove> {
   const input = checkedMove(event);
   const { step, generation, when } = input;

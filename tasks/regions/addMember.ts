@@ -4,7 +4,10 @@ import { readGroup, setDesiredCapacity } from '../shared/aws/group.ts';
 import { stayingInstances } from '../shared/decide/group.ts';
 import { renewLease } from '../shared/lease.ts';
 
-/** Raises the desired capacity to one more than the region's members. Idempotent. @throws Fault `PreflightFailed` */
+/**
+ * Raises the desired capacity to one more than the region's members. Idempotent.
+ * @throws Fault `PreflightFailed`
+ */
 export const handler: Handler<'addMember'> = async (input) => {
   const { move } = input;
   await renewLease(input);

@@ -5,7 +5,10 @@ import { privateAddresses } from '../shared/aws/instances.ts';
 import { type GroupState, stayingInstances } from '../shared/decide/group.ts';
 import { measuringInstancesOf } from './decide/measuringInstances.ts';
 
-/** Chooses the measuring instances. @throws Fault `InstanceNotReachable` while a region has no instance in service */
+/**
+ * Chooses the measuring instances.
+ * @throws Fault `InstanceNotReachable` while a region has no instance in service
+ */
 export const handler: Handler<'chooseMeasuringInstances'> = async () => {
   const groups = await readGroups();
   const placed = (await Promise.all(groups.map(placedIn))).flat();

@@ -5,7 +5,10 @@ import { commandId } from '../shared/decide/commandIds.ts';
 /** Timeout of one attempt in milliseconds. Longer than any round trip on earth. */
 const tryTimeoutMs = 3_000;
 
-/** Sends the command to measure the round trips to the instances of the other region. @throws Fault as startCommand */
+/**
+ * Sends the command to measure the round trips to the instances of the other region.
+ * @throws Fault as startCommand
+ */
 export const handler: Handler<'measureRoundTrips'> = async ({ execution, instance, taskToken }) =>
   startCommand(instance.instanceId, {
     command: 'measureRoundTrips',

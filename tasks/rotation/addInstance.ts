@@ -6,7 +6,10 @@ import { renewLease } from '../shared/lease.ts';
 import { ownRecord } from '../shared/operationRecord.ts';
 import { rotatedGroup } from './decide/rotatedGroups.ts';
 
-/** Raises the desired capacity to one more than the cluster's members. Idempotent. @throws Fault `PreflightFailed` */
+/**
+ * Raises the desired capacity to one more than the cluster's members. Idempotent.
+ * @throws Fault `PreflightFailed`
+ */
 export const handler: Handler<'addInstance'> = async (input) => {
   await renewLease(input);
   const [record, groups] = await Promise.all([ownRecord('rotation', input.token), readGroups()]);

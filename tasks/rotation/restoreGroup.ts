@@ -27,7 +27,10 @@ export const handler: Handler<'restoreGroup'> = async (input) => {
   return { cluster, reason, beganAt, endedAt: record.restoredAt ?? at, replaced };
 };
 
-/** Idempotent. @param group the group that the rotation has changed */
+/**
+ * Idempotent.
+ * @param group the group that the rotation has changed
+ */
 export async function restoreGroup(record: RotationRecord, group: GroupState): Promise<Restoration> {
   const { region } = group;
   const restoration = restorationOf(record, group);

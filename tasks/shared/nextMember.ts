@@ -14,7 +14,7 @@ export async function nextMember(input: Held & { previous: string }, change: Mem
   await renewLease(input);
   const choice = await retryTransientProblems(async () => {
     const surveys = await surveyMembers(stayingIds(await readGroups()), input.execution);
-    const seen = chooseMember(surveys, change, input.previous);
+    const seen = chooseMember(surveys, change, input.previous || null);
     return { seen, passing: seen.verdict === 'halted' ? seen.problems : [] };
   }, betweenStepsMs);
   if (choice.verdict === 'chosen') return choice.next;

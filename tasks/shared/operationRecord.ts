@@ -25,7 +25,10 @@ export async function ownRecord<Name extends Item>(item: Name, token: number): P
   throw new Fault('RecordConflict', `the cluster record no longer contains the ${names[item]} with token ${token}`);
 }
 
-/** Writes the record. @throws Fault `LockHeld` if an operation with a newer fencing token has written it */
+/**
+ * Writes the record.
+ * @throws Fault `LockHeld` if an operation with a newer fencing token has written it
+ */
 export async function writeOwnRecord(record: OperationRecord): Promise<void> {
   if (await writeOperation(record)) return;
   throw new Fault(

@@ -50,7 +50,10 @@ export async function surveyMembers(
   return answers.map(({ result, ...answer }) => ({ ...answer, survey: result }));
 }
 
-/** Repeats a query until it finds no transient problems, or until the time is up. @param forMs default: 20 s */
+/**
+ * Repeats a query until it finds no transient problems, or until the time is up.
+ * @param forMs default: 20 s
+ */
 export async function retryTransientProblems<Seen>(
   query: () => Promise<{ readonly seen: Seen; readonly passing: readonly string[] }>,
   forMs = retryForMs,

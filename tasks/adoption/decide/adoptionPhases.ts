@@ -22,7 +22,10 @@ export function isNewAdoption(adoption: State | null, { action }: Action, holdsL
   return action === 'adopt' && (adoption === null || adoption.phase === 'rolledBack');
 }
 
-/** Returns why the phase does not allow the action; null if it does. @param holdsLock as for `isNewAdoption` */
+/**
+ * Returns why the phase does not allow the action; null if it does.
+ * @param holdsLock as for `isNewAdoption`
+ */
 export function actionRefusal(
   adoption: State | null,
   { action, isConfirmed }: Action,

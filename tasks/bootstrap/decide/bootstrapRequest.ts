@@ -11,7 +11,10 @@ export const bootstrapInput = machineInput({
   },
 });
 
-/** @param cluster of this stack @throws Fault `InvalidInput`, with the field and the allowed value */
+/**
+ * @param cluster of this stack
+ * @throws Fault `InvalidInput`, with the field and the allowed value
+ */
 export function checkBootstrapInput(input: unknown, cluster: string): { readonly cluster: string } {
   const wrong = bootstrapInput.refusal(input);
   if (wrong !== null) throw new InputFault(wrong.field, wrong.message, { cluster });

@@ -32,7 +32,10 @@ export interface IssuedClient {
   readonly notAfter: string;
 }
 
-/** Returns the generations whose keys a deployment has, oldest first. @param generation value of the setting */
+/**
+ * Returns the generations whose keys a deployment has, oldest first.
+ * @param generation value of the setting
+ */
 export function keptGenerations(generation: number): readonly number[] {
   return generation === 1 ? [1] : [generation - 1, generation];
 }

@@ -5,7 +5,10 @@ import type { AuthorityStep, MoveAuthorityInput, WaitedClient, WaitedClients } f
 const steps: readonly AuthorityStep[] = ['trust', 'sign', 'trustOnly'];
 const times: readonly MoveAuthorityInput['when'][] = ['whenTrusted', 'whenUnused', 'now'];
 
-/** Validates a step, because every caller of the function can send one. @throws Fault `InvalidInput`, with the field */
+/**
+ * Validates a step, because every caller of the function can send one.
+ * @throws Fault `InvalidInput`, with the field
+ */
 export function checkedMove(event: unknown): MoveAuthorityInput {
   const asked = event as Partial<Record<keyof MoveAuthorityInput, unknown>>;
   const text = (value: unknown) => typeof value === 'string' && value !== '';

@@ -65,7 +65,10 @@ export function judgeClient(event: unknown): JudgedClient | Refused {
 
 const mostNamesListed = 50;
 
-/** Returns the client that a request names. @param clients all that ever got a certificate */
+/**
+ * Returns the client that a request names.
+ * @param clients all that ever got a certificate
+ */
 export function clientToDismiss(
   { dismissClient }: { readonly dismissClient: unknown },
   clients: readonly CertifiedClient[],

@@ -5,7 +5,10 @@ import type { RegionMembers } from '../tasks.ts';
 /** Maximum number of members in all regions, as etcd recommends (FAQ: "What is maximum cluster size?"). */
 export const mostMembers = 7;
 
-/** Returns the number of members in a region. @param home name of the home region */
+/**
+ * Returns the number of members in a region.
+ * @param home name of the home region
+ */
 export function membersAt(layout: RegionMembers, home: string, region: string): number {
   return region === home ? layout.home : layout.second;
 }

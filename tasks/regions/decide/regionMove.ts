@@ -124,7 +124,7 @@ function memberToRemove(
   const crowd = (zone: string) => members.filter((one) => one.zone === zone).length;
   const isUnhealthy = (id: string) =>
     healthProblems(reports.filter((one) => one.instanceId === id && answers(one))).length > 0;
-  const rank = (id: string) => (isUnhealthy(id) ? 0 : id === leader ? 2 : 1);
+  const rank = (id: string) => (isUnhealthy(id) ? -1 : Number(id === leader));
   const [first] = [...members].sort(
     (a, b) =>
       rank(a.instanceId) - rank(b.instanceId) ||

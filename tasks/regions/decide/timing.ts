@@ -46,7 +46,10 @@ export function withoutShortening(
   return { heartbeatIntervalMs, electionTimeoutMs };
 }
 
-/** Returns the timeout for one member, which may be the last to restart. @param eachMs timeout for a single restart */
+/**
+ * Returns the timeout for one member, which may be the last to restart.
+ * @param eachMs timeout for a single restart
+ */
 export function restartsTimeoutMs({ members }: Pick<Timing, 'members'>, eachMs: number): number {
   return Math.max(1, members.length) * eachMs;
 }

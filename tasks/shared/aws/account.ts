@@ -11,7 +11,10 @@ import { perRegion } from './regions.ts';
 const grantedWithinMs = 15_000;
 const quotas = perRegion((region) => new ServiceQuotasClient({ region }));
 
-/** Returns a quota in a region. @param service and code, as in `quotaCodes` */
+/**
+ * Returns a quota in a region.
+ * @param service and code, as in `quotaCodes`
+ */
 export async function quotaOf(region: string, { service, code }: QuotaCode): Promise<number | null> {
   const asked = new GetServiceQuotaCommand({ ServiceCode: service, QuotaCode: code });
   return onceGranted(() => quotas(region).send(asked), grantedWithinMs).then(

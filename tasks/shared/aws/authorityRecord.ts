@@ -85,7 +85,10 @@ export async function recordDismissal({ name, serial }: CertifiedClient): Promis
   await put(`named#${name}#dismissed`, { dismissedSerial: serial });
 }
 
-/** Returns the client certificates that have not expired, ordered by their end. @param now ISO 8601 */
+/**
+ * Returns the client certificates that have not expired, ordered by their end.
+ * @param now ISO 8601
+ */
 export async function readClients(now: string): Promise<readonly ClientCertificateRecord[]> {
   return (await queryClientItems('client#', now)) as ClientCertificateRecord[];
 }

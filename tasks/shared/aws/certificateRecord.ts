@@ -41,7 +41,10 @@ export interface Refusal {
   readonly at: string;
 }
 
-/** Counts a refused request. There is one item for each reason and hour. @param hour ISO 8601 */
+/**
+ * Counts a refused request. There is one item for each reason and hour.
+ * @param hour ISO 8601
+ */
 export async function countRefusal({ code, why, who, at }: Refusal, hour: string): Promise<void> {
   await client.send(
     new UpdateItemCommand({

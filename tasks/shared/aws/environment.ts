@@ -1,6 +1,9 @@
 /** Environment variables of the tasks, which the stack sets. */
 
-/** Returns the value of an environment variable. @throws Error if the deployment did not set it */
+/**
+ * Returns the value of an environment variable.
+ * @throws Error if the deployment did not set it
+ */
 export function environment(name: EnvironmentName): string {
   const value = process.env[name];
   if (value === undefined || value === '')
@@ -8,7 +11,10 @@ export function environment(name: EnvironmentName): string {
   return value;
 }
 
-/** Returns the timeout for a member to become healthy, in milliseconds. @throws Error as `environment` */
+/**
+ * Returns the timeout for a member to become healthy, in milliseconds.
+ * @throws Error as `environment`
+ */
 export function memberHealthyTimeoutMs(): number {
   return Number(environment('MEMBER_HEALTHY_TIMEOUT_SECONDS')) * 1000;
 }

@@ -3,7 +3,10 @@ import { EventBridgeClient, PutEventsCommand, type PutEventsRequestEntry } from 
 
 const client = new EventBridgeClient({});
 
-/** @param entries up to 10 @throws Error if EventBridge rejects one of them, which it reports with status 200 */
+/**
+ * @param entries up to 10
+ * @throws Error if EventBridge rejects one of them, which it reports with status 200
+ */
 export async function putEvents(entries: readonly PutEventsRequestEntry[]): Promise<void> {
   const { Entries = [] } = await client.send(new PutEventsCommand({ Entries: [...entries] }));
   const failed = Entries.find(({ ErrorCode }) => ErrorCode !== undefined);

@@ -43,7 +43,10 @@ async function describe(region: string, name: string): Promise<AutoScalingGroup 
   return (await listGroups(region, { AutoScalingGroupNames: [name] }))[0];
 }
 
-/** Returns null if the region has no such group. @throws Error if the response has no capacity */
+/**
+ * Returns null if the region has no such group.
+ * @throws Error if the response has no capacity
+ */
 export async function findGroup(region: string, name = environment('GROUP')): Promise<GroupState | null> {
   const group = await describe(region, name);
   return group === undefined ? null : stateOf(region, name, group);

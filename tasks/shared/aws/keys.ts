@@ -17,7 +17,11 @@ export function publicKeyOf(keyArn: string): Promise<Uint8Array> {
   return asked;
 }
 
-/** Signs with ECDSA and SHA-256. @param message at most 4,096 bytes (API reference: Sign) @returns DER */
+/**
+ * Signs with ECDSA and SHA-256.
+ * @param message at most 4,096 bytes (API reference: Sign)
+ * @returns DER
+ */
 export async function signWith(keyArn: string, message: Uint8Array): Promise<Uint8Array> {
   const command = new SignCommand({
     KeyId: keyArn,

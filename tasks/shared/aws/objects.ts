@@ -29,7 +29,10 @@ export async function copyObject(fromBucket: string, fromKey: string, Bucket: st
 /** S3 copies larger objects only in parts (Amazon S3 user guide: "Copying, moving, and renaming objects"). */
 const largestCopyBytes = 5 * 1024 ** 3;
 
-/** Copies an object to the cluster's bucket. S3 itself transfers the content. @param partBytes at least 5 MiB */
+/**
+ * Copies an object to the cluster's bucket. S3 itself transfers the content.
+ * @param partBytes at least 5 MiB
+ */
 export async function copyFrom(
   bucket: string,
   from: string,
@@ -80,7 +83,10 @@ export async function deleteBucket(Bucket: string): Promise<void> {
   await client.send(new DeleteBucketCommand({ Bucket }));
 }
 
-/** Writes an object of up to 5 GB to the cluster's bucket. @param ContentLength size in bytes; required for a stream */
+/**
+ * Writes an object of up to 5 GB to the cluster's bucket.
+ * @param ContentLength size in bytes; required for a stream
+ */
 export async function putObject(Key: string, Body: Buffer | string | Readable, ContentLength?: number): Promise<void> {
   await client.send(new PutObjectCommand({ Bucket: environment('BUCKET'), Key, Body, ContentLength }));
 }
@@ -102,7 +108,11 @@ export async function openObject(Key: string, Bucket = environment('BUCKET')): P
   return Body;
 }
 
-/** Returns the content of an object. @param bucket default: the cluster's bucket @throws Error if it does not exist */
+/**
+ * Returns the content of an object.
+ * @param bucket default: the cluster's bucket
+ * @throws Error if it does not exist
+ */
 export async function getObject(key: string, bucket?: string): Promise<Buffer> {
   return buffer(await openObject(key, bucket));
 }

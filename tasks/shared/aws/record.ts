@@ -85,7 +85,10 @@ export async function putRestoreTest(test: RestoreTestItem): Promise<void> {
   await put('restore-test', test);
 }
 
-/** Makes a backup due. @param at ISO 8601 */
+/**
+ * Makes a backup due.
+ * @param at ISO 8601
+ */
 export async function putBackupRequest(at: string): Promise<void> {
   await put('backup-request', { at });
 }

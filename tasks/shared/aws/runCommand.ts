@@ -56,7 +56,10 @@ export async function sendToAgent<Name extends CommandName>(
   return reply;
 }
 
-/** Sends a command whose result the agent sends with the task token. @throws Fault as sendToAgent */
+/**
+ * Sends a command whose result the agent sends with the task token.
+ * @throws Fault as sendToAgent
+ */
 export async function startCommand<Name extends CommandName>(
   instanceId: string,
   envelope: CommandEnvelope<Name>,
@@ -105,8 +108,8 @@ async function send(instanceId: string, payload: string): Promise<Sent> {
  * @throws Error where a region that may have it does not answer
  */
 async function regionOf(instanceId: string): Promise<string> {
-  const [home = ''] = regions();
-  if (regions().length === 1) return home;
+  const [home, second] = regions();
+  if (second === undefined) return home;
   const known = places.get(instanceId);
   if (known !== undefined) return known;
   const answers = await Promise.allSettled(regions().map(readGroup));

@@ -7,7 +7,10 @@ import {
 
 const client = new CloudFormationClient({});
 
-/** Returns the status of a stack, such as `CREATE_IN_PROGRESS`. @param StackName or id */
+/**
+ * Returns the status of a stack, such as `CREATE_IN_PROGRESS`.
+ * @param StackName or id
+ */
 export async function stackStatus(StackName: string): Promise<string> {
   const { Stacks } = await client.send(new DescribeStacksCommand({ StackName }));
   return Stacks?.[0]?.StackStatus ?? '';

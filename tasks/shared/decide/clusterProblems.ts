@@ -55,7 +55,10 @@ export function operationProblems(facts: ClusterFacts, changed: string): Problem
   };
 }
 
-/** Returns the problems that may be transient. @param changed as operationProblems */
+/**
+ * Returns the problems that may be transient.
+ * @param changed as operationProblems
+ */
 export function passingProblems(facts: ClusterFacts, changed: string): readonly string[] {
   const { surveys } = facts;
   const reports = reportsOf(surveys);

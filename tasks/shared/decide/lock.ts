@@ -13,7 +13,8 @@ export interface LockRequest extends Readonly<TakeLockInput> {
 
 /**
  * Returns whether an execution may take over the lock of one that has ended. The same state machine continues its work.
- * RecoverCluster replaces every member, whatever operation was under way. @param holder and execution: ARNs
+ * RecoverCluster replaces every member, whatever operation was under way.
+ * @param holder and execution: ARNs
  */
 export function mayTakeOver(holder: string, execution: string): boolean {
   const machineIn = (arn: string) => arn.split(':').slice(0, -1).join(':');
@@ -40,7 +41,8 @@ export function lockFor(
     );
   }
   const again = current?.holder === execution;
-  const since = again ? current.since : holderEnded ? (current?.since ?? current?.token) : undefined;
+  const takenOver = holderEnded ? (current?.since ?? current?.token) : undefined;
+  const since = again ? current.since : takenOver;
   return {
     cluster,
     item: 'lock',

@@ -42,20 +42,32 @@ export class InputFault extends Fault {
 interface Definition<Entries extends v.ObjectEntries, Checked> {
   /** Changes nothing when it is pasted. */
   readonly example: object;
-  /** Builds the schemas when they are needed, and not when a function starts. @param nowMs as in `time` */
+  /**
+   * Builds the schemas when they are needed, and not when a function starts.
+   * @param nowMs as in `time`
+   */
   readonly fields: (nowMs?: number) => Entries;
   /** Earlier names of fields, with their present ones. */
   readonly aliases?: Readonly<Record<string, string>>;
   /** Whether unknown fields, and inputs that are no object, are accepted. */
   readonly ignoresOthers?: true;
-  /** Checks how the fields fit together, and returns the request for all later states. @throws InputFault */
+  /**
+   * Checks how the fields fit together, and returns the request for all later states.
+   * @throws InputFault
+   */
   readonly checked: (given: v.InferOutput<v.ObjectSchema<Entries, undefined>>, typed: Fields) => Checked;
 }
 
 export interface MachineInput<Checked = unknown> extends Omit<Definition<v.ObjectEntries, Checked>, 'checked'> {
-  /** Returns the request with its defaults. @throws InputFault */
+  /**
+   * Returns the request with its defaults.
+   * @throws InputFault
+   */
   read(input: unknown, nowMs?: number): Checked;
-  /** Returns the given fields with plain values: an input that means the same at any later time. @throws InputFault */
+  /**
+   * Returns the given fields with plain values: an input that means the same at any later time.
+   * @throws InputFault
+   */
   normalize(input: unknown, nowMs?: number): Fields;
   /** Returns the first problem of an input, or null. */
   refusal(input: unknown, nowMs?: number): Refusal | null;
@@ -131,7 +143,10 @@ export function field<Schema extends v.GenericSchema, const Default extends v.De
   return v.optional(v.pipe(schema, v.description(text)) as unknown as Schema, constant as Default);
 }
 
-/** Refuses the first of the fields that is set. @param other what excludes them, such as `the action "undo"` */
+/**
+ * Refuses the first of the fields that is set.
+ * @param other what excludes them, such as `the action "undo"`
+ */
 export function refuseWith(other: Wording, fields: Fields): void {
   const set = Object.keys(fields).find((name) => fields[name] !== undefined);
   if (set !== undefined) throw new InputFault(set, (named) => `must be omitted with ${textOf(other, named)}`);

@@ -25,13 +25,13 @@ export type Choice =
 /**
  * Chooses followers first and the leader last. A single unhealthy member goes first: its step repairs it, or restores
  * the previous state.
- * @param previous member of the previous step, empty for the first one. It is not chosen again, because its command has
+ * @param previous member of the previous step, null for the first one. It is not chosen again, because its command has
  * ended
  */
 export function chooseMember(
   surveys: readonly MemberSurvey[],
   { step, change, sets, isDone, repairsSilent }: MemberChange,
-  previous = '',
+  previous: string | null = null,
 ): Choice {
   const strangers = unmatchedMembers(surveys);
   if (strangers.length > 0) return { verdict: 'halted', problems: strangers };

@@ -32,7 +32,10 @@ export function reader<Value, Typed = Value>(allowed: string, read: (value: unkn
   );
 }
 
-/** Returns the value of a command's option. @throws Fault `InvalidInput` */
+/**
+ * Returns the value of a command's option.
+ * @throws Fault `InvalidInput`
+ */
 export function readOption<Value>(option: string, schema: v.GenericSchema<unknown, Value>, text: string): Value {
   const read = v.safeParse(schema, text);
   if (read.success) return read.output;

@@ -42,7 +42,10 @@ export function isRelativeTime(value: unknown): boolean {
   return typeof value === 'string' && / ago$/i.test(value.trim());
 }
 
-/** Returns ISO 8601 in UTC. @param nowMs what "10m ago" counts from. Without it, such times are refused */
+/**
+ * Returns ISO 8601 in UTC.
+ * @param nowMs what "10m ago" counts from. Without it, such times are refused
+ */
 export function time(nowMs?: number) {
   const allowed = `a time with its zone, such as "2026-12-17T14:02:10Z"${nowMs === undefined ? '' : ' or "10m ago"'}`;
   return reader<string>(allowed, (value) => readTime(value, nowMs));

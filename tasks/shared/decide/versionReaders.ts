@@ -3,8 +3,7 @@ import { factsOf } from '#etcd/versions/minors.ts';
 import { isSupported, minorRange, minors } from '#etcd/versions/versions.ts';
 import { didYouMean, reader, Wrong } from './readers.ts';
 
-const exact = `X.Y.Z of a minor from ${minorRange}`;
-const allowed = `${exact}, X.Y for its newest release, or latest`;
+const allowed = `X.Y.Z of a minor from ${minorRange}, X.Y for its newest release, or latest`;
 
 /** Returns `X.Y.Z`, `X.Y` or `latest`, for a caller that knows which releases are available. */
 export const wantedVersion = reader<string>(allowed, readVersion);
@@ -13,12 +12,6 @@ export const wantedVersion = reader<string>(allowed, readVersion);
 export const release = reader<string>(allowed, (value) => {
   const wanted = readVersion(value);
   return wanted instanceof Wrong ? wanted : knownRelease(wanted);
-});
-
-/** Returns X.Y.Z, for a value that has to name the release that runs. */
-export const exactRelease = reader<string>(exact, (value) => {
-  const wanted = readVersion(value);
-  return wanted instanceof Wrong || isSupported(wanted) ? wanted : new Wrong(didYouMean(knownRelease(wanted)));
 });
 
 /** Returns the newest known release that `X.Y` or `latest` stands for. Other versions are returned as they are. */

@@ -40,8 +40,8 @@ export function nextStep(surveys: readonly MemberSurvey[], to: TransportMode): T
 
 /** Returns a problem if the etcd release of a member does not support TLS. */
 function unableToServe({ instanceId, survey }: MemberSurvey): readonly string[] {
-  const version = survey?.description.etcd.version ?? '';
-  if (!isSupported(version) || servesTls(version)) return [];
+  const version = survey?.description.etcd.version ?? null;
+  if (version === null || !isSupported(version) || servesTls(version)) return [];
   return [`${instanceId} runs etcd ${version}, which does not support TLS: upgrade to ${firstWithTls} or later first`];
 }
 

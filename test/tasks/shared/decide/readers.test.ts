@@ -16,7 +16,7 @@ import {
   zoneId,
 } from '../../../../tasks/shared/decide/readers.ts';
 import { duration, time } from '../../../../tasks/shared/decide/timeReaders.ts';
-import { exactRelease, release, wantedVersion } from '../../../../tasks/shared/decide/versionReaders.ts';
+import { release, wantedVersion } from '../../../../tasks/shared/decide/versionReaders.ts';
 import { forAll } from '../../../forAll.ts';
 
 const at = '2026-12-17T14:02:10.000Z';
@@ -34,7 +34,6 @@ const readers = {
   time: time(Date.parse(at) + 600_000),
   fixedTime: time(),
   wantedVersion,
-  exactRelease,
 } satisfies Record<string, v.GenericSchema>;
 type Reader = keyof typeof readers;
 
@@ -54,7 +53,6 @@ test.each<[Reader, result: unknown, typed: unknown[]]>([
   ['wantedVersion', '3.6.17', ['3.6.17', 'v3.6.17', ' V3.6.17 ']],
   ['wantedVersion', '3.6', ['3.6', 'v3.6', '3.6.x']],
   ['wantedVersion', 'latest', ['latest', 'Latest']],
-  ['exactRelease', '3.6.17', ['v3.6.17']],
   ['time', at, ['10m ago', ' 10 minutes  ago', '600s ago', '9m 60s AGO']],
   ['time', '2026-12-17T14:02:00.000Z', ['2026-12-17T14:02Z', '2026-12-17 14:02 utc']],
   ['time', '2026-12-17T14:02:10.123Z', ['2026-12-17T14:02:10.123456+00:00', '2026-12-17T14:02:10,123456789+0000']],
@@ -98,7 +96,6 @@ test.each<[Reader, hint: string, typed: unknown[]]>([
   ['wantedVersion', 'Write it in quotes', [JSON.parse('3.10'), 3.6, 3]],
   ['wantedVersion', 'Did you mean "3.6.17"?', ['etcd-v3.6.17', '3.6.17-rc.1', '3,6,17', '3.06.17', '3.6.17.']],
   ['wantedVersion', 'of a minor from', ['3.10', '3', '4.0.0', '', 'vlatest', '3.6.17.x', null]],
-  ['exactRelease', 'Did you mean "3.6.', ['3.6']],
   ['time', 'the month ends with 2026-11-30', ['2026-11-31T10:00:00Z', '31 Nov 2026 10:00 UTC']],
   ['time', 'the month ends with 2026-02-28', ['2026-02-29T10:00:00Z']],
   ['time', 'It has no zone. Write "2026-12-17T14:02:10Z" for UTC', ['2026-12-17T14:02:10', '2026-12-17 14:02:10']],
