@@ -77,7 +77,7 @@ export function useScriptedAws(): void {
     const names = { CLUSTER: 'etcd', TABLE: 'records', GROUP: 'members', BUCKET: 'bucket', DOCUMENT: 'agent' };
     const account = { AWS_REGION: home, REGIONS: home, AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
     for (const [name, value] of Object.entries({ ...names, ...account })) vi.stubEnv(name, value);
-    vi.spyOn(__Client.prototype, 'send').mockImplementation(send as never);
+    vi.spyOn(__Client.prototype, 'send').mockImplementation(send);
   });
   afterEach(() => {
     vi.restoreAllMocks();

@@ -19,7 +19,11 @@ export interface TestAuthority {
   readonly certificate: string;
   /** Valid for seven days from `atMs`, by default from now, for a new key. */
   issue(use: CertificateUse, instance: CertifiedInstance, atMs?: number): Promise<KeyAndCertificate>;
-  /** As `issue`, for an existing key. @param publicKey PEM @returns PEM */
+  /**
+   * As `issue`, for an existing key.
+   * @param publicKey PEM
+   * @returns PEM
+   */
   certify(publicKey: string, use: CertificateUse, instance: CertifiedInstance, atMs?: number): Promise<string>;
 }
 
@@ -32,7 +36,10 @@ export async function createTestAuthority(): Promise<TestAuthority> {
   return authorityOf(pem, signWithIt);
 }
 
-/** @param certificate PEM of the CA @param sign with its key */
+/**
+ * @param certificate PEM of the CA
+ * @param sign with its key
+ */
 export function authorityOf(certificate: string, sign: Sign): TestAuthority {
   const issued = async (key: KeyObject, use: CertificateUse, instance: CertifiedInstance, atMs = Date.now()) =>
     (await makeCertificate(contentsFor(use, instance, atMs, days), spki(key), certificate, sign)).pem;

@@ -1,10 +1,13 @@
 /** Simulates the agents behind Run Command, and GitHub, which publishes the releases. */
+
 import { EventEmitter } from 'node:events';
+import type { ClientRequest, IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { syncBuiltinESMExports } from 'node:module';
 import { vi } from 'vitest';
 import type { CommandEnvelope, OldClusterSurvey, Survey } from '../../../agent/protocol.ts';
 import { AwsError } from '../../../infra/local/aws/wire/service.ts';
+import { partly } from '../../partly.ts';
 import type { Seen } from '../rotation/decide/rotationFacts.ts';
 import { surveyOf } from '../shared/decide/surveys.ts';
 
@@ -50,12 +53,15 @@ export function runCommand(isInRegion: (instanceId: string) => boolean) {
 
 /** @param answer returns the HTTP status for a release, or the event with which the request fails */
 export function setGitHub(answer: (version: string) => number | 'error' | 'timeout'): void {
-  const request = (url: string, _: object, respond: (response: object) => void) => {
+  vi.spyOn(https, 'request').mockImplementation((url, _, respond) => {
     const asked = new EventEmitter();
-    const statusCode = answer(/\/v([\d.]+)\//.exec(url)?.[1] ?? '');
-    const end = () => (typeof statusCode === 'number' ? respond({ statusCode, resume() {} }) : asked.emit(statusCode));
-    return Object.assign(asked, { end, destroy() {} });
-  };
-  vi.spyOn(https, 'request').mockImplementation(request as unknown as typeof https.request);
+    const statusCode = answer(/\/v([\d.]+)\//.exec(String(url))?.[1] ?? '');
+    const end = () => {
+      if (typeof statusCode === 'number') respond?.(partly<IncomingMessage>({ statusCode, resume: () => ({}) }));
+      else asked.emit(statusCode);
+      return {};
+    };
+    return Object.assign(asked, partly<ClientRequest>({ end, destroy: () => ({}) }));
+  });
   syncBuiltinESMExports();
 }

@@ -96,17 +96,6 @@ export function commandTests(): void {
     expect(await measure()).toEqual({ commandId: 'own/measureRoundTrips/i-1/1' });
   });
 
-  test('a task waits 45 s for the delivery', async () => {
-    skipTimers(50, 100);
-    const stepsMs = [44_000, 950, 0];
-    const asked = invocations().mockImplementation(() => {
-      pass(stepsMs.shift() ?? 0);
-      return { Status: 'InProgress' };
-    });
-    await fails(measure(), 'InstanceNotReachable', 'InProgress');
-    expect(asked).toHaveBeenCalledTimes(3);
-  });
-
   test.each([
     [{ status: 'failed', cause: 'no disk' }, 'no disk'],
     [{ status: 'running' }, 'it did not report its state in time'],

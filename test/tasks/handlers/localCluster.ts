@@ -147,7 +147,10 @@ export interface GroupSettings {
   readonly suspended?: readonly ScalingProcess[];
 }
 
-/** Sets a group. @param instances ids, followed by the lifecycle state unless that is `InService` */
+/**
+ * Sets a group.
+ * @param instances ids, followed by the lifecycle state unless that is `InService`
+ */
 export function setGroup(instances: readonly string[], settings: GroupSettings = {}): void {
   const { region = home, desired: desiredCapacity = instances.length, maxSize = 6, suspended = [] } = settings;
   if (region === second) process.env.REGIONS = `${home},${second}`;

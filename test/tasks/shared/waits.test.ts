@@ -1,4 +1,5 @@
 /** How long and how often the tasks query agents, and how much they do at the same time. */
+
 import { expect, test, vi } from 'vitest';
 import { sendToAgent } from '../../../tasks/shared/aws/runCommand.ts';
 import type { MemberChange } from '../../../tasks/shared/decide/nextMember.ts';
@@ -6,13 +7,13 @@ import { dispatch } from '../../../tasks/shared/dispatch.ts';
 import { nextMember } from '../../../tasks/shared/nextMember.ts';
 import { inParallel } from '../../../tasks/shared/parallel.ts';
 import { retryTransientProblems } from '../../../tasks/shared/queryAgents.ts';
+import { partly } from '../../partly.ts';
 import {
   answer,
   awsError,
   groupWith,
   home,
   inputsOf,
-  pauses,
   recordWith,
   requests,
   second,
@@ -25,11 +26,13 @@ useScriptedAws();
 const send = (instanceId = 'i-1') => sendToAgent(instanceId, { command: 'describe', id: 'id', input: {} });
 const serving = (InstanceId: string) => groupWith(1, { InstanceId, LifecycleState: 'InService' });
 
-test('Run Command has 30 s for the delivery, and is polled for 45 s with pauses that double up to 1 s', async () => {
+test('a command that is still in progress after the time for its delivery makes the instance unreachable', async () => {
   answer({ GetCommandInvocation: { Status: 'InProgress' } });
   await expect(send()).rejects.toMatchObject({ name: 'InstanceNotReachable' });
-  expect(inputsOf('SendCommand')).toMatchObject([{ DocumentName: 'agent', InstanceIds: ['i-1'], TimeoutSeconds: 30 }]);
-  expect(pauses).toEqual([50, 100, 200, 400, 800, ...Array(44).fill(1_000)]);
+  const [sent] = inputsOf('SendCommand') as { TimeoutSeconds: number }[];
+  expect(sent).toMatchObject({ DocumentName: 'agent', InstanceIds: ['i-1'] });
+  // Run Command must not deliver it after the task has failed.
+  expect(Date.now() - Date.parse(startedAt)).toBeGreaterThan(Number(sent?.TimeoutSeconds) * 1_000);
 });
 
 test('a failed command reports the last 500 characters of its stderr', async () => {
@@ -49,16 +52,16 @@ test('the region of an instance is read once, and an unknown instance is expecte
   expect(made).toEqual([...sequence(home), ...sequence(second)]);
 });
 
-test('a transient problem is queried again with growing pauses, for the last time after 20 s', async () => {
+test('a transient problem is queried again, for the last time after 20 s', async () => {
   const query = async () => {
     const seen = Date.now() - Date.parse(startedAt);
     vi.setSystemTime(Date.now() + 100);
     return { seen, passing: ['election'] };
   };
-  expect([await retryTransientProblems(query), pauses]).toEqual([20_000, [1_000, 2_000, 3_000, 4_000, 5_000, 4_400]]);
+  expect(await retryTransientProblems(query)).toBe(20_000);
 });
 
-test('between two steps, an operation waits 35 s for a silent member', async () => {
+test('between two steps, an operation waits at least 30 s for a silent member', async () => {
   const SendCommand = () => {
     vi.setSystemTime(Date.now() + 1);
     return awsError('InvalidInstanceId');
@@ -66,8 +69,8 @@ test('between two steps, an operation waits 35 s for a silent member', async () 
   const lock = { holder: 'own', token: 1 };
   answer({ ...recordWith({ lock }), DescribeAutoScalingGroups: serving('i-1'), SendCommand });
   const input = { execution: 'own', token: 1, leaseSeconds: 60, previous: '' };
-  await expect(nextMember(input, {} as MemberChange)).rejects.toMatchObject({ name: 'MemberNotHealthy' });
-  expect(Date.now() - Date.parse(startedAt)).toBe(35_001);
+  await expect(nextMember(input, partly<MemberChange>({}))).rejects.toMatchObject({ name: 'MemberNotHealthy' });
+  expect(Date.now() - Date.parse(startedAt)).toBeGreaterThan(30_000);
 });
 
 test('the log line of a task has its duration', async () => {

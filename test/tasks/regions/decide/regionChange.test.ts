@@ -16,9 +16,11 @@ import { layoutRefusal, toleranceOf } from '../../../../tasks/regions/decide/reg
 import { chooseMove } from '../../../../tasks/regions/decide/regionMove.ts';
 import { regionInput } from '../../../../tasks/regions/decide/regionRequest.ts';
 import { judgeRoundTrips, restartsTimeoutMs, withoutShortening } from '../../../../tasks/regions/decide/timing.ts';
-import type { CheckedRegionChange, RegionMembers } from '../../../../tasks/regions/tasks.ts';
+import type { CheckedRegionChange, NextMove, RegionMembers } from '../../../../tasks/regions/tasks.ts';
 import { type GroupState, stayingInAll } from '../../../../tasks/shared/decide/group.ts';
+import type { MemberReport } from '../../../../tasks/shared/decide/memberReports.ts';
 import { forAll } from '../../../forAll.ts';
+import { partly } from '../../../partly.ts';
 import { instance, reportsOf } from '../../rotation/decide/rotationFacts.ts';
 import { changeRecord, groupIn } from './regionFacts.ts';
 
@@ -180,7 +182,7 @@ describe('measured round trips', () => {
   test('do not shorten the election timeout before etcd 3.5', () => {
     const [short, long] = [timingFor(0), timingFor(140)];
     const run = (...versions: (string | null)[]) =>
-      versions.map((version) => ({ description: version === null ? null : { etcd: { version } } })) as never;
+      versions.map((version) => partly<MemberReport>({ description: version === null ? null : { etcd: { version } } }));
     expect(withoutShortening(short, long, run('3.5.36', '3.4.15'))).toEqual(long);
     expect(withoutShortening(short, long, run('3.5.36', null))).toEqual(long);
     expect(withoutShortening(short, long, run('3.5.36', '3.6.17'))).toEqual(short);
@@ -242,9 +244,32 @@ class Cloud {
     this.#groups.set(region, { ...group, instances, desiredCapacity: group.desiredCapacity - 1 });
   }
 
-  leave(id: string): void {
-    this.members = this.members.filter((one) => one !== id);
+  /** Returns the next move of a change. */
+  choose(record: RegionChangeRecord): NextMove {
+    const staying = stayingInAll(this.all()).map(({ instanceId }) => instanceId);
+    const reports = reportsOf(staying, { lists: this.members, leader: staying[0] ?? '' });
+    const choice = chooseMove({ record, groups: this.all(), reports });
+    if (choice.verdict === 'halted') throw new Error(choice.problems.join());
+    return choice.move;
   }
+
+  /** @param completes false: the execution crashes before the member has joined or left */
+  make({ step, region, old, observer }: NextMove, completes: boolean): void {
+    if (step === 'add') {
+      this.add(region);
+      if (completes) this.join(region);
+      return;
+    }
+    if (step === 'remove') this.terminate(region, old);
+    expect(observer).not.toBe(old);
+    if (completes) this.members = this.members.filter((one) => one !== old);
+  }
+}
+
+function reversed(record: RegionChangeRecord, groups: readonly GroupState[]): RegionChangeRecord {
+  const planned = planRegionChange({ cluster: 'etcd', groups, record }, request({ action: 'rollBack' }));
+  if (planned.verdict !== 'planned') return record;
+  return { ...begunChange(record, planned.plan, { execution: 'e', token: 2, now: '' }), from: record.to };
 }
 
 const layouts = [1, 2, 3, 4, 5, 6, 7]
@@ -264,37 +289,15 @@ test('a region change reaches its target after any interruptions and reversals, 
       const least = Math.min(toleranceOf(from), toleranceOf(to));
       let at = 0;
       const next = () => fate[at++] ?? 'go';
-      const check = () => {
+      for (let step = 0; ; step++) {
+        expect(step).toBeLessThan(400);
+        const [move, happens] = [cloud.choose(now), next()];
+        if (happens === 'turn') now = reversed(now, cloud.all());
+        else if (move.step === 'done') break;
+        else if (happens === 'go') cloud.make(move, next() !== 'crash');
         const layout = cloud.layout();
         expect(toleranceOf(layout)).toBeGreaterThanOrEqual(least);
         expect(layout.home).toBeGreaterThanOrEqual(quorum(layout.home + layout.second));
-      };
-      for (let step = 0; ; step++) {
-        expect(step).toBeLessThan(400);
-        const staying = stayingInAll(cloud.all()).map(({ instanceId }) => instanceId);
-        const reports = reportsOf(staying, { lists: cloud.members, leader: staying[0] ?? '' });
-        const choice = chooseMove({ record: now, groups: cloud.all(), reports });
-        if (choice.verdict === 'halted') throw new Error(choice.problems.join());
-        const { move } = choice;
-        const happens = next();
-        if (happens === 'turn') {
-          const groups = cloud.all();
-          const planned = planRegionChange({ cluster: 'etcd', groups, record: now }, request({ action: 'rollBack' }));
-          if (planned.verdict === 'planned')
-            now = { ...begunChange(now, planned.plan, { execution: 'e', token: 2, now: '' }), from: now.to };
-          continue;
-        }
-        if (move.step === 'done') break;
-        if (happens === 'crash') continue;
-        if (move.step === 'add') {
-          cloud.add(move.region);
-          if (next() !== 'crash') cloud.join(move.region);
-        } else {
-          if (move.step === 'remove') cloud.terminate(move.region, move.old);
-          expect(move.observer).not.toBe(move.old);
-          if (next() !== 'crash') cloud.leave(move.old);
-        }
-        check();
       }
       expect(cloud.layout()).toEqual(now.to);
       expect(cloud.members.sort()).toEqual(

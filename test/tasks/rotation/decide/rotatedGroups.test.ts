@@ -154,19 +154,27 @@ function execute(
     }
     // The leader is the last one of its group.
     if (step.old === leader) expect(rotationOrder(record, group, leader)).toEqual([leader]);
-    const [size, larger] = [record.desiredCapacity, record.desiredCapacity + 1];
-    if (group.desiredCapacity < larger) cloud.change(region, { desiredCapacity: larger });
-    if (crashed()) return { record, ended: false };
-    cloud.launch(region);
-    if (crashed()) return { record, ended: false };
-    const newMember = surplusInstance(record, rotatedGroup(record, cloud.all()));
-    expect(newMember).not.toBeNull();
-    if (record.current !== undefined) record = withCurrent(record, { ...record.current, newMember: newMember ?? '' });
-    cloud.terminate(region, step.old);
-    expect(rotatedGroup(record, cloud.all())).toMatchObject({ desiredCapacity: size, instances: { length: size } });
-    if (crashed()) return { record, ended: false };
-    record = withReplacement(record, now);
+    const replaced = replace(cloud, record, step.old, crashed);
+    record = replaced.record;
+    if (!replaced.ended) return replaced;
   }
+}
+
+/** Replaces one instance of the rotated group. Returns the last record, and whether the replacement completed. */
+function replace(cloud: Groups, before: RotationRecord, old: string, crashed: () => boolean) {
+  let record = before;
+  const { region, desiredCapacity } = rotatedGroup(record, cloud.all());
+  const size = record.desiredCapacity;
+  if (desiredCapacity <= size) cloud.change(region, { desiredCapacity: size + 1 });
+  if (crashed()) return { record, ended: false };
+  cloud.launch(region);
+  if (crashed()) return { record, ended: false };
+  const newMember = surplusInstance(record, rotatedGroup(record, cloud.all()));
+  expect(newMember).not.toBeNull();
+  if (record.current !== undefined) record = withCurrent(record, { ...record.current, newMember: newMember ?? '' });
+  cloud.terminate(region, old);
+  expect(rotatedGroup(record, cloud.all())).toMatchObject({ desiredCapacity: size, instances: { length: size } });
+  return crashed() ? { record, ended: false } : { record: withReplacement(record, now), ended: true };
 }
 
 test('a rotation replaces each instance once after any interruptions, one at a time, and restores the groups', () => {

@@ -1,8 +1,10 @@
 /** Facts of a cluster for the decisions of a rotation. */
+
 import type { RotationRecord } from '#etcd/record/rotationRecord.ts';
 import type { Description } from '../../../../agent/protocol.ts';
 import type { GroupInstance, GroupState } from '../../../../tasks/shared/decide/group.ts';
 import type { MemberReport } from '../../../../tasks/shared/decide/memberReports.ts';
+import { partly } from '../../../partly.ts';
 
 export const instance = (instanceId: string, zone = 'a', lifecycleState = 'InService'): GroupInstance => ({
   instanceId,
@@ -53,7 +55,7 @@ export interface Seen {
 /** A member's report. Its ids are the names in upper case. */
 export function reportOf(name: string, members: readonly string[], seen: Seen = {}): MemberReport {
   const { leader = members[0] ?? '', lists = members, learners = [], version = '3.5.36', clusterId = 'c' } = seen;
-  const description = {
+  const description = partly<Description>({
     instanceId: name,
     phase: 'running',
     reason: 'etcd is kept running',
@@ -67,8 +69,8 @@ export function reportOf(name: string, members: readonly string[], seen: Seen = 
       isLeader: leader === name,
       members: lists.map((one) => ({ id: one.toUpperCase(), name: one, isLearner: learners.includes(one) })),
     },
-  };
-  return { instanceId: name, description: description as unknown as Description, problem: '' };
+  });
+  return { instanceId: name, description, problem: '' };
 }
 
 export const reportsOf = (members: readonly string[], seen: Seen = {}) =>

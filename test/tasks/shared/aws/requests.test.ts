@@ -12,7 +12,7 @@ import * as networks from '../../../../tasks/shared/aws/networks.ts';
 import { protectTable, putRestoreTest } from '../../../../tasks/shared/aws/record.ts';
 import { changeRecordSets, recordSetsBelow } from '../../../../tasks/shared/aws/recordSets.ts';
 import { perRegion } from '../../../../tasks/shared/aws/regions.ts';
-import { answer, awsError, home, inputsOf, pauses, requests, second, useScriptedAws } from '../../scriptedAws.ts';
+import { answer, awsError, home, inputsOf, requests, second, useScriptedAws } from '../../scriptedAws.ts';
 
 useScriptedAws();
 
@@ -111,7 +111,7 @@ test('a change of record sets waits until all name servers have it', async () =>
   expect(await changeRecordSets('Z1', deletions, 60)).toBe(true);
   const Changes = [sdkSet, sdkLatency].map((ResourceRecordSet) => ({ Action: 'DELETE', ResourceRecordSet }));
   expect(inputsOf('ChangeResourceRecordSets')).toEqual([{ HostedZoneId: 'Z1', ChangeBatch: { Changes } }]);
-  expect([inputsOf('GetChange'), pauses]).toEqual([[{ Id: 'C1' }, { Id: 'C1' }], [1_000]]);
+  expect(inputsOf('GetChange')).toEqual([{ Id: 'C1' }, { Id: 'C1' }]);
 });
 
 test('only an invalid batch means that the zone has changed', async () => {

@@ -1,10 +1,12 @@
 /** Operations in a cluster with a foreign member are refused before they start. */
+
 import { expect, test } from 'vitest';
 import type { Description } from '../../../../agent/protocol.ts';
 import { chooseMove } from '../../../../tasks/regions/decide/regionMove.ts';
 import type { MemberSurvey } from '../../../../tasks/shared/decide/clusterFacts.ts';
 import { unmatchedMembers } from '../../../../tasks/shared/decide/clusterProblems.ts';
 import { listProblems, type MemberReport } from '../../../../tasks/shared/decide/memberReports.ts';
+import { partly } from '../../../partly.ts';
 import { changeRecord, groupIn } from '../../regions/decide/regionFacts.ts';
 import { reportsOf } from '../../rotation/decide/rotationFacts.ts';
 
@@ -24,8 +26,10 @@ const sentence = expect.stringMatching(
 test('a preflight reports it once', () => expect(listProblems(reports, [])).toEqual([sentence]));
 
 test('an upgrade does not start', () => {
-  const surveys = reports.map(({ instanceId, description }) => ({ instanceId, survey: { description } }));
-  expect(unmatchedMembers(surveys as unknown as readonly MemberSurvey[])).toEqual([sentence]);
+  const surveys = reports.map(({ instanceId, description }) =>
+    partly<MemberSurvey>({ instanceId, survey: description && { description } }),
+  );
+  expect(unmatchedMembers(surveys)).toEqual([sentence]);
 });
 
 test('a region change does not start', () => {

@@ -50,17 +50,17 @@ describe('the next step', () => {
   test('completes a migration from any state, and never mixes members with only TLS and only HTTP', () => {
     const anywhere = fc.array(fc.constantFrom(...transports), { minLength: 3, maxLength: 3 });
     forAll(anywhere, fc.constantFrom(...transports), fc.nat(3), (from, to, stopsAt) => {
-      let served = [...from];
+      const served = [...from];
+      const isSplit = () => served.includes('plain') && served.includes('tls');
       // A migration only leaves members that are one step apart.
-      if (served.includes('plain') && served.includes('tls')) return;
+      if (isSplit()) return;
       for (let steps = 0; ; steps++) {
         expect(steps).toBeLessThanOrEqual(4);
         const next = nextStep(serving(...served), to);
         if (next === null) break;
-        for (const at of served.keys()) {
-          served = served.map((was, index) => (index === at ? next : was));
-          expect(served.includes('plain') && served.includes('tls')).toBe(false);
-          if (steps === 0 && at === stopsAt) break;
+        for (const at of [0, 1, 2].slice(0, steps === 0 ? stopsAt + 1 : 3)) {
+          served[at] = next;
+          expect(isSplit()).toBe(false);
         }
       }
       expect(served).toEqual([to, to, to]);
