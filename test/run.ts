@@ -87,7 +87,10 @@ async function release(options: readonly string[]): Promise<Count> {
   return total;
 }
 
-/** Runs one file at a time. They install their programs themselves. @param given parts of file names, and options */
+/**
+ * Runs one file at a time. They install their programs themselves.
+ * @param given parts of file names, and options
+ */
 function applications(given: readonly string[]): Promise<Count> {
   const files = given.every((arg) => arg.startsWith('--')) ? filesOf('applications') : [];
   return vitest([...files, ...given], 1);
@@ -183,7 +186,7 @@ function readReport(): Report | null {
   }
 }
 
-/** Runs Node with a folder for temporary files, which is deleted afterwards. @returns its exit code */
+/** Runs Node with a folder for temporary files, which is deleted afterwards. Returns its exit code. */
 async function inTemporaryFolder(start: typeof run, args: readonly string[]): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), 'tests-'));
   // Saves two thirds of the time that each command of the project needs to load its TypeScript.

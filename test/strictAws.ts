@@ -1,7 +1,10 @@
 /** Makes every local AWS that this process or its children open strict: see infra/local/aws/README.md. */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 
-/** Returns the environment of a strict local AWS. @param file for its violations */
+/**
+ * Returns the environment of a strict local AWS.
+ * @param file for its violations
+ */
 export function strictEnvironment(file: string): Readonly<Record<string, string>> {
   return { LOCAL_AWS_VIOLATIONS: file, LOCAL_AWS_SMALL_PAGES: 'yes' };
 }

@@ -15,7 +15,7 @@ import type { ClientHost } from './clientHost.ts';
 
 const version = '1.34.3';
 
-/** Returns the path of the program. @throws Error that names what to install */
+/** Returns the path of the program. Throws an error that names what to install. */
 export async function installApiServer(): Promise<string> {
   const program = join(cacheFolder(), `kube-apiserver-${version}`);
   await locked('kube-apiserver', async () => {
@@ -36,13 +36,13 @@ export async function installApiServer(): Promise<string> {
 }
 
 export interface ApiServer {
-  /** Returns the response, whose body the caller reads. @throws Error with the body unless the status is 2xx */
+  /** Returns the response, whose body the caller reads. Throws an error with the body unless the status is 2xx. */
   call(path: string, body?: object): Promise<IncomingMessage>;
   /** Closes the connections, and waits until the process has shut down. */
   stop(): Promise<void>;
 }
 
-/** Writes the files that every API server needs, whatever its etcd. @returns a function that starts one */
+/** Writes the files that every API server needs, whatever its etcd. Returns a function that starts one. */
 export async function prepareApiServers(
   host: ClientHost,
   recipe: string,

@@ -5,7 +5,10 @@ import { type Recipe, recipeOf } from './recipes.ts';
 
 /** The part that differs between applications. */
 export interface Running {
-  /** Sends one request, and does not retry it. @param key lower-case letters, digits and dashes */
+  /**
+   * Sends one request, and does not retry it.
+   * @param key lower-case letters, digits and dashes
+   */
   write(key: string): Promise<void>;
   /** No write is sent while this many are open. Default: no limit. */
   readonly mostOpen?: number;
@@ -29,7 +32,7 @@ export interface Application extends Running {
 export interface Program {
   /** The heading of its recipe in docs/clients.md. */
   readonly name: string;
-  /** Installs it unless it is cached. @returns its path @throws Error that names what is missing on this machine */
+  /** Installs it unless it is cached. Returns its path. Throws an error that names what is missing on this machine. */
   install(): Promise<string>;
   /** Starts it on a host that has the certificate of the recipe. */
   start(host: ClientHost, recipe: Recipe, cluster: TestCluster): Promise<Running>;

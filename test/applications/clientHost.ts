@@ -17,7 +17,7 @@ export interface ClientHost {
   readonly folder: string;
   /** Links a file or folder into `bin`, which is on the PATH. `close` finds the processes by this path. */
   install(path: string, name?: string): string;
-  /** Runs a script with bash. @returns its output @throws Error with the output if a command fails */
+  /** Runs a script with bash. Returns its output. Throws an error with the output if a command fails. */
   run(script: string): Promise<string>;
   /**
    * Starts a script with bash, and appends its output to `NAME.log`.

@@ -21,7 +21,10 @@ export function patroni(dcs: object = {}): Program {
   };
 }
 
-/** Returns the folders of Patroni's environment and of PostgreSQL's programs. @throws Error that names what to install */
+/**
+ * Returns the folders of Patroni's environment and of PostgreSQL's programs. Throws an error that names what to
+ * install.
+ */
 async function installPatroni(): Promise<{ readonly environment: string; readonly postgres: string }> {
   const find = () => globSync('/usr/lib/postgresql/*/bin/initdb').sort().at(-1);
   const refusal = find() === undefined ? installPackage('postgresql', 'the tests of Patroni') : null;

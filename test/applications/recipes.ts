@@ -9,7 +9,10 @@ export interface Recipe {
   blockWith(text: string): string;
 }
 
-/** Returns the section with this heading of the second level. @param page path from the project's folder */
+/**
+ * Returns the section with this heading of the second level.
+ * @param page path from the project's folder
+ */
 export function recipeOf(heading: string, page = 'docs/clients.md'): Recipe {
   const sections = readFileSync(join(import.meta.dirname, '../..', page), 'utf8').split(/^## /m);
   const section = sections.find((text) => text.startsWith(`${heading}\n`));

@@ -27,7 +27,7 @@ export interface Step {
   readonly title: string;
   /** Whether requests may fail only while the leadership is handed over. */
   readonly planned: boolean;
-  /** Runs before the writes count. @returns a remark for the table */
+  /** Runs before the writes count. Returns a remark for the table. */
   prepare?(scene: Scene): Promise<string>;
   run(scene: Scene): Promise<unknown>;
 }

@@ -43,7 +43,10 @@ export function startBareCluster(
   );
 }
 
-/** Resolves after a write and a linearizable read. @param version whose API is used */
+/**
+ * Resolves after a write and a linearizable read.
+ * @param version whose API is used
+ */
 export async function answers(address: string, version: string, name: string): Promise<void> {
   const deadline = performance.now() + 60_000;
   for (;;) {

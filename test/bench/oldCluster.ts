@@ -32,7 +32,7 @@ export interface OldClusterOptions {
 export interface OldCluster {
   running(): readonly BareEtcd[];
   terminate(member: BareEtcd): Promise<void>;
-  /** Resolves once the new member serves. @throws Error if that takes longer than a minute */
+  /** Resolves once the new member serves. Throws if that takes longer than a minute. */
   join(): Promise<void>;
   close(): Promise<void>;
 }

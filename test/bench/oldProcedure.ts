@@ -24,7 +24,7 @@ export interface OldProcedure extends OldClusterOptions {
 /** The predecessor's fixed waits per instance, which the emulation skips: 5 minutes and twice 30 s. */
 export const oldWaitsSeconds = 360;
 
-/** Replaces every instance once. @throws Error if a new member does not serve within a minute */
+/** Replaces every instance once. Throws if a new member does not serve within a minute. */
 export function emulateReplacement(options: OldProcedure): Promise<ProcedureResult> {
   return underLoad(options, replaceAll);
 }

@@ -24,7 +24,7 @@ const sha256Of = (text: string) => createHash('sha256').update(text).digest('hex
 
 const keyOf = bucketKeys.agent;
 
-/** Deploys the same stack with another bundle of the agent. @returns its SHA-256 */
+/** Deploys the same stack with another bundle of the agent. Returns its SHA-256. */
 async function deployAgent(name: string, change: (bundle: string) => string): Promise<string> {
   const assembly = join(cluster.folder, name);
   cpSync(await synthesizedAssembly(settings), assembly, { recursive: true });

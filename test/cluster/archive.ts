@@ -30,7 +30,7 @@ export const archiveKeys = (cluster: TestCluster) =>
     cluster.localAws.services.s3.store.list(cluster.outputs.BucketName ?? '', prefix, '', 1_000).map(({ key }) => key),
   );
 
-/** Waits until the bucket has everything that was written before. @returns a time to which it can be restored */
+/** Waits until the bucket has everything that was written before. Returns a time to which it can be restored. */
 export async function archived(cluster: TestCluster): Promise<string> {
   const since = Date.now();
   const atMs = await eventually('the archive', async () => {
@@ -47,7 +47,7 @@ export async function archived(cluster: TestCluster): Promise<string> {
   return new Date(atMs).toISOString();
 }
 
-/** Runs RestoreKeys, and returns the values by key. @throws Error with the cause if it fails */
+/** Runs RestoreKeys, and returns the values by key. Throws an error with the cause if it fails. */
 export async function restoredKeys(cluster: TestCluster, request: object): Promise<Map<string, string>> {
   const { output = '' } = await succeeds(restoreKeys(cluster, request));
   const { store } = cluster.localAws.services.s3;

@@ -27,7 +27,10 @@ afterAll(() => cluster?.close());
 
 let images = 0;
 
-/** Deploys an assembly with a new image. @param fails after all other resources */
+/**
+ * Deploys an assembly with a new image.
+ * @param fails after all other resources
+ */
 async function deploy(assembly: string, fails = false): Promise<void> {
   const copy = newFolder();
   cpSync(assembly, copy, { recursive: true });

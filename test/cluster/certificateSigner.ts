@@ -6,7 +6,10 @@ import type { Metadata } from '../../agent/clients/aws/metadata.ts';
 import { createdResources } from '../../infra/local/aws/cloudformation/resources.ts';
 import type { LocalAws } from '../../infra/local/aws/localAws.ts';
 
-/** Returns the agent's AWS client with other credentials. @param caller ARN of a role session or user */
+/**
+ * Returns the agent's AWS client with other credentials.
+ * @param caller ARN of a role session or user
+ */
 export function awsAs({ context, endpoint, services }: LocalAws, caller: string): Aws {
   const { sessionToken = '', ...key } = services.callers.credentialsOf(caller);
   const metadata: Pick<Metadata, 'credentials'> = { credentials: async () => ({ ...key, sessionToken }) };

@@ -7,7 +7,10 @@ interface Deployed {
   readonly outputs: Readonly<Record<string, string>>;
 }
 
-/** Requests a client certificate, as an operator does. @param name common name */
+/**
+ * Requests a client certificate, as an operator does.
+ * @param name common name
+ */
 export async function clientIdentity({ localAws, outputs }: Deployed, name = 'app1', days = 2): Promise<TlsIdentity> {
   const { endpoint, credentials, context } = localAws;
   const caller = { endpoint, credentials, region: context.region };

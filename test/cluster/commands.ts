@@ -19,7 +19,7 @@ export interface Command {
   readonly ended: Promise<Finished>;
   /** Returns the output so far. */
   output(): string;
-  /** Waits until the output matches. @throws Error with the output if the command ends first */
+  /** Waits until the output matches. Throws an error with the output if the command ends first. */
   printed(pattern: RegExp): Promise<RegExpExecArray>;
 }
 

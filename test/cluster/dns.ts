@@ -46,7 +46,10 @@ export async function checkLastingNames(cluster: TestCluster, near: readonly str
   throw new Error(`${domain} has ${all}, its endpoints have ${each}, and the members have ${near}`);
 }
 
-/** Whether the service has SRV records. @param service such as `_etcd-client-ssl` */
+/**
+ * Whether the service has SRV records.
+ * @param service such as `_etcd-client-ssl`
+ */
 export async function isOffered(cluster: TestCluster, service: string): Promise<boolean> {
   const { resolver, domain } = resolverOf(cluster);
   const found = await resolver.resolveSrv(`${service}._tcp.${domain}`).catch(() => []);

@@ -6,7 +6,7 @@ import { exited } from '../simulation/schedules/awsFaults.ts';
 import { succeeds, type TestCluster } from './cluster.ts';
 import { startUpgrade, stop } from './executions.ts';
 
-/** Occurs after the task has acted, and before its state gets the result. @returns a result in place of the task's */
+/** Occurs after the task has acted, and before its state gets the result. Returns a result in place of the task's. */
 type Fault = (cluster: TestCluster, execution: string) => Promise<InvokeResult | undefined>;
 
 export const faults = {

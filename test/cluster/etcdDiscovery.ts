@@ -18,7 +18,7 @@ import { spawnWithFile, whyNoMounts } from './ownMounts.ts';
 export interface EtcdDiscovery {
   /** File with the CA certificates of the cluster. */
   readonly authorities: string;
-  /** Runs etcdctl as the client of this test. @returns its stdout @throws Error with its output if it fails */
+  /** Runs etcdctl as the client of this test. Returns its stdout. Throws an error with its output if it fails. */
   etcdctl(...args: readonly string[]): Promise<string>;
   /**
    * Starts a gateway or proxy that serves clients at `address`, port 2379, until `close`.

@@ -12,7 +12,7 @@ const run = promisify(execFile);
 /** Without a limit, etcdctl waits for ever if the endpoint of a command for users or roles does not answer. */
 const longestMs = 10 * 60_000;
 
-/** @returns the output @throws Error with the output if etcdctl fails */
+/** Returns the output. Throws an error with the output if etcdctl fails. */
 type Etcdctl = (...args: readonly string[]) => Promise<string>;
 
 /** Returns an etcdctl 3.5.36 for this member with this identity. */

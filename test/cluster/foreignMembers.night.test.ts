@@ -30,7 +30,7 @@ const hostOf = (name: string) => `${cluster.localAws.context.network}.25${name.a
 const membershipAt = (member: Member | undefined) =>
   createEtcdMembership({ address: member?.address ?? '', version: etcd, timeoutMs: 10_000 });
 
-/** Adds a learner and starts its etcd, as an operator does. @returns the member id */
+/** Adds a learner and starts its etcd, as an operator does. Returns the member id. */
 async function addForeign(name: string, members: readonly Member[]): Promise<string> {
   const peerUrl = `http://${hostOf(name)}:32380`;
   // etcd refuses a change until its members have been connected for 5 s.

@@ -16,7 +16,10 @@ export interface Intruder {
 const otherInstance = { instanceId: 'i-00000009', address: '10.99.99.99', domain: 'etcd.etcd.internal' };
 const uses = ['client', 'peer', 'server'] as const satisfies readonly CertificateUse[];
 
-/** Returns those that every minor rejects. @param own authority of the cluster */
+/**
+ * Returns those that every minor rejects.
+ * @param own authority of the cluster
+ */
 export async function intruders(own: TestAuthority): Promise<readonly Intruder[]> {
   const other = await createTestAuthority();
   const longAgo = Date.now() - 8 * 86_400_000;

@@ -3,7 +3,7 @@ import type { HeldInvocations } from '../../infra/local/aws/lambda/index.ts';
 import type { LocalAws } from '../../infra/local/aws/localAws.ts';
 import { within } from './cluster.ts';
 
-/** Kills the process that runs this task. @throws Error if the task does not run within 10 s */
+/** Kills the process that runs this task. Throws if the task does not run within 10 s. */
 export async function killLambdaOf(localAws: LocalAws, task: string): Promise<void> {
   const running = async () => localAws.services.lambda.busyPids(eventOf(task))[0];
   process.kill(await within(10_000, `${task} runs`, running), 'SIGKILL');

@@ -37,7 +37,10 @@ export function keyFiles(folder: string): readonly string[] {
 /** Programs and archives of etcd, which are verified by their SHA-256. */
 const release = /\/opt\/[^/]+\/releases\/|\/releases\/etcd|etcd-v[\d.]+-linux/;
 
-/** Returns `SECRET in FILE` for each secret outside of its own file. @param also other folders to search */
+/**
+ * Returns `SECRET in FILE` for each secret outside of its own file.
+ * @param also other folders to search
+ */
 export async function leaks(
   cluster: TestCluster,
   secrets: readonly Secret[],

@@ -59,7 +59,7 @@ export async function printedShell(started: Command): Promise<string> {
   return ['set -e', etcdctl, ...printedLines(started, 'export'), ''].join('\n');
 }
 
-/** @returns its stdout @throws Error with its stderr */
+/** Returns its stdout. Throws an error with its stderr. */
 export async function inShell(script: string): Promise<string> {
   return (await promisify(execFile)('sh', ['-c', script], { env: { PATH: process.env.PATH } })).stdout;
 }

@@ -78,7 +78,7 @@ export async function startOldTlsCluster(version: string) {
       ])
         await etcdctl(...command.split(' '));
     },
-    /** Runs the command of docs/adopting.md. @returns the new CA, signed by the old one */
+    /** Runs the command of docs/adopting.md. Returns the new CA, signed by the old one. */
     crossSign(newCa: string): string {
       writeFileSync(join(folder, 'ca.crt'), newCa);
       openssl('x509 -in ca.crt -CA old-ca.crt -CAkey old-ca.key -days 365 -out cross.crt');

@@ -37,7 +37,7 @@ export function sourcesOf(commit: string): string {
   return folder;
 }
 
-/** Synthesizes a commit. @returns the folder of the assembly */
+/** Synthesizes a commit. Returns the folder of the assembly. */
 export function assemblyOf(commit: string, settings: object): string {
   const folder = sourcesOf(commit);
   const given = JSON.stringify({ recordTtlSeconds: 1, ...settings });

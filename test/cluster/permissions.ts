@@ -57,7 +57,10 @@ export function grantsOf({ context, services }: Pick<LocalRegion, 'context' | 's
     );
 }
 
-/** Whether a needed request would be refused without this permission. @param statements all statements of the role */
+/**
+ * Whether a needed request would be refused without this permission.
+ * @param statements all statements of the role
+ */
 export function isNeeded(
   { statement, action, resource }: Granted,
   statements: readonly GrantedStatement[],

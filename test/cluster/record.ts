@@ -41,13 +41,19 @@ export async function itemsOf<Prefix extends string>(
   return listed(pages, (page) => page.Items?.map((item) => unmarshall(item) as ItemAt<Prefix>));
 }
 
-/** Replaces an item. @param item with its keys `cluster` and `item` */
+/**
+ * Replaces an item.
+ * @param item with its keys `cluster` and `item`
+ */
 export async function putItem({ localAws, outputs }: TestCluster, item: object): Promise<void> {
   const Item = marshall(item, { removeUndefinedValues: true });
   await localAws.services.dynamodbClient.send(new PutItemCommand({ TableName: outputs.TableName, Item }));
 }
 
-/** Sets one attribute of an item. @param path of the attribute, such as `last.at` */
+/**
+ * Sets one attribute of an item.
+ * @param path of the attribute, such as `last.at`
+ */
 export async function setInRecord(
   { localAws, outputs }: TestCluster,
   item: string,

@@ -18,7 +18,7 @@ const shareOfDeletions = 0.2;
 const pauseMs = 20;
 const base64 = (text: string) => Buffer.from(text).toString('base64');
 
-/** Puts and deletes keys of a folder through one member. @returns the state after each write */
+/** Puts and deletes keys of a folder through one member. Returns the state after each write. */
 export async function recordWrites(
   address: string,
   version: string,

@@ -17,7 +17,7 @@ async function created(members: readonly [number, number], etcd: string, tls = f
   cluster = await createdCluster({ members, etcd, roundTripMs: 25, settings, tls });
 }
 
-/** Samples the leader every second. @returns the longest run of samples with a leader in the second region */
+/** Samples the leader every second. Returns the longest run of samples with a leader in the second region. */
 function watchLeader(): { stop(): Promise<number> } {
   let [longest, row] = [0, 0];
   const watching = sample(cluster, 1_000, async () => {

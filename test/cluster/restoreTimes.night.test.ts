@@ -43,7 +43,7 @@ const moveLeader = () =>
     return true;
   });
 
-/** Expects the clients' keys of that second. @returns the times that a refusal names instead */
+/** Expects the clients' keys of that second. Returns the times that a refusal names instead. */
 async function restoreTo(toMs: number): Promise<readonly number[]> {
   const to = new Date(toMs).toISOString();
   const keys = await restoredKeys(cluster, { prefix: 'times/', to }).catch((error: Error) => error);

@@ -16,7 +16,10 @@ export function whyNoSlowDisks(): string | null {
   return `strace does not work here (apt-get install strace; containers need SYS_PTRACE): ${error?.message ?? stderr.trim()}`;
 }
 
-/** @param pid of etcd @param delayMs added to each sync */
+/**
+ * @param pid of etcd
+ * @param delayMs added to each sync
+ */
 export async function slowDown(pid: number, delayMs: number): Promise<SlowDisk> {
   const inject = `inject=fdatasync:delay_enter=${delayMs * 1_000}`;
   const args = ['-f', '-p', `${pid}`, '-e', 'trace=fdatasync', '-e', inject, '-o', '/dev/null'];

@@ -10,7 +10,7 @@ import { type Command, startCommand } from './commands.ts';
 import { whyNoDiscovery } from './etcdDiscovery.ts';
 import { cdkJsonWith, dataFolder, inShell, interrupt, npmStart, printedShell, ready, runPrinted } from './npmStart.ts';
 
-/** Waits until the printed endpoints lead to three different members. @returns their ids */
+/** Waits until the printed endpoints lead to three different members. Returns their ids. */
 function threeMembers(started: Command): Promise<string[]> {
   return within(120_000, 'each endpoint has its own member', async () => {
     const ids = Object.values((await runPrinted(started)).memberAt);

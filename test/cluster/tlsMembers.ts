@@ -66,7 +66,7 @@ async function memberAt(folder: string, number: number, authority: TestAuthority
   return member;
 }
 
-/** Replaces the member's keys and certificates. @returns those of the client port */
+/** Replaces the member's keys and certificates. Returns those of the client port. */
 export async function renew(member: TlsMember, authority: TestAuthority): Promise<KeyAndCertificate> {
   const instance = { instanceId: member.instanceId, address: member.address, domain };
   const [server, peer] = await Promise.all([authority.issue('server', instance), authority.issue('peer', instance)]);
@@ -92,7 +92,7 @@ interface HttpsAnswer {
   readonly body: string;
 }
 
-/** Sends an HTTPS request. @throws Error if the handshake fails or there is no answer */
+/** Sends an HTTPS request. Throws if the handshake fails or there is no answer. */
 export function ask(url: string, { shown, ca }: Client, method = 'GET', body = '', headers = {}): Promise<HttpsAnswer> {
   return new Promise((resolve, reject) => {
     const asked = request(
@@ -106,7 +106,7 @@ export function ask(url: string, { shown, ca }: Client, method = 'GET', body = '
   });
 }
 
-/** Connects with exactly this TLS version. @returns the server's certificate; null if the handshake failed */
+/** Connects with exactly this TLS version. Returns the server's certificate; null if the handshake failed. */
 export function offers(
   host: string,
   port: number,

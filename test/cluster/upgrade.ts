@@ -73,7 +73,10 @@ export async function startedSince(
   return [...(await startsOf(cluster))].map(([id, count]) => count - (before.get(id) ?? 0));
 }
 
-/** Waits for three healthy members that list three members. @param lost instance that does not count */
+/**
+ * Waits for three healthy members that list three members.
+ * @param lost instance that does not count
+ */
 export async function threeHealthy(cluster: TestCluster, lost: string): Promise<void> {
   await within(120_000, 'three healthy members', async () => {
     const members = (await cluster.members()).filter(({ instanceId }) => instanceId !== lost);

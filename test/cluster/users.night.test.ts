@@ -78,7 +78,7 @@ function gatewayClient(password: string): (address: string, name: string) => Pro
   };
 }
 
-/** Writes without retries, to each member in turn. @returns a function that stops it, and returns all answers */
+/** Writes without retries, to each member in turn. Returns a function that stops it, and returns all answers. */
 function keepWriting(put: (address: string) => Promise<string>, pauseMs: number): () => Promise<readonly string[]> {
   let writing = true;
   const answers: string[] = [];

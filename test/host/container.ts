@@ -21,7 +21,7 @@ export interface Host extends Machine {
   readonly address: string;
   /** The cgroup of its systemd. */
   readonly cgroup: string;
-  /** Runs a script as root, as Run Command does. @returns its output @throws Error if it fails */
+  /** Runs a script as root, as Run Command does. Returns its output. Throws if it fails. */
   sh(script: string): Promise<string>;
   /** Returns the path on this machine of a file on the root volume. */
   pathOf(file: string): string;

@@ -106,7 +106,7 @@ async function currentHost(): Promise<Host> {
   return host;
 }
 
-/** Expects that the host is the same member after `fault`, with the write before it. @returns both statuses */
+/** Expects that the host is the same member after `fault`, with the write before it. Returns both statuses. */
 async function survives(host: Host, fault: (before: Description) => Promise<unknown>) {
   const before = await healthy(host);
   const value = String(performance.now());

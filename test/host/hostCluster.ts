@@ -27,7 +27,10 @@ export interface HostCluster extends TestCluster {
   deployCurrent(): Promise<void>;
 }
 
-/** Creates the cluster. @param assembly default: that of these sources */
+/**
+ * Creates the cluster.
+ * @param assembly default: that of these sources
+ */
 export async function openHostCluster(network: Network, assembly?: string): Promise<HostCluster> {
   const all = new Map<string, Host>();
   const current = new Set<Host>();

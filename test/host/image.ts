@@ -22,7 +22,7 @@ const packages = [
 /** The root folder of the image. Hosts never write to it. */
 export const image = join(dirname(cacheFolder()), `host-${suite}-${hash('sha256', packages.join()).slice(0, 8)}`);
 
-/** Builds the image unless it is in the cache. @throws Error with the output of debootstrap */
+/** Builds the image unless it is in the cache. Throws an error with the output of debootstrap. */
 export function prepareImage(say: (line: string) => void): Promise<void> {
   return locked('host-image', async () => {
     if (existsSync(image)) return;

@@ -29,7 +29,7 @@ const inside = [
   '"$@"; exit $?',
 ].join(' && ');
 
-/** Runs Node with these arguments. Ctrl-C ends it and everything that it started. @returns its exit code */
+/** Runs Node with these arguments. Ctrl-C ends it and everything that it started. Returns its exit code. */
 export async function runApart(args: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
   const unified = /^\S+ (\S+) cgroup2 /m.exec(readFileSync('/proc/mounts', 'utf8'))?.[1];
   if (unified === undefined) throw new Error('this machine has no cgroup2 file system, which systemd-nspawn needs');
@@ -55,7 +55,7 @@ export async function runApart(args: readonly string[], env: NodeJS.ProcessEnv):
   }
 }
 
-/** Creates the cgroup. @returns a command that runs the given one in it */
+/** Creates the cgroup. Returns a command that runs the given one in it. */
 export function inCgroup(cgroup: string, command: readonly string[]): string[] {
   mkdirSync(cgroup);
   return ['sh', '-c', 'echo 0 > "$0/cgroup.procs" && exec "$@"', cgroup, ...command];

@@ -14,7 +14,7 @@ const metadataAddress = '169.254.169.254';
 const bridge = 'hosts';
 
 export interface Network {
-  /** Connects a host. @returns the path of its network namespace @throws Error if the network is not isolated */
+  /** Connects a host. Returns the path of its network namespace. Throws if the network is not isolated. */
   plug(source: MetadataSource): Promise<string>;
   /** Disconnects a host without closing its connections. */
   unplug(source: MetadataSource): Promise<void>;
@@ -85,7 +85,10 @@ interface Route {
 
 const routesOf = async (options: string) => JSON.parse(await ip(`${options}-json route show table all`)) as Route[];
 
-/** Allows only the routes of this file, for IPv4 and IPv6. @param options of `ip` that select the namespace */
+/**
+ * Allows only the routes of this file, for IPv4 and IPv6.
+ * @param options of `ip` that select the namespace
+ */
 async function requireNoWayOut(options: string): Promise<void> {
   const own = new RegExp(`^(lo|eth0|${bridge}|host\\d+)$`);
   const found = (await routesOf(options)).find(

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
-/** @returns the output @throws Error with the error output if the program fails */
+/** Returns the output. Throws an error with the error output if the program fails. */
 export async function run(...[program = '', ...args]: readonly string[]): Promise<string> {
   const { stdout } = await promisify(execFile)(program, args, { maxBuffer: 2 ** 26 }).catch((error) => {
     throw new Error(`${error.message}${error.stdout}`);

@@ -96,7 +96,10 @@ function otherChanges({ node, key }: Place, source: string): Change[] {
   return canOmit ? [{ what: 'omitted', around: ['{ if (!faults.isOn(ID)) ', ' }'] }] : [];
 }
 
-/** @param faults of this file with their numbers, in the order of `faultsIn` @param switches path of switches.ts */
+/**
+ * @param faults of this file with their numbers, in the order of `faultsIn`
+ * @param switches path of switches.ts
+ */
 export function withFaults(source: string, faults: readonly (readonly [number, Fault])[], switches: string): string {
   const edits = faults.flatMap(([id, { start, end, around, inside }], index) =>
     [

@@ -33,7 +33,7 @@ export function copyProject(copy: string, faults: readonly Fault[]): void {
     writeFileSync(join(copy, file), withFaults(readFileSync(join(project, file), 'utf8'), own, switches));
 }
 
-/** Runs the test files once. @returns by fault, the trials that can notice it, the shortest first */
+/** Runs the test files once. Returns by fault, the trials that can notice it, the shortest first. */
 export function plannedTrials(
   copy: string,
   faults: readonly Fault[],

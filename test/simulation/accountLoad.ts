@@ -35,13 +35,13 @@ function print(what: string, figures: object): void {
   if (process.env.FIGURES !== undefined) process.stderr.write(`${what}: ${JSON.stringify(figures)}\n`);
 }
 
-/** Waits until the agents read EC2 as seldom as in an idle cluster. @returns the leader first */
+/** Waits until the agents read EC2 as seldom as in an idle cluster. Returns the leader first. */
 async function idleMembers(): Promise<[Member, Member, Member, ...Member[]]> {
   await sleep(150_000);
   return leaderFirst(await settled(cluster, 3));
 }
 
-/** Waits until another instance is a voter in place of the lost one. @returns the seconds since `fromMs` */
+/** Waits until another instance is a voter in place of the lost one. Returns the seconds since `fromMs`. */
 async function replaced(lost: Member, fromMs: number): Promise<number> {
   for (; Date.now() - fromMs < 1_200_000; await sleep(500)) {
     const [first] = (await cluster.members()).filter(({ instanceId }) => instanceId !== lost.instanceId);
@@ -53,7 +53,7 @@ async function replaced(lost: Member, fromMs: number): Promise<number> {
   throw new Error(`${lost.instanceId} was not replaced`);
 }
 
-/** Includes the reads after the repair. @returns the lowest level of EC2's bucket */
+/** Includes the reads after the repair. Returns the lowest level of EC2's bucket. */
 async function tokensLeft(what: string, fromMs: number, seconds: number): Promise<number> {
   await sleep(40_000);
   const tokens = fewestTokens(since(fromMs), fromMs, clusters);

@@ -11,7 +11,10 @@ type Body = Readonly<Record<string, unknown>>;
 export interface EtcdApi {
   /** Paths of its methods. */
   readonly paths: readonly string[];
-  /** @param path without the gateway's prefix @throws Refused with etcd's message */
+  /**
+   * @param path without the gateway's prefix
+   * @throws Refused with etcd's message
+   */
   call(disk: EtcdDisk, path: string, body: Body): Promise<object>;
 }
 

@@ -25,13 +25,16 @@ export interface EtcdRequests {
   readonly entries: readonly Entry[];
   /** Lasts as long as a request. */
   pause(): Promise<void>;
-  /** Waits until this member can commit. @throws Refused if it takes too long */
+  /** Waits until this member can commit. Throws Refused if it takes too long. */
   quorum(node: EtcdNode): Promise<void>;
-  /** Adds an entry to the log of each member in sync. @param data default: none */
+  /**
+   * Adds an entry to the log of each member in sync.
+   * @param data default: none
+   */
   commit(store: Store, data?: Buffer): void;
   /** Adds the first members to the log. */
   begin(members: readonly ConfigMember[]): void;
-  /** Returns the id of the changed member. @throws Refused */
+  /** Returns the id of the changed member. Throws Refused. */
   change(node: EtcdNode, change: Change): Promise<string>;
   /** Returns the members that this member lists. */
   listed(node: EtcdNode): readonly ConfigMember[];

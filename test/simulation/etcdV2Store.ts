@@ -1,7 +1,10 @@
 /** The keys of etcd's v2 API. An empty folder does not exist here. */
 
 export interface V2Store {
-  /** Returns a key, or the content of a folder; null if there is none. @param path `/` is the root */
+  /**
+   * Returns a key, or the content of a folder; null if there is none.
+   * @param path `/` is the root
+   */
   read(path: string, recursive: boolean): V2Node | null;
   write(path: string, value: string): void;
   /** Deletes a key, or a folder with its content. Returns false if there is none. */

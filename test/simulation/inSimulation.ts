@@ -9,7 +9,10 @@ import { createSimulation, type Simulation } from './simulatedMachine.ts';
 
 const realTimeoutMs = 900_000;
 
-/** Registers the tests of a file. A file can call it once. @param file path from the folder `test` */
+/**
+ * Registers the tests of a file. A file can call it once.
+ * @param file path from the folder `test`
+ */
 export async function testInSimulation(file: string): Promise<void> {
   const packages = { vitest: simulatedVitest((work) => simulation.passTime(work)) };
   const simulation: Simulation = createSimulation({ seed: 1, keepTrace: process.env.TRACE !== undefined, packages });

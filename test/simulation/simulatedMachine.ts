@@ -24,9 +24,9 @@ export interface Simulation {
   readonly clusters: readonly Cluster[];
   /** Called after each event. */
   readonly checks: Set<() => void>;
-  /** Runs a bundle in a new simulated process. @returns what it exports */
+  /** Runs a bundle in a new simulated process. Returns what it exports. */
   load(bundle: string, env?: Readonly<Record<string, string>>): Readonly<Record<string, unknown>>;
-  /** Lets time pass until the work has ended. @throws Error after `longestMs` */
+  /** Lets time pass until the work has ended. Throws after `longestMs`. */
   passTime<T>(work: T | Promise<T>): Promise<T>;
 }
 
@@ -104,7 +104,7 @@ function narrate(watch: Watch, who: string, line: string): void {
 
 let releases: string | undefined;
 
-/** Fills a cache with releases of the simulated etcd, from which the local AWS offers them. @returns its folder */
+/** Fills a cache with releases of the simulated etcd, from which the local AWS offers them. Returns its folder. */
 export function simulatedReleases(): string {
   if (releases !== undefined) return releases;
   releases = mkdtempSync(join(tmpdir(), 'releases-'));

@@ -23,7 +23,10 @@ export type Members = ReturnType<typeof createMembers>;
 
 const region = 'eu-west-1';
 
-/** @param network first three octets @param binaries paths by version */
+/**
+ * @param network first three octets
+ * @param binaries paths by version
+ */
 export function createMembers(network: string, binaries: Readonly<Record<string, string>>) {
   const folder = mkdtempSync(join(tmpdir(), 'members-'));
   const proxies = startProxies(() => {});

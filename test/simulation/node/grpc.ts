@@ -10,7 +10,7 @@ import { routeTo } from './route.ts';
 import type { Presented } from './tls.ts';
 import type { Later } from './wire.ts';
 
-/** A server that also answers gRPC. @throws Error with the message for the client */
+/** A server that also answers gRPC. Throws an error with the message for the client. */
 export interface GrpcServer {
   /** Paths of its methods, as in the JSON gateway. */
   readonly paths: readonly string[];

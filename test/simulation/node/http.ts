@@ -152,7 +152,10 @@ export function networkingOf(owner: SimulatedProcess, dateOf: () => string) {
   };
 }
 
-/** Returns a connection as `tls.connect` does. @param server as it listens at that place */
+/**
+ * Returns a connection as `tls.connect` does.
+ * @param server as it listens at that place
+ */
 function tlsSocket(wire: Wire, server: Secured | undefined): Wire {
   const certificate = () => (server === undefined ? undefined : new X509Certificate(server.presented().cert));
   return Object.assign(wire, {

@@ -41,7 +41,10 @@ export type Program = (owner: SimulatedProcess) => boolean;
 
 /** What differs between the instances on a machine. */
 export interface Conditions {
-  /** Returns the delay of a connection in each direction, and whether it is cut. @param place `HOST:PORT` */
+  /**
+   * Returns the delay of a connection in each direction, and whether it is cut.
+   * @param place `HOST:PORT`
+   */
   pace(from: SimulatedProcess, place: string): { readonly delayMs: number; readonly cut: boolean };
   clockAheadMs(of: SimulatedProcess): number;
   /** Returns whether the volume of this path has no space left. */
@@ -61,7 +64,10 @@ export interface Machine {
     args: readonly string[],
     options: { readonly env: Record<string, string>; readonly cwd: string },
   ): SimulatedProcess;
-  /** Returns false if there is no such process. @param signal 0: only checks that */
+  /**
+   * Returns false if there is no such process.
+   * @param signal 0: only checks that
+   */
   signal(pid: number, signal: NodeJS.Signals | 0): boolean;
   /** Answers a function of `node:fs` for a path below `/proc`; undefined for other paths. */
   proc(operation: string, path: string): unknown;

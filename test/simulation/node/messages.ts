@@ -92,7 +92,10 @@ export interface RequestOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Returns a `ClientRequest`. @param release takes the connection back after the response */
+/**
+ * Returns a `ClientRequest`.
+ * @param release takes the connection back after the response
+ */
 export function clientRequest(wire: Wire, options: RequestOptions, release: () => void): Writable {
   const { method, path: url, headers, signal } = options;
   const request = new Outgoing((sent) => wire.post({ method, url, headers: sent.headers, body: sent.body }));

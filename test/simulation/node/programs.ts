@@ -13,7 +13,7 @@ type Compiled = (...args: readonly unknown[]) => void;
 /** By content: instances have copies of the same bundle. */
 const compiled = new Map<string, Compiled>();
 
-/** Runs a CommonJS bundle in a process. @returns what it exports */
+/** Runs a CommonJS bundle in a process. Returns what it exports. */
 export function runBundle(owner: SimulatedProcess, file: string): Readonly<Record<string, unknown>> {
   const { require, globals } = surroundingsOf(owner);
   const module = { exports: {} };

@@ -6,7 +6,10 @@ import type { Later } from './wire.ts';
 const latencyMs = 0.5;
 const retransmissionMs = 1_000;
 
-/** Delivers packets in order. While the link is cut, they wait, as with TCP. @param place `HOST:PORT` */
+/**
+ * Delivers packets in order. While the link is cut, they wait, as with TCP.
+ * @param place `HOST:PORT`
+ */
 export function routeTo(from: SimulatedProcess, place: string): Later {
   const { timeline, conditions } = from.machine;
   const packets: (() => void)[] = [];

@@ -105,9 +105,15 @@ export interface Network {
   close(place: string): void;
   /** Returns the server that listens there. */
   at(place: string): Listening | undefined;
-  /** @param client null: plain HTTP @returns why a connection fails */
+  /**
+   * @param client null: plain HTTP
+   * @returns why a connection fails
+   */
   refusal(place: string, client: Presented | null): Error | null;
-  /** Emits `connect`, and then `secureConnect` with TLS. @param client default: plain HTTP */
+  /**
+   * Emits `connect`, and then `secureConnect` with TLS.
+   * @param client default: plain HTTP
+   */
   connect(later: Later, place: string, client?: Presented | null): Wire;
 }
 

@@ -2,7 +2,10 @@
 import { commonName } from '../../../infra/cli/upgrade/steps.ts';
 import { calledTasks, machineNames } from '../../workflows/definitions.ts';
 
-/** Returns the states with a task at which no fault has occurred. @param counted as for `coverageOf` */
+/**
+ * Returns the states with a task at which no fault has occurred.
+ * @param counted as for `coverageOf`
+ */
 export function missedStates(counted: readonly string[]): readonly string[] {
   // One definition makes both machines of a hop, and the states of all its members.
   const common = (machine = '', state = '') => `${machine.replace(/ByReplacement$/, '')}: ${commonName(state)}`;

@@ -56,7 +56,7 @@ async function dnsProblem(scene: Scene): Promise<string | null> {
   );
 }
 
-/** Adds the changes of the record and the agents' problems to the trace. @throws Error if an item has a wrong time */
+/** Adds the changes of the record and the agents' problems to the trace. Throws if an item has a wrong time. */
 async function narrateEnd({ cluster, watch }: Scene, before: string): Promise<void> {
   for (const found of (await itemsOf(cluster, '')).filter((one) => !before.includes(JSON.stringify(one)))) {
     const { item, cluster: _, ...fields } = found;

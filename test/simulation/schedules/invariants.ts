@@ -43,7 +43,7 @@ export function quorumKept(scene: Scene): () => void {
   };
 }
 
-/** A task that starts without its lock changes no group and no instance. @returns what to call as each task starts */
+/** A task that starts without its lock changes no group and no instance. Returns what to call as each task starts. */
 export function onlyHolderActs({ cluster, watch }: Scene): (event: TaskEvent) => Promise<void> {
   const stale = new Map<string, string>();
   const { disturbances } = cluster.localAws.services;

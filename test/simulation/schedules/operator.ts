@@ -97,7 +97,10 @@ async function startOver({ scene, client }: Stage, { deployedLater }: Operation)
   if (deployedLater === undefined) client.mayLose(Number.POSITIVE_INFINITY);
 }
 
-/** docs/runbook.md#lock-held @param resumes false: abandons the operation */
+/**
+ * docs/runbook.md#lock-held
+ * @param resumes false: abandons the operation
+ */
 async function unhalt(scene: Scene, { machine, request, actions }: Operation, resumes: boolean) {
   if (resumes || machine === 'RecoverCluster')
     return execute(scene, machine, actions?.includes('resume') ? { action: 'resume' } : request);

@@ -63,7 +63,10 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   if (scenario.cluster.etcd.startsWith('3.')) await until(() => sleep(5_000).then(client.lostInArchive));
 }
 
-/** Runs the executions of a scenario. @returns as `failureOf`, for the last one */
+/**
+ * Runs the executions of a scenario.
+ * @returns as `failureOf`, for the last one
+ */
 async function operate(scene: Scene, { scenario, steps }: Schedule, injection: Injection): Promise<string | null> {
   const { machine, detours = [], request, actions, hasDryRun } = scenarios[scenario];
   const kinds = new Set(steps.map(({ fault }) => fault));
@@ -99,7 +102,7 @@ async function discardedByResumption({ cluster }: Scene, { scenario, steps }: Sc
     .length;
 }
 
-/** Waits for a cluster with an archive. @returns its record as JSON */
+/** Waits for a cluster with an archive. Returns its record as JSON. */
 async function prepare(scene: Scene, { redeployed }: Scenario): Promise<string> {
   const { cluster } = scene;
   await succeeds(cluster.ended(cluster.firstExecution));

@@ -31,7 +31,10 @@ export interface Scenario {
   readonly starts?: number;
   /** Whether a resumption terminates an unfinished new instance, which may have started etcd (docs/design.md). */
   readonly discardsOnResume?: boolean;
-  /** Whether the members show the result of the operation. @param first ids of the first instances */
+  /**
+   * Whether the members show the result of the operation.
+   * @param first ids of the first instances
+   */
   reached?(members: readonly Description[], first: readonly string[], cluster: TestCluster): boolean;
 }
 

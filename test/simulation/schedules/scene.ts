@@ -55,7 +55,7 @@ export function diskOf({ serving }: Scene, { instanceId }: Host) {
 
 /**
  * Marks the data of these instances as lost, unless the other voters would not be a quorum: only RecoverCluster helps
- * then. A voter that is leaving does not count. @returns whether they were marked
+ * then. A voter that is leaving does not count. Returns whether they were marked.
  */
 export function doom(scene: Scene, lost: readonly Host[]): boolean {
   const idsOf = (hosts: readonly Host[]) => hosts.flatMap((host) => diskOf(scene, host)?.node.data?.memberId ?? []);

@@ -16,7 +16,10 @@ export interface Schedule {
   readonly steps: readonly Step[];
 }
 
-/** Returns the random schedule of a seed. @param names scenarios, which take turns */
+/**
+ * Returns the random schedule of a seed.
+ * @param names scenarios, which take turns
+ */
 export function scheduleOf(seed: number, names: readonly ScenarioName[]): Schedule {
   const scenario = names[seed % names.length] as ScenarioName;
   const random = seeded(seed);
@@ -37,7 +40,7 @@ export function replayOf({ scenario, seed, steps }: Schedule): string {
   return `npm run simulate -- --machine ${scenario} --seed ${seed} --faults '${faults}' --trace`;
 }
 
-/** Parses the value of `--faults`. @throws RangeError with what is allowed */
+/** Parses the value of `--faults`. Throws RangeError with what is allowed. */
 export function stepsIn(text: string): readonly Step[] {
   if (text === 'none') return [];
   return text.split(',').map((one) => {

@@ -50,7 +50,7 @@ export async function loseQuorum(scene: Scene, lost: readonly Host[]): Promise<v
   await sleep(10_000);
 }
 
-/** Waits for a healthy cluster. @throws Error unless exactly these instances have joined again, each once */
+/** Waits for a healthy cluster. Throws unless exactly these instances have joined again, each once. */
 export async function expectReplaced(scene: Scene, hosts: readonly Host[]): Promise<void> {
   // A status can be older than the last fault.
   await sleep(5_000);

@@ -23,7 +23,7 @@ async function addMounts(stage: Stage): Promise<void> {
   await converged(stage.scene);
 }
 
-/** etcd ends with its volume. @returns a function that ends the fault */
+/** etcd ends with its volume. Returns a function that ends the fault. */
 function remove(stage: Stage, host: Host): () => void {
   const [volume, { mounts }] = [volumeOf(host), stage.scene.weather];
   ofHost.etcdCrashes(host, occasion(stage, `the data volume of ${host.instanceId} is removed`, 0));

@@ -8,7 +8,7 @@ import { hostsOf, type Scene } from './scene.ts';
 /** The longest wait of the product is a lifecycle hook of 15 minutes. */
 const usualMs = 20 * 60_000;
 
-/** Waits until `problem` returns null. @throws Error with the last problem after `longestMs` */
+/** Waits until `problem` returns null. Throws an error with the last problem after `longestMs`. */
 export async function until(problem: () => Promise<string | null>, longestMs = usualMs): Promise<void> {
   for (const beganAtMs = Date.now(); ; await sleep(1_000 + (Date.now() - beganAtMs) / 20)) {
     const found = await problem();
@@ -17,7 +17,7 @@ export async function until(problem: () => Promise<string | null>, longestMs = u
   }
 }
 
-/** Waits for the end of an execution. @returns why it did not succeed; null if it did */
+/** Waits for the end of an execution. Returns why it did not succeed; null if it did. */
 export async function failureOf({ cluster, watch }: Scene, executionArn: string): Promise<string | null> {
   for (;;) {
     const {
@@ -34,7 +34,10 @@ export async function failureOf({ cluster, watch }: Scene, executionArn: string)
   }
 }
 
-/** Runs an execution. @returns as `failureOf` */
+/**
+ * Runs an execution.
+ * @returns as `failureOf`
+ */
 export async function execute(scene: Scene, machine: string, input: object): Promise<string | null> {
   scene.watch.say('OPERATOR', `starts ${machine}`, input);
   return failureOf(scene, await starterOf(machine)(scene.cluster, input));
