@@ -64,19 +64,19 @@ async function nextGeneration(etcd: string): Promise<number> {
 
 interface State {
   readonly name: string;
-  /** Empty if the state runs ReconfigureMembers. */
-  readonly task: string;
+  /** Null if the state runs ReconfigureMembers. */
+  readonly task: string | null;
 }
 const states: readonly State[] = [
   { name: 'Read the authorities', task: 'readAuthorities' },
   { name: 'Plan the rotation', task: 'planAuthorityRotation' },
   { name: 'Take the operation lock', task: 'takeLock' },
   { name: 'Trust both authorities', task: 'moveAuthority' },
-  { name: 'Make every member trust both authorities', task: '' },
+  { name: 'Make every member trust both authorities', task: null },
   { name: 'Sign with the target authority', task: 'moveAuthority' },
-  { name: 'Renew every member certificate with the target authority', task: '' },
+  { name: 'Renew every member certificate with the target authority', task: null },
   { name: 'Trust only the target authority', task: 'moveAuthority' },
-  { name: 'Remove the other authority from every member', task: '' },
+  { name: 'Remove the other authority from every member', task: null },
   { name: 'Release the lock', task: 'releaseLock' },
 ];
 const now = { sign: 'now', drop: 'now' } as const;
@@ -97,7 +97,7 @@ async function renewedClient(): Promise<void> {
 
 /** Delays the next run of this state's task, so that the test can interrupt it. */
 function delay({ task }: State): void {
-  if (task !== '') delayTask(cluster.localAws, task, 1_000);
+  if (task !== null) delayTask(cluster.localAws, task, 1_000);
 }
 
 describe('RotateCertificateAuthority under load', () => {
@@ -131,7 +131,7 @@ describe('RotateCertificateAuthority under load', () => {
     for (const state of states) {
       delay(state);
       await entered(cluster, execution, state.name);
-      if (state.task !== '') await killLambdaOf(cluster.localAws, state.task);
+      if (state.task !== null) await killLambdaOf(cluster.localAws, state.task);
     }
     await succeeds(cluster.ended(execution));
     await renewed;

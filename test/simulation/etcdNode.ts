@@ -4,8 +4,8 @@
 export type Store = 'v2' | 'v3' | null;
 
 export interface Entry {
-  /** Release that wrote it. */
-  readonly by: string;
+  /** Release that wrote it; null if no leader did. */
+  readonly by: string | null;
   readonly store: Store;
   /** raftpb.EntryType: 1 changes the membership. */
   readonly type: number;

@@ -72,7 +72,7 @@ export function createRequests(
   const diskOf = (node: EtcdNode | undefined | null) => [...disks.values()].find((disk) => disk.node === node);
 
   function commit(store: Store, data: Buffer = Buffer.alloc(0), type = 0): void {
-    entries.push({ by: diskOf(etcd.leader)?.version ?? '', store, data, type });
+    entries.push({ by: diskOf(etcd.leader)?.version ?? null, store, data, type });
     for (const disk of disks.values()) if (runs(disk.node) && etcd.inSync(disk.node)) disk.write(entries);
   }
 
@@ -102,7 +102,7 @@ export function createRequests(
     commit,
     begin(members) {
       for (const { id, peerUrl, learner } of members)
-        entries.push({ by: '', store: null, type: 1, data: changeEntry(id, { kind: 'add', peerUrl, learner }) });
+        entries.push({ by: null, store: null, type: 1, data: changeEntry(id, { kind: 'add', peerUrl, learner }) });
     },
     pause: () => wait(random.between(0.3, 2)),
     async quorum(node) {

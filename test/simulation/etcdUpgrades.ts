@@ -73,5 +73,5 @@ export function hasV2Keys(disk: EtcdDisk, entries: readonly Entry[]): boolean {
 
 /** Whether a start replays entries of releases before this one. */
 export function replays(disk: EtcdDisk, entries: readonly Entry[], release: string): boolean {
-  return entries.slice(disk.snapshotAt, disk.last).some(({ by }) => by !== '' && compareVersions(by, release) < 0);
+  return entries.slice(disk.snapshotAt, disk.last).some(({ by }) => by !== null && compareVersions(by, release) < 0);
 }

@@ -8,10 +8,10 @@ import { hostsOf, type Scene } from './scene.ts';
 import { converged, until } from './waits.ts';
 
 /**
- * @param before the record before the operation, as JSON
+ * @param before the record before the operation, as JSON; null if there was none
  * @throws Error if members, groups and DNS do not agree in time, or if the cluster lacks an acknowledged write
  */
-export async function checkEnd(scene: Scene, client: Client, before: string): Promise<void> {
+export async function checkEnd(scene: Scene, client: Client, before: string | null): Promise<void> {
   client.stop();
   await until(async () => groupProblem(scene) ?? (await dnsProblem(scene)));
   await until(() => hookProblem(scene), 120_000);
@@ -57,8 +57,8 @@ async function dnsProblem(scene: Scene): Promise<string | null> {
 }
 
 /** Adds the changes of the record and the agents' problems to the trace. Throws if an item has a wrong time. */
-async function narrateEnd({ cluster, watch }: Scene, before: string): Promise<void> {
-  for (const found of (await itemsOf(cluster, '')).filter((one) => !before.includes(JSON.stringify(one)))) {
+async function narrateEnd({ cluster, watch }: Scene, before: string | null): Promise<void> {
+  for (const found of (await itemsOf(cluster, '')).filter((one) => !before?.includes(JSON.stringify(one)))) {
     const { item, cluster: _, ...fields } = found;
     const atMs = Date.parse(String(fields.at));
     // The clock of an instance can be wrong by hours.

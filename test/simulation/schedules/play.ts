@@ -36,7 +36,7 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   clocksIgnored(scene);
   const client = startClient(scene);
   const isFirst = /ClusterBootstrap|AdoptCluster/.test(scenario.machine) && scenario.deployedLater === undefined;
-  const before = isFirst ? '' : await prepare(scene, scenario);
+  const before = isFirst ? null : await prepare(scene, scenario);
   const stage = { scene, client, random: seeded(schedule.seed) };
   await scenario.story?.(stage);
   const first = hostsOf(scene).map(({ instanceId }) => instanceId);
