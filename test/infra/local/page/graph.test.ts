@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { parseDefinition } from '../../../../infra/local/page/definition.ts';
 import { elementId, graphOf, ruleLabel } from '../../../../infra/local/page/graph.ts';
 import { svgOf } from '../../../../infra/local/page/svg.ts';
-import { definitionOf } from '../../../workflows/definitions.ts';
+import { definitionsWith, settings } from '../../../workflows/definitions.ts';
 import { definition } from './rehearsal.ts';
 
 const pass = { Type: 'Pass', End: true } as const;
@@ -106,7 +106,8 @@ describe('graphOf', () => {
 });
 
 describe.each(['UpgradeHop', 'UpgradeHopByReplacement'] as const)('the drawing of %s', async (machine) => {
-  const svg = await svgOf(graphOf(parseDefinition(JSON.stringify(definitionOf(machine, { members: 3 })))));
+  const definition = definitionsWith({ ...settings, members: 3 })(machine);
+  const svg = await svgOf(graphOf(parseDefinition(JSON.stringify(definition))));
   const texts = [...svg.matchAll(/<text[^>]* x="(.+?)" y="(.+?)"[^>]*>(.*?)</g)]
     .map(([, x, y, text = '']) => ({ x: Number(x), y, text: plain(text).trim() }))
     .sort((a, b) => a.x - b.x);
