@@ -126,7 +126,7 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
     upload,
     uploadData: needing(volume, upload),
   };
-  const turns = createMembershipTurns(record, identity.instanceId, { ...systemClock, epochMs: aws.nowMs });
+  const turns = createMembershipTurns(basics);
   const disk = createDisk(layout, volume);
   const certificates = createCertificates({ ...identity, folder: layout.tls, volume, aws, log });
   const oldAccess = createOldAccess(aws, record);
@@ -291,5 +291,5 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
     }),
   };
   dutyState = startDuties(context);
-  await keepMember({ ...context, nowMs: clock.awsMs }, supervisor);
+  await keepMember(context);
 }

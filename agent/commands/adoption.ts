@@ -30,7 +30,7 @@ export async function holdOldCluster(step: AdoptionStep, context: AdoptionContex
     });
   return withView('the old cluster is not ready for new members', step, context, async (seen) => {
     await holdLockKeys(seen, context);
-    return (await oldLeaderReason(seen, context.identity.cluster, context.nowMs())) ?? {};
+    return (await oldLeaderReason(seen, context.identity.cluster, context.clock.awsMs())) ?? {};
   });
 }
 

@@ -4,7 +4,7 @@ import { Fault } from '#etcd/reports/faults.ts';
 import { holdsLock } from '#etcd/rules/lockRules.ts';
 import type { ClusterRecord } from '../clients/aws/record.ts';
 import type { EtcdMembership, EtcdMembershipOptions } from '../clients/etcd/etcdMembership.ts';
-import type { AgentParts } from '../duties/agentParts.ts';
+import type { AgentContext } from '../duties/context.ts';
 import type { Draining } from '../duties/dns/clusterDns.ts';
 import type { Disk } from '../duties/process/disk.ts';
 import type { Transport } from '../duties/process/transport.ts';
@@ -13,7 +13,10 @@ import type { Description } from '../protocol.ts';
 
 export interface CommandContext
   extends Draining,
-    Pick<AgentParts, 'identity' | 'layout' | 'supervisor' | 'turns' | 'log' | 'readClusterView' | 'observe'> {
+    Pick<
+      AgentContext,
+      'identity' | 'clock' | 'etcd' | 'layout' | 'supervisor' | 'turns' | 'log' | 'readClusterView' | 'observe'
+    > {
   readonly disk: Pick<
     Disk,
     | 'hasMember'
@@ -41,7 +44,7 @@ export interface CommandContext
   /** Installs a release if it is missing. @returns path of the binary @throws Fault `ReleaseUnavailable` */
   readonly install: (version: string) => Promise<string>;
   /** Membership calls through one member. */
-  readonly membership: (options: EtcdMembershipOptions) => EtcdMembership;
+  readonly membership: (context: EtcdMembershipOptions) => EtcdMembership;
   readonly transport: Pick<
     Transport,
     'files' | 'obtain' | 'read' | 'startedWith' | 'onDisk' | 'state' | 'isShown' | 'present'

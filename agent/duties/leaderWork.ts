@@ -37,7 +37,7 @@ export function createLeaderWork(context: AgentContext): LeaderWork {
   const { identity, record, dns, reports, log, aws } = context;
   const housekeeping = createHousekeeping(context);
   const space = createDatabaseSpace(context);
-  const watchAdoption = createAdoptionWatch({ ...context, nowMs: aws.nowMs });
+  const watchAdoption = createAdoptionWatch(context);
   const state: LeaderState = { round: null, known: null, dns: null, foreignMembers: [] };
   let forOldLeader: ClusterState | null = null;
   let drained = false;

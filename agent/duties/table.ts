@@ -35,7 +35,7 @@ export type DutyState = Pick<
 
 /** Starts all duties. They run until the process ends. Returns a function that returns their state. */
 export function startDuties(context: AgentContext): () => DutyState {
-  const { identity, log, observe, aws, tuning, transport, dns, reports, backups } = context;
+  const { identity, log, observe, tuning, transport, dns, reports, backups } = context;
   const leader = createLeaderWork(context);
   const leadership = createLeadership(context);
   const disks = createDiskWatch(context);
@@ -43,7 +43,7 @@ export function startDuties(context: AgentContext): () => DutyState {
   const data = createDataWatch(context);
   const archiving = followLog(context, () => data.agreed);
   const watchVolume = createVolumeWatch(context);
-  const replaceOwn = createReplacement({ ...context, upload: context.uploadReplaced });
+  const replaceOwn = createReplacement(context);
   const keepUsers = createUserKeeping(context);
   const watchQuorum = createQuorumLost(context);
   const restartOptions = {
@@ -194,7 +194,7 @@ export function startDuties(context: AgentContext): () => DutyState {
       everyMs: 1_000,
       whileLeaving: true,
       underLock: [],
-      run: () => endResumption(context, serves, aws.nowMs),
+      run: () => endResumption(context, serves),
     },
     {
       name: 'backup',
@@ -207,17 +207,15 @@ export function startDuties(context: AgentContext): () => DutyState {
     { name: 'certificates', everyMs: 60_000, whileLeaving: true, underLock: [], run: () => transport.renew() },
   ];
 
-  void leaveWhenTerminated({
+  const whileLeaving: AgentContext = {
     ...context,
     readClusterView: withDataComparison(context),
-    drainTarget: dns.drainTarget,
-    makeLastBackup: backups.makeLastBackup,
-    drain: leader.drain,
     enter(phase, reason, code) {
       leaving = true;
       context.enter(phase, reason, code);
     },
-  });
+  };
+  void leaveWhenTerminated(whileLeaving, leader.drain);
   for (const duty of duties) void keepRunning(duty, context, () => leaving);
   void keepPublishing(metrics, context);
   return () => ({

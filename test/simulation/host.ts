@@ -1,14 +1,10 @@
 /** One instance from boot to end: its disk, its etcd, and the real agent's duties, which crash and restart. */
 
-import type { TlsFiles } from '#etcd/process/arguments.ts';
-import type { MemberObservation } from '#etcd/rules/health.ts';
 import type { Identity } from '../../agent/clients/aws/identity.ts';
-import type { Metadata } from '../../agent/clients/aws/metadata.ts';
 import { createHousekeeping } from '../../agent/duties/membership/housekeeping.ts';
 import { leaveWhenTerminated } from '../../agent/duties/membership/leave.ts';
 import { createMembershipTurns } from '../../agent/duties/membership/membershipTurns.ts';
 import { createPromotion } from '../../agent/duties/membership/promote.ts';
-import type { BootOptions } from '../../agent/duties/process/boot.ts';
 import { versionOf } from '../../agent/duties/process/boot.ts';
 import { rememberingRuns } from '../../agent/duties/process/disk.ts';
 import { keepMember } from '../../agent/duties/process/member.ts';
@@ -22,7 +18,6 @@ import { shareRegions } from '../../agent/duties/view/shareRegions.ts';
 import type { Clock } from '../../agent/host/clock.ts';
 import { layoutBelow } from '../../agent/host/layout.ts';
 import { contextWith } from '../agent/duties/context.ts';
-import { partly } from '../partly.ts';
 import { later } from './calls.ts';
 import type { CloudInstance } from './cloud.ts';
 import { instancesFor } from './cloudAccess.ts';
@@ -111,8 +106,8 @@ export function startAgent(world: World, host: Host): void {
   const log = (event: string, fields?: object) => watch.say(instanceId, event, fields);
   const record = recordFor(world, life);
   const instances = withBackOff(() => instancesFor(world, life), clock, world.random.next)(identity.region);
-  const turns = createMembershipTurns(record, instanceId, clock);
-  const basics = contextWith({ identity, record, instancesIn: () => instances, etcd: access, clock });
+  const basics = contextWith({ identity, record, instancesIn: () => instances, etcd: access, log, clock });
+  const turns = createMembershipTurns(basics);
   const around = createClusterView(basics, shareRegions(basics), turns, () => 'plain');
   const { node } = host;
   const { notes } = host.disk;
@@ -146,32 +141,31 @@ export function startAgent(world: World, host: Host): void {
   const metadata = {
     targetLifecycleState: async () =>
       cloud.find(instanceId)?.lifecycle?.startsWith('Terminating') ? 'Terminated' : 'InService',
-  } as Metadata;
+  };
   const binary = `/opt/etcd/releases/${etcd.version}/etcd`;
   // Simulated groups always want members, so no data is stored for a later start.
   const never = () => Promise.reject(new Error('simulated groups always want members'));
   const ending = {
     isDeleted: async () => false,
-    makeLastBackup: never,
+    backups: { makeLastBackup: never },
     dormancy: { isStored: () => false, store: never },
     storeCopy: never,
-    reports: createReports(),
     observe: async () => {
       const leaderId = runs(node) ? (etcd.leader?.data?.memberId ?? null) : null;
       const seen = { members: null, leaderId, readAndWrite: { ok: leaderId !== null && etcd.inSync(node) } };
-      return { pid: node.pid, seen: seen as MemberObservation, member: null, database: null };
+      return { pid: node.pid, seen, member: null, database: null };
     },
   };
   // Simulated clusters use plain HTTP.
   const transport = {
-    files: {} as TlsFiles,
+    files: {},
     secure: () => Promise.reject(new Error('no certificates here')),
     secureWithNewCertificates: () => Promise.reject(new Error('no certificates here')),
     ofNewMembers: async () => 'plain' as const,
     trustOldCluster: async () => {},
     present: () => {},
   };
-  const releases = partly<BootOptions['releases']>({ installed: () => binary, install: async () => binary });
+  const releases = { installed: () => binary, install: async () => binary };
   // Settings that change etcd's flags change no membership. Only the time for reading them matters here.
   const tuning = {
     refresh: () =>
@@ -181,7 +175,12 @@ export function startAgent(world: World, host: Host): void {
       ),
   };
   let leaving = false;
-  const shared = {
+  const context = contextWith({
+    ...ending,
+    supervisor,
+    releases,
+    transport,
+    restore: never,
     identity,
     layout,
     disk,
@@ -198,8 +197,8 @@ export function startAgent(world: World, host: Host): void {
     etcd: access,
     clock,
     tuning,
-  };
-  const housekeeping = createHousekeeping(shared);
+  });
+  const housekeeping = createHousekeeping(context);
   const failed = (error: Error) => watch.violated(`the agent of ${instanceId} failed: ${error.stack}`);
   const repeat = (everyMs: number, work: () => Promise<unknown>) => {
     void (async () => {
@@ -209,7 +208,7 @@ export function startAgent(world: World, host: Host): void {
       }
     })();
   };
-  leaveWhenTerminated({ ...shared, ...ending, supervisor, enter: () => (leaving = true) }).catch(failed);
+  leaveWhenTerminated({ ...context, enter: () => (leaving = true) }, null).catch(failed);
   const noteProgress = createProgressNoting({
     notes,
     pid: () => node.pid,
@@ -221,13 +220,10 @@ export function startAgent(world: World, host: Host): void {
       }),
   });
   repeat(noteProgressEveryMs, noteProgress);
-  const promote = createPromotion({ ...shared, observe: ending.observe });
+  const promote = createPromotion(context);
   repeat(promoteEveryMs, async () => leaving || (await promote()));
   repeat(housekeepEveryMs, async () => {
     if (!leaving && etcd.leader === host.node && host.node.pid !== null) await housekeeping.round();
   });
-  keepMember(
-    { ...shared, reports: createReports(), releases, transport, restore: never, enter: () => {} },
-    supervisor,
-  ).catch(failed);
+  keepMember(context).catch(failed);
 }

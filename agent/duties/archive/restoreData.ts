@@ -17,15 +17,8 @@ import {
   raisingRelease,
   writtenRevision,
 } from '../../restore/raiseRevisions.ts';
-import type { RestoreMember } from '../../restore/restoreProcess.ts';
 import { NotLoaded, runAlone } from '../../restore/runAlone.ts';
-import type { AgentParts } from '../agentParts.ts';
-
-export interface RestoreDataOptions extends Pick<AgentParts, 'layout' | 'reports' | 'log'> {
-  readonly restore: RestoreMember;
-  /** Epoch milliseconds by AWS's clock. */
-  readonly nowMs?: () => number;
-}
+import type { AgentBasics } from '../basics.ts';
 
 export interface RestoreTarget extends Omit<RestoredMember, 'clusterToken'> {
   /** @returns path of the binary */
@@ -46,8 +39,8 @@ const reportedMs = 86_400_000;
  * and its raft index continue above theirs. The leases that the data names are revoked before etcd serves.
  * @throws NotLoaded if the data is damaged; Error for other reasons, also if leases cannot be revoked
  */
-export async function restoreData(options: RestoreDataOptions, data: StoredData, target: RestoreTarget): Promise<void> {
-  const { restore, reports, log, nowMs = Date.now } = options;
+export async function restoreData(basics: AgentBasics, data: StoredData, target: RestoreTarget): Promise<void> {
+  const { restore, reports, log, clock } = basics;
   const { etcdVersion: version, raisesRevisionsTo, passesRevisions = 0, revokesLeases } = data;
   const { dataDir, peerUrl, install } = target;
   const binary = await install(version);
@@ -68,7 +61,7 @@ export async function restoreData(options: RestoreDataOptions, data: StoredData,
 
   const hasV3 = factsOf(version).dataApi === 'v3';
   const revokes = hasV3 && revokesLeases !== undefined;
-  await endOldWatches(options, data, target, binary).catch(async (error: Error) => {
+  await endOldWatches(basics, data, target, binary).catch(async (error: Error) => {
     if (error instanceof NotLoaded) throw error;
     const problem =
       'the revisions are not higher than before the recovery, so clients that continue a watch can miss events';
@@ -79,8 +72,8 @@ export async function restoreData(options: RestoreDataOptions, data: StoredData,
   // The v2 API has no tokens, and its keys expire at a time of day.
   if (!hasV3) return;
   const ending = {
-    firstIndex: indexAboveAll(nowMs()),
-    keepsLeasesFromSeconds: keptFromSeconds(revokesLeases, nowMs()),
+    firstIndex: indexAboveAll(clock.awsMs()),
+    keepsLeasesFromSeconds: keptFromSeconds(revokesLeases, clock.awsMs()),
   };
   await restore(null, { ...member(), ...ending }).catch((error: Error) => {
     // A lock that comes back can have two owners. The data itself is sound.
@@ -91,7 +84,10 @@ export async function restoreData(options: RestoreDataOptions, data: StoredData,
   });
 }
 
-/** Runs etcd with the data. @param writes how many revisions `use` may write */
+/**
+ * Runs etcd with the data.
+ * @param writes how many revisions `use` may write
+ */
 function withEtcd<Result>(
   binary: string,
   { etcdVersion: version, v2Api }: StoredData,
@@ -108,7 +104,7 @@ function withEtcd<Result>(
  * @throws Error with the reason; the data is lost then
  */
 async function endOldWatches(
-  { layout }: RestoreDataOptions,
+  { layout }: AgentBasics,
   data: StoredData,
   target: RestoreTarget,
   binary: string,

@@ -11,24 +11,16 @@ import type { TransportMode } from '#etcd/record/start.ts';
 import { isReplaced } from '#etcd/rules/recovery.ts';
 import { regionOfZone } from '#etcd/rules/regions.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
-import { systemClock } from '../../host/clock.ts';
 import { syncTree } from '../../host/files.ts';
 import { NotLoaded } from '../../restore/runAlone.ts';
-import type { AgentParts } from '../agentParts.ts';
-import type { MemberNotes } from '../process/memberNotes.ts';
+import type { AgentContext } from '../context.ts';
 import { createConfirmations } from '../view/confirmations.ts';
 import { groupIn, wantedBy } from '../view/regionViews.ts';
-import { type RestoreDataOptions, restoreData } from './restoreData.ts';
-
-export interface ResumeOptions
-  extends Omit<AgentParts, 'enter' | 'etcd' | 'instances' | 'observe' | 'supervisor' | 'turns'>,
-    RestoreDataOptions {
-  readonly notes: Pick<MemberNotes, 'noteVoters'>;
-}
+import { restoreData } from './restoreData.ts';
 
 /** What the first member needs to start. */
 export interface FirstMember {
-  /** Obtains the certificates that the member needs. @returns its transport */
+  /** Obtains the certificates that the member needs, and returns its transport. */
   readonly prepareTransport: () => Promise<TransportMode>;
   readonly files: TlsFiles;
   readonly clusterToken: string;
@@ -45,24 +37,38 @@ export type Resumed =
 const leftToOthersMs = 30_000;
 
 export interface Resumption {
-  /** Runs one step. @returns null if the cluster has members, which this instance joins */
+  /** Runs one step. Returns null if the cluster has members, which this instance joins. */
   step(first: FirstMember): Promise<Resumed | null>;
 }
 
-export function createResumption(options: ResumeOptions): Resumption {
-  const { identity, metadata, disk, record, log, clock = systemClock } = options;
+export function createResumption(context: AgentContext): Resumption {
+  const { identity, metadata, disk, record, log, clock } = context;
   const confirmations = createConfirmations(clock.monotonicMs);
   let failure: { readonly atMs: number; readonly reason: string } | null = null;
 
   async function isGone({ instanceId, zone }: DormantClaim): Promise<boolean> {
     const region = regionOfZone(zone) ?? identity.region;
-    const instance = await options.instancesIn(region).byId(instanceId);
+    const instance = await context.instancesIn(region).byId(instanceId);
     return confirmations.confirmed(instanceId, instance === null || instance.state === 'terminated');
   }
 
   async function homeWantsMembers(): Promise<boolean> {
     const settings = await record.readSettings();
-    return wantedBy(await groupIn(options.instancesIn(identity.homeRegion), settings?.groupName ?? '')) > 0;
+    return wantedBy(await groupIn(context.instancesIn(identity.homeRegion), settings?.groupName ?? '')) > 0;
+  }
+
+  /** Tries once. Returns why this instance does not try, or else the given reason for the claim. */
+  async function claimData(dormant: DormantRecord, reason: string): Promise<string> {
+    if (failure !== null && clock.monotonicMs() - failure.atMs < leftToOthersMs) return failure.reason;
+    if ((await metadata.targetLifecycleState()) === 'Terminated') return 'this instance is being terminated';
+    const claimedAt = new Date(clock.epochMs()).toISOString();
+    const claimed = await record.replaceDormant(dormant, {
+      data: dormant.data,
+      notLoaded: dormant.notLoaded ?? 0,
+      claim: { instanceId: identity.instanceId, zone: identity.zone, claimedAt },
+    });
+    if (claimed) log('stored data claimed', { reason, data: dormant.data });
+    return reason;
   }
 
   /**
@@ -86,7 +92,7 @@ export function createResumption(options: ResumeOptions): Resumption {
       if (!isDormant(dormant)) return null;
       if (await isReplacedNow(record, dormant)) return { spec: null, reason: 'RecoverCluster chooses other data' };
       const { claim } = dormant;
-      const { instanceId, region, homeRegion, zone } = identity;
+      const { instanceId, region, homeRegion } = identity;
       const { action, reason } = resumeDecision({
         record: dormant,
         instanceId,
@@ -94,22 +100,9 @@ export function createResumption(options: ResumeOptions): Resumption {
         leftToHome: region !== homeRegion && (await homeWantsMembers()),
       });
       if (action === 'wait') return { spec: null, reason };
-      if (action === 'claim') {
-        if (failure !== null && clock.monotonicMs() - failure.atMs < leftToOthersMs)
-          return { spec: null, reason: failure.reason };
-        if ((await metadata.targetLifecycleState()) === 'Terminated')
-          return { spec: null, reason: 'this instance is being terminated' };
-        const claimedAt = new Date(clock.epochMs()).toISOString();
-        const claimed = await record.replaceDormant(dormant, {
-          data: dormant.data,
-          notLoaded: dormant.notLoaded ?? 0,
-          claim: { instanceId, zone, claimedAt },
-        });
-        if (claimed) log('stored data claimed', { reason, data: dormant.data });
-        return { spec: null, reason };
-      }
+      if (action === 'claim') return { spec: null, reason: await claimData(dormant, reason) };
       try {
-        return { spec: await prepare(options, first, dormant), reason };
+        return { spec: await prepare(context, first, dormant), reason };
       } catch (error) {
         return { spec: null, reason: await releaseClaim(dormant, error as Error) };
       }
@@ -118,12 +111,8 @@ export function createResumption(options: ResumeOptions): Resumption {
 }
 
 /** Downloads and unpacks the data. The final rename makes it atomic. */
-async function prepare(
-  options: ResumeOptions,
-  first: FirstMember,
-  { data, token }: DormantRecord,
-): Promise<MemberSpec> {
-  const { identity, layout, disk, notes, record } = options;
+async function prepare(context: AgentContext, first: FirstMember, { data, token }: DormantRecord): Promise<MemberSpec> {
+  const { identity, layout, disk, notes, record } = context;
   const spec: MemberSpec = {
     name: identity.instanceId,
     version: data.etcdVersion,
@@ -141,7 +130,7 @@ async function prepare(
   try {
     const unpacked = join(folder, 'data');
     const target = { name: spec.name, dataDir: unpacked, peerUrl: peerUrlOf(spec), install: first.install };
-    await restoreData(options, data, target);
+    await restoreData(context, data, target);
     await syncTree(folder);
     const now = await record.readDormant();
     if (now?.token !== token || (await isReplacedNow(record, now)))
@@ -167,15 +156,14 @@ async function isReplacedNow(record: ClusterRecord, dormant: DormantRecord): Pro
  * @param serves whether this member answers a linearizable read and write at its peer URL
  */
 export async function endResumption(
-  { identity, disk, record, log }: Pick<ResumeOptions, 'identity' | 'disk' | 'record' | 'log'>,
+  { identity, disk, record, log, clock }: AgentContext,
   serves: () => Promise<boolean>,
-  nowMs: () => number,
 ): Promise<void> {
   if (!disk.isResuming() || !(await serves())) return;
   const dormant = await record.readDormant();
   const claim = dormant?.claim;
   if (isDormant(dormant) && claim?.instanceId === identity.instanceId) {
-    const resumedAt = new Date(nowMs()).toISOString();
+    const resumedAt = new Date(clock.awsMs()).toISOString();
     if (!(await record.replaceDormant(dormant, { data: dormant.data, claim, resumedAt }))) return;
     log('cluster resumed', { data: dormant.data });
     await record.audit({

@@ -7,48 +7,41 @@ import { addressOf, hasReached, isMixed, oldInstanceOf } from '#etcd/record/adop
 import { healthyVoters, membersOn, unsafeRemoval } from '#etcd/rules/adoptionSteps.ts';
 import type { KnownMember } from '#etcd/rules/knownMembers.ts';
 import { firstAnswering } from '../../clients/etcd/currentClient.ts';
-import type { Releases } from '../../host/releases.ts';
-import type { AgentParts } from '../agentParts.ts';
+import type { AgentContext } from '../context.ts';
 import { reconcileDns } from '../dns/clusterDns.ts';
-import type { Dns } from '../dns/dns.ts';
-import type { Transport } from '../process/transport.ts';
 import type { ClusterState } from '../view/clusterView.ts';
 import { readPauseReason } from '../view/operationLock.ts';
 import { changesThrough, peerOf } from '../view/peers.ts';
 import { noteForeignVoters } from './foreignVoters.ts';
 import type { TurnInHand } from './membershipTurns.ts';
-import { holdLockKeys, type LockKeyOptions } from './oldLockKeys.ts';
+import { holdLockKeys } from './oldLockKeys.ts';
 import { removeMember } from './removeMember.ts';
 
-export interface AdoptionOptions extends Omit<LockKeyOptions, 'record'>, Pick<AgentParts, 'record' | 'instances'> {
-  readonly dns: Dns;
-}
-
 /** Returns the round of the duty. It no longer reads the record once the cluster has members of its own for good. */
-export function createAdoptionWatch(options: AdoptionOptions & Pick<AgentParts, 'disk'>) {
+export function createAdoptionWatch(context: AgentContext) {
   let isOver = false;
   return async (): Promise<ClusterState | null> => {
     if (isOver) return null;
-    const hadMember = options.disk.hasMember();
-    const adoption = await options.record.readAdoption();
+    const hadMember = context.disk.hasMember();
+    const adoption = await context.record.readAdoption();
     isOver = hadMember && (adoption === null || hasReached(adoption, 'adopted'));
-    return isMixed(adoption) ? watchAdoption(options) : null;
+    return isMixed(adoption) ? watchAdoption(context) : null;
   };
 }
 
-/** Runs one round, in every agent. @returns the state of the cluster if this agent acts for an old leader */
-export async function watchAdoption(options: AdoptionOptions): Promise<ClusterState | null> {
-  const { identity, record, readClusterView, dns } = options;
+/** Runs one round, in every agent. Returns the state of the cluster if this agent acts for an old leader. */
+export async function watchAdoption(context: AgentContext): Promise<ClusterState | null> {
+  const { identity, record, readClusterView, dns } = context;
   if (!isMixed(await record.readAdoption())) return null;
   const { seen } = await readClusterView();
   if (seen === null) return null;
-  await holdLockKeys(seen, options);
-  await removeTerminated(seen, options);
+  await holdLockKeys(seen, context);
+  await removeTerminated(seen, context);
   // An old leader has no agent.
   const [deputy] = healthyVoters(membersOn('new', seen.members)).map(({ name }) => name);
   const isOldLeader = membersOn('old', seen.members).some(({ id }) => id === seen.leaderId);
   if (!isOldLeader || deputy !== identity.instanceId) return null;
-  await noteForeignVoters(seen, options);
+  await noteForeignVoters(seen, context);
   if ((await readPauseReason('dns', record)) === null) await reconcileDns(dns, seen);
   return seen;
 }
@@ -57,41 +50,39 @@ export async function watchAdoption(options: AdoptionOptions): Promise<ClusterSt
  * Removes an old member whose instance is terminated. The lock key prevents the old leader from doing that, and from
  * 3.1 on etcd adds no member while a voter is down.
  */
-async function removeTerminated(seen: ClusterState, options: AdoptionOptions): Promise<void> {
+async function removeTerminated(seen: ClusterState, context: AgentContext): Promise<void> {
   for (const { id, name } of membersOn('old', seen.members).filter(({ healthy }) => !healthy)) {
     const instanceId = seen.adoption ? oldInstanceOf(seen.adoption.old, name) : undefined;
     if (instanceId === undefined) continue;
     // EC2 forgets a terminated instance after an hour.
-    if (((await options.instances.byId(instanceId))?.state ?? 'terminated') !== 'terminated') continue;
-    await options.turns.take(`remove ${id}`, async (turn) => {
-      const { seen: now } = await options.readClusterView('fresh');
+    if (((await context.instances.byId(instanceId))?.state ?? 'terminated') !== 'terminated') continue;
+    await context.turns.take(`remove ${id}`, async (turn) => {
+      const { seen: now } = await context.readClusterView('fresh');
       const dead = now?.members.find((member) => member.id === id && !member.healthy);
       if (now === null || dead === undefined || unsafeRemoval(now, dead) !== null)
         return { changed: false, result: null };
-      await removeForAdoption(dead, `its instance ${instanceId} is terminated`, now, turn, options);
+      await removeForAdoption(dead, `its instance ${instanceId} is terminated`, now, turn, context);
       return { changed: true, result: null };
     });
   }
 }
 
-/** Removes a member through another one. @throws Error as EtcdMembership.remove */
+/**
+ * Removes a member through another one.
+ * @throws Error as EtcdMembership.remove
+ */
 export async function removeForAdoption(
   member: KnownMember,
   why: string,
   seen: ClusterState,
   turn: TurnInHand,
-  { record, log }: Pick<LockKeyOptions, 'record' | 'log'>,
+  context: Pick<AgentContext, 'record' | 'log' | 'etcd'>,
 ): Promise<void> {
   const through = changesThrough({ ...seen, peers: seen.peers.filter((peer) => peer !== peerOf(seen.peers, member)) });
   if (through === undefined) throw new Error('no other member answers a linearizable read');
   const what = `${member.foreign ? 'old' : 'new'} member ${member.name || member.id} removed`;
   const removal = { memberId: member.id, members: seen.members, through, what, why };
-  await removeMember({ record, log }, turn, { ...removal, details: { what, why } });
-}
-
-export interface WaitOptions extends Pick<AgentParts, 'record'> {
-  readonly releases: Pick<Releases, 'install'>;
-  readonly transport: Pick<Transport, 'trustOldCluster'>;
+  await removeMember(context, turn, { ...removal, details: { what, why } });
 }
 
 const prepareEveryMs = 60_000;
@@ -101,8 +92,8 @@ const callTimeoutMs = 1_500;
  * Returns a function that tells why an instance without a member waits for AdoptCluster; null if it does not. Meanwhile
  * the instance installs the release of the old cluster.
  */
-export function createAdoptionWait({ record, releases, transport }: WaitOptions) {
-  let prepared = { reason: '', atMs: Number.NEGATIVE_INFINITY };
+export function createAdoptionWait({ record, releases, transport, clock }: AgentContext) {
+  let prepared: { readonly reason: string; readonly atMs: number } | null = null;
 
   async function prepare(endpoints: readonly string[]): Promise<string> {
     await transport.trustOldCluster();
@@ -116,9 +107,9 @@ export function createAdoptionWait({ record, releases, transport }: WaitOptions)
     if (isAdopted && hasReached(await record.readAdoption(), 'joining')) return null;
     const { adopt } = (await record.readSettings()) ?? {};
     if (adopt === undefined) return isAdopted ? 'the adoption was rolled back' : null;
-    if (performance.now() - prepared.atMs >= prepareEveryMs) {
+    if (prepared === null || clock.monotonicMs() - prepared.atMs >= prepareEveryMs) {
       const reason = await prepare(adopt.endpoints).catch((error: Error) => `it is not prepared: ${error.message}`);
-      prepared = { reason, atMs: performance.now() };
+      prepared = { reason, atMs: clock.monotonicMs() };
     }
     return prepared.reason;
   };

@@ -1,7 +1,7 @@
 /** Voters that this cluster did not start. They can continue it without any of its instances, so the record names them. */
 import { isDeepStrictEqual } from 'node:util';
 import type { OutsideMembers } from '#etcd/record/record.ts';
-import type { AgentParts } from '../agentParts.ts';
+import type { AgentContext } from '../context.ts';
 import type { ClusterState } from '../view/clusterView.ts';
 
 type Seen = Pick<ClusterState, 'members' | 'peers' | 'instances' | 'clusterId' | 'outside'>;
@@ -16,7 +16,7 @@ export function foreignVoters({ members, peers, instances, clusterId }: Omit<See
 }
 
 /** Records them if they have changed. Runs in the leader's agent. */
-export async function noteForeignVoters(seen: Seen, { turns }: Pick<AgentParts, 'turns'>): Promise<void> {
+export async function noteForeignVoters(seen: Seen, { turns }: Pick<AgentContext, 'turns'>): Promise<void> {
   const outside = foreignVoters(seen);
   if (isDeepStrictEqual(outside, seen.outside)) return;
   await turns.take('note foreign voters', async () => ({ changed: false, result: null }), { outside });

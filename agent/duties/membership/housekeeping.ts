@@ -5,9 +5,8 @@ import { housekeepingDecision } from '#etcd/rules/housekeeping.ts';
 import { pauseReason } from '#etcd/rules/lockRules.ts';
 import { wantedInAll } from '#etcd/rules/regions.ts';
 import { mayBeDowngrading } from '#etcd/versions/hops.ts';
-import { systemClock } from '../../host/clock.ts';
 import type { HousekeepingRound as Round } from '../../protocol.ts';
-import type { AgentParts } from '../agentParts.ts';
+import type { AgentContext } from '../context.ts';
 import { endDowngrade } from '../upkeep/endDowngrade.ts';
 import { releaseEnded } from '../upkeep/endedInstances.ts';
 import type { ClusterState } from '../view/clusterView.ts';
@@ -16,11 +15,6 @@ import { changesThrough } from '../view/peers.ts';
 import { noteForeignVoters } from './foreignVoters.ts';
 import type { TurnInHand } from './membershipTurns.ts';
 import { removeMember } from './removeMember.ts';
-
-export type HousekeepingOptions = Pick<
-  AgentParts,
-  'record' | 'turns' | 'readClusterView' | 'instancesIn' | 'log' | 'etcd' | 'clock'
->;
 
 export interface Housekeeping {
   /** Runs one round. Unknown facts change nothing. */
@@ -38,23 +32,33 @@ export interface Housekept {
 /** Without this note, another member takes over the leadership (idleLeader.ts). */
 const noteEveryMs = 60_000;
 
-export function createHousekeeping(options: HousekeepingOptions): Housekeeping {
-  const { record, turns, readClusterView, instancesIn, log, clock = systemClock } = options;
+export function createHousekeeping(context: AgentContext): Housekeeping {
+  const { record, turns, readClusterView, instancesIn, log, clock } = context;
   const firstSeen = new Map<string, number>();
   const released = new Set<string>();
-  let logged = '';
+  let logged: string | null = null;
   let notedAtMs = Number.NEGATIVE_INFINITY;
+
+  /** Does the work that changes no membership. */
+  async function alsoUnderLock(seen: ClusterState): Promise<void> {
+    if (clock.monotonicMs() - notedAtMs >= noteEveryMs) {
+      await record.noteDuties();
+      notedAtMs = clock.monotonicMs();
+    }
+    for (const one of seen.regions) await releaseEnded(one, instancesIn(one.region), log, released);
+    await noteForeignVoters(seen, context);
+  }
+
+  const timestamp = () => new Date(clock.epochMs()).toISOString();
+
+  function paused(reason: string, code: ReasonCode = 'other'): Housekept {
+    return { round: { at: timestamp(), paused: reason, code, findings: [] }, seen: null };
+  }
 
   async function round(): Promise<Housekept> {
     const lock = await record.readLock();
     const view = await readClusterView();
-    if (view.seen !== null && clock.monotonicMs() - notedAtMs >= noteEveryMs) {
-      await record.noteDuties();
-      notedAtMs = clock.monotonicMs();
-    }
-    // Both change no membership, so they also run while an operation holds the lock.
-    for (const one of view.seen?.regions ?? []) await releaseEnded(one, instancesIn(one.region), log, released);
-    if (view.seen !== null) await noteForeignVoters(view.seen, options);
+    if (view.seen !== null) await alsoUnderLock(view.seen);
     const held = pauseReason('changeMembers', lock);
     if (held !== null)
       return {
@@ -64,7 +68,7 @@ export function createHousekeeping(options: HousekeepingOptions): Housekeeping {
     if (view.seen === null) return paused(view.reason, view.code);
     const newer = view.seen.peers.find((peer) => peer.healthy && mayBeDowngrading(peer.version, peer.clusterVersion));
     if (newer !== undefined)
-      await endDowngrade(newer, options).catch(({ message }: Error) =>
+      await endDowngrade(newer, context).catch(({ message }: Error) =>
         log('downgrade not checked', { error: message }, 'warn'),
       );
     const { remove, findings } = decide(view.seen);
@@ -72,7 +76,7 @@ export function createHousekeeping(options: HousekeepingOptions): Housekeeping {
       const taken = await turns.take(`remove ${remove.memberId}`, (turn) => removeAgain(remove.memberId, turn));
       if (taken.busy !== null) log('removal postponed', { reason: taken.busy });
     }
-    return { round: { at: new Date().toISOString(), paused: null, findings }, seen: view.seen };
+    return { round: { at: timestamp(), paused: null, findings }, seen: view.seen };
   }
 
   function decide(seen: ClusterState) {
@@ -94,7 +98,7 @@ export function createHousekeeping(options: HousekeepingOptions): Housekeeping {
     const through = changesThrough(seen);
     if (remove?.memberId !== memberId || through === undefined) return { changed: false, result: null };
     const removal = { memberId, members: seen.members, through, what: `member ${memberId} removed` };
-    await removeMember(options, turn, { ...removal, why: remove.reason, details: { remove } });
+    await removeMember(context, turn, { ...removal, why: remove.reason, details: { remove } });
     return { changed: true, result: null };
   }
 
@@ -114,8 +118,4 @@ export function createHousekeeping(options: HousekeepingOptions): Housekeeping {
       return result;
     },
   };
-}
-
-function paused(reason: string, code: ReasonCode = 'other'): Housekept {
-  return { round: { at: new Date().toISOString(), paused: reason, code, findings: [] }, seen: null };
 }

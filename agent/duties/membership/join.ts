@@ -2,7 +2,7 @@
 
 import { inMebibytes, spaceToJoin } from '#etcd/data/volumeSpace.ts';
 import { isAt, peerUrl } from '#etcd/dns/addresses.ts';
-import { keptPort, type MemberSpec, serving, startedAs, type TlsFiles } from '#etcd/process/arguments.ts';
+import { keptPort, type MemberSpec, serving, startedAs } from '#etcd/process/arguments.ts';
 import { blocksJoining, isUnderWay } from '#etcd/record/adoption.ts';
 import { isDormant } from '#etcd/record/dormant.ts';
 import type { LockRecord } from '#etcd/record/record.ts';
@@ -14,28 +14,23 @@ import { pauseReason } from '#etcd/rules/lockRules.ts';
 import type { Need } from '#etcd/rules/regionReads.ts';
 import type { Identity } from '../../clients/aws/identity.ts';
 import { changeTimeoutMs } from '../../clients/etcd/etcdMembership.ts';
-import { systemClock } from '../../host/clock.ts';
 import { createCopies } from '../../host/copies.ts';
 import { freeBytes } from '../../host/files.ts';
-import type { AgentParts } from '../agentParts.ts';
+import type { AgentContext } from '../context.ts';
 import { endDowngrade } from '../upkeep/endDowngrade.ts';
 import { databaseBytes, takenBy } from '../upkeep/volumeSpace.ts';
 import type { ClusterState } from '../view/clusterView.ts';
-import { etcdOverHttp } from '../view/etcdAccess.ts';
 import { changesThrough } from '../view/peers.ts';
 import { createSecondMember, type FindSecondMember, type SecondMember } from './joinSecond.ts';
 import type { TurnInHand } from './membershipTurns.ts';
 import { oldLeaderReason } from './oldLockKeys.ts';
 import { removeMember } from './removeMember.ts';
 
-export interface JoinOptions extends Omit<AgentParts, 'instances' | 'observe' | 'reports' | 'supervisor'> {
+interface Joiner extends AgentContext {
+  /** The transport of the new member. */
+  readonly mode: TransportMode;
   /** Installs the release if it is missing, before a member is registered that could not start. */
   readonly install: (version: string) => Promise<unknown>;
-  /** The transport of the new member. */
-  readonly transport: TransportMode;
-  readonly files: TlsFiles;
-  /** Epoch milliseconds by AWS's clock. Default: this machine's clock. */
-  readonly nowMs?: () => number;
 }
 
 const pauseMs = 500;
@@ -44,14 +39,19 @@ const pauseMs = 500;
  * Retries until this instance is registered and may start. Reports the reason for waiting.
  * @returns null if an operation has ended, since the transport may have changed, or if the cluster is dormant
  */
-export async function join(options: JoinOptions): Promise<MemberSpec | null> {
-  const { log, enter, clock = systemClock } = options;
+export async function join(
+  context: AgentContext,
+  mode: TransportMode,
+  install: Joiner['install'],
+): Promise<MemberSpec | null> {
+  const joiner = { ...context, mode, install };
+  const { log, enter, clock } = joiner;
   const hasEnded = operations();
-  const secondMember = createSecondMember(options);
-  let logged = '';
+  const secondMember = createSecondMember(joiner);
+  let logged: string | null = null;
   // Earlier answers may be from before the first member of a resumed cluster was launched.
   for (let need: Need = 'fresh'; ; need = 'waiting') {
-    const step = await nextStep(options, { hasEnded, secondMember, need }).catch((error: Error) =>
+    const step = await nextStep(joiner, { hasEnded, secondMember, need }).catch((error: Error) =>
       waits(error.message, codeOfError(error)),
     );
     if (step === 'outdated') return null;
@@ -84,8 +84,8 @@ interface Attempt {
   readonly need: Need;
 }
 
-async function nextStep(options: JoinOptions, { hasEnded, secondMember, need }: Attempt): Promise<Step | 'outdated'> {
-  const { record, readClusterView, install, turns } = options;
+async function nextStep(joiner: Joiner, { hasEnded, secondMember, need }: Attempt): Promise<Step | 'outdated'> {
+  const { record, readClusterView, install, turns } = joiner;
   const [lock, dormant] = await Promise.all([record.readLock(), record.readDormant()]);
   // The cluster no longer has members, or its first member is not ready for others.
   if (hasEnded(lock) || isDormant(dormant)) return 'outdated';
@@ -95,39 +95,41 @@ async function nextStep(options: JoinOptions, { hasEnded, secondMember, need }: 
   const first = await readClusterView(need);
   if (first.seen === null) {
     const second = await secondMember(restarted);
-    return second === null ? waits(first.reason, first.code) : startSecond(options, second);
+    return second === null ? waits(first.reason, first.code) : startSecond(joiner, second);
   }
   const { seen } = first;
-  const decision = decide(options, seen, restarted);
+  const decision = decide(joiner, seen, restarted);
   if (decision.action === 'wait') return waits(decision.reason);
   if (decision.action !== 'start' && blocksJoining(seen.adoption)) return 'outdated';
-  const lack = decision.action === 'add' ? await lackOfRoom(options, seen) : null;
-  if (lack !== null) return waits(lack);
-  const unprotected =
-    decision.action === 'add'
-      ? await oldLeaderReason(seen, options.identity.cluster, (options.nowMs ?? Date.now)())
-      : null;
-  if (unprotected !== null) return waits(unprotected);
+  const against = decision.action === 'add' ? await reasonNotToAdd(joiner, seen) : null;
+  if (against !== null) return waits(against);
   const joinAs = lock?.holder === undefined ? undefined : lock.joinAs;
   const version = joinAs?.version ?? seen.version;
   await install(version);
   if (decision.action === 'start')
-    return start(options, seen, joinAs ?? { version, snapshotCount: 0, v2Api: await serveV2(options, seen) });
+    return start(joiner, seen, joinAs ?? { version, snapshotCount: 0, v2Api: await serveV2(joiner, seen) });
   const purpose = decision.action === 'add' ? 'join' : `remove ${decision.memberId}`;
-  const newMember = { peerUrl: ownPeerUrl(options), instanceId: options.identity.instanceId };
+  const newMember = { peerUrl: ownPeerUrl(joiner), instanceId: joiner.identity.instanceId };
   const notes = decision.action === 'add' ? { newMember } : {};
-  const taken = await turns.take(purpose, (turn) => change(options, decision, restarted, turn), notes);
+  const taken = await turns.take(purpose, (turn) => change(joiner, decision, restarted, turn), notes);
   return waits(taken.busy ?? taken.result);
 }
 
-/** Clients of the v2 API can use any member. @throws Error if a healthy member does not answer */
-async function serveV2({ etcd = etcdOverHttp }: JoinOptions, { peers }: ClusterState): Promise<boolean> {
+async function reasonNotToAdd(joiner: Joiner, seen: ClusterState): Promise<string | null> {
+  return (await lackOfSpace(joiner, seen)) ?? oldLeaderReason(seen, joiner.identity.cluster, joiner.clock.awsMs());
+}
+
+/**
+ * Returns whether the new member needs the v2 API, whose clients can use any member.
+ * @throws Error if a healthy member does not answer
+ */
+async function serveV2({ etcd }: Joiner, { peers }: ClusterState): Promise<boolean> {
   const answers = await Promise.all(peers.filter(({ healthy }) => healthy).map((peer) => etcd.servesV2(peer)));
   return answers.includes(true);
 }
 
-function ownPeerUrl({ identity, transport }: Pick<JoinOptions, 'identity' | 'transport'>): string {
-  return peerUrl(identity.address, transport === 'tls');
+function ownPeerUrl({ identity, mode }: Pick<Joiner, 'identity' | 'mode'>): string {
+  return peerUrl(identity.address, mode === 'tls');
 }
 
 /**
@@ -135,10 +137,7 @@ function ownPeerUrl({ identity, transport }: Pick<JoinOptions, 'identity' | 'tra
  * attempt changes the membership.
  * @returns null if there is enough space, possibly after deleting old copies
  */
-async function lackOfRoom(
-  { layout, log, etcd = etcdOverHttp }: JoinOptions,
-  seen: ClusterState,
-): Promise<string | null> {
+async function lackOfSpace({ layout, log, etcd }: Joiner, seen: ClusterState): Promise<string | null> {
   if (freeBytes(layout.dataVolume) === null) return null;
   const needed = spaceToJoin(await databaseBytes(seen, etcd));
   const copies = createCopies(layout);
@@ -154,16 +153,12 @@ function waits(reason: string, code: ReasonCode = 'other'): Step {
   return { spec: null, reason, code };
 }
 
-function decide(
-  { identity, disk, transport }: JoinOptions,
-  seen: ClusterState,
-  restarted: string | null,
-): JoinDecision {
+function decide({ identity, disk, mode }: Joiner, seen: ClusterState, restarted: string | null): JoinDecision {
   const registration = disk.registration();
   return joinDecision({
     self: {
       name: identity.instanceId,
-      peerUrl: ownPeerUrl({ identity, transport }),
+      peerUrl: ownPeerUrl({ identity, mode }),
       zone: identity.zone,
       region: identity.region,
     },
@@ -182,12 +177,12 @@ function decide(
 
 /** Checks the cluster again in the turn, and changes the membership only if the decision is the same. */
 async function change(
-  options: JoinOptions,
+  joiner: Joiner,
   expected: JoinDecision,
   restarted: string | null,
   turn: TurnInHand,
 ): Promise<{ changed: boolean; result: string }> {
-  const { disk, record, readClusterView, identity, metadata, log, etcd = etcdOverHttp } = options;
+  const { disk, record, readClusterView, identity, metadata, log, etcd } = joiner;
   // An instance that is being terminated waits for open turns. No new one may start after that.
   if ((await metadata.targetLifecycleState()) === 'Terminated')
     return { changed: false, result: 'this instance is being terminated' };
@@ -198,22 +193,22 @@ async function change(
   if (paused !== null) return { changed: false, result: paused };
   const { seen } = view;
   if (blocksJoining(seen.adoption)) return { changed: false, result: 'the adoption is being rolled back' };
-  const decision = decide(options, seen, restarted);
+  const decision = decide(joiner, seen, restarted);
   if (decision.action !== expected.action || decision.action === 'wait' || decision.action === 'start')
     return { changed: false, result: decision.reason };
   const through = changesThrough(seen);
   if (through === undefined) return { changed: false, result: 'no member answers a linearizable read' };
-  await endDowngrade(through, options);
+  await endDowngrade(through, joiner);
   const audited = { what: decision.reason, why: `${identity.instanceId} joins` };
   if (decision.action === 'remove') {
     const { memberId } = decision;
-    await removeMember(options, turn, { memberId, members: seen.members, through, ...audited, details: { decision } });
+    await removeMember(joiner, turn, { memberId, members: seen.members, through, ...audited, details: { decision } });
     return { changed: true, result: decision.reason };
   }
-  await recordPlace(options);
+  await recordPlace(joiner);
   turn.check();
   const membership = etcd.membership({ ...through, timeoutMs: changeTimeoutMs });
-  const memberId = await membership.add(ownPeerUrl(options), decision.asLearner);
+  const memberId = await membership.add(ownPeerUrl(joiner), decision.asLearner);
   disk.register({ memberId, started: false, ...(!decision.asLearner && { voter: true }) });
   disk.own(identity.instanceId);
   log('membership changed', { decision, through: through.address });
@@ -227,15 +222,15 @@ async function change(
  * Records the zone before the member can be listed, so that its place is known while its region does not answer. The
  * claim on disk makes a terminated instance check whether it was added.
  */
-async function recordPlace({ disk, record, identity }: JoinOptions): Promise<void> {
+async function recordPlace({ disk, record, identity }: Joiner): Promise<void> {
   await record.claimStart(identity.instanceId, disk.claim() ?? disk.newClaim(), identity.zone);
 }
 
 /**
  * Starts the registered member once every member lists it: otherwise its start fails with "member count is unequal".
  */
-async function start(options: JoinOptions, seen: ClusterState, as: Start): Promise<Step> {
-  const { identity, disk, etcd = etcdOverHttp } = options;
+async function start(joiner: Joiner, seen: ClusterState, as: Start): Promise<Step> {
+  const { identity, disk, etcd } = joiner;
   // An etcd with a contradicting member list may never list this member.
   const consulted = seen.peers.filter(({ address }) => !seen.odd.some((one) => one.address === address));
   const peers = await etcd.peers(consulted.map(({ address }) => address));
@@ -248,21 +243,21 @@ async function start(options: JoinOptions, seen: ClusterState, as: Start): Promi
   const registration = disk.registration();
   if (registration === null) return waits('the registration of this member is gone from its disk');
   const members = seen.members.flatMap((member) => listedAs(member, identity));
-  const spec = await specOf(options, members, as.version);
+  const spec = await specOf(joiner, members, as.version);
   disk.register({ ...registration, started: true });
   const admitsOldPeers = isUnderWay(seen.adoption) && spec.tls !== undefined;
   return { spec: startedAs({ ...spec, ...(admitsOldPeers && { admitsOldPeers }) }, as) };
 }
 
-async function startSecond(options: JoinOptions, { members, memberId, version }: SecondMember): Promise<Step> {
-  await options.install(version);
-  const spec = await specOf(options, members, version);
-  options.disk.register({ memberId, started: true });
+async function startSecond(joiner: Joiner, { members, memberId, version }: SecondMember): Promise<Step> {
+  await joiner.install(version);
+  const spec = await specOf(joiner, members, version);
+  joiner.disk.register({ memberId, started: true });
   return { spec };
 }
 
 async function specOf(
-  { identity, layout, record, transport, files }: JoinOptions,
+  { identity, layout, record, transport, mode }: Joiner,
   members: MemberSpec['members'],
   version: string,
 ): Promise<MemberSpec> {
@@ -275,7 +270,7 @@ async function specOf(
     members,
     clusterToken: bootstrap?.clusterToken ?? identity.cluster,
     clusterState: 'existing',
-    ...serving(transport, files),
+    ...serving(mode, transport.files),
     ...(bootstrap !== null && keptPort(bootstrap)),
   };
 }
@@ -286,6 +281,7 @@ async function specOf(
  * used.
  */
 function listedAs({ id, name, peerUrls, foreign }: KnownMember, { instanceId, address }: Identity) {
-  const as = isAt(peerUrls, address) ? instanceId : foreign ? id : name;
+  const ofOther = foreign ? id : name;
+  const as = isAt(peerUrls, address) ? instanceId : ofOther;
   return peerUrls.map((url) => ({ name: as, peerUrl: url }));
 }

@@ -4,10 +4,7 @@
  */
 import { isAt } from '#etcd/dns/addresses.ts';
 import { regionOfZone } from '#etcd/rules/regions.ts';
-import type { Instances } from '../../clients/aws/group.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
-import { type EtcdAccess, etcdOverHttp } from '../view/etcdAccess.ts';
+import type { AgentContext } from '../context.ts';
 
 export interface SecondMember {
   /** Value of `--initial-cluster`. */
@@ -17,46 +14,39 @@ export interface SecondMember {
   readonly version: string;
 }
 
-export interface SecondMemberOptions {
-  readonly identity: Identity;
-  readonly instancesIn: (region: string) => Instances;
-  readonly record: Pick<ClusterRecord, 'readStarted'>;
-  readonly etcd?: EtcdAccess;
-}
-
 /**
  * @param restartedBy name of the first member; null: none
  * @returns how this instance starts if the first member lists it as the only other member; null otherwise
  */
 export type FindSecondMember = (restartedBy: string | null) => Promise<SecondMember | null>;
 
-export function createSecondMember(options: SecondMemberOptions): FindSecondMember {
-  const { identity, instancesIn, record, etcd = etcdOverHttp } = options;
-  /** An instance keeps its address, and a cluster without a quorum can stay so for hours. Empty: it is terminated. */
-  const addresses = new Map<string, string>();
+export function createSecondMember({ identity, instancesIn, record, etcd }: AgentContext): FindSecondMember {
+  /** An instance keeps its address, and a cluster without a quorum can stay so for hours. null: it is terminated. */
+  const addresses = new Map<string, string | null>();
 
-  async function addressOf(instanceId: string): Promise<string> {
+  async function addressOf(instanceId: string): Promise<string | null> {
     const known = addresses.get(instanceId);
     if (known !== undefined) return known;
-    const zone = (await record.readStarted(instanceId))?.zone ?? '';
-    const instance = await instancesIn(regionOfZone(zone) ?? identity.region).byId(instanceId);
-    if (instance !== null) addresses.set(instanceId, instance.address);
-    return instance?.address ?? '';
+    const zone = (await record.readStarted(instanceId))?.zone;
+    const region = zone === undefined ? null : regionOfZone(zone);
+    const instance = await instancesIn(region ?? identity.region).byId(instanceId);
+    const address = instance?.address || null;
+    if (instance !== null) addresses.set(instanceId, address);
+    return address;
   }
 
   return async (restartedBy) => {
     if (restartedBy === null || restartedBy === identity.instanceId) return null;
     const address = await addressOf(restartedBy);
-    if (address === '') return null;
+    if (address === null) return null;
     const [peer] = await etcd.peers([address]);
     const listed = peer?.list.members ?? [];
     const own = listed.find(({ name, peerUrls }) => name === '' && isAt(peerUrls, identity.address));
     const other = listed.find(({ name }) => name === restartedBy);
     if (peer === undefined || own === undefined || other === undefined || listed.length !== 2) return null;
-    const members = [
-      { name: other.name, peerUrl: other.peerUrls[0] ?? '' },
-      { name: identity.instanceId, peerUrl: own.peerUrls[0] ?? '' },
-    ];
+    const members = [other, { ...own, name: identity.instanceId }].flatMap(({ name, peerUrls: [peerUrl] }) =>
+      peerUrl === undefined ? [] : { name, peerUrl },
+    );
     return { members, memberId: own.id, version: peer.version };
   };
 }

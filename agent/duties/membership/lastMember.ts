@@ -1,10 +1,13 @@
 /** Keeps an instance that may have the only copy of the data until another member or the bucket has it. */
+
+import type { ReasonCode } from '#etcd/reports/reasons.ts';
 import { answersReads } from '#etcd/rules/health.ts';
-import { isOnlyOne } from '#etcd/rules/leaveStep.ts';
-import { systemClock } from '../../host/clock.ts';
+import { isOnlyOne, type LeaveStep } from '#etcd/rules/leaveStep.ts';
 import { groupNameOf, terminationHook } from '../../protocol.ts';
+import type { AgentContext } from '../context.ts';
 import { mayHoldMember } from '../process/disk.ts';
-import type { LeaveOptions, Step } from './leaveOptions.ts';
+
+export type Step = Pick<LeaveStep, 'action' | 'reason'> & { readonly code?: ReasonCode };
 
 /** Without a renewal, the hook times out after 15 minutes (infra/members/instances.ts). */
 const renewHookEveryMs = 60_000;
@@ -12,9 +15,7 @@ const renewHookEveryMs = 60_000;
 const storeAgainMs = 15_000;
 
 /** Renews the lifecycle hook while this member cannot leave, since it may hold data that no other member has. */
-export function holdInstance({ disk, instances, identity, log, clock = systemClock }: LeaveOptions): {
-  end(): void;
-} {
+export function holdInstance({ disk, instances, identity, log, clock }: AgentContext): { end(): void } {
   let isOver = false;
   void (async () => {
     for (;;) {
@@ -36,14 +37,14 @@ export function holdInstance({ disk, instances, identity, log, clock = systemClo
 }
 
 /** Stores the data of a member without a quorum whose peers are all terminated. A new instance starts with it. */
-export async function storeSurvivor(options: LeaveOptions): Promise<Step> {
-  const { notes, observe, others: find } = options;
+export async function storeSurvivor(context: AgentContext): Promise<Step> {
+  const { notes, observe, others: find } = context;
   const listed = (await observe()).seen.members ?? notes.voters() ?? [];
-  return store(options, async () => isOnlyOne(await find(listed, 'fresh')));
+  return store(context, async () => isOnlyOne(await find(listed, 'fresh')));
 }
 
 /** Uploads a copy of the data, which another member stores for the next start. */
-export async function leaveToBest({ storeCopy, clock = systemClock }: LeaveOptions, reason: string): Promise<Step> {
+export async function leaveToBest({ storeCopy, clock }: AgentContext, reason: string): Promise<Step> {
   const key = await storeCopy().catch(async (error: Error) => {
     await clock.sleep(storeAgainMs);
     throw error;
@@ -55,8 +56,8 @@ export async function leaveToBest({ storeCopy, clock = systemClock }: LeaveOptio
  * Stores the data of the last member. The instance stays until that has succeeded.
  * @param isLast called again while this member's etcd is stopped
  */
-export async function store(options: LeaveOptions, isLast = () => isUnwanted(options)): Promise<Step> {
-  const { dormancy, observe, reports, identity, enter, clock = systemClock } = options;
+export async function store(context: AgentContext, isLast = () => isUnwanted(context)): Promise<Step> {
+  const { dormancy, observe, reports, identity, enter, clock } = context;
   enter('leaving', 'no other member is left: uploading the data to the bucket');
   try {
     // Without a quorum, clients can have seen writes that this member lacks.
@@ -66,7 +67,7 @@ export async function store(options: LeaveOptions, isLast = () => isUnwanted(opt
         action: 'wait',
         reason: 'the desired capacity is no longer 0: this member serves until others have joined',
       };
-    if (outcome === 'behind') return await leaveCopy(options);
+    if (outcome === 'behind') return await leaveCopy(context);
     reports.set('dormancy', []);
     return { action: 'go', reason: 'the data of the cluster is stored for its next start' };
   } catch (error) {
@@ -79,7 +80,7 @@ export async function store(options: LeaveOptions, isLast = () => isUnwanted(opt
 }
 
 /** The operator decides how the cluster continues. */
-async function leaveCopy({ identity, record, storeCopy }: LeaveOptions): Promise<Step> {
+async function leaveCopy({ identity, record, storeCopy }: AgentContext): Promise<Step> {
   const key = await storeCopy();
   const reason = `the archive has newer writes than ${identity.instanceId}. Its data is in ${key}. Start RecoverCluster`;
   await record
@@ -88,8 +89,11 @@ async function leaveCopy({ identity, record, storeCopy }: LeaveOptions): Promise
   return { action: 'go', reason };
 }
 
-/** Runs while this member's etcd is stopped. @throws Error if it is unknown */
-async function isUnwanted({ readClusterView }: LeaveOptions): Promise<boolean> {
+/**
+ * Runs while this member's etcd is stopped.
+ * @throws Error if it is unknown
+ */
+async function isUnwanted({ readClusterView }: AgentContext): Promise<boolean> {
   const view = await readClusterView('fresh');
   if (view.seen === null && view.unwanted === undefined) throw new Error(view.reason);
   return view.seen === null && view.unwanted === true;

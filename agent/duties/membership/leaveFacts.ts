@@ -10,21 +10,22 @@ import type {
   WithQuorum,
 } from '#etcd/rules/leaveStep.ts';
 import { membersIn, wantedAtLeast, wantedInAll } from '#etcd/rules/regions.ts';
+import type { AgentContext } from '../context.ts';
 import { mayHoldMember } from '../process/disk.ts';
 import { setAsideReason } from '../process/diskState.ts';
 import type { ClusterState, ClusterView } from '../view/clusterView.ts';
-import type { LeaveOptions } from './leaveOptions.ts';
 
 /** @throws Error if the record does not answer */
-export async function readInstanceFacts(options: LeaveOptions, done: LeaveProgress): Promise<LeavingInstance> {
-  const { identity, dormancy, disk, record } = options;
+export async function readInstanceFacts(context: AgentContext, done: LeaveProgress): Promise<LeavingInstance> {
+  const { identity, dormancy, disk, record } = context;
   const isMember = mayHoldMember(disk) || disk.registration() !== null;
   const hasRun = isMember || disk.claim() !== null;
+  const withoutMember = hasRun ? 'claim' : 'empty';
   return {
     instanceId: identity.instanceId,
     isStored: dormancy.isStored(),
-    setAside: await setAsideReason(options),
-    disk: isMember ? 'member' : hasRun ? 'claim' : 'empty',
+    setAside: await setAsideReason(context),
+    disk: isMember ? 'member' : withoutMember,
     dormant: hasRun ? await record.readDormant() : null,
     done,
   };
@@ -32,17 +33,17 @@ export async function readInstanceFacts(options: LeaveOptions, done: LeaveProgre
 
 /** @throws Error if the record does not answer */
 export async function readClusterFacts(
-  options: LeaveOptions,
+  context: AgentContext,
   view: ClusterView,
 ): Promise<NonNullable<LeavingInstance['cluster']>> {
   // The groups of a stack that is being deleted want no instances.
   const isWanted = view.seen === null ? view.unwanted === false : (wantedInAll(view.seen.regions) ?? 0) > 0;
-  const isDeleted = !isWanted && (await options.isDeleted());
-  const facts = view.seen === null ? await withoutQuorum(options, view) : await withQuorum(options, view.seen);
+  const isDeleted = !isWanted && (await context.isDeleted());
+  const facts = view.seen === null ? await withoutQuorum(context, view) : await withQuorum(context, view.seen);
   return { isDeleted, ...facts };
 }
 
-async function withQuorum({ identity, record }: LeaveOptions, seen: ClusterState): Promise<WithQuorum> {
+async function withQuorum({ identity, record }: AgentContext, seen: ClusterState): Promise<WithQuorum> {
   const { members, leaderId, version, sinceChangeMs } = seen;
   // A member has no name before its first start, and an operator can change its peer URL.
   const own = ownMembers(members).find(
@@ -64,8 +65,8 @@ async function withQuorum({ identity, record }: LeaveOptions, seen: ClusterState
   };
 }
 
-async function withoutQuorum(options: LeaveOptions, view: ClusterView & { seen: null }): Promise<WithoutQuorum> {
-  const { observe, notes, supervisor } = options;
+async function withoutQuorum(context: AgentContext, view: ClusterView & { seen: null }): Promise<WithoutQuorum> {
+  const { observe, notes, supervisor } = context;
   const { seen, member } = await observe();
   const listed = seen.members ?? notes.voters();
   const voters = member?.members.flatMap(({ name, isLearner }) => (isLearner ? [] : name)) ?? [];
@@ -78,13 +79,13 @@ async function withoutQuorum(options: LeaveOptions, view: ClusterView & { seen: 
     fails: supervisor.crashLooping || supervisor.keepsFailing || supervisor.held !== null,
     listed,
     voters,
-    rest: await otherInstances(options, names).catch((error: Error) => ({ unknown: error.message })),
+    rest: await otherInstances(context, names).catch((error: Error) => ({ unknown: error.message })),
   };
 }
 
-async function otherInstances(options: LeaveOptions, names: readonly string[]): Promise<OtherInstances> {
-  const { identity, record } = options;
-  const found = await options.others(names);
+async function otherInstances(context: AgentContext, names: readonly string[]): Promise<OtherInstances> {
+  const { identity, record } = context;
+  const found = await context.others(names);
   const others = found.others.map(async (one) => ({
     ...one,
     isLeaving: !one.gone && (await record.isLeaving(one.name)),

@@ -5,9 +5,8 @@
  */
 
 import type { AddedMember, MembershipTurn, OutsideMembers } from '#etcd/record/record.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { EtcdRefusal } from '../../clients/etcd/etcdMembership.ts';
-import { type Clock, systemClock } from '../../host/clock.ts';
+import type { AgentBasics } from '../basics.ts';
 
 export interface TurnInHand {
   /** Must be called right before each change. @throws Error if the turn may have expired */
@@ -60,11 +59,8 @@ export type Taken<T> = { readonly busy: null; readonly result: T } | { readonly 
 export const turnMs = 30_000;
 const marginMs = 10_000;
 
-export function createMembershipTurns(
-  record: ClusterRecord,
-  instanceId: string,
-  clock: Clock = systemClock,
-): MembershipTurns {
+export function createMembershipTurns({ identity, record, clock }: AgentBasics): MembershipTurns {
+  const { instanceId } = identity;
   const { monotonicMs } = clock;
   let seenTurn: { readonly token: number; readonly atMs: number } | null = null;
   let seenChange: { readonly changedAtMs: number; readonly atMs: number } | null = null;
@@ -108,7 +104,7 @@ export function createMembershipTurns(
       holder: instanceId,
       purpose,
       token,
-      untilMs: clock.epochMs() + turnMs,
+      untilMs: clock.awsMs() + turnMs,
       ...kept,
       ...(drains && { drains }),
     });
@@ -128,7 +124,7 @@ export function createMembershipTurns(
       // If no instance was added, the note about the previous one stays.
       const { newMember: _, ...known } = notes;
       const after = changed
-        ? { token, ...kept, changedAtMs: clock.epochMs() }
+        ? { token, ...kept, changedAtMs: clock.awsMs() }
         : { token, ...keptOf({ ...before, ...known }) };
       // If this fails, the turn expires.
       await record.replaceTurn(inRecord(held), after).catch(() => false);
@@ -187,7 +183,7 @@ export function createMembershipTurns(
     // A time stamp from a slower clock makes a change look older. Only the time that this agent has watched itself is
     // reliable.
     const watchedMs = monotonicMs() - (seenChange?.atMs ?? monotonicMs());
-    const byClockMs = clock.epochMs() - changedAtMs;
+    const byClockMs = clock.awsMs() - changedAtMs;
     return byClockMs > clockToleranceMs ? byClockMs : watchedMs;
   }
 }

@@ -2,25 +2,22 @@
 import { hasReached, isMixed } from '#etcd/record/adoption.ts';
 import { lockedAtMs, lockKeyReason, lockValue, membersOn, oldLockKeys } from '#etcd/rules/adoptionSteps.ts';
 import { deleteV2KeyWith, readV2Key, writeV2Key } from '../../clients/etcd/etcdLockKeys.ts';
-import type { AgentParts } from '../agentParts.ts';
+import type { AgentContext } from '../context.ts';
 import type { ClusterState } from '../view/clusterView.ts';
+import type { Peer } from '../view/peers.ts';
 import { changesThrough } from '../view/peers.ts';
 
-export interface LockKeyOptions extends Pick<AgentParts, 'identity' | 'turns' | 'readClusterView' | 'log'> {
-  readonly record: Pick<AgentParts['record'], 'audit'>;
-  /** Epoch milliseconds by AWS's clock. */
-  readonly nowMs: () => number;
-}
+type Holder = Pick<AgentContext, 'identity' | 'turns' | 'readClusterView' | 'record' | 'log' | 'clock'>;
 
 /** Returns why the old leader may still remove a new member, as a clause; null if it cannot. */
 export async function oldLeaderReason(seen: ClusterState, cluster: string, nowMs: number): Promise<string | null> {
   if (!seen.adoption?.old.needsLockKey || membersOn('old', seen.members).length === 0) return null;
-  return lockKeyReason(await readV2Key(changesThrough(seen)?.address ?? '', oldLockKeys[0]), cluster, nowMs);
+  return lockKeyReason(await readV2Key(addressOf(changesThrough(seen)), oldLockKeys[0]), cluster, nowMs);
 }
 
 /** Writes the keys that are needed and missing. */
-export async function holdLockKeys(seen: ClusterState, options: LockKeyOptions): Promise<void> {
-  const { identity, turns, readClusterView, record, log, nowMs } = options;
+export async function holdLockKeys(seen: ClusterState, context: Holder): Promise<void> {
+  const { identity, turns, readClusterView, record, log, clock } = context;
   if ((await missingKeys(seen)).length === 0) return;
   // In the turn, so that a late agent cannot write the keys again after `releaseLockKeys`.
   await turns.take('write the old lock keys', async (turn) => {
@@ -28,7 +25,7 @@ export async function holdLockKeys(seen: ClusterState, options: LockKeyOptions):
     for (const key of now === null ? [] : await missingKeys(now)) {
       turn.check();
       // The old leader creates the second key for 30 s in each round, and does not read it.
-      await writeV2Key(addressIn(seen), key, lockValue(identity.cluster, nowMs()), key === oldLockKeys[0]);
+      await writeV2Key(addressIn(seen), key, lockValue(identity.cluster, clock.awsMs()), key === oldLockKeys[0]);
       log('old lock key written', { key }, isMixed(seen.adoption) ? 'warn' : 'info');
       await record.audit({ what: `key ${key} written`, why: 'without it, the old leader removes new members' });
     }
@@ -49,10 +46,10 @@ function areNeeded({ adoption, members }: ClusterState): boolean {
   return !hasReached(adoption, 'adopted');
 }
 
-/** Deletes the keys that this cluster wrote. @returns why it did not, as a clause; null if it did */
-export async function releaseLockKeys(seen: ClusterState, { identity, turns }: LockKeyOptions): Promise<string | null> {
+/** Deletes the keys that this cluster wrote. Returns why it did not, as a clause; null if it did. */
+export async function releaseLockKeys(seen: ClusterState, { identity, turns }: Holder): Promise<string | null> {
   const { busy } = await turns.take('delete the old lock keys', async () => {
-    const address = changesThrough(seen)?.address ?? '';
+    const address = addressOf(changesThrough(seen));
     for (const key of oldLockKeys) {
       const value = await readV2Key(address, key);
       if (value !== null && lockedAtMs(value, identity.cluster) !== null) await deleteV2KeyWith(address, key, value);
@@ -65,5 +62,10 @@ export async function releaseLockKeys(seen: ClusterState, { identity, turns }: L
 /** Prefers a new member: a request to an old one would count as that of a client. */
 function addressIn(seen: ClusterState): string {
   const own = seen.peers.find((peer) => peer.healthy && seen.instances.some(({ address }) => address === peer.address));
-  return (own ?? changesThrough(seen))?.address ?? '';
+  return addressOf(own ?? changesThrough(seen));
+}
+
+function addressOf(through: Peer | undefined): string {
+  if (through === undefined) throw new Error('no member answers a linearizable read');
+  return through.address;
 }

@@ -8,35 +8,27 @@ import { isAt } from '#etcd/dns/addresses.ts';
 import { peerUrlOf } from '#etcd/process/arguments.ts';
 import { answersReads } from '#etcd/rules/health.ts';
 import { changeTimeoutMs } from '../../clients/etcd/etcdMembership.ts';
-import type { AgentParts } from '../agentParts.ts';
-import { etcdOverHttp } from '../view/etcdAccess.ts';
+import type { AgentContext } from '../context.ts';
 import { readPauseReason } from '../view/operationLock.ts';
 import { changesThrough } from '../view/peers.ts';
-
-export type OwnPeerUrlOptions = Pick<
-  AgentParts,
-  'identity' | 'disk' | 'record' | 'turns' | 'readClusterView' | 'log' | 'etcd'
->;
 
 /** A change of the transport passes through a wrong URL. */
 const reportedFromRound = 3;
 
 /** @returns whether the list has the URL on which this member listens; a running operation corrects it itself */
-export async function peerUrlFits(options: OwnPeerUrlOptions): Promise<boolean> {
-  return (await corrected(options)) === 'fits';
+export async function peerUrlFits(context: AgentContext): Promise<boolean> {
+  return (await corrected(context)) === 'fits';
 }
 
 /** Returns one round. While the URL is right, it only uses the observation that the duties share. */
-export function createPeerUrlWatch(
-  options: OwnPeerUrlOptions & Pick<AgentParts, 'observe' | 'reports'>,
-): () => Promise<void> {
-  const { identity, disk, observe, reports } = options;
+export function createPeerUrlWatch(context: AgentContext): () => Promise<void> {
+  const { identity, disk, observe, reports } = context;
   let wrongRounds = 0;
   return async () => {
     const [{ pid, seen, peerUrls = [] }, spec] = [await observe(), disk.member()];
     if (pid === null || spec === null) return;
     // A member that is cut off can have an old list.
-    const result = answersReads(seen) && areOnly(peerUrls, peerUrlOf(spec)) ? 'fits' : await corrected(options);
+    const result = answersReads(seen) && areOnly(peerUrls, peerUrlOf(spec)) ? 'fits' : await corrected(context);
     if (result === 'unknown') return;
     wrongRounds = result === 'fits' ? 0 : wrongRounds + 1;
     if (result === 'fits' || wrongRounds < reportedFromRound) return reports.set('peer URL', []);
@@ -54,8 +46,8 @@ interface Wrong {
 }
 
 /** @returns `unknown` if no member lists this one */
-async function corrected(options: OwnPeerUrlOptions): Promise<'fits' | 'unknown' | Wrong> {
-  const { identity, disk, record, turns, readClusterView, log, etcd = etcdOverHttp } = options;
+async function corrected(context: AgentContext): Promise<'fits' | 'unknown' | Wrong> {
+  const { identity, disk, record, turns, readClusterView, log, etcd } = context;
   const { seen } = await readClusterView('members');
   const spec = disk.member();
   // A member has no name before its first start.

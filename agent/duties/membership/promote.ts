@@ -1,20 +1,11 @@
 /** Promotes this member from learner to voter as soon as it has caught up with the leader, and its etcd runs well. */
 import { type KnownMember, statesOf } from '#etcd/rules/knownMembers.ts';
 import { safetyOf } from '#etcd/rules/membership.ts';
-import { EtcdRefusal } from '../../clients/etcd/etcdMembership.ts';
-import { systemClock } from '../../host/clock.ts';
-import type { AgentParts } from '../agentParts.ts';
-import type { Disk } from '../process/disk.ts';
+import { changeTimeoutMs, EtcdRefusal } from '../../clients/etcd/etcdMembership.ts';
+import type { AgentContext } from '../context.ts';
 import { hasSpaceToRun } from '../upkeep/volumeSpace.ts';
-import { etcdOverHttp } from '../view/etcdAccess.ts';
 import { changesThrough } from '../view/peers.ts';
-
-export interface PromoteOptions
-  extends Pick<AgentParts, 'turns' | 'record' | 'readClusterView' | 'observe' | 'layout' | 'log' | 'etcd' | 'clock'> {
-  readonly disk: Pick<Disk, 'registration' | 'register'>;
-}
-
-const timeoutMs = 7_000;
+import type { Done } from './membershipTurns.ts';
 
 /** How long the etcd of a second voter must have followed the leader: from then on, both are needed for each write. */
 const secondVoterMs = 15_000;
@@ -23,8 +14,8 @@ const secondVoterMs = 15_000;
  * Returns one round, which promotes this member if it is a learner and returns why it did not, as a clause; null
  * otherwise.
  */
-export function createPromotion(options: PromoteOptions): () => Promise<string | null> {
-  const { disk, layout, observe, clock = systemClock } = options;
+export function createPromotion(context: AgentContext): () => Promise<string | null> {
+  const { disk, layout, observe, clock } = context;
   /** The process that followed the leader in the last round. */
   let following: { readonly pid: number; readonly sinceMs: number } | null = null;
 
@@ -43,38 +34,38 @@ export function createPromotion(options: PromoteOptions): () => Promise<string |
   return async () => {
     const registration = disk.registration();
     if (registration === null || !registration.started || registration.voter) return null;
-    const { done, reason } = await promote(registration.memberId, whyNotFit, options);
-    if (done) disk.register({ ...registration, voter: true });
-    return done ? null : reason;
+    const reason = await promote(registration.memberId, whyNotFit, context);
+    if (reason === null) disk.register({ ...registration, voter: true });
+    return reason;
   };
 }
 
 /**
  * Tries once. A learner that is fit counts as healthy: etcd refuses the promotion until it has nine tenths of the
  * leader's log (etcdserver: readyPercent).
- * @returns whether it is a voter now, and why not
+ * @returns why it is not a voter yet, as a clause; null if it is one
  */
 async function promote(
   memberId: string,
   whyNotFit: (voters: number) => Promise<string | null>,
-  options: PromoteOptions,
-): Promise<{ done: boolean; reason: string }> {
-  const { turns, record, readClusterView, log, etcd = etcdOverHttp } = options;
+  context: AgentContext,
+): Promise<string | null> {
+  const { turns, record, readClusterView, log, etcd } = context;
   const first = await readClusterView('members');
-  if (first.seen === null) return { done: false, reason: first.reason };
+  if (first.seen === null) return first.reason;
   const listed = first.seen.members.find(({ id }) => id === memberId);
-  if (listed?.name && !listed.isLearner) return { done: true, reason: '' };
-  if (listed?.name === '') return { done: false, reason: 'it has not started yet' };
+  if (listed?.name && !listed.isLearner) return null;
+  if (listed?.name === '') return 'it has not started yet';
   const voters = (members: readonly KnownMember[]) => members.filter(({ isLearner }) => !isLearner).length;
   const unfit = await whyNotFit(voters(first.seen.members));
-  if (unfit !== null) return { done: false, reason: unfit };
+  if (unfit !== null) return unfit;
   const taken = await turns.take(`promote ${memberId}`, async (turn) => {
     const view = await readClusterView('members');
     if (view.seen === null) return unchanged(view.reason);
     const { members } = view.seen;
     const own = members.find(({ id }) => id === memberId);
     if (own === undefined) return unchanged(`the member ${memberId} is no longer listed`);
-    if (!own.isLearner) return { changed: false, result: { done: true, reason: '' } };
+    if (!own.isLearner) return unchanged(null);
     const caughtUp = members.map((member) => (member.id === memberId ? { ...member, healthy: true } : member));
     const { verdict, reasons } = safetyOf(statesOf(caughtUp), { kind: 'promote', name: memberId });
     if (verdict === 'unsafe') return unchanged(reasons.join('; '));
@@ -84,7 +75,7 @@ async function promote(
     if (unfitNow !== null) return unchanged(unfitNow);
     turn.check();
     try {
-      await etcd.membership({ ...through, timeoutMs }).promote(memberId);
+      await etcd.membership({ ...through, timeoutMs: changeTimeoutMs }).promote(memberId);
     } catch (error) {
       if (error instanceof EtcdRefusal) return unchanged(error.message);
       throw error;
@@ -96,11 +87,11 @@ async function promote(
       why: 'it has caught up',
       after: { memberId },
     });
-    return { changed: true, result: { done: true, reason: '' } };
+    return { changed: true, result: null };
   });
-  return taken.busy === null ? taken.result : { done: false, reason: taken.busy };
+  return taken.busy ?? taken.result;
 }
 
-function unchanged(reason: string) {
-  return { changed: false, result: { done: false, reason } };
+function unchanged(reason: string | null): Done<string | null> {
+  return { changed: false, result: reason };
 }

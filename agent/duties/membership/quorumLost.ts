@@ -5,27 +5,13 @@
 
 import type { LogEndRecord } from '#etcd/record/recoveryRecord.ts';
 import { lostForGood } from '#etcd/rules/recovery.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { readLogState } from '../../host/etcdLog.ts';
-import type { Layout } from '../../host/layout.ts';
-import type { MemberNotes } from '../process/memberNotes.ts';
-import type { Reports } from '../reports.ts';
+import type { AgentContext } from '../context.ts';
 import type { Observation } from '../view/observe.ts';
-import type { FindOthers } from '../view/otherMembers.ts';
-
-export interface QuorumLostOptions {
-  readonly identity: Pick<Identity, 'instanceId'>;
-  readonly layout: Pick<Layout, 'dataDir'>;
-  readonly record: Pick<ClusterRecord, 'writeLog'>;
-  readonly notes: Pick<MemberNotes, 'voters' | 'noteVoters'>;
-  readonly others: FindOthers;
-  readonly reports: Reports;
-}
 
 /** The returned function is called with each observation of this member. An election ends before the second one. */
-export function createQuorumLost(options: QuorumLostOptions): (observation: Observation) => Promise<void> {
-  const { identity, record, notes, others: find, reports } = options;
+export function createQuorumLost(context: AgentContext): (observation: Observation) => Promise<void> {
+  const { identity, record, notes, others: find, reports } = context;
   let failedLooks = 0;
   /** Read once: without a quorum, no entry is added that was acknowledged. */
   let end: OwnLog | null = null;
@@ -37,7 +23,7 @@ export function createQuorumLost(options: QuorumLostOptions): (observation: Obse
       end = null;
       return reports.set('quorum', []);
     }
-    end ??= endOfLog(options);
+    end ??= endOfLog(context);
     // An instance that waits to join has no data to recover.
     if (end === null) return;
     // Written each time: readers ignore a note that is not renewed, since it may belong to an earlier loss.
@@ -51,7 +37,7 @@ export function createQuorumLost(options: QuorumLostOptions): (observation: Obse
 
 type OwnLog = Pick<LogEndRecord, 'clusterId' | 'lastTerm' | 'lastIndex'>;
 
-function endOfLog({ layout }: QuorumLostOptions): OwnLog | null {
+function endOfLog({ layout }: AgentContext): OwnLog | null {
   const state = readLogState(layout.dataDir, false);
   if (state === null) return null;
   const { clusterId, lastTerm, lastIndex } = state;

@@ -2,12 +2,11 @@
 import { type KnownMember, removalOf } from '#etcd/rules/knownMembers.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { changeTimeoutMs } from '../../clients/etcd/etcdMembership.ts';
-import type { AgentParts } from '../agentParts.ts';
-import { etcdOverHttp } from '../view/etcdAccess.ts';
+import type { AgentBasics } from '../basics.ts';
 import type { Peer } from '../view/peers.ts';
 import type { TurnInHand } from './membershipTurns.ts';
 
-type Parts = Pick<AgentParts, 'log' | 'etcd'> & { readonly record: Pick<ClusterRecord, 'audit'> };
+type Parts = Pick<AgentBasics, 'log' | 'etcd'> & { readonly record: Pick<ClusterRecord, 'audit'> };
 
 interface Removal {
   readonly memberId: string;
@@ -24,7 +23,10 @@ interface Removal {
   readonly warning?: string;
 }
 
-/** Checks the turn, removes the member, and records that. @throws Error as `requestRemoval`, or of the record */
+/**
+ * Checks the turn, removes the member, and records that.
+ * @throws Error as `requestRemoval`, or of the record
+ */
 export async function removeMember(parts: Parts, turn: TurnInHand, removal: Removal): Promise<void> {
   await requestRemoval(parts, turn, removal);
   await recordRemoval(parts, removal);
@@ -32,7 +34,7 @@ export async function removeMember(parts: Parts, turn: TurnInHand, removal: Remo
 
 /** @throws Error if the turn is over, and as EtcdMembership.remove */
 export function requestRemoval(
-  { etcd = etcdOverHttp }: Parts,
+  { etcd }: Parts,
   turn: TurnInHand,
   { memberId, through }: Pick<Removal, 'memberId' | 'through'>,
 ): Promise<void> {

@@ -2,10 +2,9 @@
 
 import { canPause } from '#etcd/rules/knownMembers.ts';
 import type { LeaveStep } from '#etcd/rules/leaveStep.ts';
+import type { AgentContext } from '../context.ts';
 import type { ClusterState } from '../view/clusterView.ts';
-import { etcdOverHttp } from '../view/etcdAccess.ts';
 import { changesThrough, type Peer, peerOf } from '../view/peers.ts';
-import type { LeaveOptions } from './leaveOptions.ts';
 import type { TurnInHand } from './membershipTurns.ts';
 import { recordRemoval, requestRemoval } from './removeMember.ts';
 
@@ -14,21 +13,21 @@ import { recordRemoval, requestRemoval } from './removeMember.ts';
  * @throws Error if the member may not have been removed. etcd then runs, with the same data
  */
 export async function removeOwn(
-  options: LeaveOptions,
+  context: AgentContext,
   step: Extract<LeaveStep, { action: 'remove' }>,
   seen: ClusterState,
   turn: TurnInHand,
 ): Promise<boolean> {
-  const { identity, supervisor, etcd = etcdOverHttp } = options;
+  const { identity, supervisor, etcd } = context;
   const others = seen.peers.filter(({ address }) => address !== identity.address);
   const first = changesThrough({ ...seen, peers: others });
   if (first === undefined) return false;
   let through = null as Peer | null;
   const removeThrough = async (peer: Peer) => {
-    await requestRemoval(options, turn, { memberId: step.memberId, through: peer });
+    await requestRemoval(context, turn, { memberId: step.memberId, through: peer });
     through = peer;
   };
-  if (step.stopsFirst && noteStop(options))
+  if (step.stopsFirst && noteStop(context))
     await supervisor.swap(async () => {
       // etcd waits several seconds for its watches before it exits.
       await turn.renew();
@@ -39,12 +38,12 @@ export async function removeOwn(
   if (through === null) await removeThrough(first);
   const why = 'Auto Scaling terminates its instance';
   const removal = { memberId: step.memberId, members: seen.members, through: through ?? first };
-  await recordRemoval(options, { ...removal, what: step.reason, why, details: { decision: step } });
+  await recordRemoval(context, { ...removal, what: step.reason, why, details: { decision: step } });
   return true;
 }
 
-/** Notes the attempt, so that the next one removes the member first, also after a crash. @returns whether it is noted */
-function noteStop({ notes, log }: LeaveOptions): boolean {
+/** Notes the attempt, so that the next one removes the member first, also after a crash. Returns whether it is noted. */
+function noteStop({ notes, log }: AgentContext): boolean {
   try {
     notes.noteStoppedToLeave();
     return true;
@@ -57,7 +56,8 @@ function noteStop({ notes, log }: LeaveOptions): boolean {
 /**
  * Checks the quorum again: etcd does not check it for the removal of a member that is down, and a request that it
  * cannot commit now may be committed once this member is back.
- * @returns the member that takes the request @throws Error if another member has failed while etcd stopped
+ * @returns the member that takes the request
+ * @throws Error if another member has failed while etcd stopped
  */
 function withQuorum(memberId: string, seen: ClusterState, peers: readonly Peer[]): Peer {
   const members = seen.members.map((one) => ({

@@ -6,47 +6,36 @@
 
 import { confirmations, type DataFinding, replacementDecision } from '#etcd/data/memberData.ts';
 import type { Need } from '#etcd/rules/regionReads.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
-import type { AgentParts } from '../agentParts.ts';
+import type { AgentContext } from '../context.ts';
 import { type CompareData, compareData } from '../upkeep/compareData.ts';
 import type { ClusterState } from '../view/clusterView.ts';
 import { readPauseReason } from '../view/operationLock.ts';
 import { changesThrough, peerOf } from '../view/peers.ts';
-import type { MembershipTurns, TurnInHand } from './membershipTurns.ts';
+import type { TurnInHand } from './membershipTurns.ts';
 import { removeMember } from './removeMember.ts';
 
-export interface ReplaceOwnOptions extends Pick<AgentParts, 'readClusterView' | 'reports' | 'log' | 'etcd'> {
-  readonly identity: Pick<Identity, 'instanceId' | 'address'>;
-  readonly record: Pick<
-    ClusterRecord,
-    'readData' | 'readDataReplacement' | 'claimDataReplacement' | 'readLock' | 'audit'
-  >;
-  readonly turns: Pick<MembershipTurns, 'take'>;
-  /** Uploads this member's data to the cluster's bucket. */
-  readonly upload: () => Promise<void>;
-  readonly compare?: CompareData;
-}
-
 /** Returns one round, to be called every few seconds with the id of this member. */
-export function createReplacement(options: ReplaceOwnOptions): (memberId: string | null) => Promise<void> {
-  const { identity, record, reports, log } = options;
+export function createReplacement(
+  context: AgentContext,
+  compare: CompareData = compareData,
+): (memberId: string | null) => Promise<void> {
+  const { identity, record, reports, log } = context;
   const { instanceId } = identity;
   /** Member id whose data is in the bucket. */
   let uploaded: string | null = null;
-  let logged = '';
+  let logged: string | null = null;
 
   async function step(finding: DataFinding): Promise<string> {
     const { memberId } = finding;
-    const seen = await decide(options, finding);
+    const seen = await decide(context, finding);
     if (typeof seen === 'string') return seen;
-    const { result } = await (options.compare ?? compareData)(seen);
+    const { result } = await compare(seen);
     if (result.verdict !== 'majority' || !result.odd.includes(memberId))
       return 'another comparison before the replacement did not confirm it';
     if (!(await record.claimDataReplacement(memberId))) return claimed(await record.readDataReplacement(), instanceId);
-    if (uploaded !== memberId) await options.upload();
+    if (uploaded !== memberId) await context.uploadReplaced();
     uploaded = memberId;
-    const taken = await options.turns.take(`replace ${memberId}`, (turn) => remove(options, finding, turn));
+    const taken = await context.turns.take(`replace ${memberId}`, (turn) => remove(context, finding, turn));
     return taken.busy ?? taken.result;
   }
 
@@ -70,7 +59,7 @@ function claimed(other: { readonly name: string; readonly at: string } | null, i
 
 /** @returns why the member cannot be removed now, or the state of the cluster */
 async function decide(
-  { record, readClusterView }: ReplaceOwnOptions,
+  { record, readClusterView }: AgentContext,
   finding: DataFinding,
   need?: Need,
 ): Promise<ClusterState | string> {
@@ -84,12 +73,12 @@ async function decide(
 
 /** Checks the cluster again in the turn, then removes the member. */
 async function remove(
-  options: ReplaceOwnOptions,
+  context: AgentContext,
   finding: DataFinding,
   turn: TurnInHand,
 ): Promise<{ changed: boolean; result: string }> {
-  const { identity } = options;
-  const seen = await decide(options, finding, 'fresh');
+  const { identity } = context;
+  const seen = await decide(context, finding, 'fresh');
   if (typeof seen === 'string') return { changed: false, result: seen };
   const sound = seen.members.filter(({ differs }) => !differs);
   const others = seen.peers.filter(({ address }) => address !== identity.address);
@@ -99,7 +88,7 @@ async function remove(
   });
   if (through === undefined) return { changed: false, result: 'no other member answers a linearizable read' };
   const why = `the data of ${finding.name} has differed from that of the majority since revision ${finding.revision} or earlier`;
-  await removeMember(options, turn, {
+  await removeMember(context, turn, {
     memberId: finding.memberId,
     members: seen.members,
     through,

@@ -3,31 +3,22 @@ import { type MemberSpec, serving } from '#etcd/process/arguments.ts';
 import type { BootstrapRecord } from '#etcd/record/record.ts';
 import type { AgentPhase } from '#etcd/reports/phase.ts';
 import { type BootDecision, bootDecision, startedBefore } from '#etcd/rules/bootstrap.ts';
-import { systemClock } from '../../host/clock.ts';
 import { commandOf, type EtcdCommand } from '../../host/etcdProcess.ts';
-import type { Releases } from '../../host/releases.ts';
-import { createResumption, type ResumeOptions, type Resumption } from '../archive/resume.ts';
+import { createResumption, type Resumption } from '../archive/resume.ts';
+import type { AgentContext } from '../context.ts';
 import { createAdoptionWait } from '../membership/adoption.ts';
-import { type JoinOptions, join } from '../membership/join.ts';
+import { join } from '../membership/join.ts';
+import type { Disk } from './disk.ts';
 import { readDiskState } from './diskState.ts';
-import type { Transport } from './transport.ts';
-
-export interface BootOptions extends Omit<JoinOptions, 'install' | 'transport' | 'files'>, ResumeOptions {
-  readonly releases: Releases;
-  readonly transport: Pick<
-    Transport,
-    'secure' | 'secureWithNewCertificates' | 'ofNewMembers' | 'files' | 'present' | 'trustOldCluster'
-  >;
-}
 
 const firstPollMs = 200;
 const longestPollMs = 2_000;
 const installPauseMs = 2_000;
 
 /** Resolves once there is a member to start. Retries until then, and logs the reason for waiting. */
-export async function boot(options: BootOptions): Promise<EtcdCommand> {
-  const spec = await memberToRun(options);
-  const binary = await ensureInstalled(options, spec.version);
+export async function boot(context: AgentContext): Promise<EtcdCommand> {
+  const spec = await memberToRun(context);
+  const binary = await ensureInstalled(context, spec.version);
   return commandOf(binary, spec);
 }
 
@@ -36,14 +27,14 @@ export function versionOf({ binary }: EtcdCommand): string {
   return binary.split('/').at(-2) ?? '';
 }
 
-async function memberToRun(options: BootOptions): Promise<MemberSpec> {
-  const { identity, disk, log, enter, clock = systemClock } = options;
-  const resumption = createResumption(options);
-  const awaitsAdoption = createAdoptionWait(options);
-  let logged = '';
+async function memberToRun(context: AgentContext): Promise<MemberSpec> {
+  const { identity, disk, log, enter, clock } = context;
+  const resumption = createResumption(context);
+  const awaitsAdoption = createAdoptionWait(context);
+  let logged: string | null = null;
   for (let pollMs = firstPollMs; ; pollMs = Math.min(pollMs * 1.5, longestPollMs)) {
     try {
-      const { spec, phase, reason } = await decideStart(options, resumption, awaitsAdoption);
+      const { spec, phase, reason } = await decideStart(context, resumption, awaitsAdoption);
       if (spec !== null) return spec;
       enter(phase, reason);
       if (reason !== logged)
@@ -58,7 +49,7 @@ async function memberToRun(options: BootOptions): Promise<MemberSpec> {
   }
 }
 
-function mayBeClaimed(disk: BootOptions['disk']): boolean {
+function mayBeClaimed(disk: Disk): boolean {
   try {
     return disk.claim() !== null;
   } catch {
@@ -74,65 +65,65 @@ interface StartState {
 
 type AdoptionWait = ReturnType<typeof createAdoptionWait>;
 
-/** Reads the facts that the decision needs. @returns also the bootstrap record; null if it was not read */
+/** Reads the facts that the decision needs. Also returns the bootstrap record; null if it was not read. */
 async function decide(
-  options: BootOptions,
+  context: AgentContext,
   awaitsAdoption: AdoptionWait,
 ): Promise<{ decision: BootDecision; bootstrap: BootstrapRecord | null }> {
-  const { instanceId } = options.identity;
-  const first = bootDecision({ instanceId, disk: await readDiskState(options) });
+  const { instanceId } = context.identity;
+  const first = bootDecision({ instanceId, disk: await readDiskState(context) });
   if (first.action !== 'readRecord') return { decision: first, bootstrap: null };
-  const bootstrap = await options.record.readBootstrap();
+  const bootstrap = await context.record.readBootstrap();
   const adoption = bootstrap === null || bootstrap.adopted ? await awaitsAdoption(bootstrap !== null) : null;
-  const started = adoption === null ? await options.record.readStarted(instanceId) : null;
+  const started = adoption === null ? await context.record.readStarted(instanceId) : null;
   const record = { bootstrap, adoption, claim: started?.claim ?? null };
   // Read again, since the queries took time.
-  return { decision: bootDecision({ instanceId, disk: await readDiskState(options), record }), bootstrap };
+  return { decision: bootDecision({ instanceId, disk: await readDiskState(context), record }), bootstrap };
 }
 
 async function decideStart(
-  options: BootOptions,
+  context: AgentContext,
   resumption: Resumption,
   awaitsAdoption: AdoptionWait,
 ): Promise<StartState> {
-  const { identity, disk, record, log } = options;
-  const { decision, bootstrap } = await decide(options, awaitsAdoption);
+  const { identity, disk, record, log } = context;
+  const { decision, bootstrap } = await decide(context, awaitsAdoption);
   const { action, reason } = decision;
   if (action === 'wait') return { spec: null, phase: decision.phase, reason };
   if (action === 'setAside') {
     const owner = disk.owner();
     log(reason, { owner, instance: identity.instanceId, kept: disk.setAside(decision.why) }, 'error');
-    return decideStart(options, resumption, awaitsAdoption);
+    return decideStart(context, resumption, awaitsAdoption);
   }
   if (action === 'start') {
-    if (decision.spec.tls !== undefined) await ensureCertificates(options);
+    if (decision.spec.tls !== undefined) await ensureCertificates(context);
     return starting(decision.spec, reason);
   }
   if (bootstrap === null) throw new Error(`${action} needs the bootstrap record`);
-  const { files } = options.transport;
+  const { files } = context.transport;
   const prepareTransport = async () => {
-    const transport = await options.transport.ofNewMembers();
-    if (transport === 'plain') options.transport.present();
-    else await ensureCertificates(options, action === 'join');
+    const transport = await context.transport.ofNewMembers();
+    if (transport === 'plain') context.transport.present();
+    else await ensureCertificates(context, action === 'join');
     return transport;
   };
   if (action === 'join') {
-    const install = (version: string) => ensureInstalled(options, version);
+    const install = (version: string) => ensureInstalled(context, version);
     // Without retries, so that another instance can take over.
     const resumed = await resumption.step({
       prepareTransport,
       files,
       clusterToken: bootstrap.clusterToken,
       origin: bootstrap,
-      install: options.releases.install,
+      install: context.releases.install,
     });
     if (resumed !== null)
       return resumed.spec === null ? { ...resumed, phase: 'joining' } : starting(resumed.spec, resumed.reason);
     log('joining', { reason });
-    options.enter('joining', reason);
-    const spec = await join({ ...options, transport: await prepareTransport(), files, install });
+    context.enter('joining', reason);
+    const spec = await join(context, await prepareTransport(), install);
     if (spec === null) return { spec, phase: 'joining', reason: 'the cluster has changed: checking again' };
-    return decided(options, spec, reason);
+    return decided(context, spec, reason);
   }
   const transport = await prepareTransport();
   if (action === 'formNew') {
@@ -140,14 +131,14 @@ async function decideStart(
     if (!(await record.claimStart(identity.instanceId, claim, identity.zone)))
       return { spec: null, phase: 'awaitingJoin', reason: startedBefore(identity.instanceId) };
   }
-  return decided(options, { ...specOf(options, bootstrap), ...serving(transport, files) }, reason);
+  return decided(context, { ...specOf(context, bootstrap), ...serving(transport, files) }, reason);
 }
 
 /**
- * @param withNewCertificates whether those on disk may belong to an authority that no longer exists @throws Error with
- * the reason for waiting
+ * @param withNewCertificates whether those on disk may belong to an authority that no longer exists
+ * @throws Error with the reason for waiting
  */
-async function ensureCertificates({ transport }: BootOptions, withNewCertificates = false): Promise<void> {
+async function ensureCertificates({ transport }: AgentContext, withNewCertificates = false): Promise<void> {
   try {
     await (withNewCertificates ? transport.secureWithNewCertificates() : transport.secure());
   } catch (error) {
@@ -155,7 +146,7 @@ async function ensureCertificates({ transport }: BootOptions, withNewCertificate
   }
 }
 
-function decided({ identity, disk, log }: BootOptions, spec: MemberSpec, reason: string): StartState {
+function decided({ identity, disk, log }: AgentContext, spec: MemberSpec, reason: string): StartState {
   disk.own(identity.instanceId);
   disk.keepMember(spec);
   log('member decided', { reason, version: spec.version, state: spec.clusterState });
@@ -166,7 +157,7 @@ function starting(spec: MemberSpec, reason: string): StartState {
   return { spec, phase: 'starting', reason };
 }
 
-function specOf({ identity, layout }: BootOptions, bootstrap: BootstrapRecord): MemberSpec {
+function specOf({ identity, layout }: AgentContext, bootstrap: BootstrapRecord): MemberSpec {
   return {
     name: identity.instanceId,
     version: bootstrap.etcdVersion,
@@ -178,8 +169,8 @@ function specOf({ identity, layout }: BootOptions, bootstrap: BootstrapRecord): 
   };
 }
 
-async function ensureInstalled(options: BootOptions, version: string): Promise<string> {
-  const { releases, enter, log, clock = systemClock } = options;
+async function ensureInstalled(context: AgentContext, version: string): Promise<string> {
+  const { releases, enter, log, clock } = context;
   for (;;) {
     const there = releases.installed(version);
     if (there !== null) return there;

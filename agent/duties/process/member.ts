@@ -1,36 +1,31 @@
 /** Keeps the member of this instance running. If its data is lost, the instance joins again. */
-import { type Clock, systemClock } from '../../host/clock.ts';
+import type { Clock } from '../../host/clock.ts';
 import type { Log } from '../../host/log.ts';
-import { type BootOptions, boot } from './boot.ts';
+import type { AgentContext } from '../context.ts';
+import { boot } from './boot.ts';
 import type { Disk } from './disk.ts';
-import type { Supervisor } from './supervise.ts';
-import type { Tuning } from './tuning.ts';
 
 const firstRunMs = 50;
 const noteAgainMs = 1_000;
 const tryAgainMs = 2_000;
 
-export interface MemberOptions extends BootOptions {
-  readonly tuning?: Pick<Tuning, 'refresh'>;
-}
-
 /** Never returns, also after an error: without this loop, etcd would not start again. */
-export async function keepMember(options: MemberOptions, supervisor: Supervisor): Promise<never> {
-  const { log, clock = systemClock } = options;
+export async function keepMember(context: AgentContext): Promise<never> {
+  const { log, clock } = context;
   for (;;)
     try {
-      await keepUntilGivenUp(options, supervisor);
+      await keepUntilGivenUp(context);
     } catch (error) {
       log('member not kept running', { error: (error as Error).message }, 'error');
       await clock.sleep(tryAgainMs);
     }
 }
 
-async function keepUntilGivenUp(options: MemberOptions, supervisor: Supervisor): Promise<void> {
-  const { disk, log, enter, tuning, clock = systemClock } = options;
-  const command = await boot(options);
+async function keepUntilGivenUp(context: AgentContext): Promise<void> {
+  const { disk, log, enter, tuning, supervisor, clock } = context;
+  const command = await boot(context);
   // Read before the first start, so that no restart for settings is needed.
-  await tuning?.refresh();
+  await tuning.refresh();
   const { givenUp } = await supervisor.keepRunning(command);
   // Without the release, which an upgrade changes.
   enter('running', 'etcd is kept running');
@@ -46,10 +41,10 @@ async function keepUntilGivenUp(options: MemberOptions, supervisor: Supervisor):
   log('data set aside', { why, kept }, 'error');
 }
 
-/** Records that etcd has written to this disk. @returns a function that stops watching */
+/** Records that etcd has written to this disk. Returns a function that stops watching. */
 function noteFirstRun(disk: Disk, clock: Clock, log: Log): () => void {
   let watching = true;
-  let failed = '';
+  let failed: string | null = null;
   /** @returns whether the watch can end */
   const noted = () => {
     try {
@@ -65,7 +60,7 @@ function noteFirstRun(disk: Disk, clock: Clock, log: Log): () => void {
     }
   };
   void (async () => {
-    while (watching && !noted()) await clock.sleep(failed === '' ? firstRunMs : noteAgainMs);
+    while (watching && !noted()) await clock.sleep(failed === null ? firstRunMs : noteAgainMs);
   })();
   return () => {
     watching = false;

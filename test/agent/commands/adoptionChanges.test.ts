@@ -21,7 +21,8 @@ test.each([
 
 test('the old cluster is held once its leader has had 35 s to read the lock key', async () => {
   const { context, keys } = await mixedCluster('o1', 'preparing', { needsLockKey: true });
-  const held = () => holdOldCluster({ ...step, timeoutMs: 60_000 }, { ...context, nowMs: elapsedMs });
+  const held = () =>
+    holdOldCluster({ ...step, timeoutMs: 60_000 }, { ...context, clock: { ...context.clock, awsMs: elapsedMs } });
   expect([await inFakeTime(held), keys.size]).toEqual([{ ms: 35_000 }, 2]);
 });
 

@@ -6,11 +6,11 @@ export function createTrace() {
   const done: string[] = [];
   /** Returns a function that records its call with the arguments that are text. It throws a result that is an Error. */
   const call =
-    (name: string, result?: unknown) =>
+    <Result = undefined>(name: string, result?: Result | Error) =>
     async (...input: readonly unknown[]) => {
       done.push([name, ...input.filter((one) => typeof one === 'string')].join(' '));
       if (result instanceof Error) throw result;
-      return result;
+      return result as Result;
     };
   const turns: Pick<MembershipTurns, 'take'> = {
     async take(purpose, work, notes) {

@@ -18,7 +18,7 @@ function member() {
   const one = instance();
   const host = mountedVolume(one.layout);
   const disk = createDisk(one.layout, host.volume);
-  Object.assign(one.options, { disk });
+  Object.assign(one.context, { disk });
   one.holdMember();
   disk.noteRun();
   return { ...one, disk, host };
@@ -35,9 +35,9 @@ test.each(faults)('after a boot, a member waits while its volume %s', async (tex
 });
 
 test('a founder does not claim its start before its volume is mounted', async () => {
-  const { outcome, layout, options, record } = instance();
+  const { outcome, layout, context, record } = instance();
   const host = mountedVolume(layout);
-  Object.assign(options, { disk: createDisk(layout, host.volume) });
+  Object.assign(context, { disk: createDisk(layout, host.volume) });
   record.readStarted.mockImplementationOnce(async () => host.unmount());
   expect([await outcome(), record.claimStart.mock.calls]).toEqual(['starting: its data volume is not mounted', []]);
   host.mount();
@@ -83,8 +83,8 @@ test('no marker is written or removed without the volume', () => {
 });
 
 test.each(faults)('a terminated instance whose volume %s may hold the only copy', async (_, begin) => {
-  const { disk, host, options } = member();
+  const { disk, host, context } = member();
   begin(host);
-  const facts = await readInstanceFacts({ ...options, dormancy: { isStored: () => false } } as never, {} as never);
+  const facts = await readInstanceFacts({ ...context, dormancy: { isStored: () => false } } as never, {} as never);
   expect([facts.disk, mayHoldMember(disk)]).toEqual(['member', true]);
 });

@@ -22,17 +22,14 @@ import type { ArchiveRecord } from '#etcd/formats/archive.ts';
 import { type DormantRecord, mostLostWrites, type StoredData } from '#etcd/record/dormant.ts';
 import { clientAt } from '../../../../agent/clients/etcd/currentClient.ts';
 import { createDormancy, type DormancyOptions } from '../../../../agent/duties/archive/goDormant.ts';
-import {
-  createResumption,
-  endResumption,
-  type FirstMember,
-  type ResumeOptions,
-} from '../../../../agent/duties/archive/resume.ts';
+import { createResumption, endResumption, type FirstMember } from '../../../../agent/duties/archive/resume.ts';
+import type { AgentContext } from '../../../../agent/duties/context.ts';
 import { versionOf } from '../../../../agent/duties/process/boot.ts';
 import { createDisk } from '../../../../agent/duties/process/disk.ts';
 import { createMemberNotes } from '../../../../agent/duties/process/memberNotes.ts';
 import { createSupervisor } from '../../../../agent/duties/process/supervise.ts';
 import { sha256OfFile } from '../../../../agent/host/checksums.ts';
+import { systemClock } from '../../../../agent/host/clock.ts';
 import { commandOf, type EtcdCommand } from '../../../../agent/host/etcdProcess.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { markersOnRoot } from '../../../../agent/host/markers.ts';
@@ -43,6 +40,7 @@ import { resolveEtcd } from '../../../../infra/local/etcd/resolve.ts';
 import { read, write } from '../../../../infra/local/rehearse/kv.ts';
 import { eventually } from '../../../cluster/cluster.ts';
 import { newest } from '../../../etcdVersions.ts';
+import { partly } from '../../../partly.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'dormancy-'));
 let archive: ArchiveRecord | null = null;
@@ -84,6 +82,7 @@ function world() {
     restore: async (stored: StoredData, member: NewCluster) =>
       restoreStored(await openStored(stored, download), member),
     nowMs: () => Date.parse('2026-01-01T00:00:00Z'),
+    clock: { ...systemClock, awsMs: () => Date.parse('2026-01-01T00:00:00Z') },
     log: () => {},
   };
 }
@@ -99,7 +98,7 @@ function instance(name: string, address: string, around: ReturnType<typeof world
   const metadata = { targetLifecycleState: async () => 'InService' };
   const notes = createMemberNotes(layout.state);
   const options = { ...around, identity, layout, disk: createDisk(layout), notes, supervisor, metadata };
-  return options as unknown as DormancyOptions & ResumeOptions & { supervisor: typeof supervisor };
+  return options as unknown as DormancyOptions & AgentContext & { supervisor: typeof supervisor };
 }
 
 test.each(['2.3.8', '3.5.36', newest])('with %s', async (version) => {
@@ -144,12 +143,12 @@ test.each(['2.3.8', '3.5.36', newest])('with %s', async (version) => {
 
   const next = instance('i-new', '127.91.0.2', around);
   const resumption = createResumption(next);
-  const first = {
+  const first = partly<FirstMember>({
     prepareTransport: async () => 'plain',
     clusterToken: 'token',
     origin: { etcdVersion: version },
     install: async () => binary,
-  } as unknown as FirstMember;
+  });
   expect(await resumption.step(first)).toMatchObject({ spec: null });
   const started = await resumption.step(first);
   if (started?.spec == null) throw new Error(started?.reason);
@@ -163,7 +162,7 @@ test.each(['2.3.8', '3.5.36', newest])('with %s', async (version) => {
   expect(after.members).toMatchObject([{ name: 'i-new', peerUrls: ['http://127.91.0.2:2380'] }]);
   expect(after.clusterId).not.toBe(before.clusterId);
 
-  await endResumption(next, async () => true, around.nowMs);
+  await endResumption(next, async () => true);
   expect(await around.record.readDormant()).toMatchObject({ token: 3, resumedAt: '2026-01-01T00:00:00.000Z' });
   expect(existsSync(join(next.layout.dataVolume, 'resuming.json'))).toBe(false);
   // The other members join now.

@@ -25,6 +25,7 @@ import { newFolder } from '../../../folders.ts';
 import { isAll } from '../../../inAll.ts';
 import { ownAddress } from '../../../loopback.ts';
 import { memberName, startEtcd } from '../../etcdServer.ts';
+import { contextWith } from '../context.ts';
 
 const base64 = (text: string) => Buffer.from(text).toString('base64');
 const hourAgo = () => ({ stateAt: new Date(Date.now() - 3_600_000).toISOString() });
@@ -111,7 +112,7 @@ async function restored(version: string, backup: string, about: Partial<StoredDa
     await restoreStored({ ...content, ...(log && { entries: entries() }) }, wanted);
   };
   await restoreData(
-    { layout, reports, restore, log: () => {}, nowMs: Date.now },
+    contextWith({ layout, reports, restore }),
     { etcdVersion: version, v2Api: false, ...about } as StoredData,
     { name: memberName, dataDir: join(folder, 'data'), peerUrl: peerUrl(ownAddress(1)), install: resolveEtcd },
   );

@@ -14,14 +14,16 @@ import fs, {
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import type { DormantRecord } from '#etcd/record/dormant.ts';
-import { createResumption, endResumption, type ResumeOptions } from '../../../../agent/duties/archive/resume.ts';
+import { createResumption, endResumption } from '../../../../agent/duties/archive/resume.ts';
 import { createDisk } from '../../../../agent/duties/process/disk.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { NotLoaded } from '../../../../agent/restore/runAlone.ts';
 import { newFolder } from '../../../folders.ts';
+import { partly } from '../../../partly.ts';
 import { answerRequests, replace } from '../../host/builtins.ts';
 import { writeIn } from '../../host/logRecords.ts';
+import { contextWith } from '../context.ts';
 
 afterEach(() => void vi.useRealTimers());
 
@@ -50,7 +52,7 @@ function instance({ data = {}, dormant = {}, region = 'eu-west-1', wanted = 3, l
   });
   const instancesIn = vi.fn(() => ({ group: async () => ({ desiredCapacity: wanted }), byId: async () => null }));
   let nowMs = 0;
-  const options = {
+  const context = contextWith({
     layout,
     disk,
     reports,
@@ -61,15 +63,15 @@ function instance({ data = {}, dormant = {}, region = 'eu-west-1', wanted = 3, l
     log,
     identity: { ...claim, address: '10.0.0.1', region, homeRegion: 'eu-west-1' },
     metadata: { targetLifecycleState: async () => lifecycle },
-    clock: { monotonicMs: () => (nowMs += 5_000), epochMs: () => 0 },
-  } as unknown as ResumeOptions;
-  const resumption = createResumption(options);
+    clock: { monotonicMs: () => (nowMs += 5_000), epochMs: () => 0, awsMs: () => 0 },
+  });
+  const resumption = createResumption(context);
   // This etcd exits at once.
   const first = {
-    prepareTransport: () => 'plain',
+    prepareTransport: async () => 'plain' as const,
     clusterToken: 't',
     origin: { etcdVersion: '3.4.45' },
-    install: vi.fn((_version: string) => 'false'),
+    install: vi.fn(async (_version: string) => 'false'),
   };
   return {
     layout,
@@ -82,8 +84,8 @@ function instance({ data = {}, dormant = {}, region = 'eu-west-1', wanted = 3, l
     instancesIn,
     log,
     install: first.install,
-    step: () => resumption.step(first as never),
-    end: (serves = true) => endResumption(options, async () => serves, Number),
+    step: () => resumption.step(partly(first)),
+    end: (serves = true) => endResumption(context, async () => serves),
   };
 }
 type Instance = ReturnType<typeof instance>;
@@ -251,7 +253,7 @@ async function raised(data: object, { v2Keys = [] as object[], written = 40, has
   const done: string[] = [];
   const called = join(newFolder(), 'called');
   const restores = fails ? 'exit 1' : `mkdir -p ${layout.dataVolume}/restore/data; echo "$*" > ${called}`;
-  install.mockImplementation((version) => {
+  install.mockImplementation(async (version) => {
     done.push(`install ${version}`);
     mkdirSync(join(layout.releases, version), { recursive: true });
     const script = `#!/bin/sh\nif [ $2 = status ]; then echo '{"revision":40}'; else ${restores}; fi\n`;

@@ -5,10 +5,12 @@
 import { expect, test } from 'vitest';
 import type { DormantRecord } from '#etcd/record/dormant.ts';
 import type { RecoveringRecord } from '#etcd/record/recoveryRecord.ts';
-import { createResumption, type FirstMember, type ResumeOptions } from '../../../../agent/duties/archive/resume.ts';
+import { createResumption, type FirstMember } from '../../../../agent/duties/archive/resume.ts';
+import { partly } from '../../../partly.ts';
+import { contextWith } from '../context.ts';
 
 const data = { key: 'k', member: 'i-old', storedAt: '2026-01-01T00:00:00Z', etcdVersion: '3.6.17' };
-const first = { prepareTransport: async () => 'plain' } as unknown as FirstMember;
+const first = partly<FirstMember>({ prepareTransport: async () => 'plain' });
 
 function world() {
   let dormant = { token: 1, data } as DormantRecord;
@@ -21,23 +23,24 @@ function world() {
     readDormant: async () => dormant,
     readRecovering: async () => recovering,
     readLock: async () => ({ token: 1, holder: 'execution' }),
-    async replaceDormant(before: DormantRecord, after: object) {
-      if (before.token !== dormant.token) return false;
+    async replaceDormant(before: DormantRecord | null, after: object) {
+      if (before?.token !== dormant.token) return false;
       dormant = { ...after, token: before.token + 1 } as DormantRecord;
       return true;
     },
   };
   const instance = (instanceId: string) =>
-    createResumption({
-      identity: { instanceId, zone: 'eu-west-1a', region: 'eu-west-1', homeRegion: 'eu-west-1' },
-      metadata: { targetLifecycleState: async () => 'InService' },
-      record,
-      instancesIn: () => ({ byId: async (id: string) => ({ state: states.get(id) ?? 'running' }) }),
-      layout: { dataDir: '/data' },
-      disk: { hasMember: () => loaded.has(instanceId) },
-      log: () => {},
-      clock: { monotonicMs: () => nowMs, epochMs: () => nowMs, sleep: async () => {} },
-    } as unknown as ResumeOptions);
+    createResumption(
+      contextWith({
+        identity: { instanceId, zone: 'eu-west-1a', region: 'eu-west-1', homeRegion: 'eu-west-1' },
+        metadata: { targetLifecycleState: async () => 'InService' },
+        record,
+        instancesIn: () => ({ byId: async (id: string) => ({ state: states.get(id) ?? 'running' }) }),
+        layout: { dataDir: '/data' },
+        disk: { hasMember: () => loaded.has(instanceId) },
+        clock: { monotonicMs: () => nowMs, epochMs: () => nowMs, sleep: async () => {} },
+      }),
+    );
   return {
     instance,
     states,
@@ -85,10 +88,10 @@ test('a silent instance keeps its claim; a terminated one loses it after EC2 rep
   expect(claimant()).toBe('i-2');
 });
 
-const failing = {
+const failing = partly<FirstMember>({
   origin: { etcdVersion: '3.6.17' },
-  prepareTransport: () => Promise.reject(new Error('no room')),
-} as unknown as FirstMember;
+  prepareTransport: () => Promise.reject(new Error('no space')),
+});
 
 test('an instance that cannot load the data leaves it to another one, and tries again after 30 s', async () => {
   const { instance, claimant, pass } = world();
@@ -97,7 +100,7 @@ test('an instance that cannot load the data leaves it to another one, and tries 
   expect(claimant()).toBe('i-1');
   expect(await one.step(failing)).toMatchObject({
     spec: null,
-    reason: expect.stringMatching(/i-1 could not.*no room/),
+    reason: expect.stringMatching(/i-1 could not.*no space/),
   });
   expect(claimant()).toBeUndefined();
   await one.step(failing);
@@ -115,6 +118,6 @@ test('an instance with the data on its disk keeps the claim, whatever failed aft
   const one = instance('i-1');
   await one.step(failing);
   loaded.add('i-1');
-  await expect(one.step(failing)).rejects.toThrow('no room');
+  await expect(one.step(failing)).rejects.toThrow('no space');
   expect(claimant()).toBe('i-1');
 });

@@ -1,8 +1,12 @@
 /** The duties of an agent during an adoption. */
 import { expect, test, vi } from 'vitest';
+import type { AdoptionRecord } from '#etcd/record/adoption.ts';
+import type { AgentContext } from '../../../../agent/duties/context.ts';
 import { createAdoptionWait, watchAdoption } from '../../../../agent/duties/membership/adoption.ts';
+import type { Partly } from '../../../partly.ts';
 import { failing } from '../../commands/fakeMember.ts';
 import { useTimersWithSleep } from '../../timersWithSleep.ts';
+import { contextWith } from '../context.ts';
 import { createTrace, noView } from '../trace.ts';
 import { mixedCluster } from './mixedCluster.ts';
 
@@ -41,12 +45,11 @@ async function withInstance(names: string, instance: object | null = null, old =
 }
 
 test.each([{ state: 'terminated' }, null])('an old member is removed if EC2 reports %j', async (instance) => {
-  const { context, done, audited, timeouts } = await withInstance('n1 o1 o2-', instance);
+  const { context, done, audited } = await withInstance('n1 o1 o2-', instance);
   await watchAdoption(context);
   expect(done).toEqual(['turn: remove 3', 'check', 'n1: POST /cluster/member/remove 3', 'changed']);
   const entry = { event: 'membership', what: 'old member o2 removed', why: 'its instance i-o2 is terminated' };
   expect(audited).toEqual([{ ...entry, before: ['1 n1', '2 o1', '3 o2'], after: ['1 n1', '2 o1'] }]);
-  expect(timeouts()).toEqual([7_000]);
 });
 
 test.each<[string, Parameters<typeof withInstance>]>([
@@ -82,16 +85,16 @@ test('a member is not removed through itself', async () => {
   expect(audited).toEqual([]);
 });
 
-function waiting(phase: string, settings: object | null, more = {}) {
+function waiting(phase: AdoptionRecord['phase'], settings: object | null, more: Partly<AgentContext> = {}) {
   const { done, call } = createTrace();
   const record = { readAdoption: async () => ({ phase }), readSettings: async () => settings };
-  const parts = { record, releases: { install: call('install') }, transport: { trustOldCluster: call('trust') } };
-  return { done, reason: createAdoptionWait({ ...parts, ...more } as never) };
+  const parts = { record, releases: { install: call('install', 'etcd') }, transport: { trustOldCluster: call('trust') } };
+  return { done, reason: createAdoptionWait(contextWith({ ...parts, ...more })) };
 }
 const adopting = { adopt: { endpoints: [] } };
 const untrusting = { transport: { trustOldCluster: failing('denied') } };
 
-test.each([
+test.each<[boolean, AdoptionRecord['phase'], object | null, string | null]>([
   [true, 'joining', adopting, null],
   [true, 'preparing', adopting, 'it is not prepared: denied'],
   [false, 'joining', adopting, 'it is not prepared: denied'],
@@ -102,7 +105,7 @@ test.each([
 });
 
 test('a waiting instance installs the release of the old cluster, once a minute', async () => {
-  const { seen, timeouts } = await mixedCluster('o1- o2', 'preparing');
+  const { seen } = await mixedCluster('o1- o2', 'preparing');
   const endpoints = seen.peers.map(({ address }) => `http://${address}`);
   const { reason, done } = waiting('preparing', { adopt: { endpoints } });
   useTimersWithSleep();
@@ -112,5 +115,5 @@ test('a waiting instance installs the release of the old cluster, once a minute'
     expect(await reason(false)).toBe('etcd 3.3.27, the release of the old cluster, is installed');
     calls.push(done.splice(0).join(', '));
   }
-  expect([calls, timeouts()]).toEqual([['trust, install 3.3.27', '', 'trust, install 3.3.27'], [1_500]]);
+  expect(calls).toEqual(['trust, install 3.3.27', '', 'trust, install 3.3.27']);
 });

@@ -3,6 +3,9 @@ import { expect, test } from 'vitest';
 import type { OutsideMembers } from '#etcd/record/record.ts';
 import { noteForeignVoters } from '../../../../agent/duties/membership/foreignVoters.ts';
 import type { MembershipTurns } from '../../../../agent/duties/membership/membershipTurns.ts';
+import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
+import type { Peer } from '../../../../agent/duties/view/peers.ts';
+import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
 import { freeTurns } from '../freeTurns.ts';
 
@@ -17,8 +20,8 @@ test('the leader notes foreign voters when they change, and when they are gone',
   const learner = knownMember('learner', { foreign: true, isLearner: true });
   for (const names of [[], ['old-1'], ['old-1'], ['old-2', 'old-1'], ['old-1', 'old-2'], [], []]) {
     const foreign = names.map((name) => knownMember(name, { foreign: true }));
-    const peers = ['10.0.0.1', ...names].map((address) => ({ address })) as never;
-    const instances = [{ address: '10.0.0.1' }] as never;
+    const peers = ['10.0.0.1', ...names].map((address) => partly<Peer>({ address }));
+    const instances = partly<ClusterState['instances']>([{ address: '10.0.0.1' }]);
     const seen = { clusterId: 'c', members: [knownMember('i-1'), learner, ...foreign], instances, peers, outside };
     await noteForeignVoters(seen, { turns: { ...freeTurns(), take } });
   }

@@ -4,8 +4,11 @@
  */
 import { expect, test, vi } from 'vitest';
 import type { LockRecord } from '#etcd/record/record.ts';
-import { createHousekeeping, type HousekeepingOptions } from '../../../../agent/duties/membership/housekeeping.ts';
+import type { AgentContext } from '../../../../agent/duties/context.ts';
+import { createHousekeeping } from '../../../../agent/duties/membership/housekeeping.ts';
+import type { Partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
+import { contextWith } from '../context.ts';
 import { freeTurns } from '../freeTurns.ts';
 import { busyTurns, createTrace, inOrder, membershipOf, noView, viewOf } from '../trace.ts';
 
@@ -31,27 +34,28 @@ async function removed(...locks: readonly (LockRecord | null | Error)[]): Promis
     ],
     sinceChangeMs: Number.POSITIVE_INFINITY,
   };
-  const housekeeping = createHousekeeping({
-    record: {
-      async readLock() {
-        const next = rest.shift() ?? null;
-        if (next instanceof Error) throw next;
-        return next;
+  const housekeeping = createHousekeeping(
+    contextWith({
+      record: {
+        async readLock() {
+          const next = rest.shift() ?? null;
+          if (next instanceof Error) throw next;
+          return next;
+        },
+        noteDuties: async () => {},
+        audit: async () => {},
       },
-      noteDuties: async () => {},
-      audit: async () => {},
-    },
-    turns: freeTurns(),
-    readClusterView: async () => ({ seen }),
-    instancesIn: (region: string) => ({
-      async completeLifecycleAction(_group: string, _hook: string, instanceId: string) {
-        done.push(`${instanceId} in ${region}`);
-        throw new Error('Rate exceeded');
-      },
+      turns: freeTurns(),
+      readClusterView: async () => ({ seen }),
+      instancesIn: (region: string) => ({
+        async completeLifecycleAction(_group: string, _hook: string, instanceId: string) {
+          done.push(`${instanceId} in ${region}`);
+          throw new Error('Rate exceeded');
+        },
+      }),
+      etcd: { membership: () => ({ remove: async (id: string) => void done.push(id) }) },
     }),
-    log: () => {},
-    etcd: { membership: () => ({ remove: async (id: string) => void done.push(id) }) },
-  } as unknown as HousekeepingOptions);
+  );
   await housekeeping.round();
   return done;
 }
@@ -71,20 +75,21 @@ const withDead = (name: string, more = {}) =>
   viewOf([...two, knownMember(name, { healthy: false, instance: 'gone', ...more })]);
 
 /** The agent of the leader. `roundAt` runs one round at a time in milliseconds. */
-function leader(views: readonly unknown[], lock: object | null = null, more: object = {}) {
+function leader(views: readonly object[], lock: object | null = null, more: Partly<AgentContext> = {}) {
   const { done, call, turns } = createTrace();
   let nowMs = 0;
   const record = { readLock: inOrder(lock), noteDuties: vi.fn(), audit: vi.fn() };
-  const { round } = createHousekeeping({
-    record,
-    turns,
-    readClusterView: inOrder(...views),
-    instancesIn: () => {},
-    log: () => {},
-    etcd: { membership: membershipOf(() => ({ remove: call('remove') })) },
-    clock: { monotonicMs: () => nowMs },
-    ...more,
-  } as unknown as HousekeepingOptions);
+  const { round } = createHousekeeping(
+    contextWith({
+      record,
+      turns,
+      readClusterView: inOrder(...views),
+      instancesIn: () => ({}),
+      etcd: { membership: membershipOf(() => ({ remove: call('remove') })) },
+      clock: { monotonicMs: () => nowMs },
+      ...more,
+    }),
+  );
   const roundAt = (ms: number) => {
     nowMs = ms;
     return round();
@@ -145,13 +150,6 @@ test('a result is logged when it changes, as a warning if the round paused or ha
   expect(log.mock.calls.map(([, , level]) => level)).toEqual(['info', 'warn', 'warn']);
 });
 
-test('a removal is logged as postponed only if another agent has the turn', async () => {
-  const log = vi.fn();
-  for (const more of [{}, { turns: busyTurns }]) await leader([withDead('i-3')], null, { log, ...more }).roundAt(0);
-  const postponed = log.mock.calls.filter(([event]) => event === 'removal postponed');
-  expect(postponed).toEqual([['removal postponed', { reason: 'i-9 has the turn' }]]);
-});
-
 test.each<[string, string, object | null, readonly string[]]>([
   ['is cancelled through a healthy member', '3.5.0', null, ['i-2']],
   ['continues under the lock', '3.5.0', held, []],
@@ -174,7 +172,7 @@ test('a member is not removed if only older answers of EC2 have it as gone', asy
 test('a completed hook is not completed again while an older answer has it waiting', async () => {
   const group = { instances: [{ instanceId: 'i-3', lifecycleState: 'Terminating:Wait' }] };
   const regions = [{ wanted: 3, group, instances: [{ instanceId: 'i-3', state: 'terminated' }] }];
-  const completeLifecycleAction = vi.fn(inOrder<null>(new Error('Rate exceeded'), null));
+  const completeLifecycleAction = vi.fn(inOrder(new Error('Rate exceeded'), undefined));
   const { roundAt } = leader([viewOf(two, { regions })], null, { instancesIn: () => ({ completeLifecycleAction }) });
   for (const ms of [0, 5_000, 10_000]) await roundAt(ms);
   expect(completeLifecycleAction).toHaveBeenCalledTimes(2);

@@ -1,14 +1,16 @@
-/** How an instance allowsJoining: what it records first, and what makes it wait or start over. */
+/** How an instance joins: what it records first, and what makes it wait or start over. */
 import { expect, test } from 'vitest';
 import type { LockRecord, StartedRecord } from '#etcd/record/record.ts';
 import { type JoinDecision, joinDecision } from '#etcd/rules/joining.ts';
 import type { KnownMember } from '#etcd/rules/knownMembers.ts';
 import type { Group, Instances } from '../../../../agent/clients/aws/group.ts';
-import { type JoinOptions, join } from '../../../../agent/duties/membership/join.ts';
+import { join } from '../../../../agent/duties/membership/join.ts';
 import { createMemberPlaces } from '../../../../agent/duties/view/memberPlaces.ts';
 import type { RegionView } from '../../../../agent/duties/view/regionViews.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
+import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
+import { contextWith } from '../context.ts';
 import { freeTurns } from '../freeTurns.ts';
 import { boundedEnter } from '../trace.ts';
 
@@ -43,13 +45,16 @@ async function joined(joining: Joining = {}) {
     sinceChangeMs: Number.POSITIVE_INFINITY,
     odd: [],
   };
-  const options = {
+  const context = contextWith({
     identity: { instanceId: 'i-5', address: '10.1.0.9', zone, region },
     layout: layoutBelow('/nowhere'),
     metadata: { targetLifecycleState: async () => joining.lifecycleState ?? 'InService' },
     disk: {
       claim: () => joining.claimOnDisk ?? null,
-      newClaim: () => done.push('claim on disk') && 'fresh',
+      newClaim() {
+        done.push('claim on disk');
+        return 'fresh';
+      },
       registration: () => (joining.registered ? { memberId: joining.registered, started: false } : null),
       register: () => {},
       own: () => {},
@@ -59,7 +64,7 @@ async function joined(joining: Joining = {}) {
       readDormant: async () => null,
       readBootstrap: async () => ({ etcdVersion: '2.3.8', clusterToken: 'token' }),
       audit: async () => {},
-      claimStart: async (of: string, claim: string, at: string) => {
+      claimStart: async (of, claim, at) => {
         done.push('claim in record');
         started.set(of, { claim, zone: at });
         return true;
@@ -67,22 +72,24 @@ async function joined(joining: Joining = {}) {
     },
     turns: freeTurns({ check: () => void done.push('turn checked') }),
     readClusterView: async () => ({ seen }),
-    install: async () => {},
-    log: () => {},
+    transport: {},
     enter: boundedEnter((_, reason) => done.push(reason)),
     etcd: {
       servesV2: async () => false,
       cancelDowngrade: async () => false,
       peers: async () => [{ list: { members } }],
-      membership: () => ({ add: async () => done.push('added') && 'id', remove: async () => done.push('removed') }),
+      membership: () => ({
+        add: async () => `id-${done.push('added')}`,
+        remove: async () => void done.push('removed'),
+      }),
     },
     clock: {
       sleep: async () => {
         if (++steps >= locks.length) throw new Error('enough');
       },
     },
-  } as unknown as JoinOptions;
-  const end = await join(options).catch((error: Error) => error.message);
+  });
+  const end = await join(context, 'plain', async () => {}).catch((error: Error) => error.message);
   return { started, done, end };
 }
 
@@ -158,7 +165,7 @@ test('a dead member in the home region is replaced while the other region, with 
   const claims = new Map([...started, ['i-4', { claim: 'c', zone: `${home}a` }] as const]);
   const readStarted = async (name: string) => (claims.get(name) ?? null) as StartedRecord | null;
   const place = createMemberPlaces({ readStarted }, home);
-  const instancesIn = () => ({ byId: async () => null }) as unknown as Instances;
+  const instancesIn = () => partly<Instances>({ byId: async () => null });
   const known = async (name: string) => {
     const { zone, region, live, gone } = await place(name, regions, instancesIn);
     const instance = live ? 'live' : gone ? 'gone' : 'unknown';

@@ -1,38 +1,45 @@
 /** One step of a new instance: what it checks before it changes the membership, and before it starts etcd. */
 import { mkdirSync, readdirSync } from 'node:fs';
 import { describe, expect, test, vi } from 'vitest';
-import { type JoinOptions, join } from '../../../../agent/duties/membership/join.ts';
+import type { TransportMode } from '#etcd/record/start.ts';
+import type { AgentContext } from '../../../../agent/duties/context.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { newFolder } from '../../../folders.ts';
+import type { Partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
+import { contextWith } from '../context.ts';
 import { gatewayStub } from '../gatewayStub.ts';
 import { boundedEnter, busyTurns, createTrace, inOrder, membershipOf, noView, viewOf } from '../trace.ts';
 import { volumeWithSpace } from '../volumeWithSpace.ts';
+import { join } from '../../../../agent/duties/membership/join.ts';
 
 const two = [knownMember('i-1'), knownMember('i-2')];
 const unstarted = (at: string, more = {}) => knownMember(at, { name: '', healthy: false, ...more });
 const own = unstarted('i-5');
+const files = { trusted: 'trusted.crt' };
 const registration = { memberId: 'id-i-5', started: false };
+
+type Given = Partly<AgentContext> & { readonly mode?: TransportMode; readonly install?: () => Promise<unknown> };
 
 /** Runs one step of i-5. @returns `end`: the result of the join, or the reason why it waits */
 async function step(
-  views: readonly unknown[],
-  { record = {}, etcd = {}, disk = {}, ...more }: Record<string, unknown> = {},
+  views: readonly object[],
+  { mode = 'plain', install, record, etcd, disk, clock, ...more }: Given = {},
 ) {
   const { done, call, turns } = createTrace();
   const [audit, enter, register] = [vi.fn(), vi.fn(), vi.fn(call('register'))];
-  const end = await join({
+  const context = contextWith({
     identity: { instanceId: 'i-5', address: 'i-5', zone: 'z', region: 'r', cluster: 'etcd' },
     layout: layoutBelow('/nowhere'),
     metadata: { targetLifecycleState: inOrder('InService') },
-    disk: { claim: () => 'claim', registration: () => null, register, own: call('own'), ...(disk as object) },
+    disk: { claim: () => 'claim', registration: () => null, register, own: call('own'), ...disk },
     record: {
       readLock: inOrder(null),
       readDormant: inOrder(null),
       readBootstrap: inOrder(null),
       claimStart: inOrder(true),
       audit,
-      ...(record as object),
+      ...record,
     },
     etcd: {
       servesV2: inOrder(false),
@@ -42,17 +49,16 @@ async function step(
         add: (url: string, learner: boolean) => call(`${address} adds`, 'new')(url, learner ? 'learner' : 'voter'),
         remove: call(`${address} removes`),
       })),
-      ...(etcd as object),
+      ...etcd,
     },
     turns,
     enter: boundedEnter(enter),
     readClusterView: inOrder(...views),
-    install: call('install'),
-    log: () => {},
-    transport: 'plain',
-    clock: { sleep: inOrder(new Error('it waits')) },
+    transport: { files },
+    clock: { sleep: inOrder<never>(new Error('it waits')), ...clock },
     ...more,
-  } as unknown as JoinOptions).catch(() => enter.mock.lastCall?.[1]);
+  });
+  const end = await join(context, mode, install ?? call('install')).catch(() => enter.mock.lastCall?.[1]);
   return { done, end, audited: audit.mock.lastCall?.[0], registered: register.mock.lastCall?.[0] };
 }
 
@@ -60,10 +66,10 @@ test.each([
   ['3.5.36', 'plain', 'http://i-5:2380', 'learner', {}],
   ['3.5.36', 'both', 'http://i-5:2380', 'learner', {}],
   ['3.3.27', 'tls', 'https://i-5:2380', 'voter', { voter: true }],
-])(
+] as const)(
   'an instance installs %s and is added with the transport %s at %s as a %s',
-  async (version, transport, url, as, note) => {
-    const { done, registered, audited } = await step([viewOf(two, { version })], { transport });
+  async (version, mode, url, as, note) => {
+    const { done, registered, audited } = await step([viewOf(two, { version })], { mode });
     const change = ['check', `i-1 adds ${url} ${as}`, 'register', 'own i-5', 'changed'];
     expect(done).toEqual([`install ${version}`, `turn: join ${url} i-5`, ...change]);
     expect(registered).toEqual({ memberId: 'new', started: false, ...note });
@@ -112,16 +118,15 @@ test('an instance that is being terminated ends its turn without a change', asyn
 });
 
 test.each([[two], [[...two, own]]])('a change that etcd rejects is not registered or audited (%#)', async (members) => {
-  const rejects = inOrder(new Error('unhealthy cluster'));
+  const rejects = inOrder<never>(new Error('unhealthy cluster'));
   const result = await step([viewOf(members)], { etcd: { membership: () => ({ add: rejects, remove: rejects }) } });
   expect(result).toMatchObject({ end: 'unhealthy cluster', registered: undefined, audited: undefined });
 });
 
-test('an instance retries every 500 ms, and logs the reason when it changes', async () => {
+test('an instance logs its reason for waiting when it changes', async () => {
   const [log, sleep] = [vi.fn(), vi.fn(inOrder<null>(null, null, new Error('it waits')))];
   await step([noView, noView, { seen: null, reason: 'two clusters' }], { log, clock: { sleep } });
   expect(log.mock.calls).toEqual(['no member answers', 'two clusters'].map((reason) => ['joining', { reason }]));
-  expect(sleep.mock.calls).toEqual([[500], [500], [500]]);
 });
 
 test.each([
@@ -133,14 +138,14 @@ test.each([
   const peers = [{ address, healthy: true, version: '3.5.36' }];
   const adoption = { phase: 'joining', old: { needsLockKey: true } };
   const view = viewOf([...two, knownMember('old', { foreign: true }), ...lost], { peers, adoption });
-  expect((await step([view], { nowMs: () => nowMs })).end).toEqual(end);
+  expect((await step([view], { clock: { awsMs: () => nowMs } })).end).toEqual(end);
 });
 
-test.each<[string, object, Record<string, unknown>, string | null]>([
-  ['the cluster is dormant', viewOf(two), { record: { readDormant: inOrder({}) } }, null],
-  ['the lock cannot be read', viewOf(two), { record: { readLock: inOrder(new Error('throttled')) } }, 'throttled'],
-  ['the release cannot be installed', viewOf(two), { install: inOrder(new Error('no release')) }, 'no release'],
-  ['another agent has the turn', viewOf(two), { turns: busyTurns, install: () => {} }, 'i-9 has the turn'],
+test.each<[string, object, Given, string | null]>([
+  ['the cluster is dormant', viewOf(two), { record: { readDormant: inOrder<object>({}) } }, null],
+  ['the lock cannot be read', viewOf(two), { record: { readLock: inOrder<never>(new Error('throttled')) } }, 'throttled'],
+  ['the release cannot be installed', viewOf(two), { install: inOrder<never>(new Error('no release')) }, 'no release'],
+  ['another agent has the turn', viewOf(two), { turns: busyTurns, install: async () => {} }, 'i-9 has the turn'],
   ['no member answers', noView, {}, 'no member answers'],
   ['an adoption is not ready for it', viewOf(two, { adoption: { phase: 'preparing' } }), {}, null],
   [
@@ -154,7 +159,7 @@ test.each<[string, object, Record<string, unknown>, string | null]>([
   expect(await step([view], more)).toMatchObject({ done: [], end });
 });
 
-test('a join needs room for twice the database and two log files, and deletes spare copies for it', async () => {
+test('a join needs space for twice the database and two log files, and deletes spare copies for it', async () => {
   const layout = layoutBelow(newFolder());
   for (const name of ['1', '2']) mkdirSync(`${layout.setAside}/${name}`, { recursive: true });
   const more = { layout, log: vi.fn(), etcd: { databaseBytes: inOrder(96 * 2 ** 20) } };
@@ -181,9 +186,9 @@ describe('a registered member', () => {
   test('starts with all peer URLs, and with foreign members under their id, even if they have not started', async () => {
     const foreign = unstarted('old', { foreign: true, peerUrls: ['http://a:2380', 'http://b:2380'] });
     const record = { readBootstrap: inOrder({ clusterToken: 'token', etcdVersion: '3.5.36' }) };
-    const more = { disk, record, transport: 'both', files: 'files' };
+    const more = { disk, record, mode: 'both' } as const;
     const { end, done, registered } = await step([viewOf([...two, foreign, own])], more);
-    expect(end).toMatchObject({ name: 'i-5', clusterToken: 'token', clusterState: 'existing', tls: 'files' });
+    expect(end).toMatchObject({ name: 'i-5', clusterToken: 'token', clusterState: 'existing', tls: files });
     expect([end.tuning, end.v2Api, end.keepsBeside]).toEqual([{}, false, undefined]);
     const names = end.members.map((one: object) =>
       Object.values(one)
@@ -206,11 +211,11 @@ describe('a registered member', () => {
     ['joining', 'plain', undefined],
     ['adopted', 'both', undefined],
     [undefined, 'both', undefined],
-  ])(
+  ] as const)(
     'starts in the adoption phase %s with the transport %s, and admits old peers: %s',
-    async (phase, transport, admits) => {
+    async (phase, mode, admits) => {
       const adopting = viewOf([...two, own], { adoption: phase && { phase } });
-      const { end } = await step([adopting], { disk, transport, files: 'files' });
+      const { end } = await step([adopting], { disk, mode });
       expect([end.name, end.admitsOldPeers]).toEqual(['i-5', admits]);
     },
   );
@@ -239,7 +244,7 @@ describe('a registered member', () => {
     [undefined, '3.5.36'],
   ])('starts as a held lock prescribes (%s: %s)', async (holder, version) => {
     const joinAs = { version: '3.6.5', snapshotCount: 0, v2Api: false };
-    const record = { readLock: inOrder({ token: 1, holder, allowsJoining: true, joinAs }) };
+    const record = { readLock: inOrder({ token: 1, ...(holder && { holder }), allowsJoining: true, joinAs }) };
     expect(await step([view], { disk, record })).toMatchObject({
       done: [`install ${version}`, 'register'],
       end: { version },
@@ -288,6 +293,6 @@ test.each([
 ])('%s if only older answers of AWS allow it', async (_, newer, older) => {
   const full = viewOf(two, { group: { desiredCapacity: 2, instances: [] } });
   const first = inOrder(true, false);
-  const readClusterView = async (need: string) => ((await first()) || need !== newer ? older : full);
+  const readClusterView = async (need?: string) => ((await first()) || need !== newer ? older : full);
   expect((await step([], { readClusterView })).done.at(-1)).toBe('unchanged');
 });

@@ -1,39 +1,38 @@
 /** An instance that may have the only copy of the data stays until another member or the bucket has it. */
 import { describe, expect, test, vi } from 'vitest';
+import type { AgentContext } from '../../../../agent/duties/context.ts';
 import { holdInstance, leaveToBest, store, storeSurvivor } from '../../../../agent/duties/membership/lastMember.ts';
-import type { LeaveOptions } from '../../../../agent/duties/membership/leaveOptions.ts';
-import { createReports } from '../../../../agent/duties/reports.ts';
+import type { Partly } from '../../../partly.ts';
+import { contextWith } from '../context.ts';
 import { inOrder, noView } from '../trace.ts';
 
 const noQuorum = { leaderId: null, readAndWrite: { ok: false }, members: ['i-1', 'i-2', 'i-3'] };
 const withQuorum = { observe: inOrder({ seen: { ...noQuorum, leaderId: 'a', readAndWrite: { ok: true } } }) };
 
 /** The parts of the agent of i-2. */
-function parts(more: Record<string, unknown> = {}) {
-  return {
+function parts(more: Partly<AgentContext> = {}) {
+  return contextWith({
     identity: { instanceId: 'i-2' },
     observe: inOrder({ seen: noQuorum }),
     notes: { voters: () => null },
     dormancy: { store: async (isLast: () => Promise<boolean>) => ((await isLast()) ? 'stored' : 'wanted') },
     storeCopy: inOrder('copies/i-2'),
-    reports: createReports(),
     enter: vi.fn(),
-    log: () => {},
     clock: { sleep: vi.fn(async () => {}) },
     ...more,
-  } as unknown as LeaveOptions;
+  });
 }
 
 test('the hook is renewed only while the disk has data, and also after a failed renewal', async () => {
   const data = [false, true, true];
-  const renewLifecycleAction = vi.fn(inOrder(new Error('throttled')));
+  const renewLifecycleAction = vi.fn(inOrder<never>(new Error('throttled')));
   await new Promise<void>((ended) => {
     const sleep = async () => {
       if (data.length > 0) return;
       held.end();
       ended();
     };
-    const disk = { hasMember: () => data.shift() };
+    const disk = { hasMember: () => data.shift() === true };
     const held = holdInstance(parts({ disk, instances: { renewLifecycleAction }, clock: { sleep } }));
   });
   expect(renewLifecycleAction).toHaveBeenCalledTimes(2);
@@ -49,10 +48,10 @@ describe('a member without a quorum', () => {
   });
 
   test('stays if its copy cannot be uploaded, and lets etcd run for 15 s before the next attempt', async () => {
-    const options = parts({ storeCopy: inOrder(new Error('access denied'), 'copies/i-2') });
-    await expect(leaveToBest(options, 'i-1 stores')).rejects.toThrow('access denied');
-    expect(options.clock?.sleep).toHaveBeenCalledWith(15_000);
-    expect(await leaveToBest(options, 'i-1 stores')).toEqual({
+    const context = parts({ storeCopy: inOrder(new Error('access denied'), 'copies/i-2') });
+    await expect(leaveToBest(context, 'i-1 stores')).rejects.toThrow('access denied');
+    expect(context.clock.sleep).toHaveBeenCalledWith(15_000);
+    expect(await leaveToBest(context, 'i-1 stores')).toEqual({
       action: 'go',
       reason: expect.stringMatching(/copies\/i-2$/),
     });
@@ -71,22 +70,22 @@ describe('the last member', () => {
   });
 
   test('reports a failed upload until a later attempt, after 15 s, succeeds', async () => {
-    const dormancy = { store: vi.fn(inOrder(new Error('access denied'), 'stored')) };
-    const options = parts({ dormancy, ...withQuorum });
-    expect((await store(options)).action).toBe('wait');
-    expect(options.enter).toHaveBeenCalledWith('leaving', expect.stringContaining('uploading'));
-    expect(options.reports.all()).toMatchObject([{ heading: 'last-copy-not-stored' }]);
-    expect(options.clock?.sleep).toHaveBeenCalledWith(15_000);
-    expect([(await store(options)).action, options.reports.all()]).toEqual(['go', []]);
+    const dormancy = { store: vi.fn(inOrder<'stored'>(new Error('access denied'), 'stored')) };
+    const context = parts({ dormancy, ...withQuorum });
+    expect((await store(context)).action).toBe('wait');
+    expect(context.enter).toHaveBeenCalledWith('leaving', expect.stringContaining('uploading'));
+    expect(context.reports.all()).toMatchObject([{ heading: 'last-copy-not-stored' }]);
+    expect(context.clock.sleep).toHaveBeenCalledWith(15_000);
+    expect([(await store(context)).action, context.reports.all()]).toEqual(['go', []]);
     expect(dormancy.store).toHaveBeenLastCalledWith(expect.anything(), true);
   });
 
   test('that is behind the archive goes only with a copy in the bucket, even if the audit fails', async () => {
-    const audit = vi.fn(inOrder(new Error('throttled')));
+    const audit = vi.fn(inOrder<never>(new Error('throttled')));
     const storeCopy = inOrder(new Error('access denied'), 'copies/i-2');
-    const options = parts({ dormancy: { store: inOrder('behind') }, record: { audit }, storeCopy });
-    expect((await store(options)).action).toBe('wait');
-    expect(await store(options)).toEqual({
+    const context = parts({ dormancy: { store: inOrder<'behind'>('behind') }, record: { audit }, storeCopy });
+    expect((await store(context)).action).toBe('wait');
+    expect(await store(context)).toEqual({
       action: 'go',
       reason: expect.stringMatching(/copies\/i-2. Start RecoverCluster/),
     });

@@ -1,11 +1,13 @@
 /** How the agent of a terminated instance leaves: as the only member, with other members, or with the whole stack. */
 import { describe, expect, test } from 'vitest';
 import type { LogEndRecord, StoredMemberData } from '#etcd/record/recoveryRecord.ts';
+import type { AgentContext } from '../../../../agent/duties/context.ts';
 import { leaveWhenTerminated } from '../../../../agent/duties/membership/leave.ts';
-import type { LeaveOptions } from '../../../../agent/duties/membership/leaveOptions.ts';
 import { markersOnRoot } from '../../../../agent/host/markers.ts';
 import { newFolder } from '../../../folders.ts';
+import type { Partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
+import { contextWith } from '../context.ts';
 import { freeTurns } from '../freeTurns.ts';
 import { boundedEnter } from '../trace.ts';
 
@@ -40,12 +42,14 @@ const record = {
 let ended: readonly string[] = [];
 
 /** @returns the actions of the agent of i-1, in order */
-async function leave(more: object, done: string[] = []): Promise<readonly string[]> {
-  const note = (what: string, result?: unknown) => async () => {
-    done.push(what);
-    return result;
-  };
-  const options = {
+async function leave(more: Partly<AgentContext>, done: string[] = []): Promise<readonly string[]> {
+  const note =
+    <Result = undefined>(what: string, result?: Result) =>
+    async () => {
+      done.push(what);
+      return result as Result;
+    };
+  const context = contextWith({
     identity: { instanceId: 'i-1', address: 'i-1' },
     metadata: { targetLifecycleState: async () => 'Terminated' },
     disk: { hasMember: () => true, registration: () => null, claim: () => 'claim' },
@@ -63,13 +67,11 @@ async function leave(more: object, done: string[] = []): Promise<readonly string
     },
     isDeleted: async () => false,
     observe: async () => ({ seen: { ...noLeader, members: null } }),
-    makeLastBackup: note('back up'),
-    dormancy: { isStored: () => false, store: note('store', 'stored') },
+    backups: { makeLastBackup: note('back up') },
+    dormancy: { isStored: () => false, store: note('store', 'stored' as const) },
     layout: { state: newFolder() },
     storeCopy: note('copy', 'backups/copy'),
     etcd: { membership: () => ({ remove: note('remove') }) },
-    reports: { set: () => {} },
-    log: () => {},
     enter: boundedEnter(),
     // The heartbeat of the lifecycle hook never wakes.
     clock: {
@@ -78,14 +80,14 @@ async function leave(more: object, done: string[] = []): Promise<readonly string
     },
     ...more,
     // leaveSteps.test.ts has the member that stops before its removal.
-    notes: { voters: () => null, hasStoppedToLeave: () => true, ...(more as { notes?: object }).notes },
-  } as unknown as LeaveOptions;
-  await leaveWhenTerminated(options);
+    notes: { voters: () => null, hasStoppedToLeave: () => true, ...more.notes },
+  });
+  await leaveWhenTerminated(context, null);
   return done;
 }
 
 /** @returns the actions of an agent that still waits after three steps */
-async function waiting(more: object): Promise<readonly string[]> {
+async function waiting(more: Partly<AgentContext>): Promise<readonly string[]> {
   const done: string[] = [];
   let steps = 0;
   const sleep = async (ms: number) => {
@@ -187,7 +189,7 @@ describe('with capacity 0 and members that this cluster did not start, the last 
     const blocked = { ...seen, members, regions: [{ region: 'r', wanted: 0 }] };
     const done: string[] = [];
     const makeLastBackup = async () => void done.push('back up');
-    await waiting({ readClusterView: async () => ({ seen: blocked }), makeLastBackup });
+    await waiting({ readClusterView: async () => ({ seen: blocked }), backups: { makeLastBackup } });
     expect(done).toEqual(['back up']);
   });
 
@@ -219,14 +221,14 @@ describe('an instance that is terminated while its quorum is lost', () => {
     const asked: boolean[] = [];
     const store = async (_: unknown, hasQuorum: boolean) => {
       asked.push(hasQuorum);
-      return 'stored';
+      return 'stored' as const;
     };
     await leave({ ...observed(names), ...othersAre(true, true), dormancy: { isStored: () => false, store } });
     expect(asked).toEqual([false]);
   });
 
   test('leaves a copy if the archive has newer writes, so that the cluster does not start without them', async () => {
-    const dormancy = { isStored: () => false, store: async () => 'behind' };
+    const dormancy = { isStored: () => false, store: async () => 'behind' as const };
     const done = await leave({ ...observed(names), ...othersAre(true, true), dormancy });
     expect(done).toEqual(['look', 'copy', 'stop etcd', 'let go']);
   });
@@ -273,7 +275,7 @@ describe('an instance that is terminated while its quorum is lost', () => {
     });
   });
 
-  test.each<[string, object]>([
+  test.each<[string, Partly<AgentContext>]>([
     ['another member may hold newer writes', { ...observed([...names, 'i-4']), ...othersAre(true, true, false) }],
     ['its etcd is a learner, or does not answer', { ...observed(null), ...othersAre(true, true) }],
     ['a member leads', { ...observed(names, 'a1'), ...othersAre(true, true) }],
@@ -286,7 +288,10 @@ describe('an instance that is terminated while its quorum is lost', () => {
 
 test('an agent whose data is already stored only updates the record', async () => {
   const done: string[] = [];
-  const dormancy = { isStored: () => true, store: async () => done.push('store') > 0 };
+  const dormancy = {
+    isStored: () => true,
+    store: () => Promise.resolve(done.push('store')).then(() => 'stored' as const),
+  };
   expect(await leave({ dormancy }, done)).toEqual(['store', 'stop etcd', 'let go']);
 });
 

@@ -4,17 +4,18 @@ import type { MembershipTurn } from '#etcd/record/record.ts';
 import type { ClusterRecord } from '../../../../agent/clients/aws/record.ts';
 import { EtcdRefusal } from '../../../../agent/clients/etcd/etcdMembership.ts';
 import { createMembershipTurns, type TurnInHand } from '../../../../agent/duties/membership/membershipTurns.ts';
-import { type Clock, systemClock } from '../../../../agent/host/clock.ts';
+import { partly } from '../../../partly.ts';
+import { contextWith } from '../context.ts';
 
 let turn: MembershipTurn | null;
 let trail: { what: string; why: string }[];
 let auditWorks: boolean;
 let nowMs: number;
 
-const clock: Clock = { ...systemClock, monotonicMs: () => nowMs, epochMs: () => nowMs, sleep: async () => {} };
-const record = {
+const clock = { monotonicMs: () => nowMs, awsMs: () => nowMs };
+const record = partly<ClusterRecord>({
   readTurn: async () => turn,
-  async replaceTurn(before: MembershipTurn | null, after: MembershipTurn) {
+  async replaceTurn(before, after) {
     if (turn?.token !== before?.token || turn?.holder !== before?.holder) return false;
     turn = { ...after, cluster: 'c', item: 'membership' };
     return true;
@@ -23,13 +24,14 @@ const record = {
     if (!auditWorks) throw new Error('DynamoDB does not answer');
     trail.push(entry);
   },
-} as unknown as ClusterRecord;
+});
 
 beforeEach(() => {
   [turn, trail, auditWorks, nowMs] = [null, [], true, 1_000_000];
 });
 
-const turnsOf = (instanceId: string) => createMembershipTurns(record, instanceId, clock);
+const turnsOf = (instanceId: string, through = record) =>
+  createMembershipTurns(contextWith({ identity: { instanceId }, record: through, clock }));
 const changes = async () => ({ changed: true, result: 'done' });
 const changesNothing = async () => ({ changed: false, result: 'nothing' });
 
@@ -136,7 +138,7 @@ test('each renewal increases the token, and the record gets no undefined field',
 
 test('the result of the work is returned even if the turn cannot be released', async () => {
   const replaceTurn = vi.fn(record.replaceTurn);
-  const taken = await createMembershipTurns({ ...record, replaceTurn }, 'i-a', clock).take('join', () => {
+  const taken = await turnsOf('i-a', { ...record, replaceTurn }).take('join', () => {
     replaceTurn.mockRejectedValue(new Error('throttled'));
     return changes();
   });

@@ -1,10 +1,13 @@
 /** A cluster with old and new members, seen by the agent of n1. Its members and parts record their calls in order. */
 import { expect, vi } from 'vitest';
+import type { AdoptionRecord } from '#etcd/record/adoption.ts';
 import type { AdoptionContext } from '../../../../agent/commands/adoptionContext.ts';
-import type { AdoptionOptions } from '../../../../agent/duties/membership/adoption.ts';
+import type { AgentContext } from '../../../../agent/duties/context.ts';
 import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
+import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
 import { deadlines } from '../../host/builtins.ts';
+import { contextWith } from '../context.ts';
 import { gatewayStub } from '../gatewayStub.ts';
 import { createTrace } from '../trace.ts';
 
@@ -12,17 +15,23 @@ import { createTrace } from '../trace.ts';
 export async function mixedCluster(names: string, phase: string, old: object = {}) {
   const { done, call, turns } = createTrace();
   const [keys, audited] = [new Map<string, string>(), [] as object[]];
+  function read(key: string) {
+    if (!keys.has(key)) throw new Error('Key not found', { cause: 404 });
+    return { node: { value: keys.get(key) } };
+  }
+  function change(method: string | undefined, key: string, form: URLSearchParams): void {
+    if (method === 'PUT') keys.set(key, String(form.get('value')));
+    if (method === 'DELETE' && keys.get(key) === form.get('prevValue')) keys.delete(key);
+  }
   const start = async (one: string, index: number) => {
     const [name, healthy] = [one.slice(0, 2), !one.endsWith('-')];
     const address = await gatewayStub(index + 1, (url, body, { request: { method, headers }, text }) => {
       const [path = '', query] = url.replace('/v2/keys', '').split('?');
       if (!healthy) expect.fail('down');
       if (path === '/version') return { etcdserver: '3.3.27' };
-      if (method === 'GET' && !keys.has(path)) throw new Error('Key not found', { cause: 404 });
-      if (method === 'GET') return { node: { value: keys.get(path) } };
+      if (method === 'GET') return read(path);
       const form = new URLSearchParams(query ?? text);
-      if (method === 'PUT') keys.set(path, String(form.get('value')));
-      if (method === 'DELETE' && keys.get(path) === form.get('prevValue')) keys.delete(path);
+      change(method, path, form);
       const details = [body.ID, headers.token, form.has('prevExist') && 'if new'];
       done.push([`${name}:`, method, path, ...details].filter(Boolean).join(' '));
       return {};
@@ -32,8 +41,8 @@ export async function mixedCluster(names: string, phase: string, old: object = {
   };
   const members = await Promise.all(names.split(' ').map(start));
   const oldMembers = members.filter(({ foreign }) => foreign).map((one) => ({ ...one, instanceId: `i-${one.name}` }));
-  const adoption = { phase, old: { members: oldMembers, ...old } };
-  const seen = {
+  const adoption = { phase: phase as AdoptionRecord['phase'], old: { members: oldMembers, ...old } };
+  const seen = partly<ClusterState>({
     members,
     leaderId: '1',
     version: '3.3.27',
@@ -42,19 +51,18 @@ export async function mixedCluster(names: string, phase: string, old: object = {
     regions: [],
     outside: null,
     peers: members.map(({ address, healthy }) => ({ address, healthy, version: '3.3.27' })),
-    instances: members.filter(({ foreign }) => !foreign),
+    instances: members.flatMap(({ foreign, address }) => (foreign ? [] : { address })),
     settings: { members: 2, hostedZone: {} },
-  } as unknown as ClusterState;
+  });
   const readClusterView = vi.fn(async (): Promise<object> => ({ seen }));
-  const context = {
+  const context = partly<AdoptionContext & AgentContext>({
+    ...contextWith({ clock: { awsMs: () => 0 } }),
     identity: { instanceId: 'n1', cluster: 'main' },
     fencingToken: 1,
     isSuperseded: () => false,
     turns,
     readClusterView,
     receivedAtMs: 1_000_000,
-    nowMs: () => 0,
-    log: () => {},
     record: {
       readLock: async () => ({ holder: 'AdoptCluster', token: 1, allowsJoining: true }),
       readAdoption: async () => adoption,
@@ -64,6 +72,6 @@ export async function mixedCluster(names: string, phase: string, old: object = {
     transport: { trustOldCluster: call('trust') },
     oldAccess: { credentials: async () => ({ token: 'root-token' }) },
     instances: { byId: async () => ({ state: 'running' }) },
-  } as unknown as AdoptionContext & AdoptionOptions;
+  });
   return { context, seen, done, keys, audited, readClusterView, timeouts: deadlines().requestedMs };
 }

@@ -1,6 +1,7 @@
 /** When and through which member the agent changes the lock keys of the STUPS appliance. */
 import { expect, test } from 'vitest';
 import { holdLockKeys, releaseLockKeys } from '../../../../agent/duties/membership/oldLockKeys.ts';
+import { contextWith } from '../context.ts';
 import { busyTurns, noView } from '../trace.ts';
 import { mixedCluster } from './mixedCluster.ts';
 
@@ -40,6 +41,6 @@ test('the agent writes nothing if no member answers in its turn', async () => {
 test('the keys are deleted only in a turn, and those of another cluster stay', async () => {
   const { context, seen, done, keys } = await cluster();
   keys.set('/_upgrade_lock', 'etcd-appliance other 1970-01-01T00:00:00.000Z');
-  expect(await releaseLockKeys(seen, { ...context, turns: busyTurns as never })).toBe('i-9 has the turn');
+  expect(await releaseLockKeys(seen, contextWith({ ...context, turns: busyTurns }))).toBe('i-9 has the turn');
   expect([await releaseLockKeys(seen, context), done]).toEqual([null, ['turn: delete the old lock keys', 'unchanged']]);
 });

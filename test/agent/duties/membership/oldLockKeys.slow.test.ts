@@ -1,19 +1,18 @@
 /** The lock keys of the STUPS appliance, in a real etcd. */
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import type { AdoptionRecord } from '#etcd/record/adoption.ts';
 import { lockValue, oldLockKeys } from '#etcd/rules/adoptionSteps.ts';
 import { readV2Key, v2StateAt, writeV2Key } from '../../../../agent/clients/etcd/etcdLockKeys.ts';
-import {
-  holdLockKeys,
-  type LockKeyOptions,
-  oldLeaderReason,
-  releaseLockKeys,
-} from '../../../../agent/duties/membership/oldLockKeys.ts';
+import { holdLockKeys, oldLeaderReason, releaseLockKeys } from '../../../../agent/duties/membership/oldLockKeys.ts';
 import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
 import { callV2 } from '../../../../infra/local/aws/predecessor/appliance.ts';
 import { eventually } from '../../../cluster/cluster.ts';
 import { ownAddress } from '../../../loopback.ts';
+import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
 import { type EtcdServer, startEtcd } from '../../etcdServer.ts';
+import { contextWith } from '../context.ts';
+import { freeTurns } from '../freeTurns.ts';
 
 let server: EtcdServer;
 beforeAll(async () => {
@@ -30,29 +29,23 @@ const values = () => Promise.all(oldLockKeys.map((key) => readV2Key(server.addre
 
 /** @param names `o` is an old member, `n` a new one */
 function state(phase: string, names = 'on', needsLockKey = true): ClusterState {
-  return {
-    adoption: { phase, old: { needsLockKey } },
+  return partly<ClusterState>({
+    adoption: { phase: phase as AdoptionRecord['phase'], old: { needsLockKey } },
     members: [...names].map((name) => knownMember(name, { foreign: name === 'o' })),
     peers: [{ address: server.address, healthy: true }],
     instances: [],
-  } as unknown as ClusterState;
+  });
 }
 
 /** @param inTurn the state that the agent finds once it has the turn */
-function options(inTurn: ClusterState): LockKeyOptions {
-  const take = async (_: string, work: (turn: object) => Promise<object>) => ({
-    busy: null,
-    ...(await work({ check() {} })),
-  });
-  return {
+const agent = (inTurn: ClusterState) =>
+  contextWith({
     identity: { cluster: 'etcd' },
-    turns: { take },
-    record: { audit() {} },
-    log() {},
-    nowMs: () => 0,
+    turns: freeTurns(),
+    record: { audit: async () => {} },
+    clock: { awsMs: () => 0 },
     readClusterView: async () => ({ seen: inTurn }),
-  } as unknown as LockKeyOptions;
-}
+  });
 
 test.each([
   ['preparing', 'o', true, ours],
@@ -64,22 +57,22 @@ test.each([
   ['joining', 'on', false, null],
 ])('in the phase %s with the members %s (appliance: %s), the keys have %s', async (phase, names, needs, value) => {
   const seen = state(phase, names, needs);
-  await holdLockKeys(seen, options(seen));
+  await holdLockKeys(seen, agent(seen));
   expect(await values()).toEqual([value, value]);
 });
 
 test('an agent with an old view does not write the keys after a rollback', async () => {
-  await holdLockKeys(state('leaving'), options(state('releasing', 'o')));
+  await holdLockKeys(state('leaving'), agent(state('releasing', 'o')));
   expect(await values()).toEqual([null, null]);
 });
 
 test('the key of an old upgrade is neither replaced nor deleted, and no member joins meanwhile', async () => {
   for (const key of oldLockKeys) await writeV2Key(server.address, key, 'i-old', false);
   const seen = state('joining');
-  await holdLockKeys(seen, options(seen));
+  await holdLockKeys(seen, agent(seen));
   expect(await values()).toEqual(['i-old', ours]);
   expect(await oldLeaderReason(seen, 'etcd', 60_000)).toContain('i-old holds');
-  expect(await releaseLockKeys(seen, options(seen))).toBeNull();
+  expect(await releaseLockKeys(seen, agent(seen))).toBeNull();
   expect(await values()).toEqual(['i-old', null]);
 });
 

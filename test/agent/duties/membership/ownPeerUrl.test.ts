@@ -1,11 +1,10 @@
 /** Repairs a member's peer URL, which an operator or an interrupted transport change has left wrong. */
 import { describe, expect, test, vi } from 'vitest';
-import {
-  createPeerUrlWatch,
-  type OwnPeerUrlOptions,
-  peerUrlFits,
-} from '../../../../agent/duties/membership/ownPeerUrl.ts';
+import type { AgentContext } from '../../../../agent/duties/context.ts';
+import { createPeerUrlWatch, peerUrlFits } from '../../../../agent/duties/membership/ownPeerUrl.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
+import type { Partly } from '../../../partly.ts';
+import { contextWith } from '../context.ts';
 import { freeTurns } from '../freeTurns.ts';
 import { createTrace } from '../trace.ts';
 
@@ -15,7 +14,7 @@ interface World {
   readonly lock?: string;
   readonly silent?: boolean;
   readonly healthy?: boolean;
-  readonly more?: object;
+  readonly more?: Partly<AgentContext>;
 }
 
 function agent({ listed = 'http://10.0.0.1:2380', tls = false, lock, silent = false, healthy = true, more }: World) {
@@ -28,21 +27,20 @@ function agent({ listed = 'http://10.0.0.1:2380', tls = false, lock, silent = fa
     ],
     peers: [{ address: '10.0.0.2', version: '3.5.36', healthy }],
   };
-  const options = {
+  const context = contextWith({
     identity: { instanceId: 'i-1', address: '10.0.0.1' },
     disk: { member: () => spec },
     record: { readLock: async () => (lock === undefined ? null : { holder: lock }), audit: async () => undefined },
     turns: freeTurns(),
     readClusterView: async () => (silent ? { seen: null, reason: 'no member answers' } : { seen }),
-    log: () => undefined,
     etcd: {
-      membership: ({ address, timeoutMs }: { address: string; timeoutMs: number }) => ({
-        update: async (id: string, url: string) => void updates.push([address, id, url, timeoutMs]),
+      membership: ({ address }) => ({
+        update: async (id, url) => void updates.push([address, id, url]),
       }),
     },
     ...more,
-  } as unknown as OwnPeerUrlOptions;
-  return { options, updates };
+  });
+  return { context, updates };
 }
 
 describe('the peer URL of a member', () => {
@@ -50,29 +48,29 @@ describe('the peer URL of a member', () => {
     ['that serves HTTP', {}],
     ['that serves TLS', { tls: true, listed: 'https://10.0.0.1:2380' }],
   ])('%s is right and stays unchanged', async (_what, world) => {
-    const { options, updates } = agent(world);
-    expect(await peerUrlFits(options)).toBe(true);
+    const { context, updates } = agent(world);
+    expect(await peerUrlFits(context)).toBe(true);
     expect(updates).toEqual([]);
   });
 
   test('that changed before the member restarted is restored through another member', async () => {
-    const { options, updates } = agent({ listed: 'https://10.0.0.1:2380' });
-    const audit = vi.spyOn(options.record, 'audit');
-    expect(await peerUrlFits(options)).toBe(true);
-    expect(updates).toEqual([['10.0.0.2', 'a', 'http://10.0.0.1:2380', 7_000]]);
+    const { context, updates } = agent({ listed: 'https://10.0.0.1:2380' });
+    const audit = vi.spyOn(context.record, 'audit');
+    expect(await peerUrlFits(context)).toBe(true);
+    expect(updates).toEqual([['10.0.0.2', 'a', 'http://10.0.0.1:2380']]);
     expect(audit.mock.calls).toMatchObject([[{ what: 'peer URL of i-1 corrected', after: 'http://10.0.0.1:2380' }]]);
   });
 
   test('is no change of the membership, for which other agents would wait', async () => {
     const { turns, done } = createTrace();
-    await peerUrlFits(agent({ listed: 'https://10.0.0.1:2380', more: { turns } }).options);
+    await peerUrlFits(agent({ listed: 'https://10.0.0.1:2380', more: { turns } }).context);
     expect(done).toEqual(['turn: peer URL', 'check', 'unchanged']);
   });
 
   test('stays unchanged after the turn has expired', async () => {
     const turns = freeTurns({ check: () => expect.fail('the turn has expired') });
-    const { options, updates } = agent({ listed: 'https://10.0.0.1:2380', more: { turns } });
-    expect(await peerUrlFits(options)).toBe(false);
+    const { context, updates } = agent({ listed: 'https://10.0.0.1:2380', more: { turns } });
+    expect(await peerUrlFits(context)).toBe(false);
     expect(updates).toEqual([]);
   });
 
@@ -85,8 +83,8 @@ describe('the peer URL of a member', () => {
     ['while the lock cannot be read', { more: { record: { readLock: () => Promise.reject(new Error('throttled')) } } }],
     ['while another agent has the turn', { more: { turns: { take: async () => ({ busy: 'i-2 has the turn' }) } } }],
   ])('stays unchanged %s, and is checked again', async (_what, world) => {
-    const { options, updates } = agent({ listed: 'https://10.0.0.1:2380', ...world });
-    expect(await peerUrlFits(options)).toBe(false);
+    const { context, updates } = agent({ listed: 'https://10.0.0.1:2380', ...world });
+    expect(await peerUrlFits(context)).toBe(false);
     expect(updates).toEqual([]);
   });
 });
@@ -100,9 +98,9 @@ describe('in every round', () => {
     const readClusterView = vi.fn(async () => view);
     const seen = { readAndWrite: { ok: true }, alarms: [] };
     const observe = vi.fn(async () => ({ pid: 1, seen, peerUrls: own.peerUrls }));
-    const { options, updates } = agent({ ...world, more: { readClusterView } });
+    const { context, updates } = agent({ ...world, more: { readClusterView } });
     const reports = createReports();
-    const round = createPeerUrlWatch({ ...options, observe: observe as never, reports });
+    const round = createPeerUrlWatch(contextWith({ ...context, observe, reports }));
     return { own, seen, observe, updates, reports, readClusterView, round };
   }
 
@@ -116,7 +114,7 @@ describe('in every round', () => {
     expect(readClusterView).not.toHaveBeenCalled();
     own.peerUrls = peerUrls;
     await round();
-    expect(updates).toEqual([['10.0.0.2', 'a', right, 7_000]]);
+    expect(updates).toEqual([['10.0.0.2', 'a', right]]);
   });
 
   test('a member that is cut off does not trust its own list', async () => {

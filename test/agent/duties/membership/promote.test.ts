@@ -1,9 +1,12 @@
 /** When a learner becomes a voter. Two voters need each other, so one that keeps failing would stop all writes. */
 import { expect, test, vi } from 'vitest';
 import { EtcdRefusal } from '../../../../agent/clients/etcd/etcdMembership.ts';
-import { createPromotion, type PromoteOptions } from '../../../../agent/duties/membership/promote.ts';
+import type { AgentContext } from '../../../../agent/duties/context.ts';
+import { createPromotion } from '../../../../agent/duties/membership/promote.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
+import type { Partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
+import { contextWith } from '../context.ts';
 import { freeTurns } from '../freeTurns.ts';
 import { busyTurns, createTrace, inOrder, membershipOf, noView, viewOf } from '../trace.ts';
 import { volumeWithSpace } from '../volumeWithSpace.ts';
@@ -23,25 +26,29 @@ async function promotedIn(processes: readonly (number | null)[], voters = ['i-1'
     peers: ['127.0.0.3', leaderAddress].map((address) => ({ address, healthy: true })),
     leaderId: '1',
   };
-  const promote = createPromotion({
-    disk: { registration: () => ({ memberId: '2', started: true }), register: () => {} },
-    layout: layoutBelow('/nowhere'),
-    observe: async () => ({ pid: processes[round], seen: { leaderId: processes[round] === null ? null : '1' } }),
-    readClusterView: async () => ({ seen }),
-    turns: freeTurns(),
-    record: { audit: async () => {} },
-    log: () => {},
-    // Five seconds between two rounds.
-    clock: { monotonicMs: () => round * 5_000 },
-    etcd: {
-      membership: ({ address }: { readonly address: string }) => ({
-        async promote() {
-          // Other members do not forward the user.
-          promoted = address === leaderAddress;
-        },
+  const promote = createPromotion(
+    contextWith({
+      disk: { registration: () => ({ memberId: '2', started: true }), register: () => {} },
+      layout: layoutBelow('/nowhere'),
+      observe: async () => ({
+        pid: processes[round] ?? null,
+        seen: { leaderId: processes[round] === null ? null : '1' },
       }),
-    },
-  } as unknown as PromoteOptions);
+      readClusterView: async () => ({ seen }),
+      turns: freeTurns(),
+      record: { audit: async () => {} },
+      // Five seconds between two rounds.
+      clock: { monotonicMs: () => round * 5_000 },
+      etcd: {
+        membership: ({ address }: { readonly address: string }) => ({
+          async promote() {
+            // Other members do not forward the user.
+            promoted = address === leaderAddress;
+          },
+        }),
+      },
+    }),
+  );
   for (; round < processes.length; round++) {
     await promote();
     if (promoted) return round;
@@ -68,21 +75,24 @@ const [learning, voting] = [viewOf(asLearner), viewOf([...voters, knownMember('i
 const follows = { pid: 7, seen: { leaderId: 'id-i-1' } };
 const registration = { memberId: 'id-i-2', started: true };
 
+type Given = Partly<AgentContext> & { readonly registration?: object | null; readonly answer?: Error };
+
 /** Runs the second round of i-2, with these views. @returns its calls, and then its result */
-async function secondRound(views: readonly unknown[], more: Record<string, unknown> = {}) {
+async function secondRound(views: readonly object[], { registration: given = registration, answer, ...more }: Given = {}) {
   const { done, call, turns } = createTrace();
   const register = (after: object) => void done.push(JSON.stringify(after));
-  const round = createPromotion({
-    disk: { registration: () => ('registration' in more ? more.registration : registration), register },
-    layout: layoutBelow('/nowhere'),
-    turns,
-    observe: inOrder(follows),
-    readClusterView: inOrder(learning, ...views),
-    log: () => {},
-    record: { audit: call('audit') },
-    etcd: { membership: membershipOf(() => ({ promote: call('promote', more.answer) })) },
-    ...more,
-  } as unknown as PromoteOptions);
+  const round = createPromotion(
+    contextWith({
+      disk: { registration: () => given, register },
+      layout: layoutBelow('/nowhere'),
+      turns,
+      observe: inOrder(follows),
+      readClusterView: inOrder<object>(learning, ...views),
+      record: { audit: call('audit') },
+      etcd: { membership: membershipOf(() => ({ promote: call('promote', answer) })) },
+      ...more,
+    }),
+  );
   await round();
   const result = await round();
   return [...done, result];
@@ -108,7 +118,7 @@ test.each([null, { ...registration, started: false }, { ...registration, voter: 
   },
 );
 
-test.each<[string, object, Record<string, unknown>]>([
+test.each<[string, object, Given]>([
   ['no member answers', noView, {}],
   ['it has not started yet', viewOf([...voters, knownMember('i-2', { name: '' })]), {}],
   ['its etcd exits repeatedly', learning, { observe: inOrder({ pid: 7, seen: { crashLooping: true } }) }],
@@ -122,12 +132,12 @@ test.each<[string, object, Record<string, unknown>]>([
   expect(await secondRound([view], more)).toEqual([reason]);
 });
 
-test('a learner without room for a log file is not promoted', async () => {
+test('a learner without space for a log file is not promoted', async () => {
   volumeWithSpace(() => 63);
   expect(await secondRound([learning])).toEqual(['its data volume is nearly full']);
 });
 
-test.each<[string, object, Record<string, unknown>?]>([
+test.each<[string, object, Given?]>([
   ['no member answers', noView],
   ['is no longer listed', viewOf(voters)],
   ['2 of 3 voters are needed', viewOf(asLearner.map((one) => ({ ...one, healthy: false })))],

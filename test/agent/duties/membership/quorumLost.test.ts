@@ -6,8 +6,11 @@ import { createQuorumLost } from '../../../../agent/duties/membership/quorumLost
 import { createReports } from '../../../../agent/duties/reports.ts';
 import type { Observation } from '../../../../agent/duties/view/observe.ts';
 import { newFolder } from '../../../folders.ts';
+import { partly } from '../../../partly.ts';
 import { message } from '../../../protobuf.ts';
+
 import { logFile } from '../../logFile.ts';
+import { contextWith } from '../context.ts';
 
 let dataDir: string;
 beforeAll(() => {
@@ -20,23 +23,25 @@ beforeAll(() => {
   writeFileSync(join(dataDir, 'member/wal/0000000000000000-0000000000000000.wal'), logFile(records, true));
 });
 
-const readClusterView = (ok: boolean) =>
-  ({ seen: { readAndWrite: { ok }, members: ['i-1', 'i-2', 'i-3'] } }) as unknown as Observation;
+const observed = (ok: boolean) =>
+  partly<Observation>({ seen: { readAndWrite: { ok }, members: ['i-1', 'i-2', 'i-3'] } });
 
 test('an instance that waits to join reports nothing', async () => {
   const reports = createReports();
-  const watch = createQuorumLost({
-    identity: { instanceId: 'i-1' },
-    layout: { dataDir: join(dataDir, 'empty') },
-    record: { writeLog: async () => {} },
-    notes: { voters: () => null, noteVoters: () => {} },
-    others: async () => ({
-      others: [{ name: 'i-2', state: 'terminated', gone: true, log: null }],
-      silentRegions: [],
+  const watch = createQuorumLost(
+    contextWith({
+      identity: { instanceId: 'i-1' },
+      layout: { dataDir: join(dataDir, 'empty') },
+      record: { writeLog: async () => {} },
+      notes: { voters: () => null, noteVoters: () => {} },
+      others: async () => ({
+        others: [{ name: 'i-2', state: 'terminated', gone: true, log: null }],
+        silentRegions: [],
+      }),
+      reports,
     }),
-    reports,
-  });
-  const waiting = { seen: { readAndWrite: { ok: false }, members: null } } as unknown as Observation;
+  );
+  const waiting = partly<Observation>({ seen: { readAndWrite: { ok: false }, members: null } });
   for (let n = 0; n < 3; n++) await watch(waiting);
   expect(reports.all()).toEqual([]);
 });
@@ -46,54 +51,58 @@ test('a member without a quorum records the end of its log, and reports terminat
   const noted: (readonly string[])[] = [];
   const reports = createReports();
   let gone: readonly string[] = [];
-  const watch = createQuorumLost({
-    identity: { instanceId: 'i-1' },
-    layout: { dataDir },
-    record: { writeLog: async (log) => void written.push(log) },
-    notes: { voters: () => null, noteVoters: (names) => void noted.push(names) },
-    others: async () => ({
-      others: ['i-2', 'i-3'].map((name) => {
-        const isGone = gone.includes(name);
-        return { name, state: isGone ? 'terminated' : 'running', gone: isGone, log: null };
+  const watch = createQuorumLost(
+    contextWith({
+      identity: { instanceId: 'i-1' },
+      layout: { dataDir },
+      record: { writeLog: async (log) => void written.push(log) },
+      notes: { voters: () => null, noteVoters: (names) => void noted.push(names) },
+      others: async () => ({
+        others: ['i-2', 'i-3'].map((name) => {
+          const isGone = gone.includes(name);
+          return { name, state: isGone ? 'terminated' : 'running', gone: isGone, log: null };
+        }),
+        silentRegions: [],
       }),
-      silentRegions: [],
+      reports,
     }),
-    reports,
-  });
+  );
   const members = [{ name: 'i-1' }, { name: 'i-2' }, { name: 'i-4', isLearner: true }];
-  await watch({ ...readClusterView(true), member: { members } } as unknown as Observation);
-  await watch({ ...readClusterView(false), member: { members: members.slice(0, 1) } } as unknown as Observation);
+  await watch(partly<Observation>({ ...observed(true), member: { members } }));
+  await watch(partly<Observation>({ ...observed(false), member: { members: members.slice(0, 1) } }));
   expect(noted).toEqual([['i-1', 'i-2']]);
   expect(written).toEqual([]);
-  await watch(readClusterView(false));
-  await watch(readClusterView(false));
+  await watch(observed(false));
+  await watch(observed(false));
   const end = { clusterId: 'c1', lastTerm: 4, lastIndex: 7, voters: ['i-1', 'i-2', 'i-3'] };
   expect(written).toEqual([end, end]);
   expect(reports.all()).toEqual([]);
 
   gone = ['i-2', 'i-3'];
-  await watch(readClusterView(false));
+  await watch(observed(false));
   expect(reports.all()).toEqual([expect.objectContaining({ heading: 'quorum-permanently-lost' })]);
-  await watch(readClusterView(true));
+  await watch(observed(true));
   expect(reports.all()).toEqual([]);
 });
 
 test('a member whose etcd does not run reports a lost quorum only if its last list has one', async () => {
   const reports = createReports();
   let voters: readonly string[] = ['i-1'];
-  const watch = createQuorumLost({
-    identity: { instanceId: 'i-1' },
-    layout: { dataDir },
-    record: { writeLog: async () => {} },
-    notes: { voters: () => voters, noteVoters: () => {} },
-    // Terminated members of an earlier cluster, as after capacity 0.
-    others: async () => ({
-      others: ['i-8', 'i-9'].map((name) => ({ name, state: 'terminated', gone: true, log: null })),
-      silentRegions: [],
+  const watch = createQuorumLost(
+    contextWith({
+      identity: { instanceId: 'i-1' },
+      layout: { dataDir },
+      record: { writeLog: async () => {} },
+      notes: { voters: () => voters, noteVoters: () => {} },
+      // Terminated members of an earlier cluster, as after capacity 0.
+      others: async () => ({
+        others: ['i-8', 'i-9'].map((name) => ({ name, state: 'terminated', gone: true, log: null })),
+        silentRegions: [],
+      }),
+      reports,
     }),
-    reports,
-  });
-  const down = { seen: { readAndWrite: { ok: false }, members: null }, member: null } as unknown as Observation;
+  );
+  const down = partly<Observation>({ seen: { readAndWrite: { ok: false }, members: null }, member: null });
   for (let n = 0; n < 3; n++) await watch(down);
   expect(reports.all()).toEqual([]);
   voters = ['i-1', 'i-8', 'i-9'];
@@ -104,17 +113,19 @@ test('a member whose etcd does not run reports a lost quorum only if its last li
 test('each loss of the quorum reads the log again, from its second observation on', async () => {
   const layout = { dataDir };
   const calls: string[] = [];
-  const watch = createQuorumLost({
-    identity: { instanceId: 'i-1' },
-    layout,
-    record: { writeLog: async () => void calls.push('log') },
-    notes: { voters: () => null, noteVoters: () => void calls.push('voters') },
-    others: async () => ({ others: [], silentRegions: [] }),
-    reports: createReports(),
-  });
-  for (const ok of [false, false]) await watch(readClusterView(ok));
+  const watch = createQuorumLost(
+    contextWith({
+      identity: { instanceId: 'i-1' },
+      layout,
+      record: { writeLog: async () => void calls.push('log') },
+      notes: { voters: () => null, noteVoters: () => void calls.push('voters') },
+      others: async () => ({ others: [], silentRegions: [] }),
+      reports: createReports(),
+    }),
+  );
+  for (const ok of [false, false]) await watch(observed(ok));
   layout.dataDir = join(dataDir, 'empty');
   // This member is not a voter in that list, so it notes no voters.
-  for (const ok of [true, false, false]) await watch(readClusterView(ok));
+  for (const ok of [true, false, false]) await watch(observed(ok));
   expect(calls).toEqual(['log']);
 });

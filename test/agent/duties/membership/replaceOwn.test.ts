@@ -1,12 +1,11 @@
 /** The last checks before a member with differing data removes itself, and what the leader reports about it. */
 
 import { expect, test, vi } from 'vitest';
-import type { AgentContext } from '../../../../agent/duties/context.ts';
-import { createReplacement, type ReplaceOwnOptions } from '../../../../agent/duties/membership/replaceOwn.ts';
+import { createReplacement } from '../../../../agent/duties/membership/replaceOwn.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import { createDataWatch } from '../../../../agent/duties/upkeep/watchData.ts';
-import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
+import { contextWith } from '../context.ts';
 
 const finding = { memberId: 'id-a', name: 'a', revision: 50, times: 3 };
 
@@ -23,8 +22,8 @@ function cluster() {
   const world = { nowMs: 7_200_000, findings: [finding], changed: [] as boolean[], removed: [] as string[] };
   const parts = {
     readClusterView: vi.fn(async (): Promise<object> => ({ seen })),
-    compare: vi.fn(async (): Promise<object> => ({ result: { verdict: 'majority', odd: ['id-a'], agreeing: [] } })),
-    upload: vi.fn(async () => {}),
+    compare: vi.fn().mockResolvedValue({ result: { verdict: 'majority', odd: ['id-a'], agreeing: [] } }),
+    uploadReplaced: vi.fn(async () => {}),
     check: vi.fn(),
     log: vi.fn(),
     reports: createReports(),
@@ -35,16 +34,22 @@ function cluster() {
     return { busy: null, result };
   });
   const readData = async () => ({ findings: world.findings, agreedVoters: [] });
-  const record = { readData, writeData: vi.fn(), readLock: vi.fn(), audit: vi.fn(), claimDataReplacement: () => true };
-  const remove = (through: string) => (id: string) => world.removed.push(`${id} through ${through}`);
-  const options = {
+  const record = {
+    readData,
+    writeData: vi.fn(),
+    readLock: vi.fn(),
+    audit: vi.fn(),
+    claimDataReplacement: async () => true,
+  };
+  const remove = (through: string) => async (id: string) => void world.removed.push(`${id} through ${through}`);
+  const context = contextWith({
     ...parts,
     record,
     identity: { instanceId: 'a', address: 'a' },
     turns: { take },
-    etcd: { membership: ({ address = '', timeoutMs = 0 }) => ({ remove: remove(`${address} in ${timeoutMs} ms`) }) },
+    etcd: { membership: ({ address }) => ({ remove: remove(address) }) },
     clock: { monotonicMs: () => world.nowMs },
-  } as unknown as ReplaceOwnOptions & AgentContext;
+  });
   const texts = () => parts.reports.all().map(({ text }) => text);
   return {
     ...parts,
@@ -53,8 +58,8 @@ function cluster() {
     take,
     record,
     texts,
-    round: createReplacement(options),
-    watch: createDataWatch(options, partly(parts.compare)),
+    round: createReplacement(context, parts.compare),
+    watch: createDataWatch(context, parts.compare),
   };
 }
 type Cluster = ReturnType<typeof cluster>;
@@ -64,7 +69,7 @@ test('the member is not removed through a leader whose data also differs, and th
   seen.members[1] = knownMember('b', { differs: true });
   seen.members[0] = knownMember('a');
   await round('id-a');
-  expect([world.removed, world.changed]).toEqual([['id-a through c in 7000 ms'], [true]]);
+  expect([world.removed, world.changed]).toEqual([['id-a through c'], [true]]);
   await round('id-new');
   expect(texts()).toEqual([]);
 });
@@ -81,11 +86,11 @@ test.each<[string, (one: Cluster) => unknown, string]>([
   ['the turn expires', ({ check }) => check.mockImplementation(() => expect.fail('expired')), ': expired'],
 ])('nothing is removed if %s during the upload, which is not repeated', async (_, happen, reason) => {
   const one = cluster();
-  one.upload.mockImplementation(async () => void happen(one));
+  one.uploadReplaced.mockImplementation(async () => void happen(one));
   await one.round('id-a');
   expect(one.texts()).toEqual([expect.stringContaining(reason)]);
   await one.round('id-a');
-  expect([one.world.removed, one.upload.mock.calls.length]).toEqual([[], 1]);
+  expect([one.world.removed, one.uploadReplaced.mock.calls.length]).toEqual([[], 1]);
   expect(one.world.changed).not.toContain(true);
 });
 

@@ -3,6 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { boot } from '../../../../agent/duties/process/boot.ts';
 import { markersOnRoot } from '../../../../agent/host/markers.ts';
+import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
 import { inOrder, viewOf } from '../trace.ts';
 import { bootstrap, files, type Instance, instance } from './bootedInstance.ts';
@@ -25,13 +26,13 @@ test.each([
 ] as const)(
   'a founder claims its start with the claim on its disk, and notes its member: %s',
   async (how, call, keys) => {
-    const { options, record, disk, transport } = instance();
+    const { context, record, disk, transport } = instance();
     transport.ofNewMembers.mockResolvedValue(how);
-    const command = await boot(options);
+    const command = await boot(context);
     expect([command.keys, transport[call].mock.calls.length]).toEqual([keys, 1]);
     expect([disk.owner(), disk.member()]).toMatchObject(['i-1', { version: '3.5.36', clusterState: 'new' }]);
     record.readStarted.mockResolvedValue({ claim: disk.claim() });
-    await boot(options);
+    await boot(context);
     expect(record.claimStart.mock.calls).toEqual(Array(2).fill(['i-1', disk.claim(), 'z']));
   },
 );
@@ -84,10 +85,10 @@ test('a member starts without the record, but not without its certificates or af
 });
 
 test('a member that RecoverCluster replaces starts only after that operation has ended', async () => {
-  const { holdMember, outcome, record, options } = instance();
+  const { holdMember, outcome, record, context } = instance();
   holdMember();
-  const { recovery } = markersOnRoot(options.layout.state);
-  recovery.write({ token: 4, data: { key: 'k' } as never });
+  const { recovery } = markersOnRoot(context.layout.state);
+  recovery.write({ token: 4, data: partly({ key: 'k' }) });
   record.readLock.mockResolvedValueOnce({ holder: 'arn:recover', token: 4 }).mockRejectedValueOnce(throttled);
   expect(await outcome()).toBe('leaving: arn:recover has stored the data of this member and replaces it');
   expect([await outcome(), recovery.read()?.data]).toEqual([expect.stringContaining('throttled'), { key: 'k' }]);
@@ -144,13 +145,13 @@ test.each([
 });
 
 test('an instance that has joined notes its member, and starts the release of the cluster', async () => {
-  const { outcome, record, disk, options } = instance();
+  const { outcome, record, disk, context } = instance();
   record.readBootstrap.mockResolvedValue({ ...bootstrap, createdAt: 'Monday', adopted: true });
   record.readAdoption.mockResolvedValue({ phase: 'joining' });
   disk.register({ memberId: 'id-10.0.0.1', started: false });
   const members = [knownMember('i-2'), knownMember('10.0.0.1', { name: '', healthy: false })];
   const etcd = { peers: inOrder([]), servesV2: inOrder(false) };
-  Object.assign(options, { etcd, readClusterView: inOrder(viewOf(members, { version: '3.6.17' })) });
+  Object.assign(context, { etcd, readClusterView: inOrder(viewOf(members, { version: '3.6.17' })) });
   expect(await outcome()).toBe('/releases/3.6.17/etcd');
   expect([disk.owner(), disk.member()]).toMatchObject(['i-1', { clusterState: 'existing', clusterToken: 'token' }]);
 });

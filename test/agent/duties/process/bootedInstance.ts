@@ -3,10 +3,12 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, vi } from 'vitest';
 import type { MemberSpec } from '#etcd/process/arguments.ts';
-import { type BootOptions, boot } from '../../../../agent/duties/process/boot.ts';
+import { boot } from '../../../../agent/duties/process/boot.ts';
 import { createDisk } from '../../../../agent/duties/process/disk.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { newFolder } from '../../../folders.ts';
+import { partly } from '../../../partly.ts';
+import { contextWith } from '../context.ts';
 
 const founders = [{ instanceId: 'i-1', name: 'i-1', peerUrl: 'http://10.0.0.1:2380' }];
 export const bootstrap = { etcdVersion: '3.5.36', clusterToken: 'token', members: founders };
@@ -38,13 +40,13 @@ export function instance(instanceId = 'i-1') {
     log: vi.fn(),
     clock: { sleep: vi.fn().mockRejectedValue(new Error('the instance waits')) },
   };
-  const options = {
+  const context = contextWith({
     ...parts,
     identity: { instanceId, address: '10.0.0.1', zone: 'z' },
     layout,
     disk,
     enter: (phase: string, reason: string) => expect(phases.push(`${phase}: ${reason}`)).toBeLessThan(30),
-  } as unknown as BootOptions;
+  });
   function writeLog(): void {
     mkdirSync(wal, { recursive: true });
     writeFileSync(join(wal, '0000000000000000-0000000000000000.wal'), '');
@@ -53,17 +55,17 @@ export function instance(instanceId = 'i-1') {
     ...parts,
     layout,
     disk,
-    options,
+    context,
     phases,
     wal,
     writeLog,
     holdMember(more = {}) {
       writeLog();
       disk.own('i-1');
-      disk.keepMember({ name: 'i-1', version: '3.6.17', members: [], ...more } as unknown as MemberSpec);
+      disk.keepMember(partly<MemberSpec>({ name: 'i-1', version: '3.6.17', members: [], ...more }));
     },
     /** Returns the binary that starts, or why the instance waits. */
-    outcome: async () => (await boot(options).catch(() => null))?.binary ?? phases.at(-1),
+    outcome: async () => (await boot(context).catch(() => null))?.binary ?? phases.at(-1),
     setAside: () =>
       (existsSync(layout.setAside) ? readdirSync(layout.setAside) : []).map((name) => name.split('Z-')[1]),
   };

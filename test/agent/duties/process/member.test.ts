@@ -1,5 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { keepMember } from '../../../../agent/duties/process/member.ts';
+import { contextWith } from '../context.ts';
 import { type Instance, instance } from './bootedInstance.ts';
 
 afterEach(() => void vi.useRealTimers());
@@ -18,7 +19,7 @@ async function kept(one: Instance) {
   const { hasMember } = one.disk;
   let calls = 0;
   one.disk.hasMember = () => ++calls > 100 || hasMember();
-  void keepMember({ ...one.options, tuning: { refresh } }, { keepRunning } as never);
+  void keepMember(contextWith({ ...one.context, tuning: { refresh }, supervisor: { keepRunning } }));
   await vi.advanceTimersByTimeAsync(1_999);
   expect(keepRunning).not.toHaveBeenCalled();
   await vi.advanceTimersByTimeAsync(1);

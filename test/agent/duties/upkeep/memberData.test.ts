@@ -2,7 +2,7 @@
 
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { DataFinding, DataVerdict, RecordedData } from '#etcd/data/memberData.ts';
-import { createReplacement, type ReplaceOwnOptions } from '../../../../agent/duties/membership/replaceOwn.ts';
+import { createReplacement } from '../../../../agent/duties/membership/replaceOwn.ts';
 import { createReports, type Reports } from '../../../../agent/duties/reports.ts';
 import { type CompareData, withDataComparison } from '../../../../agent/duties/upkeep/compareData.ts';
 import { createDataWatch, type DataWatch } from '../../../../agent/duties/upkeep/watchData.ts';
@@ -198,59 +198,58 @@ test('a member that leaves stores its data first if no majority shows whose data
 });
 
 describe('the agent of the member that differs', () => {
-  const options = (): ReplaceOwnOptions => ({
-    identity: { instanceId: 'i-c', address: '10.0.0.2' },
-    record: {
-      ...record,
-      readLock: async () => ({
-        cluster: '',
-        item: 'lock',
-        token: 1,
-        purpose: 'RollingUpgrade',
-        ...(world.lockHolder && { holder: world.lockHolder }),
-      }),
-      readDataReplacement: async () => ({
-        cluster: '',
-        item: 'data-replacement',
-        memberId: 'x',
-        name: 'i-x',
-        at: '2026-01-01T00:00:00Z',
-      }),
-      async claimDataReplacement(memberId) {
-        world.claimedBy ??= memberId;
-        return world.claimedBy === memberId;
+  const options = () =>
+    contextWith({
+      identity: { instanceId: 'i-c', address: '10.0.0.2' },
+      record: {
+        ...record,
+        readLock: async () => ({
+          cluster: '',
+          item: 'lock',
+          token: 1,
+          purpose: 'RollingUpgrade',
+          ...(world.lockHolder && { holder: world.lockHolder }),
+        }),
+        readDataReplacement: async () => ({
+          cluster: '',
+          item: 'data-replacement',
+          memberId: 'x',
+          name: 'i-x',
+          at: '2026-01-01T00:00:00Z',
+        }),
+        async claimDataReplacement(memberId) {
+          world.claimedBy ??= memberId;
+          return world.claimedBy === memberId;
+        },
+        async audit({ what }) {
+          world.done.push(what);
+        },
       },
-      async audit({ what }) {
-        world.done.push(what);
+      turns: freeTurns(),
+      readClusterView,
+      async uploadReplaced() {
+        if (world.uploadFails) throw new Error('S3 does not answer');
+        world.done.push('upload');
       },
-    },
-    turns: freeTurns(),
-    readClusterView,
-    async upload() {
-      if (world.uploadFails) throw new Error('S3 does not answer');
-      world.done.push('upload');
-    },
-    reports,
-    log: () => {},
-    compare,
-    etcd: {
-      peers: async () => [],
-      databaseBytes: async () => 0,
-      servesV2: async () => false,
-      cancelDowngrade: async () => false,
-      membership: ({ address }) =>
-        ({
-          remove: async (id: string) => void world.done.push(`remove ${id} through ${address}`),
-        }) as never,
-    },
-  });
+      reports,
+      etcd: {
+        peers: async () => [],
+        databaseBytes: async () => 0,
+        servesV2: async () => false,
+        cancelDowngrade: async () => false,
+        membership: ({ address }) =>
+          ({
+            remove: async (id: string) => void world.done.push(`remove ${id} through ${address}`),
+          }) as never,
+      },
+    });
   const confirmed = { memberId: 'c', name: 'i-c', revision: 50, times: 3 };
   beforeEach(() => {
     world.findings = [confirmed];
   });
 
   test('uploads its data, then removes its member through one with the right data', async () => {
-    await createReplacement(options())('c');
+    await createReplacement(options(), compare)('c');
     expect(world.done).toEqual(['upload', 'remove c through 10.0.0.0', 'member c removed, to join again']);
   });
 
@@ -262,27 +261,27 @@ describe('the agent of the member that differs', () => {
     ['its data cannot be uploaded', () => (world.uploadFails = true), /S3 does not answer/],
   ])('removes nothing if %s, and reports why', async (_, arrange, reason) => {
     arrange();
-    await createReplacement(options())('c');
+    await createReplacement(options(), compare)('c');
     expect(world.done).toEqual([]);
     expect(texts()).toEqual([expect.stringMatching(reason)]);
   });
 
   test('resumes after a crash: its claim is still valid, and it repeats the upload', async () => {
     world.uploadFails = true;
-    await createReplacement(options())('c');
+    await createReplacement(options(), compare)('c');
     world.uploadFails = false;
-    await createReplacement(options())('c');
+    await createReplacement(options(), compare)('c');
     expect(world.done.filter((what) => what.startsWith('remove'))).toEqual(['remove c through 10.0.0.0']);
   });
 
   test('waits for the third comparison without a report', async () => {
     world.findings = [{ ...confirmed, times: 2 }];
-    await createReplacement(options())('c');
+    await createReplacement(options(), compare)('c');
     expect([world.done, texts()]).toEqual([[], []]);
   });
 
   test('does nothing for another member', async () => {
-    await createReplacement(options())('a');
+    await createReplacement(options(), compare)('a');
     expect([world.done, texts()]).toEqual([[], []]);
   });
 });

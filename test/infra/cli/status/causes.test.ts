@@ -72,11 +72,11 @@ test('a request that etcd rejects for a missing user has its code', () => {
 /** Returns what a new instance reports after its first attempt to join. */
 async function joining(record: object): Promise<Partial<Description>> {
   let reported = {};
-  const enter = (phase: string, reason: string, code: string) => {
+  const enter = (phase: string, reason: string, code?: string) => {
     reported = { phase, reason, code };
   };
   const clock = { sleep: () => Promise.reject(new Error('it waits')) };
-  await expect(join({ record, enter, clock, log: () => {} } as never)).rejects.toThrow('it waits');
+  await expect(join(contextWith({ record, enter, clock }), 'plain', async () => {})).rejects.toThrow('it waits');
   return reported;
 }
 
