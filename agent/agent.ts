@@ -26,7 +26,7 @@ import { createMembershipTurns } from './duties/membership/membershipTurns.ts';
 import { versionOf } from './duties/process/boot.ts';
 import { createCertificates } from './duties/process/certificates.ts';
 import { createDisk, mayHoldMember } from './duties/process/disk.ts';
-import { hostProblemOf } from './duties/process/failingData.ts';
+import { hostChecksOf } from './duties/process/failingData.ts';
 import { keepMember } from './duties/process/member.ts';
 import { createMemberNotes } from './duties/process/memberNotes.ts';
 import { createOldAccess } from './duties/process/oldAccess.ts';
@@ -52,8 +52,7 @@ import { systemClock } from './host/clock.ts';
 import { restoreFolder } from './host/dataArchive.ts';
 import { createDataVolume, needing } from './host/dataVolume.ts';
 import { dataSize } from './host/etcdFiles.ts';
-import { readLogState } from './host/etcdLog.ts';
-import { freeBytes, readJson, writeDurably } from './host/files.ts';
+import { readJson, writeDurably } from './host/files.ts';
 import { createHostTime } from './host/hostTime.ts';
 import { releasesByChild } from './host/installProcess.ts';
 import { type AgentEnvironment, layoutBelow } from './host/layout.ts';
@@ -128,27 +127,18 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
   };
   const turns = createMembershipTurns(basics);
   const disk = createDisk(layout, volume);
-  const certificates = createCertificates({ ...identity, folder: layout.tls, volume, aws, log });
+  const certificates = createCertificates(basics);
   const oldAccess = createOldAccess(aws, record);
-  const transport = createTransport({ ...identity, certificates, disk, record, oldAccess, state: layout.state, log });
+  const transport = createTransport({ ...basics, disk }, certificates, oldAccess);
   const readRegions = shareRegions(basics);
   const readClusterView = createClusterView(basics, readRegions, turns, transport.ofClients);
-  const tuning = createTuning({ ...basics, readClusterView, versionOf });
+  const tuning = createTuning({ ...basics, readClusterView }, versionOf);
   const notes = createMemberNotes(layout.state);
-  const guard = createStartGuard({
-    ...basics,
-    disk,
-    notes,
-    readClusterView,
-    turns,
-    readLog: () => readLogState(layout.dataDir, false),
-    freeBytes: () => freeBytes(layout.dataVolume),
-    hostProblem: () => hostProblemOf(volume, environment.listenAddress ?? identity.address),
-  });
-  const supervisor = createSupervisor({
+  const host = hostChecksOf(basics, environment.listenAddress ?? identity.address);
+  const guard = createStartGuard({ ...basics, disk, notes, readClusterView, turns }, host);
+  const supervisor = createSupervisor(basics, {
     etcd: etcdProcessOf(environment),
     state: layout.state,
-    log,
     versionOf,
     isOfFlags: tuning.explainsExit,
     async beforeStart(command, cause) {
@@ -173,16 +163,7 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
     return { phase: 'crashLooping' as const, reason };
   };
   const dns = withOldNames(withTargets(createDns(basics), basics), basics);
-  const backups = createBackups({
-    ...basics,
-    upload: basics.uploadData,
-    observe: observations.fresh,
-    nowMs: clock.preciseMs,
-    async differs() {
-      const [data, { member }] = await Promise.all([record.readData(), observations.fresh()]);
-      return data?.findings.some(({ memberId }) => memberId === member?.id) === true;
-    },
-  });
+  const backups = createBackups({ ...basics, observe: observations.fresh });
   const userDataRevision = readJson<Pick<Description, 'userDataRevision'>>(layout.cluster)?.userDataRevision ?? 1;
   let dutyState = (): DutyState => ({
     housekeeping: null,
@@ -231,8 +212,6 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
     ...parts,
     ...createDraining(dns, identity.instanceId),
     install: basics.releases.install,
-    upload: basics.uploadData,
-    nowMs: clock.awsMs,
     membership: createEtcdMembership,
     uptimeSeconds: etcdUptimeSeconds,
   };
@@ -273,20 +252,16 @@ export async function runAgent(environment: AgentEnvironment): Promise<void> {
     others: createOtherMembers(basics, readRegions),
     dns,
     backups,
-    dormancy: createDormancy({ ...parts, upload: basics.uploadData, nowMs: clock.awsMs }),
+    dormancy: createDormancy(parts),
     volumeWaitMs: environment.volumeWaitMs,
     isDeleted: createStackDeletion(basics),
     uploadReplaced: () => uploadReplaced(upgrade),
     storeCopy: () => storeStopped(upgrade),
-    takeRelease: createReleaseTaking({
-      ...basics,
+    takeRelease: createReleaseTaking(basics, {
       trial,
       running,
       end,
-      folder: layout.agentReleases,
       acceptedAfterMs: environment.acceptedAfterMs,
-      nowMs: clock.awsMs,
-      excused: () => volume.fault() !== null,
       works: () => phase.phase !== 'starting' && (currentPhase().phase !== 'running' || supervisor.pid !== null),
     }),
   };

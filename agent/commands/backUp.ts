@@ -42,10 +42,10 @@ function differingIn(result: DataVerdict): readonly string[] {
 
 /** Makes a backup and records it as the last backup, unless another member makes one at the same time. */
 async function recordedBackup(context: CommandContext, timeoutMs: number): Promise<BackupFile> {
-  const { record, nowMs, log } = context;
+  const { record, clock, log } = context;
   const known = await record.readBackup();
-  const last = await makeArchivedBackup(context, timeoutMs);
-  if ((known?.busyUntilMs ?? 0) > nowMs()) return last;
+  const last = await makeArchivedBackup(context, timeoutMs, clock.awsMs);
+  if ((known?.busyUntilMs ?? 0) > clock.awsMs()) return last;
   // A recovery finds the backup in the bucket, so the operation can continue without the record.
   await record
     .replaceBackup(known, { last, busyUntilMs: 0 })
@@ -110,5 +110,5 @@ export async function backUpStopped({ operation, timeoutMs }: BackUpInput, conte
 
 async function keyFor(operation: string, access: BackupAccess): Promise<string> {
   const clusterToken = await clusterTokenOf(access);
-  return bucketKeys.backup({ clusterToken, atMs: access.nowMs(), operation, member: access.identity.instanceId });
+  return bucketKeys.backup({ clusterToken, atMs: access.clock.awsMs(), operation, member: access.identity.instanceId });
 }

@@ -8,14 +8,23 @@ import type { AgentContext } from '../duties/context.ts';
 import type { Draining } from '../duties/dns/clusterDns.ts';
 import type { Disk } from '../duties/process/disk.ts';
 import type { Transport } from '../duties/process/transport.ts';
-import type { Download, Upload } from '../host/bucket.ts';
+import type { Download } from '../host/bucket.ts';
 import type { Description } from '../protocol.ts';
 
 export interface CommandContext
   extends Draining,
     Pick<
       AgentContext,
-      'identity' | 'clock' | 'etcd' | 'layout' | 'supervisor' | 'turns' | 'log' | 'readClusterView' | 'observe'
+      | 'identity'
+      | 'clock'
+      | 'etcd'
+      | 'uploadData'
+      | 'layout'
+      | 'supervisor'
+      | 'turns'
+      | 'log'
+      | 'readClusterView'
+      | 'observe'
     > {
   readonly disk: Pick<
     Disk,
@@ -51,11 +60,7 @@ export interface CommandContext
   >;
   /** Seconds that the etcd at an address has been running; null if it does not report them. */
   readonly uptimeSeconds: (address: string) => Promise<number | null>;
-  /** Uploads a file to the cluster's bucket. @throws Error as Aws.putObject */
-  readonly upload: Upload;
   readonly download: Download;
-  /** Epoch milliseconds by AWS's clock. */
-  readonly nowMs: () => number;
   /** When the command was received, in milliseconds of the monotonic clock. */
   readonly receivedAtMs: number;
   /** Fencing token of the operation that sent the command. */

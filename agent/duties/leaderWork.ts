@@ -34,7 +34,7 @@ export interface LeaderWork {
 }
 
 export function createLeaderWork(context: AgentContext): LeaderWork {
-  const { identity, record, dns, reports, log, aws } = context;
+  const { identity, record, dns, reports, log } = context;
   const housekeeping = createHousekeeping(context);
   const space = createDatabaseSpace(context);
   const watchAdoption = createAdoptionWatch(context);

@@ -1,7 +1,5 @@
 /** All that an agent does by itself, one row for each duty. runner.ts explains the columns. */
 import { answersReads } from '#etcd/rules/health.ts';
-import { createEtcdMembership } from '../clients/etcd/etcdMembership.ts';
-import { etcdUptimeSeconds } from '../clients/etcd/etcdMetrics.ts';
 import type { Description } from '../protocol.ts';
 import { followLog } from './archive/followLog.ts';
 import { endResumption } from './archive/resume.ts';
@@ -35,7 +33,7 @@ export type DutyState = Pick<
 
 /** Starts all duties. They run until the process ends. Returns a function that returns their state. */
 export function startDuties(context: AgentContext): () => DutyState {
-  const { identity, log, observe, tuning, transport, dns, reports, backups } = context;
+  const { identity, log, observe, transport, dns, reports, backups } = context;
   const leader = createLeaderWork(context);
   const leadership = createLeadership(context);
   const disks = createDiskWatch(context);
@@ -46,13 +44,7 @@ export function startDuties(context: AgentContext): () => DutyState {
   const replaceOwn = createReplacement(context);
   const keepUsers = createUserKeeping(context);
   const watchQuorum = createQuorumLost(context);
-  const restartOptions = {
-    ...context,
-    ...createDraining(dns, identity.instanceId),
-    isStale: transport.isStale,
-    membership: createEtcdMembership,
-    uptimeSeconds: etcdUptimeSeconds,
-  };
+  const draining = createDraining(dns, identity.instanceId);
   let leaving = false;
 
   /** Others can also join a cluster with a full database, so reads are enough. */
@@ -164,7 +156,7 @@ export function startDuties(context: AgentContext): () => DutyState {
       whileLeaving: false,
       underLock: ['restart', 'serveRenewed'],
       readsVolume: true,
-      run: loggingWait('not restarted for new settings yet', () => restartForSettings(tuning, restartOptions)),
+      run: loggingWait('not restarted for new settings yet', () => restartForSettings(context, draining)),
     },
     {
       name: 'users',

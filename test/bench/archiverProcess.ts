@@ -9,6 +9,7 @@ import type { ArchiveRecord } from '#etcd/formats/archive.ts';
 import type { BootstrapRecord } from '#etcd/record/record.ts';
 import { progressOf } from '../../agent/clients/etcd/etcdProgress.ts';
 import { createArchiver } from '../../agent/duties/archive/archiver.ts';
+import { contextWith } from '../agent/duties/context.ts';
 import { partly } from '../partly.ts';
 
 export interface ArchivedMember {
@@ -22,8 +23,7 @@ const { address, dataDir, version } = JSON.parse(process.argv[2] ?? '') as Archi
 let storedBytes = 0;
 let known: ArchiveRecord | null = null;
 const marks = createMarkBook();
-const archiver = createArchiver({
-  marks,
+const context = contextWith({
   identity: { cluster: 'bench', instanceId: 'i-1' },
   layout: { dataDir },
   record: {
@@ -39,12 +39,13 @@ const archiver = createArchiver({
     storedBytes += length;
     return { bytes: length, sha256: '' };
   },
-  archiveOfBackup: () => known?.id ?? null,
-  agreedData: () => null,
-  nowMs: Date.now,
-  reports: { set: () => {}, all: () => [] },
-  log: () => {},
+  backups: {
+    get archive() {
+      return known?.id ?? null;
+    },
+  },
 });
+const archiver = createArchiver(context, marks, () => null);
 
 let isRunning = false;
 let isStarting = false;

@@ -12,7 +12,7 @@ import { logWriter } from '#etcd/formats/walFile.ts';
 import type { ReportedProgress } from '../../agent/clients/etcd/etcdProgress.ts';
 import { createArchiver } from '../../agent/duties/archive/archiver.ts';
 import { createMarking } from '../../agent/duties/archive/marking.ts';
-import { createReports } from '../../agent/duties/reports.ts';
+import { contextWith } from '../agent/duties/context.ts';
 import { newFolder } from '../folders.ts';
 import { message } from '../protobuf.ts';
 import type { Random } from './random.ts';
@@ -68,17 +68,15 @@ export function archivingCluster(random: Random) {
   function startAgent(id: string): () => void {
     let isAlive = true;
     const whileAlive = (ms: number) => sleep(ms).then(() => (isAlive ? undefined : new Promise(() => {})));
-    const [marks, nowMs] = [createMarkBook(), () => world.nowMs];
-    const marking = createMarking({
-      marks,
-      nowMs,
+    const marks = createMarkBook();
+    const clock = { preciseMs: () => world.nowMs, sleep: whileAlive };
+    const marking = createMarking(clock, marks, {
       pid: () => 1,
-      sleep: whileAlive,
       readOwn: () => read(id),
       readMember: read,
       archivedIndex: async () => world.archive?.last.index ?? null,
     });
-    const archiver = createArchiver({
+    const context = contextWith({
       identity: { cluster: 'orders', instanceId: id },
       layout: { dataDir },
       record: {
@@ -96,13 +94,14 @@ export function archivingCluster(random: Random) {
         world.bucket.set(key, bytes);
         return { bytes: bytes.length, sha256: 'unused' };
       },
-      marks,
-      nowMs,
-      archiveOfBackup: () => world.archive?.id ?? null,
-      agreedData: () => null,
-      reports: createReports(),
-      log: () => {},
+      clock,
+      backups: {
+        get archive() {
+          return world.archive?.id ?? null;
+        },
+      },
     });
+    const archiver = createArchiver(context, marks, () => null);
     async function everySecond(work: () => Promise<unknown>): Promise<void> {
       for (await whileAlive(random.below(1_000)); ; ) await Promise.all([whileAlive(1_000), work().catch(() => {})]);
     }

@@ -11,7 +11,6 @@ import { keepMember } from '../../agent/duties/process/member.ts';
 import { createProgressNoting, noteProgressEveryMs } from '../../agent/duties/process/progress.ts';
 import { createStartGuard } from '../../agent/duties/process/startGuard.ts';
 import { createSupervisor } from '../../agent/duties/process/supervise.ts';
-import { createReports } from '../../agent/duties/reports.ts';
 import { withBackOff } from '../../agent/duties/view/backOff.ts';
 import { createClusterView } from '../../agent/duties/view/clusterView.ts';
 import { shareRegions } from '../../agent/duties/view/shareRegions.ts';
@@ -111,16 +110,8 @@ export function startAgent(world: World, host: Host): void {
   const around = createClusterView(basics, shareRegions(basics), turns, () => 'plain');
   const { node } = host;
   const { notes } = host.disk;
-  const guard = createStartGuard({
-    identity,
-    disk,
-    notes,
-    readClusterView: around,
-    record,
-    turns,
-    log,
-    clock,
-    reports: createReports(),
+  const guarded = contextWith({ identity, disk, notes, readClusterView: around, record, turns, log, clock });
+  const guard = createStartGuard(guarded, {
     readLog() {
       if (node.data === null) return null;
       const { memberId, clusterId, corrupt, wholeUntilMs } = node.data;
@@ -130,13 +121,11 @@ export function startAgent(world: World, host: Host): void {
     freeBytes: () => null,
     hostProblem: async () => null,
   });
-  const supervisor = createSupervisor({
+  const supervisor = createSupervisor(guarded, {
     etcd: processFor(world, life, host.node),
     state: null,
-    log,
     versionOf,
     beforeStart: guard.decide,
-    clock,
   });
   const metadata = {
     targetLifecycleState: async () =>
@@ -176,26 +165,19 @@ export function startAgent(world: World, host: Host): void {
   };
   let leaving = false;
   const context = contextWith({
+    ...guarded,
     ...ending,
     supervisor,
     releases,
     transport,
     restore: never,
-    identity,
     layout,
-    disk,
-    notes,
-    record,
-    turns,
     instances,
     instancesIn: () => instances,
     download: never,
     metadata,
-    readClusterView: around,
     others: never,
-    log,
     etcd: access,
-    clock,
     tuning,
   });
   const housekeeping = createHousekeeping(context);
@@ -209,16 +191,16 @@ export function startAgent(world: World, host: Host): void {
     })();
   };
   leaveWhenTerminated({ ...context, enter: () => (leaving = true) }, null).catch(failed);
-  const noteProgress = createProgressNoting({
+  const noteProgress = createProgressNoting(
     notes,
-    pid: () => node.pid,
-    read: () =>
+    () => node.pid,
+    () =>
       later(world, life, 2, () => {
         if (node.data === null || !runs(node)) throw new Error('no answer');
         const { memberId, clusterId } = node.data;
         return { memberId, clusterId, term: 1, commit: etcd.committedAt(node) };
       }),
-  });
+  );
   repeat(noteProgressEveryMs, noteProgress);
   const promote = createPromotion(context);
   repeat(promoteEveryMs, async () => leaving || (await promote()));

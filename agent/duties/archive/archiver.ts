@@ -9,33 +9,11 @@ import type { RaftProgress } from '#etcd/data/progress.ts';
 import { type AgreedData, type ArchiveRecord, archiveTime, isOfClients, type Mark } from '#etcd/formats/archive.ts';
 import { entryPlace, type LogRecord } from '#etcd/formats/wal.ts';
 import type { Problem } from '#etcd/reports/problems.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
-import type { Upload } from '../../host/bucket.ts';
-import type { Layout } from '../../host/layout.ts';
-import type { Log } from '../../host/log.ts';
 import { createLogTail, LogGap, type LogTail } from '../../host/logTail.ts';
-import type { Reports } from '../reports.ts';
+import type { AgentContext } from '../context.ts';
 import { archiveUpload } from './makeBackup.ts';
 import { uploadPart } from './uploadPart.ts';
-
-export interface ArchiverOptions {
-  readonly identity: Pick<Identity, 'cluster' | 'instanceId'>;
-  readonly layout: Pick<Layout, 'dataDir'>;
-  readonly record: Pick<ClusterRecord, 'readArchive' | 'writeArchive' | 'readBootstrap' | 'readSettings'>;
-  readonly upload: Upload;
-  /** Returns the archive whose log continues the last backup; null if there is no backup, or it is unknown. */
-  readonly archiveOfBackup: () => string | null;
-  /** Returns the last result of the comparison of the members' data; null if this agent has none. */
-  readonly agreedData: () => AgreedData | null;
-  /** Has a mark for each progress that a round gets. */
-  readonly marks: Pick<MarkBook, 'after'>;
-  /** Epoch milliseconds. */
-  readonly nowMs: () => number;
-  readonly reports: Reports;
-  readonly log: Log;
-}
 
 /** What the leader's etcd reported, and when. */
 export interface LeaderProgress extends RaftProgress {
@@ -46,7 +24,10 @@ export interface LeaderProgress extends RaftProgress {
 }
 
 export interface Archiver {
-  /** Runs one round, to be called every second. @param progress null if this member does not lead */
+  /**
+   * Runs one round, to be called every second.
+   * @param progress null if this member does not lead
+   */
   round(progress: LeaderProgress | null): Promise<void>;
   /**
    * Age in milliseconds of the oldest write that cannot be restored from the archive; null if this member does not
@@ -90,16 +71,25 @@ interface Archive extends Noted {
   readonly clientsSinceMs: number | null;
 }
 
-export function createArchiver(options: ArchiverOptions): Archiver {
-  const { identity, layout, record, agreedData, nowMs, reports, log } = options;
-  let { upload } = options;
+/**
+ * @param book has a mark for each progress that a round gets
+ * @param agreedData returns the last result of the comparison of the members' data; null if this agent has none
+ */
+export function createArchiver(
+  context: AgentContext,
+  book: Pick<MarkBook, 'after'>,
+  agreedData: () => AgreedData | null,
+): Archiver {
+  const { identity, layout, record, backups, reports, log } = context;
+  const nowMs = context.clock.preciseMs;
+  let { upload } = context;
   let archive: Archive | null = null;
   let retryAtMs = 0;
   /** Since when all rounds have failed. */
   let failingSinceMs: number | null = null;
   let hasGap = false;
 
-  /** Continues the cluster's archive, or begins another one. @returns null before the cluster is created */
+  /** Continues the cluster's archive, or begins another one. Returns null before the cluster is created. */
   async function open(progress: LeaderProgress): Promise<Archive | null> {
     const [known, bootstrap] = await Promise.all([record.readArchive(), record.readBootstrap()]);
     // Nothing may stay of a cluster that is never created.
@@ -192,12 +182,12 @@ export function createArchiver(options: ArchiverOptions): Archiver {
   async function store(now: Archive, etcdVersion: string): Promise<Archive> {
     const { id, clusterId, clusterToken, waiting, bytes, writes } = now;
     const last = entryPlace(waiting.at(-1) as LogRecord);
-    const marks = [now.mark, ...options.marks.after(now.mark, last.index)];
+    const marks = [now.mark, ...book.after(now.mark, last.index)];
     const mark = marks.at(-1) ?? now.mark;
     const { atMs } = mark;
     const part = { cluster: identity.cluster, clusterId, etcdVersion, writes, marks, entries: waiting };
     // The archive continues while the record cannot be read.
-    upload = await archiveUpload(options).catch(() => upload);
+    upload = await archiveUpload(record, context.upload, nowMs).catch(() => upload);
     await uploadPart(upload, { clusterToken, archive: id }, part);
     const agreed = agreedData();
     const isNew =
@@ -219,7 +209,7 @@ export function createArchiver(options: ArchiverOptions): Archiver {
 
   /** Returns since when no backup precedes the log, so that it cannot be restored; null if there is one. */
   const withoutBackupSinceMs = () =>
-    archive !== null && options.archiveOfBackup() !== archive.id ? archive.needsBackupSinceMs : null;
+    archive !== null && backups.archive !== archive.id ? archive.needsBackupSinceMs : null;
 
   /** Returns since when writes are waiting for the archive; null if none are. */
   const behindSinceMs = () =>

@@ -9,25 +9,12 @@ import {
 } from '#etcd/data/backups.ts';
 import { answersReads } from '#etcd/rules/health.ts';
 import { stepTimeoutMs } from '#etcd/versions/upgradeStep.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { clientAt } from '../../clients/etcd/currentClient.ts';
-import { type Clock, systemClock } from '../../host/clock.ts';
 import { dataSize } from '../../host/etcdFiles.ts';
-import type { Reports } from '../reports.ts';
+import type { AgentBasics } from '../basics.ts';
 import type { Observation } from '../view/observe.ts';
 import { readPauseReason } from '../view/operationLock.ts';
-import { type BackupAccess, makeArchivedBackup } from './makeBackup.ts';
-
-export interface BackupsOptions extends BackupAccess {
-  readonly record: ClusterRecord;
-  readonly observe: () => Promise<Observation>;
-  readonly reports: Reports;
-  /**
-   * Whether this member's data is known to differ from the majority. Such data is never stored as the cluster's backup.
-   */
-  readonly differs: () => Promise<boolean>;
-  readonly clock?: Pick<Clock, 'sleep'>;
-}
+import { makeArchivedBackup } from './makeBackup.ts';
 
 export interface Backups {
   /**
@@ -60,13 +47,31 @@ const lastBackupMs = 60_000;
 const pollMs = 1_000;
 const callTimeoutMs = 3_000;
 
-export function createBackups(options: BackupsOptions): Backups {
-  const { identity, layout, record, observe, reports, nowMs, log, differs, clock = systemClock } = options;
+export function createBackups(parts: AgentBasics & { readonly observe: () => Promise<Observation> }): Backups {
+  const { identity, layout, record, observe, reports, log, clock } = parts;
+  const nowMs = clock.preciseMs;
   let lastAt: string | null = null;
   let archiveOfLast: string | null = null;
   let restoreTestedAt: string | null = null;
   /** After a failed backup, this member waits until this time, so that another member can make the next one. */
   let retryAtMs = 0;
+
+  /** Returns whether this member's data is known to differ from the majority. Such data never becomes a backup. */
+  async function differs(): Promise<boolean> {
+    const [data, { member }] = await Promise.all([record.readData(), observe()]);
+    return data?.findings.some(({ memberId }) => memberId === member?.id) === true;
+  }
+
+  /** Only the leader reports on backups and restore tests. */
+  async function report(
+    leads: boolean,
+    facts: Omit<Parameters<typeof backupProblems>[0], 'testedAtMs'>,
+  ): Promise<void> {
+    const test = leads ? await record.readRestoreTest() : null;
+    restoreTestedAt = test?.state ?? null;
+    const testedAtMs = restoreTestedAt === null ? null : Date.parse(restoreTestedAt);
+    reports.set('backup', leads ? [...failedTestProblems(test), ...backupProblems({ ...facts, testedAtMs })] : []);
+  }
 
   async function round(foreign: readonly string[] = []): Promise<void> {
     const [known, request, archived, bootstrap, settings, observation] = await Promise.all([
@@ -84,13 +89,7 @@ export function createBackups(options: BackupsOptions): Backups {
     const archive = archived?.clusterId === member?.clusterId ? archived : null;
     const createdAtMs = bootstrap?.createdAt === undefined ? null : Date.parse(bootstrap.createdAt);
     const facts = { record: known, nowMs: nowMs(), createdAtMs };
-    const test = member?.isLeader ? await record.readRestoreTest() : null;
-    restoreTestedAt = test?.state ?? null;
-    const testedAtMs = restoreTestedAt === null ? null : Date.parse(restoreTestedAt);
-    reports.set(
-      'backup',
-      member?.isLeader ? [...failedTestProblems(test), ...backupProblems({ ...facts, testedAtMs })] : [],
-    );
+    await report(member?.isLeader === true, facts);
     const isDue = (isOdd: boolean) =>
       backupIsDue({
         ...facts,
@@ -126,7 +125,7 @@ export function createBackups(options: BackupsOptions): Backups {
     const mine = { token: (known?.token ?? 0) + 1 } as BackupRecord;
     try {
       // Timers reject fractions of a millisecond.
-      const made = await makeArchivedBackup(options, Math.ceil(busyUntilMs - nowMs()));
+      const made = await makeArchivedBackup(parts, Math.ceil(busyUntilMs - nowMs()), nowMs);
       const isLast = await record.replaceBackup(mine, { last: made, busyUntilMs: 0 });
       if (isLast) [lastAt, archiveOfLast] = [made.at, made.archive];
       return true;

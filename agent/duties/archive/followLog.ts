@@ -1,9 +1,10 @@
 /** The duties that follow this member's log: the note of its progress, the marks, and the archive. */
 import { createMarkBook } from '#etcd/data/markBook.ts';
+import type { AgreedData } from '#etcd/formats/archive.ts';
 import { createProgressOfMember, progressOf } from '../../clients/etcd/etcdProgress.ts';
 import type { AgentContext } from '../context.ts';
 import { createProgressNoting } from '../process/progress.ts';
-import { type Archiver, type ArchiverOptions, createArchiver } from './archiver.ts';
+import { type Archiver, createArchiver } from './archiver.ts';
 import { createMarking } from './marking.ts';
 
 export interface Archiving extends Pick<Archiver, 'behindMs'> {
@@ -11,27 +12,27 @@ export interface Archiving extends Pick<Archiver, 'behindMs'> {
   round(): Promise<void>;
 }
 
-export function followLog(context: AgentContext, agreedData: ArchiverOptions['agreedData']): Archiving {
-  const { identity, supervisor, record, notes, backups, clock } = context;
-  const [marks, nowMs, pid] = [createMarkBook(), clock.preciseMs, () => supervisor.pid];
-  const marking = createMarking({
-    marks,
+export function followLog(context: AgentContext, agreedData: () => AgreedData | null): Archiving {
+  const { identity, supervisor, record, notes, clock } = context;
+  const [marks, pid] = [createMarkBook(), () => supervisor.pid];
+  const marking = createMarking(clock, marks, {
     pid,
-    nowMs,
-    sleep: clock.sleep,
-    readOwn: () => progressOf(identity.address, supervisor.version ?? ''),
+    async readOwn() {
+      if (supervisor.version === null) throw new Error('etcd has not been started yet');
+      return progressOf(identity.address, supervisor.version);
+    },
     readMember: createProgressOfMember(identity.address),
     async archivedIndex(clusterId) {
       const known = await record.readArchive();
       return known?.clusterId === clusterId ? known.last.index : null;
     },
   });
-  const archiver = createArchiver({ ...context, marks, nowMs, agreedData, archiveOfBackup: () => backups.archive });
+  const archiver = createArchiver(context, marks, agreedData);
   return {
-    noteProgress: createProgressNoting({ notes, pid, read: marking.round }),
+    noteProgress: createProgressNoting(notes, pid, marking.round),
     round() {
-      const leading = marking.leading();
-      return archiver.round(leading && { ...leading, version: supervisor.version ?? '' });
+      const [leading, version] = [marking.leading(), supervisor.version];
+      return archiver.round(leading === null || version === null ? null : { ...leading, version });
     },
     behindMs: archiver.behindMs,
   };

@@ -1,21 +1,17 @@
 /**
  * Stores the data of the last member in the bucket before its instance is terminated: when no region wants members, or
- * all other members are lost. etcd is stopped first, so that no write is acknowledged after the copy was made.
+ * all other members are lost. etcd is stopped first, so that no write is acknowledged after the data was read.
  */
 
 import { isSuperseded, mostLostWrites, type StoredData } from '#etcd/record/dormant.ts';
 import { reachesFurther } from '#etcd/rules/recovery.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { clientAt } from '../../clients/etcd/currentClient.ts';
-import type { Download, Upload } from '../../host/bucket.ts';
 import { sha256Of } from '../../host/checksums.ts';
 import { archiveMember } from '../../host/dataArchive.ts';
 import { readLogState } from '../../host/etcdLog.ts';
-import type { Layout } from '../../host/layout.ts';
-import type { Log } from '../../host/log.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import { bucketKeys } from '../../protocol.ts';
+import type { AgentBasics } from '../basics.ts';
 import type { Disk } from '../process/disk.ts';
 import type { Supervisor } from '../process/supervise.ts';
 import { clusterTokenOf } from './makeBackup.ts';
@@ -33,24 +29,14 @@ export interface Dormancy {
   store(isLast: () => Promise<boolean>, hasQuorum: boolean): Promise<'stored' | 'wanted' | 'behind'>;
 }
 
-export interface DormancyOptions {
-  readonly identity: Identity;
-  readonly layout: Pick<Layout, 'dataDir' | 'state'>;
-  readonly disk: Pick<Disk, 'member'>;
-  readonly record: ClusterRecord;
-  readonly supervisor: Pick<Supervisor, 'swap' | 'version'>;
-  readonly upload: Upload;
-  readonly download: Download;
-  readonly nowMs: () => number;
-  readonly log: Log;
-}
+type Parts = AgentBasics & { readonly disk: Disk; readonly supervisor: Supervisor };
 
 const callTimeoutMs = 3_000;
 /** An archive of 8 GiB takes a few minutes. The lifecycle hook is renewed during the upload. */
 const transferTimeoutMs = 3_600_000;
 
-export function createDormancy(options: DormancyOptions): Dormancy {
-  const { layout, record, supervisor, log } = options;
+export function createDormancy(parts: Parts): Dormancy {
+  const { layout, record, supervisor, log } = parts;
   const note = markersOnRoot(layout.state).storedData;
 
   async function writeRecord(): Promise<void> {
@@ -75,14 +61,14 @@ export function createDormancy(options: DormancyOptions): Dormancy {
     isStored: note.exists,
     async store(isLast, hasQuorum) {
       if (!note.exists()) {
-        const known = await knownOf(options);
+        const known = await knownOf(parts);
         let against: 'wanted' | 'behind' | null = null;
         const stored = supervisor.swap(async () => {
           // This member was partitioned before the others were lost.
-          if (await isBehind(options)) against = 'behind';
+          if (await isBehind(parts)) against = 'behind';
           if (against !== null) throw new Error('the archive has newer writes');
           const data = {
-            ...(await storeData(options, known)),
+            ...(await storeData(parts, known)),
             // The watches of old clients end then, instead of missing events.
             ...(!hasQuorum && { passesRevisions: mostLostWrites }),
           };
@@ -103,7 +89,7 @@ export function createDormancy(options: DormancyOptions): Dormancy {
 }
 
 /** Returns whether the archive has entries that this member lacks, or cannot read. etcd must be stopped. */
-async function isBehind({ layout, record }: DormancyOptions): Promise<boolean> {
+async function isBehind({ layout, record }: Parts): Promise<boolean> {
   const [archive, backup] = await Promise.all([record.readArchive(), record.readBackup()]);
   const { last } = backup ?? {};
   if (archive === null || last === undefined) return false;
@@ -121,7 +107,7 @@ async function isBehind({ layout, record }: DormancyOptions): Promise<boolean> {
 type Known = Pick<StoredData, 'clusterId' | 'raftIndex'>;
 
 /** Reads what only a running etcd reports. */
-async function knownOf({ identity }: DormancyOptions): Promise<Known> {
+async function knownOf({ identity }: Parts): Promise<Known> {
   try {
     const { client } = await clientAt(identity.address, callTimeoutMs);
     const [{ clusterId }, raftIndex] = await Promise.all([client.members(), client.raftIndex()]);
@@ -131,22 +117,22 @@ async function knownOf({ identity }: DormancyOptions): Promise<Known> {
   }
 }
 
-/** Downloads the copy again: S3 verified the checksum, but not that an instance may read the object. */
-async function storeData(options: DormancyOptions, known: Known): Promise<StoredData> {
-  const { identity, layout, disk, record, supervisor, upload, download, nowMs } = options;
+/** Downloads the data again: S3 verified the checksum, but not that an instance may read the object. */
+async function storeData(parts: Parts, known: Known): Promise<StoredData> {
+  const { identity, layout, disk, record, supervisor, uploadData, download, clock } = parts;
   const member = disk.member();
   const etcdVersion = supervisor.version ?? member?.version;
   if (etcdVersion === undefined) throw new Error('the etcd release that wrote the data is unknown');
-  const [clusterToken, before] = await Promise.all([clusterTokenOf(options), record.readDormant()]);
+  const [clusterToken, before] = await Promise.all([clusterTokenOf(parts), record.readDormant()]);
   // The object that the record names is not overwritten before the record names the new one.
   const keys = bucketKeys.dormant(clusterToken);
   const key = before?.data.key === keys[0] ? keys[1] : keys[0];
-  const file = await upload(key, archiveMember(layout.dataDir), { 'etcd-version': etcdVersion }, transferTimeoutMs);
-  const copy = await download(key, transferTimeoutMs);
-  if (copy === null) throw new Error(`${key} cannot be read from the bucket after it was uploaded`);
-  const sha256 = await sha256Of(copy);
+  const file = await uploadData(key, archiveMember(layout.dataDir), { 'etcd-version': etcdVersion }, transferTimeoutMs);
+  const stored = await download(key, transferTimeoutMs);
+  if (stored === null) throw new Error(`${key} cannot be read from the bucket after it was uploaded`);
+  const sha256 = await sha256Of(stored);
   if (sha256 !== file.sha256) throw new Error(`${key} has the SHA-256 ${sha256}, expected ${file.sha256}`);
-  const storedAt = new Date(nowMs()).toISOString();
+  const storedAt = new Date(clock.awsMs()).toISOString();
   const v2Api = member?.v2Api === true;
   return { key, ...file, etcdVersion, v2Api, member: identity.instanceId, ...known, storedAt };
 }

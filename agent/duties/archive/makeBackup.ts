@@ -1,28 +1,20 @@
 /** Uploads backups of this member to the cluster's bucket. */
 import { Readable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupFile, LastBackup } from '#etcd/data/backups.ts';
 import { archivedBackupKey } from '#etcd/formats/archive.ts';
 import { factsOf, needsV2Flag, servesV2Api } from '#etcd/versions/minors.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { clientAt } from '../../clients/etcd/currentClient.ts';
 import { snapshotOf } from '../../clients/etcd/etcdSnapshot.ts';
 import type { Upload } from '../../host/bucket.ts';
+import type { Clock } from '../../host/clock.ts';
 import { archiveMember } from '../../host/dataArchive.ts';
-import type { Layout } from '../../host/layout.ts';
-import type { Log } from '../../host/log.ts';
 import { bucketKeys } from '../../protocol.ts';
+import type { AgentBasics } from '../basics.ts';
 
-export interface BackupAccess {
-  readonly identity: Identity;
-  readonly layout: Pick<Layout, 'dataDir'>;
+/** Commands make backups too. */
+export interface BackupAccess extends Pick<AgentBasics, 'identity' | 'layout' | 'uploadData' | 'clock' | 'log'> {
   readonly record: Pick<ClusterRecord, 'readBootstrap' | 'readArchive' | 'readSettings'>;
-  /** Uploads content to the cluster's bucket. @throws Error as Aws.putObject */
-  readonly upload: Upload;
-  /** Epoch milliseconds by AWS's clock. */
-  readonly nowMs: () => number;
-  readonly log: Log;
 }
 
 export interface MadeBackup extends BackupFile {
@@ -44,10 +36,15 @@ const dayMs = 86_400_000;
 
 /**
  * Adds a backup to the archive, from which the archived log continues. It exists once its description is stored.
+ * @param nowMs epoch milliseconds, for the times of the backup
  */
-export async function makeArchivedBackup(access: BackupAccess, timeoutMs: number): Promise<LastBackup> {
-  const { identity, record, nowMs } = access;
-  const upload = await archiveUpload(access);
+export async function makeArchivedBackup(
+  access: BackupAccess,
+  timeoutMs: number,
+  nowMs: () => number,
+): Promise<LastBackup> {
+  const { identity, record, clock } = access;
+  const upload = await archiveUpload(record, access.uploadData, nowMs);
   const { instanceId: member, address } = identity;
   const startedMs = nowMs();
   const [known, clusterToken, settings] = await Promise.all([
@@ -57,9 +54,9 @@ export async function makeArchivedBackup(access: BackupAccess, timeoutMs: number
   ]);
   // The log of a leader that this cluster did not start is not archived.
   const archive = known?.id ?? 'without-log';
-  await reached(known?.last.index ?? 0, address);
+  await reached(known?.last.index ?? 0, address, clock);
   const made = await makeBackup(
-    { ...access, upload },
+    { ...access, uploadData: upload },
     bucketKeys.archivedBackupData({ clusterToken, archive, atMs: startedMs, member }),
     timeoutMs,
   );
@@ -87,11 +84,11 @@ export async function makeArchivedBackup(access: BackupAccess, timeoutMs: number
 }
 
 /** Returns an upload whose objects S3 locks for the time in the setting `archiveLockDays`. */
-export async function archiveUpload({
-  record,
-  upload,
-  nowMs,
-}: Pick<BackupAccess, 'upload' | 'nowMs'> & { readonly record: Pick<ClusterRecord, 'readSettings'> }): Promise<Upload> {
+export async function archiveUpload(
+  record: Pick<ClusterRecord, 'readSettings'>,
+  upload: Upload,
+  nowMs: () => number,
+): Promise<Upload> {
   const { archiveLockDays = 0 } = (await record.readSettings()) ?? {};
   if (archiveLockDays === 0) return upload;
   const untilMs = () => nowMs() + archiveLockDays * dayMs;
@@ -100,13 +97,13 @@ export async function archiveUpload({
 }
 
 /** Waits until this member has an entry. The archived log begins after it, and a follower may be behind the leader. */
-async function reached(index: number, address: string): Promise<void> {
-  const deadlineMs = performance.now() + reachesWithinMs;
+async function reached(index: number, address: string, clock: Clock): Promise<void> {
+  const deadlineMs = clock.monotonicMs() + reachesWithinMs;
   for (;;) {
     const { client } = await clientAt(address, callTimeoutMs);
     if ((await client.appliedIndex()) >= index) return;
-    if (performance.now() > deadlineMs) throw new Error(`this member has not received entry ${index} of the log yet`);
-    await sleep(pollMs);
+    if (clock.monotonicMs() > deadlineMs) throw new Error(`this member has not received entry ${index} of the log yet`);
+    await clock.sleep(pollMs);
   }
 }
 
@@ -156,9 +153,9 @@ export async function store(
   key: string,
   about: Readonly<Record<string, string>>,
   timeoutMs: number,
-  { upload, log }: BackupAccess,
+  { uploadData, log }: BackupAccess,
 ): Promise<BackupFile> {
-  const stored = await upload(key, content, about, timeoutMs);
+  const stored = await uploadData(key, content, about, timeoutMs);
   log('backed up', { key, bytes: stored.bytes });
   return { key, ...stored };
 }

@@ -5,9 +5,10 @@
 import type { MarkBook, Sample } from '#etcd/data/markBook.ts';
 import type { RaftProgress } from '#etcd/data/progress.ts';
 import type { ReportedProgress } from '../../clients/etcd/etcdProgress.ts';
+import type { Clock } from '../../host/clock.ts';
 
-export interface MarkingOptions {
-  readonly marks: MarkBook;
+/** Where the samples come from. */
+export interface MarkSources {
   /** Pid of the running etcd; null while there is none. */
   readonly pid: () => number | null;
   /** @throws Error if the member does not answer */
@@ -15,9 +16,6 @@ export interface MarkingOptions {
   readonly readMember: (id: string) => Promise<ReportedProgress>;
   /** Returns the index up to which the log is archived; null if there is no archive of this cluster. */
   readonly archivedIndex: (clusterId: string) => Promise<number | null>;
-  /** Epoch milliseconds. */
-  readonly nowMs: () => number;
-  readonly sleep: (ms: number) => Promise<unknown>;
 }
 
 export interface Marking {
@@ -41,8 +39,11 @@ const leadsForMs = 30_000;
 /** The marks of eight minutes of writes. */
 const forgetEvery = 2_000;
 
-export function createMarking(options: MarkingOptions): Marking {
-  const { marks, nowMs } = options;
+export function createMarking(
+  { preciseMs: nowMs, sleep }: Pick<Clock, 'preciseMs' | 'sleep'>,
+  marks: MarkBook,
+  sources: MarkSources,
+): Marking {
   let own: Sample | null = null;
   /** The process that has reported `own`. */
   let ownPid: number | null = null;
@@ -67,8 +68,8 @@ export function createMarking(options: MarkingOptions): Marking {
   }
 
   async function askOwn(): Promise<Sample> {
-    const pid = options.pid();
-    const [sample, isMarked] = await sampled(options.readOwn);
+    const pid = sources.pid();
+    const [sample, isMarked] = await sampled(sources.readOwn);
     if (isMarked) leading = sample;
     else if (pid !== ownPid || sample.leaderId !== sample.memberId) leading = null;
     [own, ownPid] = [sample, pid];
@@ -81,14 +82,14 @@ export function createMarking(options: MarkingOptions): Marking {
   async function askLeader(): Promise<boolean> {
     const id = otherLeader();
     if (id === null) return false;
-    const [sample] = await sampled(() => options.readMember(id)).catch(() => []);
+    const [sample] = await sampled(() => sources.readMember(id)).catch(() => []);
     return sample?.leaderId === id;
   }
 
   async function followWrites(): Promise<void> {
     isFollowing = true;
     for (; samplesLeft > 0; samplesLeft--) {
-      const paused = options.sleep(busyEveryMs);
+      const paused = sleep(busyEveryMs);
       if (!(await askLeader())) await askOwn().catch(() => {});
       await paused;
     }
@@ -97,14 +98,14 @@ export function createMarking(options: MarkingOptions): Marking {
 
   async function forgetArchived(clusterId: string): Promise<void> {
     forgetAt = marks.size + forgetEvery;
-    marks.forgetBefore((await options.archivedIndex(clusterId)) ?? 0);
+    marks.forgetBefore((await sources.archivedIndex(clusterId)) ?? 0);
     forgetAt = marks.size + forgetEvery;
   }
 
   async function progress(): Promise<Sample> {
     const leader = otherLeader();
     hasAskedLeader = !hasAskedLeader && samplesLeft === 0 && (await askLeader());
-    if (hasAskedLeader && samplesLeft === 0 && own !== null && ownPid === options.pid()) return own;
+    if (hasAskedLeader && samplesLeft === 0 && own !== null && ownPid === sources.pid()) return own;
     const sample = await askOwn();
     if (otherLeader() !== leader) void askLeader();
     return sample;
@@ -120,6 +121,6 @@ export function createMarking(options: MarkingOptions): Marking {
     },
     // A restarted etcd has lost the leadership.
     leading: () =>
-      leading !== null && ownPid === options.pid() && nowMs() - leading.atMs <= leadsForMs ? leading : null,
+      leading !== null && ownPid === sources.pid() && nowMs() - leading.atMs <= leadsForMs ? leading : null,
   };
 }

@@ -11,7 +11,10 @@ import type { Upload } from '../../host/bucket.ts';
 
 const timeoutMs = 60_000;
 
-/** @param part with at least one entry and one mark @throws Error as the upload */
+/**
+ * @param part with at least one entry and one mark
+ * @throws Error as the upload
+ */
 export async function uploadPart(
   upload: Upload,
   { clusterToken, archive }: { readonly clusterToken: string; readonly archive: string },

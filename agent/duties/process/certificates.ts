@@ -20,13 +20,11 @@ import {
   type Validity,
 } from '#etcd/security/certificates.ts';
 import type { CertificateFiles } from '#etcd/security/transport.ts';
-import type { Aws } from '../../clients/aws/aws.ts';
 import { dnsNamesIn } from '../../clients/etcd/etcdHandshake.ts';
 import type { TlsIdentity } from '../../clients/http.ts';
 import { createCertificateStore } from '../../host/certificateStore.ts';
-import type { DataVolume } from '../../host/dataVolume.ts';
-import type { Log } from '../../host/log.ts';
 import { remembered } from '../../host/remembered.ts';
+import type { AgentBasics } from '../basics.ts';
 
 /** What connects the members with those of an adopted cluster. Both are PEM, or empty. */
 export interface OldTrust {
@@ -51,13 +49,19 @@ export interface Certificates {
    * @throws Error if none is valid and the signer returns none
    */
   ensure(names?: readonly string[], old?: OldTrust): Promise<boolean>;
-  /** Requests new certificates, even if the existing ones are new. @throws Error if the signer returns none */
+  /**
+   * Requests new certificates, even if the existing ones are new.
+   * @throws Error if the signer returns none
+   */
   renew(): Promise<void>;
   /** The files that etcd is started with. */
   readonly files: TlsFiles;
   /** Paths of the keys that etcd reads. */
   readonly etcdKeys: readonly string[];
-  /** The agent's identity as a client of etcd, or that of its peer. @throws Error before `ensure` has succeeded */
+  /**
+   * The agent's identity as a client of etcd, or that of its peer.
+   * @throws Error before `ensure` has succeeded
+   */
   identity(use?: 'client' | 'peer'): TlsIdentity;
   /** When the first certificate expires, epoch milliseconds; null if one is missing. */
   endsAtMs(): number | null;
@@ -65,30 +69,21 @@ export interface Certificates {
   problems(): readonly Problem[];
   /** The certificates on disk; null if one is missing. */
   onDisk(): CertificateFiles | null;
-  /** Serial number of the server certificate: hex, upper case. @throws Error as identity */
+  /**
+   * Serial number of the server certificate: hex, upper case.
+   * @throws Error as identity
+   */
   serverSerial(): string;
   /** DNS names in the server certificate; empty if it is missing. */
   serverNames(): readonly string[];
 }
 
-export interface CertificatesOptions {
-  /** Folder of the keys and certificates. */
-  readonly folder: string;
-  /** The volume of that folder. */
-  readonly volume: Pick<DataVolume, 'use'>;
-  readonly signerArn: string;
-  readonly instanceId: string;
-  /** Private IPv4 of this instance. Certificates with another address came with another instance's disk. */
-  readonly address: string;
-  readonly aws: Pick<Aws, 'invoke' | 'proveIdentity' | 'nowMs'>;
-  readonly log: Log;
-}
-
 const callTimeoutMs = 15_000;
 
-export function createCertificates(options: CertificatesOptions): Certificates {
-  const { folder, signerArn, instanceId, address, aws, log } = options;
-  const store = createCertificateStore(folder, options.volume);
+export function createCertificates({ identity, layout, volume, aws, clock, log }: AgentBasics): Certificates {
+  const { signerArn, instanceId, address } = identity;
+  const folder = layout.tls;
+  const store = createCertificateStore(folder, volume);
   let failure: string | null = null;
   const keyOf = (use: CertificateUse) => join(folder, `${use}.key`);
   const certificateOf = (use: CertificateUse) => join(folder, `${use}.crt`);
@@ -125,8 +120,8 @@ export function createCertificates(options: CertificatesOptions): Certificates {
 
   async function requestCertificates(): Promise<CertificateAnswer> {
     const keys = publicKeys();
-    const identity = await aws.proveIdentity(hash('sha256', signedKeys(keys)));
-    const request: CertificateRequest = { keys, identity };
+    const proof = await aws.proveIdentity(hash('sha256', signedKeys(keys)));
+    const request: CertificateRequest = { keys, identity: proof };
     const answer = (await aws.invoke(signerArn, request, callTimeoutMs)) as unknown as
       | CertificateAnswer
       | CertificateRefusal;
@@ -162,10 +157,11 @@ export function createCertificates(options: CertificatesOptions): Certificates {
   }
 
   function state(names: readonly string[] = []): 'missing' | 'foreign' | 'ended' | 'due' | 'fresh' {
-    const nowMs = aws.nowMs();
+    const nowMs = clock.awsMs();
     const certificates = allStored();
     if (certificates === null || authoritiesIn(store.read(trusted)).length === 0) return 'missing';
     const server = certificates[certificateUses.indexOf('server')];
+    // Certificates with another address came with another instance's disk.
     if (server?.checkIP(address) === undefined) return 'foreign';
     const validities = certificates.map(validityOf);
     if (validities.some(({ notAfterMs }) => nowMs >= notAfterMs)) return 'ended';
@@ -217,7 +213,7 @@ export function createCertificates(options: CertificatesOptions): Certificates {
     endsAtMs: () => firstToEnd()?.notAfterMs ?? null,
     problems() {
       const validity = firstToEnd();
-      const problem = validity && notRenewedProblem({ name: instanceId, validity, nowMs: aws.nowMs(), failure });
+      const problem = validity && notRenewedProblem({ name: instanceId, validity, nowMs: clock.awsMs(), failure });
       return problem === null ? [] : [problem];
     },
     serverSerial() {

@@ -44,7 +44,7 @@ export interface Disk {
    * @returns the new path; null if there was no data
    */
   setAside(why: string): string | null;
-  /** Creates the folder in which stored data is restored. @returns its path */
+  /** Creates the folder in which stored data is restored, and returns its path. */
   beginRestore(): string;
   /** Makes restored and synced data that of the member. The cluster is resuming until `endResuming`. */
   resumeWith(restored: string, data: StoredData): void;
@@ -79,7 +79,7 @@ export function createDisk(layout: Layout, volume: DataVolume = createDataVolume
       const note = ({ exists, write }: typeof root.ran) => exists() || write(new Date().toISOString());
       volume.use(() => note(data.ran));
       note(root.ran);
-      // A full volume would have no room for it later.
+      // A full volume would have no space for it later.
       volume.use(() => makeFolder(setAside, 0o700));
     },
     // With a damaged note, the data would count as another instance's.

@@ -1,22 +1,15 @@
 /** Reads the markers that decide whether this instance starts its member. */
 import type { DiskState } from '#etcd/rules/bootstrap.ts';
 import { holdsLock } from '#etcd/rules/lockRules.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { VolumeFault } from '../../host/dataVolume.ts';
-import type { Layout } from '../../host/layout.ts';
 import { markersOnRoot, removeMarkers } from '../../host/markers.ts';
-import type { Disk } from './disk.ts';
-
-interface DiskStateOptions {
-  readonly layout: Pick<Layout, 'state'>;
-  readonly record: Pick<ClusterRecord, 'readLock'>;
-}
+import type { AgentContext } from '../context.ts';
 
 /** @throws Error if a marker or the lock cannot be read */
-export async function readDiskState(options: DiskStateOptions & { readonly disk: Disk }): Promise<DiskState> {
-  const { disk, layout } = options;
+export async function readDiskState(context: AgentContext): Promise<DiskState> {
+  const { disk, layout } = context;
   const isStored = markersOnRoot(layout.state).storedData.exists();
-  const onRoot = { isStored, setAside: isStored ? null : await setAsideReason(options) };
+  const onRoot = { isStored, setAside: isStored ? null : await setAsideReason(context) };
   try {
     // `ran` is written after the log. In the other order, a first start would look like a loss.
     const hasRun = disk.hasRun();
@@ -31,9 +24,10 @@ export async function readDiskState(options: DiskStateOptions & { readonly disk:
 /**
  * Returns why etcd does not start while RecoverCluster replaces this member, as a clause: it could acknowledge writes
  * that the recovered cluster does not have. Removes the marker of an operation that has ended.
- * @returns null if etcd may start @throws Error if the lock cannot be read
+ * @returns null if etcd may start
+ * @throws Error if the lock cannot be read
  */
-export async function setAsideReason({ layout, record }: DiskStateOptions): Promise<string | null> {
+export async function setAsideReason({ layout, record }: AgentContext): Promise<string | null> {
   const { recovery } = markersOnRoot(layout.state);
   const note = recovery.read();
   if (note === null) return null;

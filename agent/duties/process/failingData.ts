@@ -2,37 +2,44 @@
  * Decides whether the data of an etcd that fails at each start is replaced. The instance then joins again and gets its
  * data from the other members.
  */
+
+import type { LogOnDisk } from '#etcd/data/progress.ts';
 import { clientPort, peerPort } from '#etcd/dns/addresses.ts';
 import { exitCause } from '#etcd/process/exits.ts';
 import { pauseReason } from '#etcd/rules/lockRules.ts';
 import { keptForOthers, keptHere } from '#etcd/rules/replacement.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
-import { type Clock, systemClock } from '../../host/clock.ts';
-import type { DataVolume } from '../../host/dataVolume.ts';
+import { readLogState } from '../../host/etcdLog.ts';
+import { freeBytes } from '../../host/files.ts';
 import { portProblem } from '../../host/ports.ts';
-import type { MembershipTurns } from '../membership/membershipTurns.ts';
+import type { AgentBasics } from '../basics.ts';
+import type { AgentContext } from '../context.ts';
 import type { ClusterView } from '../view/clusterView.ts';
 import type { Disk } from './disk.ts';
-import type { MemberNotes } from './memberNotes.ts';
 import type { StartCause } from './supervise.ts';
 
-export interface FailingDataOptions {
-  readonly disk: Pick<Disk, 'registration' | 'member' | 'previousMember'>;
-  readonly notes: Pick<MemberNotes, 'replaced' | 'noteReplaced'>;
+/** The guard is made before the context, since the supervisor needs it. */
+export type GuardParts = AgentBasics & Pick<AgentContext, 'disk' | 'notes' | 'turns' | 'readClusterView'>;
+
+/** What the guard reads from the host. */
+export interface HostChecks {
+  /** @throws Error if the log is damaged */
+  readonly readLog: () => LogOnDisk | null;
   /** Free space of the data volume; null: unknown. */
   readonly freeBytes: () => number | null;
   /** Why no etcd can run on this instance, as a clause; null: nothing prevents it. */
   readonly hostProblem: () => Promise<string | null>;
-  readonly readClusterView: () => Promise<ClusterView>;
-  readonly record: Pick<ClusterRecord, 'readLock'>;
-  readonly turns: MembershipTurns;
-  readonly clock?: Clock;
 }
 
-/** Returns `hostProblem` of a real host. @param address where etcd listens */
-export async function hostProblemOf(volume: DataVolume, address: string): Promise<string | null> {
-  await volume.probe();
-  return volume.fault()?.message ?? portProblem(address, [clientPort, peerPort]);
+/** @param address where etcd listens */
+export function hostChecksOf({ layout, volume }: AgentBasics, address: string): HostChecks {
+  return {
+    readLog: () => readLogState(layout.dataDir, false),
+    freeBytes: () => freeBytes(layout.dataVolume),
+    async hostProblem() {
+      await volume.probe();
+      return volume.fault()?.message ?? portProblem(address, [clientPort, peerPort]);
+    },
+  };
 }
 
 /**
@@ -42,12 +49,13 @@ export async function hostProblemOf(volume: DataVolume, address: string): Promis
  * @throws Error if the record does not answer
  */
 export async function reasonToKeep(
-  options: FailingDataOptions,
+  parts: GuardParts,
+  host: HostChecks,
   { lastOutput, failures }: StartCause,
   ownId: string,
   view: ClusterView,
 ): Promise<string | null> {
-  const { disk, notes, turns, readClusterView, clock = systemClock } = options;
+  const { disk, notes, turns, readClusterView, clock } = parts;
   // etcd gives a reason whenever it fails, and some reasons forbid the replacement.
   if (lastOutput.trim() === '') return "etcd's log could not be read, so the cause is unknown";
   const cause = exitCause(lastOutput);
@@ -56,15 +64,15 @@ export async function reasonToKeep(
     ownId,
     cause,
     failures,
-    freeBytes: options.freeBytes(),
-    hostProblem: await options.hostProblem(),
+    freeBytes: host.freeBytes(),
+    hostProblem: await host.hostProblem(),
     replaced: replaced && { memberId: replaced.memberId, sinceMs: clock.epochMs() - replaced.atMs },
     wasVoter: disk.registration()?.voter === true,
   });
-  const first = here ?? (await keptFor(view, ownId, cause === 'corrupt', options));
+  const first = here ?? (await keptFor(view, ownId, cause === 'corrupt', parts));
   if (first !== null) return first;
   const taken = await turns.take('replace data', async (turn) => {
-    const against = await keptFor(await readClusterView(), ownId, cause === 'corrupt', options);
+    const against = await keptFor(await readClusterView(), ownId, cause === 'corrupt', parts);
     if (against !== null) return { changed: false, result: against };
     turn.check();
     notes.noteReplaced({ memberId: ownId, atMs: clock.epochMs() });
@@ -78,7 +86,7 @@ async function keptFor(
   view: ClusterView,
   ownId: string,
   isDamaged: boolean,
-  { record, disk }: FailingDataOptions,
+  { record, disk }: GuardParts,
 ): Promise<string | null> {
   if (view.seen === null) return view.reason;
   const duty = isDamaged && !isSwapped(disk) ? 'replaceDamagedData' : 'replaceData';
@@ -89,7 +97,7 @@ async function keptFor(
  * Returns whether the release changed. The data may be intact although the new release cannot read it; the upgrade then
  * restores the old one.
  */
-function isSwapped(disk: FailingDataOptions['disk']): boolean {
+function isSwapped(disk: Disk): boolean {
   const previous = disk.previousMember()?.version;
   return previous !== undefined && previous !== disk.member()?.version;
 }

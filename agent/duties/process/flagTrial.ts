@@ -4,6 +4,7 @@ import { type Flags, sameFlags } from '#etcd/process/flags.ts';
 import {
   type FlagFacts,
   type FlagRefusal,
+  type FlagStep,
   type FlagsRecord,
   flagProblems,
   flagStep,
@@ -13,38 +14,31 @@ import {
 } from '#etcd/process/flagTrial.ts';
 import { answersReads } from '#etcd/rules/health.ts';
 import { stepTimeoutMs } from '#etcd/versions/upgradeStep.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
-import { type Clock, systemClock } from '../../host/clock.ts';
 import { dataSize } from '../../host/etcdFiles.ts';
 import { keptNote } from '../../host/keptNote.ts';
-import type { Layout } from '../../host/layout.ts';
-import type { Log } from '../../host/log.ts';
 import { markersOnRoot, type NotedFlags } from '../../host/markers.ts';
-import type { Reports } from '../reports.ts';
+import type { AgentBasics } from '../basics.ts';
 import type { Observation } from '../view/observe.ts';
-
-export interface FlagTrialOptions {
-  readonly identity: Identity;
-  readonly layout: Pick<Layout, 'state' | 'dataDir'>;
-  readonly record: ClusterRecord;
-  readonly reports: Reports;
-  readonly log: Log;
-  readonly clock?: Clock;
-}
 
 export interface FlagTrial {
   /** Takes the flags of the settings, and the item `flags`. */
   know(wanted: Flags, recorded: FlagsRecord | null): void;
   /** Returns the flags that this member should run with. */
   due(version: string): Flags;
-  /** Returns the flags for a start. @param bootstraps whether the member forms a new cluster */
+  /**
+   * Returns the flags for a start.
+   * @param bootstraps whether the member forms a new cluster
+   */
   start(version: string, bootstraps: boolean): Flags;
   /** Runs a restart in which this member tries the new flags, if it is the one to do that. */
   whileTrying(restart: () => Promise<void>): Promise<void>;
   /** Returns whether the flags may be the cause of this exit. The next start is then without them. */
   explainsExit(lastOutput: string): boolean;
-  /** Takes the next step. @param restart restarts etcd at once @throws Error if the record does not answer */
+  /**
+   * Takes the next step.
+   * @param restart restarts etcd at once
+   * @throws Error if the record does not answer
+   */
   review(observation: Observation, restart: () => Promise<void>): Promise<void>;
 }
 
@@ -53,8 +47,7 @@ const startWithinMs = 60_000;
 /** A trial has no result if etcd is killed or the instance reboots, which the flags can cause. */
 const mostTrials = 3;
 
-export function createFlagTrial(options: FlagTrialOptions): FlagTrial {
-  const { identity, layout, record, reports, log, clock = systemClock } = options;
+export function createFlagTrial({ identity, layout, record, reports, log, clock }: AgentBasics): FlagTrial {
   const member = identity.instanceId;
   const first: NotedFlags = { wanted: [], recorded: null, trying: null, refusal: null, trials: 0 };
   const note = keptNote(markersOnRoot(layout.state).flags, first, log);
@@ -88,6 +81,18 @@ export function createFlagTrial(options: FlagTrialOptions): FlagTrial {
     const refusal: FlagRefusal = { flags, member, version, why };
     log('flags refused', { flags, why }, 'error');
     change({ refusal, trying: null });
+  }
+
+  async function recordStep({ state, event }: Extract<FlagStep, { state: unknown }>, facts: FlagFacts): Promise<void> {
+    if (!(await record.replaceFlags(note.value.recorded, state))) return;
+    know(facts.wanted, await record.readFlags());
+    if (event === undefined) return;
+    await record.audit({
+      what: `the flags of etcd were ${event} on ${member}`,
+      why: state.refused?.why ?? 'it is healthy with them',
+      before: { flags: facts.recorded.proven },
+      after: { flags: facts.wanted },
+    });
   }
 
   /** Whether the last exit was blamed on unproven flags, and etcd has not been healthy without them yet. */
@@ -155,15 +160,7 @@ export function createFlagTrial(options: FlagTrialOptions): FlagTrial {
           refuse(facts.wanted, version, `etcd was not healthy within ${Math.round(withinMs / 1000)} s: ${error}`);
         return restart();
       }
-      if (step.action === 'none' || !(await record.replaceFlags(note.value.recorded, step.state))) return;
-      know(facts.wanted, await record.readFlags());
-      if (step.event === undefined) return;
-      await record.audit({
-        what: `the flags of etcd were ${step.event} on ${member}`,
-        why: step.state.refused?.why ?? 'it is healthy with them',
-        before: { flags: facts.recorded.proven },
-        after: { flags: facts.wanted },
-      });
+      if (step.action !== 'none') await recordStep(step, facts);
     },
   };
 }

@@ -7,9 +7,15 @@ import { authenticate } from '../../clients/etcd/etcdUsers.ts';
 import type { OldTrust } from './certificates.ts';
 
 export interface OldAccess {
-  /** Returns empty texts once the setting is removed. @throws Error if the record or the secret cannot be read */
+  /**
+   * Returns empty texts once the setting is removed.
+   * @throws Error if the record or the secret cannot be read
+   */
   trust(): Promise<OldTrust>;
-  /** Returns the credentials of an administrator, for calls to this member. @throws Error if there are none */
+  /**
+   * Returns the credentials of an administrator, for calls to this member.
+   * @throws Error if there are none
+   */
   credentials(member: Pick<EtcdCall, 'address' | 'version'>): Promise<EtcdCredentials>;
 }
 

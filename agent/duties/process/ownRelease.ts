@@ -1,15 +1,13 @@
 /** Keeps the release of this member installed. etcd runs on without its file, but could not be started again. */
-import type { Releases } from '../../host/releases.ts';
-import type { AgentParts } from '../agentParts.ts';
+import type { AgentContext } from '../context.ts';
 
-export interface OwnReleaseOptions extends Pick<AgentParts, 'log' | 'reports'> {
-  readonly identity: Pick<AgentParts['identity'], 'instanceId'>;
-  readonly supervisor: Pick<AgentParts['supervisor'], 'version'>;
-  readonly releases: Pick<Releases, 'installed' | 'install'>;
-}
-
-export async function keepReleaseInstalled(options: OwnReleaseOptions): Promise<void> {
-  const { identity, supervisor, releases, reports, log } = options;
+export async function keepReleaseInstalled({
+  identity,
+  supervisor,
+  releases,
+  reports,
+  log,
+}: AgentContext): Promise<void> {
   const { version } = supervisor;
   try {
     if (version !== null && releases.installed(version) === null) {

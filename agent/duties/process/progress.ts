@@ -5,22 +5,20 @@
 import { nextNote, type RaftProgress } from '#etcd/data/progress.ts';
 import type { MemberNotes } from './memberNotes.ts';
 
-export interface ProgressOptions {
-  readonly notes: Pick<MemberNotes, 'progress' | 'noteProgress'>;
-  /** Pid of the running etcd; null while there is none. */
-  readonly pid: () => number | null;
-  /** @throws Error if etcd does not answer */
-  readonly read: () => Promise<RaftProgress>;
-}
-
 export const noteProgressEveryMs = 1_000;
 
 /**
  * Returns one round, to be called every `noteProgressEveryMs`. It records the values of the previous round: a follower
  * reports an entry as committed while it is still writing it to disk. Values of a process that has exited are dropped,
  * since they may not have reached the disk.
+ * @param pid of the running etcd; null while there is none
+ * @param read rejects if etcd does not answer
  */
-export function createProgressNoting({ notes, pid, read }: ProgressOptions): () => Promise<void> {
+export function createProgressNoting(
+  notes: Pick<MemberNotes, 'progress' | 'noteProgress'>,
+  pid: () => number | null,
+  read: () => Promise<RaftProgress>,
+): () => Promise<void> {
   let before: { readonly pid: number; readonly progress: RaftProgress } | null = null;
   return async () => {
     const running = pid();

@@ -1,44 +1,36 @@
 /** Restarts this member to apply settings or certificates that etcd reads only when it starts. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type MemberSpec, startedAs, startOf } from '#etcd/process/arguments.ts';
 import { hasReached } from '#etcd/record/adoption.ts';
 import { answersReads } from '#etcd/rules/health.ts';
 import { canPause, ownMembers } from '#etcd/rules/knownMembers.ts';
 import { moveLeaderFrom, preferredSuccessors } from '#etcd/rules/leadership.ts';
 import { compareVersions } from '#etcd/versions/versions.ts';
-import type { Aws } from '../../clients/aws/aws.ts';
+import { etcdUptimeSeconds } from '../../clients/etcd/etcdMetrics.ts';
 import { commandOf } from '../../host/etcdProcess.ts';
-import type { AgentParts } from '../agentParts.ts';
+import type { AgentContext } from '../context.ts';
 import type { Draining } from '../dns/clusterDns.ts';
 import type { ClusterView } from '../view/clusterView.ts';
 import type { Observation } from '../view/observe.ts';
 import { readPauseReason } from '../view/operationLock.ts';
-import { type RestartContext, type RestartStep, restartMember } from './restartMember.ts';
-import type { Tuning } from './tuning.ts';
-
-export interface RestartForSettingsOptions
-  extends RestartContext,
-    Draining,
-    Pick<AgentParts, 'record' | 'readClusterView' | 'observe' | 'disk'> {
-  readonly supervisor: AgentParts['supervisor'];
-  readonly aws: Pick<Aws, 'nowMs'>;
-  /** Whether etcd runs with outdated certificates that it does not reload. */
-  readonly isStale: () => boolean;
-}
+import { type RestartStep, restartMember } from './restartMember.ts';
 
 const pollMs = 200;
 /** How long a restarted member may take before only the leader's agent puts it back into the client DNS records. */
 const undrainWithinMs = 300_000;
 
 /** Returns why a necessary restart was not done, as a clause; null if it was done, or none is necessary. */
-export async function restartForSettings(tuning: Tuning, options: RestartForSettingsOptions): Promise<string | null> {
-  const { record, readClusterView, observe, supervisor, identity, undrain, aws, disk } = options;
+export async function restartForSettings(
+  context: AgentContext,
+  draining: Draining,
+  uptimeSeconds = etcdUptimeSeconds,
+): Promise<string | null> {
+  const { record, readClusterView, observe, supervisor, identity, tuning, transport, clock, disk } = context;
   /** Observes this member, and takes the next step with new flags. */
   async function review(): Promise<Observation> {
     const observation = await observe();
     await tuning
       .review(observation, () => supervisor.restart())
-      .catch((error: Error) => options.log('flags not reviewed', { error: error.message }, 'warn'));
+      .catch((error: Error) => context.log('flags not reviewed', { error: error.message }, 'warn'));
     return observation;
   }
 
@@ -46,18 +38,18 @@ export async function restartForSettings(tuning: Tuning, options: RestartForSett
   await review();
   // A restart for certificates is possible under the lock of a halted upgrade, which still needs its snapshot count.
   const isAdopted = disk.member()?.admitsOldPeers && hasReached(await record.readAdoption(), 'adopted');
-  const usual = () => (isAdopted ? withoutOldPeers : withUsualSnapshots)(options.isStale() ? null : disk.member());
-  const why = tuning.isPending()
-    ? 'a deployment changed its settings'
-    : options.isStale()
-      ? 'its certificates were renewed, and it reads the change only when it starts'
-      : usual() !== null
-        ? isAdopted
-          ? 'it still accepts the certificates of the old members'
-          : 'an abandoned upgrade left it with a small --snapshot-count'
-        : null;
+  const usual = () => (isAdopted ? withoutOldPeers : withUsualSnapshots)(transport.isStale() ? null : disk.member());
+  function readWhy(): string | null {
+    if (tuning.isPending()) return 'a deployment changed its settings';
+    if (transport.isStale()) return 'its certificates were renewed, and it reads the change only when it starts';
+    if (usual() === null) return null;
+    return isAdopted
+      ? 'it still accepts the certificates of the old members'
+      : 'an abandoned upgrade left it with a small --snapshot-count';
+  }
+  const why = readWhy();
   if (why === null) return null;
-  const readPaused = () => readPauseReason(options.isStale() ? 'serveRenewed' : 'restart', record, aws.nowMs());
+  const readPaused = () => readPauseReason(transport.isStale() ? 'serveRenewed' : 'restart', record, clock.awsMs());
   const paused = await readPaused();
   if (paused !== null) return paused;
   const progress = { handedOver: false, drained: false };
@@ -66,7 +58,7 @@ export async function restartForSettings(tuning: Tuning, options: RestartForSett
    * Whether the members may be unable to elect a leader because of what this restart changes: their election timeouts
    * differ (`canShorten`), or their certificates have expired.
    */
-  const mayElect = () => supervisor.pid !== null && (tuning.changesElections() || options.isStale());
+  const mayElect = () => supervisor.pid !== null && (tuning.changesElections() || transport.isStale());
 
   /** Checks the lock again: an operation may have started while the member was drained. */
   async function next(): Promise<{ view: ClusterView; step: RestartStep }> {
@@ -91,16 +83,21 @@ export async function restartForSettings(tuning: Tuning, options: RestartForSett
   };
 
   async function awaitHealthy(deadlineMs: number): Promise<void> {
-    while (!(await review()).seen.readAndWrite.ok && performance.now() < deadlineMs) await sleep(pollMs);
+    while (!(await review()).seen.readAndWrite.ok && clock.monotonicMs() < deadlineMs) await clock.sleep(pollMs);
   }
 
   try {
-    return await restartMember({ purpose: 'restart', next, restart, awaitHealthy }, progress, options);
+    return await restartMember({ purpose: 'restart', next, restart, awaitHealthy }, progress, {
+      ...context,
+      ...draining,
+      membership: context.etcd.membership,
+      uptimeSeconds,
+    });
   } finally {
     if (progress.drained) {
-      await awaitHealthy(performance.now() + undrainWithinMs);
+      await awaitHealthy(clock.monotonicMs() + undrainWithinMs);
       const { seen } = await readClusterView();
-      if (seen !== null) await undrain(seen);
+      if (seen !== null) await draining.undrain(seen);
     }
   }
 }

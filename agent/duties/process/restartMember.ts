@@ -3,11 +3,11 @@
  * leadership, stops and starts etcd. All of this happens in one membership turn, so that two members never restart at
  * the same time.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { clientAddressesOf } from '#etcd/dns/addresses.ts';
 import type { KnownMember } from '#etcd/rules/knownMembers.ts';
 import type { Identity } from '../../clients/aws/identity.ts';
 import type { EtcdMembership, EtcdMembershipOptions } from '../../clients/etcd/etcdMembership.ts';
+import type { Clock } from '../../host/clock.ts';
 import type { Log } from '../../host/log.ts';
 import { awaitUnusedTarget, type Draining, drainMember } from '../dns/clusterDns.ts';
 import type { MembershipTurns, TurnInHand } from '../membership/membershipTurns.ts';
@@ -20,6 +20,7 @@ export interface RestartContext extends Pick<Draining, 'drain' | 'drainTarget'> 
   readonly turns: Pick<MembershipTurns, 'take'>;
   readonly supervisor: Pick<Supervisor, 'version'>;
   readonly log: Log;
+  readonly clock: Clock;
   readonly membership: (options: EtcdMembershipOptions) => EtcdMembership;
   /** Seconds that the etcd at an address has been running; null if it does not report them. */
   readonly uptimeSeconds: (address: string) => Promise<number | null>;
@@ -58,7 +59,6 @@ const renewEveryMs = 10_000;
  * HealthInterval).
  */
 const settledSeconds = 5;
-const none = { id: '', seconds: 0 };
 
 /** Returns why the member was not restarted, as a clause; null if it was. The caller undrains it once it is healthy. */
 export async function restartMember(
@@ -84,8 +84,8 @@ async function restartInTurn(
   // A single member is not drained, since no other member can serve its clients.
   if (step.action !== 'wait' && view.seen !== null && !isAlone(view)) {
     progress.drained = true;
-    await waitInTurn(await drainMember(context, view.seen), turn);
-    await awaitUnusedTarget(context, view.seen, (ms) => waitInTurn(ms, turn));
+    await waitInTurn(await drainMember(context, view.seen), turn, context);
+    await awaitUnusedTarget(context, view.seen, (ms) => waitInTurn(ms, turn, context));
     ({ view, step } = await next());
   }
   if (step.action === 'handOver') {
@@ -96,14 +96,14 @@ async function restartInTurn(
   if (step.action === 'wait') return step.reason;
   turn.check();
   await restart();
-  await awaitHealthy(performance.now() + healthyInTurnMs);
+  await awaitHealthy(context.clock.monotonicMs() + healthyInTurnMs);
   return null;
 }
 
 /** Waits and renews the turn. */
-async function waitInTurn(waitMs: number, turn: TurnInHand): Promise<void> {
+async function waitInTurn(waitMs: number, turn: TurnInHand, { clock }: RestartContext): Promise<void> {
   for (let leftMs = waitMs; leftMs > 0; leftMs -= renewEveryMs) {
-    await sleep(Math.min(leftMs, renewEveryMs));
+    await clock.sleep(Math.min(leftMs, renewEveryMs));
     await turn.renew();
   }
 }
@@ -116,21 +116,23 @@ async function handOverToSettled(
   { to }: Extract<RestartStep, { action: 'handOver' }>,
   progress: RestartProgress,
   turn: TurnInHand,
-  { identity, supervisor, membership, log, uptimeSeconds }: RestartContext,
+  context: RestartContext,
 ): Promise<string | null> {
+  const { identity, supervisor, membership, log, uptimeSeconds } = context;
   const longestRunning = async () => {
-    const uptimes = to.map(async ({ id, peerUrls }) => ({
-      id,
-      seconds: (await uptimeSeconds(clientAddressesOf({ peerUrls })[0] ?? '')) ?? 0,
-    }));
-    return (await Promise.all(uptimes)).reduce((best, one) => (one.seconds > best.seconds ? one : best), none);
+    const uptimes = to.map(async ({ id, peerUrls }) => {
+      const [address] = clientAddressesOf({ peerUrls });
+      return { id, seconds: (address === undefined ? null : await uptimeSeconds(address)) ?? 0 };
+    });
+    return (await Promise.all(uptimes)).toSorted((a, b) => b.seconds - a.seconds)[0];
   };
   let successor = await longestRunning();
-  if (successor.seconds < settledSeconds) {
-    await waitInTurn(Math.ceil((settledSeconds - successor.seconds) * 1_000), turn);
+  const missingSeconds = settledSeconds - (successor?.seconds ?? 0);
+  if (missingSeconds > 0) {
+    await waitInTurn(Math.ceil(missingSeconds * 1_000), turn, context);
     successor = await longestRunning();
   }
-  if (successor.seconds < settledSeconds)
+  if (successor === undefined || successor.seconds < settledSeconds)
     return 'no other member has been running for 5 s, so none can take over the leadership';
   progress.handedOver = true;
   await handOver(successor.id, { address: identity.address, version: supervisor.version ?? '', membership, log });

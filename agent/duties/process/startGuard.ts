@@ -10,28 +10,12 @@ import { isWiped } from '#etcd/rules/bootstrap.ts';
 import { named, statesOf } from '#etcd/rules/knownMembers.ts';
 import { safetyOf } from '#etcd/rules/membership.ts';
 import { failuresThatProve } from '#etcd/rules/replacement.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import { systemClock } from '../../host/clock.ts';
 import { VolumeFault } from '../../host/dataVolume.ts';
 import type { EtcdCommand } from '../../host/etcdProcess.ts';
 import { isShortage } from '../../host/files.ts';
-import type { Log } from '../../host/log.ts';
-import type { Reports } from '../reports.ts';
 import type { ClusterState, ClusterView } from '../view/clusterView.ts';
-import type { Disk } from './disk.ts';
-import { type FailingDataOptions, reasonToKeep } from './failingData.ts';
-import type { MemberNotes } from './memberNotes.ts';
+import { type GuardParts, type HostChecks, reasonToKeep } from './failingData.ts';
 import type { StartCause, StartDecision } from './supervise.ts';
-
-export interface StartGuardOptions extends FailingDataOptions {
-  readonly identity: Pick<Identity, 'instanceId' | 'address'>;
-  readonly disk: FailingDataOptions['disk'] & Pick<Disk, 'hasMember' | 'hasRun'>;
-  readonly notes: FailingDataOptions['notes'] & Pick<MemberNotes, 'progress' | 'forgetMember'>;
-  /** @throws Error if the log is damaged */
-  readonly readLog: () => LogOnDisk | null;
-  readonly reports: Reports;
-  readonly log: Log;
-}
 
 export interface StartGuard {
   decide(command: EtcdCommand, cause: StartCause): Promise<StartDecision>;
@@ -42,8 +26,8 @@ export interface StartGuard {
 /** Without an answer from a quorum in this time, etcd starts: the quorum may depend on this member. */
 const answerWithinMs = 4_000;
 
-export function createStartGuard(options: StartGuardOptions): StartGuard {
-  const { identity, disk, notes, reports, log, clock = systemClock } = options;
+export function createStartGuard(parts: GuardParts, host: HostChecks): StartGuard {
+  const { identity, disk, notes, reports, log, clock } = parts;
   let plan: string | null = null;
   /** Whether the last decision met a fault of the data volume. */
   let lackedVolume = false;
@@ -84,7 +68,7 @@ export function createStartGuard(options: StartGuardOptions): StartGuard {
   /** Returns null if the log is damaged or empty: etcd itself refuses it. */
   function readLog(): LogOnDisk | null {
     try {
-      const end = options.readLog();
+      const end = host.readLog();
       return end?.memberId === '0' ? null : end;
     } catch (error) {
       if (isShortage(error)) throw error;
@@ -95,7 +79,7 @@ export function createStartGuard(options: StartGuardOptions): StartGuard {
 
   function readViewInTime(): Promise<ClusterView> {
     const late: ClusterView = { seen: null, reason: 'no member answers a linearizable read' };
-    return Promise.race([options.readClusterView(), clock.sleep(answerWithinMs).then(() => late)]);
+    return Promise.race([parts.readClusterView(), clock.sleep(answerWithinMs).then(() => late)]);
   }
 
   /** Returns whether the cluster lists the member with this data. */
@@ -135,7 +119,7 @@ export function createStartGuard(options: StartGuardOptions): StartGuard {
     const isDamaged = exitCause(cause.lastOutput) === 'corrupt';
     if (cause.failures === 0 && !isDamaged) return null;
     const ownId = (view.seen && ownIn(view.seen)?.id) ?? '';
-    const against = await reasonToKeep(options, cause, ownId, view).catch((error: Error) => error.message);
+    const against = await reasonToKeep(parts, host, cause, ownId, view).catch((error: Error) => error.message);
     if (against === null) return { giveUp: isDamaged ? 'corrupt' : 'failing' };
     plan = `its data is not replaced: ${against}`;
     return null;

@@ -1,12 +1,11 @@
 /** Keeps etcd running: restarts it with back-off after it ended, and reports a crash loop. */
 import { exitReason } from '#etcd/process/exits.ts';
 import { type EtcdExit, failedRuns, keepsFailing, nextStart } from '#etcd/process/restarts.ts';
-import { type Clock, systemClock } from '../../host/clock.ts';
 import { deferred } from '../../host/deferred.ts';
 import type { EtcdCommand, EtcdProcess } from '../../host/etcdProcess.ts';
 import { keptNote } from '../../host/keptNote.ts';
-import type { Log } from '../../host/log.ts';
 import { markersOnRoot } from '../../host/markers.ts';
+import type { AgentBasics } from '../basics.ts';
 
 export interface Supervision {
   /** Starts since the agent first ran on this instance, and how many of them followed a crash. */
@@ -36,7 +35,10 @@ export interface Kept {
 export interface Supervisor {
   /** Starts etcd, or adopts a running one, and keeps it running until its data is given up. */
   keepRunning(command: EtcdCommand): Promise<Kept>;
-  /** Restarts etcd with the current command, or a changed one. @throws Error as swap */
+  /**
+   * Restarts etcd with the current command, or a changed one.
+   * @throws Error as swap
+   */
   restart(change?: (current: EtcdCommand) => EtcdCommand): Promise<void>;
   /**
    * Stops etcd and keeps another command running instead. Resolves once it was started, or the start failed and is
@@ -63,18 +65,17 @@ export interface Supervisor {
   readonly supervision: Supervision;
 }
 
-export interface SuperviseOptions {
+/** The process that is supervised, and the decisions about its starts. */
+export interface Supervised {
   readonly etcd: EtcdProcess;
   /** Folder of the agent's own state; null: nothing is persisted. */
   readonly state: string | null;
-  readonly log: Log;
   /** X.Y.Z of the command. */
   readonly versionOf: (command: EtcdCommand) => string;
   /** Called before each start. */
   readonly beforeStart: (command: EtcdCommand, cause: StartCause) => Promise<StartDecision>;
   /** Returns whether new flags caused this exit. It then counts as no failure, and etcd starts again at once. */
   readonly isOfFlags?: (lastOutput: string) => boolean;
-  readonly clock?: Clock;
 }
 
 /** etcd needs a second or two to hand over and to flush its data. */
@@ -87,8 +88,10 @@ const heldMs = 2_000;
 const remembered = 20;
 const asMeant: StartCause = { meant: true, lastOutput: '', failures: 0 };
 
-export function createSupervisor(options: SuperviseOptions): Supervisor {
-  const { etcd, state, log, versionOf, beforeStart, clock = systemClock } = options;
+export function createSupervisor(
+  { log, clock }: Pick<AgentBasics, 'log' | 'clock'>,
+  { etcd, state, versionOf, beforeStart, isOfFlags }: Supervised,
+): Supervisor {
   const first: Supervision = { starts: 0, crashes: 0, lastExit: null };
   const kept = keptNote(state === null ? null : markersOnRoot(state).supervision, first, log);
   let exits: EtcdExit[] = [];
@@ -152,7 +155,7 @@ export function createSupervisor(options: SuperviseOptions): Supervisor {
       { how, why, ranMs: Math.round(exit.exitedAtMs - exit.startedAtMs), nextStartInMs: next.delayMs, crashLooping },
       crashLooping ? 'error' : 'warn',
     );
-    if (exit.failed && ended === run && options.isOfFlags?.(lastOutput)) {
+    if (exit.failed && ended === run && isOfFlags?.(lastOutput)) {
       [exits, crashLooping] = [before, false];
       return start(command, asMeant);
     }

@@ -6,14 +6,11 @@ import { hash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { nextReleaseStep, provesItselfWithinMs } from '#etcd/record/agentRelease.ts';
-import type { Identity } from '../../clients/aws/identity.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
-import type { Download } from '../../host/bucket.ts';
 import { saveVerified } from '../../host/checksums.ts';
 import { makeFolder, removeDurably, renameDurably, sync } from '../../host/files.ts';
 import type { Log } from '../../host/log.ts';
 import { bucketKeys } from '../../protocol.ts';
-import type { Reports } from '../reports.ts';
+import type { AgentBasics } from '../basics.ts';
 import { readPauseReason } from '../view/operationLock.ts';
 
 /**
@@ -29,7 +26,10 @@ export interface Trial {
   excuse(): void;
 }
 
-/** Must be called before anything that can hang. @param folder where the launcher looks for downloaded bundles */
+/**
+ * Must be called before anything that can hang.
+ * @param folder where the launcher looks for downloaded bundles
+ */
 export function startTrial(folder: string, log: Log): Trial {
   const next = join(folder, 'next.cjs');
   if (process.argv[1] !== next) return { isOn: () => false, prove: () => undefined, excuse: () => undefined };
@@ -59,25 +59,15 @@ export function startTrial(folder: string, log: Log): Trial {
   };
 }
 
-export interface ReleaseTakingOptions {
-  readonly identity: Identity;
-  /** Same as for `startTrial`. */
-  readonly folder: string;
+/** This process of the agent. */
+export interface AgentProcess {
   readonly trial: Trial;
   /** SHA-256 of the running bundle, hex. */
   readonly running: string;
-  readonly record: Pick<ClusterRecord, 'readSettings' | 'readLock' | 'readAgentRelease' | 'replaceAgentRelease'>;
-  /** Returns an object of the cluster's bucket; null if it does not exist. */
-  readonly download: Download;
-  readonly reports: Reports;
-  readonly log: Log;
-  readonly nowMs: () => number;
   /** How long a release on trial must work before it is accepted. */
   readonly acceptedAfterMs: number;
   /** Whether this agent is ready: it knows the cluster, and supervises etcd if that runs. */
   readonly works: () => boolean;
-  /** Whether the instance has a fault with which no release can work, such as a missing data volume. */
-  readonly excused?: () => boolean;
   /** Ends this process, which is started again. */
   readonly end: (exitCode: number) => void;
 }
@@ -85,9 +75,11 @@ export interface ReleaseTakingOptions {
 const downloadTimeoutMs = 60_000;
 
 /** Returns one round. An instance that leaves installs no new release. */
-export function createReleaseTaking(options: ReleaseTakingOptions): (isLeaving: boolean) => Promise<void> {
-  const { identity, folder, trial, running, record, download, reports, log, nowMs, works, end, acceptedAfterMs } =
-    options;
+export function createReleaseTaking(
+  { identity, layout, volume, record, download, reports, log, clock }: AgentBasics,
+  { trial, running, works, end, acceptedAfterMs }: AgentProcess,
+): (isLeaving: boolean) => Promise<void> {
+  const folder = layout.agentReleases;
   const { instanceId } = identity;
   const failed = join(folder, 'failed.cjs');
   // The launcher gives up a release before it starts this process.
@@ -116,22 +108,20 @@ export function createReleaseTaking(options: ReleaseTakingOptions): (isLeaving: 
     reports.set('agentRelease', text === null ? [] : [{ text, heading: 'agent-release-failed' }]);
   }
 
-  return async (isLeaving) => {
-    if (options.excused?.()) {
-      worksSinceMs = null;
-      return trial.excuse();
-    }
-    if (trial.isOn()) {
-      worksSinceMs = works() ? (worksSinceMs ?? performance.now()) : null;
-      if (worksSinceMs === null || performance.now() - worksSinceMs < acceptedAfterMs) return;
-      trial.prove();
-    }
-    const settings = await record.readSettings();
-    if (settings === null || isLeaving) return;
-    const { agentSha256: wanted } = settings;
+  /** Accepts a release on trial once it has worked for long enough. Returns whether this release is accepted. */
+  function endTrial(): boolean {
+    if (!trial.isOn()) return true;
+    worksSinceMs = works() ? (worksSinceMs ?? clock.monotonicMs()) : null;
+    if (worksSinceMs === null || clock.monotonicMs() - worksSinceMs < acceptedAfterMs) return false;
+    trial.prove();
+    return true;
+  }
+
+  /** Takes the next step towards the release with this SHA-256. */
+  async function moveTo(wanted: string): Promise<void> {
     if (isFinished && running === wanted) return report(null);
     const before = await record.readAgentRelease();
-    const step = nextReleaseStep({ instanceId, running, wanted, record: before, givenUp, nowMs: nowMs() });
+    const step = nextReleaseStep({ instanceId, running, wanted, record: before, givenUp, nowMs: clock.awsMs() });
     const release = `the agent release ${wanted.slice(0, 12)} of the last deployment`;
     if (step.action === 'report')
       return report(
@@ -140,7 +130,8 @@ export function createReleaseTaking(options: ReleaseTakingOptions): (isLeaving: 
     const now = { sha256: wanted, working: running };
     if (step.action === 'finish') await record.replaceAgentRelease(before, now);
     if (step.action === 'giveUp') {
-      if (!(await record.replaceAgentRelease(before, { ...now, failedOn: instanceId, takenAtMs: nowMs() }))) return;
+      if (!(await record.replaceAgentRelease(before, { ...now, failedOn: instanceId, takenAtMs: clock.awsMs() })))
+        return;
       // Reported once: another agent may succeed with this release later.
       removeDurably(failed);
       givenUp = null;
@@ -152,7 +143,18 @@ export function createReleaseTaking(options: ReleaseTakingOptions): (isLeaving: 
       report(`${release} cannot be fetched by ${instanceId}, which keeps the previous release: ${error.message}`);
       throw error;
     });
-    const taken = { ...now, taker: instanceId, takenAtMs: nowMs() };
+    const taken = { ...now, taker: instanceId, takenAtMs: clock.awsMs() };
     if (await record.replaceAgentRelease(before, taken)) start(part, wanted);
+  }
+
+  return async (isLeaving) => {
+    // No release can work without the data volume.
+    if (volume.fault() !== null) {
+      worksSinceMs = null;
+      return trial.excuse();
+    }
+    if (!endTrial()) return;
+    const settings = await record.readSettings();
+    if (settings !== null && !isLeaving) await moveTo(settings.agentSha256);
   };
 }

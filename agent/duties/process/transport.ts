@@ -16,14 +16,13 @@ import {
   securePort,
   type WantedCertificates,
 } from '#etcd/security/transport.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { type Handshake, handshakeWith } from '../../clients/etcd/etcdHandshake.ts';
 import { presentToEtcd } from '../../clients/etcd/etcdHttp.ts';
 import type { TlsIdentity } from '../../clients/http.ts';
 import { keptNote } from '../../host/keptNote.ts';
-import type { Log } from '../../host/log.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import type { Description } from '../../protocol.ts';
+import type { AgentBasics } from '../basics.ts';
 import type { Certificates } from './certificates.ts';
 import type { Disk } from './disk.ts';
 import type { OldAccess } from './oldAccess.ts';
@@ -31,13 +30,16 @@ import type { OldAccess } from './oldAccess.ts';
 export interface Transport {
   /** Paths of the files that etcd is started with. */
   readonly files: TlsFiles;
-  /** Ensures that there are certificates, and uses the agent's own from now on. @throws Error if there are none */
+  /**
+   * Ensures that there are certificates, and uses the agent's own from now on.
+   * @throws Error if there are none
+   */
   secure(): Promise<TlsFiles>;
   /** Same as `secure`, with new certificates if the signer answers. */
   secureWithNewCertificates(): Promise<TlsFiles>;
   /**
-   * Same as `secure`, with matching certificates. Requests new ones if those on disk do not match. @throws Error if
-   * none match
+   * Same as `secure`, with matching certificates. Requests new ones if those on disk do not match.
+   * @throws Error if none match
    */
   obtain(wanted: WantedCertificates): Promise<void>;
   /**
@@ -45,7 +47,10 @@ export interface Transport {
    * @throws Error if the record, the secret or the certificate signer does not answer
    */
   trustOldCluster(): Promise<void>;
-  /** The identity with which etcd connects to other members. @throws Error if there are no certificates */
+  /**
+   * The identity with which etcd connects to other members.
+   * @throws Error if there are no certificates
+   */
   peerIdentity(): TlsIdentity;
   /** Transport of this member, or of the cluster if there is no member yet. */
   own(): TransportMode;
@@ -59,7 +64,10 @@ export interface Transport {
   renew(): Promise<void>;
   /** Reads the cluster's transport. Keeps the last one if the record does not answer. */
   refresh(): Promise<void>;
-  /** Transport of new members. @throws Error if the record does not answer */
+  /**
+   * Transport of new members.
+   * @throws Error if the record does not answer
+   */
   ofNewMembers(): Promise<TransportMode>;
   /** Last known transport for clients. */
   ofClients(): TransportMode;
@@ -82,23 +90,14 @@ export interface Transport {
   refusesTls(): Promise<boolean>;
 }
 
-export interface TransportOptions {
-  readonly certificates: Certificates;
-  readonly disk: Pick<Disk, 'member'>;
-  readonly record: Pick<ClusterRecord, 'readTransport' | 'readBootstrap' | 'readSettings'>;
-  /** Absent: no other CA is trusted. */
-  readonly oldAccess?: Pick<OldAccess, 'trust'>;
-  readonly address: string;
-  /** Folder of the agent's own state. */
-  readonly state: string;
-  readonly log: Log;
-}
-
 const connectTimeoutMs = 2_000;
 
-export function createTransport(options: TransportOptions): Transport {
-  const { certificates, disk, record, oldAccess, address, state, log } = options;
-  const atStart = keptNote(markersOnRoot(state).startedWithCertificates, null, log);
+export function createTransport(
+  { identity, layout, record, log, disk }: AgentBasics & { readonly disk: Disk },
+  certificates: Certificates,
+  oldAccess: Pick<OldAccess, 'trust'>,
+): Transport {
+  const atStart = keptNote(markersOnRoot(layout.state).startedWithCertificates, null, log);
   let cluster: ClusterTransport | null = null;
   let born: BootstrapRecord | null = null;
 
@@ -147,14 +146,14 @@ export function createTransport(options: TransportOptions): Transport {
     const spec = disk.member();
     if (spec === null) return null;
     const port = securePort(spec.version, transportOf(spec));
-    return handshakeWith(address, certificates.identity(), connectTimeoutMs, port);
+    return handshakeWith(identity.address, certificates.identity(), connectTimeoutMs, port);
   }
 
   return {
     files: certificates.files,
     secure,
     async secureWithNewCertificates() {
-      if (!(await certificates.ensure(undefined, await oldAccess?.trust())))
+      if (!(await certificates.ensure(undefined, await oldAccess.trust())))
         await certificates.renew().catch((error: Error) => {
           log('new certificates not requested', { error: error.message }, 'warn');
         });
@@ -163,7 +162,7 @@ export function createTransport(options: TransportOptions): Transport {
     },
     async trustOldCluster() {
       if ((await readClusterTransport()).settled === 'tls')
-        await certificates.ensure(undefined, await oldAccess?.trust());
+        await certificates.ensure(undefined, await oldAccess.trust());
       present();
     },
     peerIdentity: () => certificates.identity('peer'),
@@ -190,7 +189,7 @@ export function createTransport(options: TransportOptions): Transport {
       const domain = settings && clusterDomain(settings.cluster, settings.hostedZone.name).replace(/\.$/, '');
       const names = [domain ? lastingNames(domain) : [], settings?.loadBalancer?.dnsName ?? []].flat();
       // If the secret cannot be read, the old CA stays trusted.
-      const old = await oldAccess?.trust().catch(() => undefined);
+      const old = await oldAccess.trust().catch(() => undefined);
       if (await certificates.ensure(names, old)) present();
     },
     async refresh() {

@@ -11,15 +11,10 @@ import { dataSize } from '../../host/etcdFiles.ts';
 import type { EtcdCommand } from '../../host/etcdProcess.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { type KnownTuning, markersOnRoot } from '../../host/markers.ts';
+import type { AgentBasics } from '../basics.ts';
 import type { ReadClusterView } from '../view/clusterView.ts';
 import type { Peer } from '../view/peers.ts';
-import { createFlagTrial, type FlagTrial, type FlagTrialOptions } from './flagTrial.ts';
-
-export interface TuningOptions extends FlagTrialOptions {
-  readonly readClusterView: ReadClusterView;
-  /** Returns the version X.Y.Z of a command. */
-  readonly versionOf: (command: EtcdCommand) => string;
-}
+import { createFlagTrial, type FlagTrial } from './flagTrial.ts';
 
 export interface Tuning extends Pick<FlagTrial, 'whileTrying' | 'explainsExit' | 'review'> {
   /** Reads the settings. Keeps the last ones if the record does not answer. */
@@ -37,13 +32,17 @@ export interface Tuning extends Pick<FlagTrial, 'whileTrying' | 'explainsExit' |
 /** Timeout of each call to etcd. */
 const timeoutMs = 1_500;
 
-export function createTuning(options: TuningOptions): Tuning {
-  const { layout, record, readClusterView, reports, log, versionOf } = options;
+/** @param versionOf returns the version X.Y.Z of a command */
+export function createTuning(
+  parts: AgentBasics & { readonly readClusterView: ReadClusterView },
+  versionOf: (command: EtcdCommand) => string,
+): Tuning {
+  const { layout, record, readClusterView, reports, log } = parts;
   const markers = markersOnRoot(layout.state);
   const known = keptNote(markers.tuning, null, log);
   const started = keptNote(markers.startedWith, null, log);
   const clusterVersion = keptNote(markers.clusterVersion, null, log);
-  const trial = createFlagTrial(options);
+  const trial = createFlagTrial(parts);
 
   function noteClusterVersion(reported: readonly (string | null)[]): void {
     const [lowest] = reported.flatMap((one) => one ?? []).sort(compareVersions);
@@ -59,7 +58,7 @@ export function createTuning(options: TuningOptions): Tuning {
     if (settings === null) return null;
     trial.know(settings.flags ?? [], flags);
     const twoRegions = settings.regions.length > 1;
-    const { cluster, instanceId, address } = options.identity;
+    const { cluster, instanceId, address } = parts.identity;
     const { metrics, tracing } = settings.monitoring ?? {};
     const known = {
       ...flagSettingsOf(settings),
@@ -73,7 +72,7 @@ export function createTuning(options: TuningOptions): Tuning {
   }
 
   /**
-   * Returns the configured quota, or a higher one until every database has room in the configured one: a single member
+   * Returns the configured quota, or a higher one until every database has space in the configured one: a single member
    * with a full database stops all writes.
    */
   async function usableQuota(wantedMiB: number): Promise<number> {

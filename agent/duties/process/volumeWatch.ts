@@ -7,37 +7,28 @@ import { inMebibytes, mebibyte } from '#etcd/data/volumeSpace.ts';
 import { isAt } from '#etcd/dns/addresses.ts';
 import { answersReads } from '#etcd/rules/health.ts';
 import { reasonToWait, volumeFaultHeading } from '#etcd/rules/volumeFault.ts';
-import { systemClock } from '../../host/clock.ts';
-import type { DataVolume, VolumeFault } from '../../host/dataVolume.ts';
+import type { VolumeFault } from '../../host/dataVolume.ts';
 import { freeBytes } from '../../host/files.ts';
-import type { AgentParts } from '../agentParts.ts';
+import type { AgentContext } from '../context.ts';
 import { readPauseReason } from '../view/operationLock.ts';
-import type { Transport } from './transport.ts';
-
-export interface VolumeWatchOptions extends Omit<AgentParts, 'metadata' | 'disk' | 'instancesIn' | 'enter' | 'etcd'> {
-  readonly volume: DataVolume;
-  /** How long a fault must last before the instance is replaced. */
-  readonly volumeWaitMs: number;
-  readonly transport: Pick<Transport, 'trustOldCluster' | 'present'>;
-}
 
 export const watchVolumeEveryMs = 10_000;
 /** Faults add up unless the volume works this long between them. Each new mount of a failing one works for a moment. */
 const recoveredAfterMs = 600_000;
 /** If the group has not terminated the instance after this time, the decision is made again. */
 const requestAgainMs = 600_000;
-/** Room for the agent's log and for a new release of the agent. */
+/** Space for the agent's log and for a new release of the agent. */
 const leastOnRoot = 32 * mebibyte;
 
 /** Returns one round. */
-export function createVolumeWatch(options: VolumeWatchOptions): (isLeaving: boolean) => Promise<void> {
-  const { identity, volume, volumeWaitMs, supervisor, transport, record, reports, log, clock = systemClock } = options;
+export function createVolumeWatch(context: AgentContext): (isLeaving: boolean) => Promise<void> {
+  const { identity, volume, volumeWaitMs, supervisor, transport, record, reports, log, clock } = context;
   const { instanceId } = identity;
   /** The last round with a fault, and whether that was the previous one. */
   let last = { atMs: Number.NEGATIVE_INFINITY, isPrevious: false };
   let lastedMs = 0;
   let requestedAtMs = Number.NEGATIVE_INFINITY;
-  let reported = '';
+  let reported: string | null = null;
 
   function report(fault: VolumeFault, next: string): void {
     const text = `${instanceId} has no usable data: ${fault.message}. ${next}`;
@@ -51,7 +42,7 @@ export function createVolumeWatch(options: VolumeWatchOptions): (isLeaving: bool
     if (lastedMs < volumeWaitMs) return `The agent waits ${volumeWaitMs / 1_000} s for the volume`;
     if (clock.monotonicMs() - requestedAtMs < requestAgainMs) await record.noteLeaving();
     else {
-      const against = await requestReplacement(options, fault);
+      const against = await requestReplacement(context, fault);
       if (against !== null) return notYet(against);
       requestedAtMs = clock.monotonicMs();
     }
@@ -69,7 +60,7 @@ export function createVolumeWatch(options: VolumeWatchOptions): (isLeaving: bool
 
   async function act(fault: VolumeFault, isLeaving: boolean): Promise<void> {
     // At once, since AWS may not answer.
-    if (reported === '') report(fault, 'The agent waits for the volume');
+    if (reported === null) report(fault, 'The agent waits for the volume');
     try {
       // Obtains certificates, which stay in memory. Without them, the agent does not see the other members.
       await transport.trustOldCluster();
@@ -83,14 +74,14 @@ export function createVolumeWatch(options: VolumeWatchOptions): (isLeaving: bool
     const fault = volume.fault();
     count(fault);
     if (fault !== null) await act(fault, isLeaving);
-    else if (reported !== '') {
+    else if (reported !== null) {
       log('data volume works again');
-      reported = '';
+      reported = null;
       reports.set('volume', []);
       transport.present();
     }
     // A member that serves proves that its volume works, and its clients do not wait for the probe's sync.
-    if (fault === null && (supervisor.version === null || answersReads((await options.observe()).seen))) return;
+    if (fault === null && (supervisor.version === null || answersReads((await context.observe()).seen))) return;
     await Promise.race([volume.probe(), clock.sleep(watchVolumeEveryMs / 4)]);
     if (supervisor.pid === null) await volume.mount();
   };
@@ -101,13 +92,13 @@ function notYet(reason: string): string {
 }
 
 /** @returns why the instance stays, as a clause; null if Auto Scaling replaces it */
-async function requestReplacement(options: VolumeWatchOptions, fault: VolumeFault): Promise<string | null> {
-  const { identity, record, turns, instances, volume } = options;
-  const first = await readReasonToWait(options);
+async function requestReplacement(context: AgentContext, fault: VolumeFault): Promise<string | null> {
+  const { identity, record, turns, instances, volume } = context;
+  const first = await readReasonToWait(context);
   if (first !== null) return first;
   const taken = await turns.take('replace instance', async (turn) => {
     const against =
-      (await readReasonToWait(options, 'fresh')) ?? (volume.fault() === null ? 'its volume works again' : null);
+      (await readReasonToWait(context, 'fresh')) ?? (volume.fault() === null ? 'its volume works again' : null);
     if (against !== null) return { changed: false, result: against };
     turn.check();
     // The next holder of the turn reads this note, before the group shows the termination.
@@ -122,7 +113,7 @@ async function requestReplacement(options: VolumeWatchOptions, fault: VolumeFaul
 }
 
 async function readReasonToWait(
-  { identity, record, readClusterView }: VolumeWatchOptions,
+  { identity, record, readClusterView }: AgentContext,
   need?: 'fresh',
 ): Promise<string | null> {
   const paused = await readPauseReason('replaceDamagedData', record);
@@ -149,7 +140,7 @@ async function readReasonToWait(
 }
 
 /** Reports a root volume on which the agent cannot record commands or install releases. */
-export function watchRootVolume({ identity, layout, reports }: Pick<AgentParts, 'identity' | 'layout' | 'reports'>) {
+export function watchRootVolume({ identity, layout, reports }: AgentContext): void {
   const isFull = (freeBytes(layout.state) ?? leastOnRoot) < leastOnRoot;
   const text = `the root volume of ${identity.instanceId} has less than ${inMebibytes(leastOnRoot)} free, so operations can fail there: delete files, or terminate the instance`;
   reports.set('root volume', isFull ? [{ text, heading: 'root-volume-full' }] : []);

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { backUp, knownState, storeStopped, uploadReplaced } from '../../../agent/commands/backUp.ts';
 import * as comparison from '../../../agent/duties/upkeep/compareData.ts';
+import { systemClock } from '../../../agent/host/clock.ts';
 import { knownMember } from '../etcd/members.ts';
 import { contextWith, failing, fakeEtcd, versionOf } from './fakeMember.ts';
 import { elapsedMs, inFakeTime } from './fakeTime.ts';
@@ -24,8 +25,9 @@ async function member({ record = {}, ...parts }: Record<string, object> = {}) {
       replaceBackup: async (...both: unknown[]) => recorded.push(...both),
       ...record,
     },
-    upload: async (key: string, ...more: number[]) => uploads.push([key, more[2] ?? 0]) && { bytes: 9, sha256: 'ab' },
-    nowMs: () => 5_000,
+    uploadData: async (key: string, ...more: number[]) =>
+      uploads.push([key, more[2] ?? 0]) && { bytes: 9, sha256: 'ab' },
+    clock: { ...systemClock, awsMs: () => 5_000 },
     ...parts,
   });
   const run = () => inFakeTime(() => backUp({ operation: 'upgrade', timeoutMs: 1_000 }, context));
@@ -46,7 +48,11 @@ test.each([
 
 test.each<[string, Record<string, object>, object]>([
   ['succeeds without the record', { record: { replaceBackup: failing('throttled') } }, base],
-  ['fails without the upload', { upload: failing('denied') }, fault('BackupFailed', 'i-1 was not backed up: denied')],
+  [
+    'fails without the upload',
+    { uploadData: failing('denied') },
+    fault('BackupFailed', 'i-1 was not backed up: denied'),
+  ],
 ])('a backup before an upgrade %s', async (_, parts, outcome) => {
   expect(await (await member(parts)).run()).toMatchObject(outcome);
 });

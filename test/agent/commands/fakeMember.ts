@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
 import type { CommandContext } from '../../../agent/commands/commandContext.ts';
+import { systemClock } from '../../../agent/host/clock.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';
 import { message } from '../../protobuf.ts';
@@ -42,6 +43,7 @@ export function contextWith({ address = '127.0.0.1', record = {}, ...parts }: Re
     layout: layoutBelow(newFolder()),
     record: { readLock: async () => ({ holder: 'an execution', token: 7 }), ...(record as object) },
     log: () => {},
+    clock: systemClock,
     receivedAtMs: startMs,
     fencingToken: 7,
     isSuperseded: () => false,

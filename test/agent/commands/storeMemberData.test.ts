@@ -22,8 +22,7 @@ function member({ record = {}, ...parts }: Record<string, object> = {}) {
       writeCopy: async (copy: object) => events.push(copy),
       ...record,
     },
-    upload: async () => events.push('upload') && { bytes: 9, sha256: 'ab' },
-    nowMs: () => 0,
+    uploadData: async () => events.push('upload') && { bytes: 9, sha256: 'ab' },
     ...parts,
   });
   return { context, events, store: () => storeMemberData({ timeoutMs: 1_000 }, context) };
@@ -64,7 +63,7 @@ test('an instance without data stops nothing', async () => {
 test.each<[string, Record<string, object>, string, string[]]>([
   ['the lock is free', { record: { readLock: async () => ({ token: 7 }) } }, 'current token 7, lock free', []],
   ['etcd still runs', { supervisor: { pid: 5, swap: async () => {} } }, 'no longer supervises etcd', []],
-  ['the upload fails', { upload: failing('denied') }, 'the data of i-1 was not copied: denied', ['stop']],
+  ['the upload fails', { uploadData: failing('denied') }, 'the data of i-1 was not copied: denied', ['stop']],
   ['the copy is not recorded', { record: { writeCopy: failing('throttled') } }, 'throttled', ['stop', 'upload']],
 ])('the data is not set aside if %s', async (_, parts, text, expected) => {
   const { store, events, context } = member(parts);

@@ -3,9 +3,11 @@ import { readdirSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { readInstanceFacts } from '../../../agent/duties/membership/leaveFacts.ts';
 import { createDisk, mayHoldMember } from '../../../agent/duties/process/disk.ts';
-import { createStartGuard, type StartGuardOptions } from '../../../agent/duties/process/startGuard.ts';
+import { createStartGuard } from '../../../agent/duties/process/startGuard.ts';
 import { createReports } from '../../../agent/duties/reports.ts';
+import { partly } from '../../partly.ts';
 import { mountedVolume } from '../host/mountedVolume.ts';
+import { contextWith } from './context.ts';
 import { instance } from './process/bootedInstance.ts';
 
 type Host = ReturnType<typeof mountedVolume>;
@@ -47,15 +49,15 @@ test('a founder does not claim its start before its volume is mounted', async ()
 test.each(faults)('etcd is held while its volume %s, and then tries its data again', async (text, begin, end) => {
   const { disk, host } = member();
   const [reports, readLock] = [createReports(), vi.fn()];
-  const guard = createStartGuard({
+  const readClusterView = async () => ({ seen: null, reason: 'no quorum' });
+  const parts = {
     identity: { instanceId: 'i-1' },
     disk,
     reports,
     notes: { progress: () => null },
     record: { readLock },
-    readLog: () => null,
-    readClusterView: async () => ({ seen: null, reason: 'no quorum' }),
-  } as unknown as StartGuardOptions);
+  };
+  const guard = createStartGuard(contextWith({ ...parts, readClusterView }), partly({ readLog: () => null }));
   const command = { binary: '/etcd', dataDir: '/data', arguments: [] };
   const cause = { meant: false, lastOutput: 'unexpected fault address', failures: 8 };
   begin(host);

@@ -17,6 +17,7 @@ import { newest, started } from '../../../etcdVersions.ts';
 import { newFolder } from '../../../folders.ts';
 import { ownAddress } from '../../../loopback.ts';
 import { type EtcdServer, startEtcd } from '../../etcdServer.ts';
+import { contextWith } from '../context.ts';
 
 const version = newest;
 let server: EtcdServer;
@@ -46,14 +47,13 @@ const put = (key: string) =>
 /** Agent of a member that becomes the leader. */
 function newLeader({ address, dataDir }: Pick<EtcdServer, 'address' | 'dataDir'> = server, etcd = version) {
   const marks = createMarkBook();
-  const archiver = createArchiver({
-    marks,
+  const context = contextWith({
     identity: { cluster: 'orders', instanceId: 'i-1' },
     layout: { dataDir },
     record: {
-      readBootstrap: async () => ({ clusterToken: 'token', createdAt: '2026-01-01T00:00:00Z' }) as never,
+      readBootstrap: async () => ({ clusterToken: 'token', createdAt: '2026-01-01T00:00:00Z' }),
       readArchive: async () => archive,
-      readSettings: async () => ({ archiveLockDays: lockDays }) as never,
+      readSettings: async () => ({ archiveLockDays: lockDays }),
       async writeArchive(next) {
         archive = { cluster: 'orders', item: 'archive', ...next };
       },
@@ -65,17 +65,20 @@ function newLeader({ address, dataDir }: Pick<EtcdServer, 'address' | 'dataDir'>
       bucket.set(key, chunks);
       return { bytes: chunks.length, sha256: '' };
     },
-    archiveOfBackup: () => (hasBackup ? (archive?.id ?? null) : null),
-    agreedData: () => agreed,
-    nowMs: () => nowMs,
+    backups: {
+      get archive() {
+        return hasBackup ? (archive?.id ?? null) : null;
+      },
+    },
+    clock: { preciseMs: () => nowMs },
     reports: {
       set(_, found) {
         problems = found;
       },
       all: () => problems,
     },
-    log: () => {},
   });
+  const archiver = createArchiver(context, marks, () => agreed);
   return {
     behindMs: archiver.behindMs,
     stepDown: () => archiver.round(null),
@@ -109,7 +112,7 @@ test('a write is stored after three seconds, and the next leader continues witho
   expect([...bucket.keys()]).toEqual([
     expect.stringMatching(/^log\/token\/20260101T00\d+Z-i-1\/\d{16}-\d{16}-\d+-\d+\.gz$/),
   ]);
-  const { id } = archive as unknown as ArchiveRecord;
+  const { id } = archive ?? expect.fail('no archive');
   await put('b');
   const second = newLeader();
   // Its first part is stored at once, because the write may be older.
@@ -210,7 +213,7 @@ async function leaderWithGap() {
   cpSync(server.dataDir, dataDir, { recursive: true });
   const leader = newLeader({ address: server.address, dataDir });
   await leader.after(0);
-  const { id, last } = archive as unknown as ArchiveRecord;
+  const { id, last } = archive ?? expect.fail('no archive');
   for (const name of readdirSync(wal)) rmSync(join(wal, name));
   cpSync(
     join(server.dataDir, 'member', 'wal', `${'0'.repeat(16)}-${'0'.repeat(16)}.wal`),

@@ -5,13 +5,15 @@ import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import { vi } from 'vitest';
 import { createMarkBook } from '#etcd/data/markBook.ts';
-import { type ArchiveRecord, decodeParts, type LogPart, logPartIn } from '#etcd/formats/archive.ts';
+import { type AgreedData, type ArchiveRecord, decodeParts, type LogPart, logPartIn } from '#etcd/formats/archive.ts';
 import { field } from '#etcd/formats/protobuf.ts';
 import { logWriter } from '#etcd/formats/walFile.ts';
-import { type ArchiverOptions, createArchiver } from '../../../../agent/duties/archive/archiver.ts';
+import { createArchiver } from '../../../../agent/duties/archive/archiver.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import { newFolder } from '../../../folders.ts';
+import { partly } from '../../../partly.ts';
 import { message } from '../../../protobuf.ts';
+import { contextWith } from '../context.ts';
 
 export const put = (bytes = 1) => field(4, Buffer.alloc(bytes, 'x'));
 export const probe = field(5, message([Buffer.from('etcd-appliance/health/i-1')]));
@@ -32,21 +34,25 @@ export function leader(archive: object | null = null) {
   };
   const upload = vi.fn(async (key, content, _metadata, _timeoutMs, lockedUntil) => {
     parts.push({ ...(decodeParts(gunzipSync(await buffer(content)))[0] as LogPart), key, lockedUntil });
+    return {};
   });
-  const agreedData = vi.fn((): object | null => null);
+  const agreedData = vi.fn((): Partial<AgreedData> | null => null);
   const [log, marks] = [vi.fn(), createMarkBook()];
-  const archiver = createArchiver({
+  const context = contextWith({
     identity: { cluster: 'orders', instanceId: 'i-1' },
     layout: { dataDir },
     record,
     upload,
-    agreedData,
     reports,
-    archiveOfBackup: () => (world.backedUp ? world.archive?.id : null),
-    nowMs: () => world.nowMs,
+    backups: {
+      get archive() {
+        return world.backedUp ? (world.archive?.id ?? null) : null;
+      },
+    },
+    clock: { preciseMs: () => world.nowMs },
     log,
-    marks,
-  } as unknown as ArchiverOptions);
+  });
+  const archiver = createArchiver(context, marks, partly(agreedData));
   function append(content: Buffer): void {
     appendFileSync(fileAt(0), writer.add({ kind: 2, data: message([0, 3, ++world.commit, content]) }));
   }

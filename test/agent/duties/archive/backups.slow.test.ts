@@ -3,13 +3,14 @@ import { mkdirSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { BackupRecord } from '#etcd/data/backups.ts';
 import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
-import { type Backups, type BackupsOptions, createBackups } from '../../../../agent/duties/archive/backups.ts';
+import { type Backups, createBackups } from '../../../../agent/duties/archive/backups.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { write } from '../../../../infra/local/rehearse/kv.ts';
 import { eventually } from '../../../cluster/cluster.ts';
 import { newFolder } from '../../../folders.ts';
 import { ownAddress } from '../../../loopback.ts';
 import { type EtcdServer, startEtcd } from '../../etcdServer.ts';
+import { contextWith } from '../context.ts';
 
 const version = '3.5.36';
 const folder = newFolder();
@@ -51,25 +52,26 @@ async function deletion(
     },
   };
   const isUp = address === server.address;
-  const backups = createBackups({
-    identity: { instanceId: 'i-1', address, cluster: 'etcd' },
-    layout,
-    record,
-    log: () => {},
-    async upload(key: string, content: AsyncIterable<Buffer>) {
-      upload(++attempts);
-      let bytes = 0;
-      for await (const chunk of content) bytes += chunk.length;
-      return { bytes, sha256: key };
-    },
-    observe: async () => ({
-      seen: { leaderId: isUp ? 'a' : null, readAndWrite: { ok: isUp }, learner: false, alarms: [] },
+  const backups = createBackups(
+    contextWith({
+      identity: { instanceId: 'i-1', address, cluster: 'etcd' },
+      layout,
+      record,
+      async uploadData(key: string, content: AsyncIterable<Buffer>) {
+        upload(++attempts);
+        let bytes = 0;
+        for await (const chunk of content) bytes += chunk.length;
+        return { bytes, sha256: key };
+      },
+      observe: async () => ({
+        seen: { leaderId: isUp ? 'a' : null, readAndWrite: { ok: isUp }, learner: false, alarms: [] },
+      }),
+      clock: {
+        preciseMs: () => Date.now() + skippedMs + Math.random(),
+        sleep: async (ms: number) => (skippedMs += 10 * ms),
+      },
     }),
-    reports: { set: () => {} },
-    differs: async () => false,
-    nowMs: () => Date.now() + skippedMs + Math.random(),
-    clock: { sleep: async (ms: number) => (skippedMs += 10 * ms) },
-  } as unknown as BackupsOptions);
+  );
   await work(backups);
   return { attempts, backup, audit };
 }

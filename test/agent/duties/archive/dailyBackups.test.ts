@@ -1,16 +1,16 @@
 import { tmpdir } from 'node:os';
 import { expect, test } from 'vitest';
 import type { RecordedData } from '#etcd/data/memberData.ts';
-import { type BackupsOptions, createBackups } from '../../../../agent/duties/archive/backups.ts';
-import { createReports } from '../../../../agent/duties/reports.ts';
+import { createBackups } from '../../../../agent/duties/archive/backups.ts';
 import { healthyMember } from '../../etcd/members.ts';
+import { contextWith } from '../context.ts';
 
 const voters = ['own', 'old-1', 'old-2'].map((id) => ({ id, name: id, isLearner: false }));
 
 /** Returns whether the member began a backup. The record refuses it, so that the test needs no etcd. */
 async function begins(isLeader: boolean, foreign: readonly string[], split?: RecordedData['split']): Promise<boolean> {
   let begun = false;
-  const options = {
+  const context = contextWith({
     identity: { instanceId: 'i-1', address: '127.0.0.1' },
     layout: { dataDir: tmpdir() },
     record: {
@@ -28,12 +28,9 @@ async function begins(isLeader: boolean, foreign: readonly string[], split?: Rec
       },
     },
     observe: async () => ({ seen: healthyMember, member: { id: 'own', isLeader, members: voters } }),
-    differs: async () => false,
-    nowMs: () => Date.parse('2026-01-01T00:00:00Z'),
-    reports: createReports(),
-    log: () => {},
-  };
-  await createBackups(options as unknown as BackupsOptions).round(foreign);
+    clock: { preciseMs: () => Date.parse('2026-01-01T00:00:00Z') },
+  });
+  await createBackups(context).round(foreign);
   return begun;
 }
 

@@ -21,26 +21,25 @@ import type { BackupRecord } from '#etcd/data/backups.ts';
 import type { ArchiveRecord } from '#etcd/formats/archive.ts';
 import { type DormantRecord, mostLostWrites, type StoredData } from '#etcd/record/dormant.ts';
 import { clientAt } from '../../../../agent/clients/etcd/currentClient.ts';
-import { createDormancy, type DormancyOptions } from '../../../../agent/duties/archive/goDormant.ts';
+import { createDormancy } from '../../../../agent/duties/archive/goDormant.ts';
 import { createResumption, endResumption, type FirstMember } from '../../../../agent/duties/archive/resume.ts';
-import type { AgentContext } from '../../../../agent/duties/context.ts';
 import { versionOf } from '../../../../agent/duties/process/boot.ts';
 import { createDisk } from '../../../../agent/duties/process/disk.ts';
 import { createMemberNotes } from '../../../../agent/duties/process/memberNotes.ts';
 import { createSupervisor } from '../../../../agent/duties/process/supervise.ts';
 import { sha256OfFile } from '../../../../agent/host/checksums.ts';
-import { systemClock } from '../../../../agent/host/clock.ts';
 import { commandOf, type EtcdCommand } from '../../../../agent/host/etcdProcess.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { markersOnRoot } from '../../../../agent/host/markers.ts';
 import { supervisedChild } from '../../../../agent/host/supervisedChild.ts';
-import type { NewCluster } from '../../../../agent/restore/newCluster.ts';
+import { type NewCluster, prepareNewCluster } from '../../../../agent/restore/newCluster.ts';
 import { openStored, restoreStored } from '../../../../agent/restore/storedData.ts';
 import { resolveEtcd } from '../../../../infra/local/etcd/resolve.ts';
 import { read, write } from '../../../../infra/local/rehearse/kv.ts';
 import { eventually } from '../../../cluster/cluster.ts';
 import { newest } from '../../../etcdVersions.ts';
 import { partly } from '../../../partly.ts';
+import { contextWith } from '../context.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'dormancy-'));
 let archive: ArchiveRecord | null = null;
@@ -74,16 +73,16 @@ function world() {
   };
   return {
     record,
-    async upload(key: string, content: AsyncIterable<Buffer>) {
+    async uploadData(key: string, content: AsyncIterable<Buffer>) {
       await pipeline(content, createWriteStream(fileOf(key)));
       return { bytes: statSync(fileOf(key)).size, sha256: await sha256OfFile(fileOf(key)) };
     },
     download,
-    restore: async (stored: StoredData, member: NewCluster) =>
-      restoreStored(await openStored(stored, download), member),
-    nowMs: () => Date.parse('2026-01-01T00:00:00Z'),
-    clock: { ...systemClock, awsMs: () => Date.parse('2026-01-01T00:00:00Z') },
-    log: () => {},
+    restore: async (stored: StoredData | null, member: NewCluster) =>
+      void (await (stored === null
+        ? prepareNewCluster(member)
+        : restoreStored(await openStored(stored, download), member))),
+    clock: { awsMs: () => Date.parse('2026-01-01T00:00:00Z') },
   };
 }
 
@@ -92,13 +91,12 @@ function instance(name: string, address: string, around: ReturnType<typeof world
   for (const folder of [layout.dataVolume, layout.state, layout.run]) mkdirSync(folder, { recursive: true });
   const etcd = supervisedChild(join(layout.run, 'etcd.pid'), layout.etcdLog);
   const beforeStart = async (command: EtcdCommand) => command;
-  const supervisor = createSupervisor({ etcd, state: layout.state, log: () => {}, versionOf, beforeStart });
+  const supervisor = createSupervisor(contextWith({}), { etcd, state: layout.state, versionOf, beforeStart });
   stops.push(() => supervisor.stop(10_000));
   const identity = { instanceId: name, address, zone: 'eu-west-1a', region: 'eu-west-1', homeRegion: 'eu-west-1' };
   const metadata = { targetLifecycleState: async () => 'InService' };
   const notes = createMemberNotes(layout.state);
-  const options = { ...around, identity, layout, disk: createDisk(layout), notes, supervisor, metadata };
-  return options as unknown as DormancyOptions & AgentContext & { supervisor: typeof supervisor };
+  return contextWith({ ...around, identity, layout, disk: createDisk(layout), notes, supervisor, metadata });
 }
 
 test.each(['2.3.8', '3.5.36', newest])('with %s', async (version) => {

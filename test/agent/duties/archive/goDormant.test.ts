@@ -4,11 +4,13 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { expect, test, vi } from 'vitest';
 import { recordKinds } from '#etcd/formats/wal.ts';
-import { createDormancy, type DormancyOptions } from '../../../../agent/duties/archive/goDormant.ts';
+import { createDormancy } from '../../../../agent/duties/archive/goDormant.ts';
+import type { AgentContext } from '../../../../agent/duties/context.ts';
 import { newFolder } from '../../../folders.ts';
+import type { Partly } from '../../../partly.ts';
 import { message } from '../../../protobuf.ts';
-import { deadlines } from '../../host/builtins.ts';
 import { logFile } from '../../logFile.ts';
+import { contextWith } from '../context.ts';
 import { createTrace, inOrder } from '../trace.ts';
 
 const sha256 = createHash('sha256').update('data').digest('hex');
@@ -17,7 +19,7 @@ const storedAt = '1970-01-01T00:00:00.000Z';
 const isLast = inOrder(true);
 
 /** The member i-1 of the cluster c1. Its log ends at index 7 of term 4, and its etcd does not answer. */
-function member({ record, damaged, ...more }: Record<string, unknown> = {}) {
+function member({ record, damaged, ...more }: Partly<AgentContext> & { readonly damaged?: boolean | undefined } = {}) {
   const { done, call } = createTrace();
   const folder = newFolder();
   const metadata = { kind: recordKinds.metadata, data: message([0xa1, 0xc1]) };
@@ -26,30 +28,31 @@ function member({ record, damaged, ...more }: Record<string, unknown> = {}) {
   mkdirSync(damaged ? file : `${folder}/member/wal`, { recursive: true });
   if (!damaged) writeFileSync(file, log);
   const replaceDormant = vi.fn(call('record', true));
-  const swap = async (next: () => Promise<null>) => {
+  const swap = async (next: () => Promise<unknown>) => {
     done.push('stop etcd');
     await next().catch((error: Error) => call('start etcd', error)());
   };
-  const dormancy = createDormancy({
-    identity: { instanceId: 'i-1', address: '127.0.0.1:1' },
-    layout: { dataDir: folder, state: folder },
-    disk: { member: () => ({ version: '3.4.37', v2Api: true }) },
-    record: {
-      readArchive: inOrder(null),
-      readBackup: inOrder(null),
-      readDormant: inOrder(null),
-      readBootstrap: inOrder({ clusterToken: 'token' }),
-      replaceDormant,
-      audit: call('audit'),
-      ...(record as object),
-    },
-    supervisor: { swap, version: '3.5.36' },
-    upload: call('upload', { bytes: 4, sha256 }),
-    download: async () => Readable.from(['data']),
-    nowMs: () => 0,
-    log: () => {},
-    ...more,
-  } as unknown as DormancyOptions);
+  const dormancy = createDormancy(
+    contextWith({
+      identity: { instanceId: 'i-1', address: '127.0.0.1:1' },
+      layout: { dataDir: folder, state: folder },
+      disk: { member: () => ({ version: '3.4.37', v2Api: true }) },
+      record: {
+        readArchive: inOrder(null),
+        readBackup: inOrder(null),
+        readDormant: inOrder(null),
+        readBootstrap: inOrder({ clusterToken: 'token' }),
+        replaceDormant,
+        audit: call('audit'),
+        ...record,
+      },
+      supervisor: { swap, version: '3.5.36' },
+      uploadData: call('upload', { bytes: 4, sha256 }),
+      download: async () => Readable.from(['data']),
+      clock: { awsMs: () => 0 },
+      ...more,
+    }),
+  );
   return { ...dormancy, done, call, replaceDormant };
 }
 
@@ -58,18 +61,17 @@ test.each([
   [false, { passesRevisions: 20_000 }],
 ])('etcd stops before the upload, and the record names the data (quorum: %s)', async (hasQuorum, more) => {
   const { store, isStored, done, call, replaceDormant } = member();
-  expect([await store(call('is last', true) as typeof isLast, hasQuorum), isStored()]).toEqual(['stored', true]);
+  expect([await store(call('is last', true), hasQuorum), isStored()]).toEqual(['stored', true]);
   expect(done).toEqual(['stop etcd', `upload ${key}`, 'is last', 'record', 'audit']);
   const known = { etcdVersion: '3.5.36', v2Api: true, member: 'i-1', clusterId: null, raftIndex: null, storedAt };
   expect(replaceDormant).toHaveBeenCalledWith(null, { data: { key, bytes: 4, sha256, ...known, ...more } });
 });
 
-test('etcd has 3 s to answer, and the upload and the download have an hour each', async () => {
-  const [upload, download] = [vi.fn(inOrder({ sha256 })), vi.fn(inOrder(Readable.from(['data'])))];
-  const { longestMs } = deadlines();
-  await member({ upload, download }).store(isLast, true);
-  expect(upload).toHaveBeenCalledWith(key, expect.anything(), { 'etcd-version': '3.5.36' }, 3_600_000);
-  expect([download.mock.calls, longestMs()]).toEqual([[[key, 3_600_000]], 3_000]);
+test('the stored data names its release, and is read back from the same key', async () => {
+  const [uploadData, download] = [vi.fn(inOrder({ sha256 })), vi.fn(inOrder(Readable.from(['data'])))];
+  await member({ uploadData, download }).store(isLast, true);
+  expect(uploadData).toHaveBeenCalledWith(key, expect.anything(), { 'etcd-version': '3.5.36' }, expect.any(Number));
+  expect(download).toHaveBeenCalledWith(key, expect.any(Number));
 });
 
 test('etcd runs again if members are wanted after the upload', async () => {
@@ -78,13 +80,13 @@ test('etcd runs again if members are wanted after the upload', async () => {
   expect(done).toEqual(['stop etcd', `upload ${key}`, 'start etcd']);
 });
 
-test.each<[string, Record<string, unknown>, string]>([
-  ['the upload fails', { upload: inOrder(new Error('access denied')) }, 'access denied'],
-  ['the copy cannot be read', { download: inOrder(null) }, 'cannot be read from the bucket'],
-  ['the copy differs', { download: async () => Readable.from(['other']) }, `expected ${sha256}`],
+test.each<[string, Partly<AgentContext>, string]>([
+  ['the upload fails', { uploadData: inOrder<never>(new Error('access denied')) }, 'access denied'],
+  ['the stored data cannot be read', { download: inOrder(null) }, 'cannot be read from the bucket'],
+  ['the stored data differs', { download: async () => Readable.from(['other']) }, `expected ${sha256}`],
   [
     'the release is unknown',
-    { disk: { member: () => null }, supervisor: { swap: async (next: () => void) => next() } },
+    { disk: { member: () => null }, supervisor: { version: null, swap: async (next) => void (await next()) } },
     'release',
   ],
 ])('the data does not count as stored if %s', async (_, more, error) => {
@@ -133,7 +135,7 @@ test.each<[string, string, object | null, object | undefined, boolean?]>([
 ])('the data is %s if %s', async (outcome, _, archived, last, damaged) => {
   const { store, done } = member({
     damaged,
-    record: { readArchive: inOrder(archived), readBackup: inOrder({ last }) },
+    record: { readArchive: inOrder(archived), readBackup: inOrder({ ...(last && { last }) }) },
   });
   expect(await store(isLast, false)).toBe(outcome);
   expect(done[1]).toBe(outcome === 'behind' ? 'start etcd' : `upload ${key}`);

@@ -2,12 +2,13 @@
 import { buffer } from 'node:stream/consumers';
 import { afterEach, expect, test, vi } from 'vitest';
 import type { BackupRecord } from '#etcd/data/backups.ts';
-import { type BackupsOptions, createBackups } from '../../../../agent/duties/archive/backups.ts';
+import { createBackups } from '../../../../agent/duties/archive/backups.ts';
 import { makeArchivedBackup, makeBackup } from '../../../../agent/duties/archive/makeBackup.ts';
-import { createReports } from '../../../../agent/duties/reports.ts';
+import type { Upload } from '../../../../agent/host/bucket.ts';
 import { newFolder } from '../../../folders.ts';
+import { partly } from '../../../partly.ts';
 import { healthyMember } from '../../etcd/members.ts';
-import { deadlines } from '../../host/builtins.ts';
+import { contextWith } from '../context.ts';
 import { gatewayStub } from '../gatewayStub.ts';
 
 afterEach(() => void vi.useRealTimers());
@@ -32,13 +33,13 @@ async function follower({ seen = {}, member = {}, record = {}, differs = false, 
   };
   const address = await gatewayStub(1, (path) => (answers[path] ?? refuse(`no ${path}`))());
   const world = { nowMs: startMs, reads: 0, backup: { token: 5, last, busyUntilMs: 0 } as BackupRecord };
-  const upload = vi.fn(async (..._: Parameters<BackupsOptions['upload']>) => ({ bytes: 3, sha256: 'sum' }));
+  const upload = vi.fn(async (..._: Parameters<Upload>) => ({ bytes: 3, sha256: 'sum' }));
   const audit = vi.fn(async () => {});
   const members = ['a', 'b', 'c'].map((id) => ({ id, isLearner: false }));
-  const options = {
+  const context = contextWith({
     identity: { instanceId: 'i-1', cluster: 'orders', address },
     layout: { dataDir: newFolder() },
-    upload,
+    uploadData: upload,
     record: {
       audit,
       readBackup: async () => world.backup,
@@ -47,26 +48,28 @@ async function follower({ seen = {}, member = {}, record = {}, differs = false, 
       readBackupRequest: async () => null,
       readRestoreTest: async () => ({ state: ago(37) }),
       readSettings: async () => null,
-      readData: async () => null,
+      readData: async () => (differs ? { findings: [{ memberId: 'a' }] } : null),
       readLock: async () => null,
-      async replaceBackup({ token }: BackupRecord, next: BackupRecord) {
-        if (token !== world.backup.token) return false;
-        world.backup = { ...next, token: token + 1 };
+      async replaceBackup(before, next) {
+        if (before?.token !== world.backup.token) return false;
+        world.backup = partly({ ...next, token: before.token + 1 });
         return true;
       },
       ...record,
     },
-    observe: async () => ({ seen: { ...healthyMember, ...seen }, member: { clusterId: 'c1', members, ...member } }),
-    differs: async () => differs,
-    nowMs: () => (++world.reads > 200 ? expect.fail('endless loop') : world.nowMs),
-    clock: { sleep: async (ms: number) => (world.nowMs += 5 * ms) },
-    reports: createReports(),
-    log: () => {},
-  } as unknown as BackupsOptions;
-  return { world, upload, audit, options, backups: createBackups(options) };
+    observe: async () => ({
+      seen: { ...healthyMember, ...seen },
+      member: { id: 'a', clusterId: 'c1', members, ...member },
+    }),
+    clock: {
+      preciseMs: () => (++world.reads > 200 ? expect.fail('endless loop') : world.nowMs),
+      sleep: async (ms) => (world.nowMs += 5 * ms),
+    },
+  });
+  return { world, upload, audit, context, backups: createBackups(context) };
 }
 
-test('a base is the data, then its description, and then the record names it', async () => {
+test('a backup is the data, then its description, and then the record names it', async () => {
   const readSettings = async () => ({ archiveLockDays: 2, copyRegion: 'eu-north-1' });
   const { backups, upload, world } = await follower({ record: { readSettings } });
   await backups.round();
@@ -76,30 +79,36 @@ test('a base is the data, then its description, and then the record names it', a
   expect(data?.slice(2)).toEqual([metadata, 30_000, ago(-48)]);
   expect(description?.[0]).toBe(`base/token/log/0000000000000040-0000000000000042-${startMs}-${startMs}.json`);
   expect(description?.[4]).toBe(ago(-48));
-  const base = JSON.parse(String(description && (await buffer(description[1]))));
-  expect(base).toMatchObject({ key: data?.[0], sha256: 'sum', at: ago(0), raftIndex: 40, lastRevision: 70 });
-  expect(base).toMatchObject({ clusterId: 'c1', archivedBytes: 9, writes: 4, copyRegion: 'eu-north-1', v2Api: false });
-  expect([world.backup, backups.lastAt]).toEqual([{ token: 7, last: base, busyUntilMs: 0 }, ago(0)]);
+  const backup = JSON.parse(String(description && (await buffer(description[1]))));
+  expect(backup).toMatchObject({ key: data?.[0], sha256: 'sum', at: ago(0), raftIndex: 40, lastRevision: 70 });
+  expect(backup).toMatchObject({
+    clusterId: 'c1',
+    archivedBytes: 9,
+    writes: 4,
+    copyRegion: 'eu-north-1',
+    v2Api: false,
+  });
+  expect([world.backup, backups.lastAt]).toEqual([{ token: 7, last: backup, busyUntilMs: 0 }, ago(0)]);
   // The data has the snapshot that etcd sends, and never the database on the disk.
   await expect(data && buffer(data[1])).rejects.toThrow('no /maintenance/snapshot');
 });
 
-test('a base without an archive says so, and is not locked by default', async () => {
-  const { options, upload } = await follower({ record: { readArchive: async () => null } });
-  const base = await makeArchivedBackup(options, 1_000);
-  expect(base).toMatchObject({ archive: 'without-log', clusterId: null, archivedBytes: 0, writes: 0 });
+test('a backup without an archive says so, and is not locked by default', async () => {
+  const { context, upload } = await follower({ record: { readArchive: async () => null } });
+  const backup = await makeArchivedBackup(context, 1_000, Date.now);
+  expect(backup).toMatchObject({ archive: 'without-log', clusterId: null, archivedBytes: 0, writes: 0 });
   expect(upload.mock.calls.map((call) => call[4])).toEqual([undefined, undefined]);
 });
 
 test.each([
   [10_000, 'log'],
   [10_001, 'this member has not received entry 40 of the log yet'],
-])('a base waits 10 s for the last archived entry: after %i ms, %s', async (waitedMs, outcome) => {
+])('a backup waits 10 s for the last archived entry: after %i ms, %s', async (waitedMs, outcome) => {
   vi.useFakeTimers({ toFake: ['performance'] });
   const behind = vi.fn(() => status);
   behind.mockImplementationOnce(() => vi.advanceTimersByTime(waitedMs) && { ...status, raftAppliedIndex: '39' });
-  const { options } = await follower({ etcd: { '/maintenance/status': behind } });
-  const made = await makeArchivedBackup(options, 1_000).catch((error: Error) => ({ archive: error.message }));
+  const { context } = await follower({ etcd: { '/maintenance/status': behind } });
+  const made = await makeArchivedBackup(context, 1_000, Date.now).catch((error: Error) => ({ archive: error.message }));
   expect(made.archive).toBe(outcome);
 });
 
@@ -108,13 +117,13 @@ test.each([
   ['it does not answer whether it serves the v2 API', { '/v2/keys/': refuse('timeout') }, true],
   ['it has no quorum for the member list', { '/cluster/member/list': refuse('no leader') }, false],
 ])('a member is backed up if %s', async (_, etcd, v2Api) => {
-  expect(await makeBackup((await follower({ etcd })).options, 'key', 1_000)).toMatchObject({ key: 'key', v2Api });
+  expect(await makeBackup((await follower({ etcd })).context, 'key', 1_000)).toMatchObject({ key: 'key', v2Api });
 });
 
 test('a backup of 2.x requests no snapshot', async () => {
   const etcd = { '/version': () => ({ etcdserver: '2.3.8', etcdcluster: '2.3.0' }) };
-  const { options, upload } = await follower({ etcd });
-  expect(await makeBackup(options, 'key', 1_000)).toMatchObject({ revision: null, v2Api: true });
+  const { context, upload } = await follower({ etcd });
+  expect(await makeBackup(context, 'key', 1_000)).toMatchObject({ revision: null, v2Api: true });
   for (const [, content] of upload.mock.calls) await buffer(content);
 });
 
@@ -144,11 +153,11 @@ test.each([
   [true, ago(37), ['restore-test-overdue']],
   [false, null, []],
 ])('only the leader reports an overdue restore test: leads %s', async (isLeader, restoreTestedAt, headings) => {
-  const { backups, options } = await follower({ member: { isLeader }, record: locked });
+  const { backups, context } = await follower({ member: { isLeader }, record: locked });
   await backups.round();
   expect(backups).toMatchObject({ lastAt: ago(25), archive: 'log', restoreTestedAt });
-  expect(options.reports.all().map(({ heading }) => heading)).toEqual(headings);
-  expect(JSON.stringify(options.reports.all()).includes(ago(37))).toBe(isLeader);
+  expect(context.reports.all().map(({ heading }) => heading)).toEqual(headings);
+  expect(JSON.stringify(context.reports.all()).includes(ago(37))).toBe(isLeader);
 });
 
 test('a requested backup is made once, also while an operation has the lock', async () => {
@@ -163,10 +172,10 @@ test('a requested backup is made once, also while an operation has the lock', as
 
 test('the leader reports a failed restore test, although an earlier one has just succeeded', async () => {
   const readRestoreTest = async () => ({ state: ago(1), failure: { at: ago(0), cause: 'it lacks the entry 7' } });
-  const { backups, options } = await follower({ member: { isLeader: true }, record: { ...locked, readRestoreTest } });
+  const { backups, context } = await follower({ member: { isLeader: true }, record: { ...locked, readRestoreTest } });
   await backups.round();
   const text = expect.stringContaining('it lacks the entry 7');
-  expect(options.reports.all()).toEqual([{ text, heading: 'restore-test-failed' }]);
+  expect(context.reports.all()).toEqual([{ text, heading: 'restore-test-failed' }]);
 });
 
 test('a failed backup keeps the last one, ends its claim, and is left to the others for ten minutes', async () => {
@@ -195,12 +204,6 @@ test('the first backup of a cluster is recorded with the token of its claim', as
   const replaceBackup = vi.fn().mockResolvedValue(true);
   await (await follower({ record: { readBackup: async () => null, replaceBackup } })).backups.round();
   expect(replaceBackup.mock.calls.map(([before]) => before)).toEqual([null, { token: 1 }]);
-});
-
-test('at the deletion, a member waits 3 s for the revision of its etcd', async () => {
-  const { longestMs } = deadlines();
-  await (await follower({ differs: true })).backups.makeLastBackup();
-  expect(longestMs()).toBe(3_000);
 });
 
 const leaderless = { leaderId: null };

@@ -88,7 +88,11 @@ test('a member is not removed through itself', async () => {
 function waiting(phase: AdoptionRecord['phase'], settings: object | null, more: Partly<AgentContext> = {}) {
   const { done, call } = createTrace();
   const record = { readAdoption: async () => ({ phase }), readSettings: async () => settings };
-  const parts = { record, releases: { install: call('install', 'etcd') }, transport: { trustOldCluster: call('trust') } };
+  const parts = {
+    record,
+    releases: { install: call('install', 'etcd') },
+    transport: { trustOldCluster: call('trust') },
+  };
   return { done, reason: createAdoptionWait(contextWith({ ...parts, ...more })) };
 }
 const adopting = { adopt: { endpoints: [] } };

@@ -3,6 +3,7 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { describe, expect, test, vi } from 'vitest';
 import type { TransportMode } from '#etcd/record/start.ts';
 import type { AgentContext } from '../../../../agent/duties/context.ts';
+import { join } from '../../../../agent/duties/membership/join.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { newFolder } from '../../../folders.ts';
 import type { Partly } from '../../../partly.ts';
@@ -11,7 +12,6 @@ import { contextWith } from '../context.ts';
 import { gatewayStub } from '../gatewayStub.ts';
 import { boundedEnter, busyTurns, createTrace, inOrder, membershipOf, noView, viewOf } from '../trace.ts';
 import { volumeWithSpace } from '../volumeWithSpace.ts';
-import { join } from '../../../../agent/duties/membership/join.ts';
 
 const two = [knownMember('i-1'), knownMember('i-2')];
 const unstarted = (at: string, more = {}) => knownMember(at, { name: '', healthy: false, ...more });
@@ -143,7 +143,12 @@ test.each([
 
 test.each<[string, object, Given, string | null]>([
   ['the cluster is dormant', viewOf(two), { record: { readDormant: inOrder<object>({}) } }, null],
-  ['the lock cannot be read', viewOf(two), { record: { readLock: inOrder<never>(new Error('throttled')) } }, 'throttled'],
+  [
+    'the lock cannot be read',
+    viewOf(two),
+    { record: { readLock: inOrder<never>(new Error('throttled')) } },
+    'throttled',
+  ],
   ['the release cannot be installed', viewOf(two), { install: inOrder<never>(new Error('no release')) }, 'no release'],
   ['another agent has the turn', viewOf(two), { turns: busyTurns, install: async () => {} }, 'i-9 has the turn'],
   ['no member answers', noView, {}, 'no member answers'],

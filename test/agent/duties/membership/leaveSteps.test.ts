@@ -176,7 +176,12 @@ test.each<[string, object, Given, string]>([
   ['the quorum needs it', fragile, { drain: inOrder(0) }, 'leaving would lose the quorum'],
   ['its successor can join first', viewOf(three.slice(0, 2)), {}, 'only 1 of 3 members would remain'],
   ['another agent has the turn', follows, { turns: busyTurns }, 'i-9 has the turn'],
-  ['the record does not answer', follows, { record: { readDormant: inOrder<never>(new Error('throttled')) } }, 'throttled'],
+  [
+    'the record does not answer',
+    follows,
+    { record: { readDormant: inOrder<never>(new Error('throttled')) } },
+    'throttled',
+  ],
   ['it has no quorum, and members are wanted', { ...noView, unwanted: false, last: true }, {}, 'no member answers'],
   ['it has no quorum, and is not the last one', { ...noView, unwanted: true, last: false }, {}, 'no member answers'],
 ])('a member stays if %s', async (_, view, more, reason) => {

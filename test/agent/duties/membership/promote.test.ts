@@ -78,9 +78,12 @@ const registration = { memberId: 'id-i-2', started: true };
 type Given = Partly<AgentContext> & { readonly registration?: object | null; readonly answer?: Error };
 
 /** Runs the second round of i-2, with these views. @returns its calls, and then its result */
-async function secondRound(views: readonly object[], { registration: given = registration, answer, ...more }: Given = {}) {
+async function secondRound(
+  views: readonly object[],
+  { registration: given = registration, answer, ...more }: Given = {},
+) {
   const { done, call, turns } = createTrace();
-  const register = (after: object) => void done.push(JSON.stringify(after));
+  const register = (after: object | null) => void done.push(JSON.stringify(after));
   const round = createPromotion(
     contextWith({
       disk: { registration: () => given, register },

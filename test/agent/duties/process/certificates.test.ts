@@ -19,6 +19,7 @@ import { newFolder } from '../../../folders.ts';
 import { forAll } from '../../../forAll.ts';
 import { createTestAuthority, type TestAuthority } from '../../../tasks/certificates/testAuthority.ts';
 import { mountedVolume } from '../../host/mountedVolume.ts';
+import { contextWith } from '../context.ts';
 
 type Answer = { certificates: Record<string, unknown>; trusted: string[] };
 
@@ -48,23 +49,21 @@ function certificates(
   address = instance.address,
   volume: Pick<DataVolume, 'use'> = { use: (work) => work() },
 ): Certificates {
-  return createCertificates({
-    folder: join(folder, 'tls'),
-    volume,
-    signerArn: 'arn:aws:lambda:eu-west-1:123456789012:function:signer',
-    instanceId: 'i-1',
-    address,
-    aws: {
-      nowMs: () => nowMs,
-      proveIdentity: async (signature) => ({ accessKeyId: '', sessionToken: '', date: '', signature }),
-      async invoke(_arn, payload, timeoutMs) {
-        expect(timeoutMs).toBe(15_000);
-        requests.push(payload as CertificateRequest);
-        return { ...(refuses ?? (await answerTo(payload as CertificateRequest))) };
+  return createCertificates(
+    contextWith({
+      identity: { instanceId: 'i-1', address, signerArn: 'arn:aws:lambda:eu-west-1:123456789012:function:signer' },
+      layout: { tls: join(folder, 'tls') },
+      volume,
+      clock: { awsMs: () => nowMs },
+      aws: {
+        proveIdentity: async (signature) => ({ accessKeyId: '', sessionToken: '', date: '', signature }),
+        async invoke(_arn, payload) {
+          requests.push(payload as CertificateRequest);
+          return { ...(refuses ?? (await answerTo(payload as CertificateRequest))) };
+        },
       },
-    },
-    log: () => undefined,
-  });
+    }),
+  );
 }
 
 const instance = { instanceId: 'i-1', address: '10.0.0.1' };

@@ -135,8 +135,11 @@ test.each([
   ['not while etcd is stopped', '1:10:1 -:20:- -:30:-', []],
 ])('progress is noted %s', async (_, rounds, expected) => {
   const [pid, read, noted] = [vi.fn(), vi.fn(), [] as ReturnType<typeof progress>[]];
-  const notes = { progress: () => noted.at(-1) ?? null, noteProgress: async (one: never) => void noted.push(one) };
-  const round = createProgressNoting({ notes, pid, read });
+  const notes = {
+    progress: () => noted.at(-1) ?? null,
+    noteProgress: async (one: ReturnType<typeof progress>) => void noted.push(one),
+  };
+  const round = createProgressNoting(notes, pid, read);
   for (const one of rounds.split(' ')) {
     const [before, commit, after] = one.split(':').map((value) => Number(value) || null);
     pid.mockReturnValue(before);

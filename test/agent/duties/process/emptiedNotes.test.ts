@@ -5,23 +5,22 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import type { MemberSpec } from '#etcd/process/arguments.ts';
 import { openLedger } from '../../../../agent/commands/ledger.ts';
-import { createDormancy, type DormancyOptions } from '../../../../agent/duties/archive/goDormant.ts';
+import { createDormancy } from '../../../../agent/duties/archive/goDormant.ts';
 import { createDisk } from '../../../../agent/duties/process/disk.ts';
-import { createSupervisor, type SuperviseOptions } from '../../../../agent/duties/process/supervise.ts';
-import { createTuning, type TuningOptions } from '../../../../agent/duties/process/tuning.ts';
+import { createSupervisor } from '../../../../agent/duties/process/supervise.ts';
+import { createTuning } from '../../../../agent/duties/process/tuning.ts';
 import { createMetrics } from '../../../../agent/duties/upkeep/metrics.ts';
 import { type Layout, layoutBelow } from '../../../../agent/host/layout.ts';
 import { markersOnData, markersOnRoot } from '../../../../agent/host/markers.ts';
 import type { CommandEnvelope } from '../../../../agent/protocol.ts';
 import { newFolder } from '../../../folders.ts';
+import { partly } from '../../../partly.ts';
 import { contextWith } from '../context.ts';
 
 let layout: Layout;
 beforeEach(() => {
   layout = layoutBelow(newFolder());
 });
-
-const log = () => {};
 
 test('the agent starts with emptied notes, and reads the copy of how its member runs', () => {
   const { state } = layout;
@@ -36,11 +35,10 @@ test('the agent starts with emptied notes, and reads the copy of how its member 
     if (name.endsWith('.json')) truncateSync(join(state, name));
   truncateSync(markersOnData(layout.dataVolume).owner.path);
 
-  expect(
-    createSupervisor({ state, log, etcd: { onExit: log } } as unknown as SuperviseOptions).supervision.starts,
-  ).toBe(0);
-  expect(createTuning({ identity: {}, layout, log } as unknown as TuningOptions).current()).toBeNull();
-  createMetrics(contextWith({ layout }));
+  const context = contextWith({ identity: {}, layout, disk });
+  expect(createSupervisor(context, partly({ state, etcd: { onExit() {} } })).supervision.starts).toBe(0);
+  expect(createTuning(context, () => spec.version).current()).toBeNull();
+  createMetrics(context);
   expect(openLedger(ledger).unfinished()).toEqual([]);
   expect(disk.member()).toEqual(spec);
   // The data of another owner would be set aside.
@@ -60,7 +58,7 @@ test('a file in place of the log counts as lost data', () => {
 test('an emptied note of stored data still prevents a start of etcd', async () => {
   createDisk(layout).keepMember({} as MemberSpec);
   writeFileSync(markersOnRoot(layout.state).storedData.path, '');
-  const dormancy = createDormancy({ layout, log } as unknown as DormancyOptions);
+  const dormancy = createDormancy(contextWith({ layout }));
   expect(dormancy.isStored()).toBe(true);
   await expect(dormancy.store(async () => true, true)).rejects.toThrow(/stored-data.json is damaged/);
 });

@@ -1,8 +1,8 @@
 /** The start guard gives up data only on repeated evidence, and one member at a time. */
 import { expect, test, vi } from 'vitest';
-import { createStartGuard, type StartGuardOptions } from '../../../../agent/duties/process/startGuard.ts';
-import { createReports } from '../../../../agent/duties/reports.ts';
+import { createStartGuard } from '../../../../agent/duties/process/startGuard.ts';
 import { knownMember } from '../../etcd/members.ts';
+import { contextWith } from '../context.ts';
 
 const command = { binary: '/etcd', dataDir: '/data', arguments: ['--name=a', '--initial-cluster-state=new'] };
 const started = { ...command, arguments: ['--name=a', '--initial-cluster-state=existing'] };
@@ -21,7 +21,7 @@ function view(names: string, clusterId = 'c1') {
 function guarded(given: Record<string, unknown> = {}) {
   const part = (name: string, usual: unknown = null) => {
     const results = [name in given ? given[name] : usual].flat();
-    return vi.fn(() => {
+    return vi.fn().mockImplementation(() => {
       const result = results.length > 1 ? results.shift() : results[0];
       if (result instanceof Error) throw result;
       return result;
@@ -29,7 +29,7 @@ function guarded(given: Record<string, unknown> = {}) {
   };
   const [noteReplaced, changed, busy] = [vi.fn(), [] as boolean[], given.busy];
   const sleep = vi.fn((_ms: number) => (given.late ? Promise.resolve() : new Promise(() => {})));
-  const guard = createStartGuard({
+  const context = contextWith({
     identity: { instanceId: 'a', address: 'a', ...(given.identity as object) },
     disk: {
       hasMember: part('hasMember', true),
@@ -39,23 +39,20 @@ function guarded(given: Record<string, unknown> = {}) {
       previousMember: part('previous'),
     },
     notes: { progress: part('progress'), replaced: part('replaced'), noteReplaced },
-    readLog: part('log', end),
-    freeBytes: part('freeBytes'),
-    hostProblem: part('hostProblem'),
     readClusterView: part('view', view('Abc')),
     record: { readLock: part('lock') },
     turns: {
-      async take(_: string, work: (turn: object) => Promise<{ changed: boolean }>) {
-        if (busy) return { busy };
-        const done = await work({ check: part('check') });
+      async take(_, work) {
+        if (typeof busy === 'string') return { busy };
+        const done = await work({ check: part('check'), renew: async () => {} });
         changed.push(done.changed);
         return { ...done, busy: null };
       },
     },
     clock: { epochMs: () => 100_000_000, sleep },
-    reports: createReports(),
-    log: () => {},
-  } as unknown as StartGuardOptions);
+  });
+  const host = { readLog: part('log', end), freeBytes: part('freeBytes'), hostProblem: part('hostProblem') };
+  const guard = createStartGuard(context, host);
   const decide = (cause = {}) => guard.decide(command, { meant: false, lastOutput: '', failures: 0, ...cause });
   return { guard, decide, noteReplaced, changed, sleep };
 }

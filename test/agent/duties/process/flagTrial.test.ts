@@ -6,14 +6,14 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { hasCheckpoints } from '#etcd/process/flags.ts';
 import type { FlagState, FlagsRecord } from '#etcd/process/flagTrial.ts';
 import { createSupervisor, type StartCause } from '../../../../agent/duties/process/supervise.ts';
-import { createTuning, type TuningOptions } from '../../../../agent/duties/process/tuning.ts';
+import { createTuning } from '../../../../agent/duties/process/tuning.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import type { Observation } from '../../../../agent/duties/view/observe.ts';
-import { systemClock } from '../../../../agent/host/clock.ts';
 import type { EtcdCommand, EtcdExitReport, EtcdProcess } from '../../../../agent/host/etcdProcess.ts';
 import { writeDurably } from '../../../../agent/host/files.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { newFolder } from '../../../folders.ts';
+import { contextWith } from '../context.ts';
 
 const [good, other, bad] = ['max-txn-ops=500', 'max-txn-ops=600', 'max-concurrent-streams=99999999999'];
 const message = 'invalid value "99999999999" for flag -max-concurrent-streams: value out of range';
@@ -84,26 +84,22 @@ async function startAgent(name: string, { version = '3.5.36', state = 'existing'
       onExit = listener;
     },
   };
-  const clock = { ...systemClock, monotonicMs: () => nowMs, epochMs: () => nowMs, sleep: async () => {} };
-  const shared = { log: () => {}, versionOf: ({ binary }: EtcdCommand) => binary, clock };
+  const clock = { monotonicMs: () => nowMs, epochMs: () => nowMs, sleep: async () => {} };
+  const versionOf = ({ binary }: EtcdCommand) => binary;
   const reports = createReports();
   const readClusterView = async () => ({
-    seen: clusterVersion && {
-      peers: [{ address: '127.0.0.1:1', version, healthy: true, clusterVersion }],
-      members: [],
-    },
+    seen:
+      clusterVersion === null
+        ? null
+        : {
+            peers: [{ address: '127.0.0.1:1', version, healthy: true, clusterVersion }],
+            members: [],
+          },
   });
-  const identity = { instanceId: name };
-  const tuning = createTuning({
-    ...shared,
-    identity,
-    layout,
-    record,
-    reports,
-    readClusterView,
-  } as unknown as TuningOptions);
-  const supervisor = createSupervisor({
-    ...shared,
+  const context = contextWith({ identity: { instanceId: name }, clock, layout, record, reports, readClusterView });
+  const tuning = createTuning(context, versionOf);
+  const supervisor = createSupervisor(context, {
+    versionOf,
     etcd,
     state: null,
     isOfFlags: tuning.explainsExit,

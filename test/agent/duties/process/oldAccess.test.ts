@@ -1,14 +1,17 @@
 import { rootCertificates } from 'node:tls';
 import { expect, test } from 'vitest';
 import { createOldAccess } from '../../../../agent/duties/process/oldAccess.ts';
+import { partly } from '../../../partly.ts';
+import { awsAnswering } from '../context.ts';
 import { gatewayStub } from '../gatewayStub.ts';
 
 const [ca = '', crossSigned = '', certificate = ''] = rootCertificates;
 
 function access(secret: object, settings: object | null = { adopt: { secretArn: 'arn' } }) {
-  const call = async (_: string, __: string, { SecretId }: { SecretId: string }) =>
-    SecretId === 'arn' && { SecretString: JSON.stringify({ ca, ...secret }) };
-  return createOldAccess({ call } as never, { readSettings: async () => settings } as never);
+  const aws = awsAnswering(async (_service, _action, input) =>
+    'SecretId' in input && input.SecretId === 'arn' ? { SecretString: JSON.stringify({ ca, ...secret }) } : {},
+  );
+  return createOldAccess(aws, partly({ readSettings: async () => settings }));
 }
 
 test.each<[Parameters<typeof access>, string, string]>([

@@ -1,21 +1,21 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { MemberSpec } from '#etcd/process/arguments.ts';
 import type { KnownMember } from '#etcd/rules/knownMembers.ts';
-import {
-  nextStep,
-  type RestartForSettingsOptions,
-  restartForSettings,
-} from '../../../../agent/duties/process/restartForSettings.ts';
+import type { AgentContext } from '../../../../agent/duties/context.ts';
+import { nextStep, restartForSettings } from '../../../../agent/duties/process/restartForSettings.ts';
 import type { Tuning } from '../../../../agent/duties/process/tuning.ts';
 import type { ClusterView } from '../../../../agent/duties/view/clusterView.ts';
 import type { EtcdCommand } from '../../../../agent/host/etcdProcess.ts';
+import type { Partly } from '../../../partly.ts';
+import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
 import { resultAfter, useTimersWithSleep } from '../../timersWithSleep.ts';
+import { contextWith } from '../context.ts';
 import { freeTurns } from '../freeTurns.ts';
 
 const viewOf = (size: number): ClusterView => {
   const members = Array.from({ length: size }, (_, index) => knownMember(`i-${index}`, { healthy: index !== 1 }));
-  return { seen: { members, leaderId: 'id-i-2', version: '3.5.36' } } as unknown as ClusterView;
+  return partly<ClusterView>({ seen: { members, leaderId: 'id-i-2', version: '3.5.36' } });
 };
 const step = (size: number, ...alarms: string[]) => nextStep(viewOf(size), 'i-0', false, alarms);
 
@@ -42,7 +42,7 @@ test.each<[string, Partial<KnownMember>[], object, object?]>([
   ['an instance without a member waits', [{ name: 'i-9' }], { reason: 'this instance is not a member yet' }],
 ])('%s', (_, changes, expected, more = {}) => {
   const members = changes.map((change, index) => knownMember(`i-${index}`, change));
-  const view = { seen: { members, leaderId: 'id-i-0', version: '3.5.36', ...more } } as unknown as ClusterView;
+  const view = partly<ClusterView>({ seen: { members, leaderId: 'id-i-0', version: '3.5.36', ...more } });
   expect(nextStep(view, 'i-0', false, [])).toMatchObject(expected);
 });
 
@@ -52,7 +52,7 @@ test('a leader restarts if etcd has rejected the handover', () => {
     leaderId: 'id-i-0',
     version: '3.5.36',
   };
-  expect(nextStep({ seen } as unknown as ClusterView, 'i-0', true, [])).toEqual({ action: 'restart' });
+  expect(nextStep(partly({ seen }), 'i-0', true, [])).toEqual({ action: 'restart' });
 });
 
 const noNewFlags: Partial<Tuning> = { review: async () => {}, whileTrying: (restart) => restart() };
@@ -78,30 +78,32 @@ describe('a member of three', () => {
     const done: string[] = [];
     const note = (what: string) => async () => void done.push(`${what} ${Date.now() / 1_000}`);
     const readLock = async () => (Date.now() >= lockedFromMs ? { holder: 'upgrade-1', purpose: 'Upgrade' } : null);
-    const options = {
+    let isRead = false;
+    const context = contextWith({
       identity: { instanceId: 'i-0' },
       disk: { member: () => null },
       record: { readLock, audit: async () => {} },
-      aws: { nowMs: () => 0 },
+      clock: { awsMs: () => 0 },
       turns: freeTurns(),
-      log: () => {},
       readClusterView: async () => (done.includes('restart 2') && later) || view,
       observe: async () => ({ seen: { alarms: [], readAndWrite: { ok: Date.now() >= healthyFromMs } } }),
       supervisor: { pid, restart: note('restart') },
-      drain: () => note('drain')().then(() => 2_000),
-      undrain: note('undrain'),
-      membership: () => ({ moveLeader: note('hand over') }),
-      uptimeSeconds: async () => 60,
-      isStale: () => stale,
-    } as unknown as RestartForSettingsOptions;
-    let isRead = false;
-    const tuning = {
-      ...noNewFlags,
-      refresh: async () => (isRead = true),
-      isPending: () => isRead,
-      changesElections: () => elections,
-    };
-    const reason = await resultAfter(400_000, restartForSettings(tuning as unknown as Tuning, options));
+      etcd: { membership: () => ({ moveLeader: note('hand over') }) },
+      transport: { isStale: () => stale },
+      tuning: {
+        ...noNewFlags,
+        async refresh() {
+          isRead = true;
+        },
+        isPending: () => isRead,
+        changesElections: () => elections,
+      },
+    });
+    const draining = { drain: () => note('drain')().then(() => 2_000), undrain: note('undrain') };
+    const reason = await resultAfter(
+      400_000,
+      restartForSettings(context, draining, async () => 60),
+    );
     return [...done, reason];
   }
 
@@ -136,9 +138,14 @@ describe('an only member', () => {
   });
 
   /** @returns why it was restarted, or why not; null if no restart was necessary */
-  async function restart(lock: object, isStale: boolean, isPending: boolean, more = {}): Promise<string | null> {
+  async function restart(
+    lock: object,
+    isStale: boolean,
+    isPending: boolean,
+    more: Partly<AgentContext> = {},
+  ): Promise<string | null> {
     let restartedFor: string | null = null;
-    const options = {
+    const context = contextWith({
       identity: { instanceId: 'i-0' },
       disk: {
         member: () => member,
@@ -152,20 +159,20 @@ describe('an only member', () => {
           restartedFor = why;
         },
       },
-      aws: { nowMs: () => 2 },
+      clock: { awsMs: () => 2 },
       turns: freeTurns(),
       readClusterView: async () => ({ seen }),
       observe: async () => ({ seen: { alarms: [], readAndWrite: { ok: true } } }),
       supervisor: {
-        async restart(change: (command: EtcdCommand) => EtcdCommand) {
-          started = change(command);
+        async restart(change) {
+          started = change?.(command) ?? command;
         },
       },
-      isStale: () => isStale,
+      transport: { isStale: () => isStale },
+      tuning: { ...noNewFlags, refresh: async () => {}, isPending: () => isPending },
       ...more,
-    } as unknown as RestartForSettingsOptions;
-    const tuning = { ...noNewFlags, refresh: async () => {}, isPending: () => isPending } as Tuning;
-    return (await restartForSettings(tuning, options)) ?? restartedFor;
+    });
+    return (await restartForSettings(context, partly({}))) ?? restartedFor;
   }
 
   test('restarts for renewed certificates also under the lock of a halted upgrade, as they expire', async () => {
@@ -175,7 +182,9 @@ describe('an only member', () => {
   });
 
   test('takes no turn for settings under that lock', async () => {
-    expect(await restart(halted, false, true, { turns: null })).toBe('upgrade-1 holds the lock (RollingUpgrade)');
+    expect(await restart(halted, false, true, { turns: { take: () => expect.fail('a turn was taken') } })).toBe(
+      'upgrade-1 holds the lock (RollingUpgrade)',
+    );
   });
 
   test('restarts without the small snapshot count of an upgrade that was abandoned', async () => {
@@ -189,9 +198,11 @@ describe('an only member', () => {
   test('stops accepting the certificates of the old members once the adoption has ended', async () => {
     const { tuning: _, ...usual } = member;
     member = { ...usual, admitsOldPeers: true };
-    const inPhase = (phase: string, isStale = false) => {
+    const inPhase = (phase: 'removing' | 'adopted', isStale = false) => {
       let why: unknown = null;
-      const audit = async (entry: { why: string }) => (why = entry.why);
+      const audit = async (entry: { why: string }) => {
+        why = entry.why;
+      };
       const record = { readLock: async () => null, readAdoption: async () => ({ phase }), audit };
       return restart({}, isStale, false, { record }).then(() => why);
     };

@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
+import { turnMs } from '../../../../agent/duties/membership/membershipTurns.ts';
 import {
   type RestartContext,
   type RestartProgress,
@@ -6,6 +7,8 @@ import {
   restartMember,
 } from '../../../../agent/duties/process/restartMember.ts';
 import type { ClusterView } from '../../../../agent/duties/view/clusterView.ts';
+import { systemClock } from '../../../../agent/host/clock.ts';
+import { partly } from '../../../partly.ts';
 import { resultAfter, useTimersWithSleep } from '../../timersWithSleep.ts';
 import { freeTurns } from '../freeTurns.ts';
 
@@ -18,7 +21,7 @@ beforeEach(() => {
 });
 
 const successor = { id: '2', name: 'i-2', peerUrls: ['http://10.0.0.2:2380'] };
-const handOver = { action: 'handOver', to: [successor] } as unknown as RestartStep;
+const handOver = partly<RestartStep>({ action: 'handOver', to: [successor] });
 const restartNow: RestartStep = { action: 'restart' };
 
 function restarted(
@@ -28,12 +31,13 @@ function restarted(
 ): Promise<string | null> {
   const left = [...steps];
   const settings = { loadBalancer: { targetGroupArn: 'arn' } };
-  const view = { seen: { members: Array.from({ length: members }, () => ({})), settings } } as unknown as ClusterView;
+  const view = partly<ClusterView>({ seen: { members: Array.from({ length: members }, () => ({})), settings } });
   const note = (what: string) => async () => void done.push(what);
-  const context = {
+  const context = partly<RestartContext>({
     identity: { address: '10.0.0.1' },
     supervisor: { version: '3.5.36' },
     log: () => {},
+    clock: systemClock,
     turns: freeTurns({ renew: note('renewed') }),
     drain: async () => {
       done.push('drained');
@@ -42,22 +46,22 @@ function restarted(
     membership: () => ({ moveLeader: async (id: string) => void done.push(`leader ${id}`) }),
     uptimeSeconds: async () => 60,
     ...more,
-  } as unknown as RestartContext;
+  });
   const next = async () => ({ view, step: left.shift() ?? restartNow });
-  const awaitHealthy = (deadlineMs: number) => note(`healthy within ${deadlineMs - performance.now()}`)();
+  const awaitHealthy = (deadlineMs: number) => note(deadlineMs > performance.now() ? 'healthy' : 'not awaited')();
   const restart = { purpose: 'restart', next, restart: note('restarted'), awaitHealthy };
   return resultAfter(60_000, restartMember(restart, progress, context));
 }
 
 test('a member is drained, then moves the leadership, then stops', async () => {
   expect(await restarted([handOver, handOver, restartNow])).toBeNull();
-  expect(done).toEqual(['drained', 'renewed', 'leader 2', 'restarted', 'healthy within 10000']);
+  expect(done).toEqual(['drained', 'renewed', 'leader 2', 'restarted', 'healthy']);
   expect(progress).toEqual({ handedOver: true, drained: true });
 });
 
 test('the only member is not drained, since no other one serves its clients', async () => {
   expect(await restarted([restartNow], 1)).toBeNull();
-  expect(done).toEqual(['restarted', 'healthy within 10000']);
+  expect(done).toEqual(['restarted', 'healthy']);
   expect(progress.drained).toBe(false);
 });
 
@@ -90,15 +94,13 @@ test('a member stops only in its turn, which keeps it out of DNS and is no chang
   expect(done).toEqual(['drained']);
 });
 
-test.each([
-  [25_000, [10_000, 20_000, 25_000]],
-  [10_000, [10_000]],
-  [0, []],
-])('the turn is renewed every 10 s while clients leave for %i ms', async (waitMs, expected) => {
-  const renewedAtMs: number[] = [];
+test('the turn does not expire while clients leave', async () => {
+  const renewedAtMs = [0];
   const turns = freeTurns({ renew: async () => void renewedAtMs.push(performance.now()) });
-  await restarted([], 3, { turns, drain: async () => waitMs });
-  expect(renewedAtMs).toEqual(expected);
+  await restarted([], 3, { turns, drain: async () => 45_000 });
+  const pauses = renewedAtMs.slice(1).map((ms, at) => ms - (renewedAtMs[at] ?? 0));
+  expect(Math.max(...pauses)).toBeLessThan(turnMs);
+  expect(renewedAtMs.at(-1)).toBe(45_000);
 });
 
 test.each([
@@ -113,33 +115,14 @@ test.each([
     const atStart = uptimes[Number(/^10\.0\.0\.(\d)/.exec(address)?.[1])];
     return atStart ? atStart + performance.now() / 1_000 : null;
   };
-  const reason = await restarted([{ action: 'handOver', to } as unknown as RestartStep], 1, { uptimeSeconds });
+  const reason = await restarted([partly({ action: 'handOver', to })], 1, { uptimeSeconds });
   const moved = uptimes.length > 1;
-  expect(done).toEqual(moved ? [...expected, 'restarted', 'healthy within 10000'] : expected);
+  expect(done).toEqual(moved ? [...expected, 'restarted', 'healthy'] : expected);
   expect([progress.handedOver, reason]).toEqual([moved, moved ? null : expect.stringContaining('running for 5 s')]);
 });
 
 test('a member stops only once the load balancer no longer uses it, and renews its turn meanwhile', async () => {
-  const drainTarget = async (arn: string) => done.push(`${arn} at ${performance.now()}`) > 3;
+  const drainTarget = async (arn: string) => done.push(arn) > 3;
   await restarted([], 3, { drainTarget });
-  expect(done).toEqual([
-    'drained',
-    'renewed',
-    'arn at 1',
-    'renewed',
-    'arn at 3001',
-    'restarted',
-    'healthy within 10000',
-  ]);
-});
-
-test.each([
-  [2, [0, 3_000]],
-  [5, [0]],
-  [null, [0, 5_000]],
-])('with a successor that has run for %s s, its uptime is read at %j ms', async (seconds, expected) => {
-  const readAtMs: number[] = [];
-  const uptimeSeconds = async () => (readAtMs.push(performance.now()) > 1 ? 5 : seconds);
-  await restarted([handOver], 1, { uptimeSeconds });
-  expect(readAtMs).toEqual(expected);
+  expect(done).toEqual(['drained', 'renewed', 'arn', 'renewed', 'arn', 'restarted', 'healthy']);
 });

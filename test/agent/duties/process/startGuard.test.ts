@@ -1,12 +1,13 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { LogOnDisk, RaftProgress } from '#etcd/data/progress.ts';
-import type { MembershipTurns } from '../../../../agent/duties/membership/membershipTurns.ts';
 import { createStartGuard, type StartGuard } from '../../../../agent/duties/process/startGuard.ts';
 import type { StartCause } from '../../../../agent/duties/process/supervise.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
-import type { ClusterState, ClusterView } from '../../../../agent/duties/view/clusterView.ts';
+import type { ClusterView } from '../../../../agent/duties/view/clusterView.ts';
 import type { Replaced } from '../../../../agent/host/markers.ts';
+import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
+import { contextWith } from '../context.ts';
 import { freeTurns } from '../freeTurns.ts';
 
 const command = { binary: '/etcd', dataDir: '/data', arguments: ['--initial-cluster-state=new'] };
@@ -39,7 +40,7 @@ function readClusterView(): ClusterView {
   const up = listed.filter((id) => healthy.includes(id));
   if (up.length * 2 <= listed.length) return { seen: null, reason: 'no member answers a linearizable read' };
   const members = listed.map((id) => knownMember(`i-${id[0]}`, { id, healthy: up.includes(id) }));
-  return { seen: { clusterId: 'c1', members, sinceChangeMs: 60_000 } as unknown as ClusterState };
+  return partly({ seen: { clusterId: 'c1', members, sinceChangeMs: 60_000 } });
 }
 
 beforeEach(() => {
@@ -51,7 +52,7 @@ beforeEach(() => {
   healthy = ['b', 'c'];
   looks = 0;
   reports = createReports();
-  guard = createStartGuard({
+  const context = contextWith({
     identity: { instanceId: 'i-a', address: '10.0.0.1' },
     disk: {
       hasMember: () => disk.member,
@@ -61,15 +62,12 @@ beforeEach(() => {
       previousMember: () => null,
     },
     notes: { progress: () => progress, forgetMember, replaced: () => replaced, noteReplaced },
-    readLog: () => end,
-    freeBytes: () => null,
-    hostProblem: async () => null,
     readClusterView: async () => readClusterView(),
     record: { readLock: async () => null },
-    turns: freeTurns() as MembershipTurns,
+    turns: freeTurns(),
     reports,
-    log: () => {},
   });
+  guard = createStartGuard(context, { readLog: () => end, freeBytes: () => null, hostProblem: async () => null });
 });
 
 describe('etcd', () => {

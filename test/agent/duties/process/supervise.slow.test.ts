@@ -10,6 +10,7 @@ import { supervisedChild } from '../../../../agent/host/supervisedChild.ts';
 import { eventually } from '../../../cluster/cluster.ts';
 import { ownAddress } from '../../../loopback.ts';
 import { memberName, singleMember } from '../../etcdServer.ts';
+import { contextWith } from '../context.ts';
 
 const version = '3.5.36';
 const address = ownAddress(3);
@@ -34,10 +35,9 @@ afterEach(async () => {
 function supervisor(): Supervisor {
   const etcd = supervisedChild(join(folder, 'etcd.pid'), join(folder, 'etcd.log'));
   const log = (event: string) => void events.push(event);
-  const created = createSupervisor({
+  const created = createSupervisor(contextWith({ log }), {
     etcd,
     state: folder,
-    log,
     versionOf: () => version,
     beforeStart: async (given) => given,
   });

@@ -1,8 +1,9 @@
 /** A supervisor of a fake process, with fake timers. */
 import { vi } from 'vitest';
-import { createSupervisor, type SuperviseOptions } from '../../../../agent/duties/process/supervise.ts';
+import { createSupervisor, type Supervised } from '../../../../agent/duties/process/supervise.ts';
 import type { EtcdCommand, EtcdExitReport } from '../../../../agent/host/etcdProcess.ts';
 import { useTimersWithSleep } from '../../timersWithSleep.ts';
+import { contextWith } from '../context.ts';
 
 export const old: EtcdCommand = { binary: 'old', arguments: [], dataDir: '/data' };
 export const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms);
@@ -31,9 +32,14 @@ export function supervised(state: string | null = null, pid: number | null = nul
     lastOutput: vi.fn(async () => 'panic: bad page'),
     onExit: (given: typeof listener) => (listener = given),
   };
-  const decide = vi.fn<SuperviseOptions['beforeStart']>(async (command) => command);
+  const decide = vi.fn<Supervised['beforeStart']>(async (command) => command);
   const log = vi.fn();
-  const supervisor = createSupervisor({ etcd, state, log, versionOf: ({ binary }) => binary, beforeStart: decide });
+  const supervisor = createSupervisor(contextWith({ log }), {
+    etcd,
+    state,
+    versionOf: ({ binary }) => binary,
+    beforeStart: decide,
+  });
   /** Ends etcd after each wait, and leaves 1 ms for a restart without back-off. */
   async function crash(afterMs = [0], how = 'exit 1'): Promise<void> {
     for (const ms of afterMs) {

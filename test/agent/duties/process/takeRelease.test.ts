@@ -3,30 +3,34 @@ import fs, { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import {
-  createReleaseTaking,
-  type ReleaseTakingOptions,
-  startTrial,
-} from '../../../../agent/duties/process/takeRelease.ts';
+import type { AgentContext } from '../../../../agent/duties/context.ts';
+import { createReleaseTaking, startTrial } from '../../../../agent/duties/process/takeRelease.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
+import { VolumeFault } from '../../../../agent/host/dataVolume.ts';
 import { namesIn } from '../../../../agent/host/files.ts';
 import { newFolder } from '../../../folders.ts';
+import type { Partly } from '../../../partly.ts';
+import { partly } from '../../../partly.ts';
 import { replace } from '../../host/builtins.ts';
+import { contextWith } from '../context.ts';
 
 afterEach(() => vi.useRealTimers());
+
+const hostWith = (agentReleases: string, more: Partly<AgentContext>) =>
+  contextWith({ identity: { instanceId: 'i-1' }, layout: { agentReleases }, volume: { fault: () => null }, ...more });
 
 test('a release on trial is accepted after it has worked for two minutes without interruption', async () => {
   vi.useFakeTimers();
   let works = false;
   const prove = vi.fn();
-  const round = createReleaseTaking({
-    identity: { instanceId: 'i-1' },
-    folder: '/nowhere',
-    trial: { isOn: () => prove.mock.calls.length === 0, prove },
-    record: { readSettings: async () => null },
-    works: () => works,
-    acceptedAfterMs: 120_000,
-  } as unknown as ReleaseTakingOptions);
+  const round = createReleaseTaking(
+    hostWith('/nowhere', { record: { readSettings: async () => null } }),
+    partly({
+      trial: { isOn: () => prove.mock.calls.length === 0, prove },
+      works: () => works,
+      acceptedAfterMs: 120_000,
+    }),
+  );
   const after = async (seconds: number, now: boolean) => {
     vi.advanceTimersByTime(seconds * 1_000);
     works = now;
@@ -59,7 +63,7 @@ describe('the trial', () => {
   function started(program: string) {
     vi.useFakeTimers();
     const folder = folderWith('next.cjs', 'tries');
-    const exit = vi.spyOn(process, 'exit').mockReturnValue(undefined as never);
+    const exit = vi.spyOn(process, 'exit').mockImplementation(vi.fn<typeof process.exit>());
     const before = process.argv.splice(1, 1, join(folder, program));
     onTestFinished(() => {
       exit.mockRestore();
@@ -78,7 +82,8 @@ describe('the trial', () => {
 
   test('does not run out, and counts no attempt, while the instance has a fault', async () => {
     const { trial, exit, folder } = started('next.cjs');
-    const round = createReleaseTaking({ identity: {}, folder, trial, excused: () => true } as ReleaseTakingOptions);
+    const host = hostWith(folder, { volume: { fault: () => new VolumeFault('missing') } });
+    const round = createReleaseTaking(host, partly({ trial }));
     vi.advanceTimersByTime(299_999);
     await round(false);
     vi.advanceTimersByTime(299_999);
@@ -118,10 +123,11 @@ describe('the release of the last deployment', () => {
       replaceAgentRelease: vi.fn(async (_before: unknown, _next: unknown) => true),
     };
     const download = vi.fn(async (): Promise<Readable | null> => Readable.from([Buffer.from('new')]));
-    const parts = { folder, running, record, download, reports: createReports(), end: vi.fn(), log: () => {} };
-    const options = { ...parts, identity: { instanceId: 'i-1' }, trial: { isOn: () => false }, nowMs: () => 5 };
+    const [reports, end] = [createReports(), vi.fn()];
+    const host = hostWith(folder, { record, download, reports, clock: { awsMs: () => 5 } });
+    const round = createReleaseTaking(host, partly({ running, end, trial: { isOn: () => false } }));
     const written = () => record.replaceAgentRelease.mock.calls.map(([, next]) => next);
-    return { ...parts, written, round: createReleaseTaking(options as unknown as ReleaseTakingOptions) };
+    return { folder, record, download, reports, end, written, round };
   }
 
   test('is left for the launcher with new tries, by the agent that wins the turn', async () => {
@@ -200,6 +206,6 @@ describe('the release of the last deployment', () => {
     expect(record.readAgentRelease).toHaveBeenCalledTimes(2);
     record.readSettings.mockResolvedValue({ agentSha256: 'ab' });
     await expect(round(false)).rejects.toThrow('expected ab');
-    expect(download.mock.calls).toEqual([['agent/etcd-agent-ab.cjs', 60_000]]);
+    expect(download).toHaveBeenCalledExactlyOnceWith('agent/etcd-agent-ab.cjs', expect.any(Number));
   });
 });

@@ -8,9 +8,11 @@ import { clientPort } from '#etcd/dns/addresses.ts';
 import { lastingNames } from '#etcd/dns/endpointNames.ts';
 import { presentToEtcd, reachEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
 import { HandshakeFailed } from '../../../../agent/clients/http.ts';
-import { createTransport, type TransportOptions } from '../../../../agent/duties/process/transport.ts';
+import { createTransport } from '../../../../agent/duties/process/transport.ts';
 import { newFolder } from '../../../folders.ts';
+import { partly } from '../../../partly.ts';
 import { createTestAuthority } from '../../../tasks/certificates/testAuthority.ts';
+import { contextWith } from '../context.ts';
 
 test('a member that serves HTTP and TLS is checked for TLS too, since agents fall back to HTTP', async () => {
   const address = '127.20.250.1';
@@ -18,12 +20,12 @@ test('a member that serves HTTP and TLS is checked for TLS too, since agents fal
   const place = { instanceId: 'i-1', address, domain: 'etcd.etcd.internal' };
   const [own, server] = [await authority.issue('client', place), await authority.issue('server', place)];
   let [alsoPlain, serial] = [true, 'AB'];
-  const transport = createTransport({
-    certificates: { identity: () => ({ ...own, authorities: authority.certificate }), serverSerial: () => serial },
-    disk: { member: () => ({ version: '3.5.36', tls: {}, alsoPlain }) },
-    address,
-    state: '/nowhere',
-  } as unknown as TransportOptions);
+  const disk = { member: () => ({ version: '3.5.36', tls: {}, ...(alsoPlain && { alsoPlain }) }) };
+  const transport = createTransport(
+    contextWith({ identity: { address }, layout: { state: '/nowhere' }, disk }),
+    partly({ identity: () => ({ ...own, authorities: authority.certificate }), serverSerial: () => serial }),
+    partly({}),
+  );
   expect(await transport.refusesTls()).toBe(true);
   const etcd = createServer({ key: server.key, cert: server.certificate }).listen(clientPort, address);
   await once(etcd, 'listening');
@@ -38,19 +40,23 @@ test('a member that serves HTTP and TLS is checked for TLS too, since agents fal
 
 afterEach(() => presentToEtcd(null));
 
-const specs = { none: null, plain: {}, both: { tls: {}, alsoPlain: true }, tls: { tls: {} } };
+const specs = { none: null, plain: {}, both: { tls: {}, alsoPlain: true }, tls: { tls: {} } } as const;
+const [noOld, oldCa] = [
+  { authorities: '', chain: '' },
+  { authorities: 'old CA', chain: '' },
+];
 const signedBy = (issuer: string, serial = '1') => ({ trusted: [issuer], issuer, serials: [serial] });
 
-function agent(serves: keyof typeof specs, item: object | null = null, version = '3.5.36', more = {}) {
+function agent(serves: keyof typeof specs, item: object | null = null, version = '3.5.36', trust = async () => noOld) {
   const certificates = {
-    files: 'the files',
+    files: { trusted: 'trusted.crt' },
     onDisk: vi.fn((): object | null => signedBy('a')),
     identity: () => ({}),
     ensure: vi.fn(async () => false),
     renew: vi.fn(async () => {}),
     serverNames: () => ['etcd.zone.internal'],
     endsAtMs: () => 0,
-    problems: () => ['not renewed'],
+    problems: () => [{ text: 'not renewed' }],
   };
   const record = {
     readTransport: vi.fn(async () => item),
@@ -59,8 +65,13 @@ function agent(serves: keyof typeof specs, item: object | null = null, version =
   };
   const disk = { member: () => specs[serves] && { version, ...specs[serves] } };
   const state = newFolder();
-  const options = { certificates, record, disk, state, log: vi.fn(), ...more };
-  return { ...options, transport: createTransport(options as unknown as TransportOptions) };
+  const log = vi.fn();
+  const transport = createTransport(
+    contextWith({ identity: {}, record, disk, layout: { state }, log }),
+    partly(certificates),
+    { trust },
+  );
+  return { certificates, record, disk, state, log, transport };
 }
 
 /** Returns the schemes that a call of etcd tries. */
@@ -115,7 +126,7 @@ test.each([
     const { transport, certificates } = agent('tls');
     certificates.ensure.mockResolvedValueOnce(are).mockRejectedValue(new Error('none is valid'));
     certificates.renew.mockRejectedValue(new Error('no signer'));
-    expect([await transport[how](), await schemes()]).toEqual(['the files', 'https']);
+    expect([await transport[how](), await schemes()]).toEqual([certificates.files, 'https']);
     expect(certificates.renew).toHaveBeenCalledTimes(count);
     await expect(transport[how]()).rejects.toThrow('none is valid');
   },
@@ -139,14 +150,14 @@ test('certificates are renewed for the domain of the cluster, also if the record
   await transport.renew();
   expect([certificates.ensure.mock.calls, await schemes()]).toEqual([
     [
-      [lastingNames('etcd.zone.internal'), undefined],
-      [[], undefined],
+      [lastingNames('etcd.zone.internal'), noOld],
+      [[], noOld],
     ],
     'https',
   ]);
   expect([transport.state(), transport.problems()]).toEqual([
     { endsAt: '1970-01-01T00:00:00.000Z', names: ['etcd.zone.internal'] },
-    ['not renewed'],
+    [{ text: 'not renewed' }],
   ]);
 });
 
@@ -205,24 +216,23 @@ test.each<[string, string, object | null, object | null, string]>([
   ['the record of the transport, not the old cluster', 'https', { settled: 'plain' }, null, 'http'],
   ['the first members, not the old cluster', 'https', null, { members: [] }, 'http'],
 ])('with the setting adopt, calls follow %s', async (_, scheme, item, born, expected) => {
-  const oldAccess = { trust: async () => 'old CA' };
-  const { transport, record, certificates } = agent('none', item, '3.5.36', { oldAccess });
+  const { transport, record, certificates } = agent('none', item, '3.5.36', async () => oldCa);
   record.readBootstrap.mockResolvedValue(born);
   record.readSettings.mockResolvedValue({ adopt: { endpoints: [`${scheme}://old:2379`] } });
   await transport.trustOldCluster();
-  const requested = expected === 'https' ? [[undefined, 'old CA']] : [];
+  const requested = expected === 'https' ? [[undefined, oldCa]] : [];
   expect([await schemes(), certificates.ensure.mock.calls]).toEqual([expected, requested]);
 });
 
 test('a renewal names the load balancer and the old CA, and continues if the old secret cannot be read', async () => {
-  const trust = vi.fn().mockResolvedValueOnce('old CA').mockRejectedValue(new Error('denied'));
-  const { transport, record, certificates } = agent('tls', null, '3.5.36', { oldAccess: { trust } });
+  const trust = vi.fn().mockResolvedValueOnce(oldCa).mockRejectedValue(new Error('denied'));
+  const { transport, record, certificates } = agent('tls', null, '3.5.36', trust);
   const hostedZone = { name: 'zone.internal' };
   record.readSettings.mockResolvedValue({ cluster: 'etcd', hostedZone, loadBalancer: { dnsName: 'nlb.aws' } });
   for (const _ of [1, 2]) await transport.renew();
   const names = [...lastingNames('etcd.zone.internal'), 'nlb.aws'];
   expect(certificates.ensure.mock.calls).toEqual([
-    [names, 'old CA'],
+    [names, oldCa],
     [names, undefined],
   ]);
   // Unchanged certificates are not presented again.

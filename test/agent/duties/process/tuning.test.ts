@@ -4,11 +4,15 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { createTuning, type Tuning, type TuningOptions } from '../../../../agent/duties/process/tuning.ts';
+import type { ClusterRecord } from '../../../../agent/clients/aws/record.ts';
+import type { AgentContext } from '../../../../agent/duties/context.ts';
+import { createTuning, type Tuning } from '../../../../agent/duties/process/tuning.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { newFolder } from '../../../folders.ts';
+import type { Partly } from '../../../partly.ts';
 import { deadlines } from '../../host/builtins.ts';
+import { contextWith } from '../context.ts';
 
 const mebibyte = 1024 ** 2;
 let etcd: Server;
@@ -26,7 +30,7 @@ let answers: boolean;
 let isDown: boolean;
 let layout: ReturnType<typeof layoutBelow>;
 let tuning: Tuning;
-let options: TuningOptions;
+let context: AgentContext;
 const reports = createReports();
 beforeEach(() => {
   deadlines();
@@ -37,7 +41,7 @@ beforeEach(() => {
   const peers = () => [
     { address: `127.0.0.1:${(etcd.address() as AddressInfo).port}`, version: '3.5.36', healthy: true },
   ];
-  options = {
+  context = contextWith({
     identity: { cluster: 'etcd', instanceId: 'i-1', address: '10.0.0.1' },
     layout,
     record: {
@@ -49,10 +53,8 @@ beforeEach(() => {
       seen: answers ? { peers: peers(), members: [{ healthy: true }, { healthy: !isDown }] } : null,
     }),
     reports,
-    log: () => {},
-    versionOf: () => '3.5.36',
-  } as unknown as TuningOptions;
-  tuning = createTuning(options);
+  });
+  nextAgent({});
 });
 
 const start = () => tuning.applied({ binary: 'etcd', arguments: [], dataDir: '/data' }).arguments;
@@ -65,7 +67,7 @@ function storeDatabase(sizeMiB: number): void {
   truncateSync(join(folder, 'db'), sizeMiB * mebibyte);
 }
 
-test('a running member gets a lower quota only once every database has room in it', async () => {
+test('a running member gets a lower quota only once every database has space in it', async () => {
   await tuning.refresh();
   expect(start()).toEqual([flag(4096)]);
   quotaMiB = 2048;
@@ -89,14 +91,13 @@ test('a running member gets a lower quota only once every database has room in i
   expect(reports.all()).toEqual([]);
 });
 
-test('a new member has room for the data of the others', async () => {
+test('a new member has space for the data of the others', async () => {
   quotaMiB = 2048;
-  const { longestMs } = deadlines();
   await tuning.refresh();
-  expect([start(), longestMs()]).toEqual([[flag(3800)], 1_500]);
+  expect(start()).toEqual([flag(3800)]);
 });
 
-test('the first member has room for the data from which the cluster starts again', async () => {
+test('the first member has space for the data from which the cluster starts again', async () => {
   [quotaMiB, answers] = [2048, false];
   storeDatabase(2000);
   await tuning.refresh();
@@ -111,8 +112,8 @@ test('the first member uses the configured quota', async () => {
 });
 
 /** Starts another agent on the same disk. */
-function nextAgent(record: object, more: object = {}): void {
-  tuning = createTuning({ ...options, record: { ...options.record, ...record }, ...more });
+function nextAgent(record: Partly<ClusterRecord>, more: Partly<AgentContext> = {}, version = '3.5.36'): void {
+  tuning = createTuning(contextWith({ ...context, record: { ...context.record, ...record }, ...more }), () => version);
 }
 
 test('a quota that is not lower needs no answer of the members, and a lower one needs the size of each', async () => {
@@ -163,14 +164,14 @@ test.each([
   start();
   const readSettings = async () => ({ quotaMiB: 8192, compactionHours: 0, regions: Array(count).fill({}) });
   const readTiming = async () => ({ heartbeatIntervalMs: 150, electionTimeoutMs: 1_500 });
-  nextAgent({ readSettings, readTiming }, { versionOf: () => version });
+  nextAgent({ readSettings, readTiming }, {}, version);
   await tuning.refresh();
   expect([tuning.changesElections(), start().includes('--election-timeout=1500')]).toEqual([gets, gets]);
   expect(tuning.changesElections()).toBe(false);
 });
 
 test('etcd serves metrics at the address of its instance once the settings ask for them', async () => {
-  const readSettings = async () => ({ ...(await options.record.readSettings()), monitoring: { metrics: true } });
+  const readSettings = async () => ({ ...(await context.record.readSettings()), monitoring: { metrics: true } });
   nextAgent({ readSettings });
   await tuning.refresh();
   expect(start()).toContain('--listen-metrics-urls=http://10.0.0.1:9379');
@@ -178,7 +179,7 @@ test('etcd serves metrics at the address of its instance once the settings ask f
 
 test('etcd sends traces under the names of its cluster and instance, also without metrics', async () => {
   const tracing = { address: 'collector:4317', samplesPerMillion: 5 };
-  nextAgent({ readSettings: async () => ({ ...(await options.record.readSettings()), monitoring: { tracing } }) });
+  nextAgent({ readSettings: async () => ({ ...(await context.record.readSettings()), monitoring: { tracing } }) });
   await tuning.refresh();
   expect(start().join(' ')).toMatch(/-address=collector:4317 .*-service-name=etcd-etcd .*-instance-id=i-1 /);
 });

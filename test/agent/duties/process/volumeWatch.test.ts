@@ -1,14 +1,11 @@
 /** When an instance without its data volume requests its replacement. */
 import { expect, test, vi } from 'vitest';
 import type { KnownMember } from '#etcd/rules/knownMembers.ts';
-import {
-  createVolumeWatch,
-  type VolumeWatchOptions,
-  watchRootVolume,
-} from '../../../../agent/duties/process/volumeWatch.ts';
+import { createVolumeWatch, watchRootVolume } from '../../../../agent/duties/process/volumeWatch.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import { VolumeFault } from '../../../../agent/host/dataVolume.ts';
 import { healthyMember, knownMember } from '../../etcd/members.ts';
+import { contextWith } from '../context.ts';
 import { freeTurns } from '../freeTurns.ts';
 import { volumeWithSpace } from '../volumeWithSpace.ts';
 
@@ -33,29 +30,30 @@ function watched(given: object = {}) {
   const [setUnhealthy, mount, trustOldCluster, reports] = [vi.fn(), vi.fn(), vi.fn(), createReports()];
   const group = { instances: [], suspendedProcesses: world.suspended };
   const regions = [{ group }, { group: { instances: world.elsewhere } }, { group: null }];
-  const round = createVolumeWatch({
-    identity: { instanceId: 'i-1', address: '10.0.0.1' },
-    volume: { fault: () => world.fault, probe: async () => {}, mount },
-    volumeWaitMs: 60_000,
-    supervisor: { pid: world.pid, version: '3.6.17' },
-    observe: async () => ({ seen: healthyMember }),
-    transport: { trustOldCluster, present: () => {} },
-    instances: { setUnhealthy },
-    record: {
-      readLock: async () => world.lock,
-      isLeaving: async (name: string) => world.noted.includes(name),
-      noteLeaving: async () => void world.noted.push('i-1'),
-      audit: async () => {},
-    },
-    turns: { take: (purpose: string, work: never) => world.inTurn() ?? freeTurns().take(purpose, work) },
-    readClusterView: async () =>
-      world.members === null
-        ? { seen: null, reason: 'no member answers' }
-        : { seen: { members: world.members, regions, group, sinceChangeMs: 60_000 } },
-    reports,
-    log: () => {},
-    clock: { monotonicMs: () => nowMs, sleep: async () => {} },
-  } as unknown as VolumeWatchOptions);
+  const round = createVolumeWatch(
+    contextWith({
+      identity: { instanceId: 'i-1', address: '10.0.0.1' },
+      volume: { fault: () => world.fault, probe: async () => {}, mount },
+      volumeWaitMs: 60_000,
+      supervisor: { pid: world.pid, version: '3.6.17' },
+      observe: async () => ({ seen: healthyMember }),
+      transport: { trustOldCluster, present: () => {} },
+      instances: { setUnhealthy },
+      record: {
+        readLock: async () => world.lock,
+        isLeaving: async (name: string) => world.noted.includes(name),
+        noteLeaving: async () => world.noted.push('i-1') > 0,
+        audit: async () => {},
+      },
+      turns: { take: (purpose, work) => world.inTurn() ?? freeTurns().take(purpose, work) },
+      readClusterView: async () =>
+        world.members === null
+          ? { seen: null, reason: 'no member answers' }
+          : { seen: { members: world.members, regions, group, sinceChangeMs: 60_000 } },
+      reports,
+      clock: { monotonicMs: () => nowMs, sleep: async () => {} },
+    }),
+  );
   /** @returns the reported problem */
   async function pass(seconds: number, isLeaving = false) {
     for (const endMs = nowMs + seconds * 1_000; nowMs < endMs; nowMs += 10_000) await round(isLeaving);
@@ -149,12 +147,12 @@ test('an instance that leaves still gets its certificates, and requests nothing'
   expect([setUnhealthy.mock.calls, trustOldCluster.mock.calls.length > 0]).toEqual([[], true]);
 });
 
-test('a full root volume is reported until it has room', () => {
-  const options = { identity: { instanceId: 'i-1' }, layout: { state: '/state' }, reports: createReports() };
+test('a full root volume is reported until it has space', () => {
+  const context = contextWith({ identity: { instanceId: 'i-1' }, layout: { state: '/state' } });
   const found = [0, 500].map((mebibytes) => {
     volumeWithSpace(() => mebibytes);
-    watchRootVolume(options as never);
-    return options.reports.all().map(({ heading }) => heading);
+    watchRootVolume(context);
+    return context.reports.all().map(({ heading }) => heading);
   });
   expect(found).toEqual([['root-volume-full'], []]);
 });
