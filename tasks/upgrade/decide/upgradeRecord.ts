@@ -15,9 +15,7 @@ export interface Beginning {
   readonly plan: UpgradePlan;
 }
 
-/**
- * Returns the first record. A new upgrade only keeps what describes the log; a resumed one keeps everything.
- */
+/** Returns the first record. A new upgrade only keeps what describes the log; a resumed one keeps everything. */
 export function begunUpgrade(before: UpgradeRecord | null, beginning: Beginning): UpgradeRecord {
   const { cluster, execution, token, now, request, plan } = beginning;
   const kept = { cluster, item: 'upgrade', execution, token } as const;

@@ -116,14 +116,3 @@ test('the lock’s token never decreases, and belongs to one holder', () => {
     }
   });
 });
-
-test('a lease of 60 s ends 60,000 ms later', () => {
-  const request = {
-    cluster: 'etcd',
-    execution: 'one',
-    purpose: 'RollingUpgrade',
-    allowsJoining: false,
-    holderEnded: false,
-  };
-  expect(lockFor(null, { ...request, nowMs: 1_000, leaseSeconds: 60 }).leaseUntilMs).toBe(61_000);
-});

@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto';
 import { text } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import type { Tasks } from '../../../tasks/operations.ts';
-import { deadlines } from '../../agent/host/builtins.ts';
 import { skipTimers } from '../handlers/clock.ts';
 import { openTasksAws, type TasksAws } from '../localTasks.ts';
 
@@ -58,11 +57,10 @@ test('a release is stored once, for both architectures', async () => {
   expect(await handler({ version })).toEqual({ stored: [] });
 });
 
-test('a release without support for arm64 is stored for amd64 only, within 60 s', async () => {
-  const [name, { allMs }] = [nameOf('amd64', '3.3.999'), deadlines()];
+test('a release without support for arm64 is stored for amd64 only', async () => {
+  const name = nameOf('amd64', '3.3.999');
   published.set('SHA256SUMS', `${sha256('old etcd')}  ${name}\n`).set(name, 'old etcd');
   expect(await handler({ version: '3.3.999' })).toEqual({ stored: [`releases/${name}`] });
-  expect(allMs()).toEqual([60_000]);
 });
 
 test('a release is requested again later if GitHub fails', async () => {

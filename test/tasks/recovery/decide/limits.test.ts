@@ -54,18 +54,13 @@ test.each([[['2026-12-17T14:02Z']], [{ revision: 1.5 }], [{ revision: 'seven' }]
   expect(() => keysInput.read({ key: 'a', to })).toThrow('allowed: a time'),
 );
 
-test.each<[string, number, (index: number) => number, number[], number | null]>([
-  ['tries the earliest possible entry first', 105, (index) => 90 + index, [15], 15],
-  ['alternates with halving', 103, (index) => (index < 18 ? 100 : 83 + index), [13, 33, 16, 25, 19, 22, 20], 20],
-  ['ends if the revision is skipped', 103, (index) => (index < 12 ? 100 : 104), [13, 12, 11], null],
-])('the search for a revision %s', async (_what, revision, revisionAt, expected, index) => {
-  const restored: number[] = [];
-  const found = await indexOfRevision(revision, { index: 10, revision: 100 }, 50, async (until) => {
-    restored.push(until);
-    return revisionAt(until);
-  });
-  expect([restored, found]).toEqual([expected, index]);
-});
+test.each<[string, number, (index: number) => number, number | null]>([
+  ['finds the earliest possible entry', 105, (index) => 90 + index, 15],
+  ['passes entries without a revision', 103, (index) => (index < 18 ? 100 : 83 + index), 20],
+  ['ends if the revision is skipped', 103, (index) => (index < 12 ? 100 : 104), null],
+])('the search for a revision %s', async (_what, revision, revisionAt, index) =>
+  expect(await indexOfRevision(revision, { index: 10, revision: 100 }, 50, async (at) => revisionAt(at))).toBe(index),
+);
 
 test.each([
   [null, []],

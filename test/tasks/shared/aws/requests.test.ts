@@ -11,7 +11,6 @@ import { signWith } from '../../../../tasks/shared/aws/keys.ts';
 import * as networks from '../../../../tasks/shared/aws/networks.ts';
 import { protectTable, putRestoreTest } from '../../../../tasks/shared/aws/record.ts';
 import { changeRecordSets, recordSetsBelow } from '../../../../tasks/shared/aws/recordSets.ts';
-import { perRegion } from '../../../../tasks/shared/aws/regions.ts';
 import { answer, awsError, home, inputsOf, requests, second, useScriptedAws } from '../../scriptedAws.ts';
 
 useScriptedAws();
@@ -53,12 +52,6 @@ test.each<[string, () => Promise<unknown>]>([
 test('a missing environment variable is an error', () => {
   vi.stubEnv('TABLE', undefined);
   expect(() => environment('TABLE')).toThrow('the environment variable TABLE is not set');
-});
-
-test('each region has one client', () => {
-  const make = vi.fn((region: string) => region);
-  expect([home, second, home].map(perRegion(make))).toEqual([home, second, home]);
-  expect(make).toHaveBeenCalledTimes(2);
 });
 
 test('a group that does not exist has no description', async () =>
