@@ -54,7 +54,8 @@ export function createResumption(context: AgentContext): Resumption {
 
   async function homeWantsMembers(): Promise<boolean> {
     const settings = await record.readSettings();
-    return wantedBy(await groupIn(context.instancesIn(identity.homeRegion), settings?.groupName ?? '')) > 0;
+    if (settings === null) throw new Error('the cluster record has no settings');
+    return wantedBy(await groupIn(context.instancesIn(identity.homeRegion), settings.groupName)) > 0;
   }
 
   /** Tries once. Returns why this instance does not try, or else the given reason for the claim. */

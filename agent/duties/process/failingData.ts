@@ -30,6 +30,8 @@ export interface HostChecks {
   readonly hostProblem: () => Promise<string | null>;
 }
 
+export const notListed = 'the cluster does not list this member';
+
 /** @param address where etcd listens */
 export function hostChecksOf({ layout, volume }: AgentBasics, address: string): HostChecks {
   return {
@@ -44,7 +46,7 @@ export function hostChecksOf({ layout, volume }: AgentBasics, address: string): 
 
 /**
  * Decides in a membership turn, so that two members never replace their data at once.
- * @param ownId id of the member with this data; empty: unknown
+ * @param ownId id of the member with this data; null: the cluster does not list it, or does not answer
  * @returns why the data is kept, as a clause; null: it may be replaced, which is recorded
  * @throws Error if the record does not answer
  */
@@ -52,7 +54,7 @@ export async function reasonToKeep(
   parts: GuardParts,
   host: HostChecks,
   { lastOutput, failures }: StartCause,
-  ownId: string,
+  ownId: string | null,
   view: ClusterView,
 ): Promise<string | null> {
   const { disk, notes, turns, readClusterView, clock } = parts;
@@ -70,7 +72,7 @@ export async function reasonToKeep(
     wasVoter: disk.registration()?.voter === true,
   });
   const first = here ?? (await keptFor(view, ownId, cause === 'corrupt', parts));
-  if (first !== null) return first;
+  if (first !== null || ownId === null) return first ?? notListed;
   const taken = await turns.take('replace data', async (turn) => {
     const against = await keptFor(await readClusterView(), ownId, cause === 'corrupt', parts);
     if (against !== null) return { changed: false, result: against };
@@ -84,13 +86,13 @@ export async function reasonToKeep(
 
 async function keptFor(
   view: ClusterView,
-  ownId: string,
+  ownId: string | null,
   isDamaged: boolean,
   { record, disk }: GuardParts,
 ): Promise<string | null> {
   if (view.seen === null) return view.reason;
   const duty = isDamaged && !isSwapped(disk) ? 'replaceDamagedData' : 'replaceData';
-  return pauseReason(duty, await record.readLock()) ?? keptForOthers(ownId, view.seen);
+  return pauseReason(duty, await record.readLock()) ?? (ownId === null ? notListed : keptForOthers(ownId, view.seen));
 }
 
 /**

@@ -14,7 +14,7 @@ import { VolumeFault } from '../../host/dataVolume.ts';
 import type { EtcdCommand } from '../../host/etcdProcess.ts';
 import { isShortage } from '../../host/files.ts';
 import type { ClusterState, ClusterView } from '../view/clusterView.ts';
-import { type GuardParts, type HostChecks, reasonToKeep } from './failingData.ts';
+import { type GuardParts, type HostChecks, notListed, reasonToKeep } from './failingData.ts';
 import type { StartCause, StartDecision } from './supervise.ts';
 
 export interface StartGuard {
@@ -110,7 +110,9 @@ export function createStartGuard(parts: GuardParts, host: HostChecks): StartGuar
   }
 
   function unsafeWithoutOwn(seen: ClusterState): string | null {
-    const { verdict, reasons } = safetyOf(statesOf(seen.members), { kind: 'remove', name: ownIn(seen)?.id ?? '' });
+    const own = ownIn(seen);
+    if (own === undefined) return notListed;
+    const { verdict, reasons } = safetyOf(statesOf(seen.members), { kind: 'remove', name: own.id });
     return verdict === 'safe' ? null : named(reasons, seen.members);
   }
 
@@ -118,7 +120,7 @@ export function createStartGuard(parts: GuardParts, host: HostChecks): StartGuar
   async function failing(view: ClusterView, cause: StartCause): Promise<StartDecision | null> {
     const isDamaged = exitCause(cause.lastOutput) === 'corrupt';
     if (cause.failures === 0 && !isDamaged) return null;
-    const ownId = (view.seen && ownIn(view.seen)?.id) ?? '';
+    const ownId = (view.seen && ownIn(view.seen)?.id) ?? null;
     const against = await reasonToKeep(parts, host, cause, ownId, view).catch((error: Error) => error.message);
     if (against === null) return { giveUp: isDamaged ? 'corrupt' : 'failing' };
     plan = `its data is not replaced: ${against}`;

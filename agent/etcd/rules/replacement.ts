@@ -4,7 +4,8 @@ import { called, isNewMember, type KnownMember, named, settleMs, statesOf } from
 import { safetyOf } from './membership.ts';
 
 export interface FailingMember {
-  readonly ownId: string;
+  /** null: unknown. */
+  readonly ownId: string | null;
   /** Cause of the exit from etcd's log. */
   readonly cause: ExitCause;
   /** How often in a row etcd ended with an error. */

@@ -37,7 +37,7 @@ function instance({ data = {}, dormant = {}, region = 'eu-west-1', wanted = 3, l
   const record = {
     claimStart: vi.fn(),
     audit: vi.fn(),
-    readSettings: async () => null,
+    readSettings: async () => ({ groupName: 'group' }),
     readDormant: async () => world.dormant,
     readRecovering: vi.fn().mockResolvedValue(null),
     readLock: async () => ({ token: 1, holder: 'arn:recover' }),

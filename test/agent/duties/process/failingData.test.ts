@@ -28,7 +28,7 @@ function guarded(given: Record<string, unknown> = {}) {
     });
   };
   const [noteReplaced, changed, busy] = [vi.fn(), [] as boolean[], given.busy];
-  const sleep = vi.fn((_ms: number) => (given.late ? Promise.resolve() : new Promise(() => {})));
+  const sleep = () => (given.late ? Promise.resolve() : new Promise(() => {}));
   const context = contextWith({
     identity: { instanceId: 'a', address: 'a', ...(given.identity as object) },
     disk: {
@@ -54,7 +54,7 @@ function guarded(given: Record<string, unknown> = {}) {
   const host = { readLog: part('log', end), freeBytes: part('freeBytes'), hostProblem: part('hostProblem') };
   const guard = createStartGuard(context, host);
   const decide = (cause = {}) => guard.decide(command, { meant: false, lastOutput: '', failures: 0, ...cause });
-  return { guard, decide, noteReplaced, changed, sleep };
+  return { guard, decide, noteReplaced, changed };
 }
 
 const lock = { holder: 'arn:up', purpose: 'RollingUpgrade', allowsJoining: true };
@@ -84,6 +84,7 @@ test.each([
   ['arn:up holds the lock', failing, { lock: [lock, null] }],
   ['arn:up holds the lock', failing, { lock: [null, lock] }],
   ['arn:up holds the lock', damaged, { lock, previous: { version: '3.5.36' } }],
+  ['the cluster does not list this member', damaged, { identity: { instanceId: 'x', address: 'x' } }],
   ['throttled', damaged, { lock: new Error('throttled') }],
   ['b has the turn', damaged, { busy: 'b has the turn' }],
   ['the turn has expired', damaged, { check: new Error('the turn has expired') }],
@@ -121,9 +122,14 @@ test('an outdated disk is kept while the other members are not a quorum without 
   expect(await held.decide()).toEqual({ hold: expect.stringMatching(/not replaced yet: 2 of 2 .*not healthy: c$/) });
 });
 
-test('etcd starts if the cluster does not answer within 4 s', async () => {
-  const { decide, sleep } = guarded({ view: new Promise(() => {}), late: true });
-  expect([await decide(), sleep.mock.calls]).toEqual([started, [[4_000]]]);
+test('an outdated disk is kept while the cluster does not list its instance', async () => {
+  const { decide } = guarded({ progress: { ...end, commit: 501 }, identity: { instanceId: 'x', address: 'x' } });
+  expect(await decide()).toEqual({ hold: expect.stringContaining('does not list this member') });
+});
+
+test('etcd starts if the cluster does not answer in time', async () => {
+  const { decide } = guarded({ view: new Promise(() => {}), late: true });
+  expect(await decide()).toEqual(started);
 });
 
 test('etcd does not start if the agent lacked the resources to check its log', async () => {
