@@ -9,9 +9,15 @@ import { EtcdRefusal } from '../../clients/etcd/etcdMembership.ts';
 import type { AgentBasics } from '../basics.ts';
 
 export interface TurnInHand {
-  /** Must be called right before each change. @throws Error if the turn may have expired */
+  /**
+   * Must be called right before each change.
+   * @throws Error if the turn may have expired
+   */
   check(): void;
-  /** Restarts the turn's duration. @throws Error if another agent has taken the turn, or the record does not answer */
+  /**
+   * Restarts the turn's duration.
+   * @throws Error if another agent has taken the turn, or the record does not answer
+   */
   renew(): Promise<void>;
 }
 

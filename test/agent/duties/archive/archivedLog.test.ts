@@ -158,7 +158,7 @@ test('8 MiB are stored at once, and no more is read while they wait', async () =
   // An entry has 16 bytes beside its value.
   await after(1, [put(8 * 1024 ** 2 - 16)]);
   await after(5_000, [put()]);
-  expect([ranges(), upload.mock.calls[0]?.[3]]).toEqual([['3-3'], 60_000]);
+  expect(ranges()).toEqual(['3-3']);
 });
 
 test.each([

@@ -22,7 +22,10 @@ const refuse = (message: string, cause?: number) => () => {
 };
 const status = { header: { revision: '70' }, raftAppliedIndex: '40', raftIndex: '42' };
 
-/** A healthy follower, whose cluster has a backup of 25 hours ago. @param etcd replaces answers, by path */
+/**
+ * A healthy follower, whose cluster has a backup of 25 hours ago.
+ * @param etcd replaces answers, by path
+ */
 async function follower({ seen = {}, member = {}, record = {}, differs = false, etcd = {} } = {}) {
   const answers: Record<string, () => object> = {
     '/version': () => ({ etcdserver: '3.5.36', etcdcluster: '3.5.0' }),

@@ -95,7 +95,10 @@ async function backupOf(server: Member): Promise<string> {
   return file;
 }
 
-/** Restores a backup as the agent does. @returns the folder for `startEtcd`, and what the agent reports */
+/**
+ * Restores a backup as the agent does.
+ * @returns the folder for `startEtcd`, and what the agent reports
+ */
 async function restored(version: string, backup: string, about: Partial<StoredData>, log?: readonly LogRecord[]) {
   const [folder, layout, reports] = [newFolder(), layoutBelow(newFolder()), createReports()];
   const tools = raisingRelease(version);

@@ -30,7 +30,10 @@ interface Joining {
   readonly registered?: string;
 }
 
-/** Lets i-5 join. @returns its claim in the record, and its actions in order */
+/**
+ * Lets i-5 join.
+ * @returns its claim in the record, and its actions in order
+ */
 async function joined(joining: Joining = {}) {
   const { zone = `${home}b`, members = [member('i-1'), member('i-2')], locks = [null] } = joining;
   const region = zone.slice(0, -1);
@@ -168,8 +171,8 @@ test('a dead member in the home region is replaced while the other region, with 
   const instancesIn = () => partly<Instances>({ byId: async () => null });
   const known = async (name: string) => {
     const { zone, region, live, gone } = await place(name, regions, instancesIn);
-    const instance = live ? 'live' : gone ? 'gone' : 'unknown';
-    return member(name, { zone, region, instance, healthy: name !== 'i-4' });
+    const notLive = gone ? 'gone' : 'unknown';
+    return member(name, { zone, region, instance: live ? 'live' : notLive, healthy: name !== 'i-4' });
   };
   const decide = async (names: readonly string[]): Promise<JoinDecision> =>
     joinDecision({

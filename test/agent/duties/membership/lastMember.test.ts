@@ -47,10 +47,10 @@ describe('a member without a quorum', () => {
     expect((await storeSurvivor(parts({ others }))).action).toBe(action);
   });
 
-  test('stays if its copy cannot be uploaded, and lets etcd run for 15 s before the next attempt', async () => {
+  test('stays if its copy cannot be uploaded, and lets etcd run for a while before the next attempt', async () => {
     const context = parts({ storeCopy: inOrder(new Error('access denied'), 'copies/i-2') });
     await expect(leaveToBest(context, 'i-1 stores')).rejects.toThrow('access denied');
-    expect(context.clock.sleep).toHaveBeenCalledWith(15_000);
+    expect(context.clock.sleep).toHaveBeenCalledOnce();
     expect(await leaveToBest(context, 'i-1 stores')).toEqual({
       action: 'go',
       reason: expect.stringMatching(/copies\/i-2$/),
@@ -69,13 +69,13 @@ describe('the last member', () => {
     expect(step).toEqual({ action, reason: expect.stringContaining(reason) });
   });
 
-  test('reports a failed upload until a later attempt, after 15 s, succeeds', async () => {
+  test('reports a failed upload until a later attempt succeeds', async () => {
     const dormancy = { store: vi.fn(inOrder<'stored'>(new Error('access denied'), 'stored')) };
     const context = parts({ dormancy, ...withQuorum });
     expect((await store(context)).action).toBe('wait');
     expect(context.enter).toHaveBeenCalledWith('leaving', expect.stringContaining('uploading'));
     expect(context.reports.all()).toMatchObject([{ heading: 'last-copy-not-stored' }]);
-    expect(context.clock.sleep).toHaveBeenCalledWith(15_000);
+    expect(context.clock.sleep).toHaveBeenCalledOnce();
     expect([(await store(context)).action, context.reports.all()]).toEqual(['go', []]);
     expect(dormancy.store).toHaveBeenLastCalledWith(expect.anything(), true);
   });

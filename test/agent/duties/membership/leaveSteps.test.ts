@@ -19,7 +19,10 @@ const end = ['stop etcd', 'complete etcd-test etcd-member-leaves i-1'];
 
 type Given = Partly<AgentContext> & { readonly drain?: () => Promise<number> };
 
-/** Runs the agent of i-1 for a simulated time. @returns its calls, its reasons, and its parts */
+/**
+ * Runs the agent of i-1 for a simulated time.
+ * @returns its calls, its reasons, and its parts
+ */
 async function leaving(views: readonly object[], { drain, ...more }: Given = {}, forMs = 5_000) {
   const { done, call, turns } = createTrace();
   const reasons: string[] = [];

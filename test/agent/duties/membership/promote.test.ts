@@ -77,7 +77,10 @@ const registration = { memberId: 'id-i-2', started: true };
 
 type Given = Partly<AgentContext> & { readonly registration?: object | null; readonly answer?: Error };
 
-/** Runs the second round of i-2, with these views. @returns its calls, and then its result */
+/**
+ * Runs the second round of i-2, with these views.
+ * @returns its calls, and then its result
+ */
 async function secondRound(
   views: readonly object[],
   { registration: given = registration, answer, ...more }: Given = {},

@@ -17,7 +17,10 @@ function view(names: string, clusterId = 'c1') {
   return { seen: { clusterId, members, sinceChangeMs: 60_000 } };
 }
 
-/** The guard of member a. @param given results of its parts by name; a list: of consecutive calls */
+/**
+ * The guard of member a.
+ * @param given results of its parts by name; a list: of consecutive calls
+ */
 function guarded(given: Record<string, unknown> = {}) {
   const part = (name: string, usual: unknown = null) => {
     const results = [name in given ? given[name] : usual].flat();

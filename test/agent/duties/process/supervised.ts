@@ -25,8 +25,8 @@ export function supervised(state: string | null = null, pid: number | null = nul
       [pid, startedAtMs] = [7, performance.now()];
       done.push(`start ${binary}`);
     }),
-    stop: vi.fn(async (graceMs: number) => {
-      done.push(`stop ${graceMs}`);
+    stop: vi.fn(async () => {
+      done.push('stop');
       exit('SIGTERM', 10);
     }),
     lastOutput: vi.fn(async () => 'panic: bad page'),

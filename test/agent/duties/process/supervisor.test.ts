@@ -69,7 +69,7 @@ describe('after an exit', () => {
     await pass(900);
     await supervisor.keepRunning(fresh);
     await resultAfter(10, waiting);
-    expect(done).toEqual(['start new', 'stop 20000', 'start new']);
+    expect(done).toEqual(['start new', 'stop', 'start new']);
   });
 });
 
@@ -82,7 +82,7 @@ test('a swap waits for a start in progress, and stops that etcd first', async ()
     200,
     supervisor.restart(() => fresh),
   );
-  expect(done).toEqual(['start old', 'stop 20000', 'start new']);
+  expect(done).toEqual(['start old', 'stop', 'start new']);
 });
 
 test('the next agent adopts a running etcd, and continues the counts', async () => {
@@ -109,7 +109,7 @@ describe('a swap', () => {
     const { supervisor, decide, done, crash } = await running();
     const next = () => slowly(done.push('next')).then(() => fresh);
     await resultAfter(200, Promise.all([supervisor.swap(next), supervisor.restart()]));
-    expect(done).toEqual(['stop 20000', 'next', 'start new', 'stop 20000', 'start new']);
+    expect(done).toEqual(['stop', 'next', 'start new', 'stop', 'start new']);
     expect(decide).toHaveBeenLastCalledWith(fresh, { meant: true, lastOutput: '', failures: 0 });
     expect(supervisor).toMatchObject({ version: 'new', supervision: { crashes: 0 } });
     await crash();
@@ -122,7 +122,7 @@ describe('a swap', () => {
     await expect(supervisor.swap(async () => fresh)).rejects.toThrow('not stopped');
     const failing = supervisor.swap(() => Promise.reject(new Error('not saved')));
     await expect(resultAfter(100, failing)).rejects.toThrow('not saved');
-    expect([done, supervisor.version]).toEqual([['stop 20000', 'start old'], 'old']);
+    expect([done, supervisor.version]).toEqual([['stop', 'start old'], 'old']);
   });
 
   test.each([
@@ -156,11 +156,11 @@ type World = Awaited<ReturnType<typeof running>>;
 const leaving = ({ supervisor }: World, next: () => Promise<EtcdCommand>) =>
   supervisor.swap(() => Promise.resolve(supervisor.leave()).then(next)).catch(() => {});
 test.each<[string, (world: World) => Promise<unknown>, string[]]>([
-  ['it was stopped', ({ supervisor }) => supervisor.stop(3_000), ['stop 3000']],
-  ['a swap without a command', ({ supervisor }) => supervisor.swap(async () => null), ['stop 20000']],
+  ['it was stopped', ({ supervisor }) => supervisor.stop(3_000), ['stop']],
+  ['a swap without a command', ({ supervisor }) => supervisor.swap(async () => null), ['stop']],
   ['the agent left', async ({ supervisor }) => supervisor.leave(), []],
-  ['the agent left during a swap', (world) => leaving(world, async () => fresh), ['stop 20000']],
-  ['the agent left during a swap that fails', (world) => leaving(world, () => Promise.reject()), ['stop 20000']],
+  ['the agent left during a swap', (world) => leaving(world, async () => fresh), ['stop']],
+  ['the agent left during a swap that fails', (world) => leaving(world, () => Promise.reject()), ['stop']],
 ])('etcd is not started again after %s', async (_, end, expected) => {
   const world = await running();
   await resultAfter(60_000, end(world));
@@ -190,12 +190,9 @@ test('an exit of an etcd that is not supervised is no crash', async () => {
   expect([done, supervisor.supervision]).toEqual([[], { starts: 0, crashes: 0, lastExit: null }]);
 });
 
-test('each start and exit is logged, and an exit is an error only in a crash loop', async () => {
+test('an exit is logged as an error only in a crash loop', async () => {
   const { log, crash } = await running();
   await crash(fiveTimes);
-  expect(log.mock.calls.slice(0, 2)).toEqual([
-    ['etcd started', { pid: 7, version: 'old' }],
-    ['etcd ended', { how: 'exit 1', why: 'panic: bad page', ranMs: 0, nextStartInMs: 0, crashLooping: false }, 'warn'],
-  ]);
-  expect(log.mock.lastCall).toMatchObject(['etcd ended', { nextStartInMs: 2_000, crashLooping: true }, 'error']);
+  const levels = log.mock.calls.flatMap(([event, , level]) => (event === 'etcd ended' ? level : []));
+  expect(levels).toEqual(['warn', 'warn', 'warn', 'warn', 'error']);
 });

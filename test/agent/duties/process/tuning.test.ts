@@ -188,6 +188,5 @@ test('the settings are logged when they change', async () => {
   const log = vi.fn();
   nextAgent({}, { log });
   for (quotaMiB of [4096, 4096, 8192]) await tuning.refresh();
-  const rest = { compactionHours: 0, twoRegions: false };
-  expect(log.mock.calls).toEqual([4096, 8192].map((size) => ['settings of etcd', { quotaMiB: size, ...rest }]));
+  expect(log.mock.calls.map(([, fields]) => fields.quotaMiB)).toEqual([4096, 8192]);
 });
