@@ -17,7 +17,7 @@ export interface NextStart {
 /** A run of this length resets the back-off. */
 export const stableRunMs = 60_000;
 /** Consecutive short runs that count as a crash loop. */
-export const crashLoopExits = 5;
+const crashLoopExits = 5;
 const firstDelayMs = 250;
 const longestDelayMs = 30_000;
 

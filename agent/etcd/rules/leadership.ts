@@ -137,7 +137,7 @@ function ofPlace(facts: LeadershipFacts, own: KnownMember): LeadershipDecision {
 }
 
 /** How long the leader's agent may not run its duties. It notes them once a minute, and a round can wait for AWS. */
-export const idleAllowedMs = 180_000;
+const idleAllowedMs = 180_000;
 
 /**
  * Returns how long the leader's agent may be idle before this member takes over the leadership; null: it must not lead.
