@@ -1,5 +1,7 @@
 /** The steps of AdoptCluster that wait, and their limits. */
+
 import { beforeEach, expect, test, vi } from 'vitest';
+import type { AdoptionRecord } from '#etcd/record/adoption.ts';
 import {
   awaitNewVoter,
   removeAdoptionMember,
@@ -7,6 +9,7 @@ import {
   takeLeadership,
 } from '../../../agent/commands/adoption.ts';
 import { type AdoptionContext, adoptionOf } from '../../../agent/commands/adoptionContext.ts';
+import { partly } from '../../partly.ts';
 import { noView } from '../duties/trace.ts';
 import { knownMember } from '../etcd/members.ts';
 import { resultAfter, useTimersWithSleep } from '../timersWithSleep.ts';
@@ -16,15 +19,15 @@ beforeEach(useTimersWithSleep);
 const step = { round: 2, timeoutMs: 10_000 };
 
 /** @param names `o1` is an old member, `n1` a new one. With `-` it is down. The first one leads */
-function cluster(names: string, phase = 'joining', version = '3.3.27') {
+function cluster(names: string, phase: AdoptionRecord['phase'] = 'joining', version = '3.3.27') {
   const members = names
     .split(' ')
     .map((one) => knownMember(one.slice(0, 2), { foreign: one[0] === 'o', healthy: one[2] !== '-' }));
-  const adoption = { phase, hasSwitched: true, old: { records: [{ ttlSeconds: 30 }, { ttlSeconds: 60 }] } };
+  const adoption = { phase, hasSwitched: true as const, old: { records: [{ ttlSeconds: 30 }, { ttlSeconds: 60 }] } };
   const settings = { members: 3, hostedZone: {}, recordTtlSeconds: 5, legacyNames: {} };
   const seen = {
     members,
-    leaderId: members[0]?.id,
+    leaderId: members[0]?.id ?? null,
     version,
     sinceChangeMs: 60_000,
     adoption,
@@ -36,7 +39,7 @@ function cluster(names: string, phase = 'joining', version = '3.3.27') {
   const lock = { holder: 'execution', token: 1 };
   const moveLeader = vi.fn(async (leaderId: string) => void Object.assign(seen, { leaderId }));
   const take = vi.fn(async (_, work) => ({ busy: null, ...(await work({ check() {} })) }));
-  const context = {
+  const context = partly<AdoptionContext>({
     identity: { instanceId: 'n1' },
     fencingToken: 1,
     isSuperseded: () => false,
@@ -47,7 +50,7 @@ function cluster(names: string, phase = 'joining', version = '3.3.27') {
     turns: { take },
     log() {},
     dns: { reconcileOldNames: vi.fn() },
-  } as unknown as AdoptionContext;
+  });
   return { context, seen, lock, moveLeader, take };
 }
 
@@ -80,7 +83,7 @@ test.each([
   expect(seen.leaderId).toBe(leaderId);
 });
 
-test.each([
+test.each<[AdoptionRecord['phase'], number]>([
   ['serving', 62_000],
   ['leaving', 7_000],
 ])('in the phase %s, the previous answers of DNS expire after %i ms', async (phase, ms) => {
@@ -127,12 +130,12 @@ test.each([
   await expect(stalled).rejects.toThrow('within 10 s: no member can take over from the leader');
 });
 
-test.each<[string, () => Promise<object>]>([
+test.each<[string, AdoptionContext['readClusterView']]>([
   ['throttled', failing('throttled')],
   ['no member answers', async () => noView],
 ])('a step retries each second, until its timeout after the receipt of the command: %s', async (reason, read) => {
   const readClusterView = vi.fn(read);
-  const context = { ...cluster('o1').context, readClusterView, receivedAtMs: performance.now() - 7_000 } as never;
+  const context = { ...cluster('o1').context, readClusterView, receivedAtMs: performance.now() - 7_000 };
   await expect(resultAfter(3_000, awaitNewVoter(step, context))).rejects.toThrow(`joined within 10 s: ${reason}`);
   expect(readClusterView).toHaveBeenCalledTimes(4);
 });
@@ -146,7 +149,7 @@ test('a step waits a minute for the record of the adoption', async () => {
 test('no member is removed before the confirmation', () =>
   expect(removeAdoptionMember(step, cluster('n1 n2 n3 o1', 'serving').context)).rejects.toThrow('phase serving'));
 
-test.each([
+test.each<[AdoptionRecord['phase'], string, string]>([
   ['removing', 'n1 n2 n3- o1 o2', '2 of 3 new members are healthy voters'],
   ['leaving', 'n1 n2 n3 o1-', '0 of 1 old members are healthy voters'],
 ])('in the phase %s, %s keep their members', (phase, names, reason) =>

@@ -1,19 +1,21 @@
 import { expect, test } from 'vitest';
+import type { AgentPhase } from '#etcd/reports/phase.ts';
 import { type AwaitHealthyContext, awaitHealthy } from '../../../agent/commands/awaitHealthy.ts';
+import { partly } from '../../partly.ts';
 import { healthyMember } from '../etcd/members.ts';
 import { inFakeTime, startMs } from './fakeTime.ts';
 
 const own = { id: 'a', clusterId: 'c', isLeader: true };
 
 /** The command was received 1 s ago, and the data adds 2 s to its timeout. */
-function waited(seen: object, member: object | null = own, phase = 'running') {
-  const context = {
+function waited(seen: object, member: object | null = own, phase: AgentPhase = 'running') {
+  const context = partly<AwaitHealthyContext>({
     name: 'i-1',
     observe: async () => ({ seen: { ...healthyMember, members: ['i-2', 'i-1'], ...seen }, member }),
     phase: () => ({ phase, reason: 'no leader answers' }),
     receivedAtMs: startMs - 1_000,
     withDataMs: (timeoutMs: number) => timeoutMs + 2_000,
-  } as unknown as AwaitHealthyContext;
+  });
   return inFakeTime(() => awaitHealthy({ members: ['i-1', 'i-2'], etcdVersion: '3.5.36', timeoutMs: 3_000 }, context));
 }
 

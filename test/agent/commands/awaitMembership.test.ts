@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { awaitMemberGone, awaitNewMember } from '../../../agent/commands/awaitMembership.ts';
 import type { Observation } from '../../../agent/duties/view/observe.ts';
+import { partly } from '../../partly.ts';
 import { healthyMember } from '../etcd/members.ts';
 import { inFakeTime, startMs } from './fakeTime.ts';
 
@@ -21,11 +22,11 @@ function seeing(...views: readonly View[]) {
     withDataMs: (timeoutMs: number) => timeoutMs + 1_000,
     async observe(): Promise<Observation> {
       const { lists, unhealthy = false } = views[Math.min(index++, views.length - 1)] as View;
-      const readAndWrite = unhealthy ? { ok: false, error: 'no leader' } : { ok: true };
+      const readAndWrite = unhealthy ? ({ ok: false, error: 'no leader' } as const) : ({ ok: true } as const);
       const seen = { ...healthyMember, readAndWrite, members: lists?.map(({ name }) => name) ?? null };
       const members = lists?.map((one) => ({ id: `id-${one.name}`, isLearner: false, ...one })) ?? [];
       const about = { id: 'a', clusterId: 'c', clusterVersion: '3.5.0', isLeader: true, leaderId: 'a', members };
-      return { pid: 7, seen, member: lists === null ? null : about } as unknown as Observation;
+      return partly<Observation>({ pid: 7, seen, member: lists === null ? null : about });
     },
   };
   return { context, reads: () => index };

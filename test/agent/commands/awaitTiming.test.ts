@@ -1,6 +1,8 @@
 /** How long the agent waits for a member with new timing: the other members restart first, and each reads its data. */
+
 import { expect, test } from 'vitest';
 import { type AwaitTimingContext, awaitTiming } from '../../../agent/commands/awaitTiming.ts';
+import { partly } from '../../partly.ts';
 import { healthyMember } from '../etcd/members.ts';
 import { elapsedMs, inFakeTime, startMs } from './fakeTime.ts';
 
@@ -8,7 +10,7 @@ const timing = { heartbeatIntervalMs: 150, electionTimeoutMs: 1_500 };
 
 /** The timeout is 3 s, and the data takes 0.6 s. The member lists `members` only at first: then its etcd restarts. */
 function waited({ restartMs = 60_000, members = 0, known = timing, seen = {} }) {
-  const context = {
+  const context = partly<AwaitTimingContext>({
     identity: { instanceId: 'i-1' },
     receivedAtMs: startMs,
     withDataMs: (timeoutMs: number) => timeoutMs + 600,
@@ -17,7 +19,7 @@ function waited({ restartMs = 60_000, members = 0, known = timing, seen = {} }) 
       member: elapsedMs() > 0 ? null : { members: Array(members).fill({}) },
     }),
     tuning: { current: () => ({ timing: known }), isPending: () => elapsedMs() < restartMs },
-  } as unknown as AwaitTimingContext;
+  });
   return inFakeTime(() => awaitTiming({ timing, timeoutMs: 3_000 }, context));
 }
 

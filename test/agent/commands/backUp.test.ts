@@ -1,16 +1,18 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import type { DataVerdict } from '#etcd/data/memberData.ts';
 import { backUp, knownState, storeStopped, uploadReplaced } from '../../../agent/commands/backUp.ts';
 import * as comparison from '../../../agent/duties/upkeep/compareData.ts';
 import { systemClock } from '../../../agent/host/clock.ts';
+import { type Partly, partly } from '../../partly.ts';
 import { knownMember } from '../etcd/members.ts';
-import { contextWith, failing, fakeEtcd, versionOf } from './fakeMember.ts';
+import { contextWith, failing, fakeEtcd, type Parts, versionOf } from './fakeMember.ts';
 import { elapsedMs, inFakeTime } from './fakeTime.ts';
 import { fault } from './upgradeWorld.ts';
 
 const seen = { members: ['i-1', 'i-2', 'i-3'].map((name) => knownMember(name)), peers: [] };
 const unknown = { seen: null, reason: 'Auto Scaling does not answer' };
 
-async function member({ record = {}, ...parts }: Record<string, object> = {}) {
+async function member({ record = {}, ...parts }: Parts = {}) {
   const uploads: [key: string, timeoutMs: number][] = [];
   const recorded: unknown[] = [];
   const nothing = async () => null;
@@ -22,11 +24,13 @@ async function member({ record = {}, ...parts }: Record<string, object> = {}) {
       readSettings: nothing,
       readBackup: nothing,
       readBootstrap: async () => ({ clusterToken: 'c' }),
-      replaceBackup: async (...both: unknown[]) => recorded.push(...both),
+      replaceBackup: async (...both) => recorded.push(...both) > 0,
       ...record,
     },
-    uploadData: async (key: string, ...more: number[]) =>
-      uploads.push([key, more[2] ?? 0]) && { bytes: 9, sha256: 'ab' },
+    async uploadData(key, _content, _metadata, timeoutMs) {
+      uploads.push([key, timeoutMs]);
+      return { bytes: 9, sha256: 'ab' };
+    },
     clock: { ...systemClock, awsMs: () => 5_000 },
     ...parts,
   });
@@ -34,7 +38,7 @@ async function member({ record = {}, ...parts }: Record<string, object> = {}) {
   return { context, uploads, recorded, run };
 }
 
-const base = { member: 'i-1', key: expect.stringMatching(/^base\/c\//), bytes: 9, sha256: 'ab' };
+const backup = { member: 'i-1', key: expect.stringMatching(/^base\/c\//), bytes: 9, sha256: 'ab' };
 
 test.each([
   ['is recorded as the first one', null, true],
@@ -42,12 +46,12 @@ test.each([
   ['is not recorded while another member makes one', { busyUntilMs: 5_001 }, false],
 ])('a backup %s', async (_, known, isRecorded) => {
   const { run, recorded } = await member({ record: { readBackup: async () => known } });
-  expect(await run()).toEqual({ ...base, ms: 0 });
-  expect(recorded).toMatchObject(isRecorded ? [known, { last: base, busyUntilMs: 0 }] : []);
+  expect(await run()).toEqual({ ...backup, ms: 0 });
+  expect(recorded).toMatchObject(isRecorded ? [known, { last: backup, busyUntilMs: 0 }] : []);
 });
 
-test.each<[string, Record<string, object>, object]>([
-  ['succeeds without the record', { record: { replaceBackup: failing('throttled') } }, base],
+test.each<[string, Parts, object]>([
+  ['succeeds without the record', { record: { replaceBackup: failing('throttled') } }, backup],
   [
     'fails without the upload',
     { uploadData: failing('denied') },
@@ -65,11 +69,11 @@ test.each([
   expect(await inFakeTime(() => knownState(context))).toEqual(outcome);
 });
 
-test.each([
+test.each<[Partly<DataVerdict>, string]>([
   [{ verdict: 'majority', odd: ['id-i-3'] }, 'i-3'],
   [{ verdict: 'split', between: ['id-i-1', 'id-i-2'] }, 'i-1 and i-2'],
 ])('nothing is backed up while members hold different data: %j', async (result, names) => {
-  const compare = vi.spyOn(comparison, 'compareData').mockResolvedValue({ result } as never);
+  const compare = vi.spyOn(comparison, 'compareData').mockResolvedValue(partly({ result }));
   onTestFinished(() => compare.mockRestore());
   const { run, uploads } = await member();
   expect(await run()).toMatchObject(fault('BackupFailed', `not backed up: ${names} hold different data`));

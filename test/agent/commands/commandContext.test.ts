@@ -1,13 +1,12 @@
 import { expect, test } from 'vitest';
-import { type CommandContext, requireLock } from '../../../agent/commands/commandContext.ts';
+import { requireLock } from '../../../agent/commands/commandContext.ts';
+import { contextWith } from './fakeMember.ts';
 
 const context = (token: number, isSuperseded: boolean) =>
-  ({
-    identity: { instanceId: 'i-1' },
+  contextWith({
     record: { readLock: async () => ({ token, holder: 'an execution' }) },
-    fencingToken: 7,
     isSuperseded: () => isSuperseded,
-  }) as unknown as CommandContext;
+  });
 
 test('a command continues only while its operation holds the lock, and no newer one has sent a command', async () => {
   await requireLock(context(7, false));

@@ -1,10 +1,11 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { TaskTokens } from '../../../agent/clients/aws/taskToken.ts';
-import { type CommandReceiver, type CommandsOptions, createCommands } from '../../../agent/commands/index.ts';
+import { type CommandReceiver, createCommands } from '../../../agent/commands/index.ts';
 import type { Observation } from '../../../agent/duties/view/observe.ts';
 import { type CommandEnvelope, type CommandOutcome, type Description, encodeCommand } from '../../../agent/protocol.ts';
 import { eventually } from '../../cluster/cluster.ts';
 import { newFolder } from '../../folders.ts';
+import { partly } from '../../partly.ts';
 import { healthyMember } from '../etcd/members.ts';
 
 let state: string;
@@ -38,7 +39,7 @@ function agent(told = tokens): CommandReceiver {
     state,
     tokens: told,
     log: (event) => void events.push(event),
-    current: async () => ({ instanceId: 'i-1', phase: 'running', command: null }) as unknown as Description,
+    current: async () => partly<Description>({ instanceId: 'i-1', phase: 'running', command: null }),
     health: {
       name: 'i-1',
       phase: () => ({ phase: 'running', reason: 'etcd is kept running' }),
@@ -49,8 +50,8 @@ function agent(told = tokens): CommandReceiver {
       },
     },
     // No test here sends a command of an upgrade.
-    upgrade: {} as CommandsOptions['upgrade'],
-    adoption: {} as never,
+    upgrade: partly({}),
+    adoption: partly({}),
     tuning: { current: () => null, isPending: () => false },
   });
 }

@@ -98,7 +98,7 @@ test.each([
   async (version, cluster, count) => {
     const audited: object[] = [];
     const { actions, address, context } = await member(at(cluster), {
-      record: { audit: (entry: object) => audited.push(entry) },
+      record: { audit: async (entry: object) => void audited.push(entry) },
     });
     await endDowngrade({ address, version } as Peer, context);
     expect([actions.length, audited.length]).toEqual([count, count]);

@@ -1,14 +1,17 @@
 /** A member on a temporary disk, with an etcd that returns prepared answers. */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
+import type { AdoptionContext } from '../../../agent/commands/adoptionContext.ts';
 import type { CommandContext } from '../../../agent/commands/commandContext.ts';
 import { systemClock } from '../../../agent/host/clock.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';
+import { type Partly, partly } from '../../partly.ts';
 import { message } from '../../protobuf.ts';
 import { deadlines } from '../host/builtins.ts';
 import { startMs } from './fakeTime.ts';
@@ -36,26 +39,29 @@ export async function fakeEtcd(answers: Answers): Promise<{ address: string; req
   return { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, requests };
 }
 
+export type Parts = Partly<AdoptionContext> & { readonly address?: string };
+
 /** Returns the context of i-1, whose operation holds the lock with the token 7. */
-export function contextWith({ address = '127.0.0.1', record = {}, ...parts }: Record<string, unknown>): CommandContext {
-  return {
+export function contextWith({ address = '127.0.0.1', record = {}, ...parts }: Parts): AdoptionContext {
+  return partly<AdoptionContext>({
     identity: { instanceId: 'i-1', cluster: 'main', address },
     layout: layoutBelow(newFolder()),
-    record: { readLock: async () => ({ holder: 'an execution', token: 7 }), ...(record as object) },
+    record: { readLock: async () => ({ holder: 'an execution', token: 7 }), ...record },
     log: () => {},
     clock: systemClock,
     receivedAtMs: startMs,
     fencingToken: 7,
     isSuperseded: () => false,
     ...parts,
-  } as unknown as CommandContext;
+  });
 }
 
 export const failing = (why: string) => () => Promise.reject(new Error(why));
 
-export function put(path: string, content: string | Buffer = '', mode = 0o600): void {
+export function put(path: string, content: string | Buffer = '', mode = 0o600): string {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, content, { mode });
+  return path;
 }
 
 /** Writes a raft snapshot whose v2 store has these keys. */

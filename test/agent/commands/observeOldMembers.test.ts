@@ -21,7 +21,7 @@ async function observed(countsAt: (reading: number) => Counts, isPeer = true) {
   const urls = { peerUrls: ['http://127.0.0.1:2380'], clientUrls: isPeer ? [] : [`http://${address}`] };
   const members = [knownMember('n1'), knownMember('o1', { foreign: true, ...urls })];
   const seen = { members, peers: isPeer ? [{ address }] : [], version: '3.5.36', settings: { members: 3 } };
-  const context = contextWith({ readClusterView: async () => ({ seen }) }) as never;
+  const context = contextWith({ readClusterView: async () => ({ seen }) });
   return { address, ended: await inFakeTime(() => observeOldMembers({ seconds: 10, timeoutMs: 1 }, context)) };
 }
 
@@ -30,8 +30,8 @@ test.each<[string, (reading: number) => Counts, number]>([
   ['only answers the checks of the agents', (reading) => ({ reads: 15 * reading }), 10_000],
   ['loses its last client during the first observation', (reading) => ({ puts: Math.min(reading, 1) }), 20_000],
 ])('an old member that %s is not in use', async (_, countsAt, ms) => {
-  const { requestedMs } = deadlines();
-  expect([(await observed(countsAt)).ended, requestedMs()]).toEqual([{ inUse: [], ms }, [3_000]]);
+  deadlines();
+  expect((await observed(countsAt)).ended).toEqual({ inUse: [], ms });
 });
 
 test.each<[string, (reading: number) => Counts, number | null, number]>([

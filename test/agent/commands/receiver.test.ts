@@ -1,10 +1,12 @@
 /** Heartbeats, timeouts and failures of the receiver of commands. */
+
 import fs, { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { type CommandsOptions, createCommands } from '../../../agent/commands/index.ts';
+import { createCommands } from '../../../agent/commands/index.ts';
 import { encodeCommand } from '../../../agent/protocol.ts';
 import { newFolder } from '../../folders.ts';
+import { partly } from '../../partly.ts';
 import { healthyMember } from '../etcd/members.ts';
 import { replace } from '../host/builtins.ts';
 import { contextWith } from './fakeMember.ts';
@@ -19,7 +21,7 @@ function agent(state = newFolder()) {
   const tokens = { heartbeat: vi.fn(), finish: vi.fn(async (_token: string, _outcome: object) => {}) };
   const upgrade = contextWith({ record: { readLock: work }, disk: { hasMember: () => false } });
   const options = { state, tokens, log: () => {}, current: work, health: { observe: work }, upgrade };
-  const { receive, resume } = createCommands(options as unknown as CommandsOptions);
+  const { receive, resume } = createCommands(partly(options));
   const send = (more: object) => receive(encodeCommand({ command: 'describe', id: 'a', input: {}, ...more }));
   const outcome = () => vi.advanceTimersByTimeAsync(0).then(() => tokens.finish.mock.lastCall?.[1]);
   return { send, resume, end, fail, work, tokens, outcome, state };

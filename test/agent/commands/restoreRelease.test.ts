@@ -62,7 +62,7 @@ test('an unhealthy 3.0 is not rolled back, since 2.3 cannot read its log', async
 
 test('the rollback retries while the record does not respond or another agent has the turn', async () => {
   const { upgrade, context } = broken();
-  vi.spyOn(context.turns, 'take').mockResolvedValueOnce({ busy: 'i-2 has the turn' } as never);
+  vi.spyOn(context.turns, 'take').mockResolvedValueOnce({ busy: 'i-2 has the turn' });
   vi.spyOn(context.record, 'readLock').mockRejectedValueOnce(new Error('throttled'));
   expect(await upgrade({ timeoutMs: 50 })).toEqual({ ...restored, ms: 2_800 });
 });

@@ -14,15 +14,21 @@ function member({ record = {}, ...parts }: Record<string, object> = {}) {
     supervisor: {
       version: '3.5.36',
       pid: null,
-      swap: async (next: () => Promise<unknown>) => events.push('stop') && events.push({ starts: await next() }),
+      async swap(next) {
+        events.push('stop');
+        events.push({ starts: await next() });
+      },
     },
     record: {
       readBootstrap: async () => null,
       readDormant: async () => ({ token: 3 }),
-      writeCopy: async (copy: object) => events.push(copy),
+      writeCopy: async (copy: object) => void events.push(copy),
       ...record,
     },
-    uploadData: async () => events.push('upload') && { bytes: 9, sha256: 'ab' },
+    uploadData: async () => {
+      events.push('upload');
+      return { bytes: 9, sha256: 'ab' };
+    },
     ...parts,
   });
   return { context, events, store: () => storeMemberData({ timeoutMs: 1_000 }, context) };

@@ -1,11 +1,15 @@
 import { expect, test } from 'vitest';
 import type { MemberSpec } from '#etcd/process/arguments.ts';
 import { swapEtcd } from '../../../agent/commands/swapEtcd.ts';
+import type { ClusterView } from '../../../agent/duties/view/clusterView.ts';
+import type { Partly } from '../../partly.ts';
 import { membershipOf } from '../duties/trace.ts';
 import { knownMember } from '../etcd/members.ts';
 import { contextWith } from './fakeMember.ts';
 import { elapsedMs, inFakeTime } from './fakeTime.ts';
 import { newer, older, specOf } from './upgradeWorld.ts';
+
+type View = Partly<ClusterView>;
 
 const [http, https] = ['http://10.0.0.1:2380', 'https://10.0.0.1:2380'];
 const plain = specOf(newer);
@@ -17,12 +21,12 @@ const view = (members = [other, own(http)], peers = [peer]) => ({ seen: { member
 const unknown = { seen: null, reason: 'no leader' };
 
 /** Swaps from plain HTTP and the new release. */
-async function swapped(to: MemberSpec, readView: () => object, refusal = '') {
+async function swapped(to: MemberSpec, readView: () => View, refusal = '') {
   const events: string[] = [];
   const audited: unknown[] = [];
   const context = contextWith({
     address: '10.0.0.1',
-    record: { audit: async ({ event }: { event?: string }) => audited.push(event) },
+    record: { audit: async ({ event }: { event?: string }) => void audited.push(event) },
     readClusterView: async () => readView(),
     supervisor: {
       async swap(next: () => Promise<unknown>) {
@@ -45,7 +49,7 @@ async function swapped(to: MemberSpec, readView: () => object, refusal = '') {
 
 const moved = `id-i-1 ${https} through i-2`;
 
-test.each<[string, () => object, string[]]>([
+test.each<[string, () => View, string[]]>([
   ['changes while the member is stopped', view, ['stop', moved]],
   ['changes before the only member stops', () => view([own(http)]), [moved, 'stop']],
   ['changes once the others have a leader', () => (elapsedMs() < 9_000 ? unknown : view()), ['stop', moved]],
@@ -55,7 +59,7 @@ test.each<[string, () => object, string[]]>([
   expect(await swapped(secure, readView)).toMatchObject({ events: [...before, 'note', 'start'], audited: [undefined] });
 });
 
-test.each<[string, object, string?]>([
+test.each<[string, View, string?]>([
   ['no leader', unknown],
   ['no healthy member lists it', view([other, knownMember('i-3')])],
   ['no member answers a linearizable read', view(undefined, [{ ...peer, healthy: false }])],
@@ -65,7 +69,7 @@ test.each<[string, object, string?]>([
   expect(await swapped(secure, () => seen, refusal)).toMatchObject({ message, ms: 10_000, events: ['stop'] });
 });
 
-test.each<[string, string, () => object]>([
+test.each<[string, string, () => View]>([
   ['a newer minor', '3.6.5', () => unknown],
   ['an older patch', '3.5.30', () => unknown],
   ['an older minor on the only member', older, () => ({ ...unknown, alone: true })],
@@ -77,7 +81,7 @@ test.each<[string, string, () => object]>([
   });
 });
 
-test.each<[string, object, number]>([
+test.each<[string, View, number]>([
   ['no other member reports the cluster version', unknown, 10_000],
   [
     'the cluster version is 3.5.0, so etcd 3.4.45 can no longer start',

@@ -1,4 +1,5 @@
 /** The member i-1 in a cluster of three, for the tests of an upgrade step. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { MemberSpec } from '#etcd/process/arguments.ts';
@@ -7,6 +8,7 @@ import { upgradeMember } from '../../../agent/commands/upgradeMember.ts';
 import { createDisk } from '../../../agent/duties/process/disk.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';
+import { partly } from '../../partly.ts';
 import { freeTurns } from '../duties/freeTurns.ts';
 import { healthyMember, knownMember } from '../etcd/members.ts';
 import { contextWith } from './fakeMember.ts';
@@ -39,14 +41,7 @@ const usual = {
 export type World = typeof usual;
 
 export const specOf = (version: string) =>
-  ({
-    name: 'i-1',
-    version,
-    dataDir: '/data',
-    address: '10.0.0.1',
-    members: [],
-    clusterState: 'new',
-  }) as never as MemberSpec;
+  partly<MemberSpec>({ name: 'i-1', version, dataDir: '/data', address: '10.0.0.1', members: [], clusterState: 'new' });
 
 /** @param after what changes in the world after an event */
 export function running(version: string, changes: Partial<World> = {}, after: Record<string, Partial<World>> = {}) {
@@ -70,8 +65,8 @@ export function running(version: string, changes: Partial<World> = {}, after: Re
       get pid() {
         return world.pid;
       },
-      async swap(next: () => Promise<{ binary: string }>) {
-        runs = (await next()).binary;
+      async swap(next) {
+        runs = (await next())?.binary ?? runs;
         await sleep(700);
         happens(runs);
       },

@@ -12,7 +12,8 @@ const numbered = (count: number) => Array.from({ length: count }, (_, index) => 
 async function checked(version: string, script: string | null, keys: readonly string[] = []) {
   const context = contextWith({
     disk: { member: () => ({ version }) },
-    install: async () => script !== null && put(tool, `#!/bin/sh\necho "$*" >> "$0.calls"\n${script}\n`, 0o700),
+    install: async (): Promise<string> =>
+      script === null ? tool : put(tool, `#!/bin/sh\necho "$*" >> "$0.calls"\n${script}\n`, 0o700),
   });
   const tool = join(context.layout.releases, version, 'etcdutl');
   putSnapshot(context, 1, keys);
@@ -38,7 +39,11 @@ test.each<[string, Parameters<typeof checked>, object, number, number]>([
 async function deleted(answers: Answers, fencingToken = 7) {
   const { address, requests } = await fakeEtcd({ ...versionOf('3.5.36'), ...answers });
   const audited: object[] = [];
-  const context = contextWith({ address, fencingToken, record: { audit: async (one: object) => audited.push(one) } });
+  const context = contextWith({
+    address,
+    fencingToken,
+    record: { audit: async (one: object) => void audited.push(one) },
+  });
   putSnapshot(context, 1, ['/k1', '/_hidden/a']);
   const ended = await inFakeTime(() => deleteV2Keys(context));
   return { ...ended, audited, paths: requests.flatMap((one) => /^DELETE \/v2\/keys(.*)\?/.exec(one)?.[1] ?? []) };

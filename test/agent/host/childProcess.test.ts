@@ -1,12 +1,15 @@
 /** The agent's side of its child processes, with a shell script in place of the program. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import type { StoredData } from '#etcd/record/dormant.ts';
 import { releasesByChild } from '../../../agent/host/installProcess.ts';
 import { runProgram } from '../../../agent/host/program.ts';
 import { installedIn } from '../../../agent/host/releases.ts';
 import { restoreByChild } from '../../../agent/restore/restoreProcess.ts';
 import { newFolder } from '../../folders.ts';
+import { partly } from '../../partly.ts';
 
 function childRuns(script: string): void {
   const file = join(newFolder(), 'agent.sh');
@@ -26,7 +29,10 @@ test.each([
   ['kill -9 $$', 'ChildFailed', 'restore failed: SIGKILL'],
 ])('only the exit code 3 of a restore means damaged data: %s', async (script, name, message) => {
   childRuns(script);
-  await expect(restoreByChild({ key: 'backup' } as never, {} as never)).rejects.toMatchObject({ name, message });
+  await expect(restoreByChild(partly<StoredData>({ key: 'backup' }), partly({}))).rejects.toMatchObject({
+    name,
+    message,
+  });
 });
 
 test.each([

@@ -1,4 +1,4 @@
-/** Copies of old data are deleted to make room, except for one that may still be needed. */
+/** Copies of old data are deleted to free space, except for one that may still be needed. */
 import fs, { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
@@ -30,7 +30,7 @@ test('without copies there is nothing to delete', () => {
   expect([copies.freeSpace(all), copies.kept(), copies.reclaimable()]).toEqual([[], null, 0]);
 });
 
-test('the first copy since the member was a healthy voter is kept, for any needed room', () => {
+test('the first copy since the member was a healthy voter is kept, for any needed space', () => {
   setAside(first, second, third);
   const copies = createCopies(layout);
   expect(copies.reclaimable()).toBe(2_000);
@@ -63,7 +63,7 @@ test('a healthy voter needs no copy; the next one is kept again, also after a re
   expect(copies.freeSpace(all)).toEqual([third]);
 });
 
-test('no more copies are deleted than the room or the limit requires', () => {
+test('no more copies are deleted than the space or the limit requires', () => {
   setAside(first, second, third);
   replace(fs, 'statfsSync', () => ({ bavail: 3 - left().length, bsize: 1_000 }));
   const copies = createCopies(layout);

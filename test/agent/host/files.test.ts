@@ -1,8 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import fs, { mkdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
 import { join, relative } from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { dataSize, logSize, newestSnapshot, newestSnapshotIndex } from '../../../agent/host/etcdFiles.ts';
 import {
   freeBytes,
@@ -17,6 +16,7 @@ import {
 } from '../../../agent/host/files.ts';
 import { openLog } from '../../../agent/host/log.ts';
 import { newFolder } from '../../folders.ts';
+import { replace } from './builtins.ts';
 
 test('a file is replaced as a whole or not at all, and only its owner can read it', () => {
   const path = join(newFolder(), 'state/of/member.json');
@@ -27,21 +27,11 @@ test('a file is replaced as a whole or not at all, and only its owner can read i
   expect(readJson(path)).toEqual([3]);
 });
 
-/** Replaces a function of `node:fs` until the test ends. */
-function replace(name: 'fsyncSync', by: (file: never) => void): void {
-  const spy = vi.spyOn(fs, name).mockImplementation(by as never);
-  syncBuiltinESMExports();
-  onTestFinished(() => {
-    spy.mockRestore();
-    syncBuiltinESMExports();
-  });
-}
-
 test('the content is synced before the rename, and the folder after it', () => {
   const folder = newFolder();
   const synced: unknown[] = [];
   const files: number[] = [];
-  replace('fsyncSync', (file) => {
+  replace(fs, 'fsyncSync', (file: number) => {
     files.push(file);
     synced.push([fs.fstatSync(file).isFile() ? fs.fstatSync(file).size : 'folder', ...namesIn(folder)]);
   });
@@ -56,7 +46,7 @@ test('the content is synced before the rename, and the folder after it', () => {
 /** Returns the paths that are synced from now on, relative to the folder. */
 function syncsBelow(folder: string): string[] {
   const synced: string[] = [];
-  replace('fsyncSync', (file) => synced.push(relative(folder, fs.readlinkSync(`/proc/self/fd/${file}`))));
+  replace(fs, 'fsyncSync', (file: number) => synced.push(relative(folder, fs.readlinkSync(`/proc/self/fd/${file}`))));
   return synced;
 }
 
@@ -75,7 +65,7 @@ test('new folders, renames and removals are synced in each folder that they chan
   ]);
 });
 
-test('a file is not replaced by the part for which the volume had room', () => {
+test('a file is not replaced by the part for which the volume had space', () => {
   const path = join(newFolder(), 'note');
   writeDurably(path, 'old');
   const files = JSON.stringify(join(import.meta.dirname, '../../../agent/host/files.ts'));

@@ -1,4 +1,5 @@
 /** The installation of releases with real sockets: the local metadata service, signed calls, and a bucket over HTTP. */
+
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import fs, { mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
@@ -13,6 +14,7 @@ import type { Instance } from '../../../infra/local/aws/ec2/instance.ts';
 import { metadataPort, startMetadata } from '../../../infra/local/aws/ec2/metadata.ts';
 import { newFolder } from '../../folders.ts';
 import { ownAddress } from '../../loopback.ts';
+import { partly } from '../../partly.ts';
 import { replace } from './builtins.ts';
 
 const address = ownAddress(4);
@@ -29,7 +31,7 @@ let aws: Aws;
 let folder: string;
 
 beforeAll(async () => {
-  const instance = { instanceId: 'i-1', address, zone: 'eu-west-1a', roleName: 'member' } as unknown as Instance;
+  const instance = partly<Instance>({ instanceId: 'i-1', address, zone: 'eu-west-1a', roleName: 'member' });
   const credentials = () => ({ accessKeyId: 'ASIA1', secretAccessKey: 's', sessionToken: 'session' });
   imds = await startMetadata({ region: 'eu-west-1', instance: () => instance, credentials });
   s3 = createServer((request, response) => {

@@ -1,4 +1,5 @@
 /** The child's side of a restore. childProcess.test.ts has the agent's side. */
+
 import { createHash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -10,6 +11,7 @@ import { readLogState } from '../../../agent/host/etcdLog.ts';
 import { agentEnvironment, layoutBelow } from '../../../agent/host/layout.ts';
 import { restoreForAgent } from '../../../agent/restore/restoreProcess.ts';
 import { newFolder } from '../../folders.ts';
+import { partly } from '../../partly.ts';
 import { hangUp, mockAws, type Reply } from '../clients/aws/mockAws.ts';
 import { entry, hardState, logName, metadata, snapshot, writeIn, writeSnapshot } from '../host/logRecords.ts';
 import { logFile } from '../logFile.ts';
@@ -42,9 +44,11 @@ async function setUp(change: object = {}, log?: Reply) {
     },
   ]);
   const endpoints = { metadataEndpoint: `http://${host}`, awsEndpoint: `http://${host}` };
-  const exit = vi.spyOn(process, 'exit').mockReturnValue(undefined as never);
+  const exit = vi.spyOn(process, 'exit').mockImplementation(vi.fn<() => never>());
   const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
-  const input = vi.spyOn(process, 'stdin', 'get').mockReturnValue(stdin as never);
+  const input = vi
+    .spyOn(process, 'stdin', 'get')
+    .mockReturnValue(Object.assign(stdin, partly<typeof process.stdin>({})));
   onTestFinished(() => {
     for (const spy of [exit, stderr, input]) spy.mockRestore();
   });

@@ -4,15 +4,16 @@ import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { encodePart } from '#etcd/formats/archive.ts';
 import { openStored } from '../../../agent/restore/storedData.ts';
+import { partly } from '../../partly.ts';
 
-const part = (content: string) => encodePart({ entries: [{ data: Buffer.from(content) }] } as never);
+const part = (content: string) => encodePart(partly({ entries: [{ data: Buffer.from(content) }] }));
 const bucket: Record<string, Buffer> = {
   backup: Buffer.from('data'),
   first: gzipSync(Buffer.concat([part('a'), part('b')])),
   second: gzipSync(part('c')),
 };
 const opened = (stored: object) =>
-  openStored({ key: 'backup', sha256: 'ab', ...stored } as never, async (key) =>
+  openStored(partly({ key: 'backup', sha256: 'ab', ...stored }), async (key) =>
     key in bucket ? Readable.from([bucket[key]]) : null,
   );
 

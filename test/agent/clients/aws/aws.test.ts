@@ -1,4 +1,5 @@
 /** What the agent adds to the SDK: deadlines, one clock, its errors, and which calls are retried. */
+
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -8,9 +9,10 @@ import { identityRequest, proofHeaders } from '#etcd/security/callerIdentity.ts'
 import { type Aws, createAws } from '../../../../agent/clients/aws/aws.ts';
 import { createHostedZone } from '../../../../agent/clients/aws/hostedZone.ts';
 import { createRecord } from '../../../../agent/clients/aws/record.ts';
+import { partly } from '../../../partly.ts';
 import { credentials, hangUp, mockAws, type Received, type Reply, xml } from './mockAws.ts';
 
-const recordOf = (aws: Aws) => createRecord(aws, { cluster: 'etcd', table: 'table' } as never);
+const recordOf = (aws: Aws) => createRecord(aws, partly({ cluster: 'etcd', table: 'table' }));
 const functionArn = 'arn:aws:lambda:us-west-2:123456789012:function:signer';
 const calls = {
   read: (aws: Aws) => recordOf(aws).readLock(),

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { AwsCallError } from '../../../../agent/clients/aws/awsErrors.ts';
 import { putLogEvents } from '../../../../agent/clients/aws/logEvents.ts';
+import { awsWith } from './awsWith.ts';
 
 const place = { logGroupName: 'group', logStreamName: 'stream' };
 const logEvents = [1, 2, 10].map((timestamp) => ({ timestamp, message: `at ${timestamp}` }));
@@ -22,6 +23,6 @@ test.each<[string, (string | null)[], unknown[], string?]>([
     if (code) throw new AwsCallError(code, 'rejected');
   }
   const events = Object.freeze([2, 10, 1].map((atMs) => ({ atMs, message: `at ${atMs}` })));
-  const code = await putLogEvents({ call } as never, 'group', 'stream', events).catch((error) => error.code ?? error);
+  const code = await putLogEvents(awsWith(call), 'group', 'stream', events).catch((error) => error.code ?? error);
   expect([calls, code]).toEqual([expected, thrown]);
 });

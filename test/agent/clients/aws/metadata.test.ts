@@ -86,7 +86,7 @@ describe('instance metadata', () => {
     await expect(metadata().credentials()).rejects.toThrow('/latest/api/token');
   });
 
-  test.each([
+  test.each<[string, string, string]>([
     ['instance-id', 'i-1 --force-new-cluster', 'instanceId; allowed: i- and'],
     ['local-ipv4', '0.0.0.0/0', 'address; allowed: an IPv4 address'],
     ['placement/region', 'eu-west-1.evil.example/', 'region; allowed: a region'],
@@ -94,7 +94,8 @@ describe('instance metadata', () => {
     ['bucket', 'a/../b', 'bucket; allowed: the name of an S3 bucket'],
     ['table', 'a b c', 'table; allowed: the name of a DynamoDB table'],
     ['signerArn', 'https://signer.example/', 'signerArn; allowed: the ARN of a function'],
-    ['table', undefined as never, 'has "undefined" as table'],
+    // @ts-expect-error the file lacks the field
+    ['table', undefined, 'has "undefined" as table'],
     ['homeRegion', 'home', 'homeRegion; allowed: a region such as eu-west-1'],
   ])('with the %s %j is rejected', async (path, value, message) => {
     answering({ [path]: value });

@@ -1,6 +1,8 @@
 /** When the agent sends which request to instance metadata. */
+
 import { expect, test, vi } from 'vitest';
 import { createMetadata, identityOf } from '../../../../agent/clients/aws/metadata.ts';
+import { partly } from '../../../partly.ts';
 import type { Answer } from '../../host/builtins.ts';
 import { resultAfter, useTimersWithSleep } from '../../timersWithSleep.ts';
 import { onWire } from './wire.ts';
@@ -66,8 +68,8 @@ test.each([
 test('the identity is read with back-off up to 5 s, and each failure is reported', async () => {
   useTimersWithSleep();
   const failures: string[] = [];
-  const identity = async () => (failures.length < 8 ? Promise.reject(new Error('down')) : 'me');
-  const reading = identityOf({ identity } as never, (reason) => failures.push(`${reason} ${Date.now()}`));
-  expect(await resultAfter(16_300, reading)).toBe('me');
+  const identity = async () => (failures.length < 8 ? Promise.reject(new Error('down')) : { instanceId: 'i-1' });
+  const reading = identityOf(partly({ identity }), (reason) => failures.push(`${reason} ${Date.now()}`));
+  expect(await resultAfter(16_300, reading)).toEqual({ instanceId: 'i-1' });
   expect(failures).toEqual([0, 100, 300, 700, 1_500, 3_100, 6_300, 11_300].map((ms) => `down ${ms}`));
 });

@@ -1,6 +1,7 @@
 import { rootCertificates } from 'node:tls';
 import { expect, test, vi } from 'vitest';
 import { readOldSecret } from '../../../../agent/clients/aws/oldSecret.ts';
+import { awsWith } from './awsWith.ts';
 
 const [ca] = rootCertificates;
 
@@ -8,7 +9,7 @@ test.each([{ ca }, { ca, crossSigned: ca, certificate: ca, key: 'k', user: 'u', 
   'the secret of an adopted cluster needs only the CA (%#)',
   async (secret) => {
     const call = vi.fn(async () => ({ SecretString: JSON.stringify(secret) }));
-    expect(await readOldSecret({ call } as never, 'arn')).toEqual(secret);
+    expect(await readOldSecret(awsWith(call), 'arn')).toEqual(secret);
     expect(call.mock.calls).toEqual([['secretsmanager', 'GetSecretValue', { SecretId: 'arn' }]]);
   },
 );
@@ -27,7 +28,8 @@ test.each<(string | undefined)[]>([
   ...['ca', 'crossSigned', 'certificate'].map((field) => [JSON.stringify({ ca, [field]: 'hunter2' }), invalid(field)]),
   [JSON.stringify({ ca, password: 1234 }), invalid('password', 'text')],
 ])('an invalid secret is rejected with a message that contains no part of it (%#)', async (SecretString, message) => {
-  await expect(readOldSecret({ call: async () => ({ SecretString }) } as never, 'arn')).rejects.toMatchObject({
+  const aws = awsWith(async () => ({ SecretString }));
+  await expect(readOldSecret(aws, 'arn')).rejects.toMatchObject({
     message,
   });
 });

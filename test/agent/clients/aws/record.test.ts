@@ -1,39 +1,28 @@
 import { expect, test, vi } from 'vitest';
+import type { BackupRecord } from '#etcd/data/backups.ts';
+import type { MembershipTurn } from '#etcd/record/record.ts';
 import { AwsCallError } from '../../../../agent/clients/aws/awsErrors.ts';
+import type { Identity } from '../../../../agent/clients/aws/identity.ts';
 import { type ClusterRecord, createRecord } from '../../../../agent/clients/aws/record.ts';
+import { partly } from '../../../partly.ts';
+import { awsWith } from './awsWith.ts';
+
+const identity = partly<Identity>({ cluster: 'etcd', table: 'table', instanceId: 'i-1' });
 
 test('the agent reads the lock with a consistent read, since a stale copy could report it as free', async () => {
-  const asked: unknown[] = [];
-  const aws = {
-    nowMs: () => 0,
-    call: async (...call: unknown[]) => {
-      asked.push(call[2]);
-      return {};
-    },
-  } as unknown as Parameters<typeof createRecord>[0];
-  const identity = { cluster: 'etcd', table: 'etcd-etcd', instanceId: 'i-00000001' } as Parameters<
-    typeof createRecord
-  >[1];
-  await createRecord(aws, identity).readLock();
-  expect(asked).toMatchObject([{ ConsistentRead: true }]);
+  const call = vi.fn(async () => ({}));
+  await createRecord(awsWith(call), identity).readLock();
+  expect(call.mock.calls).toMatchObject([['dynamodb', 'GetItem', { ConsistentRead: true }]]);
 });
 
 test('the record lists a relieved member for ten minutes, next to other ones', async () => {
-  let [nowMs, item]: [number, unknown] = [0, undefined];
-  const aws = {
-    nowMs: () => nowMs,
-    async call(_service: string, target: string, input: { Item?: unknown }) {
-      if (target.endsWith('PutItem')) item = input.Item;
-      return item === undefined ? {} : { Item: item };
-    },
-  } as unknown as Parameters<typeof createRecord>[0];
-  const record = createRecord(aws, { cluster: 'etcd', table: 'etcd-etcd' } as Parameters<typeof createRecord>[1]);
+  const { record, clock } = inMemory();
   expect(await record.relievedMembers()).toEqual([]);
   await record.relieve('i-a');
-  nowMs = 300_000;
+  clock.nowMs = 300_000;
   await record.relieve('i-b');
   expect(await record.relievedMembers()).toEqual(['i-a', 'i-b']);
-  nowMs = 600_000;
+  clock.nowMs = 600_000;
   expect(await record.relievedMembers()).toEqual(['i-b']);
 });
 
@@ -55,13 +44,8 @@ function inMemory(failure?: string) {
     conditions.push(condition.ConditionExpression?.replace(/:\w+/g, value) ?? '');
     return {};
   }
-  const aws = { nowMs: () => clock.nowMs, call };
-  return {
-    record: createRecord(aws as never, { cluster: 'etcd', instanceId: 'i-1' } as never),
-    items,
-    conditions,
-    clock,
-  };
+  const aws = awsWith(call, () => clock.nowMs);
+  return { record: createRecord(aws, identity), items, conditions, clock };
 }
 
 test('the notes about the end of a log and about leaving count for a minute', async () => {
@@ -69,7 +53,7 @@ test('the notes about the end of a log and about leaving count for a minute', as
   const noted = async () => [(await record.readLog('i-1')) !== null, await record.isLeaving('i-1')];
   expect(await noted()).toEqual([false, false]);
   clock.nowMs = 1_000;
-  await Promise.all([record.writeLog({} as never), record.noteLeaving()]);
+  await Promise.all([record.writeLog(partly({})), record.noteLeaving()]);
   clock.nowMs = 60_999;
   expect(await noted()).toEqual([true, true]);
   clock.nowMs = 61_000;
@@ -77,14 +61,20 @@ test('the notes about the end of a log and about leaving count for a minute', as
 });
 
 const absent = 'attribute_not_exists(#item)';
-const [read, next] = [{ token: 4 } as never, {} as never];
+const read = { token: 4 };
 
 test.each<[string, (record: ClusterRecord) => Promise<boolean>]>([
-  [absent, (record) => record.replaceDormant(null, next)],
-  ['#token = 4', (record) => record.replaceBackup(read, next)],
-  [absent, (record) => record.replaceTurn(null, next)],
-  ['#token = 4 AND attribute_not_exists(#holder)', (record) => record.replaceTurn(read, next)],
-  ['#token = 4 AND #holder = i-2', (record) => record.replaceTurn({ token: 4, holder: 'i-2' } as never, next)],
+  [absent, (record) => record.replaceDormant(null, partly({}))],
+  ['#token = 4', (record) => record.replaceBackup(partly<BackupRecord>(read), partly({}))],
+  [absent, (record) => record.replaceTurn(null, partly({}))],
+  [
+    '#token = 4 AND attribute_not_exists(#holder)',
+    (record) => record.replaceTurn(partly<MembershipTurn>(read), partly({})),
+  ],
+  [
+    '#token = 4 AND #holder = i-2',
+    (record) => record.replaceTurn(partly<MembershipTurn>({ ...read, holder: 'i-2' }), partly({})),
+  ],
   [`${absent} OR #claim = mine`, (record) => record.claimStart('i-1', 'mine', 'z')],
   [`${absent} OR #memberId = a1 OR #at < 1969-12-31T00:00:00.000Z`, (record) => record.claimDataReplacement('a1')],
 ])('a write returns whether its condition held, and throws other errors: %s (%#)', async (condition, write) => {
@@ -97,23 +87,29 @@ test.each<[string, (record: ClusterRecord) => Promise<boolean>]>([
 test('each replacement of an item increases its token', async () => {
   const { record } = inMemory();
   for (const token of [1, 2]) {
-    await record.replaceDormant(await record.readDormant(), next);
+    await record.replaceDormant(await record.readDormant(), partly({}));
     expect((await record.readDormant())?.token).toBe(token);
   }
 });
 
 test('each note has its own item, also two audit entries of the same millisecond', async () => {
   const { record, items } = inMemory();
-  await Promise.all([record.writeRevisions(next), record.noteDuties(), record.writeCopy(next)]);
-  await Promise.all([record.writeArchive(next), record.writeData(next), record.audit(next), record.audit(next)]);
+  await Promise.all([record.writeRevisions(partly({})), record.noteDuties(), record.writeCopy(partly({}))]);
+  await Promise.all([
+    record.writeArchive(partly({})),
+    record.writeData(partly({})),
+    record.audit(partly({})),
+    record.audit(partly({})),
+  ]);
   const audit = expect.stringMatching(/^audit#1970-01-01T00:00:00.000Z#\w{8}$/);
   expect([...items.keys()]).toEqual(['revisions', 'duties', 'copy#i-1', 'archive', 'data', audit, audit]);
 });
 
 test('a conditional write names its table and attributes, and omits undefined fields', async () => {
   const call = vi.fn(async () => ({}));
-  const record = createRecord({ call } as never, { cluster: 'etcd', table: 'table' } as never);
-  await record.replaceBackup(read, { last: { at: undefined } } as never);
+  const record = createRecord(awsWith(call), identity);
+  // @ts-expect-error the type allows no field that is undefined
+  await record.replaceBackup(partly<BackupRecord>(read), partly({ last: { at: undefined } }));
   expect(call).toHaveBeenCalledExactlyOnceWith(
     'dynamodb',
     'PutItem',

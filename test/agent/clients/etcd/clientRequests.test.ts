@@ -57,7 +57,7 @@ const [stats, auth] = ['GET /v2/stats/self', 'GET /v2/auth/enable'];
 type Call = [method: keyof EtcdClient, argument?: unknown];
 function call(version: string, [method, argument]: Call, more = {}) {
   const client = createEtcdClient({ address, version, timeoutMs: 1_234, ...more });
-  return client[method](argument as never);
+  return Reflect.apply(client[method], client, [argument]);
 }
 
 test.each<[string, Call, Reply[], string[], unknown?]>([

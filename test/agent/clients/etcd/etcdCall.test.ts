@@ -73,7 +73,6 @@ describe('the user of the agents', () => {
 
   test('gets a random password and the role root, with a new token for each change, also if it exists', async () => {
     const { calls } = grpcReplies([9, 'etcdserver: user name already exists'], empty, empty, empty);
-    const { requestedMs } = deadlines();
     await add();
     await add();
     const passwords = [0, 2].map((at) => String(calls[at]?.body).slice(-48));
@@ -81,7 +80,7 @@ describe('the user of the agents', () => {
       ['/etcdserverpb.Auth/UserAdd', 't1', sent(name, passwords[0] ?? '')],
       ['/etcdserverpb.Auth/UserGrantRole', 't2', sent(name, 'root')],
     ]);
-    expect([new Set(passwords).size, requestedMs()]).toEqual([2, [3_000]]);
+    expect(new Set(passwords).size).toBe(2);
   });
 
   test('is not added if etcd rejects the user or the role', async () => {

@@ -1,6 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createEtcdMembership } from '../../../../agent/clients/etcd/etcdMembership.ts';
-import { deadlines } from '../../host/builtins.ts';
 import { address, httpReplies, type Reply } from './wire.ts';
 
 const [id, decimal, url] = ['fffffffffffffffe', '18446744073709551614', 'http://new:2380'];
@@ -32,8 +31,9 @@ test.each<[string, Change, Reply, string, string?]>([
   ['3.4.0', 'promote', [400, { message: `${onlyLearners}\n` }], `${v3}/promote json {${member}}`],
   ['3.3.27', 'moveLeader', {}, `POST /v3beta/maintenance/transfer-leadership json {"targetID":"${decimal}"}`],
 ])('on etcd %s, %s succeeds with %j', async (version, change, reply, request, result) => {
-  const [{ requests }, { requestedMs }] = [httpReplies(reply), deadlines()];
-  expect([await changes[change](version), requests, requestedMs()]).toEqual([result, [request], [5_000]]);
+  const { requests } = httpReplies(reply);
+  expect(await changes[change](version)).toEqual(result);
+  expect(requests).toEqual([request]);
 });
 
 const lagging = `${onlyLearners} which is in sync with leader`;

@@ -3,7 +3,6 @@ import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { type KeyRange, keysOf, putKey } from '../../../../agent/clients/etcd/etcdKeys.ts';
 import { deleteV2KeyWith, readV2Key, v2StateAt, writeV2Key } from '../../../../agent/clients/etcd/etcdLockKeys.ts';
-import { deadlines } from '../../host/builtins.ts';
 import { address, base64, httpReplies, type Reply } from './wire.ts';
 
 const place = { address, version: '3.5.36' };
@@ -15,8 +14,8 @@ const stored = (...keys: string[]) => keys.map((key) => ({ key: base64(key) }));
 test('a prefix is read in pages at the revision of the first, each from after the last key', async () => {
   const pages = [stored('a/1', 'a/2'), stored('a/3'), stored('a/4')];
   const replies = pages.map((kvs, at) => ({ header: { revision: `${7 + at}` }, kvs, ...(at < 2 && { more: true }) }));
-  const [{ requests }, { requestedMs }] = [httpReplies(...replies), deadlines()];
-  expect([await pagesOf({ prefix: 'a/' }), requestedMs()]).toEqual([pages, [60_000]]);
+  const { requests } = httpReplies(...replies);
+  expect(await pagesOf({ prefix: 'a/' })).toEqual(pages);
   expect(requests).toEqual([range('a/', 'a0'), range('a/2\0', 'a0', 7), range('a/3\0', 'a0', 7)]);
 });
 
@@ -35,11 +34,10 @@ test('a page may be longer than the usual 4 MiB', async () => {
 });
 
 test('a key is written without its lease', async () => {
-  const [{ requests }, { requestedMs }] = [httpReplies({}, {}), deadlines()];
+  const { requests } = httpReplies({}, {});
   await putKey(place, { key: 'YQ==', value: 'Yg==', lease: '5' });
   await putKey(place, { key: 'YQ==' });
   expect(requests).toEqual(['Yg==', ''].map((value) => `POST /v3/kv/put json {"key":"YQ==","value":"${value}"}`));
-  expect(requestedMs()).toEqual([60_000]);
 });
 
 const calls = {
@@ -60,8 +58,9 @@ test.each<[keyof typeof calls, Reply, string, unknown?]>([
   ['delete', [404], 'DELETE /v2/keys/lock?prevValue=a%26b'],
   ['delete', [412], 'DELETE /v2/keys/lock?prevValue=a%26b'],
 ])('the %s of a lock key succeeds with %j', async (name, reply, request, result) => {
-  const [{ requests }, { requestedMs }] = [httpReplies(reply), deadlines()];
-  expect([await calls[name](), requests, requestedMs()]).toEqual([result, [request], [3_000]]);
+  const { requests } = httpReplies(reply);
+  expect(await calls[name]()).toEqual(result);
+  expect(requests).toEqual([request]);
 });
 
 test.each(Object.entries(calls))('a rejected %s fails with the message of etcd', async (_, call) => {

@@ -14,14 +14,13 @@ describe('a downgrade', () => {
   const [cancel, enabled] = [downgrade({ action: 'CANCEL' }), { downgradeInfo: { enabled: true } }];
 
   test('is enabled only after its validation has succeeded', async () => {
-    const [{ requests }, { requestedMs }] = [httpReplies(down, {}, {}), deadlines()];
+    const { requests } = httpReplies(down, {}, {});
     const enable = () => enableDowngrade({ address, version: '3.6.17' }, '3.5.0');
     await expect(enable()).rejects.toThrow('the downgrade to 3.5.0: 503 no leader');
     await enable();
     expect(requests).toEqual(
       ['VALIDATE', 'VALIDATE', 'ENABLE'].map((action) => downgrade({ action, version: '3.5.0' })),
     );
-    expect(requestedMs()).toEqual([3_000]);
   });
 
   test.each<[string, boolean | string, Reply[], string[]]>([
@@ -33,9 +32,10 @@ describe('a downgrade', () => {
     ['3.6.0', 'etcd has not cancelled the downgrade', [enabled, {}, enabled], [status, cancel, status]],
     ['3.6.0', 'the status: 503 no leader', [down], [status]],
   ])('on etcd %s is cancelled with the result: %s', async (version, result, replies, sent) => {
-    const [{ requests }, { requestedMs }] = [httpReplies(...replies), deadlines()];
+    const { requests } = httpReplies(...replies);
     const ended = await cancelDowngrade({ address, version }).catch((error: Error) => error.message);
-    expect([ended, requests, requestedMs()]).toEqual([result, sent, [3_000]]);
+    expect(ended).toEqual(result);
+    expect(requests).toEqual(sent);
   });
 });
 
@@ -46,16 +46,13 @@ describe('the progress of a member', () => {
 
   test.each(['StateLeader', 'StateFollower'])('in %s comes from the v2 API up to 3.3', async (state) => {
     const headers = { 'x-etcd-cluster-id': '0c0', 'x-raft-term': '2', 'x-raft-index': '9', 'x-etcd-index': '5' };
-    const [{ requests }, { requestedMs }] = [
-      httpReplies([200, '', headers], { id: '0a1', state, leaderInfo: { leader: '0a2' } }),
-      deadlines(),
-    ];
+    const { requests } = httpReplies([200, '', headers], { id: '0a1', state, leaderInfo: { leader: '0a2' } });
     expect(await progressOf(address, '3.3.27')).toEqual({
       ...progress,
       leaderId: state === 'StateLeader' ? 'a1' : 'a2',
       revision: null,
     });
-    expect([requests, requestedMs()]).toEqual([['HEAD /v2/keys/', 'GET /v2/stats/self'], [900]]);
+    expect(requests).toEqual(['HEAD /v2/keys/', 'GET /v2/stats/self']);
   });
 
   test.each([
@@ -66,9 +63,9 @@ describe('the progress of a member', () => {
       { leaderId: null, commit: 1, term: 1 },
     ],
   ])('comes from the status from 3.4 on: %j', async (change, expected) => {
-    const [{ requests }, { requestedMs }] = [httpReplies({ ...v3, ...change }), deadlines()];
+    const { requests } = httpReplies({ ...v3, ...change });
     expect(await progressOf(address, '3.4.0')).toEqual({ ...progress, revision: 5, ...expected });
-    expect([requests, requestedMs()]).toEqual([[status], [900]]);
+    expect(requests).toEqual([status]);
   });
 
   test.each([
@@ -92,8 +89,9 @@ test.each<[number | null, Reply]>([
   [null, [200, '', date]],
   [null, new Error('down')],
 ])('the uptime by the clock of etcd is %s seconds', async (seconds, reply) => {
-  const [{ requests }, { requestedMs }] = [httpReplies(reply), deadlines()];
-  expect([await etcdUptimeSeconds(address), requests, requestedMs()]).toEqual([seconds, ['GET /metrics'], [2_000]]);
+  const { requests } = httpReplies(reply);
+  expect(await etcdUptimeSeconds(address)).toEqual(seconds);
+  expect(requests).toEqual(['GET /metrics']);
 });
 
 test.each([

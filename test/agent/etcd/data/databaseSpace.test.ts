@@ -26,7 +26,7 @@ const full: SpaceFacts = {
   paused: null,
 };
 const free = { members: [stored('a', 99, 20), stored('b', 99, 20), stored('c', 30, 20)] };
-const roomy = { members: [stored('a', 30, 20), stored('b', 89, 20), stored('c', 30, 20)] };
+const withSpace = { members: [stored('a', 30, 20), stored('b', 89, 20), stored('c', 30, 20)] };
 const compacted = { revision: 500, sinceMs: 60_000 };
 const down = { healthy: false };
 const silent = { ...stored('c', 99, 20), database: null };
@@ -44,12 +44,12 @@ describe('of alarms', () => {
     ['CORRUPT without a member stays', { alarms: [alarm('0', 'CORRUPT')] }, null],
     [
       'no alarm is disarmed next to CORRUPT',
-      { ...roomy, alarms: [alarm('a', 'CORRUPT'), alarm('b'), alarm('d')] },
+      { ...withSpace, alarms: [alarm('a', 'CORRUPT'), alarm('b'), alarm('d')] },
       null,
     ],
-    ['NOSPACE is disarmed if all members have room', roomy, disarm(...full.alarms)],
+    ['NOSPACE is disarmed if all members have space', withSpace, disarm(...full.alarms)],
     [
-      'NOSPACE is disarmed if one member does not respond and the others have room',
+      'NOSPACE is disarmed if one member does not respond and the others have space',
       { members: [stored('a', 30, 20), stored('b', 30, 20), stored('c', 99, 99, down)], silentForMs: 60_000 },
       { action: 'disarm' },
     ],
@@ -60,18 +60,18 @@ describe('of alarms', () => {
     ],
     [
       'NOSPACE stays while a possibly full member has been silent for less than a minute',
-      { members: [...roomy.members.slice(0, 2), silent], silentForMs: 59_999 },
+      { members: [...withSpace.members.slice(0, 2), silent], silentForMs: 59_999 },
       wait(),
     ],
     [
       'NOSPACE is disarmed if that member has been silent for a minute',
-      { members: [...roomy.members.slice(0, 2), silent], silentForMs: 60_000 },
+      { members: [...withSpace.members.slice(0, 2), silent], silentForMs: 60_000 },
       { action: 'disarm' },
     ],
-    ['NOSPACE is not disarmed again at once', { ...roomy, sinceDisarmedMs: 299_999 }, wait(/find the client/)],
+    ['NOSPACE is not disarmed again at once', { ...withSpace, sinceDisarmedMs: 299_999 }, wait(/find the client/)],
     [
       'a foreign member without the alarm is not blamed',
-      { members: [...roomy.members.slice(0, 2), stored('c', 30, 20, { foreign: true })], sinceDisarmedMs: 0 },
+      { members: [...withSpace.members.slice(0, 2), stored('c', 30, 20, { foreign: true })], sinceDisarmedMs: 0 },
       wait(/find the client/),
     ],
     ['NOSPACE stays at 90 % of the quota', { members: [stored('a', 90, 90)] }, { action: 'compact' }],
@@ -80,7 +80,7 @@ describe('of alarms', () => {
       { members: [silent] },
       wait(/waiting for the members to report/),
     ],
-    ['NOSPACE is disarmed again after five minutes', { ...roomy, sinceDisarmedMs: 300_000 }, { action: 'disarm' }],
+    ['NOSPACE is disarmed again after five minutes', { ...withSpace, sinceDisarmedMs: 300_000 }, { action: 'disarm' }],
   ])('%s', (_what, change, step) => {
     const decided = spaceStep({ ...full, ...change });
     if (step === null) expect(decided).toBeNull();

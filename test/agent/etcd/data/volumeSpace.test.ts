@@ -3,7 +3,7 @@ import { inMebibytes, leastVolume, spaceToJoin, spaceToRun } from '#etcd/data/vo
 
 const mib = 1024 ** 2;
 
-test('a join needs room for the database and three log files, or twice the database and two', () => {
+test('a join needs space for the database and three log files, or twice the database and two', () => {
   expect([0, 20, 100].map((database) => spaceToJoin(database * mib) / mib)).toEqual([192, 212, 328]);
   expect(spaceToRun(100 * mib) / mib).toBe(164);
   expect(leastVolume(2048 * mib) / mib).toBe(6656);

@@ -12,10 +12,11 @@ import {
   logPartsAfter,
 } from '#etcd/formats/archive.ts';
 import { field } from '#etcd/formats/protobuf.ts';
+import { partly } from '../../../partly.ts';
 import { message } from '../../../protobuf.ts';
 
 const partWith = (...texts: string[]) =>
-  ({ cluster: 'etcd', entries: texts.map((text) => ({ kind: 2, data: Buffer.from(text) })) }) as unknown as LogPart;
+  partly<LogPart>({ cluster: 'etcd', entries: texts.map((text) => ({ kind: 2, data: Buffer.from(text) })) });
 
 test('parts that follow each other are decoded as they were encoded, and a truncated one is refused', () => {
   const parts = [partWith('a\nb', 'cd'), partWith('efg')];

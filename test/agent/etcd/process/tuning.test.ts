@@ -7,10 +7,11 @@ import { type AgentSettings, agentSettings } from '#etcd/record/clusterSettings.
 import { factsOf } from '#etcd/versions/minors.ts';
 import { minors } from '#etcd/versions/versions.ts';
 import { forAll } from '../../../forAll.ts';
+import { partly } from '../../../partly.ts';
 
-const backend = Object.fromEntries(agentSettings.map((name) => [name, fc.nat({ max: 100 })])) as unknown as {
-  readonly [Name in keyof AgentSettings]: fc.Arbitrary<number>;
-};
+const backend = partly<Record<keyof AgentSettings, fc.Arbitrary<number>>>(
+  Object.fromEntries(agentSettings.map((name) => [name, fc.nat({ max: 100 })])),
+);
 const timing = fc.nat({ max: 500 }).map(timingFor);
 const tuning = fc.oneof(fc.record(backend), fc.record({ ...backend, timing }));
 const versions = minors.map((minor) => factsOf(`${minor}.0`).latestPatch);

@@ -110,7 +110,7 @@ describe('a new member', () => {
   });
 
   test.each<[string, Partial<JoinFacts>, string, string]>([
-    ['room', {}, 'add', 'added as a learner'],
+    ['a free place', {}, 'add', 'added as a learner'],
     ['voters before 3.4', old, 'add', 'added as a voter'],
     ['one voter before 3.4', { ...old, members: [a] }, 'wait', 'adding new is not safe now'],
     ['one voter before 3.4 from stored data', { ...old, members: [a], restartedBy: 'a' }, 'add', 'added as a voter'],
@@ -119,7 +119,7 @@ describe('a new member', () => {
     ['two members of one before 3.4', { ...old, members: [a, b], wanted: 1 }, 'wait', 'one has to leave first'],
     ['three members of three before 3.4', { ...old, members: [a, b, c] }, 'wait', 'one has to leave first'],
     ['two members of two', { members: [a, b], wanted: 2 }, 'wait', 'one has to leave first'],
-    ['no room', { members: [a, b, c] }, 'wait', 'one has to leave first'],
+    ['no free place', { members: [a, b, c] }, 'wait', 'one has to leave first'],
     ['a dead member', { members: [a, b, gone('c')] }, 'remove', 'c is removed: its instance is gone'],
     [
       'a dead member, too soon',

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { etcdArguments, type MemberSpec, serving, startedAs, startOf, transportOf } from '#etcd/process/arguments.ts';
-import type { TransportRecord } from '#etcd/record/record.ts';
+import type { BootstrapRecord, TransportRecord } from '#etcd/record/record.ts';
 import { sameStart, transports } from '#etcd/record/start.ts';
 import {
   certificatesFit,
@@ -12,6 +12,7 @@ import {
   urlsOf,
 } from '#etcd/security/transport.ts';
 import { minors } from '#etcd/versions/versions.ts';
+import { partly } from '../../../partly.ts';
 
 const pair = (name: string) => ({ certificate: `/tls/${name}.crt`, key: `/tls/${name}.key` });
 const files = { server: pair('server'), peer: pair('peer'), trusted: '/tls/trusted.crt' };
@@ -124,7 +125,7 @@ describe('a start', () => {
 
 describe('a cluster', () => {
   const record = (changes: Partial<TransportRecord>) => ({ settled: 'plain', ...changes }) as TransportRecord;
-  const born = (url: string) => ({ members: [{ peerUrl: url }] }) as never;
+  const born = (url: string) => partly<BootstrapRecord>({ members: [{ peerUrl: url }] });
 
   test('serves as it was created until it was migrated', () => {
     expect(clusterTransport(null, null)).toEqual({ settled: 'plain', moving: false });
