@@ -18,7 +18,7 @@ export interface Resources {
   /** Bucket in the home region. */
   readonly bucket: Pick<IBucket, 'bucketName' | 'bucketArn' | 'arnForObjects'>;
   /** Bucket with the archive of another cluster, from which this one is created. */
-  readonly source?: string;
+  readonly source?: string | undefined;
   /** URL of the snapshot file from which it is created. */
   readonly snapshot?: string | undefined;
   /** The setting `adopt`. */

@@ -1,4 +1,5 @@
 /** The stack of the cluster in its home region. A cluster in one region has no other stack. */
+import type { Stack } from 'aws-cdk-lib';
 import type { Construct } from 'constructs';
 import type { Monitoring } from '#etcd/process/monitoring.ts';
 import type { AgentSettings } from '#etcd/record/clusterSettings.ts';
@@ -46,7 +47,7 @@ export class ClusterStack extends RegionStack {
     const { cluster, home } = settings;
     const description = `etcd cluster ${cluster}: ${settings.members} members, etcd ${settings.etcdVersion}`;
     super(scope, id, home, { ...props, description });
-    const regions = settings.regions?.map(({ region }) => region) ?? [this.region];
+    const { regions } = this.atHome;
     const regionMembers = settings.regions?.map(({ members }) => members) ?? [home.members];
 
     const network = createNetwork(this, settings, home, props.given);
@@ -56,13 +57,8 @@ export class ClusterStack extends RegionStack {
     const table = createRecordTable(this, settings);
     const bucket = createBucket(this, settings);
     const metricsLog = createMetricsLog(this, cluster);
-    const { restoreFrom, adopt, legacyNames } = settings;
-    const snapshot = restoreFrom?.snapshot?.trim();
-    const source =
-      restoreFrom?.bucket ??
-      (restoreFrom?.cluster === undefined || returns(settings)
-        ? undefined
-        : bucketName(restoreFrom.cluster, this.region, this));
+    const { adopt, legacyNames } = settings;
+    const { variables, ...origin } = originOf(this, settings);
     const resources = { cluster, table, bucket, regions, scope: this };
     const records = { cluster, hostedZone };
     const removal = removeRecordsOnDeletion(this, this.customResources, {
@@ -133,14 +129,7 @@ export class ClusterStack extends RegionStack {
       REGION_MEMBERS: regionMembers.join(),
       DOCUMENT: document.ref,
       BUCKET: bucket.bucketName,
-      ...(restoreFrom && {
-        RESTORE_FROM: this.toJsonString({
-          bucket: source,
-          to: restoreFrom.to,
-          leases: restoreFrom.leases,
-          ...(snapshot !== undefined && { snapshot, etcdVersion: settings.etcdVersion }),
-        }),
-      }),
+      ...variables,
       RESTORE_DAYS: String(settings.restoreDays),
       BACKUP_DAYS: String(settings.backupDays),
       MEMBERS: String(settings.members),
@@ -152,7 +141,7 @@ export class ClusterStack extends RegionStack {
       ...this.functions,
       environment,
       recovery: recoverySize(settings),
-      resources: { ...resources, hostedZone, adopt, snapshot, ...(source !== undefined && { source }) },
+      resources: { ...resources, hostedZone, adopt, ...origin },
     });
     const machines = createMachines(this, settings, functions, signer);
     createBootstrapAlarms(this, settings, machines.ClusterBootstrap);
@@ -207,4 +196,15 @@ export class ClusterStack extends RegionStack {
     }
     this.preflight.goFirst();
   }
+}
+
+/** Returns what the setting `restoreFrom` lets the tasks read, and the variable that names it. */
+function originOf(stack: Stack, settings: Settings) {
+  const { restoreFrom, etcdVersion } = settings;
+  if (restoreFrom === undefined) return { variables: {} };
+  const { cluster, bucket, to, leases } = restoreFrom;
+  const snapshot = restoreFrom.snapshot?.trim();
+  const source = cluster === undefined || returns(settings) ? bucket : bucketName(cluster, stack.region, stack);
+  const from = { bucket: source, to, leases, ...(snapshot !== undefined && { snapshot, etcdVersion }) };
+  return { source, snapshot, variables: { RESTORE_FROM: stack.toJsonString(from) } };
 }

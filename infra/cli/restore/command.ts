@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import { GetObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import type { PutKeys } from '../../../agent/protocol/recovery.ts';
 import type { ExportedSnapshot, RestoredKeys } from '../../../tasks/recovery/tasks.ts';
-import { execute } from '../operations/execute.ts';
+import { execute, type Result } from '../operations/execute.ts';
 import { type Request, requestOf, usageOf } from '../operations/request.ts';
 import { operations } from '../operations/table.ts';
 import { confirmOnTerminal } from '../operator/confirm.ts';
@@ -38,6 +38,10 @@ async function restore(request: Request, outputs: Outputs, file: string | null):
     if (json) print(jsonText(result));
     throw new Error(`${result.error ?? result.status}: ${result.cause ?? 'no cause'}`);
   }
+  return download(request, outputs, result, file);
+}
+
+async function download({ json }: Request, outputs: Outputs, result: Result, file: string | null): Promise<number> {
   const restored = result.output as (RestoredKeys | ExportedSnapshot) & { readonly put?: PutKeys };
   const { object: Key, at, put } = restored;
   // The cluster has changed, also if the download fails.

@@ -11,10 +11,13 @@ export function inputProblems({ operations, shapes }: Model, operation: string, 
     const shape = shapes[name] as ModelShape;
     const wanted = unmet(shape, value);
     if (wanted !== null) return void problems.push(`${where} is ${shown(value)}; allowed: ${wanted}`);
-    const { member, key, value: mapped, members, required = [] } = shape;
+    const { member, key, members } = shape;
     if (member) for (const [index, item] of (value as unknown[]).entries()) visit(member, item, `${where}[${index}]`);
-    if (member || typeof value !== 'object') return;
-    const given = members || key ? Object.entries(value as object).filter(([, one]) => one != null) : [];
+    if (members || key) visitFields(shape, value as object, where);
+  }
+
+  function visitFields({ key, value: mapped, members, required = [] }: ModelShape, value: object, where: string): void {
+    const given = Object.entries(value).filter(([, one]) => one != null);
     for (const field of required)
       if (!given.some(([one]) => one === field)) problems.push(`${where}.${field} is missing`);
     for (const [field, one] of given) {

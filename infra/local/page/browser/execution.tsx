@@ -12,8 +12,7 @@ import { Text } from './text.tsx';
 import { executionStatus, statusLine } from './words.ts';
 
 interface Props {
-  /** null: there is no execution yet */
-  readonly arn: string | null;
+  readonly arn: string;
   readonly version: number;
   /** Whether the page may stop the execution. */
   readonly mayChange: boolean;
@@ -23,8 +22,18 @@ interface Props {
   readonly select: (state: string | null, of: string) => void;
 }
 
+export function NoExecution() {
+  return (
+    <section class="execution" aria-label="Execution">
+      <p class="quiet">
+        There is no execution yet. Start one with the form. For a new cluster, the deployment starts ClusterBootstrap.
+      </p>
+    </section>
+  );
+}
+
 export function Execution({ arn, version, mayChange, state, select }: Props) {
-  const path = arn === null ? null : executionPath(arn);
+  const path = executionPath(arn);
   const execution = useLoaded(path, version, getJson<ExecutionView>);
   const view = execution.value;
   // The running step is in the nested execution. A selected state belongs to this one.
@@ -32,19 +41,10 @@ export function Execution({ arn, version, mayChange, state, select }: Props) {
   const nestedPath = nested === null ? null : executionPath(nested);
   const inner = useLoaded(nestedPath, version, getJson<ExecutionView>).value;
   // The definition of an execution never changes, so its graph is loaded once.
-  const graph = useLoaded(path && `${nestedPath ?? path}/graph`, 0, getText);
+  const graph = useLoaded(`${nestedPath ?? path}/graph`, 0, getText);
   const chosen = useRef(false);
   const running = view?.states.find(({ status }) => status === 'running')?.name ?? null;
 
-  if (arn === null) {
-    return (
-      <section class="execution" aria-label="Execution">
-        <p class="quiet">
-          There is no execution yet. Start one with the form. For a new cluster, the deployment starts ClusterBootstrap.
-        </p>
-      </section>
-    );
-  }
   return (
     <section class="execution" aria-labelledby="execution">
       <h2 id="execution">{view ? machineName(view.stateMachineArn) : 'Execution'}</h2>
@@ -56,7 +56,7 @@ export function Execution({ arn, version, mayChange, state, select }: Props) {
       >
         {view ? statusLine(view) : 'Loading…'}
       </p>
-      {view && <Facts view={view} path={path ?? ''} mayChange={mayChange} />}
+      {view && <Facts view={view} path={path} mayChange={mayChange} />}
       {nested !== null && inner && (
         <p class="nested">
           <strong>{inner.name.replace(/-[0-9a-f-]{36}$/, '')}</strong> {statusLine(inner)}{' '}
@@ -77,7 +77,7 @@ export function Execution({ arn, version, mayChange, state, select }: Props) {
         {state !== null && (
           <StateDetails
             key={`${arn} ${state}`}
-            path={path ?? ''}
+            path={path}
             name={state}
             progress={view?.states.find(({ name }) => name === state) ?? null}
             version={version}

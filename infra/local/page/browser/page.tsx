@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { ExecutionSummary, LinksView, MembersView, StateMachineView } from '../views.ts';
 import { getJson, watch } from './api.ts';
-import { Execution } from './execution.tsx';
+import { Execution, NoExecution } from './execution.tsx';
 import { Executions } from './executions.tsx';
 import { Links } from './links.tsx';
 import { useLoaded } from './loaded.ts';
@@ -59,13 +59,17 @@ export function Page() {
               <ReadOnlyNotice />
             )}
           </div>
-          <Execution
-            arn={shown}
-            version={version}
-            mayChange={mayChange}
-            state={selection.state}
-            select={(state, of) => select({ execution: state === null ? selection.execution : of, state })}
-          />
+          {shown === null ? (
+            <NoExecution />
+          ) : (
+            <Execution
+              arn={shown}
+              version={version}
+              mayChange={mayChange}
+              state={selection.state}
+              select={(state, of) => select({ execution: state === null ? selection.execution : of, state })}
+            />
+          )}
         </div>
       </main>
       <footer>
