@@ -7,6 +7,7 @@ import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import lockfile from '../../package-lock.json' with { type: 'json' };
+import { onInterruption } from '../cli/operator/exit.ts';
 import type { Invocation } from '../cli/operator/invocation.ts';
 import { userCache } from './packaged.ts';
 
@@ -19,7 +20,7 @@ async function runWithNode24(program: URL, args: readonly string[]): Promise<num
   const node = Number.parseInt(process.versions.node, 10) >= 24 ? process.execPath : privateNode();
   const child = spawn(node, [fileURLToPath(program), ...args], { stdio: 'inherit' });
   // The program cleans up before it ends, and this process waits for that.
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => child.kill(signal));
+  onInterruption((signal) => child.kill(signal));
   const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals];
   return code ?? 128 + constants.signals[signal];
 }

@@ -1,10 +1,10 @@
 /** Invokes the cluster's signer. */
 import { InvokeCommand, LambdaClient, type LambdaClientConfig } from '@aws-sdk/client-lambda';
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts';
-import { Fault } from '#etcd/reports/faults.ts';
 import type { CertifiedClient } from '#etcd/security/clientCertificates.ts';
 import type { JudgedClient } from '../../../tasks/certificates/decide/clientCertificate.ts';
 import type { ClientCertificateAnswer } from '../../../tasks/certificates/signClient.ts';
+import { refusal } from '../operator/options.ts';
 
 /** Endpoint, region and credentials. Absent ones come from the environment. */
 export type Caller = Pick<LambdaClientConfig, 'endpoint' | 'region' | 'credentials'>;
@@ -53,7 +53,6 @@ async function invoke<Answer>(FunctionName: string, request: object, caller: Cal
   const response = JSON.parse(Buffer.from(Payload).toString('utf8'));
   if (FunctionError !== undefined)
     throw new Error(`the certificate signer failed: ${response.errorMessage ?? 'see its log'}`);
-  if ('refused' in response)
-    throw new Fault('InvalidInput', `the certificate signer rejected the request: ${response.why}`);
+  if ('refused' in response) throw refusal(`the certificate signer rejected the request: ${response.why}`);
   return response as Answer;
 }

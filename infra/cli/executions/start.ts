@@ -1,8 +1,8 @@
 /** Starts an execution of a state machine, or finds one by name or ARN. */
 import { randomBytes } from 'node:crypto';
 import { DescribeExecutionCommand, type SFNClient, StartExecutionCommand } from '@aws-sdk/client-sfn';
-import { Fault } from '#etcd/reports/faults.ts';
 import type { Request } from '../operations/request.ts';
+import { refusal } from '../operator/options.ts';
 
 export interface Shown {
   readonly arn: string;
@@ -49,7 +49,7 @@ export function arnOf(execution: string, stateMachineArn: string): string {
   const executions = `${stateMachineArn.replace(':stateMachine:', ':execution:')}:`;
   if (!execution.startsWith('arn:')) return `${executions}${execution}`;
   if (execution.startsWith(executions)) return execution;
-  throw new Fault('InvalidInput', `--watch is ${execution}, which is not an execution of ${stateMachineArn}`);
+  throw refusal(`--watch is ${execution}, which is not an execution of ${stateMachineArn}`);
 }
 
 async function described(states: SFNClient, executionArn: string): Promise<Shown> {
@@ -58,6 +58,6 @@ async function described(states: SFNClient, executionArn: string): Promise<Shown
     return { arn: executionArn, startedAtMs: startDate?.getTime() ?? Date.now() };
   } catch (error) {
     if ((error as Error).name !== 'ExecutionDoesNotExist') throw error;
-    throw new Fault('InvalidInput', `--watch is ${executionArn.split(':').at(-1)}: this execution does not exist`);
+    throw refusal(`--watch is ${executionArn.split(':').at(-1)}: this execution does not exist`);
   }
 }

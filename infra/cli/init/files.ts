@@ -1,6 +1,7 @@
 /** The files of a CDK app whose cluster is described by cdk.json alone. */
 import ofCheckout from '../../../cdk.json' with { type: 'json' };
 import { parseSettings } from '../../settings/settings.ts';
+import { jsonText } from '../operator/invocation.ts';
 
 /**
  * Returns a cdk.json with the feature flags of the checkout, so that both deploy the same stack. It names the release
@@ -10,7 +11,7 @@ import { parseSettings } from '../../settings/settings.ts';
 export function newCdkJson(name: string): string {
   const { cluster, etcdVersion } = parseSettings({ cluster: name });
   const flags = Object.entries(ofCheckout.context).filter(([key]) => key.startsWith('@aws-cdk/'));
-  return json({
+  return jsonText({
     app: 'node app.mjs',
     context: { 'etcd-appliance': { cluster, etcdVersion }, ...Object.fromEntries(flags) },
   });
@@ -21,7 +22,3 @@ import 'etcd-appliance/app';
 `;
 
 export const ignoreFile = 'node_modules/\ncdk.out/\n.local/\n*.key\n';
-
-export function json(value: object): string {
-  return `${JSON.stringify(value, null, 2)}\n`;
-}

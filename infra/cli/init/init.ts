@@ -4,8 +4,9 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import manifest from '../../../package.json' with { type: 'json' };
 import { isPackaged, packageRoot } from '../../package/packaged.ts';
+import { jsonText } from '../operator/invocation.ts';
 import { refusal } from '../operator/options.ts';
-import { appFile, ignoreFile, json, newCdkJson } from './files.ts';
+import { appFile, ignoreFile, newCdkJson } from './files.ts';
 
 export interface Initialized {
   readonly written: readonly string[];
@@ -33,7 +34,7 @@ export function init(folder: string, cluster: string): Initialized {
   mkdirSync(folder, { recursive: true });
   const packs = missing.some(([name]) => name === manifest.name) && !has(packed);
   if (packs) pack(folder);
-  const all = { ...app, 'package.json': json({ private: true, dependencies: needed }), '.gitignore': ignoreFile };
+  const all = { ...app, 'package.json': jsonText({ private: true, dependencies: needed }), '.gitignore': ignoreFile };
   const files = Object.entries(all).filter(([name]) => !has(name));
   for (const [name, text] of files) writeFileSync(join(folder, name), text, { flag: 'wx' });
   return {

@@ -71,6 +71,12 @@ export function requestOf(name: OperationName, args: readonly string[]): Request
   return { ...request, input: fields };
 }
 
+/** Returns what the operator has to agree to before an execution with this input starts, or false. */
+export function effectOf({ name, yes, watch }: Request, input: Input): string | false {
+  const { destroys }: Operation = operations[name];
+  return !yes && watch === null && input.dryRun !== true && (destroys?.(input) ?? false);
+}
+
 function fieldsOf(given: readonly (readonly [string, InputOption])[], typed: Request['typed']): Input {
   const fields: Record<string, unknown> = {};
   for (const [option, { field, value }] of given) {

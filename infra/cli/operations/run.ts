@@ -9,20 +9,20 @@ import { jsonText, print, say } from '../operator/invocation.ts';
 import { refusal } from '../operator/options.ts';
 import { type Outputs, output, useForTasks } from '../operator/outputs.ts';
 import { execute } from './execute.ts';
-import type { Request } from './request.ts';
+import { effectOf, type Request } from './request.ts';
 import { type Input, type Operation, operations } from './table.ts';
 import { resultText, waysOut } from './text.ts';
 
 /** Returns the exit code. */
 export async function operate(request: Request, outputs: Outputs): Promise<number> {
-  const { name, machine, of, json, yes, watch } = request;
-  const { implied, destroys, missed }: Operation = operations[name];
+  const { name, machine, of, json } = request;
+  const { implied, missed }: Operation = operations[name];
   useForTasks(outputs);
   const given = request.repeats ? { ...(await haltedInput(request)), ...request.input } : request.input;
   // RecoverCluster refuses a time such as "10m ago" while a recovery has halted, so it needs the time as typed.
   const relative = machine === 'RecoverCluster' && isRelativeTime(request.typed.to) && { to: request.typed.to };
   let input: Input = { ...implied?.(given, output(outputs, 'ClusterName')), ...given, ...relative };
-  const effect = !yes && watch === null && input.dryRun !== true && destroys?.(input);
+  const effect = effectOf(request, input);
   if (effect) {
     requireTerminal();
     const planned = await execute({ ...request, input: { ...input, dryRun: true } }, outputs);

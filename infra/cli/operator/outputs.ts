@@ -1,9 +1,9 @@
 /** Reads the outputs of a cluster's stack, and configures the AWS SDK for it. */
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { Fault } from '#etcd/reports/faults.ts';
 import type { Account, ClusterLocation } from './clusterLocation.ts';
 import { say } from './invocation.ts';
+import { refusal } from './options.ts';
 
 /** Outputs of a stack, by name. */
 export type Outputs = Readonly<Record<string, string>>;
@@ -106,6 +106,6 @@ function endpointsIn(file: string): LocalEndpoints {
     return JSON.parse(readFileSync(file, 'utf8')) as LocalEndpoints;
   } catch (error) {
     const help = 'set --data to the data folder of npm start, or set --stack for a cluster on AWS';
-    throw new Fault('InvalidInput', `--data: ${file} cannot be read (${(error as Error).message}); ${help}`);
+    throw refusal(`--data: ${file} cannot be read (${(error as Error).message}); ${help}`);
   }
 }

@@ -7,8 +7,7 @@ import { GetObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import type { PutKeys } from '../../../agent/protocol/recovery.ts';
 import type { ExportedSnapshot, RestoredKeys } from '../../../tasks/recovery/tasks.ts';
 import { execute, type Result } from '../operations/execute.ts';
-import { type Request, requestOf, usageOf } from '../operations/request.ts';
-import { operations } from '../operations/table.ts';
+import { effectOf, type Request, requestOf, usageOf } from '../operations/request.ts';
 import { confirmOnTerminal } from '../operator/confirm.ts';
 import { type Invocation, jsonText, print, printing, say } from '../operator/invocation.ts';
 import { refusal } from '../operator/options.ts';
@@ -29,13 +28,12 @@ export function parse(args: readonly string[]): Invocation {
 
 /** @param file null: standard output */
 async function restore(request: Request, outputs: Outputs, file: string | null): Promise<number> {
-  const { input, yes, json } = request;
   if (file !== null) checkWritable(file);
-  const effect = !yes && input.dryRun !== true && operations.restore.destroys(input);
+  const effect = effectOf(request, request.input);
   if (effect) await confirmOnTerminal(effect);
   const result = await execute(request, outputs);
   if (result.status !== 'SUCCEEDED') {
-    if (json) print(jsonText(result));
+    if (request.json) print(jsonText(result));
     throw new Error(`${result.error ?? result.status}: ${result.cause ?? 'no cause'}`);
   }
   return download(request, outputs, result, file);

@@ -24,7 +24,7 @@ export const patient = {
  * @throws Fault `InvalidInput` without a region or valid credentials
  */
 export async function chooseAccount({ profile, region: given }: SelftestOptions): Promise<Account> {
-  if (profile !== undefined) process.env.AWS_PROFILE = profile;
+  if (profile !== null) process.env.AWS_PROFILE = profile;
   // The AWS CLI and the CDK read the second variable, but the SDK does not.
   const named = given ?? (process.env.AWS_REGION || process.env.AWS_DEFAULT_REGION);
   if (named) process.env.AWS_REGION = named;

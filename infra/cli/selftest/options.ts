@@ -1,15 +1,16 @@
 /** Parses the options of `npm run selftest`. */
 
-import { regionName } from '#etcd/rules/regions.ts';
 import { usualCdkJson } from '../../package/packaged.ts';
+import { accountOf } from '../operator/clusterLocation.ts';
+import { yesOption } from '../operator/confirm.ts';
 import { refusal, valuesOf } from '../operator/options.ts';
 import { selftestName } from './names.ts';
 
 export interface SelftestOptions {
   readonly yes: boolean;
   readonly local: boolean;
-  readonly profile: string | undefined;
-  readonly region: string | undefined;
+  readonly profile: string | null;
+  readonly region: string | null;
   readonly cdkJson: string;
   readonly report: string | undefined;
   /** Cluster of an earlier run, which is only deleted. */
@@ -38,18 +39,17 @@ export function parseSelftestOptions(args: readonly string[]): SelftestOptions |
   const values = valuesOf('npx etcd-appliance selftest', args, {
     profile: { type: 'string' },
     region: { type: 'string' },
-    yes: { type: 'boolean', short: 'y' },
+    ...yesOption,
     report: { type: 'string' },
     'cdk-json': { type: 'string' },
     'clean-up': { type: 'string' },
     local: { type: 'boolean' },
   });
   if (values.help) return null;
-  const { yes = false, local = false, profile, region, report } = values;
+  const { yes = false, local = false, report } = values;
   for (const [option, value] of Object.entries(values))
     if (value === '') throw refusal(`--${option} is empty; set it to a value, or omit it`);
-  if (region !== undefined && !regionName.test(region))
-    throw refusal(`--region is '${region}'; allowed: a region such as eu-west-1`);
+  const { profile, region } = accountOf(values);
   // The name of the stack is accepted too.
   const cleanUp = values['clean-up']?.replace(/^etcd-/, '');
   if (cleanUp !== undefined && !selftestName.test(cleanUp))

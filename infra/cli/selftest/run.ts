@@ -5,6 +5,7 @@ import { homedir } from 'node:os';
 import { dirname } from 'node:path';
 import manifest from '../../../package.json' with { type: 'json' };
 import { isPackaged } from '../../package/packaged.ts';
+import { onInterruption } from '../operator/exit.ts';
 import { refusal } from '../operator/options.ts';
 import { clockText, durationText } from '../operator/text.ts';
 import type { Account } from './account.ts';
@@ -45,7 +46,7 @@ export async function runSelftest(run: Run): Promise<number> {
 
   const interruption = new AbortController();
   // npm passes Ctrl-C on, so one key press arrives twice. A second signal therefore never ends the clean-up.
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => interruption.abort());
+  onInterruption(() => interruption.abort());
   interruption.signal.addEventListener('abort', () => print(`Interrupted. Please wait for the clean-up. ${help}`));
 
   const startedAtMs = Date.now();

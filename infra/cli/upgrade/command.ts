@@ -1,7 +1,6 @@
 /** `etcd-appliance upgrade`: upgrades a cluster, and shows the progress by hop and member. */
 import { watching } from '../operations/execute.ts';
-import { type Request, requestOf, usageOf } from '../operations/request.ts';
-import { operations } from '../operations/table.ts';
+import { effectOf, type Request, requestOf, usageOf } from '../operations/request.ts';
 import { commandFor } from '../operator/clusterLocation.ts';
 import { confirmOnTerminal } from '../operator/confirm.ts';
 import { type Invocation, jsonText, print, printing } from '../operator/invocation.ts';
@@ -19,8 +18,8 @@ export function parse(args: readonly string[]): Invocation {
 }
 
 async function upgrade(request: Request, outputs: Outputs): Promise<number> {
-  const { of, json, yes, input } = request;
-  const effect = !yes && input.dryRun !== true && operations.upgrade.destroys(input);
+  const { of, json, input } = request;
+  const effect = effectOf(request, input);
   if (effect) await confirmOnTerminal(effect);
   const screen = screenOn(json ? process.stderr : process.stdout);
   const report = await watching(request, outputs, screen, async (states, shown) => {

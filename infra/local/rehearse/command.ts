@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { Fault } from '#etcd/reports/faults.ts';
+import { exitAtOnceAfter, onInterruption } from '../../cli/operator/exit.ts';
 import { type Screen, screenOn } from '../../cli/upgrade/screen.ts';
 import { adoptionText, adoptUnderLoad } from './adoption.ts';
 import { openCluster, type RehearsalCluster } from './cluster.ts';
@@ -23,7 +24,10 @@ async function main(): Promise<number> {
   // A closed terminal must not stop this process before it has cleaned up.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   try {
-    return await Promise.race([rehearse(options, file, (close) => closing.push(close)), interrupted()]);
+    return await Promise.race([
+      rehearse(options, file, (close) => closing.push(close)),
+      new Promise(onInterruption).then(() => 130),
+    ]);
   } finally {
     for (const close of closing.reverse()) await close();
   }
@@ -74,16 +78,4 @@ function reportFile({ report, adopt, from, to }: RehearseOptions): string {
   return file;
 }
 
-function interrupted(): Promise<number> {
-  return new Promise((stop) => {
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => stop(130));
-  });
-}
-
-main().then(
-  (code) => process.exit(code),
-  (error: Error) => {
-    process.stderr.write(`${error instanceof Fault ? error.message : (error.stack ?? error)}\n`);
-    process.exit(error instanceof Fault && error.name === 'InvalidInput' ? 2 : 1);
-  },
-);
+exitAtOnceAfter(main());

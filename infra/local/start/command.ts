@@ -6,6 +6,7 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Fault } from '#etcd/reports/faults.ts';
 import type { IdentityFiles } from '../../cli/clientCertificate/issue.ts';
+import { exitAtOnceAfter, onInterruption } from '../../cli/operator/exit.ts';
 import { type LocalAws, openLocalAws } from '../aws/localAws.ts';
 import { makeFolder } from '../aws/regions/folder.ts';
 import { progressPrinter } from '../etcd/progress.ts';
@@ -44,7 +45,10 @@ async function main(): Promise<void> {
   for (const line of describeSettings(choice, ofCdkJson)) print(line);
   const opened: Closing[] = [];
   try {
-    await Promise.race([startCluster(folder, choice, options, opened).then(() => forever), interrupted()]);
+    await Promise.race([
+      startCluster(folder, choice, options, opened).then(() => forever),
+      new Promise(onInterruption),
+    ]);
     print('Stopping. The data stays in', folder);
   } finally {
     for (const close of opened.reverse()) await close();
@@ -204,24 +208,10 @@ async function deleteCluster(folder: string): Promise<void> {
 
 const forever = new Promise<never>(() => {});
 
-function interrupted(): Promise<void> {
-  return new Promise((stop) => {
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-      process.on(signal, () => stop());
-    }
-  });
-}
-
 const started = Date.now();
 
 function print(...words: string[]): void {
   process.stdout.write(`${((Date.now() - started) / 1000).toFixed(1).padStart(6)}s  ${words.join(' ')}\n`);
 }
 
-main().then(
-  () => process.exit(0),
-  (error: Error) => {
-    process.stderr.write(`${error instanceof Fault ? error.message : (error.stack ?? error)}\n`);
-    process.exit(error instanceof Fault && error.name === 'InvalidInput' ? 2 : 1);
-  },
-);
+exitAtOnceAfter(main().then(() => 0));
