@@ -6,12 +6,12 @@ import { Construct } from 'constructs';
 import { clientPort } from '#etcd/dns/addresses.ts';
 import { endpointUrls } from '#etcd/dns/endpointNames.ts';
 import { metricsPort } from '#etcd/process/monitoring.ts';
-import { Fault } from '#etcd/reports/faults.ts';
 import type { EtcdClusterProps } from './etcdClusterProps.ts';
 import { stackNames } from './names.ts';
 import { givenNetwork, vpcOf } from './network/givenNetwork.ts';
 import { bundlesContext, bundlesIn } from './operations/builtBundles.ts';
 import { refuseTokensAcrossRegions, withoutConstructs } from './references.ts';
+import { refusal } from './settings/settingFields.ts';
 import {
   type GivenSettings,
   isPlainObject,
@@ -155,8 +155,4 @@ function settingsIn({ vpcId }: IVpc, given: GivenSettings): Settings {
   // A VPC cannot be associated with two hosted zones of the same name.
   const hostedZone = given.hostedZone ? settings.hostedZone : { name: `etcd-${settings.cluster}.internal` };
   return { ...settings, hostedZone, home: { ...settings.home, vpcId } };
-}
-
-function refusal(text: string): Fault {
-  return new Fault('InvalidInput', `etcd-appliance.${text}`);
 }

@@ -1,7 +1,7 @@
 /** Converts references to other constructs in the properties of the construct to the text of the settings. */
 import { Lazy, Token } from 'aws-cdk-lib';
 import { Construct } from 'constructs';
-import { Fault } from '#etcd/reports/faults.ts';
+import { refusal } from './settings/settingFields.ts';
 import { isPlainObject, type Settings } from './settings/settings.ts';
 
 /**
@@ -74,7 +74,7 @@ export function withoutConstructs(value: unknown, keys: readonly string[] = []):
   const given = Construct.isConstruct(value) ? `the construct ${value.node.path}` : `a ${value.constructor.name}`;
   const allowed = Object.entries(types).map(([type, name]) => `an ${type} with its ${name}`);
   const forms = [...allowed, 'a value as in docs/settings.md'].join(', or ');
-  throw new Fault('InvalidInput', `etcd-appliance.${keys.join('.')} is ${given}; allowed: ${forms}`);
+  throw refusal(`${keys.join('.')} is ${given}; allowed: ${forms}`);
 }
 
 /** @throws Fault `InvalidInput` for a token in a setting that the stacks of two regions use */
@@ -93,8 +93,7 @@ export function refuseTokensAcrossRegions(settings: Settings): void {
     );
   for (const name of shared)
     if (/\$\{Token\[(?!Lookup\.)/.test(JSON.stringify(settings[name] ?? null)))
-      throw new Fault(
-        'InvalidInput',
-        `etcd-appliance.${name} has a token, but the cluster has stacks in two regions that use it, and an export only exists in its own region; allowed: the value as text`,
+      throw refusal(
+        `${name} has a token, but the cluster has stacks in two regions that use it, and an export only exists in its own region; allowed: the value as text`,
       );
 }

@@ -2,8 +2,8 @@
 import { Annotations, Token } from 'aws-cdk-lib';
 import type { ISubnet, IVpc } from 'aws-cdk-lib/aws-ec2';
 import type { Construct } from 'constructs';
-import { Fault } from '#etcd/reports/faults.ts';
 import type { EtcdClusterProps } from '../etcdClusterProps.ts';
+import { refusal } from '../settings/settingFields.ts';
 import type { GivenNetwork } from './network.ts';
 
 /** The id of a VPC before its lookup (aws-cdk-lib: Vpc.fromLookup). */
@@ -52,8 +52,4 @@ function subnetsOf(vpc: IVpc, { vpcSubnets, subnetIds }: EtcdClusterProps): read
     if (subnet !== undefined) return subnet;
     throw refusal(`subnetIds.${index} is no private or isolated subnet of the VPC; select others with vpcSubnets`);
   });
-}
-
-function refusal(text: string): Fault {
-  return new Fault('InvalidInput', `etcd-appliance.${text}`);
 }

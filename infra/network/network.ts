@@ -24,6 +24,7 @@ import { overlap } from '../../tasks/shared/decide/ipv4Blocks.ts';
 import { acceptFinding } from '../operations/wildcards.ts';
 import { oldMemberBlocks } from '../settings/adoptionSettings.ts';
 import { overlapping, type Place, type TwoRegions } from '../settings/regions.ts';
+import { refusal } from '../settings/settingFields.ts';
 import type { Settings } from '../settings/settings.ts';
 
 export interface Network {
@@ -72,10 +73,7 @@ function subnetsIn(vpc: IVpc, { vpcId, subnetIds }: Place): readonly ISubnet[] {
   const unknown = subnetIds?.find((id) => !usable.some(({ subnetId }) => subnetId === id));
   if (isKnown && unknown !== undefined) {
     const allowed = usable.map(({ subnetId }) => subnetId).join(', ') || 'none';
-    throw new Fault(
-      'InvalidInput',
-      `etcd-appliance.subnetIds contains ${unknown}; allowed: subnets of ${vpcId} without public addresses: ${allowed}`,
-    );
+    throw refusal(`subnetIds contains ${unknown}; allowed: subnets of ${vpcId} without public addresses: ${allowed}`);
   }
   const chosen = isKnown && subnetIds !== undefined ? usable : vpc.privateSubnets;
   if (chosen.length === 0)

@@ -1,9 +1,8 @@
 /** The settings for the adoption of a running cluster. */
 import { isIPv4 } from 'node:net';
 import * as v from 'valibot';
-import { Fault } from '#etcd/reports/faults.ts';
 import { domainName, zoneId } from '../../tasks/shared/decide/readers.ts';
-import { cidr, names, orToken, resource, setting } from './settingFields.ts';
+import { ipv4Blocks, names, orToken, refusal, resource, setting } from './settingFields.ts';
 import { isToken } from './tokens.ts';
 
 const url = 'a client URL with its port, such as http://10.0.1.5:2379';
@@ -22,7 +21,7 @@ const adopt = v.pipe(
     ),
     stack: v.optional(resource(/^[a-zA-Z][a-zA-Z0-9-]{0,127}$/, 'the name of a CloudFormation stack')),
     group: v.optional(resource(/^[\w.=@+-]{1,255}$/, 'the name of an Auto Scaling group')),
-    cidrs: v.optional(names(orToken(cidr(8, 32, 'an IPv4 block of /8 or smaller')), 'a list of IPv4 blocks'), []),
+    cidrs: v.optional(ipv4Blocks, []),
     secretArn: v.optional(
       resource(
         /^arn:aws[a-z-]*:secretsmanager:[a-z0-9-]+:\d{12}:secret:[\w/+=.@-]+-[a-zA-Z0-9]{6}$/,
@@ -61,7 +60,9 @@ type Adopt = v.InferOutput<typeof adopt>;
 
 /** Returns the IPv4 blocks from which old members connect. */
 export function oldMemberBlocks({ endpoints, cidrs }: Adopt): readonly string[] {
-  const addresses = endpoints.map((one) => (isToken(one) ? '' : new URL(one).hostname)).filter((host) => isIPv4(host));
+  const addresses = endpoints
+    .flatMap((one) => (isToken(one) ? [] : new URL(one).hostname))
+    .filter((host) => isIPv4(host));
   return [...new Set([...addresses.map((address) => `${address}/32`), ...cidrs])];
 }
 
@@ -83,14 +84,10 @@ interface Combined {
 export function refuseWithAdoption(settings: Combined): void {
   const other = (['regions', 'restoreFrom'] as const).find((name) => settings[name] !== undefined);
   if (settings.adopt !== undefined && other !== undefined)
-    throw new Fault(
-      'InvalidInput',
-      `etcd-appliance.adopt and ${other} are both set; allowed: one of them. Add a second region after the adoption`,
-    );
+    throw refusal(`adopt and ${other} are both set; allowed: one of them. Add a second region after the adoption`);
   const own = `${settings.cluster}.${settings.hostedZone.name}`;
   if (settings.legacyNames?.domain === own)
-    throw new Fault(
-      'InvalidInput',
-      `etcd-appliance.legacyNames.domain is ${own}, the domain of the new members; allowed: another name in cluster or hostedZone`,
+    throw refusal(
+      `legacyNames.domain is ${own}, the domain of the new members; allowed: another name in cluster or hostedZone`,
     );
 }

@@ -3,9 +3,8 @@ import * as v from 'valibot';
 import { root } from '#etcd/users/declaredUsers.ts';
 import { clientNameRefusal } from '../../tasks/certificates/decide/clientCertificate.ts';
 import { boolean, whole } from '../../tasks/shared/decide/readers.ts';
-import { cidr, names, orToken, resource, setting } from './settingFields.ts';
+import { ipv4Blocks, names, resource, setting } from './settingFields.ts';
 
-const blocks = names(orToken(cidr(8, 32, 'an IPv4 block of /8 or smaller')), 'a list of IPv4 blocks');
 const groups = names(
   resource(/^sg-[0-9a-f]{8,17}$/, 'the id of a security group, sg-...'),
   'a list of ids of security groups',
@@ -50,7 +49,7 @@ const users = v.pipe(
 
 export const clientFields = {
   clientCidrs: setting(
-    blocks,
+    ipv4Blocks,
     'Addresses that can reach port 2379, as blocks of /8 or smaller. Members always can.',
     [],
   ),
@@ -89,7 +88,7 @@ export const monitoringFields = {
     'Security groups of [Prometheus](monitoring.md#prometheus). They can read the metrics of etcd on port 9379, without a certificate.',
     [],
   ),
-  metricsCidrs: setting(blocks, 'Addresses that can read these metrics, also in the second region.', []),
+  metricsCidrs: setting(ipv4Blocks, 'Addresses that can read these metrics, also in the second region.', []),
   tracing: setting(
     tracing,
     'Sends [OpenTelemetry traces](monitoring.md#traces): `{"address": "collector.internal:4317", "samplesPerMillion": 1000}`. Default: no traces',

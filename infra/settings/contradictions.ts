@@ -1,8 +1,8 @@
 /** Checks settings that are valid individually but not in combination. Pure. */
 
 import { leastVolume, mebibyte } from '#etcd/data/volumeSpace.ts';
-import { Fault } from '#etcd/reports/faults.ts';
 import { type DataVolume, volumeProblem } from '../members/volumes.ts';
+import { refusal } from './settingFields.ts';
 import { isOfOtherRegion } from './tokens.ts';
 
 /** Inbound rules of a security group (VPC user guide: Amazon VPC quotas, Security groups). */
@@ -112,8 +112,4 @@ export function refuseOtherRegion(
   for (const [field, arn] of Object.entries(arns))
     if (isOfOtherRegion(arn, region))
       throw refusal(`${field} is ${arn}, but the cluster is deployed in ${region}; allowed: an ARN of ${region}`);
-}
-
-function refusal(text: string): Fault {
-  return new Fault('InvalidInput', `etcd-appliance.${text}`);
 }

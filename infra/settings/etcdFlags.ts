@@ -4,7 +4,8 @@
  */
 
 import { type Flags, partsOf, type SettableFlag, settableFlags } from '#etcd/process/flags.ts';
-import { Fault } from '#etcd/reports/faults.ts';
+import type { Fault } from '#etcd/reports/faults.ts';
+import { refusal } from './settingFields.ts';
 
 type Entry = readonly [name: string, value: string];
 
@@ -50,7 +51,7 @@ export function parseEtcdFlags(given: readonly string[] | Readonly<Record<string
     .map(checked);
   const names = flags.map((flag) => partsOf(flag)[0]);
   const twice = names.find((name, index) => names.indexOf(name) !== index);
-  if (twice !== undefined) throw refusal(twice, 'it is given twice');
+  if (twice !== undefined) throw refusedFlag(twice, 'it is given twice');
   return flags;
 }
 
@@ -75,11 +76,12 @@ function keyOf(name: string): string {
 function checked([given, value]: Entry): string {
   const key = keyOf(given);
   const found = [...settableFlags].find(([name]) => keyOf(name) === key);
-  if (found === undefined) throw refusal(given, whyReserved(key) ?? `etcd has no such flag; allowed: ${otherNames()}`);
+  if (found === undefined)
+    throw refusedFlag(given, whyReserved(key) ?? `etcd has no such flag; allowed: ${otherNames()}`);
   const [name, { setting, value: kind }] = found;
-  if (kind === undefined) throw refusal(given, `use the setting ${setting}`);
+  if (kind === undefined) throw refusedFlag(given, `use the setting ${setting}`);
   const allowed = allowedInstead(kind, value);
-  if (allowed !== null) throw refusal(given, `its value is ${JSON.stringify(value)}; allowed: ${allowed}`);
+  if (allowed !== null) throw refusedFlag(given, `its value is ${JSON.stringify(value)}; allowed: ${allowed}`);
   return `${name}=${value}`;
 }
 
@@ -98,6 +100,6 @@ function otherNames(): string {
   return [...settableFlags].flatMap(([name, { value }]) => (value === undefined ? [] : [name])).join(', ');
 }
 
-function refusal(name: string, why: string): Fault {
-  return new Fault('InvalidInput', `etcd-appliance.etcdFlags has ${JSON.stringify(name)}, which is refused: ${why}`);
+function refusedFlag(name: string, why: string): Fault {
+  return refusal(`etcdFlags has ${JSON.stringify(name)}, which is refused: ${why}`);
 }

@@ -1,11 +1,10 @@
 /** The settings that are flags of etcd: their fields, and the flags that they stand for. */
 import * as v from 'valibot';
 import { type Flags, largestRequestBytes, unfitFlags } from '#etcd/process/flags.ts';
-import { Fault } from '#etcd/reports/faults.ts';
 import { choice, whole } from '../../tasks/shared/decide/readers.ts';
 import { duration } from '../../tasks/shared/decide/timeReaders.ts';
 import { parseEtcdFlags } from './etcdFlags.ts';
-import { names, setting } from './settingFields.ts';
+import { names, refusal, setting } from './settingFields.ts';
 
 /** Members have ECDSA keys, and HTTP/2 requires this cipher (RFC 7540, 9.2.2). Any two lists then share a suite. */
 const neededSuite = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256';
@@ -115,7 +114,6 @@ interface WithFlags extends FlagSettings {
 /** @throws Fault `InvalidInput` for flags that contradict other settings or do not fit `etcdVersion` */
 export function refuseFlags(settings: WithFlags): void {
   const { etcdVersion, cipherSuites, adopt } = settings;
-  const refusal = (text: string) => new Fault('InvalidInput', `etcd-appliance.${text}`);
   const compactions = (['compactionHours', 'compactionMinutes', 'compactionRevisions'] as const)
     .filter((name) => settings[name] !== undefined)
     .map((name) => `${name} is ${settings[name]}`);

@@ -1,8 +1,10 @@
 /** Checks the setting `regions`, which contains the two regions of a cluster. The home region is first. */
-import { Fault } from '#etcd/reports/faults.ts';
+
+import type { Fault } from '#etcd/reports/faults.ts';
 import { mostMembers } from '../../tasks/regions/decide/regionLayout.ts';
 import { overlap } from '../../tasks/shared/decide/ipv4Blocks.ts';
-import { refuseSubnetsAlone } from './contradictions.ts';
+import { refuseOtherRegion, refuseSubnetsAlone } from './contradictions.ts';
+import { refusal } from './settingFields.ts';
 import { isOfOtherRegion } from './tokens.ts';
 
 /** Default address ranges of new VPCs in the home region and in the second region. */
@@ -54,7 +56,11 @@ export interface GivenRegion extends Existing {
  */
 export function twoRegions(
   given: readonly GivenRegion[],
-  settings: Readonly<Record<string, unknown>> & { readonly zones: Zones; readonly tls: boolean },
+  settings: Readonly<Record<string, unknown>> & {
+    readonly zones: Zones;
+    readonly tls: boolean;
+    readonly alarmTopicArn?: string | undefined;
+  },
 ): TwoRegions {
   for (const field of ['members', 'cidr', 'vpcId', 'subnetIds', 'image', 'volumeKeyArn']) {
     if (settings[field] !== undefined) {
@@ -77,7 +83,7 @@ export function twoRegions(
   const known = home.vpcId === undefined && other.vpcId === undefined;
   if (known && overlap(home.cidr, other.cidr)) throw overlapping('regions.1.cidr', other.cidr, home.cidr);
   if (!settings.tls) refuseExistingVpcs([home, other]);
-  refuseForeignTopic(settings.alarmTopicArn, home);
+  refuseOtherRegion(home.region, { alarmTopicArn: settings.alarmTopicArn });
   return [home, other];
 }
 
@@ -99,7 +105,7 @@ function placed(given: GivenRegion, index: number, zones: Zones): Region {
   refuseSubnetsAlone(given, `regions.${index}.`);
   if (isOfOtherRegion(volumeKeyArn, given.region))
     throw refusal(`regions.${index}.volumeKeyArn is ${volumeKeyArn}; allowed: a key of ${given.region}`);
-  return { ...given, cidr: given.cidr ?? defaultBlocks[index] ?? '', zones: given.zones ?? zones };
+  return { ...given, cidr: given.cidr ?? defaultBlocks[index === 0 ? 0 : 1], zones: given.zones ?? zones };
 }
 
 /**
@@ -113,14 +119,4 @@ function refuseExistingVpcs(regions: TwoRegions): void {
       const why = 'whose other hosts in the same subnets could access the members of the other region without TLS';
       throw refusal(`regions.${index}.vpcId is ${vpcId}, ${why}; allowed: a new VPC, or etcd-appliance.tls true`);
     }
-}
-
-/** Alarms can only notify topics in their own region (CloudWatch: PutMetricAlarm). */
-function refuseForeignTopic(topic: unknown, home: Region): void {
-  if (typeof topic !== 'string' || !isOfOtherRegion(topic, home.region)) return;
-  throw refusal(`alarmTopicArn is ${topic}; allowed: a topic of ${home.region}, the home region`);
-}
-
-function refusal(what: string): Fault {
-  return new Fault('InvalidInput', `etcd-appliance.${what}`);
 }

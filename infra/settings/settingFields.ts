@@ -1,10 +1,16 @@
 /** The parts of the settings' schema, beside the readers in tasks/shared/decide/. */
 import * as v from 'valibot';
+import { Fault } from '#etcd/reports/faults.ts';
 import { blockAround, isIpv4Block, prefixOf } from '../../tasks/shared/decide/ipv4Blocks.ts';
 import { didYouMean, list, name, reader, Wrong } from '../../tasks/shared/decide/readers.ts';
 import { isToken } from './tokens.ts';
 
 type Schema = v.GenericSchema;
+
+/** @param text a sentence that starts with the name of a setting */
+export function refusal(text: string): Fault {
+  return new Fault('InvalidInput', `etcd-appliance.${text}`);
+}
 
 /**
  * A setting.
@@ -62,6 +68,8 @@ export function cidr(largest: number, smallest: number, what: string) {
     return new Wrong(hasPrefix ? 'It has bits set after its prefix.' : 'It has no prefix length.', didYouMean(near));
   });
 }
+
+export const ipv4Blocks = names(orToken(cidr(8, 32, 'an IPv4 block of /8 or smaller')), 'a list of IPv4 blocks');
 
 const mebibytes = { mib: 1, gib: 1_024, tib: 1_048_576 } as const;
 

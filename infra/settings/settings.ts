@@ -10,6 +10,7 @@ import { refuseContradictions, refuseCopyAtHome, refuseLoadBalancer, refuseSubne
 import { refuseFlags } from './flagSettings.ts';
 import { refusalOf } from './refusal.ts';
 import { defaultBlocks, type Place, type TwoRegions, twoRegions } from './regions.ts';
+import { refusal } from './settingFields.ts';
 import { schema } from './settingsSchema.ts';
 
 /** The settings as an operator writes them. */
@@ -83,29 +84,23 @@ export function isPlainObject(value: unknown): value is Readonly<Record<string, 
 }
 
 function refuseUnfit({ architecture, etcdVersion, tls }: Pick<Given, 'architecture' | 'etcdVersion' | 'tls'>): void {
-  if (architecture === 'arm64' && !factsOf(etcdVersion).arm64) {
-    throw new Fault(
-      'InvalidInput',
-      `etcd-appliance.architecture is arm64, but etcd ${etcdVersion} has no supported arm64 release; allowed: x86_64, or etcd 3.4 and later`,
+  if (architecture === 'arm64' && !factsOf(etcdVersion).arm64)
+    throw refusal(
+      `architecture is arm64, but etcd ${etcdVersion} has no supported arm64 release; allowed: x86_64, or etcd 3.4 and later`,
     );
-  }
-  if (tls && !servesTls(etcdVersion)) {
-    throw new Fault(
-      'InvalidInput',
-      `etcd-appliance.tls is true, but etcd ${etcdVersion} does not support TLS; allowed: false, or etcd ${firstWithTls} and later`,
+  if (tls && !servesTls(etcdVersion))
+    throw refusal(
+      `tls is true, but etcd ${etcdVersion} does not support TLS; allowed: false, or etcd ${firstWithTls} and later`,
     );
-  }
 }
 
 function refuseArchitecture(instanceType: string, architecture: Given['architecture']): void {
   // Graviton families have a g after the generation: m7g, c6gn, t4g.
   const graviton = /^(a1|[a-z]+\d+[a-z]*g[a-z]*)\./.test(instanceType) && !/^(g|p|trn|inf)\d(?!g)/.test(instanceType);
-  if (graviton !== (architecture === 'arm64')) {
-    throw new Fault(
-      'InvalidInput',
-      `etcd-appliance.instanceType is ${instanceType}, which is not ${architecture}; choose another type, or change etcd-appliance.architecture`,
+  if (graviton !== (architecture === 'arm64'))
+    throw refusal(
+      `instanceType is ${instanceType}, which is not ${architecture}; choose another type, or change etcd-appliance.architecture`,
     );
-  }
 }
 
 /**
@@ -127,8 +122,7 @@ function withValue(settings: Readonly<Record<string, unknown>>, path: string, va
   const [name = '', field] = path.split(/\.(.*)/);
   const object = settings[name] ?? {};
   if (field === undefined) return { ...settings, [name]: fromText(value) };
-  if (!isPlainObject(object))
-    throw new Fault('InvalidInput', `etcd-appliance.${path} cannot be set by itself; give the whole ${name} as JSON`);
+  if (!isPlainObject(object)) throw refusal(`${path} cannot be set by itself; give the whole ${name} as JSON`);
   // The fields of such objects are text, or their readers accept text.
   return { ...settings, [name]: { ...object, [field]: /^[[{]/.test(String(value)) ? fromText(value) : value } };
 }

@@ -170,10 +170,7 @@ describe('two regions', () => {
     ],
     [{ ...at({}), cidr: '10.42.0.0/16' }, 'cidr only applies to a cluster in one region'],
     [{ ...at({}), vpcId: 'vpc-12345678' }, 'vpcId only applies to a cluster in one region'],
-    [
-      { ...at({}), alarmTopicArn: 'arn:aws:sns:eu-central-1:123456789012:pagers' },
-      'allowed: a topic of eu-west-1, the home region',
-    ],
+    [{ ...at({}), alarmTopicArn: 'arn:aws:sns:eu-central-1:123456789012:pagers' }, 'allowed: an ARN of eu-west-1'],
     [{ hostedZone: {} }, 'hostedZone.name is missing'],
     [{ hostedZone: { name: 'a.b', zone: 1 } }, 'hostedZone.zone is not a setting; allowed: name, id'],
     [{ cluster: 'a'.repeat(29) }, 'then up to 27 letters, digits and dashes'],
