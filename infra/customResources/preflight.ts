@@ -1,7 +1,7 @@
 /**
  * Checks a deployment before CloudFormation changes any other resource, and chooses the instance type and the zones.
  */
-import { type CfnCustomResource, CfnResource, type Stack } from 'aws-cdk-lib';
+import { type ArnComponents, type CfnCustomResource, CfnResource, type Stack } from 'aws-cdk-lib';
 import type { ISubnet } from 'aws-cdk-lib/aws-ec2';
 import type { IConstruct } from 'constructs';
 import { bucketName, memberRoleName, tableName } from '../names.ts';
@@ -57,8 +57,8 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
   // A cluster that returns imports its table and its bucket.
   const createsStorage = isHome && !returns(settings);
   const names = {
-    table: createsStorage ? tableName(cluster) : '',
-    bucket: isHome ? bucketName(cluster, scope.region, scope) : '',
+    table: createsStorage ? tableName(cluster) : null,
+    bucket: isHome ? bucketName(cluster, scope.region, scope) : null,
     role: memberRoleName(cluster, scope.region),
   };
   const properties: Record<string, string> = {
@@ -74,9 +74,9 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
     HostedZoneName: hostedZone.name,
     HostedZoneId: hostedZone.id ?? '',
     Regions: isHome ? resources.regions.join() : '',
-    Table: names.table,
-    Bucket: createsStorage ? names.bucket : '',
-    ...(isHome && !createsStorage && { ImportedBucket: names.bucket }),
+    Table: names.table ?? '',
+    Bucket: '',
+    ...(names.bucket !== null && { [createsStorage ? 'Bucket' : 'ImportedBucket']: names.bucket }),
     Role: names.role,
     ...(isHome && adoptionProperty(settings)),
   };
@@ -148,28 +148,23 @@ function readingVpc(scope: Stack, region: string, resourceName: string): Grant {
 }
 
 function readingOther(scope: Stack, cluster: string, { region, vpcId }: Region): Grant {
-  const ofRole = ofNames(scope, { table: '', bucket: '', role: memberRoleName(cluster, region) });
+  const ofRole = ofNames(scope, { table: null, bucket: null, role: memberRoleName(cluster, region) });
   return vpcId === undefined ? ofRole : joined(ofRole, readingVpc(scope, region, vpcId));
 }
 
 /** Permissions to check whether resources with these names exist. */
-function ofNames(scope: Stack, { table, bucket, role }: Readonly<Record<'table' | 'bucket' | 'role', string>>): Grant {
-  const named = (service: string, resource: string, resourceName: string) => ({
-    ...(service === 'iam' && { region: '' }),
-    service,
-    resource,
-    resourceName,
-  });
-  const ofRole = allowing({ actions: ['iam:GetRole'], resources: [scope.formatArn(named('iam', 'role', role))] });
-  const ofTable = {
-    actions: ['dynamodb:DescribeTable'],
-    resources: [scope.formatArn(named('dynamodb', 'table', table))],
-  };
-  const ofBucket = {
-    actions: ['s3:GetBucketLocation'],
-    resources: [scope.formatArn({ service: 's3', region: '', account: '', resource: bucket })],
-  };
-  return joined(ofRole, ...(table === '' ? [] : [allowing(ofTable)]), ...(bucket === '' ? [] : [allowing(ofBucket)]));
+function ofNames(scope: Stack, names: Readonly<Record<'table' | 'bucket' | 'role', string | null>>): Grant {
+  const { table, bucket, role } = names;
+  const reading = (action: string, arn: ArnComponents) => [
+    allowing({ actions: [action], resources: [scope.formatArn(arn)] }),
+  ];
+  return joined(
+    ...(role ? reading('iam:GetRole', { service: 'iam', region: '', resource: 'role', resourceName: role }) : []),
+    ...(table
+      ? reading('dynamodb:DescribeTable', { service: 'dynamodb', resource: 'table', resourceName: table })
+      : []),
+    ...(bucket ? reading('s3:GetBucketLocation', { service: 's3', region: '', account: '', resource: bucket }) : []),
+  );
 }
 
 /** Makes constructs depend on a check. If the check fails, CloudFormation changes neither them nor their dependents. */

@@ -51,7 +51,7 @@ export function grantToAgents(role: Role, own: string, resources: Resources, loc
 }
 
 /** Members check whether the whole cluster is being deleted. */
-function homeStack({ cluster, regions: [home = ''], scope }: Resources): Grant {
+function homeStack({ cluster, regions: [home], scope }: Resources): Grant {
   const resourceName = `${stackNames.home(cluster)}/*`;
   const stack = scope.formatArn({ service: 'cloudformation', region: home, resource: 'stack', resourceName });
   return allowing(
@@ -113,7 +113,7 @@ function below(folder: string): AcceptedWildcard['resource'] {
  * Permission to invoke the function that certifies instances. Instances must not invoke the one for operators and state
  * machines, because a Lambda function does not know who invoked it.
  */
-function askingForCertificates({ cluster, regions: [home = ''], scope }: Resources): Grant {
+function askingForCertificates({ cluster, regions: [home], scope }: Resources): Grant {
   const resources = [namedArn(scope, 'lambda', home, 'function', certifierName(cluster))];
   return allowing({ actions: ['lambda:InvokeFunction'], resources });
 }
@@ -121,7 +121,7 @@ function askingForCertificates({ cluster, regions: [home = ''], scope }: Resourc
 /**
  * Permission to write to the log group from which CloudWatch extracts the metrics. Agents have no other access to logs.
  */
-function metrics({ cluster, regions: [home = ''], scope }: Resources): Grant {
+function metrics({ cluster, regions: [home], scope }: Resources): Grant {
   return allowing(
     {
       actions: ['logs:CreateLogStream', 'logs:PutLogEvents'],

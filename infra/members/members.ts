@@ -34,7 +34,7 @@ export interface Members {
 
 export function createMembers(scope: Stack, { settings, resources, ...props }: MembersProps): Members {
   const { cluster } = settings;
-  const [home = ''] = resources.regions;
+  const [home] = resources.regions;
   const document = createCommandDocument(scope, cluster);
   const role = createInstanceRole(scope, cluster);
   grantToAgents(role, scope.region, resources, settings.archiveLockDays);

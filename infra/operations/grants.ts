@@ -25,20 +25,16 @@ export interface Resources {
   readonly adopt?: AdoptSetting | undefined;
   /** Only present in the stack of the home region. Its id is unknown elsewhere before the deployment. */
   readonly hostedZone?: Pick<IHostedZone, 'hostedZoneArn'>;
-  /** Regions of the cluster, the home region first. */
-  readonly regions: readonly string[];
+  readonly regions: readonly [home: string, ...string[]];
   /** Stack with the roles that get the permissions. */
   readonly scope: Stack;
 }
 
 export type RecordTable = Pick<ITable, 'tableName' | 'tableArn'>;
 
-/**
- * Returns the home region's resources by name, for other stacks and for resources that are created earlier.
- * @param regions the home region first
- */
-export function resourcesAtHome(scope: Stack, cluster: string, regions: readonly string[]): Resources {
-  const [home = ''] = regions;
+/** Returns the home region's resources by name, for other stacks and for resources that are created earlier. */
+export function resourcesAtHome(scope: Stack, cluster: string, regions: Resources['regions']): Resources {
+  const [home] = regions;
   const name = tableName(cluster);
   const tableArn = scope.formatArn({ service: 'dynamodb', region: home, resource: 'table', resourceName: name });
   return {

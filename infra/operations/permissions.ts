@@ -146,7 +146,8 @@ function sourceOf({ source, scope }: Resources): Grant {
 /** Permissions to read the snapshot files that operators upload, and the one in the setting `restoreFrom`. */
 function snapshotsOf(resources: Resources): Grant {
   const uploaded = ofObjects(resources, ['snapshots'], 's3:GetObject', 'Operators choose the names of their files.');
-  const { snapshot = '', scope } = resources;
+  const { snapshot, scope } = resources;
+  if (snapshot === undefined) return uploaded;
   const place = snapshotPlace(snapshot);
   // These characters have a meaning in a policy (IAM: Policy elements, Variables and tags, Special characters).
   const path = place && `${place.bucket}/${place.key.replaceAll(/[*?$]/g, (character) => `\${${character}}`)}`;

@@ -26,8 +26,12 @@ export class RegionStack extends Stack {
   constructor(scope: Construct, id: string, place: Place, { settings, bundles, ...props }: RegionStackProps) {
     // A stage would add its own name, but permissions and commands depend on this one.
     super(scope, id, { ...props, stackName: id });
-    const regions = settings.regions?.map(({ region }) => region) ?? [this.region];
-    this.atHome = resourcesAtHome(this, settings.cluster, regions);
+    const { regions } = settings;
+    this.atHome = resourcesAtHome(
+      this,
+      settings.cluster,
+      regions ? [regions[0].region, regions[1].region] : [this.region],
+    );
     this.functions = { code: bundles.tasks, logGroup: createTasksLog(this, settings.cluster) };
     const largest = place === settings.home ? recoverySize(settings) : undefined;
     this.customResources = createCustomResources(this, this.atHome, this.functions, largest);

@@ -7,6 +7,7 @@ import { readItem } from '../../../tasks/shared/aws/items.ts';
 import { inParallel } from '../../../tasks/shared/parallel.ts';
 import { callerArn } from '../clientCertificate/ask.ts';
 import { say } from '../operator/invocation.ts';
+import { output } from '../operator/outputs.ts';
 import { clusterStacks, type DescribedStack } from '../operator/stack.ts';
 import type { StatusFacts } from '../status/facts.ts';
 
@@ -50,7 +51,7 @@ export async function listClusters(only: string | null): Promise<{ clusters: Lis
 }
 
 async function readCluster({ name: stack, region, outputs }: DescribedStack): Promise<Listed> {
-  const { ClusterName: cluster = '', TableName = '' } = outputs;
+  const [cluster, TableName] = [output(outputs, 'ClusterName'), output(outputs, 'TableName')];
   say(`Reading ${stack} in ${region}`);
   const backup = await readItem(new DynamoDBClient({ region }), TableName, cluster, 'backup').catch(() => null);
   const { stdout, stderr } = await statusOf(stack, region);

@@ -13,12 +13,12 @@ export function requireTerminal(): void {
 }
 
 /** @param effect sentences before the question @throws Fault `InvalidInput` without the operator's consent */
-export async function confirm(effect = ''): Promise<void> {
+export async function confirm(effect?: string): Promise<void> {
   requireTerminal();
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   // Ctrl-C and Ctrl-D close the interface. Node 24 then rejects the question, and Node 20 leaves it open.
   const closed = once(terminal, 'close').then(() => '');
-  if (effect !== '') process.stderr.write(`${effect}\n`);
+  if (effect !== undefined) process.stderr.write(`${effect}\n`);
   const answer = await Promise.race([terminal.question('Continue? [y/N] ').catch(() => ''), closed]);
   terminal.close();
   if (!/^y(es)?$/i.test(answer.trim())) throw refusal('Cancelled. Nothing was changed');

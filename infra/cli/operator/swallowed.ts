@@ -45,7 +45,7 @@ function isConfigured(name: string, value: string, environment: NodeJS.ProcessEn
 
 function linesOf(file: string | undefined): readonly string[] {
   try {
-    return readFileSync(file ?? '', 'utf8').split(/\r?\n/);
+    return file === undefined ? [] : readFileSync(file, 'utf8').split(/\r?\n/);
   } catch {
     // Each of the files is optional.
     return [];

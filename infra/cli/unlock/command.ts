@@ -21,7 +21,7 @@ export function parse(args: readonly string[]): Invocation {
   const own = { reason: { type: 'string' }, 'dry-run': { type: 'boolean' } } as const;
   const values = valuesOf(commandLine('unlock'), args, { ...clusterOptions, ...yesOption, ...own });
   if (values.help) return printing(usage);
-  const { reason = '', yes = false, 'dry-run': dryRun = false, json } = values;
+  const { reason = null, yes = false, 'dry-run': dryRun = false, json } = values;
   const of = locationOf(values);
   return {
     run: () =>

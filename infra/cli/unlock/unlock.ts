@@ -15,7 +15,7 @@ import { say } from '../operator/invocation.ts';
 
 interface UnlockOptions {
   readonly of: ClusterLocation;
-  readonly reason: string;
+  readonly reason: string | null;
   readonly yes: boolean;
   readonly dryRun: boolean;
 }

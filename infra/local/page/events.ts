@@ -33,7 +33,7 @@ export function openEventStream(server: string, { members, links }: Views): Even
   const watching = new Set<ServerResponse>();
   let pending = noChanges();
   let flushTimer: NodeJS.Timeout | null = null;
-  let lastMembers = '';
+  let lastMembers: string | null = null;
   let polling = false;
 
   const push = (event: string, data: unknown): void => {
@@ -69,7 +69,7 @@ export function openEventStream(server: string, { members, links }: Views): Even
       response.writeHead(200, { ...securityHeaders, 'content-type': 'text/event-stream; charset=utf-8' });
       response.write(`retry: 1000\n\n${frame('hello', { server })}${frame('links', links())}`);
       watching.add(response);
-      lastMembers = '';
+      lastMembers = null;
       void pollMembers();
       response.once('close', () => watching.delete(response));
     },

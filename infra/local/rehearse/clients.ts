@@ -3,9 +3,11 @@
  * write through the v2 API until every member reports cluster version 3.4, then through v3. At the end they check that
  * every acknowledged write is still there.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { compareVersions } from '#etcd/versions/versions.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
+import { output } from '../../cli/operator/outputs.ts';
 import type { RehearsalCluster } from './cluster.ts';
 import { type Followed, followDns } from './discovery.ts';
 import { readFolder } from './kv.ts';
@@ -54,7 +56,7 @@ export async function startClients(
     version: clientVersionAt(options.from),
     ...(identity !== null && { identity }),
   };
-  const { LoadBalancerName: name, DiscoveryDomain: domain = '' } = outputs;
+  const [domain, name] = [output(outputs, 'DiscoveryDomain'), outputs.LoadBalancerName];
   const onAnswer = (addresses: readonly string[]) => {
     target.addresses = addresses;
     void aim();

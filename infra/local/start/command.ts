@@ -2,11 +2,13 @@
  * `npm start`: synthesizes the app, opens the local AWS, deploys the stacks, follows ClusterBootstrap, prints the
  * endpoints and runs until Ctrl-C.
  */
+
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Fault } from '#etcd/reports/faults.ts';
 import type { IdentityFiles } from '../../cli/clientCertificate/issue.ts';
 import { exitAtOnceAfter, onInterruption } from '../../cli/operator/exit.ts';
+import { output } from '../../cli/operator/outputs.ts';
 import { type LocalAws, openLocalAws } from '../aws/localAws.ts';
 import { makeFolder } from '../aws/regions/folder.ts';
 import { progressPrinter } from '../etcd/progress.ts';
@@ -110,7 +112,7 @@ async function startCluster(folder: string, choice: Choice, options: StartOption
     awsEndpoint: localAws.endpoint,
     region: localAws.context.region,
     credentials: { accessKeyId, secretAccessKey },
-    stateMachineArn: outputs.ClusterBootstrapArn ?? '',
+    stateMachineArn: output(outputs, 'ClusterBootstrapArn'),
     ...lasting.endpoints(cluster.tls),
     dns: dnsEndpoint(localAws.services.dns, outputs),
     ...secondDns(localAws, outputs),

@@ -1,9 +1,11 @@
 /** `DIR/endpoints.json`: the endpoints and credentials of this local AWS, for other tools. */
+
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { areSecure } from '#etcd/dns/addresses.ts';
 import { clusterDomain } from '#etcd/dns/dnsRecords.ts';
 import type { IdentityFiles } from '../../cli/clientCertificate/issue.ts';
+import { output } from '../../cli/operator/outputs.ts';
 import type { DnsServer } from '../aws/dns/index.ts';
 
 export interface Endpoints {
@@ -45,7 +47,7 @@ export interface DnsEndpoint {
 
 /** @param outputs of the stack */
 export function dnsEndpoint({ address, port }: DnsServer, outputs: Readonly<Record<string, string>>): DnsEndpoint {
-  const domain = clusterDomain(outputs.ClusterName ?? '', outputs.HostedZoneName ?? '');
+  const domain = clusterDomain(output(outputs, 'ClusterName'), output(outputs, 'HostedZoneName'));
   return { address, port, domain: domain.slice(0, -1) };
 }
 

@@ -1,7 +1,9 @@
 /** The endpoints of a local cluster that outlast its members: the three names, their ports, and the load balancer. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clientPort, clientUrl } from '#etcd/dns/addresses.ts';
 import { endpointNames, endpointUrls } from '#etcd/dns/endpointNames.ts';
+import { output } from '../../cli/operator/outputs.ts';
 import type { DnsServer } from '../aws/dns/index.ts';
 import type { Endpoints } from './endpoints.ts';
 import { type Forwarders, forwarderHost, startForwarders, usualPort } from './forwarders.ts';
@@ -27,7 +29,7 @@ export async function openLastingEndpoints(
   outputs: Readonly<Record<string, string>>,
   place: { readonly folder: string; readonly ports: readonly number[] | undefined },
 ): Promise<LastingEndpoints> {
-  const { DiscoveryDomain: domain = '', LoadBalancerName: balancer } = outputs;
+  const [domain, balancer] = [output(outputs, 'DiscoveryDomain'), outputs.LoadBalancerName];
   const names = endpointNames(domain);
   const forwarders = await startForwarders(
     names.map((name, index) => ({

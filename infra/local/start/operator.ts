@@ -2,12 +2,14 @@
  * The operator's client certificate, signed by the cluster's CA. The data folder keeps it for etcdctl, curl and the
  * operator's commands. A start renews it when it is due.
  */
+
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { clientUrl } from '#etcd/dns/addresses.ts';
 import { isRenewalDue } from '#etcd/security/certificates.ts';
 import { exchange, type TlsIdentity } from '../../../agent/clients/http.ts';
 import { readIfThere, writeDurably } from '../../../agent/host/files.ts';
 import { type IdentityFiles, identityFiles, issueClient } from '../../cli/clientCertificate/issue.ts';
+import { output } from '../../cli/operator/outputs.ts';
 import type { LocalAws } from '../aws/localAws.ts';
 import type { Choice } from './chooseSettings.ts';
 
@@ -54,7 +56,7 @@ export async function operatorIdentity(localAws: LocalAws, folder: string, addre
   if (kept !== null && (await isTaken(kept, address))) return kept;
   const { endpoint, credentials, context, outputs } = localAws;
   const caller = { endpoint, credentials, region: context.region };
-  const { identity } = await issueClient(outputs.CertificateSigner ?? '', { name, days }, caller);
+  const { identity } = await issueClient(output(outputs, 'CertificateSigner'), { name, days }, caller);
   const files = operatorFiles(folder);
   writeDurably(files.authorities, identity.authorities);
   writeDurably(files.key, identity.key);
