@@ -26,10 +26,7 @@ import { flagFields } from './flagSettings.ts';
 import { defaultBlocks } from './regions.ts';
 import { cidr, names, orToken, resource, setting, size } from './settingFields.ts';
 
-/**
- * Longer names of clusters leave no room for the account and the region in the name of the bucket, 63 characters at
- * most.
- */
+/** Longer names leave no space for the account and the region in the 63 characters of the bucket's name. */
 const longestName = 28;
 
 /** Also given for each of two regions. */

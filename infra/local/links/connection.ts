@@ -38,12 +38,12 @@ export function proxyConnection(
 
   const toServer = createLane(there, {
     deliver: (parcel) => (parcel === 'open' ? open() : hand(parcel, server)),
-    room: (isRoom) => (isRoom ? client.resume() : client.pause()),
+    space: (hasSpace) => (hasSpace ? client.resume() : client.pause()),
     expired: reset,
   });
   const toClient = createLane(back, {
     deliver: (parcel) => (parcel === 'opened' ? opened() : hand(parcel, client)),
-    room: (isRoom) => (isRoom ? server?.resume() : server?.pause()),
+    space: (hasSpace) => (hasSpace ? server?.resume() : server?.pause()),
     expired: reset,
   });
 

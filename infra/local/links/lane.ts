@@ -14,8 +14,8 @@ export type Parcel = Buffer | 'open' | 'opened' | 'end' | 'reset';
 export interface LaneOptions {
   /** Receives one parcel. Returns false to pause until `resume` is called. */
   readonly deliver: (parcel: Parcel) => boolean;
-  /** Called when the lane becomes full and when it has room again. */
-  readonly room: (isRoom: boolean) => void;
+  /** Called when the lane becomes full and when it has space again. */
+  readonly space: (hasSpace: boolean) => void;
   /** Called when a parcel was held for longer than TCP retries. */
   readonly expired: () => void;
 }
@@ -48,11 +48,11 @@ const retryLimitsMs = { connection: 924_000, handshake: 127_000 };
 /** Approximate memory overhead of a parcel, so that many small parcels count too. */
 const parcelOverheadBytes = 512;
 
-export function createLane(first: Pace, { deliver, room, expired }: LaneOptions): Lane {
+export function createLane(first: Pace, { deliver, space, expired }: LaneOptions): Lane {
   const queue: Waiting[] = [];
   let pace = first;
   let bytes = 0;
-  let isRoom = true;
+  let hasSpace = true;
   let stopped = false;
   let closed = false;
   let cutSinceMs = 0;
@@ -95,10 +95,10 @@ export function createLane(first: Pace, { deliver, room, expired }: LaneOptions)
   function count(more: number): void {
     bytes += more;
     // The sender resumes at half the limit rather than after each parcel.
-    const next = isRoom ? bytes < windowBytes : bytes < windowBytes / 2;
-    if (next === isRoom) return;
-    isRoom = next;
-    room(next);
+    const next = hasSpace ? bytes < windowBytes : bytes < windowBytes / 2;
+    if (next === hasSpace) return;
+    hasSpace = next;
+    space(next);
   }
 
   return {

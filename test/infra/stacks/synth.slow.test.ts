@@ -36,7 +36,7 @@ test('with the smallest sizes, no function has more than 512 MiB of memory or st
 });
 
 describe('the group', () => {
-  test('has one instance per member over three zones, and room for one more', () => {
+  test('has one instance per member over three zones, and capacity for one more', () => {
     const [group] = propertiesOf(template, 'AWS::AutoScaling::AutoScalingGroup');
     expect(propertiesOf(template, 'Custom::GroupCapacity')).toMatchObject([
       { Members: '3', MinSize: '3', MaxSize: '4' },

@@ -18,7 +18,7 @@ const labelledFrom = 78;
 const cutAt = 2;
 
 export interface Band extends Stretch, StretchFigures {
-  /** Follows its number if there is room. */
+  /** Follows its number if there is space. */
   readonly label: string;
   /** Begins its tooltip. */
   readonly title: string;

@@ -7,13 +7,13 @@ afterEach(() => void vi.useRealTimers());
 
 /** Also returns what the lane delivers and reports. */
 function lane(pace: Partial<Pace>) {
-  const seen = { texts: [] as string[], room: true, expired: 0 };
+  const seen = { texts: [] as string[], space: true, expired: 0 };
   const made = createLane(
     { ...undisturbed, ...pace },
     {
       deliver: (parcel) => seen.texts.push(parcel.toString()) > 0,
-      room(isRoom) {
-        seen.room = isRoom;
+      space(hasSpace) {
+        seen.space = hasSpace;
       },
       expired: () => void seen.expired++,
     },
@@ -53,10 +53,10 @@ test('a lane reports parcels that were held for longer than TCP retries', () => 
 test('a lane limits many small parcels', () => {
   const { send, seen } = lane({ delayMs: 1000 });
   let sent = 0;
-  while (seen.room && sent < 100_000) {
+  while (seen.space && sent < 100_000) {
     send('x');
     sent++;
   }
-  expect(seen.room).toBe(false);
+  expect(seen.space).toBe(false);
   expect(sent).toBeGreaterThan(10_000);
 });
