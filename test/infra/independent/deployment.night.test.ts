@@ -133,8 +133,8 @@ const region = 'eu-west-1';
 
     test('cdk deploy --import-existing-resources takes over what stayed of a created cluster', async () => {
       await deploy(working);
-      const [cluster, item, createdAt] = ['etcd', 'bootstrap', '2026-01-01T00:00:00Z'].map((S) => ({ S }));
-      await dynamoDb.send(new PutItemCommand({ TableName: 'etcd-etcd', Item: { cluster, item, createdAt } as never }));
+      const Item = { cluster: { S: 'etcd' }, item: { S: 'bootstrap' }, createdAt: { S: '2026-01-01T00:00:00Z' } };
+      await dynamoDb.send(new PutItemCommand({ TableName: 'etcd-etcd', Item }));
       await run('destroy', '--app', working, '--force');
       const again = appWith(await synthesizedAssembly({ image, restoreFrom: { cluster: 'etcd' } }), (one) =>
         withoutMetricMath(withoutMissingTypes(one)),

@@ -13,6 +13,7 @@ import { creationOrder } from '../../../infra/local/aws/cloudformation/order.ts'
 import { recordStatements, removeRecordsOnDeletion } from '../../../infra/network/dns.ts';
 import type { Resources } from '../../../infra/operations/grants.ts';
 import { newFolder } from '../../folders.ts';
+import { partly } from '../../partly.ts';
 
 interface Statement {
   readonly Action: string;
@@ -32,12 +33,12 @@ beforeAll(() => {
   const stack = new Stack(new App(), 'Stack');
   const hostedZone = new PublicHostedZone(stack, 'Zone', { zoneName: 'etcd.internal' });
   const records = { cluster: 'blue', hostedZone };
-  const resources = {
+  const resources = partly<Resources>({
     regions: ['eu-west-1'],
     cluster: 'blue',
     table: { tableName: 'etcd-blue' },
     bucket: { bucketName: 'etcd-blue-bucket' },
-  } as unknown as Resources;
+  });
   const create = createCustomResources(stack, resources, { code, logGroup: new LogGroup(stack, 'Log') });
   const resource = removeRecordsOnDeletion(stack, create, records);
   const group = new CfnResource(stack, 'Group', { type: groupType });
@@ -48,7 +49,7 @@ beforeAll(() => {
 
 describe('the removal of records', () => {
   test('runs after the group is deleted, and before its own role, its function and the zone are', () => {
-    const deleted = [...creationOrder(template as never)].reverse();
+    const deleted = [...creationOrder(template)].reverse();
     const at = (type: string) => deleted.findIndex((name) => template.Resources[name]?.Type === type);
     const removal = at('Custom::ClusterRecords');
     expect(at(groupType)).toBeLessThan(removal);

@@ -65,7 +65,8 @@ test('a grant that is not valid is refused, and declares nothing', () => {
     [() => etcd.grantRead(role, ''), 'the prefix of a grant is ""; allowed: the start of keys'],
     [() => etcd.grantRead(role, '/a/', { name: 'root' }), 'the name of a user is "root"'],
     [() => etcd.grantRead(role, '/a/', { name: 'a.b' }), 'allowed: no dots'],
-    [() => etcd.grantRead(role, '/a/', 'shop' as never), 'allowed: an object with name'],
+    // @ts-expect-error: invalid on purpose
+    [() => etcd.grantRead(role, '/a/', 'shop'), 'allowed: an object with name'],
     [() => etcd.grantRead({} as IGrantable, '/a/'), 'the grantee has no IAM principal'],
     [() => etcd.grantRead(new ArnPrincipal(role.roleArn), '/a/'), 'give the user one'],
   ];

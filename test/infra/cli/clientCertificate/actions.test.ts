@@ -32,13 +32,14 @@ beforeEach(() => {
   vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   vi.stubEnv('CERTIFICATE_GENERATION', '1').stubEnv('CERTIFICATE_KEYS', keys[0]);
   stackWith({ DiscoveryDomain: 'etcd.internal' });
-  vi.spyOn(LambdaClient.prototype, 'send').mockImplementation((async ({ input }: InvokeCommand) => {
+  vi.spyOn(LambdaClient.prototype, 'send').mockImplementation(async (command) => {
+    const { input } = command as InvokeCommand;
     const event = JSON.parse(String(input.Payload));
     const answer = await (input.FunctionName === alias
       ? product.certifyClient(event, { invokedFunctionArn: alias })
       : product.signCertificates(event));
     return { Payload: Buffer.from(JSON.stringify(answer)) };
-  }) as never);
+  });
 });
 
 function stackWith(outputs: object, more: object = {}): void {
@@ -197,10 +198,11 @@ test.each(ways)('%s gets one by a renewal once the user is declared with gateway
 });
 
 test('a signer of an earlier release, which ignores --gateway, is reported', async () => {
-  vi.mocked(LambdaClient.prototype.send).mockImplementation((async ({ input }: InvokeCommand) => {
+  vi.mocked(LambdaClient.prototype.send).mockImplementation(async (command) => {
+    const { input } = command as InvokeCommand;
     const { key } = JSON.parse(String(input.Payload));
     return { Payload: JSON.stringify(await product.certifyClient({ key }, { invokedFunctionArn: alias })) };
-  }) as never);
+  });
   await expect(run('--certifier', alias, '--gateway')).rejects.toThrow('deploy the stack');
   expect(fs.readdirSync(out)).toEqual([]);
 });

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { UpgradeRecord } from '#etcd/record/record.ts';
 import type { GroupFacts } from '../../../../infra/cli/status/facts.ts';
 import { haltedUpgradeText } from '../../../../infra/cli/status/haltedUpgrade.ts';
+import { partly } from '../../../partly.ts';
 
 const hop = { from: '3.6.17', to: '3.5.36' };
 const member = { members: ['i-1', 'i-2', 'i-3'].map((name) => ({ name })) };
@@ -15,6 +16,6 @@ test.each([
     instanceId: `i-${at + 1}`,
     agent: { member, etcd: { version } },
   }));
-  const record = { ...hop, current: hop } as UpgradeRecord;
-  expect(haltedUpgradeText(record, 'first', { instances } as unknown as GroupFacts)).toMatch(text);
+  const record = partly<UpgradeRecord>({ ...hop, current: hop });
+  expect(haltedUpgradeText(record, 'first', partly<GroupFacts>({ instances }))).toMatch(text);
 });

@@ -37,14 +37,16 @@ describe('a request is refused and recorded', () => {
   test.each<[violation: string, code: string, send: () => Promise<unknown>]>([
     ['timestamp is 1.5; allowed: an integer', 'InvalidParameterException', () => put('a line', 1.5)],
     ['message is ""; allowed: a length of at least 1', 'InvalidParameterException', () => put('')],
-    ['message must be a string', 'SerializationException', () => put(1 as never)],
+    // @ts-expect-error: invalid on purpose
+    ['message must be a string', 'SerializationException', () => put(1)],
     ['the pattern [^:*]*', 'InvalidParameterException', () => logs().createLogStream({ ...place, logStreamName: ':' })],
     [
       'MaxResults is 101; allowed: at most 100',
       'InvalidParameterValue',
       () => ec2().describeInstanceTypes({ MaxResults: 101 }),
     ],
-    ["'yes' is not true or false", 'SerializationException', () => ec2().describeVpcs({ DryRun: 'yes' as never })],
+    // @ts-expect-error: invalid on purpose
+    ["'yes' is not true or false", 'SerializationException', () => ec2().describeVpcs({ DryRun: 'yes' })],
     [
       'input.DesiredCapacity is missing',
       'ValidationError',
@@ -53,7 +55,8 @@ describe('a request is refused and recorded', () => {
     [
       'InvocationType is "Later"; allowed: Event,',
       'ValidationException',
-      () => new Lambda(aws.client()).invoke({ FunctionName: 'a', InvocationType: 'Later' as never }),
+      // @ts-expect-error: invalid on purpose
+      () => new Lambda(aws.client()).invoke({ FunctionName: 'a', InvocationType: 'Later' }),
     ],
     [
       'Changes[0].ResourceRecordSet.TTL is -1',
@@ -73,7 +76,8 @@ describe('a request is refused and recorded', () => {
     [
       's3 PutObject: input.ObjectLockMode is "STRICT"',
       'InvalidArgument',
-      () => s3().putObject({ Bucket, Key: 'a', Body: 'a', ObjectLockMode: 'STRICT' as never }),
+      // @ts-expect-error: invalid on purpose
+      () => s3().putObject({ Bucket, Key: 'a', Body: 'a', ObjectLockMode: 'STRICT' }),
     ],
   ])('%s', async (violation, code, send) => {
     expect(await errorOf(send())).toBe(code);

@@ -29,7 +29,7 @@ async function members(waiting: number, inService: number): Promise<readonly [st
     const { Instances = [] } = (await group()) ?? {};
     return Instances.map(({ LifecycleState }) => LifecycleState).join() === wanted ? Instances : null;
   });
-  return found.map(({ InstanceId }) => InstanceId) as unknown as readonly [string, string, string];
+  return found.map(({ InstanceId }) => InstanceId) as [string, string, string];
 }
 
 const putHook = (LifecycleHookName: string) =>

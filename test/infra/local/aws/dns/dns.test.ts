@@ -12,6 +12,7 @@ import {
   type DecodedPacket,
   decode,
   encode,
+  type OptAnswer,
   type Packet,
   streamDecode,
   streamEncode,
@@ -20,6 +21,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type DnsServer, startDns } from '../../../../../infra/local/aws/dns/index.ts';
 import { openLocalAws } from '../../../../../infra/local/aws/localAws.ts';
 import { connects, otherAddresses, ownAddress } from '../../../../loopback.ts';
+import { partly } from '../../../../partly.ts';
 
 const set = (Name: string, Type: RRType, ...values: string[]): ResourceRecordSet => ({
   Name,
@@ -158,7 +160,9 @@ describe('an answer', () => {
   });
 
   test('that is too long has no records, but the truncation flag', async () => {
-    const edns = { additionals: [{ type: 'OPT', name: '.', udpPayloadSize: 4_096, flags: 0, options: [] } as never] };
+    const edns = {
+      additionals: [partly<OptAnswer>({ type: 'OPT', name: '.', udpPayloadSize: 4_096, flags: 0, options: [] })],
+    };
     const long = await ask('many.z.internal', 'A', edns);
     expect([long.flag_tc, long.answers, long.additionals?.length]).toEqual([true, [], 1]);
   });

@@ -48,7 +48,7 @@ async function get(path: string, given: string): Promise<[number, string]> {
 
 describe('instance metadata', () => {
   test('only listens on a loopback address', async () => {
-    const elsewhere = { region: 'eu-west-1', credentials: () => ({}) as never };
+    const elsewhere = { region: 'eu-west-1', credentials: () => expect.unreachable() };
     for (const address of ['0.0.0.0', ...otherAddresses()]) {
       const started = startMetadata({ ...elsewhere, instance: () => ({ ...still, address }) });
       await expect(started).rejects.toThrow('instance metadata must listen on a loopback address');

@@ -4,17 +4,18 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { resourceTable } from '../../../../../infra/local/aws/cloudformation/resources.ts';
 import { createEvents, rules } from '../../../../../infra/local/aws/events/index.ts';
 import { AwsError, type LocalContext } from '../../../../../infra/local/aws/wire/service.ts';
+import { partly } from '../../../../partly.ts';
 
 const started: unknown[] = [];
 const logged: string[] = [];
 let mayStart = true;
 const database = new DatabaseSync(':memory:');
-const context = {
+const context = partly<LocalContext>({
   database,
   account: '123456789012',
   region: 'eu-west-1',
   log: (line: string) => logged.push(line),
-} as unknown as LocalContext;
+});
 const nightly = {
   ScheduleExpression: 'cron(17 2 * * ? *)',
   Targets: [{ Arn: 'arn:machine', RoleArn: 'arn:aws:iam::123456789012:role/nightly' }],

@@ -156,6 +156,7 @@ describe('a batch', () => {
 });
 
 test('an update of the template keeps the VPCs that were associated elsewhere', () => {
-  const [own, added, other] = ['own', 'added', 'other'].map((VPCId) => ({ VPCId, VPCRegion: 'eu-west-1' as const }));
-  expect(reassociated([own, other] as never, [own] as never, [added] as never)).toEqual([other, added]);
+  const vpc = (VPCId: string) => ({ VPCId, VPCRegion: 'eu-west-1' as const });
+  const [own, added, other] = [vpc('own'), vpc('added'), vpc('other')];
+  expect(reassociated([own, other], [own], [added])).toEqual([other, added]);
 });

@@ -14,8 +14,9 @@ import { parseEnvelope } from '../../../../../agent/commands/envelope.ts';
 import type { Ec2 } from '../../../../../infra/local/aws/ec2/index.ts';
 import { createCommands } from '../../../../../infra/local/aws/ssm/commands.ts';
 import type { CommandDocument } from '../../../../../infra/local/aws/ssm/document.ts';
-import type { LocalContext } from '../../../../../infra/local/aws/wire/service.ts';
+import type { Caller, LocalContext } from '../../../../../infra/local/aws/wire/service.ts';
 import { createCommandDocument } from '../../../../../infra/members/commandDocument.ts';
+import { partly } from '../../../../partly.ts';
 
 const document = createCommandDocument(new Stack(new App(), 'Commands'), 'etcd').content as CommandDocument;
 
@@ -31,11 +32,11 @@ beforeEach(() => {
   chmodSync(agent, 0o755);
   database = new DatabaseSync(':memory:');
   const environment = { PATH: `${join(folder, 'bin')}:/usr/bin:/bin` };
-  const ec2 = {
+  const ec2 = partly<Ec2>({
     instances: () => [{ instanceId: 'i-1', state: 'running' }],
     machine: () => ({ root: folder, environment }),
-  } as unknown as Ec2;
-  commands = createCommands({ database, account: '123456789012' } as LocalContext, ec2, () => document);
+  });
+  commands = createCommands(partly<LocalContext>({ database, account: '123456789012' }), ec2, () => document);
 });
 afterEach(() => {
   database.close();
@@ -46,17 +47,17 @@ afterEach(() => {
 async function send(payload: readonly string[]): Promise<string> {
   rmSync(join(folder, 'called'), { force: true });
   const input = { DocumentName: 'command', InstanceIds: ['i-1'], Parameters: { payload } };
-  const caller = { accessKeyId: 'AKIA1', arn: 'arn:aws:iam::123456789012:user/operator' };
+  const caller = partly<Caller>({ accessKeyId: 'AKIA1', arn: 'arn:aws:iam::123456789012:user/operator' });
   let id: string;
   try {
-    const sent = (await commands.SendCommand?.(input as never, caller as never)) as { Command: { CommandId: string } };
+    const sent = (await commands.SendCommand?.(input, caller)) as { Command: { CommandId: string } };
     id = sent.Command.CommandId;
   } catch (error) {
     return (error as Error & { code?: string }).code ?? (error as Error).name;
   }
   for (;;) {
     const asked = { CommandId: id, InstanceId: 'i-1' };
-    const said = (await commands.GetCommandInvocation?.(asked as never, caller as never)) as { Status: string };
+    const said = (await commands.GetCommandInvocation?.(asked, caller)) as { Status: string };
     if (said.Status !== 'InProgress') break;
     await sleep(5);
   }
