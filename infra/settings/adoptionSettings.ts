@@ -9,7 +9,9 @@ const url = 'a client URL with its port, such as http://10.0.1.5:2379';
 const urls = 'a list of 1 to 9 client URLs, all with http or all with https';
 
 const endpoint = v.pipe(
-  resource(/^https?:\/\/[a-z0-9.-]+:\d{1,5}\/?$/i, url),
+  resource(/^https?:\/\/[a-z0-9.-]+:\d{1,5}\/?$/i, url, (text) =>
+    text.replace(/^https?/i, (scheme) => scheme.toLowerCase()),
+  ),
   v.check((text) => (isToken(text) ? /^https?:/.test(text) : URL.canParse(text)), `${url}, whose scheme is text`),
 );
 

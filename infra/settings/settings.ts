@@ -96,7 +96,7 @@ function refuseUnfit({ architecture, etcdVersion, tls }: Pick<Given, 'architectu
 
 function refuseArchitecture(instanceType: string, architecture: Given['architecture']): void {
   // Graviton families have a g after the generation: m7g, c6gn, t4g.
-  const graviton = /^(a1|[a-z]+\d+[a-z]*g[a-z]*)\./.test(instanceType) && !/^(g|p|trn|inf)\d(?!g)/.test(instanceType);
+  const graviton = /^(a1|[a-z]+\d+[a-z]*g[a-z]*)\./.test(instanceType);
   if (graviton !== (architecture === 'arm64'))
     throw refusal(
       `instanceType is ${instanceType}, which is not ${architecture}; choose another type, or change etcd-appliance.architecture`,

@@ -34,6 +34,7 @@ describe('settings', () => {
     [{ adopt: { endpoints: ['10.0.1.5'] } }, 'allowed: a client URL with its port'],
     [{ adopt: { endpoints: ['http://a:2379', 'https://b:2379'] } }, 'all with http or all with https'],
     [{ adopt: { endpoints: ['https://a:2379'] } }, 'allowed: https endpoints with a secretArn'],
+    [{ adopt: { endpoints: ['HTTPS://a:2379'] } }, 'allowed: https endpoints with a secretArn'],
     [{ adopt: { ...adopting.adopt, group: 'g' } }, 'allowed: a stack or a group, but not both'],
     [{ ...adopting, restoreFrom: { cluster: 'orders' } }, 'adopt and restoreFrom are both set'],
     [{ restoreFrom: { cluster: 'orders', to: '2026-11-31T10:00:00Z' } }, 'allowed: a time'],

@@ -28,6 +28,7 @@ test.each<[typed: object, plain: object]>([
   [{ clientCidrs: '10.0.0.0/8' }, { clientCidrs: ['10.0.0.0/8'] }],
   [{ clientCidrs: '[10.1.0.0/16, 10.2.0.0/16]' }, { clientCidrs: ['10.1.0.0/16', '10.2.0.0/16'] }],
   [{ archiveReaders: ['0123-4567-8901'] }, { archiveReaders: ['012345678901'] }],
+  [{ adopt: { endpoints: 'HTTP://Old:2379' } }, { adopt: { endpoints: ['http://Old:2379'] } }],
   [{ httpProxy: 'http://proxy:3128/' }, { httpProxy: 'http://proxy:3128' }],
   [{ restoreFrom: { bucket: 's3://archive/' } }, { restoreFrom: { bucket: 'archive' } }],
   [orders('2026-12-17 15:02 +01:00'), orders('2026-12-17T14:02:00.000Z')],
