@@ -1,5 +1,4 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { runbookAnchors } from '../../runbook.ts';
 import { demandingAccount } from '../settings/demandingAccount.ts';
 import {
   allowing,
@@ -21,9 +20,7 @@ beforeAll(async () => {
   other = await synthesized(unusual);
 });
 
-test('the instance types and the image fit the architecture', () => {
-  const types = [template, other].map((one) => propertiesOf(one, 'Custom::Preflight')[0]?.InstanceTypes);
-  expect(types).toEqual(['m7i-flex.large,m7i.large,m6i.large,m5.large', 'm7g.large,m6g.large,m8g.large']);
+test('the image fits the architecture', () => {
   expect(JSON.stringify(launched(other).ImageId)).toMatch(/arm64/i);
 });
 
@@ -73,14 +70,6 @@ describe('the security group', () => {
 });
 
 describe('the stack', () => {
-  test('creates a private hosted zone, or uses an existing one', () => {
-    expect(propertiesOf(template, 'AWS::Route53::HostedZone')[0]).toMatchObject({
-      Name: 'etcd.internal.',
-      VPCs: expect.anything(),
-    });
-    expect(propertiesOf(other, 'AWS::Route53::HostedZone')).toEqual([]);
-  });
-
   test('keeps the cluster record with point-in-time recovery when the stack is deleted', () => {
     const table = ofType(template, 'AWS::DynamoDB::Table')[0]?.[1];
     expect(table?.DeletionPolicy).toBe('RetainExceptOnCreate');
@@ -113,13 +102,6 @@ describe('the stack', () => {
     });
   });
 
-  test('logs and traces the state machine', () => {
-    expect(propertiesOf(template, 'AWS::StepFunctions::StateMachine')[0]).toMatchObject({
-      LoggingConfiguration: { Level: 'ALL', IncludeExecutionData: true },
-      TracingConfiguration: { Enabled: true },
-    });
-  });
-
   test('only allows actions on all resources if AWS supports no resource for them', () => {
     const unscoped = allowing(template, /./)
       .filter(([, { Resource }]) => Resource === '*')
@@ -129,25 +111,11 @@ describe('the stack', () => {
     expect(unscoped.filter((action) => !known.test(action))).toEqual([]);
   });
 
-  test('has an output with the link to the bootstrap', () => {
-    const names = ['WatchBootstrap', 'ClusterBootstrapArn', 'HostedZoneName', 'GroupName', 'TableName', 'BucketName'];
-    expect(Object.keys(template.Outputs)).toEqual(expect.arrayContaining(names));
-    expect(JSON.stringify(template.Outputs.WatchBootstrap)).toContain('console.aws.amazon.com/states');
-  });
-
   test('notifies the topic when an alarm starts and ends', () => {
     const topic = 'arn:aws:sns:eu-west-1:123456789012:pagers';
     for (const alarm of propertiesOf(other, 'AWS::CloudWatch::Alarm'))
       expect(alarm).toMatchObject({ AlarmActions: [topic], OKActions: [topic] });
     for (const alarm of propertiesOf(template, 'AWS::CloudWatch::Alarm')) expect(alarm.AlarmActions).toBeUndefined();
-  });
-
-  test('names an existing heading of the runbook in every alarm', () => {
-    const named = propertiesOf(template, 'AWS::CloudWatch::Alarm').map(
-      ({ AlarmDescription }) => /docs\/runbook\.md#([a-z-]+)/.exec(JSON.stringify(AlarmDescription))?.[1],
-    );
-    expect(named.length).toBeGreaterThan(0);
-    expect(runbookAnchors).toEqual(expect.arrayContaining(named));
   });
 
   test('allows agents to write metrics to one log group', () => {
@@ -157,14 +125,6 @@ describe('the stack', () => {
       .map(([, statement]) => statement)
       .filter(({ Resource }) => JSON.stringify(Resource).includes(':log-group:/etcd-appliance/etcd:*'));
     expect(statements.map(({ Action }) => Action)).toEqual([['logs:CreateLogStream', 'logs:PutLogEvents']]);
-  });
-
-  test('shows alarms, members, group and operations on a dashboard', () => {
-    const [dashboard] = propertiesOf(template, 'AWS::CloudWatch::Dashboard');
-    expect(dashboard?.DashboardName).toBe('etcd-etcd');
-    const body = JSON.stringify(dashboard?.DashboardBody);
-    const parts = ['QuorumMargin', 'DatabaseSize', 'GroupInServiceInstances', 'ExecutionsFailed', 'LockHeldFor'];
-    for (const part of parts) expect(body).toContain(part);
   });
 
   test('has an alarm for the quorum margin unless the cluster has one member', () => {

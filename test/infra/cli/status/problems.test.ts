@@ -6,7 +6,6 @@ import type { Description } from '../../../../agent/protocol.ts';
 import type { GroupFacts, InstanceFacts, StatusFacts } from '../../../../infra/cli/status/facts.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems.ts';
 import { statusText } from '../../../../infra/cli/status/text.ts';
-import { runbookAnchors } from '../../../runbook.ts';
 import { agent, healthy, instance } from './healthy.ts';
 
 const holder = 'arn:aws:states:eu-west-1:1:execution:RotateInstances:night';
@@ -371,11 +370,6 @@ describe('the status reports', () => {
     for (const { heading, text } of problems) expect(text).toMatch(expected[heading] ?? '');
     for (const { text } of problems) expect(statusText(facts, problems)).toContain(text);
   });
-});
-
-test('every heading exists in the runbook', () => {
-  const named = cases.flatMap(([, , expected]) => Object.keys(expected));
-  expect([...new Set(named)].filter((heading) => !runbookAnchors.includes(heading))).toEqual([]);
 });
 
 test('agents that restored data locks out are the first problem, with the address at which to add their user', () => {

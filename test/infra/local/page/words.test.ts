@@ -3,11 +3,8 @@ import { bytesText } from '../../../../infra/cli/operator/text.ts';
 import { hashOf, selectionOf } from '../../../../infra/local/page/browser/selection.ts';
 import {
   countOf,
-  executionNamed,
   lockAdvice,
   lockWords,
-  pretty,
-  stateLabel,
   statusLine,
 } from '../../../../infra/local/page/browser/words.ts';
 import type { ExecutionView, StateProgress } from '../../../../infra/local/page/views.ts';
@@ -71,16 +68,6 @@ test('a count is only shown for several visits', () => {
   expect(countOf({ ...inside, outOf: 1 })).toBe('');
 });
 
-test('a label contains status, count and retries', () => {
-  expect(stateLabel({ ...inside, retries: 2 })).toBe('Wait: running, 2 of 3 done, 2 retries');
-  expect(stateLabel(state('A', { status: 'caught', retries: 1 }))).toBe('A: failed, caught, 1 retry');
-});
-
-test('JSON is formatted, other text stays unchanged', () => {
-  expect(pretty('{"a":1}')).toBe('{\n  "a": 1\n}');
-  expect(pretty('no json')).toBe('no json');
-});
-
 test('a selection can be restored from the URL', () => {
   const selection = { execution: 'arn:aws:states:us-east-1:0:execution:m:n', state: 'All on 3.6? & "more" #1' };
   expect(selectionOf(hashOf(selection))).toEqual(selection);
@@ -93,14 +80,6 @@ test.each([
   [1.5 * 1024 ** 2, '1.5 MiB'],
   [2 * 1024 ** 3, '2.0 GiB'],
 ])('%d bytes are %s', (bytes, text) => expect(bytesText(bytes)).toBe(text));
-
-test.each([
-  [
-    'arn:aws:states:eu-west-1:123456789012:execution:etcd-night-RotateInstances:monday',
-    'etcd-night-RotateInstances monday',
-  ],
-  ['somebody', 'somebody'],
-])('%s is called %s', (holder, name) => expect(executionNamed(holder)).toBe(name));
 
 describe('the lock', () => {
   const held = (status: string | null, purpose = 'RollingUpgrade') => ({

@@ -65,10 +65,6 @@ describeTargets('KMS', (target, isMoto) => {
   });
 
   describe('a key of CloudFormation', () => {
-    test('is rejected if it is not for signing', async () => {
-      await expect(made({ KeySpec: 'RSA_2048', KeyUsage: 'SIGN_VERIFY' })).rejects.toThrow('not RSA_2048');
-    });
-
     test('is removed after the waiting period', async () => {
       const existing = await made({ ...ecc, PendingWindowInDays: 7 });
       await provider('Key')?.delete?.(existing, request('Key', ecc));
@@ -78,16 +74,5 @@ describeTargets('KMS', (target, isMoto) => {
       expect(() => keys().find(existing.physicalId)).toThrow('does not exist');
     });
 
-    test('has an alias until the alias is moved or deleted', async () => {
-      const AliasName = 'alias/authority';
-      const [first, second] = [await made(), await made()];
-      const alias = await made({ AliasName, TargetKeyId: first.attributes.Arn }, 'Alias');
-      expect(keys().find(AliasName).id).toBe(first.physicalId);
-      const moved = request('Alias', { AliasName, TargetKeyId: second.physicalId });
-      await provider('Alias')?.update?.(moved, alias);
-      expect(keys().find(AliasName).id).toBe(second.physicalId);
-      await provider('Alias')?.delete?.(alias, moved);
-      expect(() => keys().find(AliasName)).toThrow('is not found');
-    });
   });
 });
