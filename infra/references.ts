@@ -50,7 +50,7 @@ function standIn(setting: string, text: string): string {
   return Lazy.string({ produce: () => text }, { displayHint: 'Lookup' });
 }
 
-/** Returns the properties with text for each construct. @throws Fault `InvalidInput` for a construct of another type */
+/** Returns the properties with text for each construct. Throws `InvalidInput` for a construct of another type. */
 export function withoutConstructs(value: unknown, keys: readonly string[] = []): unknown {
   const setting = keys
     .filter((key) => !/^\d+$/.test(key))

@@ -23,7 +23,7 @@ export interface EtcdUser {
   readonly secretName: string | undefined;
 }
 
-/** Returns the name of the user of a grant. @throws Fault `InvalidInput`, with the argument and what is allowed */
+/** Returns the name of the user of a grant. Throws `InvalidInput`, with the argument and what is allowed. */
 export function userOfGrant(grantee: IGrantable, prefix: string, options: UserOptions): string {
   if (grantee?.grantPrincipal === undefined)
     throw new Fault(

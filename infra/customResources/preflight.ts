@@ -33,7 +33,10 @@ export interface Preflight {
    * run elsewhere in the VPC.
    */
   useSubnets(subnets: readonly ISubnet[]): void;
-  /** Makes the home region's preflight check the second region too. @param other preflight of that region */
+  /**
+   * Makes the home region's preflight check the second region too.
+   * @param other preflight of that region
+   */
   judgeAlso(region: string, other: Preflight): void;
   /** Properties of the custom resource. */
   readonly properties: Readonly<Record<string, string>>;

@@ -23,7 +23,7 @@ function isVpc(value: unknown): value is IVpc {
   return typeof value === 'object' && value !== null && 'selectSubnets' in value;
 }
 
-/** Chooses the subnets, and warns if they are in too few zones. @throws Fault `InvalidInput` */
+/** Chooses the subnets, and warns if they are in too few zones. Throws `InvalidInput`. */
 export function givenNetwork(scope: Construct, vpc: IVpc, props: EtcdClusterProps, members: number): GivenNetwork {
   const subnets = subnetsOf(vpc, props);
   if (subnets.length === 0)

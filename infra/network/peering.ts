@@ -89,7 +89,10 @@ export function registerVpc(scope: Stack, create: CustomResources, props: Connec
   });
 }
 
-/** Publishes the id of the home region's VPC. @param network of the home region */
+/**
+ * Publishes the id of the home region's VPC.
+ * @param network of the home region
+ */
 export function publishVpc(scope: Stack, cluster: string, { vpc }: Network): void {
   new StringParameter(scope, 'VpcId', {
     parameterName: vpcParameter(cluster, scope.region),
@@ -174,7 +177,10 @@ function disconnectGrant(props: ConnectionProps): Grant {
   );
 }
 
-/** Permissions for an existing VPC by its id, or for a new one by its tag. @param index of the region */
+/**
+ * Permissions for an existing VPC by its id, or for a new one by its tag.
+ * @param index of the region
+ */
 function vpc({ regions, resources }: ConnectionProps, index: 0 | 1, ...actions: string[]): Grant {
   const { region, vpcId } = regions[index];
   if (vpcId !== undefined) return allowing({ actions, resources: [arnIn(resources, region, 'vpc', vpcId)] });

@@ -51,7 +51,10 @@ export interface Grant {
   readonly wildcards: readonly AcceptedWildcard[];
 }
 
-/** Returns one statement. @param wildcards in its resources */
+/**
+ * Returns one statement.
+ * @param wildcards in its resources
+ */
 export function allowing(statement: PolicyStatementProps, ...wildcards: readonly AcceptedWildcard[]): Grant {
   return { statements: [new PolicyStatement(statement)], wildcards };
 }

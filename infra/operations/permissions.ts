@@ -199,7 +199,10 @@ function toOwnInstances(resources: Resources): Grant {
   );
 }
 
-/** Permission for the instances with the cluster's tag. @param condition key of the service's condition for tags */
+/**
+ * Permission for the instances with the cluster's tag.
+ * @param condition key of the service's condition for tags
+ */
 function ofInstances({ cluster, regions, scope }: Resources, action: string, condition: string): Grant {
   const resources = regions.map((region) =>
     scope.formatArn({ service: 'ec2', region, resource: 'instance', resourceName: '*' }),

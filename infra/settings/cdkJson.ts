@@ -21,7 +21,7 @@ export function settingsOfApp(context: Values, file = 'cdk.json'): Values {
   return settingsFromContext(context);
 }
 
-/** Returns the settings in a cdk.json, unchecked. @throws Fault `InvalidInput`, or the error of reading the file */
+/** Returns the settings in a cdk.json, unchecked. Throws `InvalidInput`, or the error of reading the file. */
 export function settingsInFile(file: string): Values {
   const content = readObject(file);
   const { app = 'infra/app.ts', context = {} } = content;

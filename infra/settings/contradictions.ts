@@ -86,7 +86,10 @@ export function refuseLoadBalancer(settings: Balanced): void {
     );
 }
 
-/** @param field prefix of the settings, below `etcd-appliance` @throws Fault `InvalidInput` */
+/**
+ * @param field prefix of the settings, below `etcd-appliance`
+ * @throws Fault `InvalidInput`
+ */
 export function refuseSubnetsAlone(
   { vpcId, subnetIds }: { readonly vpcId?: string | undefined; readonly subnetIds?: readonly string[] | undefined },
   field = '',
@@ -95,7 +98,10 @@ export function refuseSubnetsAlone(
     throw refusal(`${field}subnetIds is ${subnetIds.join()}, but ${field}vpcId is missing; allowed: both, or neither`);
 }
 
-/** @param home undefined before credentials are set @throws Fault `InvalidInput` */
+/**
+ * @param home undefined before credentials are set
+ * @throws Fault `InvalidInput`
+ */
 export function refuseCopyAtHome(copyRegion: string | undefined, home: string | undefined): void {
   if (copyRegion !== undefined && copyRegion === home)
     throw refusal(`copyRegion is ${copyRegion}, the home region of the cluster; allowed: another region`);

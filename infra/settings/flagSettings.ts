@@ -82,7 +82,7 @@ function isObject(given: unknown): boolean {
 
 export type FlagSettings = v.InferOutput<v.ObjectSchema<typeof flagFields, undefined>>;
 
-/** Returns the flags for the cluster record. @throws Fault `InvalidInput` if `etcdFlags` has one that is not allowed */
+/** Returns the flags for the cluster record. Throws `InvalidInput` if `etcdFlags` has one that is not allowed. */
 export function flagsOf(settings: FlagSettings): Flags {
   const { watchProgressSeconds, compactionMinutes, compactionRevisions } = settings;
   const chosen = settings.cipherSuites?.map(suiteName);

@@ -55,7 +55,10 @@ export function names(item: v.GenericSchema<string>, allowed: string) {
   );
 }
 
-/** @param largest smallest prefix length @param smallest greatest prefix length */
+/**
+ * @param largest smallest prefix length
+ * @param smallest greatest prefix length
+ */
 export function cidr(largest: number, smallest: number, what: string) {
   const fits = (text: string) => isIpv4Block(text) && prefixOf(text) >= largest && prefixOf(text) <= smallest;
   return reader<string>(what, (value) => {

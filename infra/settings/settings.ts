@@ -63,7 +63,7 @@ export function parseSettings(raw: unknown): Settings {
   return { ...settings, members: home.members + other.members, home, regions };
 }
 
-/** Checks each setting by itself, and adds the constant defaults. @throws Fault `InvalidInput` */
+/** Checks each setting by itself, and adds the constant defaults. Throws `InvalidInput`. */
 export function readFields(raw: unknown): Given {
   const parsed = v.safeParse(schema, withoutUndefined(raw ?? {}), { abortPipeEarly: true });
   if (!parsed.success) throw refusalOf(parsed.issues);

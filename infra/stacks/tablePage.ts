@@ -10,7 +10,10 @@ const introduction = `# The table
 
 Agents and tasks coordinate through one DynamoDB table, the output \`TableName\`. The partition key \`cluster\` is the name of the cluster, or \`CLUSTER/authority\` for the certificate authority. The sort key is \`item\`. \`agent/etcd/record/items.ts\` leads to the fields of each item.`;
 
-/** Returns the whole text of docs/table.md. @throws Error if the comment of an item lacks its content or its writers */
+/**
+ * Returns the whole text of docs/table.md.
+ * @throws Error if the comment of an item lacks its content or its writers
+ */
 export function tablePage(source = readFileSync(join(project, 'agent/etcd/record/items.ts'), 'utf8')): string {
   const bodies = [...source.matchAll(/^export interface \w+ \{\n(.*?)^\}/gms)].map(([, body]) => body);
   const groups = bodies.join('').split('  // ').slice(1);

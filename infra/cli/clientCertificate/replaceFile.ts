@@ -25,7 +25,7 @@ export function replaceFile(path: string, content: string): void {
   });
 }
 
-/** Does all that `replaceFile` does, except for the replacement. @throws Error if it would fail */
+/** Does all that `replaceFile` does, except for the replacement. Throws an error if it would fail. */
 export function checkReplaceable(path: string): void {
   withSuccessor(path, '\n', () => {});
 }

@@ -18,7 +18,7 @@ interface Choice {
   readonly folder: string;
 }
 
-/** Returns the environment of etcdctl. Null: a variable that must not be set. @throws Fault `InvalidInput` */
+/** Returns the environment of etcdctl. Null: a variable that must not be set. Throws `InvalidInput`. */
 export async function variablesOf(outputs: Outputs, choice: Choice): Promise<Readonly<Record<string, string | null>>> {
   const endpoints = await endpointsOf(outputs, choice);
   const files = endpoints.includes('https://') ? usableFiles(choice) : null;

@@ -44,7 +44,7 @@ export function executionName({ to, action, dryRun }: Request['input'], now: Dat
   return `${dryRun === true ? 'dry-run-' : ''}${what}-${time}-${unique}`;
 }
 
-/** Returns the ARN of an execution. Pure. @throws Fault `InvalidInput` for an execution of another state machine */
+/** Returns the ARN of an execution. Pure. Throws `InvalidInput` for an execution of another state machine. */
 export function arnOf(execution: string, stateMachineArn: string): string {
   const executions = `${stateMachineArn.replace(':stateMachine:', ':execution:')}:`;
   if (!execution.startsWith('arn:')) return `${executions}${execution}`;

@@ -27,7 +27,10 @@ export interface Listed {
 /** Each is a process of about 150 MB. */
 const clustersAtOnce = 4;
 
-/** @param only null: all enabled regions @returns also why regions could not be read */
+/**
+ * @param only null: all enabled regions
+ * @returns also why regions could not be read
+ */
 export async function listClusters(only: string | null): Promise<{ clusters: Listed[]; unread: string[] }> {
   say(`Clusters of the account ${(await callerArn({})).split(':')[4]}, in ${only ?? 'all regions'}`);
   const unread: string[] = [];

@@ -42,7 +42,7 @@ ${clusterUsage}
 `;
 }
 
-/** @returns null if the usage text is requested @throws Fault `InvalidInput`, with the option and the allowed values */
+/** Returns null if the usage text is requested. Throws `InvalidInput`, with the option and the allowed values. */
 export function requestOf(name: OperationName, args: readonly string[]): Request | null {
   const { machine, options }: Operation = operations[name];
   const own = Object.entries(options).map(

@@ -27,7 +27,10 @@ function linesOf(value: unknown, indent: string): readonly string[] {
   });
 }
 
-/** Returns the commands that end a halted execution of a machine. @param typed returns a whole command line */
+/**
+ * Returns the commands that end a halted execution of a machine.
+ * @param typed returns a whole command line
+ */
 export function waysOut(
   machine: string,
   typed: (command: string, ...options: string[]) => string,

@@ -42,7 +42,7 @@ function ofEnvironment(): Values {
   return { ...(stack && { stack }), ...(data && { data }) };
 }
 
-/** An option wins over the environment. @throws Fault `InvalidInput`, with the option and the allowed values */
+/** An option wins over the environment. Throws `InvalidInput`, with the option and the allowed values. */
 export function locationOf(values: Values): ClusterLocation {
   const isGiven = values.stack !== undefined || values.data !== undefined;
   const { stack, data } = isGiven ? values : ofEnvironment();

@@ -12,7 +12,10 @@ export function requireTerminal(): void {
   throw refusal(`there is no terminal to ask for confirmation: add --yes${where}. Nothing was changed`);
 }
 
-/** @param effect sentences before the question @throws Fault `InvalidInput` without the operator's consent */
+/**
+ * @param effect sentences before the question
+ * @throws Fault `InvalidInput` without the operator's consent
+ */
 export async function confirm(effect?: string): Promise<void> {
   requireTerminal();
   const terminal = createInterface({ input: process.stdin, output: process.stderr });

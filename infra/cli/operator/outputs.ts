@@ -42,7 +42,7 @@ export function useForTasks(outputs: Outputs): void {
   process.env.REGIONS = process.env.AWS_REGION ?? '';
 }
 
-/** Returns one output. @throws Error if the stack does not have it */
+/** Returns one output. Throws an error if the stack does not have it. */
 export function output(outputs: Outputs, name: string): string {
   const value = outputs[name];
   if (value === undefined) throw new Error(`the stack has no output ${name}: it is not the stack of a cluster`);

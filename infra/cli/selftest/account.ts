@@ -40,7 +40,7 @@ export async function chooseAccount({ profile, region: given }: SelftestOptions)
   return { id: Account, region, caller: Arn };
 }
 
-/** Reads the parameter that every CDK template checks. @throws Fault `InvalidInput` if it is missing */
+/** Reads the parameter that every CDK template checks. Throws `InvalidInput` if it is missing. */
 export async function requireBootstrap({ id, region }: Account, { context }: Plan): Promise<void> {
   const Name = `/cdk-bootstrap/${context['@aws-cdk/core:bootstrapQualifier'] ?? 'hnb659fds'}/version`;
   await new SSMClient(patient).send(new GetParameterCommand({ Name })).catch((error: Error) => {

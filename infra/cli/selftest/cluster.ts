@@ -43,7 +43,7 @@ export async function awaitSuccess(progress: Progress, executionArn: string): Pr
     throw new Error(`the execution ${executionArn} ended with ${error ?? status}: ${cause ?? 'no cause'}`);
 }
 
-/** Waits until `npm run status` has no problem, and all members run this release. @returns their instances */
+/** Waits until `npm run status` has no problem, and all members run this release. Returns their instances. */
 export async function awaitHealthy(cluster: Cluster, version: string): Promise<readonly string[]> {
   let healthy: readonly string[] = [];
   await until(cluster, 10, async () => {

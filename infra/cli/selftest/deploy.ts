@@ -13,7 +13,7 @@ import type { Account } from './account.ts';
 import type { Plan } from './plan.ts';
 import type { Progress } from './progress.ts';
 
-/** Returns the program and the versions of the installed CDK. @throws Fault `InvalidInput` without its command */
+/** Returns the program and the versions of the installed CDK. Throws `InvalidInput` without its command. */
 export function installedCdk(): { readonly program: string; readonly versions: string } {
   const load = createRequire(import.meta.url);
   try {

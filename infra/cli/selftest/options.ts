@@ -34,7 +34,7 @@ checks that metrics and events arrive, deletes everything, and writes a report. 
 Exit code: 0 passed, 1 failed, 2 refused, 130 interrupted.
 `;
 
-/** @returns null if the usage text is requested @throws Fault `InvalidInput`, with the option and the allowed values */
+/** Returns null if the usage text is requested. Throws `InvalidInput`, with the option and the allowed values. */
 export function parseSelftestOptions(args: readonly string[]): SelftestOptions | null {
   const values = valuesOf('npx etcd-appliance selftest', args, {
     profile: { type: 'string' },

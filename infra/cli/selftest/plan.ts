@@ -34,7 +34,7 @@ const ofAccount: readonly string[] = [
   'recoveryStorageMiB',
 ];
 
-/** Pure. @throws Fault `InvalidInput` if a setting that is used is invalid */
+/** Pure. Throws `InvalidInput` if a setting that is used is invalid. */
 export function planOf(cluster: string, context: Context): Plan {
   const kept = Object.entries(settingsFromContext(context)).filter(([name]) => ofAccount.includes(name));
   const settings = { ...Object.fromEntries(kept), ...own, cluster };

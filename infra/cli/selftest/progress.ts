@@ -19,7 +19,10 @@ export function pauses({ signal }: Progress, minutes: number): (what: string) =>
   };
 }
 
-/** Repeats a check until it passes. @param missing returns what is not true yet, or null */
+/**
+ * Repeats a check until it passes.
+ * @param missing returns what is not true yet, or null
+ */
 export async function until(progress: Progress, minutes: number, missing: () => Promise<string | null>): Promise<void> {
   const pause = pauses(progress, minutes);
   for (let what = await missing(); what !== null; what = await missing()) {

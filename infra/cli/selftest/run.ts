@@ -25,7 +25,7 @@ export interface Run {
   readonly print: (line: string) => void;
 }
 
-/** @returns the exit code @throws Fault `InvalidInput`, before anything is created, if the report cannot be written */
+/** Returns the exit code. Throws `InvalidInput`, before anything is created, if the report cannot be written. */
 export async function runSelftest(run: Run): Promise<number> {
   const { plan, account, file, help, print } = run;
   const report: Report = { cluster: plan.cluster, facts: factsOf(run), steps: [] };

@@ -159,7 +159,7 @@ async function describeAll({ region, instances: listed }: Found, at: string): Pr
   );
 }
 
-/** Queries one agent. @throws Fault `InstanceNotReachable` or `CommandFailed` */
+/** Queries one agent. Throws `InstanceNotReachable` or `CommandFailed`. */
 async function describe(instanceId: string, at: string): Promise<Description> {
   // The id contains the time: for a repeated id, the agent would return the result of the first query.
   const id = `status-${at}/describe/${instanceId}/${process.pid}`;

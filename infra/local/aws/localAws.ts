@@ -47,7 +47,7 @@ export interface LocalAws {
   readonly outputs: Outputs;
   /** Outputs by stack name. */
   readonly stackOutputs: Readonly<Record<string, Outputs>>;
-  /** Deploys the stacks of the assembly and returns `outputs`. @throws Error with the resource that failed */
+  /** Deploys the stacks of the assembly and returns `outputs`. Throws an error with the resource that failed. */
   deploy(assembly: string, options?: DeployOptions): Promise<Outputs>;
   /**
    * Deletes a stack and its resources, except those with a retention policy.
@@ -57,16 +57,16 @@ export interface LocalAws {
    */
   destroyStack(name: string): Promise<void>;
   /**
-   * Implements UpdateTerminationProtection. The next deployment restores the value of the assembly. @throws Error if
-   * there is no such stack
+   * Implements UpdateTerminationProtection. The next deployment restores the value of the assembly.
+   * @throws Error if there is no such stack
    */
   protectStack(name: string, terminationProtection: boolean): void;
   publishRelease(bucket: string, version: string, path: string, sha256: string): Promise<void>;
   /** Returns the instances of the home region that are not terminated, oldest first. */
   instances(): Promise<readonly LocalInstance[]>;
   /**
-   * Opens a region if necessary. From then on it opens together with the local AWS. @throws Fault `InvalidInput` for an
-   * invalid region name
+   * Opens a region if necessary. From then on it opens together with the local AWS.
+   * @throws Fault `InvalidInput` for an invalid region name
    */
   region(name: string): Promise<LocalRegion>;
   /** Returns the open regions, in the order in which they were first opened. */

@@ -24,12 +24,12 @@ export function resolveEtcd(version: string, options: ResolveOptions = {}): Prom
   return resolveProgram('etcd', version, options);
 }
 
-/** Returns the path of etcdctl, from recipes/ or an official release. @throws Fault as resolveEtcd */
+/** Returns the path of etcdctl, from recipes/ or an official release. Throws as resolveEtcd. */
 export function resolveEtcdctl(version: string, options: ResolveOptions = {}): Promise<string> {
   return resolveProgram('etcdctl', version, options);
 }
 
-/** Returns the path of etcdutl (3.5 and later), from recipes/ or an official release. @throws Fault as resolveEtcd */
+/** Returns the path of etcdutl (3.5 and later), from recipes/ or an official release. Throws as resolveEtcd. */
 export function resolveEtcdutl(version: string, options: ResolveOptions = {}): Promise<string> {
   return resolveProgram('etcdutl', version, options);
 }

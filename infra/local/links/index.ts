@@ -21,7 +21,7 @@ export interface Links {
   all(): readonly Link[];
   /** Returns why a change is invalid, or null. */
   refusal(change: LinkChange): Refusal | null;
-  /** Resolves once the change applies, also to open connections. @throws Fault `InvalidInput` that names the field */
+  /** Resolves once the change applies, also to open connections. Throws `InvalidInput` that names the field. */
   set(change: LinkChange): Promise<void>;
   /** Removes all delays and cuts. */
   reset(): Promise<void>;
@@ -34,7 +34,7 @@ export interface InstanceLinks {
    * a proxy.
    */
   listenAddress(address: string): string | null;
-  /** Resolves once clients can connect. @throws Error if this machine lacks the address */
+  /** Resolves once clients can connect. Throws an error if this machine lacks the address. */
   open(instance: ProxiedInstance): Promise<void>;
   close(instanceId: string): void;
   /** Removes the cuts of an instance that has been terminated. */

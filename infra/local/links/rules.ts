@@ -109,7 +109,8 @@ function isKnown(place: unknown, { regions, instanceIds }: KnownPlaces): boolean
 }
 
 /**
- * Returns both directions between every two regions, then all other cuts. @param set the changed links, oldest first
+ * Returns both directions between every two regions, then all other cuts.
+ * @param set the changed links, oldest first
  */
 export function linksOf(regions: readonly string[], set: readonly Link[]): readonly Link[] {
   const pairs = regions.flatMap((from) => regions.filter((to) => to !== from).map((to) => [from, to] as const));

@@ -44,7 +44,7 @@ export async function convertOldFolder(
   }
 }
 
-/** Stops what a killed version 0.1 has left running. @throws Fault `InvalidInput` if that version still uses the folder */
+/** Stops what a killed version 0.1 has left running. Throws `InvalidInput` if that version still uses the folder. */
 export async function stopOldFolder(folder: string): Promise<void> {
   takeLock(join(folder, 'home.pid'), folder);
   // As after a power failure: etcd has synced every write that it acknowledged.

@@ -125,7 +125,7 @@ const routes: readonly Route[] = [
   },
 ];
 
-/** Handles a request below /api. @throws Refused 400, 404 or 405 */
+/** Handles a request below /api. Throws Refused 400, 404 or 405. */
 export async function answer(
   source: PageSource,
   events: EventStream,

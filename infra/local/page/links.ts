@@ -10,7 +10,10 @@ export function linksView(links: PageSource['links']): LinksView {
   return { regions: links.regions(), links: links.all() };
 }
 
-/** @param body checked as a LinkChange @throws Refused 400 */
+/**
+ * @param body checked as a LinkChange
+ * @throws Refused 400
+ */
 export async function setLink(links: PageSource['links'], body: Readonly<Record<string, unknown>>): Promise<LinksView> {
   const unknown = Object.keys(body).find((field) => !fields.includes(field));
   if (unknown !== undefined)

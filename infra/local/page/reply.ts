@@ -99,7 +99,7 @@ function isUnanswered(error: unknown): boolean {
   return error.name === 'TimeoutError' || /^E[A-Z]+$/.test(String((error as NodeJS.ErrnoException).code ?? ''));
 }
 
-/** Reads a JSON object. @throws Refused if the body is too long or not a JSON object */
+/** Reads a JSON object. Throws Refused if the body is too long or not a JSON object. */
 export async function readBody(request: IncomingMessage, limit: number): Promise<Readonly<Record<string, unknown>>> {
   const chunks: Buffer[] = [];
   let length = 0;

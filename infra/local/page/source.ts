@@ -30,7 +30,7 @@ export interface Change {
 export interface PageSource {
   /** The cluster's name. */
   readonly cluster: string;
-  /** Calls the Step Functions API. @throws exceptions of the API, which differ by `name` */
+  /** Calls the Step Functions API. Throws exceptions of the API, which differ by `name`. */
   call<Name extends keyof StatesCalls>(
     operation: Name,
     input: StatesCalls[Name]['input'],

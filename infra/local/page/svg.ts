@@ -5,7 +5,7 @@ const kept = 50;
 const drawn = new Map<string, string>();
 let graphviz: Promise<Viz> | undefined;
 
-/** Renders DOT as an SVG document. @throws Error with Graphviz's message if the DOT is invalid */
+/** Renders DOT as an SVG document. Throws an error with Graphviz's message if the DOT is invalid. */
 export async function svgOf(dot: string): Promise<string> {
   const before = drawn.get(dot);
   if (before !== undefined) return before;

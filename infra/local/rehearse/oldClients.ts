@@ -10,7 +10,10 @@ import { loadFolder, startLoad } from './load.ts';
 const timeoutMs = 30_000;
 const pauseMs = 1_000;
 
-/** `stop` reads the keys from every member that the name has then. @param etcd X.Y.Z of the old cluster */
+/**
+ * `stop` reads the keys from every member that the name has then.
+ * @param etcd X.Y.Z of the old cluster
+ */
 export async function startOldClients(localAws: LocalAws, etcd: string, everyMs: number): Promise<Clients> {
   const resolver = resolverOf(localAws.services.dns);
   const version = clientVersionAt(etcd);

@@ -103,7 +103,7 @@ async function membersOf(localAws: LocalAws, transport: TransportMode): Promise<
   }));
 }
 
-/** Returns the transport that clients must use. @throws Fault `RecordConflict` if the cluster record has none */
+/** Returns the transport that clients must use. Throws `RecordConflict` if the cluster record has none. */
 async function transportOf(table: DynamoDBClient, TableName: string, cluster: string): Promise<TransportMode> {
   const [bootstrap, record] = await Promise.all([
     readItem(table, TableName, cluster, 'bootstrap'),

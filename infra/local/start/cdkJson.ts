@@ -4,7 +4,7 @@ import { usualCdkJson } from '../../package/packaged.ts';
 import { settingsInFile } from '../../settings/cdkJson.ts';
 import type { SettingValues } from './localUse.ts';
 
-/** Returns the settings as `cdk deploy` reads them, unchecked. @throws Fault `InvalidInput` */
+/** Returns the settings as `cdk deploy` reads them, unchecked. Throws `InvalidInput`. */
 export function readCdkJson(file: string = usualCdkJson()): SettingValues {
   try {
     return settingsInFile(file);

@@ -22,7 +22,7 @@ export interface Choice {
   readonly warnings?: readonly string[];
 }
 
-/** Changes nothing. @throws Fault `InvalidInput` for invalid settings, and if `--set` contradicts the cluster */
+/** Changes nothing. Throws `InvalidInput` for invalid settings, and if `--set` contradicts the cluster. */
 export function chooseSettings(folder: string, options: StartOptions, ofCdkJson: SettingValues): Choice {
   const saved = options.fresh ? null : savedCluster(folder);
   const { set = {}, unset = [] } = options;
@@ -148,7 +148,7 @@ function refuseUnused(given: SettingValues, settings: SettingValues, folder: str
   }
 }
 
-/** Checks each value by itself, and returns it in its plain form. @throws Fault `InvalidInput` */
+/** Checks each value by itself, and returns it in its plain form. Throws `InvalidInput`. */
 function checked(source: string, values: SettingValues): GivenSettings {
   const read: SettingValues = withSource(source, () => readFields(values));
   return Object.fromEntries(Object.keys(values).map((name) => [name, read[name]]));

@@ -13,7 +13,7 @@ export interface LastingEndpoints extends Forwarders {
   readonly keptPorts: readonly number[];
   /** @param tls whether clients must use TLS */
   endpoints(tls: boolean): Pick<Endpoints, 'localEndpoints' | 'clientEndpoints' | 'loadBalancer'>;
-  /** Waits until the agents have written the names. @returns those that are still missing after a minute */
+  /** Waits until the agents have written the names. Returns those that are still missing after a minute. */
   missingNames(): Promise<readonly string[]>;
 }
 

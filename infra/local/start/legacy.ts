@@ -4,7 +4,7 @@ import { adoptionSettings, openOldStack } from '../aws/predecessor/stack.ts';
 import { progressPrinter } from '../etcd/progress.ts';
 import { resolveEtcd } from '../etcd/resolve.ts';
 
-/** Starts the old cluster, or resumes it. @returns the settings of the new stack */
+/** Starts the old cluster, or resumes it. Returns the settings of the new stack. */
 export async function startOldCluster(
   localAws: LocalAws,
   { members, etcd }: { readonly members: number; readonly etcd: string },

@@ -91,7 +91,7 @@ export function saveCluster(folder: string, cluster: ClusterChoice): void {
   writeDurably(savedAt(folder), `${JSON.stringify(cluster, null, 2)}\n`);
 }
 
-/** Returns null if the folder has no cluster. @throws Fault `InvalidInput` */
+/** Returns null if the folder has no cluster. Throws `InvalidInput`. */
 export function savedCluster(folder: string): ClusterChoice | null {
   const file = savedAt(folder);
   if (!existsSync(file)) return null;
@@ -104,7 +104,10 @@ export function savedCluster(folder: string): ClusterChoice | null {
   }
 }
 
-/** @param option that gave the release @throws Fault `InvalidInput` */
+/**
+ * @param option that gave the release
+ * @throws Fault `InvalidInput`
+ */
 export function refuseWithoutTls(option: string, etcd: string): void {
   if (servesTls(etcd)) return;
   const help = `allowed: ${firstWithTls} and later, or ${etcd} with --no-tls`;
@@ -113,7 +116,7 @@ export function refuseWithoutTls(option: string, etcd: string): void {
 
 export const usualOldRelease = '2.3.8';
 
-/** Returns the release if the STUPS appliance can run it, and AdoptCluster accepts it. @throws Fault `InvalidInput` */
+/** Returns the release if the STUPS appliance can run it, and AdoptCluster accepts it. Throws `InvalidInput`. */
 export function oldRelease(option: string, etcd: string): string {
   if (compareVersions(etcd, '2.3.0') >= 0 && compareVersions(etcd, '3.6.0') < 0) return etcd;
   throw new Fault('InvalidInput', `${option} is '${etcd}'; allowed for an old cluster: 2.3 to 3.5`);

@@ -20,7 +20,10 @@ export function parseAssignments(assignments: readonly string[]): SettingValues 
   return settingsFromContext(Object.fromEntries(context));
 }
 
-/** @param set the result of `parseAssignments` @throws Fault `InvalidInput` */
+/**
+ * @param set the result of `parseAssignments`
+ * @throws Fault `InvalidInput`
+ */
 export function parseUnset(names: readonly string[], set: SettingValues): readonly string[] {
   return names.map((given) => {
     const name = localName('--unset', given);

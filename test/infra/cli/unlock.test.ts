@@ -41,7 +41,11 @@ function after(change: () => unknown) {
   return unlock();
 }
 
-/** Runs it without `--yes`. @param answer null: Ctrl-D @param meanwhile happens while the question waits */
+/**
+ * Runs it without `--yes`.
+ * @param answer null: Ctrl-D
+ * @param meanwhile happens while the question waits
+ */
 async function asked(answer: string | null, meanwhile: () => unknown = () => {}, isTTY = true) {
   const stdin = Object.assign(new PassThrough(), { isTTY });
   vi.spyOn(process, 'stdin', 'get').mockReturnValue(partly<typeof process.stdin>(stdin));

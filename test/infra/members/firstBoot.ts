@@ -49,7 +49,10 @@ export interface BootedInstance {
   clock(): number;
 }
 
-/** @param userData the instance's script @param assembly that contains the agent's bundle */
+/**
+ * @param userData the instance's script
+ * @param assembly that contains the agent's bundle
+ */
 export function launchInstance(userData: string, assembly: string): BootedInstance {
   const root = newFolder();
   for (const folder of ['bin', 'dev', 'etc', 'usr/local/bin', 'etc/systemd/system', 'var/lib/cloud/data'])

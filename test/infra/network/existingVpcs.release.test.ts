@@ -37,7 +37,10 @@ describe('existing VPCs', () => {
     return { status, out, said: stderr.toString() };
   }
 
-  /** The result of the CDK's lookup of a VPC. @param second octet of its addresses */
+  /**
+   * The result of the CDK's lookup of a VPC.
+   * @param second octet of its addresses
+   */
   function lookedUp(vpcId: string, region: string, second: number): object {
     const subnets = [0, 1, 2].map((index) => ({
       subnetId: `subnet-${second}${index}`,

@@ -26,8 +26,9 @@ export interface Account {
   /** Changes the given limits and keeps the others. */
   change(limits: Partial<AccountLimits>): void;
   /**
-   * Checks whether the account may launch an instance. @param running types of the region's running instances @throws
-   * AwsError with EC2's message if not
+   * Checks whether the account may launch an instance.
+   * @param running types of the region's running instances
+   * @throws AwsError with EC2's message if not
    */
   admit(instanceType: string, running: readonly string[]): void;
   readonly quotas: Service;

@@ -18,12 +18,12 @@ import { processOperations } from './processes.ts';
 
 export interface AutoScaling extends Service {
   createGroup(group: Omit<Group, 'arn' | 'deleting'>): Group;
-  /** Resolves once the group has reached its size. @returns the error if it cannot, otherwise null */
+  /** Resolves once the group has reached its size. Returns the error if it cannot, otherwise null. */
   stable(name: string): Promise<string | null>;
   updateGroup(name: string, changes: Partial<Group>): Group;
   /** Terminates the instances through the lifecycle hooks, then deletes the group. */
   deleteGroup(name: string): Promise<void>;
-  /** Creates or replaces a hook. @throws AwsError if a value is not allowed */
+  /** Creates or replaces a hook. Throws AwsError if a value is not allowed. */
   putHook(group: string, input: HookInput): void;
   /** Returns null if there is no such group. */
   group(name: string): Group | null;

@@ -60,7 +60,7 @@ interface AssetFile {
   readonly destinations: Readonly<Record<string, { readonly objectKey: string }>>;
 }
 
-/** Returns the stacks of an assembly, in the manifest's order. @throws Error if the folder contains no assembly */
+/** Returns the stacks of an assembly, in the manifest's order. Throws an error if the folder contains no assembly. */
 export function readAssembly(folder: string): readonly Stack[] {
   const manifest = readJson<Manifest>(join(folder, 'manifest.json'));
   const artifacts = Object.entries(manifest.artifacts);

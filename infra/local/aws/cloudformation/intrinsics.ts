@@ -7,9 +7,12 @@ export interface Scope {
   readonly zones: readonly string[];
   /** Returns the value of `Ref` for a resource. */
   reference(logicalId: string): string;
-  /** Returns the value of an export, or of this stack's output, in the same region. @throws Error if it is missing */
+  /**
+   * Returns the value of an export, or of this stack's output, in the same region.
+   * @throws Error if it is missing
+   */
   imported(name: string, stack?: string): string;
-  /** Returns the value of `Fn::GetAtt`. @throws Error if the resource has no such attribute */
+  /** Returns the value of `Fn::GetAtt`. Throws an error if the resource has no such attribute. */
   attribute(logicalId: string, name: string): unknown;
 }
 

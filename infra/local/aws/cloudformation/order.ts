@@ -3,16 +3,16 @@ import type { Template } from './assembly.ts';
 import { referencesIn } from './intrinsics.ts';
 
 /**
- * Returns each resource after its dependencies, otherwise in the template's order. @throws Error for a circular
- * dependency
+ * Returns each resource after its dependencies, otherwise in the template's order.
+ * @throws Error for a circular dependency
  */
 export function creationOrder(template: Template): readonly string[] {
   return inOrder(Object.keys(template.Resources), (name) => dependencies(name, template));
 }
 
 /**
- * Returns each name after those that it needs, otherwise in the given order. `needs` may return unknown names. @throws
- * Error for a circular dependency
+ * Returns each name after those that it needs, otherwise in the given order. `needs` may return unknown names.
+ * @throws Error for a circular dependency
  */
 export function inOrder(names: readonly string[], needs: (name: string) => Iterable<string>): string[] {
   const order: string[] = [];

@@ -12,8 +12,8 @@ import { refuseDeletion, saveStack } from './stacks.ts';
 export type Cause = 'removed' | 'creation failed';
 
 /**
- * Deletes a resource, or removes it from the stack if it is retained. @throws Error if the deletion fails; the stack
- * then keeps the resource
+ * Deletes a resource, or removes it from the stack if it is retained.
+ * @throws Error if the deletion fails; the stack then keeps the resource
  */
 export async function removeResource(
   context: LocalContext,
@@ -50,7 +50,7 @@ export async function rollBack(context: LocalContext, name: string, providers: P
   saveStack(context, name, { status: failures.length === 0 ? 'ROLLBACK_COMPLETE' : 'ROLLBACK_FAILED' });
 }
 
-/** Deletes resources in the reverse order of their creation. @returns the failures with their reasons */
+/** Deletes resources in the reverse order of their creation. Returns the failures with their reasons. */
 async function removeResources(
   context: LocalContext,
   stackName: string,

@@ -19,8 +19,8 @@ export function createTables({ database }: LocalContext) {
   return {
     partitionKeyOf: ({ TableName = '' }: Input) => tables.get(TableName)?.partitionKey,
     /**
-     * @returns the response to a request that only changes the protection, or null if dynalite should answer @throws
-     * AwsError if a protected table is to be deleted
+     * @returns the response to a request that only changes the protection, or null if dynalite should answer
+     * @throws AwsError if a protected table is to be deleted
      */
     answer(operation: string, { TableName = '', KeySchema, DeletionProtectionEnabled }: Input): object | null {
       if (operation === 'CreateTable')

@@ -12,8 +12,8 @@ export interface Filter {
 export type Attributes = Readonly<Record<string, readonly string[]>>;
 
 /**
- * Returns true if the resource matches every filter. A filter matches with any of its values. @throws AwsError for an
- * unknown filter
+ * Returns true if the resource matches every filter. A filter matches with any of its values.
+ * @throws AwsError for an unknown filter
  */
 export function matches(attributes: Attributes, filters: readonly Filter[]): boolean {
   return filters.every(({ Name = '', Values = [] }) => {

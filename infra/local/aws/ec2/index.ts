@@ -60,8 +60,8 @@ export interface Ec2Options {
   /** Checks whether the account may launch another instance. */
   readonly account: Pick<Account, 'admit'>;
   /**
-   * Checks the permission of the instance's role, because user data reads objects with it. @throws AwsError if access
-   * is denied
+   * Checks the permission of the instance's role, because user data reads objects with it.
+   * @throws AwsError if access is denied
    */
   readonly mayRead: (arn: string, bucket: string, key: string) => void;
   /** Runs before user data. If it throws, the instance is running but never boots, as with a broken image on EC2. */

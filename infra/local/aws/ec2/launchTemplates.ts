@@ -36,8 +36,8 @@ export interface Network {
   readonly templates: Documents<LaunchTemplate>;
   readonly profiles: Documents<InstanceProfile>;
   /**
-   * Returns the specification of a template's version. @throws Error if the template, version or instance profile does
-   * not exist
+   * Returns the specification of a template's version.
+   * @throws Error if the template, version or instance profile does not exist
    */
   specification(template: { readonly id: string; readonly version: string }): LaunchSpecification;
 }

@@ -31,7 +31,7 @@ const pollMs = 250;
 export interface Machine {
   /** Root of its file system. */
   readonly root: string;
-  /** Starts the metadata service, runs user data and starts the agent. @throws Error if user data fails */
+  /** Starts the metadata service, runs user data and starts the agent. Throws an error if user data fails. */
   boot(): Promise<void>;
   /** Resolves once user data waits for an object, which may take any time. */
   readonly waiting: Promise<void>;
@@ -187,7 +187,7 @@ interface AgentRelease {
   readonly sha256: string;
 }
 
-/** Returns the agent release in the user data. @throws Error if it contains none */
+/** Returns the agent release in the user data. Throws an error if it contains none. */
 function releaseIn(userData: string): AgentRelease {
   const script = Buffer.from(userData, 'base64').toString('utf8');
   const value = (name: string) => assigned(script, name);

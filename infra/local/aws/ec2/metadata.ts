@@ -31,7 +31,10 @@ export async function startMetadata(source: MetadataSource): Promise<Server> {
   return server;
 }
 
-/** Answers the requests of one instance. @param host the `Host` header of its requests */
+/**
+ * Answers the requests of one instance.
+ * @param host the `Host` header of its requests
+ */
 export function metadataOf(source: MetadataSource, host: string): RequestListener {
   const tokens = new Map<string, number>();
   return (request, response) => {

@@ -25,7 +25,7 @@ export interface Access {
    */
   require(caller: Principal, service: string, requests: () => readonly AccessRequest[], region: string): void;
   allows(caller: Principal, service: string, request: AccessRequest): boolean;
-  /** Calls the listener after every evaluation for a role session. @returns removes the listener */
+  /** Calls the listener after every evaluation for a role session. The result removes the listener. */
   onEvaluated(listener: (evaluation: Evaluation) => void): () => void;
 }
 

@@ -13,7 +13,10 @@ const policies: Readonly<Record<string, readonly Statement[]>> = {
   AWSLambdaVPCAccessExecutionRole: [anything('logs:CreateLogGroup', 'logs:CreateLogStream', 'logs:PutLogEvents')],
 };
 
-/** @param arn `arn:aws:iam::aws:policy/NAME` @throws TypeError if the policy is not in this file */
+/**
+ * @param arn `arn:aws:iam::aws:policy/NAME`
+ * @throws TypeError if the policy is not in this file
+ */
 export function managedPolicy(arn: string): readonly Statement[] {
   const name = arn.split('/').at(-1) ?? '';
   const found = policies[name];

@@ -10,7 +10,7 @@ export interface Statement {
 
 const known = ['Sid', 'Effect', 'Action', 'Resource', 'Condition'];
 
-/** Returns the statements of an identity-based policy. @throws TypeError with the unsupported element */
+/** Returns the statements of an identity-based policy. Throws TypeError with the unsupported element. */
 export function statementsIn(document: unknown): readonly Statement[] {
   const { Statement: statements = [] } = record(document, 'PolicyDocument');
   return [statements].flat().map((statement, index) => statementFrom(statement, `Statement[${index}]`));

@@ -13,10 +13,16 @@ export interface GrantedStatement extends Statement {
 }
 
 export interface Roles {
-  /** @param properties of an `AWS::IAM::Role` @throws TypeError with the unsupported element */
+  /**
+   * @param properties of an `AWS::IAM::Role`
+   * @throws TypeError with the unsupported element
+   */
   putRole(name: string, properties: Properties): void;
   deleteRole(name: string): void;
-  /** @param properties of an `AWS::IAM::Policy` @throws TypeError as putRole */
+  /**
+   * @param properties of an `AWS::IAM::Policy`
+   * @throws TypeError as putRole
+   */
   putPolicy(id: string, properties: Properties): void;
   deletePolicy(id: string): void;
   /** Returns null if there is no such role. */

@@ -31,7 +31,10 @@ export interface Environment {
   readonly idleSinceMs: number;
   readonly alive: boolean;
   readonly pid: number | undefined;
-  /** @param arn as invoked, with its alias @param held delays the event until it resolves */
+  /**
+   * @param arn as invoked, with its alias
+   * @param held delays the event until it resolves
+   */
   invoke(event: unknown, arn: string, traceId: string, held: Promise<void>): Promise<Invocation>;
   close(): void;
 }

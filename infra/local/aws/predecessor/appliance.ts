@@ -32,7 +32,7 @@ export interface Appliance extends ApplianceSettings {
   readonly zones: Zones;
   /** Returns the running instances of its stack. */
   instances(): readonly Instance[];
-  /** Waits for one round. @throws Error once the instance stops */
+  /** Waits for one round. Throws an error once the instance stops. */
   pause(): Promise<void>;
   log(line: string): void;
 }
@@ -46,7 +46,11 @@ export interface Member {
 
 const timeoutMs = 3_100;
 
-/** Calls the v2 API. @param body a form, or JSON @throws Error if there is no response */
+/**
+ * Calls the v2 API.
+ * @param body a form, or JSON
+ * @throws Error if there is no response
+ */
 export function callV2(address: string, method: string, path: string, body?: URLSearchParams | object) {
   const isForm = body instanceof URLSearchParams;
   const headers = { 'content-type': isForm ? 'application/x-www-form-urlencoded' : 'application/json' };

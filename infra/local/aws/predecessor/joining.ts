@@ -9,7 +9,7 @@ export interface DataDirectory {
   clear(): void;
 }
 
-/** Registers the member if necessary. @returns the arguments of etcd; null if the instance has to wait */
+/** Registers the member if necessary. Returns the arguments of etcd; null if the instance has to wait. */
 export async function register(appliance: Appliance, data: DataDirectory): Promise<readonly string[] | null> {
   const { self, instances } = appliance;
   const found = await firstAnswer(appliance);

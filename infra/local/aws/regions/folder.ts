@@ -53,7 +53,7 @@ export function openDatabase(file: string): DatabaseSync {
   return opened;
 }
 
-/** Creates a file with the id of this process. @throws Fault `InvalidInput` if it names another running one */
+/** Creates a file with the id of this process. Throws `InvalidInput` if it names another running one. */
 export function takeLock(lock: string, folder: string): void {
   while (!createPidFile(lock)) {
     const holder = processOf(lock);
@@ -66,7 +66,7 @@ export function takeLock(lock: string, folder: string): void {
   }
 }
 
-/** Creates the file with its content, so that others never see it empty. @returns false if it exists */
+/** Creates the file with its content, so that others never see it empty. Returns false if it exists. */
 function createPidFile(file: string): boolean {
   const own = `${file}.${process.pid}`;
   writeFileSync(own, `${process.pid} ${startTimeOf(process.pid)}\n`);

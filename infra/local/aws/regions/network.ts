@@ -56,7 +56,7 @@ async function isFree(host: string): Promise<boolean> {
   }
 }
 
-/** Starts a server. @throws Error with the command to type, if this machine lacks the address */
+/** Starts a server. Throws an error with the command to type, if this machine lacks the address. */
 export async function listening(server: Server, port: number, host: string): Promise<void> {
   await once(server.listen({ port, host, backlog: 1024 }), 'listening').catch((error) => {
     throw explained(error, host);

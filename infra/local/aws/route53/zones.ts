@@ -22,7 +22,7 @@ export interface Zones {
   all(): readonly Zone[];
   /** @throws AwsError `NoSuchHostedZone` */
   get(id: string): Zone;
-  /** Creates a zone with its SOA and NS records. @throws AwsError `HostedZoneAlreadyExists`, `InvalidDomainName` */
+  /** Creates a zone with its SOA and NS records. Throws AwsError `HostedZoneAlreadyExists`, `InvalidDomainName`. */
   create(zone: Pick<Zone, 'name' | 'callerReference' | 'comment' | 'vpcs'>): Zone;
   replace(zone: Zone): void;
   /** @throws AwsError `HostedZoneNotEmpty` */

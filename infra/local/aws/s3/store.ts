@@ -77,7 +77,7 @@ export interface ObjectStore {
   offer(bucket: string, offer: Offer): void;
   /** Returns a stored or offered object. */
   describe(bucket: string, key: string): DescribedObject | null;
-  /** Returns a stored object, and creates an offered one first. @throws AwsError if that fails */
+  /** Returns a stored object, and creates an offered one first. Throws AwsError if that fails. */
   obtain(bucket: string, key: string): Promise<StoredObject | null>;
   delete(bucket: string, key: string): void;
   /** Returns the objects whose keys start with `prefix` and follow `after`, ordered by key. */

@@ -31,16 +31,16 @@ export interface AboutUpload {
 export interface Uploads {
   /** @throws AwsError `NoSuchBucket` */
   create(bucket: string, key: string, about: AboutUpload): Upload;
-  /** Returns a pending upload. @throws AwsError `NoSuchUpload` */
+  /** Returns a pending upload. Throws AwsError `NoSuchUpload`. */
   find(id: string, bucket: string, key: string): Upload;
   /** Returns the pending uploads of a bucket. */
   list(bucket: string): readonly Upload[];
   /**
-   * Stores a part, and replaces an earlier one with the same number. @throws AwsError `NoSuchUpload`, or the error of
-   * the body
+   * Stores a part, and replaces an earlier one with the same number.
+   * @throws AwsError `NoSuchUpload`, or the error of the body
    */
   put(upload: Upload, number: number, body: Readable): Promise<Part>;
-  /** Creates the object from the parts. A repeated call returns the same result. @throws AwsError as S3 does */
+  /** Creates the object from the parts. A repeated call returns the same result. Throws AwsError as S3 does. */
   complete(id: string, bucket: string, key: string, parts: readonly NamedPart[]): Promise<Completed>;
   abort(upload: Upload): void;
 }

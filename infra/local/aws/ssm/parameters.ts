@@ -15,7 +15,7 @@ interface Parameter {
 const publicImage = /^\/aws\/service\/ami-amazon-linux-latest\/al2023-ami-[a-z0-9.-]+-(x86_64|arm64)$/;
 
 export interface Parameters {
-  /** Returns the value of a parameter, as CloudFormation resolves it. @throws AwsError `ParameterNotFound` */
+  /** Returns the value of a parameter, as CloudFormation resolves it. Throws AwsError `ParameterNotFound`. */
   value(name: string): string;
   put(name: string, type: string, value: string, overwrite: boolean): number;
   delete(name: string): void;

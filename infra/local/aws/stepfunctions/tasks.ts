@@ -83,7 +83,10 @@ export function succeedTask(run: Run, frame: Frame, result: Json): void {
   });
 }
 
-/** Fails a Task. @param timedOut true after a timeout or a missed heartbeat */
+/**
+ * Fails a Task.
+ * @param timedOut true after a timeout or a missed heartbeat
+ */
 export function failTask(run: Run, frame: Frame, failure: StatesError, timedOut = false): void {
   const state = run.stateOf(frame);
   if (state.Type !== 'Task') return;

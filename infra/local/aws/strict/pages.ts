@@ -7,7 +7,10 @@ import { modelOf } from './models.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Returns a page. @param whole returns the service's response, and is not called for the later pages of it */
+/**
+ * Returns a page.
+ * @param whole returns the service's response, and is not called for the later pages of it
+ */
 export type Pages = (
   service: string,
   operation: string,

@@ -1,7 +1,10 @@
 /** Compares the input of a request with its API model (Smithy specification: Constraint traits). Pure. */
 import type { Member, Model, ModelShape } from './models.ts';
 
-/** Returns what the model does not allow. @param input with the SDK's types, or as JSON */
+/**
+ * Returns what the model does not allow.
+ * @param input with the SDK's types, or as JSON
+ */
 export function inputProblems({ operations, shapes }: Model, operation: string, input: unknown): readonly string[] {
   const known = operations[operation];
   if (known === undefined) return ['the local AWS has no API model of it: see "Add an operation" in its README'];

@@ -24,7 +24,7 @@ export interface DisturbanceHandle {
 }
 
 export interface Disturbances {
-  /** Adds a rule. Rules apply in the order in which they were added. @throws TypeError with the invalid field */
+  /** Adds a rule. Rules apply in the order in which they were added. Throws TypeError with the invalid field. */
   add(disturbance: Disturbance): DisturbanceHandle;
   removeAll(): void;
   /**

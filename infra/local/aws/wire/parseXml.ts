@@ -13,7 +13,7 @@ interface Open {
   text: string;
 }
 
-/** Returns the content of the root element. @throws Error if the text is not XML */
+/** Returns the content of the root element. Throws an error if the text is not XML. */
 export function parseXml(text: string): XmlValue {
   const parser = sax.parser(true);
   const open: Open[] = [{ name: '', children: {}, text: '' }];

@@ -5,7 +5,7 @@ import { type Authorize, AwsError, type RawService, type Service } from './servi
 export interface RegionOnWire {
   readonly services: readonly Service[];
   readonly rawServices: readonly RawService[];
-  /** Checks calls of decoded services; the others check access themselves. @throws AwsError if access is denied */
+  /** Checks calls of decoded services; the others check access themselves. Throws AwsError if access is denied. */
   readonly authorize: Authorize;
 }
 

@@ -42,8 +42,9 @@ export interface Wire {
 }
 
 /**
- * Starts listening. @throws Fault `InvalidInput` if the host is not a loopback address @throws Error if the port is in
- * use
+ * Starts listening.
+ * @throws Fault `InvalidInput` if the host is not a loopback address
+ * @throws Error if the port is in use
  */
 export async function startWire(options: WireOptions): Promise<Wire> {
   requireLoopback(options.host, 'the AWS endpoint');

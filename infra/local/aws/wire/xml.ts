@@ -4,7 +4,7 @@ import { typed } from './query.ts';
 import type { Shape } from './schemas.ts';
 import { AwsError } from './service.ts';
 
-/** Reads the body of a request. @throws AwsError `InvalidInput` if it is not XML */
+/** Reads the body of a request. Throws AwsError `InvalidInput` if it is not XML. */
 export function fromXml(shape: Shape, body: string): unknown {
   try {
     return readElement(shape, parseXml(body));

@@ -4,7 +4,10 @@ import { useEffect, useState } from 'preact/hooks';
 
 const scrollKeys = /^(Arrow|Page|Home$|End$| $)/;
 
-/** Returns whether the page follows, and its setter. @param isAllowed false while the user reads a state's details */
+/**
+ * Returns whether the page follows, and its setter.
+ * @param isAllowed false while the user reads a state's details
+ */
 export function useFollowing(
   frame: RefObject<HTMLElement | null>,
   isAllowed: boolean,

@@ -4,7 +4,10 @@ import { variablesOf } from '../../../../infra/local/account/account.ts';
 import type { LocalAws } from '../../../../infra/local/aws/localAws.ts';
 import { type Command, kill, startCommand } from '../../../cluster/commands.ts';
 
-/** It leads a process group, as in a shell. @param more variables; undefined removes one */
+/**
+ * It leads a process group, as in a shell.
+ * @param more variables; undefined removes one
+ */
 export function startSelftest(localAws: LocalAws, args: readonly string[], more: NodeJS.ProcessEnv = {}): Command {
   const inherited = Object.entries(process.env).filter(([name]) => !/^(AWS|CDK)_|_proxy$/i.test(name));
   const env = { ...Object.fromEntries(inherited), ...variablesOf(localAws), ...more };

@@ -61,7 +61,7 @@ export function dialFrom(region: 0 | 1, { address }: ProxiedInstance, port: numb
   return socket;
 }
 
-/** Returns everything that the other end sends until it closes. @throws Error if it resets the connection */
+/** Returns everything that the other end sends until it closes. Throws an error if it resets the connection. */
 export async function received(socket: Socket): Promise<Buffer> {
   const chunks: Buffer[] = [];
   for await (const chunk of socket.iterator({ destroyOnReturn: false })) chunks.push(chunk as Buffer);

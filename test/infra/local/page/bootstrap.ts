@@ -20,7 +20,10 @@ export function half({ story }: Rehearsal, arn: string): number {
   return it.enter('Task', wait, it.iteration('Started', map, 2, mapStarted), { member: 'etcd-3' });
 }
 
-/** Adds the second half: everything succeeds. @param waiting from `half` */
+/**
+ * Adds the second half: everything succeeds.
+ * @param waiting from `half`
+ */
 export function rest({ story, end }: Rehearsal, arn: string, waiting: number): void {
   const it = story(arn);
   const last = it.iteration('Succeeded', map, 2, it.exit('Task', wait, waiting));
@@ -29,7 +32,10 @@ export function rest({ story, end }: Rehearsal, arn: string, waiting: number): v
   end(arn, 'SUCCEEDED', { output: '{"created":true}' });
 }
 
-/** Adds the second half with a third member that never becomes healthy. @param waiting from `half` */
+/**
+ * Adds the second half with a third member that never becomes healthy.
+ * @param waiting from `half`
+ */
 export function failed({ story, end }: Rehearsal, arn: string, waiting: number): void {
   const it = story(arn);
   const error = 'MemberNotHealthy';

@@ -62,13 +62,16 @@ export interface Rehearsal {
   readonly source: PageSource;
   /** All calls of the Step Functions API. */
   readonly calls: { readonly operation: string; readonly input: unknown }[];
-  /** Adds an event to an execution's history and notifies the page. @returns its id */
+  /** Adds an event to an execution's history and notifies the page. Returns its id. */
   event(arn: string, event: Omit<HistoryEvent, 'id' | 'timestamp'>): number;
   story(arn: string): Story;
   end(arn: string, status: 'SUCCEEDED' | 'FAILED', ending: { output?: string; error?: string; cause?: string }): void;
   setMembers(members: readonly MemberView[]): void;
   setUpkeep(upkeep: UpkeepView): void;
-  /** Starts an execution without the page. @param machine its ARN; by default ClusterBootstrap */
+  /**
+   * Starts an execution without the page.
+   * @param machine its ARN; by default ClusterBootstrap
+   */
   start(name: string, input?: string, machine?: string): string;
 }
 

@@ -2,7 +2,7 @@
 import { isIPv4 } from 'node:net';
 import { AwsError } from '../../wire/service.ts';
 
-/** @throws AwsError with EC2's message for an invalid range @returns the range with cleared host bits, as EC2 does */
+/** Throws AwsError with EC2's message for an invalid range. Returns the range with cleared host bits, as EC2 does. */
 export function canonicalCidr(text: string, parameter: string): string {
   const [address = '', bits = ''] = text.split('/');
   if (!isIPv4(address) || !/^\d{1,2}$/.test(bits) || Number(bits) > 32 || text.split('/').length !== 2) {

@@ -69,7 +69,10 @@ export function sideIn({ requester, accepter }: Peering, region: string): Peerin
   return requester.region === region ? requester : accepter;
 }
 
-/** Returns the state after a request. @param vpc of the accepter; null if it does not exist */
+/**
+ * Returns the state after a request.
+ * @param vpc of the accepter; null if it does not exist
+ */
 export function requestedState({ cidr }: Vpc, vpc: Vpc | null): 'failed' | 'pending-acceptance' {
   return vpc === null || overlap(cidr, vpc.cidr) ? 'failed' : 'pending-acceptance';
 }

@@ -112,7 +112,7 @@ describeTargets('the contract', (target, isMoto) => {
 
 const groupNames = ['one', 'two', 'three'];
 
-/** Creates a launch template and groups without instances, as CloudFormation does. @returns the id of the template */
+/** Creates a launch template and groups without instances, as CloudFormation does. Returns the id of the template. */
 async function create({ localAws }: Target): Promise<string> {
   const { network, autoscaling } = localAws.services;
   network.templates.put('lt-1', { id: 'lt-1', name: LaunchTemplateName, versions });

@@ -8,7 +8,7 @@ beforeEach(async () => {
 });
 afterEach(() => small.close());
 
-/** Creates a group with one instance. @returns the error of the launch, or null */
+/** Creates a group with one instance. Returns the error of the launch, or null. */
 function launchWith(InstanceMetadataTags: 'enabled' | 'disabled', key: string) {
   const { network, autoscaling } = small.localAws.services;
   const template = network.templates.get('lt-1');
