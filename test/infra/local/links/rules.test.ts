@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import {
   changed,
   type Link,
+  type LinkChange,
   type Location,
   linksOf,
   paceBetween,
@@ -65,7 +66,7 @@ describe('a change', () => {
     [{ from: 'eu-west-1a', to: 'eu-central-1c', cut: false, delayMs: 0 }],
   ])('%j is allowed', (change) => expect(refusalOf(change, known)).toBeNull());
 
-  test.each([
+  test.each<[LinkChange, string, string]>([
     [
       { from: 'us-east-1', to: frankfurt, cut: true },
       'from',

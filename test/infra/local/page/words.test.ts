@@ -1,12 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { bytesText } from '../../../../infra/cli/operator/text.ts';
 import { hashOf, selectionOf } from '../../../../infra/local/page/browser/selection.ts';
-import {
-  countOf,
-  lockAdvice,
-  lockWords,
-  statusLine,
-} from '../../../../infra/local/page/browser/words.ts';
+import { countOf, lockAdvice, lockWords, statusLine } from '../../../../infra/local/page/browser/words.ts';
 import type { ExecutionView, StateProgress } from '../../../../infra/local/page/views.ts';
 
 const visits = { running: 0, succeeded: 0, failed: 0, caught: 0, aborted: 0 };

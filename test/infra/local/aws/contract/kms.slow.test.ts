@@ -73,6 +73,5 @@ describeTargets('KMS', (target, isMoto) => {
       keys().scheduleDeletion(existing.physicalId, 0);
       expect(() => keys().find(existing.physicalId)).toThrow('does not exist');
     });
-
   });
 });
