@@ -2,6 +2,8 @@
 
 import { describe, expect, test } from 'vitest';
 import { healthReasons, type ReasonCode } from '#etcd/reports/reasons.ts';
+import type { Aws } from '../../../../agent/clients/aws/aws.ts';
+import type { Identity } from '../../../../agent/clients/aws/identity.ts';
 import { createRecord } from '../../../../agent/clients/aws/record.ts';
 import { success } from '../../../../agent/clients/etcd/etcdAnswers.ts';
 import { createHousekeeping } from '../../../../agent/duties/membership/housekeeping.ts';
@@ -14,6 +16,7 @@ import { problemsOf } from '../../../../infra/cli/status/problems.ts';
 import { memberView } from '../../../../infra/local/page/members.ts';
 import { contextWith } from '../../../agent/duties/context.ts';
 import { freeTurns } from '../../../agent/duties/freeTurns.ts';
+import { partly } from '../../../partly.ts';
 import { agent, healthy, instance } from './healthy.ts';
 
 /** Returns the headings of the problems of a cluster whose agents all report the same. */
@@ -88,7 +91,7 @@ test('waiting for a running operation is no problem', async () => {
 
 describe('while calls to DynamoDB fail', () => {
   const aws = { nowMs: () => 0, call: () => Promise.reject(new Error('slow down')) };
-  const record = createRecord(aws as never, { cluster: 'etcd', table: 'etcd' } as never);
+  const record = createRecord(partly<Aws>(aws), partly<Identity>({ cluster: 'etcd', table: 'etcd' }));
   const parts = contextWith({ record, identity: {} });
 
   test('the agents report one problem, which explains why instances wait', async () => {
