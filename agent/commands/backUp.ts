@@ -25,7 +25,7 @@ import { poll } from './poll.ts';
  */
 export async function backUp(input: BackUpInput, context: CommandContext): Promise<BackedUp> {
   const seen = await knownState(context);
-  const { result } = await compareData(seen);
+  const { result } = await compareData(seen, context.clock);
   const differing = differingIn(result);
   if (differing.length === 0) return backedUp(context, recordedBackup(context, input.timeoutMs));
   const names = seen.members.filter(({ id }) => differing.includes(id)).map(called);

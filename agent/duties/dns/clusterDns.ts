@@ -7,20 +7,20 @@
  * | --- | --- | --- |
  * | the leader's agent, also while it leaves (leaderWork.ts) | every 5 s, if the records differ | only the lasting names, unless the lock has `allowsJoining` |
  * | a member that leaves (leaderWork.ts) | once, to drain itself | the same |
- * | a member that restarts, for settings or for a command (process/restartMember.ts) | to drain itself in its turn, and to undrain itself afterwards | all records, if lockRules.ts or the operation lets it restart |
+ * | a member that restarts, for settings or for a command (process/restartMember.ts) | to drain itself in its turn, and to undrain itself afterwards | all records: the lock decides only whether the restart begins |
  * | the first healthy new voter of an adoption (membership/adoption.ts) | every 5 s while an old member leads, which has no agent | nothing, unless the lock has `allowsJoining` |
  * | AdoptCluster, through an agent (commands/adoption.ts) | to switch the old names, and to restore them in a rollback | only the old names |
  * | a deployment (tasks/deploy/removeRecords.ts) | deletes the records with the stack, or when the zone or the cluster's name changes | the same as without the lock |
  *
  * An agent that writes all records also updates the load balancer's targets (targets.ts) and, once an adoption has
- * switched them, the old names (oldNames.ts).
+ * switched them, the old names (oldNames.ts). A member that leaves or restarts deregisters its own target.
  */
 
 import { dnsMembers } from '#etcd/dns/dnsRecords.ts';
 import { writesOldNames } from '#etcd/record/adoption.ts';
 import type { KnownMember } from '#etcd/rules/knownMembers.ts';
 import { securePort } from '#etcd/security/transport.ts';
-import type { Log } from '../../host/log.ts';
+import type { AgentBasics } from '../basics.ts';
 import type { ClusterState } from '../view/clusterView.ts';
 import type { Dns, DnsState, ReconcileFacts } from './dns.ts';
 
@@ -85,7 +85,7 @@ export interface Draining {
 
 /** Drains the member. Returns the milliseconds until clients no longer use it, or 0 if Route 53 does not answer. */
 export async function drainMember(
-  { drain, log }: { readonly drain: Draining['drain']; readonly log: Log },
+  { drain, log }: Pick<Draining, 'drain'> & Pick<AgentBasics, 'log'>,
   seen: ClusterState,
 ): Promise<number> {
   try {
@@ -100,7 +100,7 @@ export async function drainMember(
 
 /** Waits until the member's target is unused: the load balancer sends it new connections for about 2 minutes. */
 export async function awaitUnusedTarget(
-  { drainTarget, log }: Pick<Draining, 'drainTarget'> & { readonly log: Log },
+  { drainTarget, log, clock }: Pick<Draining, 'drainTarget'> & Pick<AgentBasics, 'log' | 'clock'>,
   seen: ClusterState,
   wait: (ms: number) => Promise<unknown>,
 ): Promise<void> {
@@ -111,7 +111,7 @@ export async function awaitUnusedTarget(
     reason = message;
     return false;
   };
-  for (const deadline = performance.now() + longestDrainMs; performance.now() < deadline; ) {
+  for (const deadline = clock.monotonicMs() + longestDrainMs; clock.monotonicMs() < deadline; ) {
     if (await drainTarget(arn).catch(failed)) return log('target unused', {});
     await wait(targetPollMs);
   }

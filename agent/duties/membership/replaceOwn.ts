@@ -29,7 +29,7 @@ export function createReplacement(
     const { memberId } = finding;
     const seen = await decide(context, finding);
     if (typeof seen === 'string') return seen;
-    const { result } = await compare(seen);
+    const { result } = await compare(seen, context.clock);
     if (result.verdict !== 'majority' || !result.odd.includes(memberId))
       return 'another comparison before the replacement did not confirm it';
     if (!(await record.claimDataReplacement(memberId))) return claimed(await record.readDataReplacement(), instanceId);

@@ -4,6 +4,7 @@ import { type DataVerdict, dataVerdict, type HashedMember, notComparable } from 
 import type { AgreedData } from '#etcd/formats/archive.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { hashAt } from '../../clients/etcd/etcdHash.ts';
+import type { Clock } from '../../host/clock.ts';
 import type { AgentContext } from '../context.ts';
 import type { ClusterState, ReadClusterView } from '../view/clusterView.ts';
 import { peerOf } from '../view/peers.ts';
@@ -16,7 +17,10 @@ export interface DataComparison {
   readonly slowestMs: number;
 }
 
-export type CompareData = (seen: Pick<ClusterState, 'members' | 'peers' | 'agreedVoters'>) => Promise<DataComparison>;
+export type CompareData = (
+  seen: Pick<ClusterState, 'members' | 'peers' | 'agreedVoters'>,
+  clock: Clock,
+) => Promise<DataComparison>;
 
 const callTimeoutMs = 1_500;
 /** Enough for a database of 16 GiB that has to be read from the volume. */
@@ -26,7 +30,7 @@ const hashTimeoutMs = 120_000;
  * Queries one member at a time, since a member serves no requests while it computes its hash. Members that do not
  * answer are not counted.
  */
-export const compareData: CompareData = async ({ members, peers, agreedVoters }) => {
+export const compareData: CompareData = async ({ members, peers, agreedVoters }, clock) => {
   const voters = members
     .filter(({ isLearner }) => !isLearner)
     .map(({ id, peerUrls }) => ({ memberId: id, peer: peerOf(peers, { peerUrls }) }));
@@ -52,10 +56,10 @@ export const compareData: CompareData = async ({ members, peers, agreedVoters })
   const hashed: HashedMember[] = [];
   let slowestMs = 0;
   for (const [index, { memberId, peer }] of voters.entries()) {
-    const beganAtMs = performance.now();
+    const beganAtMs = clock.monotonicMs();
     const isReachable = peer !== undefined && revisions[index] !== null;
     const hash = isReachable ? await hashAt(peer, revision, hashTimeoutMs).catch(() => null) : null;
-    slowestMs = Math.max(slowestMs, performance.now() - beganAtMs);
+    slowestMs = Math.max(slowestMs, clock.monotonicMs() - beganAtMs);
     hashed.push({ memberId, version: peer?.version ?? null, hash });
   }
   const result = dataVerdict(revision, hashed, agreedVoters);
@@ -87,7 +91,7 @@ export function withDataComparison(
     const view = await readClusterView(need);
     if (view.seen === null) return view;
     if (clock.monotonicMs() - comparedAtMs >= freshForMs) {
-      const { result } = await compare(view.seen);
+      const { result } = await compare(view.seen, clock);
       odd = result.verdict === 'majority' ? result.odd : [];
       failure = result.verdict === 'split' && !isSaved ? await failureOf(uploadReplaced) : null;
       isSaved ||= result.verdict === 'split' && failure === null;

@@ -1,18 +1,17 @@
 /** Cancels a downgrade that no operation continues. etcd lets no member join while one is in progress. */
+
 import { takesPartInDowngrades } from '#etcd/versions/hops.ts';
-import type { ClusterRecord } from '../../clients/aws/record.ts';
-import type { Log } from '../../host/log.ts';
-import { type EtcdAccess, etcdOverHttp } from '../view/etcdAccess.ts';
+import type { AgentBasics } from '../basics.ts';
 import type { Peer } from '../view/peers.ts';
 
-interface EndOptions {
-  readonly record: Pick<ClusterRecord, 'audit'>;
-  readonly log: Log;
-  readonly etcd?: EtcdAccess;
-}
-
-/** Call it only while the lock allows changes of the membership. @throws Error if etcd does not answer */
-export async function endDowngrade(through: Peer, { record, log, etcd = etcdOverHttp }: EndOptions): Promise<void> {
+/**
+ * Call it only while the lock allows changes of the membership.
+ * @throws Error if etcd does not answer
+ */
+export async function endDowngrade(
+  through: Peer,
+  { record, log, etcd }: Pick<AgentBasics, 'record' | 'log' | 'etcd'>,
+): Promise<void> {
   if (!takesPartInDowngrades(through.version) || !(await etcd.cancelDowngrade(through))) return;
   const what = 'downgrade cancelled';
   log(what, {}, 'warn');

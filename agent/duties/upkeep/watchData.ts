@@ -75,7 +75,7 @@ export function createDataWatch(context: AgentContext, compare: CompareData = co
 
   async function compareAndRecord(seen: ClusterState, everyMs: number, now: number): Promise<void> {
     const { members, version } = seen;
-    const { result, slowestMs, agreed: found } = await compare(seen);
+    const { result, slowestMs, agreed: found } = await compare(seen, clock);
     agreed = found;
     nextAtMs = clock.monotonicMs() + Math.max(everyMs, slowestMs < noticedMs ? 0 : pausePerHash * slowestMs);
     if (result.verdict !== 'unknown' || notComparable([version]) !== null) comparedAtMs = now;

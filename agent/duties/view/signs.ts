@@ -21,7 +21,7 @@ export function signsOf(
     // Another cluster may have got the address of a terminated instance.
     const hasStranger = new Set(answers.map(({ list }) => list.clusterId)).size > 1;
     return {
-      membership: '',
+      membership: null,
       doubts: hasStranger ? [...doubts, 'two clusters'] : doubts,
       needsConfirming: hasStranger || silent.some(({ state }) => state !== 'running'),
       hasList: false,

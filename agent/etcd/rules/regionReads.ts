@@ -21,8 +21,8 @@ export type Need =
 
 /** What etcd and the record show, compared with the last answers. */
 export interface Signs {
-  /** Changes with the members and with the leader. */
-  readonly membership: string;
+  /** Changes with the members and with the leader; null without a member list. */
+  readonly membership: string | null;
   /** A member's agent has noted that it leaves, but its group has it in service. */
   readonly hasLeaver: boolean;
   /** One text for each instance that is silent or does not run, which changes with its state in EC2. */
@@ -36,7 +36,7 @@ export interface Signs {
 }
 
 export const noSigns: Signs = {
-  membership: '',
+  membership: null,
   hasLeaver: false,
   doubts: [],
   needsConfirming: false,

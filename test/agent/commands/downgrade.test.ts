@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { awaitClusterVersion, prepareDowngrade } from '../../../agent/commands/clusterVersion.ts';
 import { endDowngrade } from '../../../agent/duties/upkeep/endDowngrade.ts';
 import type { Peer } from '../../../agent/duties/view/peers.ts';
+import { contextWith as dutyContextWith } from '../duties/context.ts';
 import { contextWith, failing, fakeEtcd } from './fakeMember.ts';
 import { inFakeTime } from './fakeTime.ts';
 import { fault } from './upgradeWorld.ts';
@@ -97,9 +98,8 @@ test.each([
   'through %s with the cluster version %s, a duty cancels and records %i downgrades',
   async (version, cluster, count) => {
     const audited: object[] = [];
-    const { actions, address, context } = await member(at(cluster), {
-      record: { audit: async (entry: object) => void audited.push(entry) },
-    });
+    const { actions, address } = await member(at(cluster));
+    const context = dutyContextWith({ record: { audit: async (entry) => void audited.push(entry) } });
     await endDowngrade({ address, version } as Peer, context);
     expect([actions.length, audited.length]).toEqual([count, count]);
   },
@@ -110,7 +110,7 @@ test('a cancellation that etcd only pretends is an error', async () => {
     'POST /v3/maintenance/status': { downgradeInfo: { enabled: true } },
     'POST /v3/maintenance/downgrade': {},
   });
-  await expect(endDowngrade({ address, version: '3.7.4' } as Peer, contextWith({}))).rejects.toThrow(
+  await expect(endDowngrade({ address, version: '3.7.4' } as Peer, dutyContextWith({}))).rejects.toThrow(
     'has not cancelled',
   );
 });

@@ -61,7 +61,7 @@ test('under the lock of an upgrade, a member that leaves changes only the lastin
 test('a leader that leaves does not change DNS if an upgrade takes the lock during its round', async () => {
   const { world, options, times } = runningDuties();
   world.lifecycle = 'Terminated';
-  options.record.noteDuties = async () => (world.lock = upgrade);
+  options.record.noteDuties = async () => void Object.assign(world, { lock: upgrade });
   await until(5);
   expect(times('dns')).toEqual([1]);
 });

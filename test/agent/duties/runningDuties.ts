@@ -1,4 +1,5 @@
 /** All duties of the agent of i-1, with fake parts and fake timers. */
+
 import { mkdirSync } from 'node:fs';
 import { onTestFinished, vi } from 'vitest';
 import type { AgentContext } from '../../../agent/duties/context.ts';
@@ -8,6 +9,7 @@ import { createReports } from '../../../agent/duties/reports.ts';
 import { startDuties } from '../../../agent/duties/table.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';
+import type { Partly } from '../../partly.ts';
 import { healthyMember, knownMember } from '../etcd/members.ts';
 import { answerRequests } from '../host/builtins.ts';
 import { useTimersWithSleep } from '../timersWithSleep.ts';
@@ -44,9 +46,10 @@ export function runningDuties(more: object = {}) {
   const calls: { name: string; at: number; input: unknown[] }[] = [];
   const note = (name: string, ...input: unknown[]) => void calls.push({ name, at: second(), input });
   const noted =
-    (name: string, result = (): unknown => null) =>
+    <Result = undefined>(name: string, result?: () => Result) =>
     async (...input: unknown[]) =>
-      note(name, ...input) ?? result();
+      note(name, ...input) ?? (result?.() as Result);
+  const none = () => null;
   answerRequests((url) => {
     const buckets = ['0.004', '+Inf'].map(
       (le) => `etcd_disk_wal_fsync_duration_seconds_bucket{le="${le}"} ${second()}`,
@@ -72,17 +75,14 @@ export function runningDuties(more: object = {}) {
     regions: [{ region: 'r', wanted: 3, group: null }],
     settings: { hostedZone: {}, recordTtlSeconds: 6, compareDataSeconds: 600 },
   });
-  const reads = [
-    'readDuties',
-    'readDormant',
-    'readSettings',
-    'readRotation',
-    'readArchive',
-    'noteDuties',
-    'noteLeaving',
-  ];
-  const record: Record<string, () => Promise<unknown>> = {
-    ...Object.fromEntries(reads.map((name) => [name, noted(name)])),
+  const record = {
+    readDuties: noted('readDuties', none),
+    readDormant: noted('readDormant', none),
+    readSettings: noted('readSettings', none),
+    readRotation: noted('readRotation', none),
+    readArchive: noted('readArchive', none),
+    noteDuties: noted('noteDuties'),
+    noteLeaving: noted('noteLeaving', () => false),
     readLock: async () => world.lock,
     readAdoption: async () => world.adoption,
     readData: noted('readData', () => ({ findings: world.findings, agreedVoters: [] })),
@@ -98,12 +98,14 @@ export function runningDuties(more: object = {}) {
     enter: noted('enter'),
     takeRelease: noted('takeRelease'),
     identity: { instanceId: 'i-1', address: '10.0.0.1', region: 'r', homeRegion: 'r', cluster: 'etcd' },
-    aws: { nowMs: awsMs },
     clock: { awsMs, preciseMs: awsMs },
-    releases: { installed: () => true },
+    releases: { installed: () => '/etcd' },
     metadata: { targetLifecycleState: async () => world.lifecycle },
     supervisor: { pid: 7, version: '3.5.36' },
-    turns: { take: (purpose: string) => noted(`turn: ${purpose}`, () => ({ busy: world.reason }))(), settled() {} },
+    turns: {
+      take: (purpose: string) => noted(`turn: ${purpose}`, () => ({ busy: world.reason }))(),
+      async settled() {},
+    },
     volume: { fault: () => null, probe: async () => {} },
     disk: {
       ...createDisk(layout),
@@ -118,11 +120,11 @@ export function runningDuties(more: object = {}) {
       member: { id: 'id-i-1', isLeader: world.leader === 'i-1', leaderId: `id-${world.leader}`, members: [] },
     }),
     readClusterView: async () => (world.hasView ? { seen: seen() } : { seen: null, reason: world.reason }),
-    describe: async () => ({ phase: 'member', etcd: { crashes: 0 }, member: null, database: null, latency: null }),
+    describe: async () => ({ phase: 'running', etcd: { crashes: 0 }, member: null, database: null, latency: null }),
     dns: {
       async reconcile({ members, paused }: ReconcileFacts) {
         note(paused ? 'lasting names' : 'dns', ...members.filter(({ healthy }) => healthy).map(({ name }) => name));
-        return { verdict: 'inSync', reason: 'unchanged', records: [] };
+        return { verdict: 'inSync', reason: 'unchanged' };
       },
     },
     notes: { progress: () => null, noteProgress: noted('noteProgress'), hasStoppedToLeave: () => true },
@@ -131,7 +133,7 @@ export function runningDuties(more: object = {}) {
       isPending: () => world.isPending,
       current: () => null,
       review: async () => {},
-      whileTrying: (restart: () => unknown) => restart(),
+      whileTrying: (restart: () => Promise<void>) => restart(),
     },
     transport: {
       renew: noted('renew'),
@@ -144,12 +146,12 @@ export function runningDuties(more: object = {}) {
     instancesIn: () => ({}),
     isDeleted: async () => false,
     ...more,
-  };
+  } satisfies Partly<AgentContext>;
   const named = (wanted: string) => calls.filter(({ name }) => name === wanted);
   return {
     world,
     options,
-    state: startDuties(contextWith(options as unknown as AgentContext)),
+    state: startDuties(contextWith(options)),
     /** Returns the seconds of the calls or log messages with this name. */
     times: (name: string) => named(name).map(({ at }) => at),
     /** Returns each of them as its second and its arguments. */

@@ -72,10 +72,10 @@ test('no marker is written or removed without the volume', () => {
   host.unmount();
   const changes = [
     () => disk.setAside('wiped'),
-    () => disk.keepMember({} as never),
+    () => disk.keepMember(partly({})),
     () => disk.own('i-1'),
     () => disk.register(null),
-    () => disk.resumeWith(layout.state, {} as never),
+    () => disk.resumeWith(layout.state, partly({})),
     disk.newClaim,
     disk.noteRun,
     disk.beginRestore,
@@ -87,6 +87,6 @@ test('no marker is written or removed without the volume', () => {
 test.each(faults)('a terminated instance whose volume %s may hold the only copy', async (_, begin) => {
   const { disk, host, context } = member();
   begin(host);
-  const facts = await readInstanceFacts({ ...context, dormancy: { isStored: () => false } } as never, {} as never);
+  const facts = await readInstanceFacts(contextWith({ ...context, dormancy: { isStored: () => false } }), partly({}));
   expect([facts.disk, mayHoldMember(disk)]).toEqual(['member', true]);
 });

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import {
   awaitUnusedTarget,
   createDraining,
@@ -10,6 +10,7 @@ import type { Dns, DnsState, ReconcileFacts } from '../../../../agent/duties/dns
 import type { ClusterState } from '../../../../agent/duties/view/clusterView.ts';
 import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
+import { contextWith } from '../context.ts';
 
 function cluster(more: object = {}, recordTtlSeconds = 10, verdict: DnsState['verdict'] = 'changed') {
   const seen = partly<ClusterState>({
@@ -99,17 +100,8 @@ test.each([
   expect(dnsFacts({ ...seen, settings: { ...seen.settings, legacyNames } } as ClusterState).oldNames).toEqual(oldNames);
 });
 
-test.each([
-  [{ targetGroupArn: 'arn' }, Array(100).fill(3_000), [['target not unused in time', { reason: 'throttled' }, 'warn']]],
-  [undefined, [], []],
-])(
-  'a target is polled every 3 s for 5 minutes, if there is a load balancer: %o',
-  async (loadBalancer, pauses, logged) => {
-    vi.useFakeTimers({ toFake: ['performance'] });
-    onTestFinished(() => void vi.useRealTimers());
-    const [log, wait] = [vi.fn(), vi.fn(async (ms: number) => vi.advanceTimersByTime(ms))];
-    const drainTarget = () => Promise.reject(new Error('throttled'));
-    await awaitUnusedTarget({ drainTarget, log }, cluster({ settings: { loadBalancer } }).seen, wait);
-    expect([wait.mock.calls.flat(), log.mock.calls]).toEqual([pauses, logged]);
-  },
-);
+test('without a load balancer, a member does not wait for its target', async () => {
+  const drainTarget = vi.fn();
+  await awaitUnusedTarget({ ...contextWith({}), drainTarget }, cluster().seen, () => expect.fail('it waits'));
+  expect(drainTarget).not.toHaveBeenCalled();
+});

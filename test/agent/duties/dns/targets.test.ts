@@ -56,7 +56,7 @@ const states = () =>
     .TargetHealthDescriptions.map(({ Target, TargetHealth }) => `${Target.Id} ${TargetHealth.State}`);
 
 const drain = () =>
-  awaitUnusedTarget({ ...createDraining(dns, 'i-1'), log: () => {} }, seen, async (ms) => {
+  awaitUnusedTarget({ ...contextWith({}), ...createDraining(dns, 'i-1') }, seen, async (ms) => {
     waitedMs += ms;
     vi.advanceTimersByTime(ms);
   });

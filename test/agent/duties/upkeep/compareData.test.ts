@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { compareData, withDataComparison } from '../../../../agent/duties/upkeep/compareData.ts';
+import { systemClock } from '../../../../agent/host/clock.ts';
 import { partly } from '../../../partly.ts';
 import { knownMember } from '../../etcd/members.ts';
 import { deadlines } from '../../host/builtins.ts';
@@ -29,7 +30,7 @@ async function compared(given: readonly Given[], agreedVoters: string[] = []) {
     }),
   );
   const seen = { members: all.map(({ member }) => member), peers: all.flatMap(({ peer }) => peer), agreedVoters };
-  return { ...(await compareData(partly(seen))), hashed };
+  return { ...(await compareData(partly(seen), systemClock)), hashed };
 }
 
 test('all voters are hashed at the lowest revision, and the agreed data is that of the majority', async () => {

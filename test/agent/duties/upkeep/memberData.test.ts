@@ -233,14 +233,9 @@ describe('the agent of the member that differs', () => {
       },
       reports,
       etcd: {
-        peers: async () => [],
-        databaseBytes: async () => 0,
-        servesV2: async () => false,
-        cancelDowngrade: async () => false,
-        membership: ({ address }) =>
-          ({
-            remove: async (id: string) => void world.done.push(`remove ${id} through ${address}`),
-          }) as never,
+        membership: ({ address }) => ({
+          remove: async (id: string) => void world.done.push(`remove ${id} through ${address}`),
+        }),
       },
     });
   const confirmed = { memberId: 'c', name: 'i-c', revision: 50, times: 3 };
