@@ -187,6 +187,8 @@ function variablesOf(
     LANG: 'en_US.UTF-8',
     // Each environment has its own, which it deletes at its end.
     TMPDIR: mkdtempSync(join(context.folder, 'lambda-')),
+    // Saves a third of the CPU time of a cold start. By default it would be in TMPDIR, and be deleted unread.
+    NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? join(context.folder, 'compiled'),
     AWS_LAMBDA_FUNCTION_NAME: configuration.name,
     AWS_LAMBDA_FUNCTION_VERSION: '$LATEST',
     AWS_LAMBDA_FUNCTION_MEMORY_SIZE: String(configuration.memoryMiB),

@@ -1,10 +1,8 @@
 // Runs inside a Lambda execution environment: loads the bundle's handler and runs one invocation at a time, over IPC.
 // Plain JavaScript, because Node runs it next to bundles and without other modules, like Lambda's runtime.
 import { setServers } from 'node:dns';
-import { enableCompileCache, flushCompileCache, registerHooks } from 'node:module';
+import { flushCompileCache, registerHooks } from 'node:module';
 
-// The cache saves a third of the CPU time of a cold start.
-enableCompileCache();
 if (process.env.LOCAL_DNS_SERVER) {
   setServers([process.env.LOCAL_DNS_SERVER]);
   // Lambda's runtime contains the AWS SDK. Only the examples, which run in a VPC, do not bundle it.
@@ -28,7 +26,7 @@ try {
   initError = error;
 }
 process.send({ kind: 'ready' });
-// Node only writes the cache when a process exits normally, which an environment does not.
+// Node only writes its compile cache when a process exits normally, which an environment does not.
 flushCompileCache();
 
 process.on('message', async ({ id, event, context, deadlineMs, traceId }) => {
