@@ -2,13 +2,14 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { recordKinds } from '#etcd/formats/wal.ts';
+import type { AgentContext } from '../../../../agent/duties/context.ts';
 import { createQuorumLost } from '../../../../agent/duties/membership/quorumLost.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import type { Observation } from '../../../../agent/duties/view/observe.ts';
 import { newFolder } from '../../../folders.ts';
+import type { Partly } from '../../../partly.ts';
 import { partly } from '../../../partly.ts';
 import { message } from '../../../protobuf.ts';
-
 import { logFile } from '../../logFile.ts';
 import { contextWith } from '../context.ts';
 
@@ -26,21 +27,23 @@ beforeAll(() => {
 const observed = (ok: boolean) =>
   partly<Observation>({ seen: { readAndWrite: { ok }, members: ['i-1', 'i-2', 'i-3'] } });
 
+function watcher(given: Partly<AgentContext>) {
+  const [record, notes] = [{ writeLog: async () => {} }, { voters: () => null, noteVoters() {} }];
+  return createQuorumLost(
+    contextWith({ identity: { instanceId: 'i-1' }, layout: { dataDir }, record, notes, ...given }),
+  );
+}
+
 test('an instance that waits to join reports nothing', async () => {
   const reports = createReports();
-  const watch = createQuorumLost(
-    contextWith({
-      identity: { instanceId: 'i-1' },
-      layout: { dataDir: join(dataDir, 'empty') },
-      record: { writeLog: async () => {} },
-      notes: { voters: () => null, noteVoters: () => {} },
-      others: async () => ({
-        others: [{ name: 'i-2', state: 'terminated', gone: true, log: null }],
-        silentRegions: [],
-      }),
-      reports,
+  const watch = watcher({
+    layout: { dataDir: join(dataDir, 'empty') },
+    others: async () => ({
+      others: [{ name: 'i-2', state: 'terminated', gone: true, log: null }],
+      silentRegions: [],
     }),
-  );
+    reports,
+  });
   const waiting = partly<Observation>({ seen: { readAndWrite: { ok: false }, members: null } });
   for (let n = 0; n < 3; n++) await watch(waiting);
   expect(reports.all()).toEqual([]);
@@ -51,22 +54,18 @@ test('a member without a quorum records the end of its log, and reports terminat
   const noted: (readonly string[])[] = [];
   const reports = createReports();
   let gone: readonly string[] = [];
-  const watch = createQuorumLost(
-    contextWith({
-      identity: { instanceId: 'i-1' },
-      layout: { dataDir },
-      record: { writeLog: async (log) => void written.push(log) },
-      notes: { voters: () => null, noteVoters: (names) => void noted.push(names) },
-      others: async () => ({
-        others: ['i-2', 'i-3'].map((name) => {
-          const isGone = gone.includes(name);
-          return { name, state: isGone ? 'terminated' : 'running', gone: isGone, log: null };
-        }),
-        silentRegions: [],
+  const watch = watcher({
+    record: { writeLog: async (log) => void written.push(log) },
+    notes: { voters: () => null, noteVoters: (names) => void noted.push(names) },
+    others: async () => ({
+      others: ['i-2', 'i-3'].map((name) => {
+        const isGone = gone.includes(name);
+        return { name, state: isGone ? 'terminated' : 'running', gone: isGone, log: null };
       }),
-      reports,
+      silentRegions: [],
     }),
-  );
+    reports,
+  });
   const members = [{ name: 'i-1' }, { name: 'i-2' }, { name: 'i-4', isLearner: true }];
   await watch(partly<Observation>({ ...observed(true), member: { members } }));
   await watch(partly<Observation>({ ...observed(false), member: { members: members.slice(0, 1) } }));
@@ -88,20 +87,15 @@ test('a member without a quorum records the end of its log, and reports terminat
 test('a member whose etcd does not run reports a lost quorum only if its last list has one', async () => {
   const reports = createReports();
   let voters: readonly string[] = ['i-1'];
-  const watch = createQuorumLost(
-    contextWith({
-      identity: { instanceId: 'i-1' },
-      layout: { dataDir },
-      record: { writeLog: async () => {} },
-      notes: { voters: () => voters, noteVoters: () => {} },
-      // Terminated members of an earlier cluster, as after capacity 0.
-      others: async () => ({
-        others: ['i-8', 'i-9'].map((name) => ({ name, state: 'terminated', gone: true, log: null })),
-        silentRegions: [],
-      }),
-      reports,
+  const watch = watcher({
+    notes: { voters: () => voters, noteVoters: () => {} },
+    // Terminated members of an earlier cluster, as after capacity 0.
+    others: async () => ({
+      others: ['i-8', 'i-9'].map((name) => ({ name, state: 'terminated', gone: true, log: null })),
+      silentRegions: [],
     }),
-  );
+    reports,
+  });
   const down = partly<Observation>({ seen: { readAndWrite: { ok: false }, members: null }, member: null });
   for (let n = 0; n < 3; n++) await watch(down);
   expect(reports.all()).toEqual([]);
@@ -113,16 +107,12 @@ test('a member whose etcd does not run reports a lost quorum only if its last li
 test('each loss of the quorum reads the log again, from its second observation on', async () => {
   const layout = { dataDir };
   const calls: string[] = [];
-  const watch = createQuorumLost(
-    contextWith({
-      identity: { instanceId: 'i-1' },
-      layout,
-      record: { writeLog: async () => void calls.push('log') },
-      notes: { voters: () => null, noteVoters: () => void calls.push('voters') },
-      others: async () => ({ others: [], silentRegions: [] }),
-      reports: createReports(),
-    }),
-  );
+  const watch = watcher({
+    layout,
+    record: { writeLog: async () => void calls.push('log') },
+    notes: { voters: () => null, noteVoters: () => void calls.push('voters') },
+    others: async () => ({ others: [], silentRegions: [] }),
+  });
   for (const ok of [false, false]) await watch(observed(ok));
   layout.dataDir = join(dataDir, 'empty');
   // This member is not a voter in that list, so it notes no voters.
