@@ -38,7 +38,7 @@ export class EtcdCluster extends Construct implements IConnectable {
   readonly discoveryDomain: string;
   /** Three URLs for clients, which last as long as the cluster (docs/addresses.md). They are known at synthesis. */
   readonly endpoints: readonly string[];
-  /** Absent without the setting `loadBalancer`. Only a stack that follows the cluster can use it (docs/clients.md). */
+  /** Absent without the setting `loadBalancer`. Only a stack that is deployed after the cluster can use it (docs/clients.md). */
   readonly loadBalancerDnsName: string | undefined;
   /** The stack of the home region. */
   readonly stack: Stack;
