@@ -196,4 +196,11 @@ const safety = {
 export type ScenarioName = keyof typeof operations | keyof typeof safety;
 export const scenarios: Readonly<Record<ScenarioName, Scenario>> = { ...operations, ...safety };
 export const operationNames = Object.keys(operations) as readonly ScenarioName[];
+/** The scenarios of safety that `npm test` runs. They are short, and each has another kind of fault. */
+export const shortSafetyNames: readonly ScenarioName[] = [
+  'safety/leaderDiffers',
+  'safety/oldDisk',
+  'safety/shorterLog',
+  'safety/silentMajority',
+];
 export const safetyNames = Object.keys(safety) as readonly ScenarioName[];
