@@ -68,7 +68,7 @@ const rotation: Step = async (cluster) => {
 /** Upgrades with both strategies, each with a stop and a resume. */
 const upgrades: Step = async (cluster) => {
   const replacing = await startUpgrade(cluster, { to: '3.5.36', strategy: 'replace' });
-  await stopAt(cluster, replacing, 'Upgrade by one hop with new instances');
+  await stopAt(cluster, replacing, 'Install the release');
   await succeeds(upgrade(cluster, { action: 'resume' }));
   await stopAt(cluster, await startUpgrade(cluster, { to: '3.7.4' }), 'Upgrade by one hop');
   await succeeds(upgrade(cluster, { action: 'resume' }));
