@@ -146,7 +146,8 @@ test.each(started('3.5.36', ...(isAll ? ['3.3.27', '3.4.15', '3.6.17', newest] :
     const first = await member(version, folder);
     const token = await first.logIn();
     expect([await first.keys(token), problems]).toEqual([['data'], []]);
-    expect((await first.call('/lease/leases', {}, token)).leases).toEqual([{ ID: leases.data.ID }]);
+    // The gateway of 3.3 has only this path.
+    expect((await first.call('/kv/lease/leases', {}, token)).leases).toEqual([{ ID: leases.data.ID }]);
     await expectRejected(first, oldToken);
 
     const backedUp = await first.index(token);
