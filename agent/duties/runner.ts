@@ -1,5 +1,7 @@
-/** Runs a duty of table.ts in a loop. */
-import type { PausingDuty } from '#model/rules/lockRules.ts';
+/**
+ * Runs a duty of table.ts in a loop. The runner does not check the operation lock, which can be taken during a round:
+ * a duty reads it right before its change (model/rules/lockRules.ts).
+ */
 import { VolumeFault } from '../host/dataVolume.ts';
 import type { AgentContext } from './context.ts';
 import type { Observation } from './view/observe.ts';
@@ -11,12 +13,7 @@ export interface Duty {
   readonly everyMs: number;
   /** Whether it still runs after the termination of the instance has begun. */
   readonly whileLeaving: boolean;
-  /**
-   * The rules that pause it, or a part of it, while an operation holds the lock. The duty applies them itself, right
-   * before its change: an operation can take the lock during a round.
-   */
-  readonly underLock: readonly PausingDuty[];
-  /** It pauses without the data volume: a read of one that hangs would block the agent. */
+  /** The duty pauses while the data volume has a fault: a read from a volume that hangs would block the agent. */
   readonly readsVolume?: true;
   /** Begins a round before its time. */
   readonly wakeUp?: WakeUp;
@@ -46,11 +43,11 @@ export async function keepRunning(duty: Duty, context: AgentContext, isLeaving: 
 
   for (;;) {
     const nowMs = clock.monotonicMs();
-    // Not the time of the last round, in which a timer may fire again.
+    // A timer can fire early. Waiting at least half an interval keeps a duty from running twice for one multiple.
     const pause = clock.sleep(Math.ceil(nowMs / everyMs + 0.5) * everyMs - nowMs);
     await (duty.wakeUp?.during(pause) ?? pause);
     await round().catch((error: Error) => {
-      // One duty reports that fault. The others would log it several times a second.
+      // The duty `volumes` reports a fault of the data volume. The others would log it several times a second.
       if (!(error instanceof VolumeFault)) log('duty failed', { duty: name, error: error.message }, 'warn');
     });
   }

@@ -1,4 +1,7 @@
-/** All that an agent does by itself, one row for each duty. runner.ts explains the columns. */
+/**
+ * All that an agent does by itself, one row for each duty. runner.ts explains the columns, and model/rules/lockRules.ts
+ * says which duties pause while an operation holds the lock.
+ */
 import { answersReads } from '#model/rules/health.ts';
 import { logChanges } from '../host/log.ts';
 import type { Description } from '../protocol.ts';
@@ -71,20 +74,18 @@ export function startDuties(context: AgentContext): () => DutyState {
   }
 
   const duties: readonly Duty[] = [
-    { name: 'progress', everyMs: noteProgressEveryMs, whileLeaving: true, underLock: [], run: archiving.noteProgress },
-    { name: 'archive', everyMs: noteProgressEveryMs, whileLeaving: true, underLock: [], run: archiving.round },
+    { name: 'progress', everyMs: noteProgressEveryMs, whileLeaving: true, run: archiving.noteProgress },
+    { name: 'archive', everyMs: noteProgressEveryMs, whileLeaving: true, run: archiving.round },
     {
       name: 'promotion',
       everyMs: 500,
       whileLeaving: false,
-      underLock: [],
       run: loggingWait('not promoted yet', createPromotion(context)),
     },
     {
       name: 'housekeeping',
       everyMs: 5_000,
       whileLeaving: true,
-      underLock: ['changeMembers', 'dns', 'freeSpace'],
       wakeUp: wakeLeaderWork,
       onLeader(own) {
         metrics.saw(own.member?.leaderId ?? null);
@@ -99,7 +100,6 @@ export function startDuties(context: AgentContext): () => DutyState {
       name: 'room',
       everyMs: 10_000,
       whileLeaving: false,
-      underLock: [],
       readsVolume: true,
       run: createVolumeSpace(context),
     },
@@ -107,7 +107,6 @@ export function startDuties(context: AgentContext): () => DutyState {
       name: 'volumes',
       everyMs: watchVolumeEveryMs,
       whileLeaving: true,
-      underLock: ['replaceDamagedData'],
       run() {
         watchRootVolume(context);
         return watchVolume(leaving);
@@ -117,23 +116,21 @@ export function startDuties(context: AgentContext): () => DutyState {
       name: 'leadership',
       everyMs: 5_000,
       whileLeaving: true,
-      underLock: [],
       async run() {
         const disk = await disks.round();
         await leadership.round({ observation: await observe(), disk, known: leader.state.known });
       },
     },
-    { name: 'adoption', everyMs: 5_000, whileLeaving: true, underLock: ['dns'], run: leader.actForOldLeader },
-    { name: 'presence', everyMs: 1_000, whileLeaving: true, underLock: [], run: takeover.notePresence },
-    { name: 'reach of AWS', everyMs: 1_000, whileLeaving: true, underLock: [], run: takeover.probeAws },
-    { name: 'silent leader', everyMs: 1_000, whileLeaving: false, underLock: [], run: takeover.watchSilentLeader },
-    { name: 'idle leader', everyMs: 30_000, whileLeaving: false, underLock: [], run: takeover.watchIdleLeader },
+    { name: 'adoption', everyMs: 5_000, whileLeaving: true, run: leader.actForOldLeader },
+    { name: 'presence', everyMs: 1_000, whileLeaving: true, run: takeover.notePresence },
+    { name: 'reach of AWS', everyMs: 1_000, whileLeaving: true, run: takeover.probeAws },
+    { name: 'silent leader', everyMs: 1_000, whileLeaving: false, run: takeover.watchSilentLeader },
+    { name: 'idle leader', everyMs: 30_000, whileLeaving: false, run: takeover.watchIdleLeader },
     {
       name: 'data',
       everyMs: 5_000,
       // A member that leaves may have to wait until a differing one is replaced.
       whileLeaving: true,
-      underLock: ['changeMembers'],
       async run() {
         const { member, database } = await observe();
         await data.round(member?.isLeader === true, database?.inUseBytes ?? database?.bytes);
@@ -144,7 +141,6 @@ export function startDuties(context: AgentContext): () => DutyState {
       name: 'transport',
       everyMs: 5_000,
       whileLeaving: true,
-      underLock: [],
       run() {
         reports.set('certificates', transport.problems());
         return transport.refresh();
@@ -154,21 +150,18 @@ export function startDuties(context: AgentContext): () => DutyState {
       name: 'peer URL',
       everyMs: 5_000,
       whileLeaving: false,
-      underLock: ['changeMembers'],
       run: createPeerUrlWatch(context),
     },
     {
       name: 'own release',
       everyMs: 10_000,
       whileLeaving: true,
-      underLock: [],
       run: () => keepReleaseInstalled(context),
     },
     {
       name: 'settings',
       everyMs: 5_000,
       whileLeaving: false,
-      underLock: ['restart', 'serveRenewed'],
       readsVolume: true,
       run: loggingWait('not restarted for new settings yet', () => restartForSettings(context, draining)),
     },
@@ -176,7 +169,6 @@ export function startDuties(context: AgentContext): () => DutyState {
       name: 'history',
       everyMs: 5_000,
       whileLeaving: true,
-      underLock: [],
       onLeader: history.lead,
       onFollower: history.follow,
     },
@@ -184,7 +176,6 @@ export function startDuties(context: AgentContext): () => DutyState {
       name: 'defragmentation',
       everyMs: 5_000,
       whileLeaving: false,
-      underLock: ['defragment'],
       readsVolume: true,
       run: loggingWait('defragmentation postponed', createOwnDefragmentation(context, draining)),
     },
@@ -192,7 +183,6 @@ export function startDuties(context: AgentContext): () => DutyState {
       name: 'users',
       everyMs: 5_000,
       whileLeaving: true,
-      underLock: ['switchAuth'],
       onLeader: () => keepUsers(true),
       onFollower: () => keepUsers(false),
     },
@@ -200,14 +190,12 @@ export function startDuties(context: AgentContext): () => DutyState {
       name: 'agent release',
       everyMs: 5_000,
       whileLeaving: true,
-      underLock: ['takeAgentRelease'],
       run: () => context.takeRelease(leaving),
     },
     {
       name: 'quorum',
       everyMs: 10_000,
       whileLeaving: true,
-      underLock: [],
       readsVolume: true,
       run: async () => watchQuorum(await observe()),
     },
@@ -215,7 +203,6 @@ export function startDuties(context: AgentContext): () => DutyState {
       name: 'shedding',
       everyMs: 1_000,
       whileLeaving: true,
-      underLock: [],
       readsVolume: true,
       run: createShedding(context, archiving.ownSample),
     },
@@ -223,18 +210,16 @@ export function startDuties(context: AgentContext): () => DutyState {
       name: 'resumption',
       everyMs: 1_000,
       whileLeaving: true,
-      underLock: [],
       run: () => endResumption(context, serves),
     },
     {
       name: 'backup',
       everyMs: 10_000,
       whileLeaving: false,
-      underLock: ['backUp'],
       run: () => backups.round(leader.state.foreignMembers.map(({ id }) => id)),
     },
     // Certificates live for at least a day.
-    { name: 'certificates', everyMs: 60_000, whileLeaving: true, underLock: [], run: () => transport.renew() },
+    { name: 'certificates', everyMs: 60_000, whileLeaving: true, run: () => transport.renew() },
   ];
 
   const whileLeaving: AgentContext = {

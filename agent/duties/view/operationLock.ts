@@ -3,7 +3,7 @@ import { type PausingDuty, pauseReason } from '#model/rules/lockRules.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 
 /**
- * Returns why a duty pauses, as a clause; null if it runs. A lock that cannot be read counts as held.
+ * Returns why a duty pauses; null if it runs. A lock that cannot be read counts as held.
  * @param nowMs as `pauseReason`
  */
 export async function readPauseReason(

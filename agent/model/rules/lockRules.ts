@@ -2,23 +2,24 @@
  * Decides which duties pause while an operation holds the lock. An operation plans with the members that it has read,
  * so duties that change or load them pause, unless the lock allows them (`allowsJoining`, `allowsRestarts`). Pure.
  *
- * | duty | under the lock | reason |
- * | --- | --- | --- |
- * | `join` | runs with `allowsJoining` | A new member changes the quorum. |
- * | `dns` | runs with `allowsJoining` | The leader's agent must update the records while instances are replaced. The clients' records always follow the members. |
- * | `restart` | runs with `allowsRestarts` | The operation restarts members itself, one at a time. |
- * | `serveRenewed` | as `restart`, and after the lease | A halted operation can hold the lock until the certificates that etcd has loaded expire. |
- * | `changeMembers` | pauses | The operation planned with the current members and peer URLs. |
- * | `replaceDamagedData` | runs with `allowsJoining` | The member joins again. |
- * | `replaceData` | pauses | The operation may be the cause, and then restores the old release. |
- * | `backUp` | pauses, unless the archive needs another backup | It loads the disk, and operations make their own backups. |
- * | `takeAgentRelease` | pauses | The operation may wait for a command of this agent. |
- * | `switchAuth` | pauses the first time that auth goes on | The operation checked whether auth is on, and may need it off. Later times follow users/authRequired.ts. |
- * | `defragment` | pauses | It takes a member away from the quorum. |
- * | `freeSpace` | runs after the lease | A halted operation can keep the lock for days, and may wait for writes. |
+ * | duty | under the lock | reason | applied in agent/duties by |
+ * | --- | --- | --- | --- |
+ * | `join` | runs with `allowsJoining` | A new member changes the quorum. | membership/join.ts |
+ * | `dns` | runs with `allowsJoining` | The leader's agent must update the records while instances are replaced. The clients' records always follow the members. | leaderWork.ts, membership/adoption.ts, membership/housekeeping.ts |
+ * | `restart` | runs with `allowsRestarts` | The operation restarts members itself, one at a time. | process/restartForSettings.ts |
+ * | `serveRenewed` | as `restart`, and after the lease | A halted operation can hold the lock until the certificates that etcd has loaded expire. | process/restartForSettings.ts |
+ * | `changeMembers` | pauses | The operation planned with the current members and peer URLs. | membership/housekeeping.ts, membership/ownPeerUrl.ts, membership/replaceOwn.ts |
+ * | `replaceDamagedData` | runs with `allowsJoining` | The member joins again. | process/failingData.ts, process/volumeWatch.ts |
+ * | `replaceData` | pauses | The operation may be the cause, and then restores the old release. | process/failingData.ts |
+ * | `backUp` | pauses, unless the archive needs another backup | It loads the disk, and operations make their own backups. | archive/backups.ts |
+ * | `takeAgentRelease` | pauses | The operation may wait for a command of this agent. | process/takeRelease.ts |
+ * | `switchAuth` | pauses the first time that auth goes on | The operation checked whether auth is on, and may need it off. Later times follow users/authRequired.ts. | upkeep/users/applySettings.ts |
+ * | `defragment` | pauses | It takes a member away from the quorum. | upkeep/defragmentOwn.ts |
+ * | `freeSpace` | runs after the lease | A halted operation can keep the lock for days, and may wait for writes. | upkeep/databaseSpace.ts |
  *
  * All other duties run: leaving on termination, promotion, moves of the leadership, comparison of data, renewal of
- * certificates, changes of users, early compaction.
+ * certificates, changes of users, early compaction. test/agent/duties/underLock.test.ts compares the last column with
+ * the code.
  */
 import type { LockRecord } from '../record/record.ts';
 
@@ -45,7 +46,7 @@ const runsUnder = {
 } as const;
 
 /**
- * Returns why a duty pauses, as a clause; null if it runs.
+ * Returns why a duty pauses; null if it runs.
  * @param nowMs epoch milliseconds by AWS's clock, for duties that run after the lease
  */
 export function pauseReason(duty: PausingDuty, lock: LockRecord | null, nowMs = 0): string | null {
