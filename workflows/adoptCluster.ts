@@ -25,6 +25,7 @@ import type { Tasks } from '../tasks/operations.ts';
 import { type ClusterTimes, dataSeconds } from './dataTime.ts';
 import { longestWaitsSeconds } from './memberWaits.ts';
 import { longestStoringSeconds, lostCallback, newMemberUnreachable, releaseNotReachable } from './retryPolicies.ts';
+import { stateNames } from './stateNames.ts';
 import { awaitStep, execution, type MachineScope, type Path, step } from './step.ts';
 import { haltWithLock, leaseSeconds, releaseLock, token, underLock } from './underLock.ts';
 
@@ -130,7 +131,7 @@ export function adoptCluster(machine: MachineScope, props: AdoptionProps): IChai
       new Choice(scope, 'Which outcome?')
         .when(isAction('abandon'), end('Adoption abandoned'))
         .when(isIn('serving'), end('Waiting for the confirmation'))
-        .when(isIn('adopted', 'finished'), end('Cluster adopted'))
+        .when(isIn('adopted', 'finished'), end(stateNames.clusterAdopted))
         .otherwise(end('Adoption rolled back')),
     );
 

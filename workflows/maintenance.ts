@@ -27,6 +27,7 @@ import type { ClusterTimes } from './dataTime.ts';
 import { caught, explainFailure, failExplained } from './failures.ts';
 import { receiveRequest } from './request.ts';
 import { longestRotationSeconds } from './rotateInstances.ts';
+import { stateNames } from './stateNames.ts';
 import { execution, type MachineScope, nestedStep, step } from './step.ts';
 import { longestHopSeconds } from './upgradeHop.ts';
 
@@ -79,9 +80,9 @@ export function maintenance(machine: MachineScope, props: MaintenanceProps): ICh
     .when(is('rotate'), start('Replace instances', props.rotation, longestRotationSeconds(props)))
     .when(is('upgrade'), start('Install the patch release', props.upgrade, longestHopSeconds(props)))
     .when(is('wait'), wait.next(free))
-    .when(is('checked'), end('Nothing changed'))
+    .when(is('checked'), end(stateNames.nothingChanged))
     .when(is('done'), end('Maintenance complete'))
     .when(Condition.isPresent(caught.resultPath), explain, { comment: 'a step has failed' })
-    .otherwise(end('Work left for the next window'));
+    .otherwise(end(stateNames.workLeft));
   return receive.next(check).next(free).next(choose).next(next);
 }

@@ -15,6 +15,7 @@ import { Choice, Condition, type IChainable, Pass, Succeed, Wait, WaitTime } fro
 import type { MemberTimes } from './dataTime.ts';
 import { byPosition } from './eachMember.ts';
 import { type Held, longestWaitsSeconds, memberWaits } from './memberWaits.ts';
+import { stateNames } from './stateNames.ts';
 import { type MachineScope, step } from './step.ts';
 
 /** Returns the longest duration of one replacement in seconds: three waits. */
@@ -31,7 +32,7 @@ export function replaceInstances(machine: MachineScope, held: Held, props: Membe
   });
   const choose = step(machine, 'Choose the next instance', 'chooseInstance', held, '$.next');
   const another = new Choice(scope, 'Another instance to replace?');
-  const add = step(machine, 'Add an instance', 'addInstance', held);
+  const add = step(machine, stateNames.addInstance, 'addInstance', held);
   const { joined, healthy, gone } = memberWaits(machine, held, props, {
     newMember: { old: '$.next.old', observer: '$.next.observer', known: '$.next.known' },
     added: '$.newMember',
@@ -39,7 +40,7 @@ export function replaceInstances(machine: MachineScope, held: Held, props: Membe
   });
   const terminate = step(
     machine,
-    'Terminate the old instance',
+    stateNames.terminateOldInstance,
     'terminateInstance',
     { ...held, old: '$.next.old', newMember: '$.newMember.instanceId' },
     '$.leaving',
@@ -47,15 +48,15 @@ export function replaceInstances(machine: MachineScope, held: Held, props: Membe
   const leaves = new Pass(scope, 'Resume with the leaving member', { inputPath: '$.next', resultPath: '$.leaving' });
   const note = step(
     machine,
-    'Record the replacement',
+    stateNames.recordReplacement,
     'recordReplacement',
     { ...held, pauseSeconds: '$.request.pauseBetweenMembersSeconds' },
     '$.progress',
   );
-  const pause = new Wait(scope, 'Pause before the next instance', {
+  const pause = new Wait(scope, stateNames.pauseBeforeInstance, {
     time: WaitTime.secondsPath('$.request.pauseBetweenMembersSeconds'),
   });
-  const none = new Succeed(scope, 'All instances replaced');
+  const none = new Succeed(scope, stateNames.allInstancesReplaced);
 
   begin.next(choose).next(another);
   gone.next(note).next(pause).next(choose);

@@ -1,13 +1,14 @@
 /** The first states of the machines. Their comment says what to start the machine with. */
 import { Choice, Condition, Fail, type IChainable, Pass } from 'aws-cdk-lib/aws-stepfunctions';
 import type { FaultName } from '#model/reports/faults.ts';
+import { stateNames } from './stateNames.ts';
 import type { MachineScope } from './step.ts';
 
 /** The states in which the machines refuse a request. Alarms ignore them, and need a name of its own for each machine. */
 export const refusedStates = {
   ClusterBootstrap: 'Bootstrap refused',
   RotateInstances: 'Rotation refused',
-  RollingUpgrade: 'Upgrade refused',
+  RollingUpgrade: stateNames.upgradeRefused,
   MigrateToTls: 'Migration refused',
   RotateCertificateAuthority: 'Authority rotation refused',
   RecoverCluster: 'Recovery refused',

@@ -24,6 +24,7 @@ import {
 } from 'aws-cdk-lib/aws-stepfunctions';
 import { minors } from '#model/versions/versions.ts';
 import type { ClusterTimes } from './dataTime.ts';
+import { hopByReplacementState, stateNames } from './stateNames.ts';
 import { execution, type MachineScope, nestedStep, step } from './step.ts';
 import { haltWithLock, leaseSeconds, releaseLock, token, underLock } from './underLock.ts';
 import { longestHopSeconds, replacesInstances } from './upgradeHop.ts';
@@ -52,7 +53,7 @@ export function rollingUpgrade(machine: MachineScope, props: RollingUpgradeProps
   const held = { execution, token, leaseSeconds } as const;
 
   const check = step(machine, 'Check the request', 'checkUpgrade', { request: '$.input' }, '$.request');
-  const plan = step(machine, 'Plan the upgrade', 'planUpgrade', { execution, request: '$.request' }, '$.plan');
+  const plan = step(machine, stateNames.planUpgrade, 'planUpgrade', { execution, request: '$.request' }, '$.plan');
   const begin = step(machine, 'Begin the upgrade', 'beginUpgrade', { ...held, request: '$.request', plan: '$.plan' });
   const onward = new Choice(scope, 'Upgrade or abandon?');
   // The plan cannot decide this: a task of a stopped execution can change the group until the lock is taken.
@@ -75,16 +76,16 @@ export function rollingUpgrade(machine: MachineScope, props: RollingUpgradeProps
     },
     timeoutSeconds: longestHopSeconds(props) + otherTasksSeconds,
   } as const;
-  const inPlace = nestedStep(machine, 'Upgrade by one hop', { ...hop, stateMachine: props.hop });
-  const replacing = nestedStep(machine, 'Upgrade by one hop with new instances', {
+  const inPlace = nestedStep(machine, stateNames.upgradeByOneHop, { ...hop, stateMachine: props.hop });
+  const replacing = nestedStep(machine, hopByReplacementState, {
     ...hop,
     stateMachine: props.replacingHop,
   });
   const after = new Choice(scope, 'Hops remaining?');
-  const paused = new Succeed(scope, 'Upgrade paused with the lock held', { outputPath: '$.next' });
+  const paused = new Succeed(scope, stateNames.upgradePaused, { outputPath: '$.next' });
   const end = step(machine, 'End the upgrade', 'finishUpgrade', { ...held, abandoned: false }, '$.report');
   const release = releaseLock(machine, 'Release the lock');
-  const upgraded = new Succeed(scope, 'Cluster upgraded', { outputPath: '$.report' });
+  const upgraded = new Succeed(scope, stateNames.clusterUpgraded, { outputPath: '$.report' });
   const endAbandoned = step(
     machine,
     'End the abandoned upgrade',
@@ -93,7 +94,7 @@ export function rollingUpgrade(machine: MachineScope, props: RollingUpgradeProps
     '$.report',
   );
   const releaseAbandoned = releaseLock(machine, 'Release the lock of the abandoned upgrade');
-  const abandoned = new Succeed(scope, 'Upgrade abandoned', { outputPath: '$.report' });
+  const abandoned = new Succeed(scope, stateNames.upgradeAbandoned, { outputPath: '$.report' });
 
   begin.next(restore).next(onward);
   onward.when(Condition.stringEquals('$.request.action', 'abandon'), endAbandoned).otherwise(choose);
@@ -116,6 +117,6 @@ export function rollingUpgrade(machine: MachineScope, props: RollingUpgradeProps
     allowsJoining: false,
     checks: [check, plan],
     work: begin,
-    afterFailure: haltWithLock(machine, 'Upgrade halted with the lock held', advice, 'upgrade-halted'),
+    afterFailure: haltWithLock(machine, stateNames.upgradeHalted, advice, 'upgrade-halted'),
   });
 }

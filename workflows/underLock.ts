@@ -13,6 +13,7 @@ import type { LambdaInvoke } from 'aws-cdk-lib/aws-stepfunctions-tasks';
 import type { FaultName } from '#model/reports/faults.ts';
 import { caught, explainFailure, failExplained } from './failures.ts';
 import { type RefusingMachine, receiveRequest, refusedStates } from './request.ts';
+import { stateNames } from './stateNames.ts';
 import { execution, type MachineScope, step } from './step.ts';
 
 /** Fencing token of the lock. */
@@ -44,11 +45,11 @@ export function underLock(machine: MachineScope, operation: LockedOperation): IC
   const { scope } = machine;
   const { purpose, leaseSeconds, allowsJoining, checks, work, afterFailure } = operation;
   const receive = receiveRequest(machine, { input: JsonPath.objectAt('$$.Execution.Input') });
-  const dryRun = new Choice(scope, 'Dry run only?');
-  const unchanged = new Succeed(scope, 'Nothing changed', { outputPath: '$.plan' });
+  const dryRun = new Choice(scope, stateNames.dryRunChoice);
+  const unchanged = new Succeed(scope, stateNames.nothingChanged, { outputPath: '$.plan' });
   // An execution of the same machine that has ended may have left the lock: this one takes it over.
   const lock = { execution, purpose, leaseSeconds, allowsJoining } as const;
-  const takeLock = step(machine, 'Take the operation lock', 'takeLock', lock, '$.lock');
+  const takeLock = step(machine, stateNames.takeLock, 'takeLock', lock, '$.lock');
 
   const explain = explainFailure(machine, 'Explain the refusal');
   // The task can fail after it has written the lock. That is no refusal: the operator has to look at the lock.
@@ -59,7 +60,7 @@ export function underLock(machine: MachineScope, operation: LockedOperation): IC
   );
   explain.next(
     new Choice(scope, 'Lock possibly taken?')
-      .when(inDoubt, failExplained(scope, 'Failed to take the lock'), { comment: 'yes' })
+      .when(inDoubt, failExplained(scope, stateNames.lockNotTaken), { comment: 'yes' })
       .otherwise(failExplained(scope, refusedStates[purpose])),
   );
   for (const state of [...checks, takeLock]) state.addCatch(explain, caught);

@@ -39,6 +39,7 @@ import type { Held } from './memberWaits.ts';
 import { longestReplacementSeconds, replaceInstances } from './replaceInstances.ts';
 import { internal } from './request.ts';
 import { longestBriefly, lostCallback, unreachableBriefly } from './retryPolicies.ts';
+import { stateNames, upgradeMemberState } from './stateNames.ts';
 import { awaitStep, type MachineScope, type Path, type Payload, step } from './step.ts';
 
 /** Added to the agent's own deadline. A snapshot of 2.x may be larger than a database may. */
@@ -121,16 +122,16 @@ export function upgradeHop(machine: MachineScope, props: ClusterTimes, strategy:
   }
 
   const install = ofMember('Install the release', 'installRelease', '$.member');
-  const store = step(machine, 'Store the release', 'storeRelease', { version: '$.hop.to' });
-  const present = forEach('Install the release on every member', install, '$.members');
-  const backUpOne = ofMember('Back up the member', 'backUpMember', '$.member', {}, backupSeconds);
-  const backup = forEach('Back up the cluster', backUpOne, '$.backups', '$.backedUp');
+  const store = step(machine, stateNames.storeRelease, 'storeRelease', { version: '$.hop.to' });
+  const present = forEach(stateNames.installRelease, install, '$.members');
+  const backUpOne = ofMember(stateNames.backUpMember, 'backUpMember', '$.member', {}, backupSeconds);
+  const backup = forEach(stateNames.backUpCluster, backUpOne, '$.backups', '$.backedUp');
   const prepare = new Choice(scope, 'Prepare the data?');
-  const deleted = ofMember('Delete the keys of the v2 store', 'deleteV2Keys', '$.v2Member');
+  const deleted = ofMember(stateNames.deleteV2Keys, 'deleteV2Keys', '$.v2Member');
   const checkEmpty = ofMember('Check that the v2 store is empty', 'checkV2Store', '$.member');
-  const empty = forEach('Check that the v2 store of every member is empty', checkEmpty, '$.members');
+  const empty = forEach(stateNames.checkV2Store, checkEmpty, '$.members');
   const lower = ofMember('Wait until the member has the older storage version', 'prepareDowngrade', '$.member');
-  const lowered = forEach('Enable the downgrade on every member', lower, '$.members');
+  const lowered = forEach(stateNames.enableDowngrade, lower, '$.members');
   const choose = step(
     machine,
     'Choose the next member',
@@ -138,24 +139,19 @@ export function upgradeHop(machine: MachineScope, props: ClusterTimes, strategy:
     { ...held, hop: '$.hop', previous: '$.next.member' },
     '$.next',
   );
-  const pause = new Wait(scope, 'Pause before the next member', {
+  const pause = new Wait(scope, stateNames.pauseBeforeMember, {
     time: WaitTime.secondsPath('$.pauseBetweenMembersSeconds'),
   });
   const report = ofMember('Wait until the member reports the new cluster version', 'awaitClusterVersion', '$.member');
-  const reported = forEach(
-    'Wait until every member reports the new cluster version',
-    report,
-    '$.next.members',
-    '$.reported',
-  );
+  const reported = forEach(stateNames.awaitClusterVersion, report, '$.next.members', '$.reported');
   const needed = new Choice(scope, 'Raft snapshots needed?');
   const take = ofMember('Take a raft snapshot on the member', 'takeRaftSnapshot', '$.member');
-  const taken = forEach('Take a raft snapshot on every member', take, '$.next.members');
+  const taken = forEach(stateNames.takeRaftSnapshots, take, '$.next.members');
   const note = step(machine, 'Record the hop', 'recordHop', { ...held, hop: '$.hop', reported: '$.reported[*].done' });
-  const done = new Succeed(scope, 'Hop complete', { outputPath: '$.hop' });
+  const done = new Succeed(scope, stateNames.hopComplete, { outputPath: '$.hop' });
 
   const explain = explainFailure(machine, 'Explain the failure');
-  explain.next(failExplained(scope, 'Hop failed'));
+  explain.next(failExplained(scope, stateNames.hopFailed));
   for (const state of [present, backup, deleted, empty, lowered, choose, reported, taken, note])
     state.addCatch(explain, caught);
 
@@ -171,7 +167,7 @@ export function upgradeHop(machine: MachineScope, props: ClusterTimes, strategy:
     .when(Condition.stringEquals('$.hop.kind', 'downgrade'), lowered.next(prepared))
     .otherwise(prepared);
   const branch = (position: string) =>
-    ofMember(`Upgrade member ${position}`, 'upgradeMember', '$.next.member', {
+    ofMember(upgradeMemberState(position), 'upgradeMember', '$.next.member', {
       pauseSeconds: '$.pauseBetweenMembersSeconds',
     })
       .addCatch(explain, caught)
@@ -194,17 +190,17 @@ interface Ways {
 /** Returns the first state of the replacements. The scaling group is restored afterwards, also after a failure. */
 function replacement(machine: MachineScope, held: Held, props: ClusterTimes, { explain, next }: Ways): LambdaInvoke {
   const { scope } = machine;
-  const admit = step(machine, 'Allow instances to join', 'allowJoiningAs', { ...held, hop: '$.hop' }, '$.admitted');
+  const admit = step(machine, stateNames.allowJoining, 'allowJoiningAs', { ...held, hop: '$.hop' }, '$.admitted');
   // A Parallel state of one branch: a single Catch covers all replacements.
-  const replace = new Parallel(scope, 'Replace the instances', {
+  const replace = new Parallel(scope, stateNames.replaceInstances, {
     inputPath: '$.admitted',
     resultPath: JsonPath.DISCARD,
   });
   replace.branch(replaceInstances(machine, held, props, props.members));
-  const restore = step(machine, 'Restore the scaling group', 'restoreGroup', held);
-  const close = step(machine, 'Stop instances from joining', 'stopJoining', held);
-  const restoreAfter = step(machine, 'Restore the scaling group after the failure', 'restoreGroup', held);
-  const closeAfter = step(machine, 'Stop instances from joining after the failure', 'stopJoining', held);
+  const restore = step(machine, stateNames.restoreGroup, 'restoreGroup', held);
+  const close = step(machine, stateNames.stopJoining, 'stopJoining', held);
+  const restoreAfter = step(machine, stateNames.restoreGroupAfterFailure, 'restoreGroup', held);
+  const closeAfter = step(machine, stateNames.stopJoiningAfterFailure, 'stopJoining', held);
   restoreAfter.addCatch(closeAfter, { resultPath: '$.trouble' });
   closeAfter.addCatch(explain, { resultPath: '$.trouble' });
   restoreAfter.next(closeAfter).next(explain);

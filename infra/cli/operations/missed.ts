@@ -1,5 +1,6 @@
 /** Finds what an execution has left undone although it has succeeded. The command then exits with 1. Pure. */
 import { declinedConfirmation } from '../../../tasks/adoption/decide/declined.ts';
+import { stateNames } from '../../../workflows/stateNames.ts';
 import type { Input, OperationName } from './table.ts';
 
 interface Succeeded {
@@ -28,7 +29,7 @@ const checks: { readonly [Name in OperationName]?: (execution: Succeeded) => str
     remaining.length > 0 &&
     `The time of --until was over before ${remaining.join(', ')} could be replaced. Do not count on the change for these members. The same --reason continues the rotation.`,
   maintain: ({ outcome }) =>
-    outcome === 'Work left for the next window' &&
+    outcome === stateNames.workLeft &&
     'The time was over before the work in steps was done. Do not count the cluster as patched. Run the command again.',
   restore: ({ output: { keys, put } }) => {
     const { dryRun, skipped } = (put ?? {}) as Input;

@@ -1,4 +1,5 @@
 /** Selects the steps that are reported, with one line for each. Pure. */
+import { anyMemberUpgrade, stateNames } from '../../../workflows/stateNames.ts';
 import { bytesText } from '../shared/text.ts';
 import { planText } from './plan.ts';
 import { currentHop, currentMember, type Progress } from './progress.ts';
@@ -7,67 +8,68 @@ import { describeHop } from './way.ts';
 
 /** States whose name is reported when they are entered. */
 export const shown: ReadonlySet<string> = new Set([
-  'Store the release',
-  'Install the release on every member',
-  'Delete the keys of the v2 store',
-  'Check that the v2 store of every member is empty',
-  'Enable the downgrade on every member',
-  'Allow instances to join',
-  'Replace the instances',
-  'Wait until a new member has joined',
-  'Wait until the new member is healthy',
-  'Terminate the old instance',
-  'Wait until the member has left',
-  'Restore the scaling group',
-  'Restore the scaling group after the failure',
-  'Stop instances from joining',
-  'Stop instances from joining after the failure',
-  'Wait until every member reports the new cluster version',
-  'Take a raft snapshot on every member',
+  stateNames.storeRelease,
+  stateNames.installRelease,
+  stateNames.deleteV2Keys,
+  stateNames.checkV2Store,
+  stateNames.enableDowngrade,
+  stateNames.allowJoining,
+  stateNames.replaceInstances,
+  stateNames.awaitNewMember,
+  stateNames.awaitNewMemberHealth,
+  stateNames.terminateOldInstance,
+  stateNames.awaitMemberGone,
+  stateNames.restoreGroup,
+  stateNames.restoreGroupAfterFailure,
+  stateNames.stopJoining,
+  stateNames.stopJoiningAfterFailure,
+  stateNames.awaitClusterVersion,
+  stateNames.takeRaftSnapshots,
 ]);
 
 type Text = (progress: Progress, step: Step) => string | null;
 
 /** Texts that replace the name of an entered state. */
 export const enteredNews: Readonly<Record<string, Text>> = {
-  'Upgrade by one hop': (progress) => {
+  [stateNames.upgradeByOneHop]: (progress) => {
     const hop = currentHop(progress);
     return hop && `Hop ${hop.number} of ${hop.of}: ${describeHop(hop)}`;
   },
-  'Upgrade the member': (progress) => {
+  [anyMemberUpgrade]: (progress) => {
     const member = currentMember(progress);
     const verb = currentHop(progress)?.kind === 'downgrade' ? 'downgrade' : 'upgrade';
     return member && `  ${member.member}${member.leads ? ', the leader' : ''}: ${verb}${place(progress)}`;
   },
-  'Add an instance': (progress) => `  ${currentMember(progress)?.member}: add a new instance first${place(progress)}`,
+  [stateNames.addInstance]: (progress) =>
+    `  ${currentMember(progress)?.member}: add a new instance first${place(progress)}`,
   // There is no backup before a patch release.
-  'Back up the cluster': (_, { state, data }) =>
+  [stateNames.backUpCluster]: (_, { state, data }) =>
     (data.backups as readonly unknown[]).length > 0 ? `  ${state}` : null,
-  'Pause before the next member': paused,
-  'Pause before the next instance': paused,
+  [stateNames.pauseBeforeMember]: paused,
+  [stateNames.pauseBeforeInstance]: paused,
 };
 
 /** Texts for the result of a state. */
 export const leftNews: Readonly<Record<string, Text>> = {
-  'Plan the upgrade': ({ plan }) => plan && planText(plan),
-  'Take the operation lock': () => 'Operation lock taken',
-  'Upgrade by one hop': ({ hops }) => {
+  [stateNames.planUpgrade]: ({ plan }) => plan && planText(plan),
+  [stateNames.takeLock]: () => 'Operation lock taken',
+  [stateNames.upgradeByOneHop]: ({ hops }) => {
     const hop = hops.at(-1);
     return hop === undefined ? null : `Hop ${hop.number} of ${hop.of} done`;
   },
-  'Back up the member': (_, { data }) => {
+  [stateNames.backUpMember]: (_, { data }) => {
     const { member, key, bytes } = data.done as { member: string; key: string; bytes: number };
     return `  ${member}: ${bytesText(bytes)} backed up to ${key}`;
   },
-  'Upgrade the member': (_, { data }) => {
+  [anyMemberUpgrade]: (_, { data }) => {
     const { member, version, downMs } = data.done as { member: string; version: string; downMs: number };
     return `  ${member}: runs ${version}${downMs > 0 ? `, ${downMs} ms without etcd` : ' already'}`;
   },
-  'Record the replacement': ({ hops }) => {
+  [stateNames.recordReplacement]: ({ hops }) => {
     const replaced = hops.at(-1)?.members.at(-1);
     return replaced?.newMember ? `  ${replaced.member}: replaced by ${replaced.newMember}` : null;
   },
-  'Wait until every member reports the new cluster version': (_, { data }) => {
+  [stateNames.awaitClusterVersion]: (_, { data }) => {
     const { clusterVersion } = data.hop as { clusterVersion: string };
     return clusterVersion === '' ? null : `  every member reports the cluster version ${clusterVersion}`;
   },

@@ -2,6 +2,7 @@
 
 import type { NextMember } from '../../../tasks/shared/tasks.ts';
 import type { Hop, NextHop, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
+import { anyMemberUpgrade, isBriefState, isPauseState, stateNames } from '../../../workflows/stateNames.ts';
 import { isCaught, pauseSeconds, type Step } from './steps.ts';
 
 export interface Progress {
@@ -60,54 +61,51 @@ export const nothingYet: Progress = {
 
 /** Results by the final states of RollingUpgrade. */
 export const outcomes: Readonly<Record<string, Outcome>> = {
-  'Nothing changed': 'unchanged',
-  'Upgrade paused with the lock held': 'paused',
-  'Cluster upgraded': 'upgraded',
-  'Upgrade abandoned': 'abandoned',
-  'Upgrade halted with the lock held': 'halted',
-  'Upgrade refused': 'refused',
-  'Failed to take the lock': 'refused',
+  [stateNames.nothingChanged]: 'unchanged',
+  [stateNames.upgradePaused]: 'paused',
+  [stateNames.clusterUpgraded]: 'upgraded',
+  [stateNames.upgradeAbandoned]: 'abandoned',
+  [stateNames.upgradeHalted]: 'halted',
+  [stateNames.upgradeRefused]: 'refused',
+  [stateNames.lockNotTaken]: 'refused',
 };
 
 type Advance = (progress: Progress, step: Step) => Progress;
 
 /** Changes of the progress by the name of the entered state. */
 export const entered: Readonly<Record<string, Advance>> = {
-  'Upgrade by one hop': (progress, { atMs, data }) => {
+  [stateNames.upgradeByOneHop]: (progress, { atMs, data }) => {
     const { hop, done, remaining, members } = data.next as NextHop;
     const { kind, from, to } = hop;
     const begun = { kind, from, to, number: done + 1, of: done + remaining, size: members.length, beganAtMs: atMs };
     return { ...progress, remaining, hops: [...progress.hops, { ...begun, endedAtMs: null, members: [] }] };
   },
-  'Upgrade the member': (progress, { atMs, data }) => {
+  [anyMemberUpgrade]: (progress, { atMs, data }) => {
     const { member, leads } = data.next as NextMember;
     return withMember(progress, begunMember(member, leads, atMs));
   },
-  'Add an instance': (progress, { atMs, data }) =>
+  [stateNames.addInstance]: (progress, { atMs, data }) =>
     withMember(progress, begunMember((data.next as { old: string }).old, false, atMs)),
 };
 
 export const left: Readonly<Record<string, Advance>> = {
-  'Plan the upgrade': (progress, { data }) => ({ ...progress, plan: data.plan as UpgradePlan }),
-  'Take the operation lock': (progress) => ({ ...progress, locked: true }),
-  'Upgrade by one hop': (progress, { atMs }) => ({
+  [stateNames.planUpgrade]: (progress, { data }) => ({ ...progress, plan: data.plan as UpgradePlan }),
+  [stateNames.takeLock]: (progress) => ({ ...progress, locked: true }),
+  [stateNames.upgradeByOneHop]: (progress, { atMs }) => ({
     ...inHop(progress, () => ({ endedAtMs: atMs })),
     remaining: Math.max(0, (progress.remaining ?? 1) - 1),
   }),
-  'Upgrade the member': (progress, { atMs, data }) => {
+  [anyMemberUpgrade]: (progress, { atMs, data }) => {
     const { downMs } = data.done as { downMs: number };
     return inMember(progress, { endedAtMs: atMs, downMs });
   },
-  'Wait until a new member has joined': (progress, { data }) =>
+  [stateNames.awaitNewMember]: (progress, { data }) =>
     inMember(progress, { newMember: (data.newMember as { instanceId: string }).instanceId }),
-  'Record the replacement': (progress, { atMs }) => inMember(progress, { endedAtMs: atMs }),
+  [stateNames.recordReplacement]: (progress, { atMs }) => inMember(progress, { endedAtMs: atMs }),
 };
 
-/** States without a noticeable duration, which only make or record decisions. */
-const brief = /\?$|^(Choose|Receive|Explain|Record|Begin with|Hop complete|Hop failed|All instances replaced)/;
-
 function takesTime(step: Step): boolean {
-  return step.state.startsWith('Pause before') ? pauseSeconds(step) > 0 : !brief.test(step.state);
+  return isPauseState(step.state) ? pauseSeconds(step) > 0 : !isBriefState(step.state);
 }
 
 export function advance(progress: Progress, step: Step): Progress {

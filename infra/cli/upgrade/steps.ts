@@ -2,6 +2,7 @@
  * Converts the events of RollingUpgrade and UpgradeHop to steps: a state that is entered or left, with its data. Pure.
  */
 import type { HistoryEvent } from '@aws-sdk/client-sfn';
+import { commonName, isPauseState } from '../../../workflows/stateNames.ts';
 
 export interface Step {
   readonly state: string;
@@ -16,11 +17,6 @@ export interface Step {
 
 /** Data as the state machines write it. */
 export type Data = Readonly<Record<string, unknown>>;
-
-/** Returns one name for the states that differ only so that the graph shows the member, or the strategy. */
-export function commonName(state: string): string {
-  return state.replace(/^Upgrade member \d+ of \d+$/, 'Upgrade the member').replace(/ with new instances$/, '');
-}
 
 /** Returns null for any other event. */
 export function stepOf(event: HistoryEvent): Step | null {
@@ -43,7 +39,7 @@ export function isCaught({ type, data }: Step): boolean {
 
 /** Returns the requested pause of a state in seconds, or 0. */
 export function pauseSeconds({ state, data }: Step): number {
-  if (!state.startsWith('Pause before')) return 0;
+  if (!isPauseState(state)) return 0;
   const { pauseBetweenMembersSeconds, request } = data as Paused;
   return pauseBetweenMembersSeconds ?? request?.pauseBetweenMembersSeconds ?? 0;
 }

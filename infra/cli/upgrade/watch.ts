@@ -1,5 +1,6 @@
 /** Shows the progress of an execution of RollingUpgrade until it has ended. */
 import type { SFNClient } from '@aws-sdk/client-sfn';
+import { anyMemberUpgrade, stateNames } from '../../../workflows/stateNames.ts';
 import type { Ended } from '../executions/follow.ts';
 import { followNested } from '../executions/nested.ts';
 import type { Shown } from '../executions/start.ts';
@@ -18,7 +19,7 @@ export interface Watched {
 
 const intervalMs = 1000;
 /** Steps after which the remaining time is shown. */
-const milestones = new Set(['Upgrade by one hop', 'Upgrade the member', 'Record the replacement']);
+const milestones = new Set([stateNames.upgradeByOneHop, anyMemberUpgrade, stateNames.recordReplacement]);
 
 export async function watchUpgrade(states: SFNClient, { arn, startedAtMs }: Shown, screen: Screen): Promise<Watched> {
   let progress = nothingYet;

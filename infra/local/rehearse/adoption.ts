@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StartExecutionCommand } from '@aws-sdk/client-sfn';
 import type { AdoptionPlan } from '../../../tasks/adoption/tasks.ts';
+import { stateNames } from '../../../workflows/stateNames.ts';
 import { followExecution, historyOf } from '../../cli/executions/follow.ts';
 import { durationText, table } from '../../cli/shared/text.ts';
 import type { Screen } from '../../cli/upgrade/screen.ts';
@@ -62,7 +63,7 @@ export async function adoptUnderLoad(
     succeeded: problem === null,
     headline:
       problem === null ? `Adopted ${what} in ${durationText(tookMs)}` : `The adoption of ${what} failed: ${problem}`,
-    plan: JSON.parse(entered.find(({ state }) => state === 'Dry run only?')?.input ?? '{}').plan ?? null,
+    plan: JSON.parse(entered.find(({ state }) => state === stateNames.dryRunChoice)?.input ?? '{}').plan ?? null,
     clients,
     tookMs,
     steps,
@@ -73,7 +74,7 @@ export async function adoptUnderLoad(
 
 /** @param end the cause of a failure, or the last state */
 function problemOf(end: string, lost: ClientsResult['lost']): string | null {
-  if (end !== 'Cluster adopted') return end;
+  if (end !== stateNames.clusterAdopted) return end;
   if (lost === null) return 'a member could not be read at the end';
   return lost.length > 0 ? `${lost.length} acknowledged writes are missing` : null;
 }

@@ -1,5 +1,5 @@
 /** Which faults have occurred at which states. */
-import { commonName } from '../../../infra/cli/upgrade/steps.ts';
+import { commonName } from '../../../workflows/stateNames.ts';
 import { calledTasks, machineNames } from '../../workflows/definitions.ts';
 
 /**

@@ -4,7 +4,8 @@ import { enteredNews, leftNews, shown } from '../../../../infra/cli/upgrade/news
 import { planText } from '../../../../infra/cli/upgrade/plan.ts';
 import { entered, left, nothingYet, outcomes } from '../../../../infra/cli/upgrade/progress.ts';
 import { statusLine } from '../../../../infra/cli/upgrade/screen.ts';
-import { commonName, isCaught, stepOf } from '../../../../infra/cli/upgrade/steps.ts';
+import { isCaught, stepOf } from '../../../../infra/cli/upgrade/steps.ts';
+import { commonName } from '../../../../workflows/stateNames.ts';
 import { definitionOf, statesOf } from '../../../workflows/definitions.ts';
 import { minor, names, patch, plan, SimulatedUpgrade } from './simulatedUpgrade.ts';
 

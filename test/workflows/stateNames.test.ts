@@ -1,0 +1,91 @@
+/** Commands of every release read these states by name, so the names stay those of commit 83c28ed9. */
+import { expect, test } from 'vitest';
+import { anyMemberUpgrade, commonName, isBriefState, stateNames } from '../../workflows/stateNames.ts';
+import { definitionOf, statesOf } from './definitions.ts';
+
+const ofLock = ['Dry run only?', 'Nothing changed', 'Take the operation lock', 'Failed to take the lock'];
+const ofHop = [
+  'Store the release',
+  'Install the release on every member',
+  'Back up the cluster',
+  'Back up the member',
+  'Delete the keys of the v2 store',
+  'Check that the v2 store of every member is empty',
+  'Enable the downgrade on every member',
+  'Pause before the next member',
+  'Wait until every member reports the new cluster version',
+  'Take a raft snapshot on every member',
+  'Hop complete',
+  'Hop failed',
+];
+const released = {
+  RollingUpgrade: [
+    ...ofLock,
+    'Plan the upgrade',
+    'Upgrade by one hop',
+    'Cluster upgraded',
+    'Upgrade paused with the lock held',
+    'Upgrade abandoned',
+    'Upgrade halted with the lock held',
+    'Upgrade refused',
+  ],
+  UpgradeHop: ofHop,
+  UpgradeHopByReplacement: [
+    ...ofHop,
+    'Allow instances to join',
+    'Replace the instances',
+    'Add an instance',
+    'Wait until a new member has joined',
+    'Wait until the new member is healthy',
+    'Terminate the old instance',
+    'Wait until the member has left',
+    'Record the replacement',
+    'Pause before the next instance',
+    'All instances replaced',
+    'Restore the scaling group',
+    'Restore the scaling group after the failure',
+    'Stop instances from joining',
+    'Stop instances from joining after the failure',
+  ],
+  Maintenance: ['Work left for the next window'],
+  AdoptCluster: [...ofLock, 'Cluster adopted'],
+};
+type Machine = keyof typeof released;
+const namesIn = (machine: Machine) => statesOf(definitionOf(machine)).map(([name]) => name);
+
+test.each(Object.keys(released) as Machine[])('%s has the released names of the states that commands read', (machine) =>
+  expect(namesIn(machine)).toEqual(expect.arrayContaining(released[machine])),
+);
+
+test('the constants are exactly the released names', () =>
+  expect(new Set(Object.values(stateNames))).toEqual(new Set(Object.values(released).flat())));
+
+test.each<[Machine, string, string]>([
+  ['UpgradeHop', 'Upgrade member 2 of 5', anyMemberUpgrade],
+  ['UpgradeHopByReplacement', 'Upgrade member 5 of 5', anyMemberUpgrade],
+  ['RollingUpgrade', 'Upgrade by one hop with new instances', stateNames.upgradeByOneHop],
+])('%s has the state "%s", which commands read as "%s"', (machine, name, common) => {
+  expect(namesIn(machine)).toContain(name);
+  expect(commonName(name)).toBe(common);
+});
+
+test('the states that commands recognize as brief keep their names', () => {
+  const all = (['RollingUpgrade', 'UpgradeHop', 'UpgradeHopByReplacement'] as const).flatMap(namesIn);
+  const brief = all.filter((name) => isBriefState(name) && !name.endsWith('?'));
+  expect(new Set(brief.map((name) => name.replace(/\d of \d/, 'N of M')))).toEqual(
+    new Set([
+      'Receive the request',
+      'Choose the next hop',
+      'Choose the next member',
+      'Choose the next instance',
+      'Begin with instance N of M',
+      'Record the hop',
+      'Record the replacement',
+      'Explain the failure',
+      'Explain the refusal',
+      'All instances replaced',
+      'Hop complete',
+      'Hop failed',
+    ]),
+  );
+});

@@ -1,0 +1,85 @@
+/**
+ * The names of the states that the commands read in the history of an execution. They are a protocol: a command also
+ * follows the executions of a stack of another release. test/workflows/stateNames.test.ts holds them unchanged.
+ */
+export const stateNames = {
+  // Every operation that takes the lock.
+  dryRunChoice: 'Dry run only?',
+  nothingChanged: 'Nothing changed',
+  takeLock: 'Take the operation lock',
+  lockNotTaken: 'Failed to take the lock',
+
+  // RollingUpgrade.
+  planUpgrade: 'Plan the upgrade',
+  upgradeByOneHop: 'Upgrade by one hop',
+  clusterUpgraded: 'Cluster upgraded',
+  upgradePaused: 'Upgrade paused with the lock held',
+  upgradeAbandoned: 'Upgrade abandoned',
+  upgradeHalted: 'Upgrade halted with the lock held',
+  upgradeRefused: 'Upgrade refused',
+
+  // UpgradeHop and UpgradeHopByReplacement.
+  storeRelease: 'Store the release',
+  installRelease: 'Install the release on every member',
+  backUpCluster: 'Back up the cluster',
+  backUpMember: 'Back up the member',
+  deleteV2Keys: 'Delete the keys of the v2 store',
+  checkV2Store: 'Check that the v2 store of every member is empty',
+  enableDowngrade: 'Enable the downgrade on every member',
+  pauseBeforeMember: 'Pause before the next member',
+  awaitClusterVersion: 'Wait until every member reports the new cluster version',
+  takeRaftSnapshots: 'Take a raft snapshot on every member',
+  hopComplete: 'Hop complete',
+  hopFailed: 'Hop failed',
+
+  // The replacement of instances.
+  allowJoining: 'Allow instances to join',
+  replaceInstances: 'Replace the instances',
+  addInstance: 'Add an instance',
+  awaitNewMember: 'Wait until a new member has joined',
+  awaitNewMemberHealth: 'Wait until the new member is healthy',
+  terminateOldInstance: 'Terminate the old instance',
+  awaitMemberGone: 'Wait until the member has left',
+  recordReplacement: 'Record the replacement',
+  pauseBeforeInstance: 'Pause before the next instance',
+  allInstancesReplaced: 'All instances replaced',
+  restoreGroup: 'Restore the scaling group',
+  restoreGroupAfterFailure: 'Restore the scaling group after the failure',
+  stopJoining: 'Stop instances from joining',
+  stopJoiningAfterFailure: 'Stop instances from joining after the failure',
+
+  // Maintenance and AdoptCluster.
+  workLeft: 'Work left for the next window',
+  clusterAdopted: 'Cluster adopted',
+} as const;
+
+/**
+ * Returns the name of the state that upgrades one member. Each member has its own, so that the graph shows the progress.
+ * @param position such as `2 of 3`
+ */
+export const upgradeMemberState = (position: string): string => `Upgrade member ${position}`;
+
+/** What `commonName` calls each of those states. No state has this name. */
+export const anyMemberUpgrade = 'Upgrade the member';
+
+/** The state that starts UpgradeHopByReplacement. */
+export const hopByReplacementState = `${stateNames.upgradeByOneHop} with new instances`;
+
+/** Returns one name for the states that differ only so that the graph shows the member, or the strategy. */
+export function commonName(state: string): string {
+  if (state === hopByReplacementState) return stateNames.upgradeByOneHop;
+  return /^Upgrade member \d+ of \d+$/.test(state) ? anyMemberUpgrade : state;
+}
+
+/** Returns whether a state waits for the pause that the operator has requested between two members. */
+export function isPauseState(state: string): boolean {
+  return state === stateNames.pauseBeforeMember || state === stateNames.pauseBeforeInstance;
+}
+
+const briefVerbs = ['Choose', 'Receive', 'Explain', 'Record', 'Begin with'];
+const briefEnds: readonly string[] = [stateNames.hopComplete, stateNames.hopFailed, stateNames.allInstancesReplaced];
+
+/** Returns whether a state of an upgrade only makes or records a decision, and so takes no noticeable time. */
+export function isBriefState(state: string): boolean {
+  return state.endsWith('?') || briefEnds.includes(state) || briefVerbs.some((verb) => state.startsWith(verb));
+}
