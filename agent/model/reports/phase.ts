@@ -1,4 +1,4 @@
-/** What an agent is doing, and the words for it in messages. */
+/** What an agent is doing, and the words for it in messages. agent/duties/phases.ts has the transitions. */
 import type { HealthVerdict } from '../rules/health.ts';
 
 export type AgentPhase =

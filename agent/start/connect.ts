@@ -1,0 +1,54 @@
+/** The first step of the agent's start: its access to the host, AWS and etcd. */
+import { createAws } from '../clients/aws/aws.ts';
+import { createInstances } from '../clients/aws/group.ts';
+import { createMetadata, identityOf } from '../clients/aws/metadata.ts';
+import { createRecord } from '../clients/aws/record.ts';
+import type { AgentBasics } from '../duties/basics.ts';
+import { createReports } from '../duties/reports.ts';
+import { withBackOff } from '../duties/view/backOff.ts';
+import { etcdOverHttp } from '../duties/view/etcdAccess.ts';
+import type { Upload } from '../host/bucket.ts';
+import { systemClock } from '../host/clock.ts';
+import { createDataVolume, needing } from '../host/dataVolume.ts';
+import { createHostTime } from '../host/hostTime.ts';
+import { releasesByChild } from '../host/installProcess.ts';
+import type { AgentEnvironment } from '../host/layout.ts';
+import { installedIn } from '../host/releases.ts';
+import { restoreByChild } from '../restore/restoreProcess.ts';
+
+/** Resolves once the instance metadata has said which instance and cluster this is. */
+export async function connect(
+  environment: AgentEnvironment,
+  { layout, log, enter }: Pick<AgentBasics, 'layout' | 'log' | 'enter'>,
+): Promise<AgentBasics> {
+  const metadata = createMetadata(environment.metadataEndpoint, layout.cluster);
+  const identity = await identityOf(metadata, (reason) =>
+    log('instance metadata not available yet', { reason }, 'warn'),
+  );
+  const aws = createAws(metadata, identity.homeRegion, environment.awsEndpoint);
+  const record = createRecord(aws, identity);
+  const clock = { ...systemClock, awsMs: aws.nowMs, preciseMs: createHostTime(aws.nowMs) };
+  const instancesIn = withBackOff((region) => createInstances(aws, region), clock);
+  const volume = createDataVolume(layout, environment.supervisor === 'systemd');
+  const upload: Upload = (...object) => aws.putObject(identity.bucket, ...object);
+  return {
+    identity,
+    clock,
+    log,
+    reports: createReports(),
+    enter,
+    layout,
+    volume,
+    releases: releasesByChild(installedIn(layout.releases)),
+    restore: restoreByChild,
+    etcd: etcdOverHttp,
+    metadata,
+    aws,
+    record,
+    instances: instancesIn(identity.region),
+    instancesIn,
+    download: (key, timeoutMs) => aws.object(identity.bucket, key, timeoutMs),
+    upload,
+    uploadData: needing(volume, upload),
+  };
+}

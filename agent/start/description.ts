@@ -1,0 +1,58 @@
+/** Collects what the agent says about itself: to the status endpoint, to the command `describe`, and to its duties. */
+import { answersReads } from '#model/rules/health.ts';
+import { mayHoldMember } from '../duties/process/disk.ts';
+import type { DutyState } from '../duties/table.ts';
+import { judge, type Observation } from '../duties/view/observe.ts';
+import { readJson } from '../host/files.ts';
+import type { Description, PhaseReport } from '../protocol.ts';
+import type { MemberParts } from './memberParts.ts';
+
+export interface Describer {
+  describe(observation: Observation): Description;
+  /** Adds the state of the duties to later descriptions. The agent answers before its duties have started. */
+  includeDuties(readState: () => DutyState): void;
+}
+
+const beforeDuties: DutyState = {
+  housekeeping: null,
+  dns: null,
+  foreignMembers: [],
+  latency: null,
+  archiveBehindMs: null,
+  data: null,
+};
+
+export function createDescriber(parts: MemberParts, agentVersion: string, readPhase: () => PhaseReport): Describer {
+  const { identity, layout, supervisor, transport, tuning, reports, backups, disk } = parts;
+  const userDataRevision = readJson<Pick<Description, 'userDataRevision'>>(layout.cluster)?.userDataRevision ?? 1;
+  let readDutyState = (): DutyState => beforeDuties;
+  return {
+    includeDuties(readState) {
+      readDutyState = readState;
+    },
+    describe: (observation) => ({
+      instanceId: identity.instanceId,
+      cluster: identity.cluster,
+      zone: identity.zone,
+      address: identity.address,
+      agentVersion,
+      userDataRevision,
+      ...readPhase(),
+      etcd: { pid: observation.pid, version: supervisor.version, ...supervisor.supervision },
+      member: observation.member,
+      transport: transport.own(),
+      tls: transport.state(),
+      advertisedName: tuning.advertisedName(),
+      health: judge(observation),
+      answersReads: answersReads(observation.seen),
+      seesNoLeader: observation.seesNoLeader === true,
+      problems: reports.all(),
+      database: observation.database,
+      ...readDutyState(),
+      lastBackupAt: backups.lastAt,
+      restoreTestedAt: backups.restoreTestedAt,
+      holdsData: mayHoldMember(disk),
+      command: null,
+    }),
+  };
+}
