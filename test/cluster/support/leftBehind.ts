@@ -64,7 +64,15 @@ async function databases({ localAws, outputs }: TestCluster): Promise<readonly C
 }
 
 function filesBelow(folder: string): readonly string[] {
-  return readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map((entry) => join(entry.parentPath, entry.name));
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(folder, entry.name);
+    if (entry.isFile()) return [path];
+    try {
+      return entry.isDirectory() ? filesBelow(path) : [];
+    } catch (error) {
+      // A running agent has deleted the folder since it was listed.
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+      throw error;
+    }
+  });
 }

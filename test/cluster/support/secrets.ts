@@ -111,7 +111,13 @@ function base64Of(part: Buffer): readonly string[] {
   return [...encoded, ...encoded.map((text) => text.replaceAll('+', '-').replaceAll('/', '_'))];
 }
 
-/** Reads the files one by one. */
+/** Reads the files one by one. Skips those that a running agent or etcd has renamed or deleted since they were listed. */
 export function* contentsOf(files: readonly string[], folder: string): Generator<Content> {
-  for (const file of files) yield { name: file.replace(`${folder}/`, ''), bytes: readFileSync(file) };
+  for (const file of files) {
+    try {
+      yield { name: file.replace(`${folder}/`, ''), bytes: readFileSync(file) };
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    }
+  }
 }
