@@ -1,4 +1,5 @@
 /** Measures the databases and volumes of all members while RestoreKeys writes, and allows only writes that fit. */
+
 import {
   type Capacity,
   type Demand,
@@ -9,6 +10,7 @@ import {
 } from '#model/data/spaceForKeys.ts';
 import { clientAddressesOf } from '#model/dns/addresses.ts';
 import { clientAt } from '../clients/etcd/currentClient.ts';
+import type { ListedMember } from '../clients/etcd/etcdAnswers.ts';
 import type { EtcdClient } from '../clients/etcd/etcdClient.ts';
 import { etcdQuotaBytes } from '../clients/etcd/etcdMetrics.ts';
 import { readFreeSpace } from '../duties/view/freeSpace.ts';
@@ -52,6 +54,7 @@ export function createSpaceWatch(context: CommandContext, isForced: boolean): Sp
   const reserves = new Map<string, number>();
   let writes: { readonly atMs: number; readonly bytes: number }[] = [];
   let members: readonly Member[] = [];
+  let others: readonly ListedMember[] = [];
   let otherVolumes: readonly Measured[] = [];
   let measured: readonly Measured[] = [];
   let [listedAtMs, measuredAtMs] = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY];
@@ -71,10 +74,11 @@ export function createSpaceWatch(context: CommandContext, isForced: boolean): Sp
   }
 
   async function list(): Promise<void> {
+    // If the list cannot be read, the members of the previous one are still watched.
     const listed = await clientAt(identity.address, callMs)
       .then(({ client }) => client.members())
-      .catch(() => ({ members: [] }));
-    const others = listed.members.filter(({ name }) => name !== '' && name !== identity.instanceId);
+      .catch(() => ({ members: others }));
+    others = listed.members.filter(({ name }) => name !== '' && name !== identity.instanceId);
     [members, otherVolumes] = await Promise.all([
       known([
         memberAt(identity.instanceId, identity.address),
