@@ -102,7 +102,7 @@ export function createUserCheck({
     const counted = memory.noted?.revision === noted.revision ? memory.noted.disables : null;
     const found = stronger(distrust, distrustSince(noted, seenIn(reading), disablesBetween(counted, reading.disables)));
     if (found !== undefined) {
-      // Without the setting, the operator goes on with auth by hand, so the note no longer proves what was given.
+      // Without the setting, the operator manages auth by hand, so the note no longer proves what was given.
       return save({
         ...state(),
         distrust: auth !== true && found === 'wasOff' ? 'passwords' : found,
