@@ -3,6 +3,7 @@
  * share.
  */
 import type { LambdaInvoke } from 'aws-cdk-lib/aws-stepfunctions-tasks';
+import { drainAllowanceMs } from '#model/dns/propagation.ts';
 import { dataSeconds, type MemberTimes } from './dataTime.ts';
 import { longestBriefly, lostCallback, newMemberUnreachable, unreachableBriefly } from './retryPolicies.ts';
 import { awaitStep, type MachineScope, type Path, type Payload } from './step.ts';
@@ -19,16 +20,19 @@ const marginSeconds = 60;
 /** Allowance in seconds for the tasks of one member that only read and write. */
 const otherTasksSeconds = 600;
 
-const goneSeconds = (props: MemberTimes) => props.memberHealthyTimeoutSeconds + marginSeconds;
+const usualSeconds = (props: MemberTimes) => props.memberHealthyTimeoutSeconds + marginSeconds;
+/** A leaving member drains first. */
+const goneSeconds = (props: MemberTimes) => usualSeconds(props) + drainAllowanceMs / 1_000;
 /** A new member transfers the whole database first. */
-const newMemberSeconds = (props: MemberTimes) => goneSeconds(props) + dataSeconds(props);
+const newMemberSeconds = (props: MemberTimes) => usualSeconds(props) + dataSeconds(props);
 
 /**
  * Returns the longest duration, in seconds, of the given number of waits for one member, with lost callbacks and the
  * tasks between.
  */
 export function longestWaitsSeconds(props: MemberTimes, waits: number): number {
-  return waits * ((1 + lostCallback.maxAttempts) * newMemberSeconds(props) + longestBriefly) + otherTasksSeconds;
+  const longestSeconds = Math.max(newMemberSeconds(props), goneSeconds(props));
+  return waits * ((1 + lostCallback.maxAttempts) * longestSeconds + longestBriefly) + otherTasksSeconds;
 }
 
 export interface MemberWaits {

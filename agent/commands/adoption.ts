@@ -1,4 +1,6 @@
 /** The steps of AdoptCluster. Each one derives its work from the members and the record, so any agent can repeat it. */
+
+import { longestPropagationMs } from '#model/dns/propagation.ts';
 import { type AdoptionRecord, hasReached } from '#model/record/adoption.ts';
 import { healthyVoters, membersOn, removalDecision } from '#model/rules/adoptionSteps.ts';
 import { called, type KnownMember } from '#model/rules/knownMembers.ts';
@@ -9,7 +11,7 @@ import { firstAnswering } from '../clients/etcd/currentClient.ts';
 import { addAgentUser, deleteAgentUser } from '../clients/etcd/etcdUsers.ts';
 import { dnsFacts } from '../duties/dns/clusterDns.ts';
 import type { WrittenSets } from '../duties/dns/dns.ts';
-import { awaitWithdrawn, longestPropagationMs } from '../duties/dns/withdrawal.ts';
+import { awaitWithdrawn } from '../duties/dns/withdrawal.ts';
 import { removeForAdoption } from '../duties/membership/adoption.ts';
 import { holdLockKeys, oldLeaderReason, releaseLockKeys } from '../duties/membership/oldLockKeys.ts';
 import { handOver } from '../duties/upkeep/handOver.ts';

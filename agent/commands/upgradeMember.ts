@@ -4,11 +4,11 @@
  * the step.
  */
 
+import { drainAllowanceMs } from '#model/dns/propagation.ts';
 import { sameStart } from '#model/record/start.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { type StepDecision, stepDecision, stepTimeoutMs } from '#model/versions/upgradeStep.ts';
 import { highestOf } from '#model/versions/versions.ts';
-import { longestPropagationMs } from '../duties/dns/withdrawal.ts';
 import { type RestartStep, restartMember } from '../duties/process/restartMember.ts';
 import { type ClusterState, type ClusterView, isAlone } from '../duties/view/clusterView.ts';
 import { judge } from '../duties/view/observe.ts';
@@ -27,12 +27,6 @@ import {
   undrainMember,
   unlessUnknown,
 } from './stepActions.ts';
-
-/**
- * A drain may exceed the step's timeout by this time, since the timeout can be shorter than Route 53 needs. The state
- * that waits for the step has a margin of 5 minutes.
- */
-const drainAllowanceMs = longestPropagationMs;
 
 /**
  * @throws Fault `UnsafeToStop` if the other members were not healthy in time (nothing was changed); `MemberNotUpgraded`
@@ -69,6 +63,7 @@ async function untilUpgraded(
   const longestMs = stepTimeoutMs(input.timeoutMs, dataSize(context.layout.dataDir));
   // After a restart of the agent, the time of the stop is unknown, so the timeout starts again.
   const beganAtMs = performance.now();
+  // The state that waits for the step has a margin of 5 minutes, which covers the allowance.
   const drainUntilMs = beganAtMs + longestMs + drainAllowanceMs;
   for (;;) {
     const deadline =

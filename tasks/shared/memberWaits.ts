@@ -3,6 +3,7 @@
  * @throws Fault as startUnderLock
  */
 
+import { drainAllowanceMs } from '#model/dns/propagation.ts';
 import { memberHealthyTimeoutMs } from '../aws/environment.ts';
 import type { Handler } from '../operations.ts';
 import { commandId } from './decide/commandIds.ts';
@@ -24,10 +25,10 @@ export const awaitNewMemberHealth: Handler<'awaitNewMemberHealth'> = async (task
     input: { members: [], etcdVersion: null, timeoutMs: memberHealthyTimeoutMs() },
   });
 
-/** Waits until the old member has left. Another member runs the command. */
+/** Waits until the old member has drained and left. Another member runs the command. */
 export const awaitMemberGone: Handler<'awaitMemberGone'> = async (task) =>
   startUnderLock(task, task.leaving.observer, {
     command: 'awaitMemberGone',
     id: commandId(task.execution, 'awaitMemberGone', task.leaving.old),
-    input: { name: task.leaving.old, timeoutMs: memberHealthyTimeoutMs() },
+    input: { name: task.leaving.old, timeoutMs: memberHealthyTimeoutMs() + drainAllowanceMs },
   });

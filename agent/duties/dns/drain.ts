@@ -2,12 +2,13 @@
 
 import { clientSetsIn, leadsTo } from '#model/dns/clientSets.ts';
 import { clusterDomain, isMarked } from '#model/dns/dnsRecords.ts';
+import { longestPropagationMs } from '#model/dns/propagation.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
 import type { AgentContext } from '../context.ts';
 import type { ClusterState } from '../view/clusterView.ts';
 import { dnsFacts, type Exceptions, reconcileDns } from './clusterDns.ts';
 import { nothingWritten, type ReconcileFacts, type WrittenSets } from './dns.ts';
-import { awaitWithdrawn, longestPropagationMs, type WaitLimits, type Withdrawal } from './withdrawal.ts';
+import { awaitWithdrawn, type WaitLimits, type Withdrawal } from './withdrawal.ts';
 
 export interface DrainLimits extends Pick<WaitLimits, 'wait'> {
   /** The caller's deadline, on the monotonic clock; absent: only the limits of the drain itself apply. */

@@ -8,6 +8,7 @@
 import { clientSetsIn, outdatedNames } from '#model/dns/clientSets.ts';
 import { canonicalName } from '#model/dns/dnsNames.ts';
 import type { RecordSet } from '#model/dns/dnsRecords.ts';
+import { longestPropagationMs, usualPropagationMs } from '#model/dns/propagation.ts';
 import type { HostedZone } from '../../clients/aws/hostedZone.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { WrittenSets } from './dns.ts';
@@ -40,10 +41,6 @@ export interface WaitLimits {
 
 /** How long failed writes are retried. */
 const retryForMs = 60_000;
-/** Changes "generally" reach all name servers within this time (API reference: ChangeResourceRecordSets). */
-const usualPropagationMs = 60_000;
-/** How long a change may be PENDING. */
-export const longestPropagationMs = 120_000;
 const mostUndone = 5;
 /** Added to the TTL, for requests in flight. */
 const marginMs = 1_000;
@@ -83,7 +80,12 @@ function follow(withdrawal: Withdrawal, zone: HostedZone, nowMs: () => number) {
   const { zoneId, domain, isWithdrawn } = withdrawal;
   let { ttlSeconds } = withdrawal;
   let accepted: Accepted | null = null;
-  let [attempts, undone, failure, failingSinceMs] = [0, 0, '', nowMs()];
+  let attempts = 0;
+  let undone = 0;
+  let failure = '';
+  let failingSinceMs = nowMs();
+  /** Why the last look for an undone change has failed; null: it has not. */
+  let readFailure: string | null = null;
   let pauseMs: number = pausesMs.first;
   const visibleInMs = () =>
     accepted?.desired.length === 0
@@ -124,9 +126,16 @@ function follow(withdrawal: Withdrawal, zone: HostedZone, nowMs: () => number) {
     if (change.doubt === null || nowMs() - change.atMs >= longestMs) change.propagatedAtMs = nowMs();
   }
 
-  /** A failed read changes nothing: the accepted change reaches the name servers without the API. */
+  /** A failed read does not prolong the wait: the accepted change reaches the name servers without the API. */
   async function checkUndone({ desired }: Accepted): Promise<void> {
-    const names = outdatedNames(await read().catch(() => []), desired, isWithdrawn);
+    let names: readonly string[];
+    try {
+      names = outdatedNames(await read(), desired, isWithdrawn);
+      readFailure = null;
+    } catch (error) {
+      readFailure = `the records could not be read again: ${(error as Error).message}`;
+      return;
+    }
     if (names.length === 0) return;
     undone++;
     failure = `another writer has changed ${names.join(', ')} back`;
@@ -151,7 +160,8 @@ function follow(withdrawal: Withdrawal, zone: HostedZone, nowMs: () => number) {
 
   function result(): Withdrawn {
     if (accepted === null) return { verdict: 'failed', reason: failure, attempts };
-    const reason = accepted.doubt ?? (visibleInMs() > 0 ? `the TTL of ${ttlSeconds} s has not passed` : '');
+    const reason =
+      accepted.doubt ?? readFailure ?? (visibleInMs() > 0 ? `the TTL of ${ttlSeconds} s has not passed` : '');
     return { verdict: reason === '' ? 'visible' : 'unconfirmed', reason, attempts };
   }
 

@@ -115,6 +115,15 @@ test('without the permission for GetChange, it waits for the usual minute and th
   expect(logged).toMatchObject({ event: 'drain not confirmed', reason: expect.stringContaining('AccessDenied') });
 });
 
+test('it does not claim success if it cannot see whether another writer has undone it', async () => {
+  const { drain, world } = await cluster();
+  setTimeout(() => {
+    world.failure = failing(/ListResourceRecordSets/, 'ServiceUnavailable');
+  }, 5_000);
+  const { logged } = await drain();
+  expect(logged).toMatchObject({ event: 'drain not confirmed', reason: expect.stringContaining('ServiceUnavailable') });
+});
+
 test('it does not wait for a change that stays PENDING', async () => {
   const { drain, route53 } = await cluster();
   route53.propagation.delayMs = 3_600_000;
