@@ -66,8 +66,7 @@ async function untilUpgraded(
   // The state that waits for the step has a margin of 5 minutes, which covers the allowance.
   const drainUntilMs = beganAtMs + longestMs + drainAllowanceMs;
   for (;;) {
-    const deadline =
-      (progress.stoppedAtMs ?? beganAtMs + Math.min(progress.drainMs ?? 0, drainAllowanceMs)) + longestMs;
+    const deadline = (progress.stoppedAtMs ?? beganAtMs + allowanceForDrainsMs(progress)) + longestMs;
     const view = await context.readClusterView();
     const swapped = await isSwapped(input, progress, context);
     if (context.isSuperseded()) await requireLock(context);
@@ -83,6 +82,11 @@ async function untilUpgraded(
     else if (decision.action === 'awaitHealthy') await ownHealth(input, deadline, progress, context);
     else await unlessUnknown(swapInTurn(input, binary, drainUntilMs, progress, context), progress, context);
   }
+}
+
+/** The timeout of a step does not include the wait for Route 53, by this member or by one that has the turn before it. */
+function allowanceForDrainsMs({ drainMs = 0, hasWaitedForTurn }: StepProgress): number {
+  return hasWaitedForTurn ? drainAllowanceMs : Math.min(drainMs, drainAllowanceMs);
 }
 
 /** Returns whether etcd was started as requested. Rolls it back and throws if it cannot become healthy that way. */

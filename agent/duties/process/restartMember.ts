@@ -53,6 +53,8 @@ export interface RestartProgress {
   drained: boolean;
   /** Milliseconds that all drains have taken. */
   drainMs?: number;
+  /** Whether the turn was ever another member's, which may have been draining. */
+  hasWaitedForTurn?: boolean;
 }
 
 /** Part of the turn's 30 s. */
@@ -75,7 +77,9 @@ export async function restartMember(
     async (turn) => ({ changed: false, result: await restartInTurn(restart, progress, turn, context) }),
     { drains: true },
   );
-  return taken.busy ?? taken.result;
+  if (taken.busy === null) return taken.result;
+  progress.hasWaitedForTurn = true;
+  return taken.busy;
 }
 
 async function restartInTurn(
