@@ -1,4 +1,4 @@
-/** Chooses the operator's flags for each start of etcd, tries new ones, and records the result (etcd/process/flagTrial.ts). */
+/** Chooses the operator's flags for each start of etcd, tries new ones, and records the result (model/process/flagTrial.ts). */
 import { exitCause, exitReason } from '#model/process/exits.ts';
 import { type Flags, sameFlags } from '#model/process/flags.ts';
 import {

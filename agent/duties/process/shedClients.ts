@@ -1,4 +1,4 @@
-/** Restarts etcd once if the other members commit without it, so that its clients move to them (etcd/rules/minority.ts). */
+/** Restarts etcd once if the other members commit without it, so that its clients move to them (model/rules/minority.ts). */
 import { missingFrom } from '#model/data/progress.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { isFresh, type MinorityStep, minorityStep, type Position, type Sighting } from '#model/rules/minority.ts';

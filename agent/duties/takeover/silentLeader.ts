@@ -1,7 +1,7 @@
 /**
  * Watches the notes of the leader's agent, and takes over the leadership within seconds if that agent hangs, has ended,
  * or alone does not reach AWS. Only the leader's agent archives writes, updates DNS, removes dead members, frees space
- * and keeps the users. etcd/rules/takeover.ts decides.
+ * and keeps the users. model/rules/takeover.ts decides.
  */
 import type { Sample } from '#model/data/markBook.ts';
 import { type PresenceRecord, presenceEveryMs } from '#model/record/presence.ts';

@@ -1,4 +1,4 @@
-/** Shares the answers of EC2 and Auto Scaling among all readers of an agent. etcd/rules/regionReads.ts decides their age. */
+/** Shares the answers of EC2 and Auto Scaling among all readers of an agent. model/rules/regionReads.ts decides their age. */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';

@@ -1,4 +1,4 @@
-/** Finds the signs that the last answers of EC2 and Auto Scaling are outdated (etcd/rules/regionReads.ts). */
+/** Finds the signs that the last answers of EC2 and Auto Scaling are outdated (model/rules/regionReads.ts). */
 
 import { type KnownMember, ownMembers } from '#model/rules/knownMembers.ts';
 import type { Signs } from '#model/rules/regionReads.ts';
