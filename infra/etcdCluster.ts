@@ -10,7 +10,7 @@ import type { EtcdClusterProps } from './cdk/etcdClusterProps.ts';
 import { stackNames } from './cdk/names.ts';
 import { givenNetwork, vpcOf } from './cdk/network/givenNetwork.ts';
 import { bundlesContext, bundlesIn } from './cdk/operations/builtBundles.ts';
-import { refuseTokensAcrossRegions, withoutConstructs } from './cdk/references.ts';
+import { refuseTokensAcrossRegions, withoutConstructs } from './cdk/settings/references.ts';
 import { refusal } from './cdk/settings/settingFields.ts';
 import {
   type GivenSettings,

@@ -68,11 +68,26 @@ const rules: readonly Rule[] = [
   },
   { who: /^tasks\//, may: within(pure, 'tasks/', 'agent/protocol', 'node:') },
   { who: /^workflows\//, may: within(pure, 'workflows/', 'tasks/operations.ts', 'aws-cdk-lib', 'constructs') },
-  // The build of the package includes the local page.
-  { who: /^infra\/package\/command/, may: /^(?!test\/)/ },
-  { who: /^infra\/(?!local\/)/, may: /^(?!infra\/local\/|test\/)/ },
-  { who: /^infra\/local\//, may: /^(?!test\/)/ },
+  { who: /^infra\//, may: /^(?!test\/)/ },
 ];
+/** The rooms of `infra/`, from the top. A file may import from its own room, and from those below it. */
+const infraRooms = [
+  /^infra\/package\/(bin|command|node20|sbom)\./,
+  /^infra\/local\//,
+  /^infra\/cli\//,
+  /^infra\/(app|synthesize|etcdCluster)\./,
+  /^infra\/cdk\/stacks\//,
+  /^infra\/cdk\/monitoring\//,
+  /^infra\/cdk\/members\//,
+  /^infra\/cdk\/network\//,
+  /^infra\/cdk\/customResources\//,
+  /^infra\/cdk\/operations\//,
+  /^infra\/cdk\/(etcdClusterProps|userGrants)\./,
+  /^infra\/cdk\/settings\//,
+  /^infra\/cdk\/names\./,
+  /^infra\/package\/(install|packaged)\./,
+];
+const floorOf = (file: string) => infraRooms.findIndex((room) => room.test(file));
 /** Allowed sources of type-only imports: decisions use the types of the tasks. */
 const typesOnly: readonly (readonly [who: RegExp, from: RegExp])[] = [
   [decisions, /^(tasks\/(\w+\/)?(tasks|operations)\.ts|agent\/protocol)/],
@@ -112,6 +127,14 @@ describe('imports', () => {
       return rule !== undefined && !rule.may.test(from);
     });
     expect(wrong.map(({ file, from }) => `${file} imports ${from}`)).toEqual([]);
+  });
+
+  test('inside infra never run back up', () => {
+    expect(code.filter((file) => file.startsWith('infra/') && floorOf(file) < 0)).toEqual([]);
+    const upward = imports.filter(
+      ({ file, from }) => file.startsWith('infra/') && from.startsWith('infra/') && floorOf(from) < floorOf(file),
+    );
+    expect(upward.map(({ file, from }) => `${file} imports ${from}`)).toEqual([]);
   });
 
   test('of decisions and adapters are type-only', () => {

@@ -1,4 +1,4 @@
-/** The properties of the construct. infra/cdk/references.ts converts the constructs among them. */
+/** The properties of the construct. infra/cdk/settings/references.ts converts the constructs among them. */
 import type { IAutoScalingGroup } from 'aws-cdk-lib/aws-autoscaling';
 import type { IConnectable, IMachineImage, ISecurityGroup, ISubnet, IVpc, SubnetSelection } from 'aws-cdk-lib/aws-ec2';
 import type { ArnPrincipal, IRole, IUser } from 'aws-cdk-lib/aws-iam';

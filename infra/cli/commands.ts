@@ -59,7 +59,7 @@ const commands: Readonly<Record<string, Command>> = {
 };
 
 function program(file: URL): Command['load'] {
-  return async () => (await import('../package/node24.ts')).withNode24(file);
+  return async () => (await import('./shared/node24.ts')).withNode24(file);
 }
 
 const usage = `Usage: ${commandLine('COMMAND')} [options]

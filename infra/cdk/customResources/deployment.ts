@@ -9,13 +9,21 @@ import { authorityPartition } from '#model/record/authorityRecord.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
 import type { SettingsProperties } from '../../../tasks/deploy/decide/clusterSettings.ts';
 import { unusedFolders } from '../../../tasks/deploy/decide/unusedFolders.ts';
-import type { AgentRelease } from '../members/userData.ts';
 import type { AgentBundle } from '../operations/builtBundles.ts';
 import { allowing, itemsOf, joined, ofMachine, ownItems, type Resources } from '../operations/grants.ts';
 import type { Machines } from '../operations/machines.ts';
 import { grantOf, ofObjects } from '../operations/permissions.ts';
 import type { Settings } from '../settings/settings.ts';
 import type { CustomResources } from './customResources.ts';
+
+export interface AgentRelease {
+  /** Home region of the cluster, which has the bucket. */
+  readonly region: string;
+  readonly bucket: string;
+  readonly key: string;
+  /** SHA-256 of the bundle in hex, which the instance verifies. */
+  readonly sha256: string;
+}
 
 export interface PublishedAgent extends AgentRelease {
   /** Instances must not boot before this resource exists. */

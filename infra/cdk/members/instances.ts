@@ -21,6 +21,7 @@ import { Key } from 'aws-cdk-lib/aws-kms';
 import type { Construct } from 'constructs';
 import { clusterTag, groupNameOf, terminationHook } from '../../../agent/protocol.ts';
 import { widestLimits } from '../customResources/capacity.ts';
+import type { AgentRelease } from '../customResources/deployment.ts';
 import { memberRoleName } from '../names.ts';
 import type { Network } from '../network/network.ts';
 import { acceptFinding } from '../operations/wildcards.ts';
@@ -28,7 +29,7 @@ import { proxyOf } from '../settings/accountSettings.ts';
 import { isBurstable } from '../settings/instanceTypes.ts';
 import type { Place } from '../settings/regions.ts';
 import type { Settings } from '../settings/settings.ts';
-import { type AgentRelease, dataDevice, userData } from './userData.ts';
+import { dataDevice, userData } from './userData.ts';
 
 /** Maximum time for which a terminating instance waits until its member can leave safely. */
 const leaveTimeout = Duration.minutes(15);

@@ -7,6 +7,7 @@ import type { CfnDocument } from 'aws-cdk-lib/aws-ssm';
 import type { Capacity } from '../../../tasks/deploy/decide/groupSizes.ts';
 import { mostMembers } from '../../../tasks/regions/decide/regionLayout.ts';
 import { type CapacityProps, setCapacity } from '../customResources/capacity.ts';
+import type { AgentRelease } from '../customResources/deployment.ts';
 import { certifierName, namedArn } from '../names.ts';
 import type { Network } from '../network/network.ts';
 import type { Place } from '../settings/regions.ts';
@@ -16,7 +17,6 @@ import { grantToAgents } from './agentPermissions.ts';
 import { createCommandDocument } from './commandDocument.ts';
 import { createImage } from './image.ts';
 import { createGroup, createInstanceRole } from './instances.ts';
-import type { AgentRelease } from './userData.ts';
 
 export interface MembersProps extends CapacityProps {
   readonly settings: Settings;

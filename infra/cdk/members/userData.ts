@@ -9,19 +9,12 @@
 import { UserData } from 'aws-cdk-lib/aws-ec2';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { type ClusterPlace, groupNameOf, terminationHook } from '../../../agent/protocol.ts';
-import { type HttpProxy, proxyVariables, useProxy } from '../network/proxy.ts';
+import type { AgentRelease } from '../customResources/deployment.ts';
+import { proxyVariables, useProxy } from '../network/proxy.ts';
+import type { HttpProxy } from '../settings/accountSettings.ts';
 import { agentUnit, agentWrites, mountGuard } from './agentUnit.ts';
 import { launcher } from './launcher.ts';
 import { userDataRevision } from './revisions.ts';
-
-export interface AgentRelease {
-  /** Home region of the cluster, which has the bucket. */
-  readonly region: string;
-  readonly bucket: string;
-  readonly key: string;
-  /** SHA-256 of the bundle in hex, which the instance verifies. */
-  readonly sha256: string;
-}
 
 export interface FirstBoot {
   /** Region of the instance. */

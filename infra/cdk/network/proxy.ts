@@ -2,13 +2,7 @@
  * HTTP proxy for connections of an instance to AWS and to package repositories. Members connect to each other directly:
  * etcd runs without these variables, and the agent only uses the proxy for AWS and for etcd releases.
  */
-
-export interface HttpProxy {
-  /** `http://HOST:PORT` */
-  readonly url: string;
-  /** Hosts that are contacted directly, such as VPC endpoints. Domains begin with a dot. */
-  readonly except: readonly string[];
-}
+import type { HttpProxy } from '../settings/accountSettings.ts';
 
 /** Instance metadata must not be read through a proxy, which would return its own role (Systems Manager user guide). */
 const always = ['169.254.169.254', 'localhost', '127.0.0.1'];

@@ -2,7 +2,6 @@
 import * as v from 'valibot';
 import { clusterTag } from '../../../agent/protocol.ts';
 import { choice, name, whole } from '../../../tasks/input/readers.ts';
-import type { HttpProxy } from '../network/proxy.ts';
 import { names, orToken, resource, setting, size } from './settingFields.ts';
 import { isToken } from './tokens.ts';
 
@@ -80,6 +79,13 @@ export const accountFields = {
     [],
   ),
 } as const;
+
+export interface HttpProxy {
+  /** `http://HOST:PORT` */
+  readonly url: string;
+  /** Hosts that are contacted directly, such as VPC endpoints. Domains begin with a dot. */
+  readonly except: readonly string[];
+}
 
 /** Returns the proxy, or undefined if instances connect directly. */
 export function proxyOf({

@@ -1,7 +1,7 @@
 /** The text of docs/construct.md, from the doc comments of the construct and the table of its references. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { references } from '../references.ts';
+import { references } from './references.ts';
 
 export function constructPage(): string {
   const [props = '', construct = ''] = ['cdk/etcdClusterProps.ts', 'etcdCluster.ts'].map((file) =>
@@ -16,7 +16,7 @@ export function constructPage(): string {
   const others = settings.flatMap(([name, types]) => (types.length > 0 ? [] : [name]));
   return `# The construct
 
-<!-- Written by \`npm run docs\` from infra/etcdCluster.ts, infra/cdk/etcdClusterProps.ts and infra/cdk/references.ts. -->
+<!-- Written by \`npm run docs\` from infra/etcdCluster.ts, infra/cdk/etcdClusterProps.ts and infra/cdk/settings/references.ts. -->
 
 \`new EtcdCluster(scope, id, props)\` creates a cluster [in your own CDK app](clients.md#in-your-own-cdk-app).
 

@@ -1,9 +1,9 @@
 /** Checks settings that are valid individually but not in combination. Pure. */
 
 import { leastVolume, mebibyte } from '#model/data/volumeSpace.ts';
-import { type DataVolume, volumeProblem } from '../members/volumes.ts';
 import { refusal } from './settingFields.ts';
 import { isOfOtherRegion } from './tokens.ts';
+import { type DataVolume, volumeProblem } from './volumeLimits.ts';
 
 /** Inbound rules of a security group (VPC user guide: Amazon VPC quotas, Security groups). */
 export const ruleQuota = { usual: 60, most: 1_000 } as const;

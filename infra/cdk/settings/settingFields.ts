@@ -26,7 +26,7 @@ export function setting(schema: Schema, text: string, constant?: v.Default<Schem
   return v.optional(v.pipe(schema, v.description(text)), constant);
 }
 
-/** Also accepts a token of the CDK, whose value only AWS can check. infra/cdk/references.ts lists these settings. */
+/** Also accepts a token of the CDK, whose value only AWS can check. infra/cdk/settings/references.ts lists these settings. */
 export function orToken(
   schema: v.GenericSchema<string> & { readonly message?: v.ErrorMessage<v.CustomIssue> | undefined },
 ) {

@@ -32,13 +32,13 @@ import { createLoadBalancer, type LoadBalancer } from '../network/loadBalancer.t
 import { acceptNetworkFindings, createNetwork, type GivenNetwork, type Network } from '../network/network.ts';
 import { publishVpc } from '../network/peering.ts';
 import { createAuthorityKeys } from '../operations/authorityKeys.ts';
-import { createCertificateAuthority } from '../operations/certificates.ts';
 import { createOperationFunctions, recoverySize } from '../operations/functions.ts';
 import { createMachines } from '../operations/machines.ts';
 import { createUsers, type Users } from '../operations/users.ts';
 import { adoptionProperty } from '../settings/adoptionSettings.ts';
 import { flagsProperty } from '../settings/flagSettings.ts';
 import { returns, type Settings } from '../settings/settings.ts';
+import { createCertificateAuthority } from './certificateAuthority.ts';
 import { createOutputs, outputFirstBootstrap, publishOutputs } from './clusterOutputs.ts';
 import { RegionStack, type RegionStackProps } from './regionStack.ts';
 import { createBucket, createRecordTable } from './storage.ts';

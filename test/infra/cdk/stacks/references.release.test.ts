@@ -14,7 +14,7 @@ import { AwsSolutionsChecks } from 'cdk-nag';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { bundlesContext } from '../../../../infra/cdk/operations/builtBundles.ts';
 import { buildBundles } from '../../../../infra/cdk/operations/bundles.ts';
-import { references, withoutConstructs } from '../../../../infra/cdk/references.ts';
+import { references, withoutConstructs } from '../../../../infra/cdk/settings/references.ts';
 import { parseSettings } from '../../../../infra/cdk/settings/settings.ts';
 import { EtcdCluster, type EtcdClusterProps } from '../../../../infra/etcdCluster.ts';
 import { newFolder } from '../../../folders.ts';

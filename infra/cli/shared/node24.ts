@@ -6,10 +6,10 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSy
 import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import lockfile from '../../package-lock.json' with { type: 'json' };
-import { onInterruption } from '../cli/shared/exit.ts';
-import type { Invocation } from '../cli/shared/invocation.ts';
-import { userCache } from './packaged.ts';
+import lockfile from '../../../package-lock.json' with { type: 'json' };
+import { userCache } from '../../package/packaged.ts';
+import { onInterruption } from './exit.ts';
+import type { Invocation } from './invocation.ts';
 
 /** Returns a command whose program parses the options itself. */
 export function withNode24(program: URL): { parse(args: readonly string[]): Invocation } {

@@ -11,12 +11,12 @@ import { authorityPartition } from '#model/record/authorityRecord.ts';
 import { keptGenerations } from '../../../tasks/certificates/decide/authority.ts';
 import type { CustomResources } from '../customResources/customResources.ts';
 import { certifierName, clientCertifierName, memberRoleName, signerRoleName } from '../names.ts';
+import { suffixOf } from '../operations/authorityKeys.ts';
+import { clientAliases } from '../operations/clientCertificates.ts';
+import { createFunction, type FunctionDefaults } from '../operations/functions.ts';
+import { allowing, type Grant, itemsOf, joined, type Resources } from '../operations/grants.ts';
+import { grantOf } from '../operations/permissions.ts';
 import type { Settings } from '../settings/settings.ts';
-import { suffixOf } from './authorityKeys.ts';
-import { clientAliases } from './clientCertificates.ts';
-import { createFunction, type FunctionDefaults } from './functions.ts';
-import { allowing, type Grant, itemsOf, joined, type Resources } from './grants.ts';
-import { grantOf } from './permissions.ts';
 
 export interface CertificateProps {
   readonly settings: Settings;
@@ -35,7 +35,7 @@ export interface Signers {
   readonly signer: LambdaFunction;
   /** For instances, which invoke it by its name. */
   readonly certifier: LambdaFunction;
-  /** For services: see clientCertificates.ts. */
+  /** For services: see operations/clientCertificates.ts. */
   readonly clientAlias: (name: string) => string;
 }
 
