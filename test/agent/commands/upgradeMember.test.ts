@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
+import { drainAllowanceMs } from '#model/dns/propagation.ts';
 import type { DrainLimits } from '../../../agent/duties/dns/drain.ts';
 import { freeTurns } from '../duties/freeTurns.ts';
 import { failing, put } from './fakeMember.ts';
@@ -71,11 +72,6 @@ test.each<[string, Partial<World>, object, string[]]>([
 
 test.each<[string, object, object]>([
   ['the lock cannot be read', { record: { readLock: failing('throttled') } }, unsafe('')],
-  [
-    'another agent has the turn',
-    { turns: { take: async () => ({ busy: 'i-2 has the turn' }) } },
-    unsafe('i-2 has the turn'),
-  ],
   ['its turn has expired', { turns: freeTurns({ check: () => expect.unreachable() }) }, unsafe('')],
   [
     'the others do not list it',
@@ -86,6 +82,13 @@ test.each<[string, object, object]>([
   const { upgrade, events, context } = running(older);
   Object.assign(context, parts);
   expect(await upgrade()).toEqual({ ...outcome, ms: 5_000 });
+  expect(events).not.toContain(newer);
+});
+
+test('the step also waits for the drain of another member that has the turn', async () => {
+  const { upgrade, events, context } = running(older);
+  Object.assign(context, { turns: { take: async () => ({ busy: 'i-2 has the turn' }) } });
+  expect(await upgrade()).toEqual({ ...unsafe('i-2 has the turn'), ms: 5_000 + drainAllowanceMs });
   expect(events).not.toContain(newer);
 });
 

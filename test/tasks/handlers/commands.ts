@@ -1,5 +1,6 @@
 /** The commands that tasks send to agents, and what they conclude from Run Command's responses. */
 import { expect, test, vi } from 'vitest';
+import { drainAllowanceMs } from '#model/dns/propagation.ts';
 import type { TaskName } from '../../../tasks/operations.ts';
 import { commands } from './agents.ts';
 import { pass, skipTimers } from './clock.ts';
@@ -29,7 +30,7 @@ export function commandTests(): void {
   test.each<[TaskName, string, string, object]>([
     ['awaitNewMember', 'awaitNewMember', 'i-2', { knownMembers: ['i-1', 'i-2'], timeoutMs }],
     ['awaitNewMemberHealth', 'awaitHealthy', 'i-3', { members: [], etcdVersion: null, timeoutMs }],
-    ['awaitMemberGone', 'awaitMemberGone', 'i-3', { name: 'i-1', timeoutMs }],
+    ['awaitMemberGone', 'awaitMemberGone', 'i-3', { name: 'i-1', timeoutMs: timeoutMs + drainAllowanceMs }],
     ['installRelease', 'installRelease', 'i-1', { version: '3.6.17' }],
     ['upgradeMember', 'upgradeMember', 'i-1', { version: '3.6.17', snapshotCount: 5, v2Api: true, timeoutMs }],
     ['backUpMember', 'backUp', 'i-1', { operation: 'own-before-minor-3.6.17', timeoutMs: 3_600_000 }],
