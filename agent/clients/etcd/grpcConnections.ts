@@ -26,6 +26,11 @@ export interface Connection {
 const idleMs = 60_000;
 /** Calls with a longer timeout share another connection, so that the observations never queue behind them. */
 const longestQuickMs = 10_000;
+/**
+ * In MB. Node fails new calls while more than this waits to be sent (its documentation: http2.connect). With the default
+ * of 10, a few large values of a restore would do that, also to the agent's other calls.
+ */
+const maxSessionMemory = 256;
 const shared = new WeakMap<TlsIdentity | typeof anonymous, Map<string, Connection>>();
 const anonymous = {};
 /** Health checks open a connection each time, and need not parse the same certificates for it. */
@@ -36,17 +41,18 @@ type Connect = () => ClientHttp2Session;
 /** Loads node:http2 and node:tls on first use. */
 async function connectorOf({ url, tls }: GrpcPlace): Promise<Connect> {
   const { connect } = await import('node:http2');
-  if (tls === null) return () => connect(url);
+  if (tls === null) return () => connect(url, { maxSessionMemory });
   const options = { cert: tls.certificate, key: tls.key, ca: tls.authorities, minVersion: 'TLSv1.2' } as const;
   const { createSecureContext, checkServerIdentity } = await import('node:tls');
   const secureContext = contexts.get(tls) ?? createSecureContext(options);
   contexts.set(tls, secureContext);
   const { serverAddress } = tls;
-  if (serverAddress === undefined) return () => connect(url, { ...options, secureContext });
+  if (serverAddress === undefined) return () => connect(url, { ...options, secureContext, maxSessionMemory });
   return () =>
     connect(url, {
       ...options,
       secureContext,
+      maxSessionMemory,
       checkServerIdentity: (_host, certificate) => checkServerIdentity(serverAddress, certificate),
     });
 }

@@ -110,7 +110,8 @@ describe.each(isAll ? ['3.3.27', '3.5.36', '3.7.4'] : ['3.5.36'])('etcd %s', (ve
       await raiseQuota(96);
       expect(await restore(keys)).toMatchObject({ written: keys.length - written, unchanged: written });
     },
-    120_000,
+    // The smallest values are 35,000 keys.
+    600_000,
   );
 
   test('it stops if another client takes the space after the comparison', async () => {

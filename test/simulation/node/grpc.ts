@@ -23,8 +23,9 @@ export interface GrpcServer {
 export function http2Of(owner: SimulatedProcess): object {
   const { network } = owner.machine;
   return {
-    connect(url: string, client: Presented | null = null) {
-      const { hostname, port } = new URL(url);
+    connect(url: string, options: Presented) {
+      const { protocol, hostname, port } = new URL(url);
+      const client = protocol === 'https:' ? options : null;
       const place = `${hostname}:${port}`;
       const route = routeTo(owner, place);
       const later: Later = (work) => route(() => owner.guard(work));

@@ -1,5 +1,8 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http2';
+import type { AddressInfo } from 'node:net';
 import { type Duplex, Readable } from 'node:stream';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { type GrpcRequest, grpcMessage, grpcMessages } from '../../../../agent/clients/etcd/grpc.ts';
 import { deadlines } from '../../host/builtins.ts';
 import { frame, type GrpcReply, grpcReplies, identity, streamed } from './wire.ts';
@@ -15,7 +18,26 @@ test('a call sends one frame with the headers of gRPC, over TLS 1.2 or later', a
   expect(calls).toEqual([{ headers: { ...headers, token: 't' }, body: Buffer.from('00000000026f6b', 'hex') }]);
   expect(sessions).toMatchObject([{ url }]);
   const options = { cert: 'CERTIFICATE', key: 'KEY', ca: 'CA', minVersion: 'TLSv1.2' };
-  expect(sessions[0]?.options).toEqual({ ...options, secureContext: { of: options } });
+  expect(sessions[0]?.options).toMatchObject({ ...options, secureContext: { of: options } });
+});
+
+test('calls succeed while large messages wait to be sent on their connection', async () => {
+  const server = createServer().listen(0, '127.0.0.1');
+  server.on('session', (session) => onTestFinished(() => session.destroy()));
+  server.on('stream', (stream) => {
+    stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' })).on('error', () => {});
+    stream.resume().on('end', () => {
+      if (stream.destroyed) return;
+      stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
+      stream.end(frame(ok));
+    });
+  });
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const place = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, tls: null, timeoutMs: 60_000 };
+  await call(place);
+  const large = Array.from({ length: 16 }, () => call({ ...place, message: Buffer.alloc(1_400_000) }));
+  expect((await Promise.all([...large, call(place)])).map(String)).toEqual(Array(17).fill('ok'));
 });
 
 test.each([1, 6, 100])('messages are reassembled from chunks of %d bytes', async (size) => {
@@ -54,7 +76,7 @@ describe('a connection', () => {
     const { sessions } = grpcReplies(...Array(8).fill(ok));
     const changes = [{}, { url: 'https://other' }, { tls: { ...identity } }, { tls: null }];
     for (const change of [...changes, ...changes]) await call(change);
-    expect(sessions.map(({ options }) => options !== undefined)).toEqual([true, true, true, false]);
+    expect(sessions.map(({ options = {} }) => 'cert' in options)).toEqual([true, true, true, false]);
   });
 
   test('does not keep the process alive, and is closed after an idle minute', async () => {
