@@ -37,7 +37,7 @@ export async function prepareDowngrade(
       const { server: version, cluster, storage } = await etcdVersionAt(address, callTimeoutMs);
       if (cluster === clusterVersion && storage === clusterVersion) return { member };
       last = `it reports the cluster version ${cluster} and the storage version ${storage}`;
-      if (cluster !== clusterVersion) {
+      if (cluster !== clusterVersion && !context.isAbandoned()) {
         await requireLock(context);
         await enableDowngrade({ address, version }, clusterVersion);
       }

@@ -69,21 +69,23 @@ export function createCommands(options: CommandsOptions): CommandReceiver {
   const fencing = createFencing(state);
   const running = new Map<string, Promise<CommandOutcome>>();
 
-  /** @param waitedMs time since an earlier agent received it */
-  function run(stored: StoredCommand, waitedMs = 0): Promise<CommandOutcome> {
+  /** @param isResumed whether an earlier agent has received it */
+  function run(stored: StoredCommand, isResumed = false): Promise<CommandOutcome> {
     const { envelope, entry } = stored;
     const known = running.get(entry.id);
     if (known !== undefined) return known;
     const taskTokens = () => ledger.find(entry.id)?.taskTokens ?? [];
     const over = new Set<string>();
-    const isAbandoned = () => over.size > 0 && taskTokens().every((token) => over.has(token));
-    const beat = setInterval(
-      () => {
-        for (const token of taskTokens()) void tokens.heartbeat(token).then((waits) => waits || over.add(token));
-      },
-      (envelope.heartbeatSeconds ?? defaultHeartbeatSeconds) * 1000,
-    );
-    const outcome = execute(envelope, performance.now() - waitedMs, isAbandoned)
+    // The execution can have been stopped while no agent ran.
+    let isUnconfirmed = isResumed;
+    const isAbandoned = () => isUnconfirmed || (over.size > 0 && taskTokens().every((token) => over.has(token)));
+    async function sendHeartbeats(): Promise<void> {
+      await Promise.all(taskTokens().map(async (token) => (await tokens.heartbeat(token)) || over.add(token)));
+      isUnconfirmed = false;
+    }
+    const beat = setInterval(sendHeartbeats, (envelope.heartbeatSeconds ?? defaultHeartbeatSeconds) * 1000);
+    if (isResumed) void sendHeartbeats();
+    const outcome = execute(envelope, performance.now() - (isResumed ? sinceMs(stored) : 0), isAbandoned)
       .then((result): CommandOutcome => ({ status: 'succeeded', result }), failed)
       .then((ended) => {
         clearInterval(beat);
@@ -183,7 +185,7 @@ export function createCommands(options: CommandsOptions): CommandReceiver {
       for (const stored of ledger.unfinished()) {
         const { id, outcome } = stored.entry;
         log('command resumed', { id, outcome: outcome.status });
-        if (outcome.status === 'running') void run(stored, sinceMs(stored));
+        if (outcome.status === 'running') void run(stored, true);
         else deliver(stored, outcome);
       }
     },

@@ -7,6 +7,7 @@ import {
   spaceRefusal,
   spaceWarnings,
   tightestSpace,
+  unknownQuotaRefusal,
   withKey,
 } from '#model/data/spaceForKeys.ts';
 import { Fault } from '#model/reports/faults.ts';
@@ -14,7 +15,7 @@ import { clientAt } from '../clients/etcd/currentClient.ts';
 import { createKey, hasLease, type KeyServer, putKey, readKey, type StoredKey } from '../clients/etcd/etcdKeys.ts';
 import type { PutKeys } from '../protocol/recovery.ts';
 import type { Commands } from '../protocol.ts';
-import type { CommandContext } from './commandContext.ts';
+import { abandonedReason, type CommandContext } from './commandContext.ts';
 import { createSpaceWatch, type SpaceWatch } from './spaceWatch.ts';
 
 const callMs = 3_000;
@@ -22,6 +23,8 @@ const callMs = 3_000;
 const downloadMs = 3_600_000;
 /** Ends the command with its progress before the state times out after an hour (workflows/restoreKeys.ts). */
 const longestMs = 3_420_000;
+/** A task that has only lost its callback sends the command again within this time. */
+const resentWithinMs = 300_000;
 const atOnce = 16;
 /** Limits the agent's memory if the values are large. */
 const batchBytes = 16 * 1024 ** 2;
@@ -31,7 +34,7 @@ const [listedKeys, listedLength] = [20, 150];
 /**
  * Compares all keys first, and writes those that differ only if they fit. Can be repeated. Keys that the first attempt
  * has written then count as unchanged.
- * @throws Fault `PreflightFailed` if they do not fit; `CommandFailed` with the number of written keys
+ * @throws Fault `PreflightFailed` if they do not fit, or the quota is unknown; `CommandFailed` with the number of written keys
  */
 export async function putKeys(
   { object, ...options }: Commands['putKeys']['input'],
@@ -49,6 +52,7 @@ export async function putKeys(
     for await (const batch of batchesIn(content)) {
       if (clock.monotonicMs() - receivedAtMs > longestMs)
         throw new Error(`the keys take more than ${longestMs / 60_000} minutes. Use longer prefixes`);
+      await awaitExecution(context);
       yield batch;
     }
   }
@@ -62,10 +66,10 @@ export async function putKeys(
     throw new Fault('CommandFailed', text);
   };
   await compareAll(batches(), place, options, planned).catch(stopped);
-  const capacities = await watch.measure();
+  const capacities = await watch.measure().catch(stopped);
   const space = tightestSpace(capacities, planned.demand());
-  const refusal = spaceRefusal(space);
-  const warnings = [...(refusal === null ? [] : [refusal]), ...spaceWarnings(capacities, space)];
+  const refusal = spaceRefusal(space) ?? unknownQuotaRefusal(capacities);
+  const warnings = [...(refusal === null ? [] : [refusal]), ...spaceWarnings(space)];
   const warned = warnings.length > 0 && { warnings };
   if (options.dryRun) return { ...planned.result(), written: 0, dryRun: true, ...(space && { space }), ...warned };
   if (planned.result().written === 0) return planned.result();
@@ -73,6 +77,17 @@ export async function putKeys(
   await writeAll(batches(), place, options, watch, progress).catch(stopped);
   // The writes end in any order.
   return { ...progress.result(), differing: planned.result().differing ?? [] };
+}
+
+/**
+ * Pauses after an operator has stopped the execution.
+ * @throws Error if no task sends the command again
+ */
+async function awaitExecution({ isAbandoned, clock }: CommandContext): Promise<void> {
+  for (let waitedMs = 0; isAbandoned(); waitedMs += 1_000) {
+    if (waitedMs >= resentWithinMs) throw new Error(abandonedReason);
+    await clock.sleep(1_000);
+  }
 }
 
 type Batches = AsyncIterable<readonly StoredKey[]>;

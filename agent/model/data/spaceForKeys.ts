@@ -100,10 +100,15 @@ export function spaceRefusal(space: Space | null): string | null {
   return `${spaceText(space)}. ${remedyOf(space, ` by ${lackingMiB} MiB or more`)}, or restore fewer keys. With "ignore": ["space"], as many keys as fit are written`;
 }
 
-/** Returns what is unknown or only estimated. */
-export function spaceWarnings(capacities: readonly Capacity[], space: Space | null): readonly string[] {
-  if (space === null || !capacities.some(({ limit }) => limit === 'quota'))
-    return ['no member has reported the size of its database, so the keys were not compared with the quota'];
+/** Returns why no key may be written without knowing the quota; null if it is known. */
+export function unknownQuotaRefusal(capacities: readonly Capacity[]): string | null {
+  if (capacities.some(({ limit }) => limit === 'quota')) return null;
+  return 'no member has reported the size of its database, so the keys may not fit into the quota. Try again. With "ignore": ["space"], they are written anyway';
+}
+
+/** Returns what is only estimated. */
+export function spaceWarnings(space: Space | null): readonly string[] {
+  if (space === null) return [];
   const isTight = space.neededBytes <= space.freeBytes && usualFactor * space.neededBytes > space.freeBytes;
   return isTight ? [`${spaceText(space)}. etcd may need more, and the restore then stops before the end`] : [];
 }

@@ -197,3 +197,15 @@ test('a rollback does not end while an instance has the turn to join', async () 
   expect(await resultAfter(1_000, removeAdoptionMember(step, context))).toEqual({ round: 3, isDone: true });
   expect(take).toHaveBeenCalledTimes(2);
 });
+
+test('a stopped execution takes no turn to remove an old member, until a task sends the step again', async () => {
+  const { context, take } = cluster('n1 n2 n3 o1', 'removing');
+  let isStopped = true;
+  take.mockResolvedValue({ busy: 'n2 has the turn' });
+  const ended = removeAdoptionMember(step, { ...context, isAbandoned: () => isStopped }).catch((error) => error);
+  await vi.advanceTimersByTimeAsync(5_000);
+  expect(take).not.toHaveBeenCalled();
+  isStopped = false;
+  await resultAfter(5_000, ended);
+  expect(take).toHaveBeenCalled();
+});

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { putKeys } from '../../../agent/commands/putKeys.ts';
 import { contextWith, fakeEtcd, type Parts, versionOf } from './fakeMember.ts';
 import { startMs } from './fakeTime.ts';
@@ -7,11 +7,24 @@ import { startMs } from './fakeTime.ts';
 const keys = Array.from({ length: 17 }, (_, index) => ({ key: btoa(`k${index}`), value: btoa(`v${index}`) }));
 const lines = [...keys, { key: 'leased', lease: '5' }].map((key) => JSON.stringify(key));
 
-async function written(object: string, onPut: (body: string) => object | number, parts: Parts = {}) {
-  const { address } = await fakeEtcd({ ...versionOf('3.5.36'), 'GRPC /kv/range': {}, 'GRPC /kv/put': onPut });
+const empty = {
+  ...versionOf('3.5.36'),
+  'GRPC /kv/range': {},
+  'GRPC /cluster/member/list': { header: { cluster_id: '1' }, members: [] },
+  'GRPC /maintenance/status': { dbSize: '0', dbSizeQuota: String(1024 ** 3) },
+};
+
+async function written(
+  object: string,
+  onPut: (body: string) => object | number,
+  parts: Parts = {},
+  answers = {},
+  options = {},
+) {
+  const { address } = await fakeEtcd({ ...empty, 'GRPC /kv/put': onPut, ...answers });
   const download = async (key: string, timeoutMs: number) =>
     key === 'data/keys' && timeoutMs === 3_600_000 ? Readable.from([`{"kvs":[\n${lines.join(',\n')}\n]}\n`]) : null;
-  return putKeys({ object }, contextWith({ address, download, ...parts }));
+  return putKeys({ object, ...options }, contextWith({ address, download, observe: async () => ({}), ...parts }));
 }
 
 test('the agent writes each key once, and skips keys with a lease', async () => {
@@ -51,7 +64,7 @@ test('the file is read only as fast as its keys are compared', async () => {
     ahead = Math.max(ahead, sent - ++compared);
     return {};
   };
-  const { address } = await fakeEtcd({ ...versionOf('3.5.36'), 'GRPC /kv/range': count });
+  const { address } = await fakeEtcd({ ...empty, 'GRPC /kv/range': count });
   function* content() {
     for (; sent < 200; sent++) yield `${lines[0]},\n`;
   }
@@ -59,3 +72,29 @@ test('the file is read only as fast as its keys are compared', async () => {
   await putKeys({ object: 'data/keys', dryRun: true }, contextWith({ address, download }));
   expect([compared, ahead < 50]).toEqual([200, true]);
 });
+
+test('no key is written while the size of the database is unknown', async () => {
+  const put = vi.fn(() => ({}));
+  await expect(written('data/keys', put, {}, { 'GRPC /maintenance/status': 503 })).rejects.toThrow(
+    'no key was written',
+  );
+  expect(put).not.toHaveBeenCalled();
+});
+
+test('the operator can write the keys without knowing the quota', async () => {
+  const silent = { 'GRPC /maintenance/status': 503 };
+  expect(await written('data/keys', () => ({}), {}, silent, { ignore: ['space'] })).toMatchObject({ written: 17 });
+});
+
+/** The execution is stopped during the first writes. A task sends the command again after this many pauses. */
+function stoppedFor(pauses: number) {
+  let [puts, slept] = [0, 0];
+  const clock = { monotonicMs: () => startMs, sleep: async () => void slept++ };
+  return written('data/keys', () => ({ count: ++puts }), { clock, isAbandoned: () => puts > 0 && slept < pauses });
+}
+
+test('no further key is written after the execution was stopped', () =>
+  expect(stoppedFor(Infinity)).rejects.toThrow(/^16 of 17 keys were written: no execution waits/));
+
+test('the writes continue when a task sends the command again', async () =>
+  expect(await stoppedFor(60)).toMatchObject({ written: 17 }));
