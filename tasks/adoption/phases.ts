@@ -30,7 +30,17 @@ export const beginAdoption: Handler<'beginAdoption'> = async (input) => {
   const begun = before?.token === token ? before : begunAdoption(before, request, fresh);
   if (begun === null) return progressOf(null);
   const empties = emptiesGroup(begun, request, (await readSettings()) ?? {});
-  const record: AdoptionRecord = { ...begun, cluster, item: 'adoption', token, execution, emptiesGroup: empties };
+  const { hadConfirmation, ...state } = begun;
+  const confirmation = request.isConfirmed || (request.action === 'resume' && hadConfirmation);
+  const record: AdoptionRecord = {
+    ...state,
+    cluster,
+    item: 'adoption',
+    token,
+    execution,
+    emptiesGroup: empties,
+    ...(confirmation && { hadConfirmation: true }),
+  };
   await write(before, record);
   // After the item `adoption`, which keeps the instances from joining.
   if (record.phase === 'preparing') await createCluster(record);

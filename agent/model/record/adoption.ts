@@ -84,6 +84,8 @@ export interface AdoptionRecord {
   readonly hasSwitched?: true;
   /** Whether the execution that removes the last old member also sets the size of the old group to 0. */
   readonly emptiesGroup?: boolean;
+  /** Set if the last execution had the confirmation, or has resumed one that had it. */
+  readonly hadConfirmation?: true;
   /** Old members that still had clients at the last observation. */
   readonly inUse?: readonly OldRequests[];
   /** ISO 8601 */

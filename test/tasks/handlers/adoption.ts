@@ -175,6 +175,20 @@ export function adoptionTests(): void {
     expect(declined).toEqual(text && expect.stringContaining(text));
   });
 
+  test.each([
+    ['resume', true, expect.stringContaining('Do not stop the old members')],
+    ['resume', false, undefined],
+    ['adopt', true, undefined],
+  ])(
+    '%s after a halt with the confirmation %s removes no member, and reports %s',
+    async (action, isConfirmed, text) => {
+      await inPhase('serving', 2);
+      await run('beginAdoption', { request: { action: 'adopt', isConfirmed }, plan: { old: null } });
+      await run('beginAdoption', { request: { action }, plan: { old: null } });
+      expect((await run('reportAdoption', { request: { action } })).declined).toEqual(text);
+    },
+  );
+
   test('the report has the recorded phase, and the old names of the settings', async () => {
     await given({ adoption: { phase: 'finished', old }, settings: { legacyNames: { domain: 'example.org' } } });
     const { phase, next } = await run('reportAdoption', { request: { action: 'finish' } });
