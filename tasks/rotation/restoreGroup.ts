@@ -7,7 +7,7 @@ import type { GroupState } from '../shared/decide/group.ts';
 import { renewLease } from '../shared/lease.ts';
 import { writeOwnRecord } from '../shared/operationRecord.ts';
 import { rotatedGroup } from './decide/rotatedGroups.ts';
-import { type Restoration, restorationOf } from './decide/rotationRecord.ts';
+import { type Restoration, remainingInstances, restorationOf } from './decide/rotationRecord.ts';
 
 /** Restores the processes and the desired capacity of the group, also after a rotation that crashed. */
 export const handler: Handler<'restoreGroup'> = async (input) => {
@@ -24,16 +24,20 @@ export const handler: Handler<'restoreGroup'> = async (input) => {
     const what = 'Auto Scaling group restored after a rotation';
     await audit({ at, who: execution, what, why: reason, after: restoration }, `restored-${token}`);
   }
-  const remaining = record.instances.filter((id) => replaced.every(({ old }) => old !== id));
   return {
     cluster,
     reason,
     beganAt,
     endedAt: record.restoredAt ?? at,
     replaced,
-    ...(record.until !== undefined && { remaining }),
+    ...(record.until !== undefined && { remaining: await readRemaining(record) }),
   };
 };
+
+/** An instance that has left its group for another reason needs no replacement. */
+async function readRemaining(record: RotationRecord): Promise<readonly string[]> {
+  return (await readGroups()).flatMap((group) => remainingInstances(record, group));
+}
 
 /**
  * Idempotent.

@@ -154,6 +154,12 @@ export function rotationTests(): void {
     expect(changes.slice(1, 4)).toEqual(['TerminateInstance i-4', 'TerminateInstance i-5', 'SetDesiredCapacity 3']);
   });
 
+  test('an instance that was lost during a rotation with a time limit does not remain', async () => {
+    setGroup(['i-2', 'i-4', 'i-5']);
+    await rotating({ until: now() });
+    expect((await run('restoreGroup')).remaining).toEqual(['i-2']);
+  });
+
   test('there is nothing to restore without a rotation', async () => {
     await given();
     expect(await run('restoreGroup')).toMatchObject({ reason: '', replaced: [] });
