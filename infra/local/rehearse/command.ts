@@ -1,7 +1,5 @@
 /** `npm run rehearse`: runs a whole upgrade or adoption on this machine under load and writes a report. */
-import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
-import { Fault } from '#model/reports/faults.ts';
+import { writeFileSync } from 'node:fs';
 import { exitAtOnceAfter, onInterruption } from '../../cli/shared/exit.ts';
 import { type Screen, screenOn } from '../../cli/upgrade/screen.ts';
 import { adoptionText, adoptUnderLoad } from './adoption.ts';
@@ -10,6 +8,7 @@ import { parseRehearseOptions, type RehearseOptions, usage } from './options.ts'
 import { upgradeUnderLoad } from './rehearsal.ts';
 import { adoptionPage } from './report/adoptionPage.ts';
 import { reportPage } from './report/page.ts';
+import { chooseReportFile } from './reportFile.ts';
 import { type Rehearsal, summaryOf } from './summary.ts';
 import { summaryText } from './summaryText.ts';
 
@@ -19,7 +18,7 @@ async function main(): Promise<number> {
     process.stdout.write(usage);
     return 0;
   }
-  const file = reportFile(options);
+  const file = chooseReportFile(options);
   const closing: (() => Promise<void>)[] = [];
   // A closed terminal must not stop this process before it has cleaned up.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
@@ -63,19 +62,6 @@ async function upgrade(cluster: RehearsalCluster, options: RehearseOptions, scre
 async function adoption(cluster: RehearsalCluster, options: RehearseOptions, screen: Screen, at: string) {
   const adopted = await adoptUnderLoad(cluster, options, screen);
   return { page: adoptionPage(at, options, adopted), text: adoptionText(adopted), succeeded: adopted.succeeded };
-}
-
-/** Creates the report file first, so that an invalid path fails before the upgrade. An earlier report stays until the end. */
-function reportFile({ report, adopt, from, to }: RehearseOptions): string {
-  const stamp = new Date().toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-');
-  const file = resolve(report ?? `.local/rehearsals/${from}-${adopt ? 'adopted' : `to-${to}`}-${stamp}.html`);
-  try {
-    mkdirSync(dirname(file), { recursive: true });
-    appendFileSync(file, '');
-  } catch (error) {
-    throw new Fault('InvalidInput', `--report is '${file}', which cannot be written: ${(error as Error).message}`);
-  }
-  return file;
 }
 
 exitAtOnceAfter(main());
