@@ -28,8 +28,12 @@ async function run(...args: string[]) {
   return { code, text: write.mock.calls.map(([text]) => text).join('') };
 }
 
+const audited = async () => (await items('audit#')).map(({ what }) => String(what).split(' ')[0]);
+
+/** Until the agent answers, the audit trail has only the request. */
 async function answerAcceptance(item: object): Promise<void> {
   await expect.poll(async () => (await items('auth'))[0]?.accepted, { timeout: 20_000 }).toBe(true);
+  await expect.poll(audited).toEqual(['requested']);
   await record({ auth: { ...item, token: 9 } });
 }
 
@@ -61,6 +65,7 @@ test('it is not accepted if the agent finds that the users have changed', async 
   await record({ auth });
   const [result] = await Promise.all([run('--accept', '7', '--json'), answerAcceptance(auth)]);
   expect([result.code, JSON.parse(result.text)]).toMatchObject([1, { number: 9, differences: noted.unaccepted }]);
+  expect(await audited()).toEqual(['requested']);
 });
 
 test('an older list is not accepted', async () => {
