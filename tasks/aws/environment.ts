@@ -1,5 +1,5 @@
 /** Environment variables of the tasks, which the stack sets. */
-import type { RecoveryLimits } from '#model/data/volumeSpace.ts';
+import { mebibyte, type RecoveryLimits } from '#model/data/volumeSpace.ts';
 
 /**
  * Returns the value of an environment variable.
@@ -32,6 +32,10 @@ export const maintenanceSettings = (): MaintenanceSettings => JSON.parse(environ
 
 /** Returns null outside the function that restores the archive. */
 export const recoveryLimits = (): RecoveryLimits | null => JSON.parse(process.env.RECOVERY_LIMITS ?? 'null');
+
+/** Lambda sets the variable (its guide: Defined runtime environment variables). Elsewhere, the default of the setting counts. */
+export const functionMemoryBytes = (): number =>
+  Number(process.env.AWS_LAMBDA_FUNCTION_MEMORY_SIZE ?? 3_008) * mebibyte;
 
 export type EnvironmentName =
   | 'MAINTENANCE'

@@ -17,7 +17,7 @@ import {
 import { Fault } from '#model/reports/faults.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
 import { healthKeys } from '../../agent/clients/etcd/etcdClient.ts';
-import { environment } from '../aws/environment.ts';
+import { environment, functionMemoryBytes } from '../aws/environment.ts';
 import { getObject, listKeys, openObject, putObject } from '../aws/objects.ts';
 import { readArchive, readBootstrap } from '../aws/record.ts';
 import { inParallel } from '../shared/parallel.ts';
@@ -193,7 +193,7 @@ export async function releaseOf(
  * @param most in a function with the default memory
  */
 export function partsAtOnce(most: number): number {
-  return Math.min(most, Math.ceil((most * Number(process.env.AWS_LAMBDA_FUNCTION_MEMORY_SIZE ?? 3_008)) / 3_008));
+  return Math.min(most, Math.ceil((most * functionMemoryBytes()) / (3_008 * 1024 ** 2)));
 }
 
 /** Size of the merged objects, which an instance reads as a whole. */

@@ -6,12 +6,19 @@ import { Fault } from '#model/reports/faults.ts';
 import { healthKeys } from '../../agent/clients/etcd/etcdClient.ts';
 import { readArchive } from '../aws/record.ts';
 import { inParallel } from '../shared/parallel.ts';
-import { partsAtOnce, partsSince, readPart } from './archive.ts';
-import { type ArchivedState, lastEntry, stateSince } from './decide/archivedState.ts';
+import { partsAtOnce, partsSince, readDescription, readPart } from './archive.ts';
+import { lastEntry, stateSince } from './decide/archivedState.ts';
 import { type Difference, differenceIn, pausesIn, replayWarning } from './decide/replay.ts';
-import { restoredRevision, withRestored } from './restored.ts';
+import { restoredRevision, type StateToRestore, withRestored } from './restored.ts';
 
-type State = Pick<ArchivedState, 'backup' | 'parts'>;
+/** A cluster that is down waits for the replay of a backup up to this size, which takes seconds. */
+const smallBytes = 128 * 1024 ** 2;
+
+/** Returns whether a cluster that is down may wait for the comparison. */
+export async function replaysQuickly({ backup, bucket }: StateToRestore): Promise<boolean> {
+  const { bytes } = await readDescription(backup.key, bucket);
+  return bytes <= smallBytes;
+}
 
 /** Parts of the log that are searched for pauses before and after a state: a minute of a busy cluster, and a few. */
 const [partsBefore, partsAfter] = [30, 3];
@@ -24,7 +31,7 @@ const [partsBefore, partsAfter] = [30, 3];
  * @throws Error as withRestored
  */
 export async function readDifference(
-  state: State,
+  state: StateToRestore,
   until: number | null,
   revision?: number | null,
 ): Promise<Difference | null> {
@@ -34,7 +41,7 @@ export async function readDifference(
   if (revision === null || oldest === undefined || last <= state.backup.upTo) return null;
   const replay = async (index: number) => Number(await withRestored(state, index, restoredRevision));
   const first = Math.max(oldest.first - 1, state.backup.upTo);
-  const known = await readTimeline(before);
+  const known = await readTimeline(before, state.bucket);
   const [newest] = pausesIn(known, first, last);
   if (newest === undefined) return null;
   const restored = revision ?? (await replay(last));
@@ -48,15 +55,19 @@ export async function readDifference(
  * @param mayDiffer whether the restore changes nothing, or the operator has accepted a difference
  * @throws Fault `PreflightFailed` instead of the warning, unless it may differ
  */
-export function judgeReplay(difference: Difference | null, { backup }: State, mayDiffer: boolean): readonly string[] {
+export function judgeReplay(
+  difference: Difference | null,
+  { backup }: StateToRestore,
+  mayDiffer: boolean,
+): readonly string[] {
   if (difference === null) return [];
   const warning = replayWarning(difference, backup.atMs);
   if (mayDiffer) return [warning];
   throw new Fault('PreflightFailed', `nothing was changed: ${warning}`);
 }
 
-async function readTimeline(parts: readonly LogPartKey[]): Promise<Timeline> {
-  const read = async (part: LogPartKey) => timelineOf(await readPart(part), part.first, healthKeys);
+async function readTimeline(parts: readonly LogPartKey[], bucket?: string): Promise<Timeline> {
+  const read = async (part: LogPartKey) => timelineOf(await readPart(part, bucket), part.first, healthKeys);
   const timelines: Timeline[] = [];
   for await (const timeline of inParallel(parts, partsAtOnce(8), read)) timelines.push(timeline);
   return joined(timelines);
@@ -66,16 +77,16 @@ async function readTimeline(parts: readonly LogPartKey[]): Promise<Timeline> {
 const notedWithinMs = 25_000;
 
 /** Returns what the archive knows after a part. A pause at the end of a part continues in the next one, or in the record. */
-async function readLater({ backup }: State, part: LogPartKey): Promise<Timeline> {
+async function readLater({ backup, bucket }: StateToRestore, part: LogPartKey): Promise<Timeline> {
   for (; ; await sleep(1_000)) {
     const archive = await readArchive();
-    const { parts } = stateSince(backup, await partsSince(backup, null), null);
+    const { parts } = stateSince(backup, await partsSince(backup, null, bucket), null);
     const later = parts.filter(({ last }) => last > part.last).slice(0, partsAfter);
     const { id, last, quietUntil = '', quietRevision: revision } = archive ?? {};
     const end = later.at(-1) ?? part;
     const isNoted = id === backup.archive && last?.index === end.last && revision !== undefined;
     const marks: Mark[] = isNoted ? [{ index: end.last, atMs: Date.parse(quietUntil), revision }] : [];
     if (isNoted || later.length > 0 || Date.now() - part.atMs > notedWithinMs)
-      return joined([await readTimeline(later), { marks, writes: [], elections: [] }]);
+      return joined([await readTimeline(later, bucket), { marks, writes: [], elections: [] }]);
   }
 }

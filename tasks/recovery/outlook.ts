@@ -18,6 +18,8 @@ export interface TestedState {
   readonly contents?: Contents;
   /** Of a state that was found by it. */
   readonly revision?: number;
+  /** Of the plan: why data was not tested that should have been. */
+  readonly warnings?: readonly string[];
 }
 
 export interface Origin extends Pick<Contents, 'revision'> {
@@ -87,7 +89,7 @@ async function sourceOf(facts: RecoveryFacts, found: ClusterFacts, until: number
     versions: [await releaseOfArchive(archived)],
     isOfArchive: true,
     earlier: revokedOfArchive(archived, request.to),
-    readContents: () => contentsOfState(archived, until),
+    readContents: () => contentsOfState({ ...archived, isOptional: true }, until),
   };
 }
 

@@ -50,7 +50,7 @@ export const handler: Handler<'planRecovery'> = async ({ execution, request: ask
   // The old members are terminated before a new one needs it.
   if (!isChosen && !request.dryRun) for (const version of await releasesOf(facts)) await storeRelease({ version });
   const { to, leases } = request;
-  const tested = await testedState(course, facts, file);
+  const { warnings: untested = [], ...tested } = await testedState(course, facts, file);
   const outlook = isChosen ? null : await readOutlook(facts, found, tested);
   const { steps: alarmSteps, ...alarms } = plannedAlarms(facts, outlook);
   const replayed = await plannedReplay(facts, tested, outlook);
@@ -62,6 +62,7 @@ export const handler: Handler<'planRecovery'> = async ({ execution, request: ask
     ...(asked.isRelative
       ? [`the same input means a later time when it is started again. For this state, use "to": "${to}"`]
       : []),
+    ...untested,
     ...replayed,
     ...(auth?.warnings ?? []),
     ...fit.warnings,

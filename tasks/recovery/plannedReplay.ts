@@ -1,12 +1,8 @@
 /** Compares the archived state of a recovery with what the members had, before any of them is stopped. */
-import { readDescription } from './archive.ts';
-import { judgeReplay, readDifference } from './compareReplay.ts';
+import { judgeReplay, readDifference, replaysQuickly } from './compareReplay.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import type { RecoveryFacts } from './decide/recoveryPlan.ts';
 import type { Origin, TestedState } from './outlook.ts';
-
-/** A cluster that is down waits for the replay of a backup up to this size, which takes seconds. */
-const smallBytes = 128 * 1024 ** 2;
 
 /**
  * Returns the warnings of the plan.
@@ -22,8 +18,10 @@ export async function plannedReplay(
   const revision = found ?? origin.revision;
   const { to, dryRun, ignore = [] } = request;
   async function compare(state: ArchivedState) {
-    const isCheap = to !== null || dryRun || (await readDescription(state.backup.key)).bytes <= smallBytes;
-    return isCheap ? readDifference(state, until, revision) : 'only a dry run replays so much data';
+    const isCheap = to !== null || dryRun || (await replaysQuickly(state));
+    return isCheap
+      ? readDifference({ ...state, isOptional: to === null }, until, revision)
+      : 'only a dry run replays so much data';
   }
   const result = await compare(archived).catch((error: Error) => error.message);
   if (typeof result === 'string') return [`the archived state was not compared with the members' revisions: ${result}`];

@@ -1,10 +1,12 @@
 /** Compares the data that a recovery will probably choose with the quota and the volumes of the new members. */
-import { type DataSize, sizeOfBackup } from '#model/data/volumeSpace.ts';
+import { type DataSize, spaceToRestore } from '#model/data/volumeSpace.ts';
 import { Fault } from '#model/reports/faults.ts';
-import { recoveryLimits } from '../aws/environment.ts';
+import { functionMemoryBytes, recoveryLimits } from '../aws/environment.ts';
 import { readDescription } from './archive.ts';
+import { readLeastSize } from './backupSize.ts';
 import type { Outlook } from './decide/clientEffects.ts';
 import { type DataSpace, fitRefusal, fitWarnings, ignoreHint, spaceOf, spaceStep } from './decide/dataFit.ts';
+import { memoryToRestore } from './decide/functionMemory.ts';
 import type { RecoveryFacts } from './decide/recoveryPlan.ts';
 
 export interface PlannedSpace {
@@ -32,14 +34,18 @@ export async function plannedSpace(facts: Facts, outlook: Outlook | null): Promi
     throw new Fault('PreflightFailed', `cluster ${cluster} was not changed: ${refusal}. ${ignoreHint}`);
   const warnings = fitWarnings(size, limits);
   if (size.databaseBytes === 0) return { fields: {}, steps: [], warnings };
-  const space = spaceOf(size, limits);
+  const memory = { functionMemoryNeededBytes: memoryToRestore(size), functionMemoryBytes: functionMemoryBytes() };
+  const space = { ...spaceOf(size, limits), ...(outlook?.size && memory) };
   return { fields: { space }, steps: [spaceStep(space)], warnings };
 }
 
 /** Returns null if it is unknown. */
 async function leastSize({ request, from, reports, archived }: Facts): Promise<DataSize | null> {
-  if (from !== null) return from.toSorted((a, b) => a.bytes - b.bytes).map(sizeOfBackup)[0] ?? null;
+  if (from !== null) return smallestOf(await Promise.all(from.map((copy) => readLeastSize(copy))));
   const running = reports.flatMap(({ description }) => description?.database?.bytes ?? []);
   if (request.to === null && running.length > 0) return { databaseBytes: Math.max(...running), logBytes: 0 };
-  return archived && readDescription(archived.backup.key).then(sizeOfBackup, () => null);
+  return archived && readDescription(archived.backup.key).then(readLeastSize, () => null);
 }
+
+const smallestOf = (sizes: readonly DataSize[]): DataSize | null =>
+  sizes.toSorted((a, b) => spaceToRestore(a) - spaceToRestore(b))[0] ?? null;

@@ -3,13 +3,14 @@ import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { bestCopy } from './decide/recoveryPlan.ts';
 import { type Contents, contentsOfStored } from './restored.ts';
+import { FunctionTooSmall } from './workspace.ts';
 
 /**
  * Restores the copies in the order in which the recovery tries them, until one takes a write.
- * @returns null if the function is too small to find out. The instances can be large enough
+ * @returns why they were not tested if the function is too small, as a clause. The instances can be large enough
  * @throws Fault `PreflightFailed` if none does
  */
-export async function contentsOfBestCopy(copies: readonly StoredMemberData[]): Promise<Contents | null> {
+export async function contentsOfBestCopy(copies: readonly StoredMemberData[]): Promise<Contents | string | null> {
   const failures: string[] = [];
   let left = copies;
   for (let copy = bestCopy(null, left, null); copy?.etcdVersion != null; copy = bestCopy(null, left, null)) {
@@ -17,7 +18,7 @@ export async function contentsOfBestCopy(copies: readonly StoredMemberData[]): P
     try {
       return await contentsOfStored({ key, sha256, etcdVersion, v2Api });
     } catch (error) {
-      if (isOfFunction(error as Error)) return null;
+      if (isOfFunction(error as Error)) return (error as Error).message.slice(0, 300);
       failures.push(`${member}: ${(error as Error).message}`);
       left = left.filter((other) => other.member !== member);
     }
@@ -30,6 +31,7 @@ export async function contentsOfBestCopy(copies: readonly StoredMemberData[]): P
 }
 
 /** A lack of storage, of memory or of time (agent/restore/runAlone.ts). */
-function isOfFunction({ message }: Error): boolean {
-  return /ENOSPC|no space left on device|was ended by SIG|did not apply the restored log within/i.test(message);
+function isOfFunction(error: Error): boolean {
+  const signs = /ENOSPC|was ended by SIG|did not apply the restored log within/i;
+  return error instanceof FunctionTooSmall || signs.test(error.message);
 }

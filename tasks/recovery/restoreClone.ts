@@ -1,5 +1,5 @@
 import type { LeaseChoice } from '#model/data/leases.ts';
-import { type DataSize, sizeOfBackup, volumeShortage } from '#model/data/volumeSpace.ts';
+import { type DataSize, volumeShortage } from '#model/data/volumeSpace.ts';
 import { isDormant, type StoredData } from '#model/record/dormant.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
@@ -8,10 +8,14 @@ import { isDeleted, readBootstrap, readDormant, readLock, readMembershipTurn, re
 import type { Handler } from '../operations.ts';
 import { writeOwnRecord } from '../shared/operationRecord.ts';
 import { readDescription } from './archive.ts';
+import { readLeastSize } from './backupSize.ts';
+import { alarmRefusal } from './decide/alarmPlan.ts';
 import { revokedOfArchive } from './decide/clientEffects.ts';
+import { doubtText } from './decide/replay.ts';
 import { importSnapshot } from './importSnapshot.ts';
 import { dataOfArchive, nextNumber, ofMember, storeRecovered } from './recoveredData.ts';
 import { lastEntryAt } from './restorePoints.ts';
+import { testClone } from './testedClone.ts';
 import { trustedState } from './trustedState.ts';
 
 /** The setting `restoreFrom`. */
@@ -31,7 +35,7 @@ export interface CloneSource {
  * Stores archived data for the new instances, which then start the cluster with it: that of another cluster for a new
  * one, or its own data after the stack was deleted. Can be repeated. Changes nothing while the cluster exists.
  * @returns the etcd release of the data, and whether the instances start with stored data
- * @throws Fault `PreflightFailed` if the archive does not have the state
+ * @throws Fault `PreflightFailed` if the archive does not have the state, or the cluster cannot start with it
  */
 export const handler: Handler<'restoreClone'> = async ({ execution }) => {
   const [bootstrap, before, returns, turn] = await Promise.all([
@@ -124,7 +128,7 @@ function volumeRefusal(size: DataSize): string | null {
   return limits && volumeShortage(size, limits.dataVolumeGiB);
 }
 
-async function ofArchive({ bucket, to: given }: CloneSource): Promise<Source> {
+async function ofArchive({ bucket, to: given, acceptCorrupt }: CloneSource): Promise<Source> {
   const to = given ?? null;
   const source = `the bucket ${bucket ?? environment('BUCKET')} in the setting restoreFrom`;
   const state = await trustedState(to, { bucket }).catch((error: Error) => {
@@ -141,10 +145,14 @@ async function ofArchive({ bucket, to: given }: CloneSource): Promise<Source> {
   }
   const until = to === null ? null : await lastEntryAt(state, to, bucket);
   const { revision, ...backup } = await readDescription(state.backup.key, bucket);
-  const refusal = volumeRefusal(sizeOfBackup(backup));
-  if (refusal !== null) throw new Fault('PreflightFailed', `the data in ${source} does not fit: ${refusal}`);
-  const revokesLeases = revokedOfArchive(state, to);
-  const dataIn = async (folder: string) => ({ ...(await dataOfArchive(state, until, folder, bucket)), revokesLeases });
+  const { contents, difference } = (await testClone({ ...state, bucket }, until)) ?? {};
+  const refusal =
+    volumeRefusal(contents?.size ?? (await readLeastSize(backup, bucket))) ??
+    alarmRefusal(contents?.alarms ?? [], acceptCorrupt);
+  if (refusal !== null) throw new Fault('PreflightFailed', `the data in ${source} cannot be restored: ${refusal}`);
+  // A clone replaces no data, so a replay that differs is only reported.
+  const about = { revokesLeases: revokedOfArchive(state, to), ...(difference && { doubt: doubtText(difference) }) };
+  const dataIn = async (folder: string) => ({ ...(await dataOfArchive(state, until, folder, bucket)), ...about });
   return { until, revision, dataIn };
 }
 

@@ -9,18 +9,27 @@ import type { LogRecord } from '#model/formats/wal.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { factsOf, needsV2Flag } from '#model/versions/minors.ts';
 import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
-import { logSize } from '../../agent/host/etcdFiles.ts';
+import { dataSize, logSize } from '../../agent/host/etcdFiles.ts';
 import { storedAlarmsIn } from '../../agent/restore/alarms.ts';
 import { databaseBytesOf, databaseIn, leasesIn, usersIn } from '../../agent/restore/database.ts';
 import { runAlone } from '../../agent/restore/runAlone.ts';
 import { openStored, restoreStored, type StoredContent, type StoredDataKeys } from '../../agent/restore/storedData.ts';
+import { functionMemoryBytes } from '../aws/environment.ts';
 import { openObject } from '../aws/objects.ts';
 import { inParallel } from '../shared/parallel.ts';
 import { partsAtOnce, readDescription, readPart, releaseOf } from './archive.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import { storageRemedy } from './decide/dataFit.ts';
+import { memoryShortage } from './decide/functionMemory.ts';
 import { proveWrite } from './proveWrite.ts';
-import { inWorkspace, newClusterId, runMs } from './workspace.ts';
+import { FunctionTooSmall, inWorkspace, newClusterId, runMs } from './workspace.ts';
+
+export interface StateToRestore extends Pick<ArchivedState, 'backup' | 'parts'> {
+  /** With the archive. Default: the cluster's bucket. */
+  readonly bucket?: string | undefined;
+  /** Whether the task also succeeds without it. It is then not restored if the function may run out of memory. */
+  readonly isOptional?: boolean | undefined;
+}
 
 export interface RestoredEtcd {
   /** Serves plain HTTP, without auth. */
@@ -39,7 +48,7 @@ export interface RestoredEtcd {
  * @throws Error if an object is missing or damaged, or etcd does not load the data
  */
 export async function withRestored<Result>(
-  state: State,
+  state: StateToRestore,
   until: number | null,
   use: (etcd: RestoredEtcd) => Promise<Result>,
 ): Promise<Result> {
@@ -83,14 +92,14 @@ export function contentsIn(database: string, logBytes = 0): Contents {
 }
 
 /** Restores a state as `withRestored` does, and proves that it takes a write. */
-export async function contentsOfState(state: State, until: number | null): Promise<Contents> {
+export async function contentsOfState(state: StateToRestore, until: number | null): Promise<Contents> {
   return contentsOf((await dataOf(state, until)).data);
 }
 
-/** The same for the data of a member. */
+/** The same for the data of a member, which is optional. */
 export function contentsOfStored(stored: StoredDataKeys): Promise<Contents> {
   const open = () => openStored(stored, (key) => openObject(key));
-  return contentsOf({ version: stored.etcdVersion, v2Api: stored.v2Api, open });
+  return contentsOf({ version: stored.etcdVersion, v2Api: stored.v2Api, isOptional: true, open });
 }
 
 function contentsOf(data: Data): Promise<Contents> {
@@ -106,9 +115,7 @@ function contentsOf(data: Data): Promise<Contents> {
   });
 }
 
-type State = Pick<ArchivedState, 'backup' | 'parts'>;
-
-interface Data {
+interface Data extends Pick<StateToRestore, 'isOptional'> {
   readonly version: string;
   readonly v2Api: boolean;
   /** Absent: auth is disabled in the restored data, so that its keys can be read. */
@@ -119,22 +126,20 @@ interface Data {
 }
 
 export async function dataOf(
-  state: State,
+  state: StateToRestore,
   until: number | null,
 ): Promise<{ readonly description: LastBackup; readonly data: Data }> {
-  const { parts } = state;
-  const description = await readDescription(state.backup.key);
-  const version = await releaseOf(state);
+  const { parts, bucket, isOptional } = state;
+  const description = await readDescription(state.backup.key, bucket);
+  const version = await releaseOf(state, bucket);
   const open = async () => ({
-    data: await openObject(description.key),
+    data: await openObject(description.key, bucket),
     sha256: description.sha256,
-    ...(parts.length > 0 && { entries: entriesOf(parts) }),
+    ...(parts.length > 0 && { entries: entriesOf(parts, bucket) }),
     ...(until !== null && { until }),
   });
-  return {
-    description,
-    data: { version, v2Api: description.v2Api && needsV2Flag(version), leastSize: sizeOfBackup(description), open },
-  };
+  const v2Api = description.v2Api && needsV2Flag(version);
+  return { description, data: { version, v2Api, leastSize: sizeOfBackup(description), isOptional, open } };
 }
 
 interface RestoredData {
@@ -144,27 +149,37 @@ interface RestoredData {
   readonly run: <Result>(use: (address: string) => Promise<Result>) => Promise<Result>;
 }
 
-/** Restores data in a temporary folder, and deletes it once `use` has ended. */
+/**
+ * Restores data in a temporary folder, and deletes it once `use` has ended.
+ * @throws FunctionTooSmall
+ */
 export function withData<Result>(
-  { version, v2Api, keepsAuth, leastSize, open }: Data,
+  { version, v2Api, keepsAuth, leastSize, isOptional, open }: Data,
   use: (restored: RestoredData) => Promise<Result>,
 ): Promise<Result> {
   return inWorkspace(async ({ folder, install, freeBytes }) => {
     const binary = await install(version);
     const needed = leastSize === undefined ? 0 : leastSize.databaseBytes + leastSize.logBytes;
     if (needed > freeBytes())
-      throw new Fault(
-        'PreflightFailed',
+      throw new FunctionTooSmall(
         `the data takes at least ${sizeText(needed)}, and the function has ${sizeText(freeBytes())} of free storage: ${storageRemedy}`,
       );
     const [dataDir, isV3] = [join(folder, 'data'), factsOf(version).dataApi === 'v3'];
     const member = { version, dataDir, peerUrl: peerUrl('127.0.0.1'), withoutAuth: isV3 && !keepsAuth };
     await restoreStored(await open(), { ...member, clusterId: newClusterId() });
     const started = { name: 'restored', ...member, v2Api };
-    return use({ folder, dataDir, run: (useEtcd) => runAlone(binary, started, runMs, useEtcd) });
+    const size = { databaseBytes: dataSize(dataDir), logBytes: logSize(dataDir) };
+    const shortage = memoryShortage(size, functionMemoryBytes());
+    // A function that runs out of memory can end with its whole task, which no handler catches.
+    if (shortage !== null && isOptional) throw new FunctionTooSmall(shortage);
+    function explain(error: Error): never {
+      if (shortage === null || error instanceof Fault) throw error;
+      throw new Error(`${shortage}. ${error.message}`, { cause: error });
+    }
+    return use({ folder, dataDir, run: (useEtcd) => runAlone(binary, started, runMs, useEtcd).catch(explain) });
   });
 }
 
-async function* entriesOf(parts: readonly LogPartKey[]): AsyncGenerator<readonly LogRecord[]> {
-  for await (const { entries } of inParallel(parts, partsAtOnce(32), (part) => readPart(part))) yield entries;
+async function* entriesOf(parts: readonly LogPartKey[], bucket?: string): AsyncGenerator<readonly LogRecord[]> {
+  for await (const { entries } of inParallel(parts, partsAtOnce(32), (part) => readPart(part, bucket))) yield entries;
 }

@@ -22,7 +22,8 @@ export async function testedState(
   if (file !== null) return { until: null, contents: file.contents };
   if (to === null || state === null) {
     const contents = from !== null && reports.some(holdsData) ? await contentsOfBestCopy(from) : null;
-    return { until: null, ...(contents && { contents }) };
+    if (typeof contents !== 'string') return { until: null, ...(contents && { contents }) };
+    return { until: null, warnings: [`the replaced data was not tested, so its alarms are unknown: ${contents}`] };
   }
   const until = await lastEntryOf(state, to);
   const contents = await contentsOfState(state, until).catch((error: Error) => {

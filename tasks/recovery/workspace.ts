@@ -32,7 +32,14 @@ const prefix = 'restored-';
 /** For etcd's start and for its use. Leaves time for the download before the function times out. */
 export const runMs = 600_000;
 
-/** @throws Fault `PreflightFailed` if the function runs out of storage, which says nothing about the data */
+/** The function lacks storage or memory, which says nothing about the data. */
+export class FunctionTooSmall extends Fault {
+  constructor(message: string) {
+    super('PreflightFailed', message);
+  }
+}
+
+/** @throws FunctionTooSmall if the function runs out of storage */
 export async function inWorkspace<Result>(use: (workspace: Workspace) => Promise<Result>): Promise<Result> {
   // Lambda keeps the files of an attempt that timed out, and runs the next one in the same environment.
   for (const name of await readdir(tmpdir()))
@@ -57,10 +64,7 @@ export async function inWorkspace<Result>(use: (workspace: Workspace) => Promise
   } catch (error) {
     const { message } = error as Error;
     if (!/no space left on device/i.test(message)) throw error;
-    throw new Fault(
-      'PreflightFailed',
-      `the storage of the function is full: ${storageRemedy} (${message.slice(-300)})`,
-    );
+    throw new FunctionTooSmall(`the storage of the function is full: ${storageRemedy} (${message.slice(-300)})`);
   } finally {
     await rm(folder, { recursive: true, force: true });
   }

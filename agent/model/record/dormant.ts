@@ -61,6 +61,8 @@ export interface StoredData {
   readonly clearsCorrupt?: true;
   /** Key of a damaged object of the archive. The writes that only the archive had from there on are lost. */
   readonly damagedObject?: string;
+  /** Why this state may never have existed, as a clause. */
+  readonly doubt?: string;
 }
 
 /** Acknowledged writes that can be missing after a loss: five seconds of a busy cluster. */

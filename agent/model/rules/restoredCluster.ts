@@ -11,9 +11,9 @@ export const noSpaceText =
 
 /** Returns a sentence for each thing that the start has given less of than was promised. */
 export function shortfallsOf({ data, shortfalls = [] }: Pick<DormantRecord, 'data' | 'shortfalls'>): readonly string[] {
-  const { damagedObject } = data;
+  const { damagedObject, doubt = [] } = data;
   const damaged = `${damagedObject} is damaged, so the writes that only the archive had from there on are lost`;
-  return [...shortfalls.map(({ text }) => text), ...(damagedObject === undefined ? [] : [damaged])];
+  return [...shortfalls.map(({ text }) => text), ...(damagedObject === undefined ? [] : [damaged])].concat(doubt);
 }
 
 /** The agents do not know when all clients have restarted. */

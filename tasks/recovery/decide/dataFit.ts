@@ -18,6 +18,9 @@ export interface DataSpace {
   readonly volumeNeededBytes: number;
   /** Of a new instance, without what its file system takes. */
   readonly volumeBytes: number;
+  /** Only if the function has restored the data: an estimate, and what it has. */
+  readonly functionMemoryNeededBytes?: number;
+  readonly functionMemoryBytes?: number;
 }
 
 export function spaceOf(size: DataSize, { quotaMiB, dataVolumeGiB }: RecoveryLimits): DataSpace {

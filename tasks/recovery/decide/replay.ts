@@ -73,10 +73,15 @@ export function differenceText({ atMs, replayed, members }: Difference): string 
   return `the replayed log has the revision ${replayed} at ${new Date(atMs).toISOString()}, but the members had ${members}`;
 }
 
+/** Returns a clause for a cluster that has started with this state. */
+export function doubtText(difference: Difference): string {
+  return `${differenceText(difference)}, so this state may never have existed: a replay can apply a transaction that etcd had refused (etcd issue 18667)`;
+}
+
 /**
  * Returns sentences for a restore.
  * @param backupAtMs when the backup before that log was complete
  */
 export function replayWarning(difference: Difference, backupAtMs: number): string {
-  return `${differenceText(difference)}, so this state may never have existed: a replay can apply a transaction that etcd had refused (etcd issue 18667). The backup of ${new Date(backupAtMs).toISOString()} is exact, and so is a new one. Only "ignore": ["replay"] restores this state to the cluster`;
+  return `${doubtText(difference)}. The backup of ${new Date(backupAtMs).toISOString()} is exact, and so is a new one. Only "ignore": ["replay"] restores this state to the cluster`;
 }

@@ -23,16 +23,23 @@ const writes = (first: number, count: number) =>
   Array.from({ length: count }, (_, index) => entry(2, first + index, Buffer.from(write)));
 
 /** As `shortArchive`, with a real log. The revision after each entry is its index. */
-export async function restorableArchive({ etcdVersion = '3.5.36', ...more }: Record<string, unknown> = {}) {
+export async function restorableArchive(
+  { etcdVersion = '3.5.36', ...more }: Record<string, unknown> = {},
+  into?: string,
+) {
   const dataDir = newFolder();
   const log = [metadata, snapshot(2, 10), ...writes(11, 2), hardState(2, 12)];
   writeIn(dataDir, `wal/${logName(0)}`, logFile(log, etcdVersion !== '2.3.8'));
   writeSnapshot(dataDir, 2, 10);
   writeIn(dataDir, 'snap/db', databaseOf(noKeys, 10));
   const content = await buffer(archiveMember(dataDir));
-  const made = await backup(10, 1, { sha256: hash('sha256', content), etcdVersion, ...more });
-  await put(made.data, content);
-  const from = (first: number) => ({ entries: writes(first, 10), etcdVersion: String(etcdVersion) });
+  const made = await backup(10, 1, { sha256: hash('sha256', content), etcdVersion, ...(into && { into }), ...more });
+  await put(made.data, content, into);
+  const from = (first: number) => ({
+    entries: writes(first, 10),
+    etcdVersion: String(etcdVersion),
+    ...(into && { into }),
+  });
   return { ...made, first: await part(11, 20, 10, from(11)), last: await part(21, 30, 20, from(21)) };
 }
 
@@ -48,7 +55,12 @@ interface Start {
  * Replaces etcd until the test ends.
  * @param kvs the answer to each range
  */
-export function fakeEtcd({ kvs = [] as readonly object[], compactRevision = 5, refusesWrites = false } = {}) {
+export function fakeEtcd({
+  kvs = [] as readonly object[],
+  compactRevision = 5,
+  refusesWrites = false,
+  isKilled = false,
+} = {}) {
   const starts: Start[] = [];
   replace(childProcess, 'spawn', (_program: string, args: string[]) => {
     const command = args.join(' ');
@@ -57,12 +69,18 @@ export function fakeEtcd({ kvs = [] as readonly object[], compactRevision = 5, r
     const log = readdirSync(folder).map((name) => readFileSync(join(folder, name), 'latin1'));
     starts.push({ revision: 9 + log.join().split(write).length, lastIndex: readLogState(dataDir)?.lastIndex, command });
     const etcd = new EventEmitter();
-    return Object.assign(etcd, { stderr: new EventEmitter(), exitCode: null, kill: () => etcd.emit('exit') });
+    const signalCode = isKilled ? 'SIGKILL' : null;
+    return Object.assign(etcd, {
+      stderr: new EventEmitter(),
+      exitCode: null,
+      signalCode,
+      kill: () => etcd.emit('exit'),
+    });
   });
   const real = http.request;
   const header = () => ({ revision: String(starts.at(-1)?.revision) });
   const requests = answerRequests((url) =>
-    refusesWrites && url.endsWith('/kv/put')
+    isKilled || (refusesWrites && url.endsWith('/kv/put'))
       ? [500, 'internal error']
       : [200, JSON.stringify({ header: header(), kvs })],
   );

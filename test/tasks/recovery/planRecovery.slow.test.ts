@@ -1,7 +1,7 @@
 /** What RecoverCluster finds out before it takes the lock, and when it refuses to change the cluster. */
 import { hash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
-import { beforeAll, beforeEach, expect, test } from 'vitest';
+import { beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { expiredClientWarning, recordExpiredClient } from '../expiredClient.ts';
 import { at, deny, execution, fault, instance, lock, member, now, one, record, three, two } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
@@ -256,6 +256,15 @@ test('an undo stops no member unless one of its copies can be restored', async (
   expect(await plan(undo)).toMatchObject({ members: ['i-00000004'] });
   await put(copy(one).key, 'damaged');
   await refuses('the replaced data cannot be restored', undo);
+});
+
+test('an undo whose copies the function cannot test says so', async () => {
+  member('i-00000004', { answersReads: true });
+  await restorableCopies([one]);
+  await record({ recovering: ended });
+  vi.stubEnv('AWS_LAMBDA_FUNCTION_MEMORY_SIZE', '128');
+  const planned = await plan(undo).finally(() => vi.stubEnv('AWS_LAMBDA_FUNCTION_MEMORY_SIZE', '3008'));
+  expect(planned).toMatchObject({ warnings: [expect.stringMatching(/was not tested.*recoveryMemoryMiB/)] });
 });
 
 test('an earlier state that loads, but takes no write, is refused', async () => {

@@ -1,9 +1,12 @@
 /** Data that is too large for the cluster or the function is refused before anything is changed. */
 import { readdirSync } from 'node:fs';
 import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { mebibyte } from '#model/data/volumeSpace.ts';
+import { archiveMember } from '../../../agent/host/dataArchive.ts';
+import { writeSnapshot } from '../../agent/host/logRecords.ts';
 import { newFolder } from '../../folders.ts';
 import { databaseOf } from '../../simulation/etcdDatabase.ts';
 import { noKeys } from '../../simulation/etcdV3Store.ts';
@@ -34,6 +37,8 @@ function headOf(mebibytes: number): Buffer {
   head.writeBigUInt64LE([...head.subarray(16, 72)].reduce(step, 0xcbf29ce484222325n), 72);
   return head;
 }
+
+const zeros = (mebibytes: number) => Array(mebibytes).fill(Buffer.alloc(mebibyte));
 
 describe('a snapshot file', () => {
   const snapshot = `s3://${bucket}/snapshots/etcd.db`;
@@ -73,12 +78,12 @@ describe('a snapshot file', () => {
 
   test('that is no database is refused without reading its end', async () => {
     const { receiveSnapshot } = await import('../../../tasks/recovery/snapshotFile.ts');
-    const zeros = gzipSync(Buffer.alloc(mebibyte));
+    const packed = gzipSync(Buffer.alloc(mebibyte));
     let sent = 0;
     // A gzip file can have any number of members.
     const content = Readable.from(
       (function* () {
-        for (; sent < 200; sent++) yield zeros;
+        for (; sent < 200; sent++) yield packed;
       })(),
     );
     const accepts = () => null;
@@ -141,6 +146,18 @@ describe('an archived state', () => {
     await expect(run('restoreClone', { execution })).rejects.toMatchObject(refusal(/dataVolumeGiB from 6 to 13/));
     limit({ dataVolumeGiB: 13 });
     expect(await run('restoreClone', { execution })).toMatchObject({ isRestored: true });
+  });
+
+  test('of an earlier release is compared by its unpacked size', async () => {
+    const dataDir = newFolder();
+    writeSnapshot(dataDir, 2, 10);
+    const content = archiveMember(dataDir, async () => ({ bytes: 80 * mebibyte, content: Readable.from(zeros(80)) }));
+    const { data } = await shortArchive({ into: 'other' });
+    await put(data, await buffer(content), 'other');
+    vi.stubEnv('RESTORE_FROM', JSON.stringify({ bucket: 'other' }));
+    // Enough for an empty database.
+    limit({ dataVolumeGiB: 0.3 });
+    await expect(run('restoreClone', { execution })).rejects.toMatchObject(refusal(/needs 288 MiB/));
   });
 });
 

@@ -1,0 +1,23 @@
+/** Estimates the memory with which the function restores data. Pure; sizes in bytes. */
+import { type DataSize, mebibyte, sizeText } from '#model/data/volumeSpace.ts';
+
+/** Node with the parts of the log that it holds, and an empty etcd. */
+const baseBytes = 200 * mebibyte;
+/** etcd reads its whole log at the start. 3.5.36 and 3.6.17 took 2.3 to 3.4 times its size to apply it (RssAnon). */
+const perLogByte = 3;
+/** The database is only mapped, but its index takes about 330 bytes for each revision: a quarter with values of 1 kB. */
+const perDatabaseByte = 0.25;
+const largestMiB = 10_240;
+
+/** Small values need more. */
+export function memoryToRestore({ databaseBytes, logBytes }: DataSize): number {
+  return Math.ceil(baseBytes + perLogByte * logBytes + perDatabaseByte * databaseBytes);
+}
+
+/** Returns why the function may run out of memory, as a clause; null if the estimate fits. */
+export function memoryShortage(size: DataSize, memoryBytes: number): string | null {
+  const needed = memoryToRestore(size);
+  if (needed <= memoryBytes) return null;
+  const advised = Math.min(Math.ceil((1.25 * needed) / mebibyte), largestMiB);
+  return `the data needs about ${sizeText(needed)} of memory, and the function has ${sizeText(memoryBytes)}: raise recoveryMemoryMiB to ${advised}`;
+}
