@@ -10,6 +10,7 @@ import { logFilesIn } from './etcdLog.ts';
 import { namesIn } from './files.ts';
 import { gzipped } from './gzip.ts';
 import type { Layout } from './layout.ts';
+import { findNeededFiles, type NeededFiles } from './neededLog.ts';
 import { type TarFile, tarOf } from './tar.ts';
 
 /** etcd's v3 database, as a stream. */
@@ -18,13 +19,20 @@ export type Database = Omit<TarFile, 'name'>;
 /** Bytes of the database after which new files of the log are opened. */
 const openLogEvery = 1024 ** 2;
 
+/** `needed`: only the raft snapshot from which a restore starts, and the files of the log from its entry on. */
+export type LogExtent = 'whole' | 'needed';
+
 /**
  * Archives the data of a member: its raft snapshots, database and log. etcd may be running if the database is a
  * snapshot that it sends. The archive can be unpacked as a data directory.
  * @param snapshot of the database; absent: the archive gets the database on the disk, if there is one
  */
-export function archiveMember(dataDir: string, snapshot?: () => Promise<Database>): AsyncGenerator<Buffer> {
-  return gzipped(tarOf(filesIn(dataDir, snapshot)));
+export function archiveMember(
+  dataDir: string,
+  snapshot?: () => Promise<Database>,
+  extent: LogExtent = 'whole',
+): AsyncGenerator<Buffer> {
+  return gzipped(tarOf(filesIn(dataDir, snapshot, extent)));
 }
 
 /**
@@ -33,41 +41,73 @@ export function archiveMember(dataDir: string, snapshot?: () => Promise<Database
  */
 const databaseName = /^([0-9a-f]{16}\.snap\.)?db$/;
 
-/** The log comes last, so that it contains every entry that the database has. */
-async function* filesIn(dataDir: string, snapshot?: () => Promise<Database>): AsyncGenerator<TarFile> {
-  const [snap, log] = [join(dataDir, 'member', 'snap'), join(dataDir, 'member', 'wal')];
-  const opened = new Map<string, FileHandle>();
+/**
+ * The raft snapshots come first, so that the database has every entry that they have. The log comes last, so that it
+ * has every entry that the database has.
+ */
+async function* filesIn(
+  dataDir: string,
+  snapshot: (() => Promise<Database>) | undefined,
+  extent: LogExtent,
+): AsyncGenerator<TarFile> {
+  const snapFolder = join(dataDir, 'member', 'snap');
+  const logFolder = join(dataDir, 'member', 'wal');
   // etcd can delete old files during the upload. An open one keeps its content.
-  const openLog = async () => {
-    for (const name of logFilesIn(log)) {
-      const file = opened.get(name) ?? (await openIfThere(join(log, name)));
-      if (file !== null) opened.set(name, file);
-    }
-  };
-  // Under load, etcd also begins and deletes files while it sends the database.
-  async function* followingLog(content: Database['content']): Database['content'] {
-    let bytes = 0;
-    for await (const chunk of content) {
-      yield chunk;
-      bytes += chunk.length;
-      if (bytes >= openLogEvery) await openLog();
-      bytes %= openLogEvery;
-    }
+  const raftSnapshots = new Map<string, FileHandle>();
+  const log = new Map<string, FileHandle>();
+  let needed: NeededFiles | null = null;
+  const isNeededLog = (name: string) => needed === null || name >= needed.firstLogFile;
+  async function openLog(): Promise<void> {
+    for (const name of logFilesIn(logFolder).filter(isNeededLog)) await addOpened(log, join(logFolder, name));
   }
   try {
     await openLog();
-    const newest = Math.max(opened.size - 1, 0);
-    for (const path of snapshotFiles(dataDir)) yield* fileAt(path, `member/snap/${basename(path)}`);
+    const newestAtBeginning = [...log.keys()].at(-1) ?? '';
+    for (const path of snapshotFiles(dataDir)) await addOpened(raftSnapshots, path);
+    if (extent === 'needed') needed = await findNeededFiles(raftSnapshots, log);
+    await closeExcept(raftSnapshots, (name) => needed?.snapshots.includes(name) ?? true);
+    await closeExcept(log, isNeededLog);
+    for (const [name, file] of raftSnapshots) yield await contentOf(file, `member/snap/${name}`);
+
     const sent = await snapshot?.();
-    if (sent !== undefined) yield { name: 'member/snap/db', bytes: sent.bytes, content: followingLog(sent.content) };
+    if (sent !== undefined)
+      yield { name: 'member/snap/db', bytes: sent.bytes, content: followingLog(sent.content, openLog) };
     else
-      for (const name of namesIn(snap).filter((one) => databaseName.test(one)))
-        yield* fileAt(join(snap, name), `member/snap/${name}`);
+      for (const name of namesIn(snapFolder).filter((one) => databaseName.test(one)))
+        yield* fileAt(join(snapFolder, name), `member/snap/${name}`);
+
     await openLog();
-    requireSequence([...opened.keys()].slice(newest));
-    for (const [name, file] of opened) yield await contentOf(file, `member/wal/${name}`);
+    const unbrokenFrom = needed?.firstLogFile ?? newestAtBeginning;
+    requireSequence([...log.keys()].filter((name) => name >= unbrokenFrom));
+    for (const [name, file] of log) yield await contentOf(file, `member/wal/${name}`);
   } finally {
-    for (const file of opened.values()) await file.close();
+    for (const file of [...raftSnapshots.values(), ...log.values()]) await file.close();
+  }
+}
+
+/** Yields the database, and opens new files of the log meanwhile: under load, etcd begins and deletes some. */
+async function* followingLog(content: Database['content'], openLog: () => Promise<void>): Database['content'] {
+  let bytes = 0;
+  for await (const chunk of content) {
+    yield chunk;
+    bytes += chunk.length;
+    if (bytes >= openLogEvery) await openLog();
+    bytes %= openLogEvery;
+  }
+}
+
+/** Opens a file and adds it by its name, unless it is open already or etcd has deleted it. */
+async function addOpened(files: Map<string, FileHandle>, path: string): Promise<void> {
+  const file = files.get(basename(path)) ?? (await openIfThere(path));
+  if (file !== null) files.set(basename(path), file);
+}
+
+/** Closes and removes files at once, since a deleted file keeps its space on the volume while it is open. */
+async function closeExcept(files: Map<string, FileHandle>, isKept: (name: string) => boolean): Promise<void> {
+  for (const [name, file] of files) {
+    if (isKept(name)) continue;
+    files.delete(name);
+    await file.close();
   }
 }
 

@@ -27,11 +27,17 @@ export function snapshotFiles(dataDir: string): string[] {
 }
 
 export function snapshotIndexOf(path: string): number {
-  return Number.parseInt(snapshotPattern.exec(basename(path))?.[1] ?? '0', 16);
+  return snapshotPlaceOf(path).index;
+}
+
+/** Returns the term and the index in the name of a raft snapshot. */
+export function snapshotPlaceOf(path: string): EntryPlace {
+  const [, term = '0', index = '0'] = snapshotPattern.exec(basename(path)) ?? [];
+  return { term: Number.parseInt(term, 16), index: Number.parseInt(index, 16) };
 }
 
 /** `TERM-INDEX.snap`, both in hex. */
-const snapshotPattern = /^[0-9a-f]{16}-([0-9a-f]{16})\.snap$/;
+const snapshotPattern = /^([0-9a-f]{16})-([0-9a-f]{16})\.snap$/;
 
 export function snapshotName({ term, index }: EntryPlace): string {
   return `${[term, index].map((number) => number.toString(16).padStart(16, '0')).join('-')}.snap`;

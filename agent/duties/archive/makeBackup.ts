@@ -7,7 +7,7 @@ import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { clientAt } from '../../clients/etcd/currentClient.ts';
 import type { Upload } from '../../host/bucket.ts';
 import type { Clock } from '../../host/clock.ts';
-import { archiveMember } from '../../host/dataArchive.ts';
+import { archiveMember, type LogExtent } from '../../host/dataArchive.ts';
 import { bucketKeys } from '../../protocol.ts';
 import type { AgentBasics } from '../basics.ts';
 import { briefSnapshot } from './briefSnapshot.ts';
@@ -63,6 +63,7 @@ export async function makeArchivedBackup(
     { ...access, uploadData: upload },
     bucketKeys.archivedBackupData({ clusterToken, archive, atMs: startedMs, member }),
     timeoutMs,
+    'needed',
   );
   const { client } = await clientAt(address, lastCallTimeoutMs);
   const upTo = await client.raftIndex();
@@ -114,8 +115,14 @@ async function reached(index: number, address: string, clock: Clock): Promise<vo
 /**
  * Archives the data directory of this member, with a snapshot of the v3 database that etcd verifies.
  * @param timeoutMs for the whole backup
+ * @param extent of the log. A copy of a replaced member has all of it, because it is evidence of what went wrong
  */
-export async function makeBackup(access: BackupAccess, key: string, timeoutMs: number): Promise<MadeBackup> {
+export async function makeBackup(
+  access: BackupAccess,
+  key: string,
+  timeoutMs: number,
+  extent: LogExtent = 'whole',
+): Promise<MadeBackup> {
   const { identity, layout } = access;
   const { address } = identity;
   const { client, server, cluster } = await clientAt(address, callTimeoutMs);
@@ -146,7 +153,7 @@ export async function makeBackup(access: BackupAccess, key: string, timeoutMs: n
     size = { databaseBytes: database.bytes };
     return database;
   }
-  const content = archiveMember(layout.dataDir, dataApi === 'v3' ? snapshot : undefined);
+  const content = archiveMember(layout.dataDir, dataApi === 'v3' ? snapshot : undefined, extent);
   const stored = await store(content, key, metadata, timeoutMs, access);
   return { ...stored, ...size, etcdVersion: server, clusterVersion: cluster, raftIndex, revision, v2Api };
 }

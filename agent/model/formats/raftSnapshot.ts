@@ -26,6 +26,25 @@ export function hasRightChecksum(file: Buffer): boolean {
   return crc32c(0, bytesIn(fields, ofFile.data)) === numberIn(fields, ofFile.checksum);
 }
 
+/** The checksum and the length of the data are each a tag and a number of at most ten bytes. */
+const longestHeaderBytes = 22;
+
+/**
+ * Returns the checksum of a file and the number of bytes before the data that it covers, which is the rest of the file.
+ * @param beginning the first bytes of the file
+ * @returns null if the file does not begin like a snapshot
+ */
+export function snapshotHeaderIn(beginning: Buffer): { readonly checksum: number; readonly bytes: number } | null {
+  const header = beginning.subarray(0, longestHeaderBytes);
+  // The last byte of a number is below 128.
+  const endOfField = (tagAt: number) => header.findIndex((byte, at) => at > tagAt && byte < 128) + 1;
+  const afterChecksum = endOfField(0);
+  const bytes = endOfField(afterChecksum);
+  const hasTags = header[0] === ofFile.checksum << 3 && header[afterChecksum] === ((ofFile.data << 3) | 2);
+  if (!hasTags || bytes === 0 || afterChecksum > longestHeaderBytes / 2) return null;
+  return { checksum: numberIn(fieldsOf(header.subarray(0, afterChecksum)), ofFile.checksum), bytes };
+}
+
 /** Does not verify the checksum. */
 export function snapshotIn(file: Buffer): SnapshotContent {
   const snapshot = fieldsOf(bytesIn(fieldsOf(file), ofFile.data));

@@ -116,6 +116,40 @@ export function lastRecordsIn(file: Buffer): readonly LogRecord[] | null {
   return records.every((record) => record !== null && 'kind' in record) ? records : null;
 }
 
+export interface SkimmedRecords {
+  readonly snapshots: readonly LogRecord[];
+  readonly lastHardState: LogRecord | null;
+  /** Distance to the next record, which can be beyond the part. 0: the log ends here. */
+  readonly bytes: number;
+}
+
+/**
+ * Returns the records of snapshots and the last hard state in a part of a file. It skips the entries by their lengths
+ * and verifies nothing, so that it takes little time also in the interpreted agent.
+ * @param part begins with a record
+ */
+export function skimRecords(part: Buffer): SkimmedRecords {
+  const snapshotsAt: number[] = [];
+  let hardStateAt: number | null = null;
+  let at = 0;
+  for (let frame = frameAt(part, at); frame !== null; frame = frameAt(part, at)) {
+    const kind = kindAt(part, frame.begin);
+    if (kind !== recordKinds.entry && frame.end > part.length) break;
+    if (kind === recordKinds.snapshot) snapshotsAt.push(at);
+    if (kind === recordKinds.hardState) hardStateAt = at;
+    at = frame.end;
+  }
+  const readRecord = (position: number): LogRecord | null => {
+    const record = recordAt(part, position, null);
+    return record !== null && 'kind' in record ? record : null;
+  };
+  return {
+    snapshots: snapshotsAt.flatMap((position) => readRecord(position) ?? []),
+    lastHardState: hardStateAt === null ? null : readRecord(hardStateAt),
+    bytes: at,
+  };
+}
+
 /** Number of records between two whose index is read. */
 const probedEvery = 256;
 

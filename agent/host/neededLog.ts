@@ -1,0 +1,95 @@
+/**
+ * Finds the raft snapshot and the files of the write-ahead log that a restore needs. etcd 2.0 to 3.7 read the log from
+ * the last file that begins at or before their snapshot, and the snapshot's record must be in the files from there on
+ * (etcd: wal/util.go, searchIndex; wal/wal.go, ReadAll). Each file repeats the checksum, the ids and the hard state
+ * (wal.go, cut), so any file can be the first.
+ */
+import type { FileHandle } from 'node:fs/promises';
+import { crc32c } from '#model/formats/crc32c.ts';
+import { snapshotHeaderIn } from '#model/formats/raftSnapshot.ts';
+import {
+  type EntryPlace,
+  hardStateIn,
+  parseLogName,
+  type SkimmedRecords,
+  skimRecords,
+  snapshotPlace,
+} from '#model/formats/wal.ts';
+import { snapshotPlaceOf } from './etcdFiles.ts';
+
+/** Open files by name, oldest first. */
+type OpenFiles = ReadonlyMap<string, FileHandle>;
+
+export interface NeededFiles {
+  /** The newest usable snapshot, and newer intact ones, which etcd may record before the backup ends. */
+  readonly snapshots: readonly string[];
+  /** A restore needs this file and all later ones. */
+  readonly firstLogFile: string;
+}
+
+/** Read at a time. The agent's other duties run between two reads. */
+const chunkBytes = 256 * 1024;
+
+/** Returns the names of the files that a restore needs; null if no snapshot is usable, so that it needs all. */
+export async function findNeededFiles(snapshots: OpenFiles, log: OpenFiles): Promise<NeededFiles | null> {
+  const intact: string[] = [];
+  for (const [name, file] of [...snapshots].toReversed()) {
+    if (!(await isSnapshotIntact(file))) continue;
+    intact.push(name);
+    const firstLogFile = await findFirstLogFile(log, snapshotPlaceOf(name));
+    if (firstLogFile !== null) return { snapshots: intact, firstLogFile };
+  }
+  return null;
+}
+
+/**
+ * Returns the name of the first file that a restore from a raft snapshot needs; null if a restore would skip that
+ * snapshot. It skips one that the log does not record as committed, which a crash of etcd can leave behind (etcd:
+ * wal.go, ValidSnapshotEntries).
+ */
+async function findFirstLogFile(log: OpenFiles, snapshot: EntryPlace): Promise<string | null> {
+  const files = [...log];
+  const first = files.findLastIndex(([name]) => (parseLogName(name)?.index ?? Infinity) <= snapshot.index);
+  const [firstName] = files[first] ?? [];
+  if (firstName === undefined) return null;
+
+  let isRecorded = false;
+  let commit = 0;
+  for (const [, file] of files.slice(first))
+    for await (const { snapshots, lastHardState } of skimFile(file)) {
+      isRecorded ||= snapshots
+        .map(snapshotPlace)
+        .some(({ index, term }) => index === snapshot.index && term === snapshot.term);
+      if (lastHardState !== null) commit = hardStateIn(lastHardState).commit;
+      if (isRecorded && commit >= snapshot.index) return firstName;
+    }
+  return null;
+}
+
+async function* skimFile(file: FileHandle): AsyncGenerator<SkimmedRecords> {
+  const chunk = Buffer.allocUnsafe(chunkBytes);
+  for (let position = 0; ; ) {
+    const { bytesRead } = await file.read(chunk, 0, chunkBytes, position);
+    const skimmed = skimRecords(chunk.subarray(0, bytesRead));
+    if (skimmed.bytes === 0) return;
+    yield skimmed;
+    position += skimmed.bytes;
+  }
+}
+
+/** Returns whether the file of a raft snapshot has its checksum. It holds the v2 store, so it can be large. */
+async function isSnapshotIntact(file: FileHandle): Promise<boolean> {
+  const chunk = Buffer.allocUnsafe(chunkBytes);
+  const readAt = async (position: number) =>
+    chunk.subarray(0, (await file.read(chunk, 0, chunkBytes, position)).bytesRead);
+  const header = snapshotHeaderIn(await readAt(0));
+  if (header === null) return false;
+
+  let checksum = 0;
+  for (let position = header.bytes; ; ) {
+    const data = await readAt(position);
+    if (data.length === 0) return position > header.bytes && checksum === header.checksum;
+    checksum = crc32c(checksum, data);
+    position += data.length;
+  }
+}
