@@ -2,6 +2,10 @@
 import { randomUUID } from 'node:crypto';
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { partsOf } from './parts.ts';
+
+/** Without a sync, Linux writes hundreds of megabytes at once, and etcd's next sync of its log waits behind them. */
+const syncEveryBytes = 2 * 1024 ** 2;
 
 /**
  * Yields the content. Once it is urgent, reads all the rest into a file, also while the reader is stalled.
@@ -41,7 +45,10 @@ async function toFile(content: AsyncIterable<Buffer>, folder: string): Promise<F
   try {
     // Without a name, it ends with this process.
     await rm(path);
-    for await (const chunk of content) await file.appendFile(chunk);
+    for await (const part of partsOf(content, syncEveryBytes)) {
+      await file.appendFile(part);
+      await file.datasync();
+    }
     return file;
   } catch (error) {
     await file.close();
