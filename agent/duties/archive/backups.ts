@@ -16,6 +16,7 @@ import type { AgentBasics } from '../basics.ts';
 import type { Observation } from '../view/observe.ts';
 import { readPauseReason } from '../view/operationLock.ts';
 import { makeArchivedBackup } from './makeBackup.ts';
+import { paceBackup } from './paceBackup.ts';
 
 export interface Backups {
   /**
@@ -64,6 +65,8 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
   let retryAtMs = 0;
   let failures = 0;
   let isRunning = false;
+  /** Whether the cluster is being deleted, so that its members wait for a backup. */
+  let isLeaving = false;
 
   /** Returns whether this member's data is known to differ from the majority. Such data never becomes a backup. */
   async function differs(): Promise<boolean> {
@@ -119,15 +122,19 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
     // After a split no member is known to be right, and the last backup may be.
     if (!isDue((await differs()) || (await record.readData())?.split !== undefined)) return;
     const isUrgent = backupIsUrgent(known?.last, archive, request?.at);
-    if (isUrgent || (await readPauseReason('backUp', record)) === null) await backUp(known, overtimeMs);
+    if (!isUrgent && (await readPauseReason('backUp', record)) !== null) return;
+    // An archive without a backup cannot be restored, and a full database is defragmented only after the backup.
+    const isPaced = archive !== null && archiveOfLast === archive.id && !seen.alarms.includes('NOSPACE');
+    await backUp(known, { extraMs: overtimeMs, isPaced });
   }
 
   /**
    * Only the member whose write to the record succeeds makes the backup.
    * @param extraMs how much longer than expected it may take
+   * @param isPaced whether it leaves most of the CPU and the disk to etcd
    * @returns whether this member did
    */
-  async function backUp(known: BackupRecord | null, extraMs = 0): Promise<boolean> {
+  async function backUp(known: BackupRecord | null, { extraMs = 0, isPaced = false } = {}): Promise<boolean> {
     const last = known?.last && { last: known.last };
     const expectedMs = stepTimeoutMs(backupMs, dataSize(layout.dataDir));
     let mine = known;
@@ -145,7 +152,8 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
         yield chunk;
       }
     }
-    const uploadData: Upload = (key, content, ...rest) => parts.uploadData(key, renewing(content), ...rest);
+    const uploadData: Upload = (key, content, ...rest) =>
+      parts.uploadData(key, renewing(isPaced ? paceBackup(content, parts, () => isLeaving) : content), ...rest);
     if (!(await claim(expectedMs))) return false;
     isRunning = true;
     try {
@@ -183,6 +191,7 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
   return {
     round,
     async makeLastBackup() {
+      isLeaving = true;
       // No client knows this cluster, and its backup would keep the bucket.
       const isNew = await record.readBootstrap().then(
         (bootstrap) => bootstrap !== null && bootstrap.createdAt === undefined,
