@@ -3,11 +3,11 @@ import { alarmOfKey, type StoredAlarm } from '#model/formats/alarms.ts';
 import { valuesIn } from './database.ts';
 
 /** Throws like `valuesIn`. */
-export function storedAlarmsIn(database: string): readonly StoredAlarm[] {
+export function readStoredAlarms(database: string): readonly StoredAlarm[] {
   return valuesIn(database, 'alarm').map(({ key }) => alarmOfKey(key));
 }
 
-export interface LiftedAlarms {
+export interface AlarmChanges {
   readonly disarmed: readonly StoredAlarm[];
   /** In this order. */
   readonly raisedAgain: readonly StoredAlarm[];
@@ -19,7 +19,7 @@ export interface LiftedAlarms {
  * etcd obeys only the kind that was raised last, and none once either kind is disarmed (etcdserver:
  * applierV3backend.Alarm). So NOSPACE is raised again too: a member that joins would obey it, and the first one not.
  */
-export function liftedAlarms(alarms: readonly StoredAlarm[], clearsCorrupt: boolean): LiftedAlarms {
+export function planAlarmChanges(alarms: readonly StoredAlarm[], clearsCorrupt: boolean): AlarmChanges {
   const corrupt = alarms.filter(({ alarm }) => alarm === 'CORRUPT');
   if (corrupt.length === 0) return { disarmed: [], raisedAgain: [] };
   const noSpace = alarms.filter(({ alarm }) => alarm === 'NOSPACE');

@@ -9,7 +9,7 @@ import { hardStateRecord, logName, logWriter, metadataRecord } from '#model/form
 import { compareVersions } from '#model/versions/versions.ts';
 import { snapshotFiles, snapshotIndexOf } from '../host/etcdFiles.ts';
 import { logFilesIn } from '../host/etcdLog.ts';
-import { entriesAfter, newestSnapshot, surveyLog } from './etcdLogSurvey.ts';
+import { findNewestSnapshot, readEntriesAfter, surveyLog } from './etcdLogSurvey.ts';
 
 export interface ArchivedData {
   /** An unpacked backup. Damaged if this fails. */
@@ -33,7 +33,7 @@ export async function addArchivedLog(archived: ArchivedData): Promise<number> {
   const [folder, fresh] = ['wal', 'wal.new'].map((name) => join(dataDir, 'member', name)) as [string, string];
   const names = logFilesIn(folder);
   const log = await surveyLog(folder, names);
-  const snapshot = await newestSnapshot(dataDir, log);
+  const snapshot = await findNewestSnapshot(dataDir, log);
 
   let last: EntryPlace = snapshot;
   /** First entry of each term. */
@@ -54,7 +54,7 @@ export async function addArchivedLog(archived: ArchivedData): Promise<number> {
   async function* records(): AsyncGenerator<readonly LogRecord[]> {
     // No member in particular: `prepareNewCluster` chooses one.
     yield [metadataRecord(0n, 1n), { kind: recordKinds.snapshot, data: snapshot.record }];
-    for await (const batch of entriesAfter(snapshot, folder, names, log.from)) yield batch.filter(isNew);
+    for await (const batch of readEntriesAfter(snapshot, folder, names, log.from)) yield batch.filter(isNew);
     for await (const batch of entries) yield batch.filter(isNew);
     yield [hardStateRecord(last.term, last.index)];
   }

@@ -61,7 +61,7 @@ export async function surveyLog(folder: string, names: readonly string[]): Promi
     terms = [];
   }
 
-  for await (const record of allRecords(folder, names)) {
+  for await (const record of readAllRecords(folder, names)) {
     number++;
     if (record.kind === recordKinds.metadata) memberId = metadataIn(record).memberId;
     if (record.kind === recordKinds.hardState) hard = hardStateIn(record);
@@ -81,7 +81,7 @@ export interface RaftSnapshot extends EntryPlace {
  * Returns the snapshot that etcd would start from: the newest committed one with a record in the log and an intact
  * file.
  */
-export async function newestSnapshot(dataDir: string, { snapshots, commit }: LogSurvey): Promise<RaftSnapshot> {
+export async function findNewestSnapshot(dataDir: string, { snapshots, commit }: LogSurvey): Promise<RaftSnapshot> {
   for (const path of snapshotFiles(dataDir).toReversed()) {
     const file = await readFile(path);
     if (!hasRightChecksum(file)) continue;
@@ -96,7 +96,7 @@ export async function newestSnapshot(dataDir: string, { snapshots, commit }: Log
 /**
  * Returns the entries after the snapshot in batches, including entries that were replaced later, as etcd reads them.
  */
-export async function* entriesAfter(
+export async function* readEntriesAfter(
   snapshot: EntryPlace,
   folder: string,
   names: readonly string[],
@@ -104,7 +104,7 @@ export async function* entriesAfter(
 ): AsyncGenerator<readonly LogRecord[]> {
   let number = 0;
   let batch: LogRecord[] = [];
-  for await (const record of allRecords(folder, names)) {
+  for await (const record of readAllRecords(folder, names)) {
     if (++number <= from || record.kind !== recordKinds.entry || entryPlace(record).index <= snapshot.index) continue;
     batch.push(record);
     if (batch.length < 1_000) continue;
@@ -114,6 +114,6 @@ export async function* entriesAfter(
   if (batch.length > 0) yield batch;
 }
 
-async function* allRecords(folder: string, names: readonly string[]): AsyncGenerator<LogRecord> {
+async function* readAllRecords(folder: string, names: readonly string[]): AsyncGenerator<LogRecord> {
   for (const name of names) yield* recordsIn(await readFile(join(folder, name)), name === names.at(-1));
 }

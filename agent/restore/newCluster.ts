@@ -34,10 +34,10 @@ import { compareVersions } from '#model/versions/versions.ts';
 import { snapshotFiles, snapshotIndexOf } from '../host/etcdFiles.ts';
 import { type LogState, logFilesIn, readLogState } from '../host/etcdLog.ts';
 import { sync } from '../host/files.ts';
-import { liftedAlarms, storedAlarmsIn } from './alarms.ts';
+import { planAlarmChanges, readStoredAlarms } from './alarms.ts';
 import { databaseIn, leasesIn } from './database.ts';
-import { entriesAfter, type LogSurvey, newestSnapshot, type RaftSnapshot, surveyLog } from './etcdLogSurvey.ts';
-import { raisedEntry, raiseSnapshot } from './raiseIndex.ts';
+import { findNewestSnapshot, type LogSurvey, type RaftSnapshot, readEntriesAfter, surveyLog } from './etcdLogSurvey.ts';
+import { raiseEntry, raiseSnapshot } from './raiseIndex.ts';
 
 export interface NewCluster {
   /** etcd's `--data-dir`. etcd must be stopped. */
@@ -82,7 +82,7 @@ async function replaceLog(folder: string, wanted: NewCluster): Promise<void> {
   const newest = parseLogName(names.at(-1) ?? '');
   if (newest === null) throw new Error(`${folder} holds no log`);
   const log = await surveyLog(folder, names);
-  const snapshot = await newestSnapshot(wanted.dataDir, log);
+  const snapshot = await findNewestSnapshot(wanted.dataDir, log);
   const first = await raiseSnapshot(wanted.dataDir, snapshot, wanted.firstIndex ?? 0);
   // etcd ignores files with this extension.
   const fresh = join(folder, 'new-cluster.tmp');
@@ -92,8 +92,8 @@ async function replaceLog(folder: string, wanted: NewCluster): Promise<void> {
     try {
       // Unlike `write`, it throws if the disk takes only a part.
       await file.writeFile(begin);
-      const kept = entriesAfter(snapshot, folder, names, log.from);
-      for await (const batch of newRecords(log, { snapshot, first }, kept, wanted))
+      const kept = readEntriesAfter(snapshot, folder, names, log.from);
+      for await (const batch of buildNewRecords(log, { snapshot, first }, kept, wanted))
         await file.writeFile(Buffer.concat(batch.map(add)));
       await file.sync();
     } finally {
@@ -109,7 +109,7 @@ async function replaceLog(folder: string, wanted: NewCluster): Promise<void> {
 }
 
 /** The old log begins at `snapshot`, and the new one at `first`. */
-async function* newRecords(
+async function* buildNewRecords(
   log: LogSurvey,
   { snapshot, first }: { readonly snapshot: RaftSnapshot; readonly first: RaftSnapshot },
   kept: AsyncIterable<readonly LogRecord[]>,
@@ -130,23 +130,23 @@ async function* newRecords(
       if (place.index > index + 1) throw new Error(`the log lacks the entry ${index + 1}`);
       ({ index, term } = place);
     }
-    yield batch.map((record) => raisedEntry(record, raisedBy));
+    yield batch.map((record) => raiseEntry(record, raisedBy));
   }
   index += raisedBy;
   term = Math.max(log.term, term);
   const changes = entriesOfSoleMember(configuration, { member, peerUrl, term, lastIndex: index });
-  for (const entryAt of changesOfData(wanted)) changes.push(entryAt({ term, index: index + changes.length + 1 }));
+  for (const entryAt of planDataChanges(wanted)) changes.push(entryAt({ term, index: index + changes.length + 1 }));
   yield [...changes, hardStateRecord(term, index + changes.length)];
 }
 
 /** Returns the entries that change auth, alarms and leases, each as a function of its place in the log. */
-function changesOfData(wanted: NewCluster): readonly ((place: EntryPlace) => LogRecord)[] {
+function planDataChanges(wanted: NewCluster): readonly ((place: EntryPlace) => LogRecord)[] {
   const { dataDir, withoutAuth = false, keepsLeasesFromSeconds = 0, clearsCorrupt = false } = wanted;
   const auth = withoutAuth ? [entryWithoutAuth] : [];
   if (keepsLeasesFromSeconds === 0 && !clearsCorrupt) return auth;
   const database = databaseIn(dataDir);
   const revoked = leasesIn(database).filter(({ ttlSeconds }) => ttlSeconds < keepsLeasesFromSeconds);
-  const { disarmed, raisedAgain } = liftedAlarms(storedAlarmsIn(database), clearsCorrupt);
+  const { disarmed, raisedAgain } = planAlarmChanges(readStoredAlarms(database), clearsCorrupt);
   return [
     ...auth,
     ...disarmed.map((alarm) => (place: EntryPlace) => entryOfAlarm(place, alarmRequest('disarm', alarm))),
@@ -162,7 +162,7 @@ async function removeOldLog(folder: string, { dataDir, clusterId }: NewCluster):
   const old: string[] = [];
   const recorded = new Set<number>();
   for (const name of logFilesIn(folder)) {
-    const snapshots = snapshotsOfCluster(clusterId, await beginningOf(join(folder, name)));
+    const snapshots = listSnapshotsOfCluster(clusterId, await readBeginning(join(folder, name)));
     if (snapshots === null) old.push(name);
     else for (const index of snapshots) recorded.add(index);
   }
@@ -173,7 +173,7 @@ async function removeOldLog(folder: string, { dataDir, clusterId }: NewCluster):
 }
 
 /** Returns the indexes of the snapshots that a log file records; null if it does not belong to this cluster. */
-function snapshotsOfCluster(clusterId: string, file: Buffer): readonly number[] | null {
+function listSnapshotsOfCluster(clusterId: string, file: Buffer): readonly number[] | null {
   const snapshots: number[] = [];
   // Later files of a restored log have no metadata.
   let isOwn = false;
@@ -187,7 +187,7 @@ function snapshotsOfCluster(clusterId: string, file: Buffer): readonly number[] 
 }
 
 /** Returns the part of a log file that has the metadata, and in a new log the only snapshot. */
-async function beginningOf(path: string): Promise<Buffer> {
+async function readBeginning(path: string): Promise<Buffer> {
   const file = await open(path);
   try {
     const { buffer, bytesRead } = await file.read({ buffer: Buffer.alloc(1024 ** 2) });

@@ -18,7 +18,7 @@ import type { RaftSnapshot } from './etcdLogSurvey.ts';
  * cluster, or of the source of a clone. But none commits a million entries a second, also if it began at its own time.
  * It is exact as a number until the year 2255.
  */
-export const indexAboveAll = (nowMs: number) => Math.floor(nowMs) * 1_000;
+export const chooseIndexAboveAll = (nowMs: number) => Math.floor(nowMs) * 1_000;
 
 /**
  * Moves the database and the raft snapshot from which etcd starts. The caller moves the entries after it.
@@ -40,7 +40,7 @@ export async function raiseSnapshot(dataDir: string, snapshot: RaftSnapshot, to:
 /** A log without a snapshot has all membership changes. With `{}`, etcd keeps its empty v2 store (v2store: Recovery). */
 const empty = { store: Buffer.from('{}'), confState: Buffer.alloc(0) };
 
-export function raisedEntry(record: LogRecord, by: number): LogRecord {
+export function raiseEntry(record: LogRecord, by: number): LogRecord {
   if (by === 0) return record;
   const entry = fieldsOf(record.data);
   const [type, term] = [numberIn(entry, ofEntry.type), numberIn(entry, ofEntry.term)];

@@ -25,7 +25,7 @@ export interface RestoredMember {
  * 3.5.36 and 3.6 lack the flags. Their servers load the result from 3.2 on (measured:
  * test/agent/restore/raiseRevisions.slow.test.ts).
  */
-export function raisingRelease(version: string): string | null {
+export function chooseRaisingRelease(version: string): string | null {
   if (compareVersions(version, '3.2.0') < 0) return null;
   return compareVersions(version, '3.6.0') < 0 ? '3.5.36' : version;
 }
@@ -33,7 +33,7 @@ export function raisingRelease(version: string): string | null {
 /**
  * Replaces a data directory by that of the only member of a new cluster with the same keys, users and leases. etcdutl
  * reads a snapshot: the database with its SHA-256 at the end.
- * @param etcdutl path of the program of `raisingRelease`
+ * @param etcdutl path of the program of `chooseRaisingRelease`
  * @param to revision of the new member
  * @param least revision of the last write to this data; null: unknown. A database that ends earlier lacks writes
  * @throws Error if the database lacks writes, or with the output of etcdutl. In the second case, the data directory is
@@ -92,7 +92,7 @@ export async function passRevisions(
   if (factsOf(version).gatewayPrefix === null) return;
   await repeat(() => post(address, version, 'put', { key }));
   // The watches of old clients end then, instead of missing events.
-  await post(address, version, 'compaction', { revision: await writtenRevision(address, version), physical: true });
+  await post(address, version, 'compaction', { revision: await writeProbeKey(address, version), physical: true });
 }
 
 /**
@@ -107,7 +107,7 @@ export async function hasV2Keys(address: string, dataDir: string): Promise<boole
 }
 
 /** Writes a key of the v3 API. Returns its revision. Throws like `passRevisions`. */
-export async function writtenRevision(address: string, version: string): Promise<number> {
+export async function writeProbeKey(address: string, version: string): Promise<number> {
   const { header } = JSON.parse(await post(address, version, 'put', { key })) as {
     readonly header?: { readonly revision?: string };
   };

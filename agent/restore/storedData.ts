@@ -40,12 +40,12 @@ export type StoredDataKeys = Pick<StoredData, 'key' | 'sha256' | 'etcdVersion' |
 /** Opens what the record describes. Throws if the backup is missing. */
 export async function openStored(stored: StoredDataKeys, download: Download): Promise<StoredContent> {
   const { key, sha256, log = [], until } = stored;
-  const data = await objectAt(key, download);
-  const entries = log.length > 0 && { entries: entriesOf(log, download) };
+  const data = await downloadObject(key, download);
+  const entries = log.length > 0 && { entries: downloadEntries(log, download) };
   return { data, sha256, ...entries, ...(until !== undefined && { until }) };
 }
 
-async function objectAt(key: string, download: Download): Promise<Readable> {
+async function downloadObject(key: string, download: Download): Promise<Readable> {
   const content = await download(key, downloadTimeoutMs);
   // A permission may be missing. The error code shows that the data is not damaged.
   if (content === null)
@@ -54,7 +54,7 @@ async function objectAt(key: string, download: Download): Promise<Readable> {
 }
 
 /** Downloads and decodes one object of the archived log after the other. */
-async function* entriesOf(keys: readonly string[], download: Download): AsyncGenerator<readonly LogRecord[]> {
+async function* downloadEntries(keys: readonly string[], download: Download): AsyncGenerator<readonly LogRecord[]> {
   for (const key of keys)
-    for (const { entries } of decodeParts(gunzipSync(await buffer(await objectAt(key, download))))) yield entries;
+    for (const { entries } of decodeParts(gunzipSync(await buffer(await downloadObject(key, download))))) yield entries;
 }

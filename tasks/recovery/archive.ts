@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
 import type { LastBackup } from '#model/data/backups.ts';
-import { type End, timelineOf } from '#model/data/timeline.ts';
+import { buildTimeline, type End } from '#model/data/timeline.ts';
 import {
   type ArchivedBackupKey,
   decodeParts,
@@ -21,14 +21,20 @@ import { environment, functionMemoryBytes } from '../aws/environment.ts';
 import { getObject, listKeys, openObject, putObject } from '../aws/objects.ts';
 import { readArchive, readBootstrap } from '../aws/record.ts';
 import { inParallel } from '../shared/parallel.ts';
-import { type ArchivedState, backupsIn, newestBackup, partsIn, stateSince } from './decide/archivedState.ts';
+import {
+  type ArchivedState,
+  findNewestBackup,
+  followLog,
+  parseBackupKeys,
+  parsePartKeys,
+} from './decide/archivedState.ts';
 import { endOrRefusal, placeIn, type Refusal } from './decide/archivedTimes.ts';
 
 /** The archive or its record reach a time within this long (agent/duties/archive/archiver.ts). */
 const reachedWithinMs = 20_000;
 const pollMs = 2_000;
 
-export async function clusterToken(): Promise<string> {
+export async function readClusterToken(): Promise<string> {
   return (await readBootstrap())?.clusterToken ?? environment('CLUSTER');
 }
 
@@ -48,12 +54,12 @@ export async function stateAt(
 ): Promise<ArchivedState | null> {
   const toMs = to === null ? null : Date.parse(to);
   if (toMs !== null && toMs > Date.now()) throw new Fault('PreflightFailed', `${to} is in the future`);
-  const prefix = bucket === undefined ? `base/${await clusterToken()}/` : 'base/';
+  const prefix = bucket === undefined ? `base/${await readClusterToken()}/` : 'base/';
   for (let waitMs = (toMs ?? 0) + reachedWithinMs - Date.now(); ; waitMs -= pollMs) {
     const known = toMs !== null && bucket === undefined ? await readArchive() : null;
     const keys = await listKeys(prefix, { bucket });
     const backup = await usableBackup(keys, toMs, isUsable);
-    const state = backup && stateSince(backup, await partsSince(backup, toMs, bucket), toMs);
+    const state = backup && followLog(backup, await listPartsSince(backup, toMs, bucket), toMs);
     if (state === null || toMs === null) return state;
     const end = endOrRefusal(await placeIn(state, toMs, timelinesIn(bucket)), state, toMs, known);
     if ('index' in end) return { ...state, atMs: end.atMs };
@@ -65,7 +71,10 @@ export async function stateAt(
 /** @param keys of all backups */
 function refused(toMs: number, nearest: Refusal, keys: readonly string[]): Fault {
   const time = (atMs: number) => new Date(Math.ceil(atMs)).toISOString();
-  const nextMs = Math.min(nearest.toMs ?? Infinity, backupsIn(keys).find(({ atMs }) => atMs > toMs)?.atMs ?? Infinity);
+  const nextMs = Math.min(
+    nearest.toMs ?? Infinity,
+    parseBackupKeys(keys).find(({ atMs }) => atMs > toMs)?.atMs ?? Infinity,
+  );
   const later = nextMs === Infinity ? '' : `, and the next one from ${time(nextMs)}`;
   const reason = nearest.toMs === null ? '' : ': clients wrote while no agent noted the time';
   return new Fault(
@@ -75,7 +84,7 @@ function refused(toMs: number, nearest: Refusal, keys: readonly string[]): Fault
 }
 
 const timelinesIn = (bucket?: string) => async (part: LogPartKey) =>
-  timelineOf(await readPart(part, bucket), part.first, healthKeys);
+  buildTimeline(await readPart(part, bucket), part.first, healthKeys);
 
 /**
  * Returns the last entry that a restore to a time includes, and the time of that state.
@@ -94,8 +103,8 @@ async function usableBackup(
   toMs: number | null,
   isUsable: (backup: ArchivedBackupKey) => Promise<boolean>,
 ): Promise<ArchivedBackupKey | null> {
-  const newest = newestBackup(keys, toMs);
-  for (let backup = newest; backup !== null; backup = newestBackup(keys, backup.atMs - 1)) {
+  const newest = findNewestBackup(keys, toMs);
+  for (let backup = newest; backup !== null; backup = findNewestBackup(keys, backup.atMs - 1)) {
     if (backup.archive !== newest?.archive) break;
     if (await isUsable(backup)) return backup;
   }
@@ -129,9 +138,9 @@ export async function isIntact(backup: ArchivedBackupKey): Promise<boolean> {
 
 /**
  * Returns the parts of the log since a backup.
- * @param toMs as `stateSince`
+ * @param toMs as `followLog`
  */
-export async function partsSince(
+export async function listPartsSince(
   backup: ArchivedBackupKey,
   toMs: number | null,
   bucket?: string,
@@ -140,16 +149,16 @@ export async function partsSince(
   // A new leader repeats entries, so one part more can be needed.
   let later = 0;
   const until = (key: string) => toMs !== null && (logPartIn(key)?.atMs ?? 0) > toMs && ++later > 2;
-  return partsIn(
+  return parsePartKeys(
     await listKeys(logPrefix(token, backup.archive), { after: logPartsAfter(token, backup), until, bucket }),
   );
 }
 
 /** Returns the newest part of the log since a backup, also if the archive has begun again; null if there is none. */
-export async function newestPart(backup: ArchivedBackupKey, bucket?: string): Promise<LogPartKey | null> {
+export async function findNewestPart(backup: ArchivedBackupKey, bucket?: string): Promise<LogPartKey | null> {
   const [, token = ''] = backup.key.split('/');
   const after = logPartsAfter(token, backup);
-  return partsIn(await listKeys(`log/${token}/`, { after, bucket })).at(-1) ?? null;
+  return parsePartKeys(await listKeys(`log/${token}/`, { after, bucket })).at(-1) ?? null;
 }
 
 /** Returns the description of a backup. */
@@ -162,22 +171,22 @@ export async function readDescription(key: string, bucket?: string): Promise<Las
  * @throws DamagedLog; Error if S3 does not answer
  */
 export async function readPart(part: LogPartKey, bucket?: string): Promise<LogPart> {
-  return (await checkedPart(part, bucket)).decoded;
+  return (await readCheckedPart(part, bucket)).decoded;
 }
 
 /**
  * Reads these parts of the log.
  * @throws DamagedLog for the first part that is damaged; Error if S3 does not answer
  */
-export async function readAll(parts: readonly LogPartKey[]): Promise<void> {
-  for await (const _ of inParallel(parts, partsAtOnce(32), (part) => readPart(part)));
+export async function verifyParts(parts: readonly LogPartKey[]): Promise<void> {
+  for await (const _ of inParallel(parts, limitPartsInMemory(32), (part) => readPart(part)));
 }
 
 /**
  * Returns the etcd release X.Y.Z that can load a state. It is the one that wrote its end, since the release of the backup
  * may not load the log of a newer minor. After a downgrade, the older release cannot load the backup.
  */
-export async function releaseOf(
+export async function readStateRelease(
   { backup, parts }: Pick<ArchivedState, 'backup' | 'parts'>,
   bucket?: string,
 ): Promise<string> {
@@ -192,7 +201,7 @@ export async function releaseOf(
  * Returns how many parts of the log, of up to 8 MiB each, may be held in memory.
  * @param most in a function with the default memory
  */
-export function partsAtOnce(most: number): number {
+export function limitPartsInMemory(most: number): number {
   return Math.min(most, Math.ceil((most * functionMemoryBytes()) / (3_008 * 1024 ** 2)));
 }
 
@@ -216,7 +225,7 @@ interface CheckedPart {
   readonly decoded: LogPart;
 }
 
-async function checkedPart(part: LogPartKey, bucket?: string): Promise<CheckedPart> {
+async function readCheckedPart(part: LogPartKey, bucket?: string): Promise<CheckedPart> {
   const content = await getObject(part.key, bucket).catch((error: Error) => {
     throw error.name === 'NoSuchKey' ? new DamagedLog(part, error) : error;
   });
@@ -249,7 +258,7 @@ export async function mergeLog(
     keys.push(key);
     [held, heldBytes] = [[], 0];
   };
-  for await (const { content } of inParallel(parts, partsAtOnce(64), (part) => checkedPart(part, bucket))) {
+  for await (const { content } of inParallel(parts, limitPartsInMemory(64), (part) => readCheckedPart(part, bucket))) {
     // gzip files that follow each other are one file (RFC 1952, 2.2).
     held.push(content);
     heldBytes += content.length;

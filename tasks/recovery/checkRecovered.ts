@@ -9,7 +9,7 @@ import type { Handler } from '../operations.ts';
 import { renewLease } from '../shared/lease.ts';
 import { ownRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { describeRunning } from '../shared/queryAgents.ts';
-import { reportedAlarms } from './decide/alarmPlan.ts';
+import { listReportedAlarms } from './decide/alarmPlan.ts';
 
 /**
  * Ends the recovery when the new cluster takes writes, or refuses them only for a lack of space. If etcd cannot load the
@@ -50,5 +50,5 @@ async function readStart(dormant: DormantRecord, execution: string) {
   if (serving.length === 0) return null;
   const problems = serving.flatMap(({ description }) => description?.problems ?? []);
   const { shortfalls = problems.filter(({ heading }) => heading === 'revisions-not-raised') } = dormant;
-  return { ...dormant, shortfalls, alarms: reportedAlarms(serving) };
+  return { ...dormant, shortfalls, alarms: listReportedAlarms(serving) };
 }

@@ -1,15 +1,15 @@
 /** Compares the revision of a restored state with those that the members have reported. It reads no keys. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { joined, type Timeline, timelineOf } from '#model/data/timeline.ts';
+import { buildTimeline, joinTimelines, type Timeline } from '#model/data/timeline.ts';
 import type { LogPartKey, Mark } from '#model/formats/archive.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { healthKeys } from '../../agent/clients/etcd/etcdClient.ts';
 import { readArchive } from '../aws/record.ts';
 import { inParallel } from '../shared/parallel.ts';
-import { partsAtOnce, partsSince, readDescription, readPart } from './archive.ts';
-import { lastEntry, stateSince } from './decide/archivedState.ts';
-import { type Difference, differenceIn, pausesIn, replayWarning } from './decide/replay.ts';
-import { restoredRevision, type StateToRestore, withRestored } from './restored.ts';
+import { limitPartsInMemory, listPartsSince, readDescription, readPart } from './archive.ts';
+import { followLog, getLastArchivedIndex } from './decide/archivedState.ts';
+import { describeReplayWarning, findDifference, findPauses, type ReplayDifference } from './decide/replay.ts';
+import { readRestoredRevision, type StateToRestore, withRestoredEtcd } from './restored.ts';
 
 /** A cluster that is down waits for the replay of a backup up to this size, which takes seconds. */
 const smallBytes = 128 * 1024 ** 2;
@@ -28,26 +28,30 @@ const [partsBefore, partsAfter] = [30, 3];
  * that differs costs further restores, so no other restored data may be open.
  * @param until raft index of the last restored entry; null: all entries
  * @param revision of that state; null for the v2 API. Absent: it is restored here
- * @throws Error as withRestored
+ * @throws Error as withRestoredEtcd
  */
-export async function readDifference(
+export async function findReplayDifference(
   state: StateToRestore,
   until: number | null,
   revision?: number | null,
-): Promise<Difference | null> {
-  const last = until ?? lastEntry(state);
+): Promise<ReplayDifference | null> {
+  const last = until ?? getLastArchivedIndex(state);
   const before = state.parts.filter(({ first }) => first <= last).slice(-partsBefore);
   const [oldest] = before;
   if (revision === null || oldest === undefined || last <= state.backup.upTo) return null;
-  const replay = async (index: number) => Number(await withRestored(state, index, restoredRevision));
+  const replay = async (index: number) => Number(await withRestoredEtcd(state, index, readRestoredRevision));
   const first = Math.max(oldest.first - 1, state.backup.upTo);
   const known = await readTimeline(before, state.bucket);
-  const [newest] = pausesIn(known, first, last);
+  const [newest] = findPauses(known, first, last);
   if (newest === undefined) return null;
   const restored = revision ?? (await replay(last));
   if (newest.isRestored && newest.revision === restored) return null;
-  const pauses = pausesIn(joined([known, await readLater(state, before.at(-1) ?? oldest)]), first, last);
-  return differenceIn(pauses, async ({ isRestored, index }) => (isRestored ? restored : replay(index)));
+  const pauses = findPauses(
+    joinTimelines([known, await readTimelineAfter(state, before.at(-1) ?? oldest)]),
+    first,
+    last,
+  );
+  return findDifference(pauses, async ({ isRestored, index }) => (isRestored ? restored : replay(index)));
 }
 
 /**
@@ -56,37 +60,37 @@ export async function readDifference(
  * @throws Fault `PreflightFailed` instead of the warning, unless it may differ
  */
 export function judgeReplay(
-  difference: Difference | null,
+  difference: ReplayDifference | null,
   { backup }: StateToRestore,
   mayDiffer: boolean,
 ): readonly string[] {
   if (difference === null) return [];
-  const warning = replayWarning(difference, backup.atMs);
+  const warning = describeReplayWarning(difference, backup.atMs);
   if (mayDiffer) return [warning];
   throw new Fault('PreflightFailed', `nothing was changed: ${warning}`);
 }
 
 async function readTimeline(parts: readonly LogPartKey[], bucket?: string): Promise<Timeline> {
-  const read = async (part: LogPartKey) => timelineOf(await readPart(part, bucket), part.first, healthKeys);
+  const read = async (part: LogPartKey) => buildTimeline(await readPart(part, bucket), part.first, healthKeys);
   const timelines: Timeline[] = [];
-  for await (const timeline of inParallel(parts, partsAtOnce(8), read)) timelines.push(timeline);
-  return joined(timelines);
+  for await (const timeline of inParallel(parts, limitPartsInMemory(8), read)) timelines.push(timeline);
+  return joinTimelines(timelines);
 }
 
 /** After the last write, the record says within this time that the cluster is quiet (agent/duties/archive/archiver.ts). */
 const notedWithinMs = 25_000;
 
 /** Returns what the archive knows after a part. A pause at the end of a part continues in the next one, or in the record. */
-async function readLater({ backup, bucket }: StateToRestore, part: LogPartKey): Promise<Timeline> {
+async function readTimelineAfter({ backup, bucket }: StateToRestore, part: LogPartKey): Promise<Timeline> {
   for (; ; await sleep(1_000)) {
     const archive = await readArchive();
-    const { parts } = stateSince(backup, await partsSince(backup, null, bucket), null);
+    const { parts } = followLog(backup, await listPartsSince(backup, null, bucket), null);
     const later = parts.filter(({ last }) => last > part.last).slice(0, partsAfter);
     const { id, last, quietUntil = '', quietRevision: revision } = archive ?? {};
     const end = later.at(-1) ?? part;
     const isNoted = id === backup.archive && last?.index === end.last && revision !== undefined;
     const marks: Mark[] = isNoted ? [{ index: end.last, atMs: Date.parse(quietUntil), revision }] : [];
     if (isNoted || later.length > 0 || Date.now() - part.atMs > notedWithinMs)
-      return joined([await readTimeline(later, bucket), { marks, writes: [], elections: [] }]);
+      return joinTimelines([await readTimeline(later, bucket), { marks, writes: [], elections: [] }]);
   }
 }

@@ -5,17 +5,17 @@ import { bucketKeys } from '../../agent/protocol.ts';
 import { environment } from '../aws/environment.ts';
 import { copyFrom, listKeys } from '../aws/objects.ts';
 import { putCopy, read } from '../aws/record.ts';
-import { clusterToken } from './archive.ts';
+import { readClusterToken } from './archive.ts';
 
 /** Returns the copies of the members that a recovery replaces. TestRestore deletes them after some weeks. */
-export async function copiesOf({
+export async function readCopies({
   members,
   dormantToken,
 }: Pick<RecoveringRecord, 'dormantToken' | 'members'>): Promise<readonly StoredMemberData[]> {
   const records = await Promise.all(members.map((member) => read(`copy#${member}`)));
   const copies = records.flatMap((copy) => (copy?.dormantToken === dormantToken ? [copy.data] : []));
   if (copies.length === 0) return [];
-  const token = await clusterToken();
+  const token = await readClusterToken();
   const keys = await listKeys(`backups/${token}/`);
   return copies.filter(({ key }) => keys.includes(key));
 }
@@ -23,7 +23,7 @@ export async function copiesOf({
 /** Copies the data with which the cluster would have started: the next capacity of 0 overwrites it. */
 export async function keepCopy(data: StoredData, dormantToken: number): Promise<void> {
   const { member, key: from, bytes, sha256, etcdVersion, v2Api } = data;
-  const place = { clusterToken: await clusterToken(), atMs: Date.now(), operation: 'recover-cluster', member };
+  const place = { clusterToken: await readClusterToken(), atMs: Date.now(), operation: 'recover-cluster', member };
   const key = bucketKeys.backup(place);
   await copyFrom(environment('BUCKET'), from, key, bytes);
   const log = { lastTerm: 0, lastIndex: 0 };

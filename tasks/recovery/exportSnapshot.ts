@@ -5,8 +5,8 @@ import { factsOf, needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
 import { appendChecksum, databaseIn } from '../../agent/restore/database.ts';
 import { hasV2Keys } from '../../agent/restore/raiseRevisions.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
-import { dataOf, withData } from './restored.ts';
-import { largestUploadBytes, upload } from './workspace.ts';
+import { locateData, withRestoredData } from './restored.ts';
+import { largestUploadBytes, uploadFile } from './workspace.ts';
 
 /**
  * Stores the database of a state in the bucket, with its users and with auth as it was.
@@ -14,14 +14,14 @@ import { largestUploadBytes, upload } from './workspace.ts';
  * @throws Fault `PreflightFailed` if such a file cannot hold the state
  */
 export async function exportSnapshot(state: ArchivedState, until: number | null, object: string) {
-  const { data } = await dataOf(state, until);
+  const { data } = await locateData(state, until);
   const { version } = data;
   const refusal = (why: string) => new Fault('PreflightFailed', `no snapshot file was written: ${why}`);
   if (factsOf(version).dataApi === 'v2')
     throw refusal(`etcd ${version} has only the v2 API, whose keys it cannot hold`);
   // The store has its v2 keys also while the members do not serve them.
   const v2Api = needsV2Flag(version);
-  return withData({ ...data, v2Api, keepsAuth: true }, async ({ run, dataDir }) => {
+  return withRestoredData({ ...data, v2Api, keepsAuth: true }, async ({ run, dataDir }) => {
     // The database has all entries of the log once etcd has applied them, and has stopped.
     if (await run(async (address) => servesV2Api(version, v2Api) && hasV2Keys(address, dataDir)))
       throw refusal('the state has keys of the v2 API, which it cannot hold. Clone the cluster instead');
@@ -30,7 +30,7 @@ export async function exportSnapshot(state: ArchivedState, until: number | null,
     const { size: bytes } = await stat(database);
     if (bytes > largestUploadBytes)
       throw refusal('the database has more than 5 GB. Run etcdctl snapshot save on a clone');
-    await upload(object, database);
+    await uploadFile(object, database);
     return { bytes, etcdVersion: version };
   });
 }

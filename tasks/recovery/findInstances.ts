@@ -4,7 +4,7 @@ import { read, readMembershipTurn } from '../aws/record.ts';
 import type { ClusterInstance } from '../shared/decide/group.ts';
 import type { MemberReport } from '../shared/decide/memberReports.ts';
 import { describeRunning, retryTransientProblems } from '../shared/queryAgents.ts';
-import { silences } from './decide/recoveryPlan.ts';
+import { describeSilentInstances } from './decide/recoveryPlan.ts';
 
 export interface FoundInstances {
   /** Without new ones, on which no etcd has started and whose agent does not answer yet. */
@@ -37,7 +37,10 @@ export function findInstances(execution: string): Promise<FoundInstances> {
     const mayHaveData = await Promise.all(found.map(async (one) => answers(one) || hasStarted(one.instanceId)));
     const instances = found.filter((_, index) => mayHaveData[index]);
     const running = instances.filter(({ state }) => state === 'pending' || state === 'running');
-    return { seen: { instances, reports, isUnwanted }, passing: silences({ instances: running, reports }) };
+    return {
+      seen: { instances, reports, isUnwanted },
+      passing: describeSilentInstances({ instances: running, reports }),
+    };
   }, restartMs);
 }
 
@@ -51,7 +54,7 @@ export async function hasStarted(member: string): Promise<boolean> {
  * @param members names that the instances know
  * @param clusterId of the archive
  */
-export async function foreignMembers(members: readonly string[], clusterId?: string): Promise<readonly string[]> {
+export async function findForeignMembers(members: readonly string[], clusterId?: string): Promise<readonly string[]> {
   const { outside } = (await readMembershipTurn()) ?? {};
   const isSame = clusterId === undefined || outside?.clusterId === clusterId;
   const known = members.length === 0 && isSame ? (outside?.names ?? []) : members;

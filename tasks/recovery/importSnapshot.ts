@@ -19,17 +19,22 @@ import { archiveMember } from '../../agent/host/dataArchive.ts';
 import { readLogState } from '../../agent/host/etcdLog.ts';
 import { runProgram } from '../../agent/host/program.ts';
 import { prepareNewCluster } from '../../agent/restore/newCluster.ts';
-import { raisingRelease } from '../../agent/restore/raiseRevisions.ts';
+import { chooseRaisingRelease } from '../../agent/restore/raiseRevisions.ts';
 import { NotLoaded, runAlone } from '../../agent/restore/runAlone.ts';
 import { environment } from '../aws/environment.ts';
 import { openObject } from '../aws/objects.ts';
-import { alarmRefusal } from './decide/alarmPlan.ts';
-import { largestFileBytes, storageRemedy } from './decide/dataFit.ts';
-import { type SnapshotFacts, type SnapshotTarget, snapshotPlace, targetRefusal } from './decide/snapshotRules.ts';
+import { findAlarmRefusal } from './decide/alarmPlan.ts';
+import { calculateLargestFileBytes, storageRemedy } from './decide/dataFit.ts';
+import {
+  findTargetRefusal,
+  parseSnapshotUrl,
+  type SnapshotFacts,
+  type SnapshotTarget,
+} from './decide/snapshotRules.ts';
 import { proveWrite } from './proveWrite.ts';
-import { type Contents, contentsIn } from './restored.ts';
+import { type Contents, readDatabaseContents } from './restored.ts';
 import { receiveSnapshot, UnusableFile } from './snapshotFile.ts';
-import { inWorkspace, largestUploadBytes, newClusterId, runMs, upload, type Workspace } from './workspace.ts';
+import { createClusterId, largestUploadBytes, runMs, uploadFile, type Workspace, withWorkspace } from './workspace.ts';
 
 export interface ImportedSnapshot extends SnapshotFacts {
   /** Its `member` is the URL of the file. */
@@ -49,29 +54,31 @@ export async function importSnapshot(
   key: string | null,
 ): Promise<ImportedSnapshot> {
   try {
-    return await inWorkspace((workspace) => converted(url, target, key, workspace));
+    return await withWorkspace((workspace) => convertSnapshot(url, target, key, workspace));
   } catch (error) {
     if (!(error instanceof UnusableFile || error instanceof NotLoaded)) throw error;
     throw new Fault('PreflightFailed', `${url} cannot be restored: ${error.message}`);
   }
 }
 
-async function converted(url: string, target: SnapshotTarget, key: string | null, workspace: Workspace) {
+async function convertSnapshot(url: string, target: SnapshotTarget, key: string | null, workspace: Workspace) {
   const { version } = target;
   const [file, dataDir, packed] = ['snapshot.db', 'data', 'data.tar.gz'].map((name) =>
     join(workspace.folder, name),
   ) as [string, string, string];
-  const facts = await receiveSnapshot(await opened(url), file, sizeChecks(target, workspace.freeBytes()));
-  const contents = contentsIn(file);
-  const refusal = targetRefusal(facts, target) ?? alarmRefusal(contents.alarms, target.acceptCorrupt);
+  const facts = await receiveSnapshot(await openSnapshot(url), file, createSizeChecks(target, workspace.freeBytes()));
+  const contents = readDatabaseContents(file);
+  const refusal = findTargetRefusal(facts, target) ?? findAlarmRefusal(contents.alarms, target.acceptCorrupt);
   if (refusal !== null) throw new UnusableFile(refusal);
-  const etcdutl = await workspace.tool(raisingRelease(version) ?? version, 'etcdutl');
-  const { stdout } = await promisify(execFile)(etcdutl, ['snapshot', 'status', file, '--write-out=json']).catch(unread);
+  const etcdutl = await workspace.tool(chooseRaisingRelease(version) ?? version, 'etcdutl');
+  const { stdout } = await promisify(execFile)(etcdutl, ['snapshot', 'status', file, '--write-out=json']).catch(
+    rejectForEtcdutl,
+  );
   const { revision } = JSON.parse(stdout) as { revision: number };
-  await runProgram(etcdutl, ['snapshot', 'restore', file, `--data-dir=${dataDir}`]).catch(unread);
+  await runProgram(etcdutl, ['snapshot', 'restore', file, `--data-dir=${dataDir}`]).catch(rejectForEtcdutl);
   await rm(file);
   const member = { name: 'restored', version, dataDir };
-  const cluster = { clusterId: newClusterId(), peerUrl: peerUrl('127.0.0.1'), withoutAuth: facts.hasAuth };
+  const cluster = { clusterId: createClusterId(), peerUrl: peerUrl('127.0.0.1'), withoutAuth: facts.hasAuth };
   await prepareNewCluster({ ...member, ...cluster, clearsCorrupt: contents.alarms.includes('CORRUPT') });
   const binary = await workspace.install(version);
   await runAlone(binary, member, runMs, async (address) => {
@@ -84,16 +91,16 @@ async function converted(url: string, target: SnapshotTarget, key: string | null
   const { lastTerm = 0, lastIndex = 0 } = readLogState(dataDir) ?? {};
   const size = await pack(dataDir, packed);
   // What is left in the folder is a copy, whose write does not reach the cluster.
-  await prepareNewCluster({ ...member, ...cluster, clusterId: newClusterId() });
-  await runAlone(binary, member, runMs, (address) => proveWrite(address, version).catch(unusable));
-  if (key !== null) await upload(key, packed);
+  await prepareNewCluster({ ...member, ...cluster, clusterId: createClusterId() });
+  await runAlone(binary, member, runMs, (address) => proveWrite(address, version).catch(rejectFile));
+  if (key !== null) await uploadFile(key, packed);
   const stored = { key: key ?? '', bytes: size, sha256: await sha256OfFile(packed), snapshotChecksum: facts.checksum };
   const data = { ...stored, member: url, etcdVersion: version, v2Api: false, log: { lastTerm, lastIndex } };
   return { ...facts, data, revision, contents };
 }
 
-function sizeChecks({ sizeRefusal }: SnapshotTarget, storageBytes: number) {
-  const largest = largestFileBytes(storageBytes);
+function createSizeChecks({ sizeRefusal }: SnapshotTarget, storageBytes: number) {
+  const largest = calculateLargestFileBytes(storageBytes);
   const limit = `the function has storage for two copies of ${sizeText(largest)}: ${storageRemedy}, or compact and defragment the source`;
   const tooLarge = (bytes: number, size: string) => (bytes > largest ? `unpacked, it has ${size}, and ${limit}` : null);
   return {
@@ -110,17 +117,17 @@ async function pack(dataDir: string, file: string): Promise<number> {
   return size;
 }
 
-function unusable({ message }: Error): never {
+function rejectFile({ message }: Error): never {
   throw new UnusableFile(message);
 }
 
-function unread(error: Error): never {
+function rejectForEtcdutl(error: Error): never {
   throw new UnusableFile(`etcdutl rejects it: ${error.message.slice(-500)}`);
 }
 
 /** Without the permission to list a bucket, S3 also denies a missing object. */
-async function opened(url: string) {
-  const place = snapshotPlace(url);
+async function openSnapshot(url: string) {
+  const place = parseSnapshotUrl(url);
   if (place === null) throw new UnusableFile('it is not the URL of an object in S3');
   return openObject(place.key, place.bucket).catch((error: Error) => {
     if (!['NoSuchKey', 'NoSuchBucket', 'AccessDenied', 'InvalidObjectState'].includes(error.name)) throw error;

@@ -11,14 +11,14 @@ import { clusterInstances } from '../aws/instances.ts';
 import { startCommand } from '../aws/runCommand.ts';
 import type { Handler } from '../operations.ts';
 import { describeRunning } from '../shared/queryAgents.ts';
-import { judgeReplay, readDifference } from './compareReplay.ts';
-import { holdsData, missingText } from './decide/recoveryPlan.ts';
+import { findReplayDifference, judgeReplay } from './compareReplay.ts';
+import { describeMissingState, holdsData } from './decide/recoveryPlan.ts';
 import { exportSnapshot } from './exportSnapshot.ts';
 import { hasStarted } from './findInstances.ts';
-import { type RestoredEtcd, restoredRevision, withRestored } from './restored.ts';
-import { lastEntryOf } from './restorePoints.ts';
-import { trustedState } from './trustedState.ts';
-import { largestUploadBytes, upload } from './workspace.ts';
+import { type RestoredEtcd, readRestoredRevision, withRestoredEtcd } from './restored.ts';
+import { findLastEntry } from './restorePoints.ts';
+import { findTrustedState } from './trustedState.ts';
+import { largestUploadBytes, uploadFile } from './workspace.ts';
 
 /**
  * Reads keys from the archive, and stores them in the bucket in the format of `etcdctl get --write-out=json`, or
@@ -30,13 +30,13 @@ export const readKeys: Handler<'readKeys'> = async ({ execution, request }) => {
   const { to, put, dryRun } = request;
   // A read of the newest state reports its time, and changes nothing.
   const behindMs = to === null && (put || dryRun || 'snapshot' in request) ? await readBehindMs(execution) : undefined;
-  const state = await trustedState(to, { behindMs });
-  if (state === null) throw new Fault('PreflightFailed', missingText(to));
-  const until = await lastEntryOf(state, to);
+  const state = await findTrustedState(to, { behindMs });
+  if (state === null) throw new Fault('PreflightFailed', describeMissingState(to));
+  const until = await findLastEntry(state, to);
   const [name, at] = [execution.split(':').at(-1) ?? '', new Date(state.atMs).toISOString()];
   const compare = async (revision?: number | null) => {
     const mayDiffer = !put || dryRun === true || request.ignore?.includes('replay') === true;
-    const warnings = judgeReplay(await readDifference(state, until, revision), state, mayDiffer);
+    const warnings = judgeReplay(await findReplayDifference(state, until, revision), state, mayDiffer);
     return warnings.length > 0 && { warnings };
   };
   if ('snapshot' in request) {
@@ -46,7 +46,7 @@ export const readKeys: Handler<'readKeys'> = async ({ execution, request }) => {
   const range = 'key' in request ? { key: request.key } : { prefix: request.prefix };
   const object = bucketKeys.passing(`${name}.json`);
   let keys = 0;
-  async function* linesOf(etcd: RestoredEtcd): AsyncGenerator<string> {
+  async function* formatKeys(etcd: RestoredEtcd): AsyncGenerator<string> {
     yield '{"kvs":[';
     for await (const some of keysOf(etcd, range))
       for (const key of some) {
@@ -56,17 +56,17 @@ export const readKeys: Handler<'readKeys'> = async ({ execution, request }) => {
       }
     yield `\n],"count":${keys}}\n`;
   }
-  const revision = await withRestored(state, until, async (etcd) => {
+  const revision = await withRestoredEtcd(state, until, async (etcd) => {
     if (factsOf(etcd.version).dataApi !== 'v3')
       throw new Fault('PreflightFailed', `etcd ${etcd.version} has only the v2 API: restore the whole cluster instead`);
-    const restored = await restoredRevision(etcd);
+    const restored = await readRestoredRevision(etcd);
     // They can be larger than the memory.
     const file = join(etcd.folder, 'keys.json');
-    await pipeline(linesOf(etcd), createWriteStream(file));
+    await pipeline(formatKeys(etcd), createWriteStream(file));
     const { size } = await stat(file);
     if (size > largestUploadBytes)
       throw new Fault('PreflightFailed', 'the keys have more than 5 GB: use a longer prefix');
-    await upload(object, file);
+    await uploadFile(object, file);
     return restored;
   });
   return { object, keys, at, ...(await compare(revision)) };

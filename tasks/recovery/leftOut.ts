@@ -8,7 +8,7 @@ import type { ArchivedState } from './decide/archivedState.ts';
 import type { CheckedRecovery } from './tasks.ts';
 
 /** Returns the earlier state to restore; null: the newest one. */
-export function earlierState(
+export function findEarlierState(
   from: RecoveringRecord['from'],
   archived: ArchivedState | null,
   recovering: RecoveringRecord | null,
@@ -25,7 +25,7 @@ export function earlierState(
  * @param to as requested
  * @returns null: none
  */
-export async function laterWrites(
+export async function estimateLaterWrites(
   archived: number,
   state: ArchivedState | RecoveringRecord | null,
   to: RestorePoint | null,
@@ -38,25 +38,29 @@ export async function laterWrites(
   const isRestored = ({ atMs, revision = 0 }: Mark) =>
     typeof to === 'string' ? atMs <= Date.parse(to) : revision <= (to?.revision ?? 0);
   const until = Math.max(part.marks.findLast(isRestored)?.index ?? last.first - 1, state.backup.upTo);
-  return writesAfterIn(part, archived, until);
+  return countWritesFromPart(part, archived, until);
 }
 
 /**
  * Returns how many writes the archive has after an entry; null if the state has no log.
  * @param archived number of writes in the archive
  */
-export async function writesAfter(archived: number, { parts }: ArchivedState, until: number): Promise<number | null> {
+export async function countWritesAfter(
+  archived: number,
+  { parts }: ArchivedState,
+  until: number,
+): Promise<number | null> {
   const key = parts.find(({ last }) => last >= until) ?? parts.at(-1);
-  return key === undefined ? null : writesAfterIn(await readPart(key), archived, until);
+  return key === undefined ? null : countWritesFromPart(await readPart(key), archived, until);
 }
 
-function writesAfterIn({ entries, writes }: LogPart, archived: number, until: number): number {
+function countWritesFromPart({ entries, writes }: LogPart, archived: number, until: number): number {
   const isLeftOut = (entry: LogRecord) => entryPlace(entry).index > until && isOfClients(entry, healthKeys);
   return archived - writes + entries.filter(isLeftOut).length;
 }
 
 /** Returns until when the restored state was the newest one. */
-export function newestUntilMs(
+export function findNewestUntilMs(
   { to }: Pick<CheckedRecovery, 'to'>,
   archived: ArchivedState | null,
   undone: RecoveringRecord | null,
@@ -66,7 +70,7 @@ export function newestUntilMs(
 }
 
 /** Returns null if it is unknown. */
-export async function writesPerSecond(state: ArchivedState | null): Promise<number | null> {
+export async function readWritesPerSecond(state: ArchivedState | null): Promise<number | null> {
   // A damaged part must not prevent a recovery.
   const read = (part: LogPartKey) => readPart(part).catch(() => undefined);
   const [before, last] = await Promise.all((state?.parts.slice(-2) ?? []).map(read));

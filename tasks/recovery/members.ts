@@ -9,10 +9,16 @@ import type { Handler } from '../operations.ts';
 import type { ClusterInstance } from '../shared/decide/group.ts';
 import { renewLease, startUnderLock } from '../shared/lease.ts';
 import { ownRecord, writeOwnRecord } from '../shared/operationRecord.ts';
-import { clusterToken } from './archive.ts';
-import { copiesOf, keepCopy } from './copies.ts';
-import { lastStart } from './decide/recoveryPhase.ts';
-import { changesSince, differingIn, oldMembers, pointText, silences } from './decide/recoveryPlan.ts';
+import { readClusterToken } from './archive.ts';
+import { keepCopy, readCopies } from './copies.ts';
+import { findLastStart } from './decide/recoveryPhase.ts';
+import {
+  describeRestorePoint,
+  describeSilentInstances,
+  listChangesSincePlan,
+  listDifferingMembers,
+  listOldMembers,
+} from './decide/recoveryPlan.ts';
 import { findInstances, hasStarted } from './findInstances.ts';
 import { readServing } from './readCluster.ts';
 import { findState } from './restorePoints.ts';
@@ -36,10 +42,10 @@ export const beginRecovery: Handler<'beginRecovery'> = async (input) => {
     readLock(),
   ]);
   const isBegun = plan.folder !== null || before?.token === token;
-  const problems = typeof found === 'string' ? [found] : [...silences(found)];
+  const problems = typeof found === 'string' ? [found] : [...describeSilentInstances(found)];
   if (typeof found !== 'string' && !isBegun) {
     const serving = await readServing(found.reports);
-    problems.push(...changesSince(plan, { before, serving }), ...(await expiredSince(plan)));
+    problems.push(...listChangesSincePlan(plan, { before, serving }), ...(await checkStateStillExists(plan)));
   }
   if (typeof found === 'string' || problems.length > 0) {
     // Another operation may have left the lock, and its work unfinished.
@@ -47,7 +53,7 @@ export const beginRecovery: Handler<'beginRecovery'> = async (input) => {
     throw new Fault(isUnused ? 'PreflightFailed' : 'InstanceNotReachable', problems.join('; '));
   }
   const { cluster, to, until, number, writes, laterWrites, newestUntil, from, leases, acceptCorrupt } = plan;
-  const folder = plan.folder ?? `data/${await clusterToken()}/recovered-${token}/`;
+  const folder = plan.folder ?? `data/${await readClusterToken()}/recovered-${token}/`;
   // The reason why etcd did not load some data can be removed by now.
   const begun = before?.folder === folder ? { ...before, notLoaded: undefined } : null;
   const { members = [], differing = [], dormantToken = 0, resumedAt, startedWith } = before ?? {};
@@ -58,20 +64,20 @@ export const beginRecovery: Handler<'beginRecovery'> = async (input) => {
   await writeOwnRecord(record);
   const dormant = await readDormant();
   const isChosen = begun !== null && hasChosen(begun, dormant);
-  const old = oldMembers({ reports: found.reports, isChosen, dormant });
-  const start = isChosen ? { dormantToken, resumedAt, startedWith } : lastStart(before, dormant);
+  const old = listOldMembers({ reports: found.reports, isChosen, dormant });
+  const start = isChosen ? { dormantToken, resumedAt, startedWith } : findLastStart(before, dormant);
   const [known, wrong] = start.dormantToken === dormantToken ? [members, differing] : [[], []];
   const replaced = {
     ...start,
     members: [...new Set([...known, ...old])],
     // The data of a member can have been replaced since.
-    differing: [...wrong.filter((name) => !old.includes(name)), ...differingIn(await readData())],
+    differing: [...wrong.filter((name) => !old.includes(name)), ...listDifferingMembers(await readData())],
   };
   await writeOwnRecord({ ...record, ...replaced });
   // The newest state is this data itself.
   const isEarlier = to !== null || from !== null;
   if (isEarlier && !isChosen && isDormant(dormant) && dormant.data.log === undefined)
-    if ((await copiesOf(replaced)).length === 0) {
+    if ((await readCopies(replaced)).length === 0) {
       await keepCopy(dormant.data, start.dormantToken);
       await writeOwnRecord({ ...record, ...replaced, members: [...replaced.members, dormant.data.member] });
     }
@@ -82,10 +88,12 @@ export const beginRecovery: Handler<'beginRecovery'> = async (input) => {
  * The backups of the chosen time can have expired before this execution had the lock, which keeps them
  * (removeExpired.ts).
  */
-async function expiredSince({ to, from }: RecoveryPlan): Promise<readonly string[]> {
+async function checkStateStillExists({ to, from }: RecoveryPlan): Promise<readonly string[]> {
   if (to === null || from !== null) return [];
   try {
-    return (await findState(to, true)) === null ? [`the archive no longer has the state of ${pointText(to)}`] : [];
+    return (await findState(to, true)) === null
+      ? [`the archive no longer has the state of ${describeRestorePoint(to)}`]
+      : [];
   } catch (error) {
     return [`the archive cannot be read: ${(error as Error).message}`];
   }

@@ -2,13 +2,13 @@
 
 import { leaseRule, type RevokedLeases } from '#model/data/leases.ts';
 import type { StoredDataKeys } from '../../agent/restore/storedData.ts';
-import { DamagedLog, releaseOf } from './archive.ts';
+import { DamagedLog, readStateRelease } from './archive.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
-import { type Outlook, revokedOfArchive, revokedOfCopy, revokedOfStart } from './decide/clientEffects.ts';
-import { lastStart } from './decide/recoveryPhase.ts';
-import { bestCopy, holdsData, isOlder, type RecoveryFacts } from './decide/recoveryPlan.ts';
+import { getArchiveLeaseRule, getCopyLeaseRule, getStartLeaseRule, type Outlook } from './decide/clientEffects.ts';
+import { findLastStart } from './decide/recoveryPhase.ts';
+import { chooseBestCopy, holdsData, isOlderThanLastStart, type RecoveryFacts } from './decide/recoveryPlan.ts';
 import type { ClusterFacts } from './readCluster.ts';
-import { type Contents, contentsOfState, contentsOfStored } from './restored.ts';
+import { type Contents, testState, testStoredData } from './restored.ts';
 
 /** A state of the archive that the plan has tested. */
 export interface TestedState {
@@ -50,7 +50,7 @@ export async function readOutlook(
     mayBeArchive = false,
     isOfArchive = false,
     readContents,
-  } = await sourceOf(facts, found, tested.until);
+  } = await predictSource(facts, found, tested.until);
   const known = (all: Source['versions']) => [...new Set(all.filter((version) => version != null))];
   const read = async () => (dryRun ? await readContents?.().catch((error: Error) => error.message) : null);
   const contents = tested.contents ?? (await read()) ?? null;
@@ -64,13 +64,13 @@ export async function readOutlook(
   };
 }
 
-async function sourceOf(facts: RecoveryFacts, found: ClusterFacts, until: number | null): Promise<Source> {
+async function predictSource(facts: RecoveryFacts, found: ClusterFacts, until: number | null): Promise<Source> {
   const { request, from, copies, reports, archived } = facts;
   if (from !== null) {
-    const copy = bestCopy(null, from, null);
+    const copy = chooseBestCopy(null, from, null);
     if (copy?.etcdVersion == null) return { versions: [], earlier: { stateAt: null } };
     const { key, sha256, etcdVersion, v2Api } = copy;
-    return ofStored({ key, sha256, etcdVersion, v2Api }, revokedOfCopy(copy));
+    return buildStoredSource({ key, sha256, etcdVersion, v2Api }, getCopyLeaseRule(copy));
   }
   if (request.to === null) {
     const own = [
@@ -79,28 +79,28 @@ async function sourceOf(facts: RecoveryFacts, found: ClusterFacts, until: number
     ];
     if (own.length > 0) return { versions: own, mayBeArchive: archived !== null };
     const waiting = facts.dormant && found.dormant?.data;
-    if (waiting) return ofStored(waiting, waiting.revokesLeases);
-    const start = lastStart(found.recovering, found.dormant);
-    if (start.startedWith !== undefined && isOlder(archived, start))
-      return ofStored(start.startedWith, revokedOfStart(start.startedWith));
+    if (waiting) return buildStoredSource(waiting, waiting.revokesLeases);
+    const start = findLastStart(found.recovering, found.dormant);
+    if (start.startedWith !== undefined && isOlderThanLastStart(archived, start))
+      return buildStoredSource(start.startedWith, getStartLeaseRule(start.startedWith));
   }
   if (archived === null) return { versions: [] };
   return {
-    versions: [await releaseOfArchive(archived)],
+    versions: [await readReleaseDespiteDamage(archived)],
     isOfArchive: true,
-    earlier: revokedOfArchive(archived, request.to),
-    readContents: () => contentsOfState({ ...archived, isOptional: true }, until),
+    earlier: getArchiveLeaseRule(archived, request.to),
+    readContents: () => testState({ ...archived, isOptional: true }, until),
   };
 }
 
-function ofStored(data: StoredDataKeys, earlier?: RevokedLeases): Source {
-  return { versions: [data.etcdVersion], earlier, readContents: () => contentsOfStored(data) };
+function buildStoredSource(data: StoredDataKeys, earlier?: RevokedLeases): Source {
+  return { versions: [data.etcdVersion], earlier, readContents: () => testStoredData(data) };
 }
 
 /** If the end of the log is damaged, an earlier state is restored. */
-export function releaseOfArchive(state: ArchivedState): Promise<string> {
-  return releaseOf(state).catch((error: Error) => {
+export function readReleaseDespiteDamage(state: ArchivedState): Promise<string> {
+  return readStateRelease(state).catch((error: Error) => {
     if (!(error instanceof DamagedLog)) throw error;
-    return releaseOf({ backup: state.backup, parts: [] });
+    return readStateRelease({ backup: state.backup, parts: [] });
   });
 }

@@ -1,26 +1,43 @@
 import { isDormant } from '#model/record/dormant.ts';
 import { Fault } from '#model/reports/faults.ts';
-import { raisingRelease } from '../../agent/restore/raiseRevisions.ts';
+import { chooseRaisingRelease } from '../../agent/restore/raiseRevisions.ts';
 import type { Handler } from '../operations.ts';
 import { handler as storeRelease } from '../shared/storeRelease.ts';
-import { authPlan } from './decide/authPlan.ts';
-import { clientEffects, leaseCounts } from './decide/clientEffects.ts';
-import { type Course, courseOf, leaseRefusals, relativeTimeRefusals } from './decide/recoveryPhase.ts';
-import { holdsData, isOlder, oldMembers, type RecoveryFacts, recoveryRefusals } from './decide/recoveryPlan.ts';
-import { recoverySteps } from './decide/recoverySteps.ts';
-import { snapshotAmong } from './decide/snapshotRules.ts';
+import { planAuth } from './decide/authPlan.ts';
+import { countLeases, describeClientEffects } from './decide/clientEffects.ts';
+import {
+  listLeaseRefusals,
+  listRelativeTimeRefusals,
+  type ResolvedRequest,
+  resolveRequest,
+} from './decide/recoveryPhase.ts';
+import {
+  holdsData,
+  isOlderThanLastStart,
+  listOldMembers,
+  listRecoveryRefusals,
+  type RecoveryFacts,
+} from './decide/recoveryPlan.ts';
+import { describeRecoverySteps } from './decide/recoverySteps.ts';
+import { findSnapshotUrl } from './decide/snapshotRules.ts';
 import type { ImportedSnapshot } from './importSnapshot.ts';
-import { earlierState, laterWrites, newestUntilMs, writesAfter, writesPerSecond } from './leftOut.ts';
-import { readOutlook, releaseOfArchive } from './outlook.ts';
-import { plannedAlarms } from './plannedAlarms.ts';
-import { plannedReplay } from './plannedReplay.ts';
-import { plannedSpace } from './plannedSpace.ts';
+import {
+  countWritesAfter,
+  estimateLaterWrites,
+  findEarlierState,
+  findNewestUntilMs,
+  readWritesPerSecond,
+} from './leftOut.ts';
+import { readOutlook, readReleaseDespiteDamage } from './outlook.ts';
+import { planAlarms } from './plannedAlarms.ts';
+import { checkPlannedReplay } from './plannedReplay.ts';
+import { planSpace } from './plannedSpace.ts';
 import { readAuthFacts } from './readAuthFacts.ts';
 import { type ClusterFacts, readCluster } from './readCluster.ts';
-import { nextNumber } from './recoveredData.ts';
-import { requestedSnapshot } from './requestedSnapshot.ts';
-import { findState, intactState } from './restorePoints.ts';
-import { testedState } from './testedState.ts';
+import { chooseRecoveryNumber } from './recoveredData.ts';
+import { importRequestedSnapshot } from './requestedSnapshot.ts';
+import { findIntactState, findState } from './restorePoints.ts';
+import { testRequestedState } from './testedState.ts';
 import { readFlaw } from './trustedState.ts';
 
 /**
@@ -29,8 +46,8 @@ import { readFlaw } from './trustedState.ts';
  */
 export const handler: Handler<'planRecovery'> = async ({ execution, request: asked }) => {
   const found = await readCluster(execution);
-  const requested = await requestedSnapshot(asked, found);
-  const chosen = courseOf(asked, found, requested?.checksum);
+  const requested = await importRequestedSnapshot(asked, found);
+  const chosen = resolveRequest(asked, found, requested?.checksum);
   const file = chosen.continued === null ? requested : null;
   const course = file === null ? chosen : { ...chosen, from: [file.data] };
   const { cluster, dormant } = found;
@@ -38,26 +55,31 @@ export const handler: Handler<'planRecovery'> = async ({ execution, request: ask
   const facts: RecoveryFacts = {
     ...found,
     ...course,
-    ...(await readArchived(course, found)),
+    ...(await readArchiveFacts(course, found)),
     isContinued: continued !== null,
     dormant: isDormant(dormant) ? dormant : null,
     hasStart: dormant !== null,
   };
   const { archived } = facts;
-  const refusals = [...relativeTimeRefusals(asked, found), ...leaseRefusals(course), ...recoveryRefusals(facts)];
+  const refusals = [
+    ...listRelativeTimeRefusals(asked, found),
+    ...listLeaseRefusals(course),
+    ...listRecoveryRefusals(facts),
+  ];
   if (refusals.length > 0)
     throw new Fault('PreflightFailed', `cluster ${cluster} was not changed: ${refusals.join('; ')}`);
   // The old members are terminated before a new one needs it.
-  if (!isChosen && !request.dryRun) for (const version of await releasesOf(facts)) await storeRelease({ version });
+  if (!isChosen && !request.dryRun)
+    for (const version of await listNeededReleases(facts)) await storeRelease({ version });
   const { to, leases } = request;
-  const { warnings: untested = [], ...tested } = await testedState(course, facts, file);
+  const { warnings: untested = [], ...tested } = await testRequestedState(course, facts, file);
   const outlook = isChosen ? null : await readOutlook(facts, found, tested);
-  const { steps: alarmSteps, ...alarms } = plannedAlarms(facts, outlook);
-  const replayed = await plannedReplay(facts, tested, outlook);
-  const fit = await plannedSpace(facts, outlook);
+  const { steps: alarmSteps, ...alarms } = planAlarms(facts, outlook);
+  const replayed = await checkPlannedReplay(facts, tested, outlook);
+  const fit = await planSpace(facts, outlook);
   const nowMs = Date.now();
-  const counts = outlook && leaseCounts(outlook, nowMs);
-  const auth = outlook && authPlan({ ...(await readAuthFacts()), outlook, file });
+  const counts = outlook && countLeases(outlook, nowMs);
+  const auth = outlook && planAuth({ ...(await readAuthFacts()), outlook, file });
   const warnings = [
     ...(asked.isRelative
       ? [`the same input means a later time when it is started again. For this state, use "to": "${to}"`]
@@ -71,45 +93,45 @@ export const handler: Handler<'planRecovery'> = async ({ execution, request: ask
     cluster,
     to,
     until: tested.until,
-    members: oldMembers(facts),
+    members: listOldMembers(facts),
     ...(found.serving.verdict === 'unknown' && { mayServe: found.serving.members }),
     archived: archived && { at: new Date(archived.atMs).toISOString(), base: archived.backup.key },
     from,
-    ...recordedValues(course, found, facts, file),
-    ...(await recordedWrites(course, found, facts, tested.until)),
+    ...chooseRecordedValues(course, found, facts, file),
+    ...(await countRecordedWrites(course, found, facts, tested.until)),
     ...(leases !== undefined && { leases }),
     ...alarms,
     ...(counts !== null && { leaseCounts: counts }),
     ...fit.fields,
     steps: [
-      ...recoverySteps(facts),
+      ...describeRecoverySteps(facts),
       ...alarmSteps,
       ...fit.steps,
       ...(auth?.steps ?? []),
-      ...(outlook === null ? [] : clientEffects(outlook, nowMs)),
+      ...(outlook === null ? [] : describeClientEffects(outlook, nowMs)),
     ],
     ...(warnings.length > 0 && { warnings }),
   };
 };
 
 /** Returns the values for the item `recovering`. A recovery that is continued keeps its own. */
-function recordedValues(
-  { request, continued, from }: Course,
+function chooseRecordedValues(
+  { request, continued, from }: ResolvedRequest,
   { recovering }: ClusterFacts,
   facts: RecoveryFacts,
   file: ImportedSnapshot | null,
 ) {
   const undone = from !== null && file === null ? recovering : null;
   return {
-    number: continued?.number ?? nextNumber(recovering, file?.revision ?? null),
-    newestUntil: continued?.newestUntil ?? new Date(newestUntilMs(request, facts.archived, undone)).toISOString(),
+    number: continued?.number ?? chooseRecoveryNumber(recovering, file?.revision ?? null),
+    newestUntil: continued?.newestUntil ?? new Date(findNewestUntilMs(request, facts.archived, undone)).toISOString(),
     folder: continued?.folder ?? null,
   };
 }
 
 /** Returns two numbers of the same moment. The writes since then are added once the members have stopped. */
-async function recordedWrites(
-  { continued }: Course,
+async function countRecordedWrites(
+  { continued }: ResolvedRequest,
   { archive }: ClusterFacts,
   facts: RecoveryFacts,
   until: number | null,
@@ -117,35 +139,36 @@ async function recordedWrites(
   if (continued !== null) return { writes: continued.writes, laterWrites: continued.laterWrites };
   if (archive === null) return { writes: 0, laterWrites: 0 };
   const { writes } = archive;
-  const exact = until === null || facts.archived === null ? null : await writesAfter(writes, facts.archived, until);
+  const exact =
+    until === null || facts.archived === null ? null : await countWritesAfter(writes, facts.archived, until);
   return { writes, laterWrites: exact ?? facts.laterWrites ?? 0 };
 }
 
 /** Reads what the archive has of the requested state. */
-async function readArchived({ request: { to }, from, copies, isChosen }: Course, found: ClusterFacts) {
+async function readArchiveFacts({ request: { to }, from, copies, isChosen }: ResolvedRequest, found: ClusterFacts) {
   const { reports, recovering, dormant, archive: known } = found;
   const hasMemberData = from !== null || copies.length > 0 || reports.some(holdsData);
   const newest = await findState(to, to === null && hasMemberData);
   const isLast = to === null && !hasMemberData && !isChosen && !isDormant(dormant);
   // Without its damaged objects, an archive that is the only source ends earlier.
-  const isCurrent = !isOlder(newest, { resumedAt: dormant?.resumedAt });
-  const { state: archived, damagedObject } = isLast && isCurrent ? await intactState(newest) : { state: newest };
+  const isCurrent = !isOlderThanLastStart(newest, { resumedAt: dormant?.resumedAt });
+  const { state: archived, damagedObject } = isLast && isCurrent ? await findIntactState(newest) : { state: newest };
   const flaw = to === null && archived !== null ? await readFlaw(archived, known, { damagedObject }) : null;
   // A snapshot file has no place in the archive's log.
-  const earlier = snapshotAmong(from) === null ? earlierState(from, archived, recovering, to) : null;
+  const earlier = findSnapshotUrl(from) === null ? findEarlierState(from, archived, recovering, to) : null;
   return {
     archived,
     // After a recovery, the data of its start is a source as well.
     flaw: flaw?.kind === 'incomplete' ? flaw : null,
     archivedIndex: isCurrent ? known?.last.index : undefined,
     newestAt: known?.at ?? null,
-    laterWrites: known && (await laterWrites(known.writes, earlier, to)),
-    writesPerSecond: await writesPerSecond(archived),
+    laterWrites: known && (await estimateLaterWrites(known.writes, earlier, to)),
+    writesPerSecond: await readWritesPerSecond(archived),
   };
 }
 
 /** Returns the etcd releases that can have written the chosen data, and those that raise its revisions. */
-async function releasesOf({
+async function listNeededReleases({
   request,
   from,
   copies,
@@ -156,10 +179,10 @@ async function releasesOf({
   const versions = [
     ...(from ?? copies).map(({ etcdVersion }) => etcdVersion),
     ...running,
-    from === null && archived !== null ? await releaseOfArchive(archived) : null,
+    from === null && archived !== null ? await readReleaseDespiteDamage(archived) : null,
   ];
   const written = versions.filter((version) => version != null);
   // A cluster that is down also recovers without them.
-  const raising = request.to === null && from === null ? [] : written.map(raisingRelease);
+  const raising = request.to === null && from === null ? [] : written.map(chooseRaisingRelease);
   return new Set([...written, ...raising.filter((version) => version !== null)]);
 }

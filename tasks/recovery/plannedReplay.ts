@@ -1,5 +1,5 @@
 /** Compares the archived state of a recovery with what the members had, before any of them is stopped. */
-import { judgeReplay, readDifference, replaysQuickly } from './compareReplay.ts';
+import { findReplayDifference, judgeReplay, replaysQuickly } from './compareReplay.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import type { RecoveryFacts } from './decide/recoveryPlan.ts';
 import type { Origin, TestedState } from './outlook.ts';
@@ -9,7 +9,7 @@ import type { Origin, TestedState } from './outlook.ts';
  * @param origin null if the data is chosen already
  * @throws Fault as judgeReplay
  */
-export async function plannedReplay(
+export async function checkPlannedReplay(
   { request, archived, isContinued }: RecoveryFacts,
   { until, revision: found }: TestedState,
   origin: Origin | null,
@@ -20,7 +20,7 @@ export async function plannedReplay(
   async function compare(state: ArchivedState) {
     const isCheap = to !== null || dryRun || (await replaysQuickly(state));
     return isCheap
-      ? readDifference({ ...state, isOptional: to === null }, until, revision)
+      ? findReplayDifference({ ...state, isOptional: to === null }, until, revision)
       : 'only a dry run replays so much data';
   }
   const result = await compare(archived).catch((error: Error) => error.message);

@@ -1,6 +1,6 @@
 /** Proves on a copy that restored data takes writes. That etcd loads it does not show that. */
 import { factsOf } from '#model/versions/minors.ts';
-import { passRevisions, writtenRevision } from '../../agent/restore/raiseRevisions.ts';
+import { passRevisions, writeProbeKey } from '../../agent/restore/raiseRevisions.ts';
 
 /**
  * etcd's errors under the alarms NOSPACE and CORRUPT, which the plan names, and under the auth of the v2 API, which a
@@ -15,7 +15,7 @@ const explained = /database space exceeded|corrupt cluster|^\/v2\/keys\S*: 401/;
  */
 export async function proveWrite(address: string, version: string): Promise<void> {
   try {
-    if (factsOf(version).dataApi === 'v3') await writtenRevision(address, version);
+    if (factsOf(version).dataApi === 'v3') await writeProbeKey(address, version);
     else await passRevisions(address, { version }, 1);
   } catch (error) {
     const { message } = error as Error;

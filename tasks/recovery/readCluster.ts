@@ -15,11 +15,11 @@ import {
 import { lockProblems } from '../shared/decide/lock.ts';
 import type { MemberReport } from '../shared/decide/memberReports.ts';
 import { endedHolder } from '../shared/lockHolder.ts';
-import { copiesOf } from './copies.ts';
+import { readCopies } from './copies.ts';
 import type { PhaseFacts } from './decide/recoveryPhase.ts';
-import { adoptionObstacles, differingIn, type RecoveryFacts } from './decide/recoveryPlan.ts';
-import { type Serving, servingOf } from './decide/serving.ts';
-import { findInstances, foreignMembers } from './findInstances.ts';
+import { listAdoptionObstacles, listDifferingMembers, type RecoveryFacts } from './decide/recoveryPlan.ts';
+import { decideServing, type Serving } from './decide/serving.ts';
+import { findForeignMembers, findInstances } from './findInstances.ts';
 
 export type ClusterFacts = PhaseFacts &
   Pick<RecoveryFacts, 'instances' | 'isUnwanted' | 'held' | 'logEnds' | 'differing' | 'foreign'>;
@@ -37,7 +37,7 @@ export async function readCluster(execution: string): Promise<ClusterFacts> {
     readLock(),
     readArchive(),
   ]);
-  const notes = await currentLogEnds(reports);
+  const notes = await readCurrentLogEnds(reports);
   const listed = [
     ...reports.flatMap(({ description }) => description?.member?.members.map(({ name }) => name) ?? []),
     ...[...notes.values()].flatMap(({ voters }) => voters),
@@ -45,19 +45,19 @@ export async function readCluster(execution: string): Promise<ClusterFacts> {
   return {
     ...found,
     cluster: environment('CLUSTER'),
-    serving: servingOf(reports, [...notes.values()]),
+    serving: decideServing(reports, [...notes.values()]),
     recovering,
-    copies: recovering === null ? [] : await copiesOf(recovering),
+    copies: recovering === null ? [] : await readCopies(recovering),
     dormant,
     lock,
     archive,
     held: [
       ...lockProblems({ lock, holderEnded: await endedHolder(lock, execution) }),
-      ...adoptionObstacles(await readAdoption()),
+      ...listAdoptionObstacles(await readAdoption()),
     ],
     logEnds: new Map([...notes].map(([member, { lastIndex }]) => [member, lastIndex])),
-    differing: differingIn(await readData()),
-    foreign: await foreignMembers(listed, archive?.clusterId),
+    differing: listDifferingMembers(await readData()),
+    foreign: await findForeignMembers(listed, archive?.clusterId),
   };
 }
 
@@ -65,7 +65,7 @@ export async function readCluster(execution: string): Promise<ClusterFacts> {
 const noteMs = 60_000;
 
 /** Returns the notes by the name of their member. */
-async function currentLogEnds(reports: readonly MemberReport[]): Promise<ReadonlyMap<string, LogEndRecord>> {
+async function readCurrentLogEnds(reports: readonly MemberReport[]): Promise<ReadonlyMap<string, LogEndRecord>> {
   const notes = reports.map(async ({ instanceId }) => {
     const end = await readLogEnd(instanceId);
     return end !== null && Date.now() - Date.parse(end.readAt) < noteMs ? [[instanceId, end] as const] : [];
@@ -75,6 +75,8 @@ async function currentLogEnds(reports: readonly MemberReport[]): Promise<Readonl
 
 /** Reads the members' notes only if their reports leave the answer open. */
 export async function readServing(reports: readonly MemberReport[]): Promise<Serving> {
-  const serving = servingOf(reports, []);
-  return serving.verdict === 'unknown' ? servingOf(reports, [...(await currentLogEnds(reports)).values()]) : serving;
+  const serving = decideServing(reports, []);
+  return serving.verdict === 'unknown'
+    ? decideServing(reports, [...(await readCurrentLogEnds(reports)).values()])
+    : serving;
 }

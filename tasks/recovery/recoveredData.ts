@@ -4,12 +4,12 @@ import { type LeaseChoice, leaseRule } from '#model/data/leases.ts';
 import { type DormantRecord, mostLostWrites, type StoredData } from '#model/record/dormant.ts';
 import type { RecoveringRecord, StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { factsOf, needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
-import { raisingRelease } from '../../agent/restore/raiseRevisions.ts';
+import { chooseRaisingRelease } from '../../agent/restore/raiseRevisions.ts';
 import { environment } from '../aws/environment.ts';
 import { copyFrom } from '../aws/objects.ts';
 import { audit, readDormant, replaceDormant } from '../aws/record.ts';
 import { handler as storeRelease } from '../shared/storeRelease.ts';
-import { mergeLog, readDescription, releaseOf } from './archive.ts';
+import { mergeLog, readDescription, readStateRelease } from './archive.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 
 /** More revisions than clients can see until the next recovery, even in 30 years with 1,000 writes a second. */
@@ -18,11 +18,11 @@ const revisionsOfEach = 1_000_000_000_000;
 const healthChecksPerSecond = 2;
 
 /** Returns the number for the next recovery, whose revisions begin above this one. */
-export function nextNumber(before: RecoveringRecord | null, revision: number | null): number {
+export function chooseRecoveryNumber(before: RecoveringRecord | null, revision: number | null): number {
   return Math.max(before?.number ?? 0, Math.floor((revision ?? 0) / revisionsOfEach)) + 1;
 }
 
-export interface Storing {
+export interface DataToStore {
   /** With the leases that are revoked unless `leases` overrides that. */
   readonly data: StoredData;
   readonly leases?: LeaseChoice | undefined;
@@ -48,7 +48,7 @@ export interface Storing {
  * Copies the data to where instances may read it, and records it: one of the new instances then starts the cluster.
  * @throws Error if the item `dormant` has changed
  */
-export async function storeRecovered(storing: Storing): Promise<StoredData> {
+export async function storeRecovered(storing: DataToStore): Promise<StoredData> {
   const { data: chosen, folder, before, who, why, bucket = environment('BUCKET') } = storing;
   const { passesRevisions: _, revokesLeases, ...data } = chosen;
   const key = `${folder}data.tar.gz`;
@@ -58,7 +58,7 @@ export async function storeRecovered(storing: Storing): Promise<StoredData> {
     key,
     ...leaseRule(storing.leases, revokesLeases),
     ...(storing.acceptCorrupt && { clearsCorrupt: true as const }),
-    ...(await newRevisions(storing)),
+    ...(await planNewRevisions(storing)),
   };
   // An earlier write can have succeeded although its response was lost.
   if (!(await replaceDormant(before, stored))) {
@@ -72,7 +72,9 @@ export async function storeRecovered(storing: Storing): Promise<StoredData> {
 }
 
 /** Clients can have seen later revisions than the restored ones. */
-async function newRevisions(storing: Storing): Promise<Pick<StoredData, 'raisesRevisionsTo' | 'passesRevisions'>> {
+async function planNewRevisions(
+  storing: DataToStore,
+): Promise<Pick<StoredData, 'raisesRevisionsTo' | 'passesRevisions'>> {
   const { data, number, laterWrites, newestUntil, from, before } = storing;
   const { etcdVersion, v2Api } = data;
   const seconds = factsOf(etcdVersion).dataApi === 'v2' ? (Date.now() - Date.parse(newestUntil)) / 1_000 : 0;
@@ -82,7 +84,7 @@ async function newRevisions(storing: Storing): Promise<Pick<StoredData, 'raisesR
     from !== null || (before?.resumedAt !== undefined && Date.parse(newestUntil) < Date.parse(before.resumedAt));
   const { passesRevisions = 0 } = (isFromBefore ? before?.data : data) ?? {};
   const passes = { passesRevisions: seen + passesRevisions };
-  const release = raisingRelease(etcdVersion);
+  const release = chooseRaisingRelease(etcdVersion);
   if (release === null) return passes;
   // Without it in the bucket, instances download it themselves.
   await storeRelease({ version: release }).catch(() => undefined);
@@ -94,14 +96,14 @@ async function newRevisions(storing: Storing): Promise<Pick<StoredData, 'raisesR
  * @param until raft index of the last entry to restore; null: all entries
  * @param bucket as in `stateAt`
  */
-export async function dataOfArchive(
+export async function prepareArchivedData(
   { parts, atMs, backup }: ArchivedState,
   until: number | null,
   folder: string,
   bucket?: string,
 ): Promise<StoredData> {
   const { key, bytes, sha256, v2Api } = await readDescription(backup.key, bucket);
-  const etcdVersion = await releaseOf({ backup, parts }, bucket);
+  const etcdVersion = await readStateRelease({ backup, parts }, bucket);
   return {
     key,
     bytes,
@@ -118,7 +120,14 @@ export async function dataOfArchive(
   };
 }
 
-export function ofMember({ member, key, bytes, sha256, etcdVersion, v2Api }: StoredMemberData): StoredData {
+export function convertCopyToStoredData({
+  member,
+  key,
+  bytes,
+  sha256,
+  etcdVersion,
+  v2Api,
+}: StoredMemberData): StoredData {
   if (etcdVersion === null) throw new Error(`the etcd release that wrote the data of ${member} is unknown`);
   const storedAt = new Date().toISOString();
   return { key, bytes, sha256, etcdVersion, v2Api, member, storedAt, clusterId: null, raftIndex: null };

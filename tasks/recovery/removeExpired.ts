@@ -2,8 +2,15 @@ import { environment } from '../aws/environment.ts';
 import { deleteObjects, listKeys } from '../aws/objects.ts';
 import { readDormant, readLock, readRecovering } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
-import { clusterToken, readDescription } from './archive.ts';
-import { copyTimeIn, dayMs, expiredBackups, firstNeeded, isExpired, type Retention } from './decide/expiredBackups.ts';
+import { readClusterToken, readDescription } from './archive.ts';
+import {
+  dayMs,
+  findFirstNeededBackup,
+  isPartExpired,
+  listExpiredBackups,
+  parseCopyTime,
+  type Retention,
+} from './decide/expiredBackups.ts';
 
 /**
  * Deletes expired backups and log. Runs only after a successful restore test.
@@ -11,7 +18,7 @@ import { copyTimeIn, dayMs, expiredBackups, firstNeeded, isExpired, type Retenti
  */
 export const handler: Handler<'removeExpired'> = async () => {
   if (await isRecovering()) return { backups: 0, parts: 0 };
-  const token = await clusterToken();
+  const token = await readClusterToken();
   const nowMs = Date.now();
   const retention = {
     restoreDays: Number(environment('RESTORE_DAYS')),
@@ -19,10 +26,10 @@ export const handler: Handler<'removeExpired'> = async () => {
   };
   await removeReplaced(token, nowMs, retention);
   const keys = await listKeys(`base/${token}/`);
-  const first = firstNeeded(keys, nowMs, retention);
+  const first = findFirstNeededBackup(keys, nowMs, retention);
   if (first === null) return { backups: 0, parts: 0 };
   let backups = 0;
-  for (const { key } of expiredBackups(keys, first, nowMs, retention)) {
+  for (const { key } of listExpiredBackups(keys, first, nowMs, retention)) {
     if (await isRecovering()) break;
     const { key: data } = await readDescription(key);
     // The description goes last, since it names the data.
@@ -33,7 +40,7 @@ export const handler: Handler<'removeExpired'> = async () => {
   // Archives and their parts are listed in the order of time.
   const parts = (await isRecovering())
     ? []
-    : await listKeys(`log/${token}/`, { until: (key) => !isExpired(key, first) });
+    : await listKeys(`log/${token}/`, { until: (key) => !isPartExpired(key, first) });
   await deleteObjects(parts);
   return { backups, parts: parts.length };
 };
@@ -58,7 +65,7 @@ async function removeReplaced(token: string, nowMs: number, { backupDays }: Rete
     key?.slice(0, key.lastIndexOf('/') + 1),
   );
   await deleteObjects([
-    ...copies.filter((key) => copyTimeIn(key) < nowMs - keptMs),
+    ...copies.filter((key) => parseCopyTime(key) < nowMs - keptMs),
     ...[...recovered, ...cloned].filter((key) => !inUse.includes(key.slice(0, key.lastIndexOf('/') + 1))),
   ]);
 }

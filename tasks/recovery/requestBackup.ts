@@ -5,7 +5,7 @@ import { environment } from '../aws/environment.ts';
 import { putBackupRequest, putRestoreTest, readBackup, readDormant, readRestoreTest } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
 import { explain } from '../shared/decide/explanation.ts';
-import { ignoredFields, restoreTestInput } from './decide/restoreTestRequest.ts';
+import { describeIgnoredFields, restoreTestInput } from './decide/restoreTestRequest.ts';
 
 /** Keeps the status and the agents' answers short. The execution has the whole cause. */
 const longestCause = 500;
@@ -26,7 +26,7 @@ const beginsWithinMs = 120_000;
 
 /** @throws Fault `InvalidInput`; `PreflightFailed` if the cluster has no members */
 export const requestBackup: Handler<'requestBackup'> = async ({ request }) => {
-  const warnings = ignoredFields(request);
+  const warnings = describeIgnoredFields(request);
   if (!restoreTestInput.read(request).backup) return { isAwaited: false, ...(warnings.length > 0 && { warnings }) };
   if (isDormant(await readDormant()))
     throw new Fault('PreflightFailed', 'the cluster has no members that can make a backup. Its data is in the bucket');

@@ -4,8 +4,8 @@ import { compareVersions } from '#model/versions/versions.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
 import { recoveryLimits } from '../aws/environment.ts';
 import { readBackup, readBootstrap, readTransport } from '../aws/record.ts';
-import { clusterToken } from './archive.ts';
-import { fitRefusal, ignoreHint } from './decide/dataFit.ts';
+import { readClusterToken } from './archive.ts';
+import { findFitRefusal, ignoreHint } from './decide/dataFit.ts';
 import { type ImportedSnapshot, importSnapshot } from './importSnapshot.ts';
 import type { ClusterFacts } from './readCluster.ts';
 import type { CheckedRecovery } from './tasks.ts';
@@ -14,7 +14,7 @@ import type { CheckedRecovery } from './tasks.ts';
  * Returns null if the request names none.
  * @throws Fault `PreflightFailed` as `importSnapshot`
  */
-export async function requestedSnapshot(
+export async function importRequestedSnapshot(
   { snapshot, confirm, dryRun, ignore, acceptCorrupt }: CheckedRecovery,
   { cluster, reports, dormant }: ClusterFacts,
 ): Promise<ImportedSnapshot | null> {
@@ -24,11 +24,16 @@ export async function requestedSnapshot(
   const version = running ?? backup?.last?.etcdVersion ?? dormant?.data.etcdVersion ?? bootstrap?.etcdVersion ?? '';
   const { settled, moving } = clusterTransport(bootstrap, transport);
   // Beside the copies of the members, with which it expires.
-  const place = { clusterToken: await clusterToken(), atMs: Date.now(), operation: 'recover-cluster', member: 'file' };
+  const place = {
+    clusterToken: await readClusterToken(),
+    atMs: Date.now(),
+    operation: 'recover-cluster',
+    member: 'file',
+  };
   const key = dryRun || confirm !== cluster ? null : bucketKeys.backup(place);
   const limits = ignore?.includes('space') ? null : recoveryLimits();
   function sizeRefusal(databaseBytes: number): string | null {
-    const refusal = limits && fitRefusal({ databaseBytes, logBytes: 0 }, limits, ['quota', 'volume']);
+    const refusal = limits && findFitRefusal({ databaseBytes, logBytes: 0 }, limits, ['quota', 'volume']);
     return refusal && `${refusal}. ${ignoreHint}`;
   }
   return importSnapshot(snapshot, { version, isSecure: settled === 'tls' && !moving, sizeRefusal, acceptCorrupt }, key);

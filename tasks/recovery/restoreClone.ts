@@ -9,14 +9,14 @@ import type { Handler } from '../operations.ts';
 import { writeOwnRecord } from '../shared/operationRecord.ts';
 import { readDescription } from './archive.ts';
 import { readLeastSize } from './backupSize.ts';
-import { alarmRefusal } from './decide/alarmPlan.ts';
-import { revokedOfArchive } from './decide/clientEffects.ts';
-import { doubtText } from './decide/replay.ts';
+import { findAlarmRefusal } from './decide/alarmPlan.ts';
+import { getArchiveLeaseRule } from './decide/clientEffects.ts';
+import { describeDoubt } from './decide/replay.ts';
 import { importSnapshot } from './importSnapshot.ts';
-import { dataOfArchive, nextNumber, ofMember, storeRecovered } from './recoveredData.ts';
+import { chooseRecoveryNumber, convertCopyToStoredData, prepareArchivedData, storeRecovered } from './recoveredData.ts';
 import { lastEntryAt } from './restorePoints.ts';
 import { testClone } from './testedClone.ts';
-import { trustedState } from './trustedState.ts';
+import { findTrustedState } from './trustedState.ts';
 
 /** The setting `restoreFrom`. */
 export interface CloneSource {
@@ -52,13 +52,13 @@ export const handler: Handler<'restoreClone'> = async ({ execution }) => {
   // Members that this cluster did not start still serve, and the new instances join them.
   const continues = turn?.outside !== undefined;
   if (bootstrap !== null && (!returns || continues)) return { etcdVersion: bootstrap.etcdVersion, isRestored: false };
-  const from = cloneSource();
+  const from = readCloneSource();
   const { bucket, to = null, leases, acceptCorrupt } = from;
   const { until, revision, dataIn } = await (from.snapshot === undefined
-    ? ofArchive(from)
-    : ofSnapshot(from.snapshot, from, execution));
+    ? prepareFromArchive(from)
+    : prepareFromSnapshot(from.snapshot, from, execution));
   const [lock, recovered] = await Promise.all([readLock(), readRecovering()]);
-  const number = nextNumber(recovered, revision);
+  const number = chooseRecoveryNumber(recovered, revision);
   const folder = `data/restored/${number}/`;
   const data = await dataIn(folder);
   const why = 'ClusterBootstrap';
@@ -98,11 +98,11 @@ export const handler: Handler<'restoreClone'> = async ({ execution }) => {
   return { etcdVersion, isRestored: true };
 };
 
-const cloneSource = (): CloneSource => JSON.parse(environment('RESTORE_FROM'));
+const readCloneSource = (): CloneSource => JSON.parse(environment('RESTORE_FROM'));
 
 /** @throws Fault `PreflightFailed` if the setting asks for a file, or for a time of this cluster, that the data is not */
 async function refuseOtherState({ member }: StoredData): Promise<void> {
-  const { snapshot, bucket, to } = cloneSource();
+  const { snapshot, bucket, to } = readCloneSource();
   const isOtherTime = bucket === undefined && to !== undefined && to !== (await readRecovering())?.to;
   if (!isOtherTime && (snapshot === undefined || snapshot === member)) return;
   throw new Fault(
@@ -111,7 +111,7 @@ async function refuseOtherState({ member }: StoredData): Promise<void> {
   );
 }
 
-interface Source {
+interface PreparedSource {
   /** Raft index of the last entry to restore; null: all entries. */
   readonly until: number | null;
   readonly revision: number | null;
@@ -123,15 +123,15 @@ interface Source {
 }
 
 /** A clone replaces no member, so a quota that is too small is left to the agents, which raise and report it. */
-function volumeRefusal(size: DataSize): string | null {
+function findVolumeRefusal(size: DataSize): string | null {
   const limits = recoveryLimits();
   return limits && volumeShortage(size, limits.dataVolumeGiB);
 }
 
-async function ofArchive({ bucket, to: given, acceptCorrupt }: CloneSource): Promise<Source> {
+async function prepareFromArchive({ bucket, to: given, acceptCorrupt }: CloneSource): Promise<PreparedSource> {
   const to = given ?? null;
   const source = `the bucket ${bucket ?? environment('BUCKET')} in the setting restoreFrom`;
-  const state = await trustedState(to, { bucket }).catch((error: Error) => {
+  const state = await findTrustedState(to, { bucket }).catch((error: Error) => {
     if (error instanceof Fault) throw error;
     const help =
       error.name === 'AccessDenied'
@@ -147,23 +147,30 @@ async function ofArchive({ bucket, to: given, acceptCorrupt }: CloneSource): Pro
   const { revision, ...backup } = await readDescription(state.backup.key, bucket);
   const { contents, difference } = (await testClone({ ...state, bucket }, until)) ?? {};
   const refusal =
-    volumeRefusal(contents?.size ?? (await readLeastSize(backup, bucket))) ??
-    alarmRefusal(contents?.alarms ?? [], acceptCorrupt);
+    findVolumeRefusal(contents?.size ?? (await readLeastSize(backup, bucket))) ??
+    findAlarmRefusal(contents?.alarms ?? [], acceptCorrupt);
   if (refusal !== null) throw new Fault('PreflightFailed', `the data in ${source} cannot be restored: ${refusal}`);
   // A clone replaces no data, so a replay that differs is only reported.
-  const about = { revokesLeases: revokedOfArchive(state, to), ...(difference && { doubt: doubtText(difference) }) };
-  const dataIn = async (folder: string) => ({ ...(await dataOfArchive(state, until, folder, bucket)), ...about });
+  const about = {
+    revokesLeases: getArchiveLeaseRule(state, to),
+    ...(difference && { doubt: describeDoubt(difference) }),
+  };
+  const dataIn = async (folder: string) => ({ ...(await prepareArchivedData(state, until, folder, bucket)), ...about });
   return { until, revision, dataIn };
 }
 
-async function ofSnapshot(
+async function prepareFromSnapshot(
   url: string,
   { etcdVersion = '', acceptCorrupt }: CloneSource,
   execution: string,
-): Promise<Source> {
-  const sizeRefusal = (databaseBytes: number) => volumeRefusal({ databaseBytes, logBytes: 0 });
+): Promise<PreparedSource> {
+  const sizeRefusal = (databaseBytes: number) => findVolumeRefusal({ databaseBytes, logBytes: 0 });
   const target = { version: etcdVersion, isSecure: environment('TLS') === 'true', sizeRefusal, acceptCorrupt };
   const key = bucketKeys.passing(`${execution.split(':').at(-1)}.tar.gz`);
   const { data, revision } = await importSnapshot(url, target, key);
-  return { until: null, revision, dataIn: async () => ({ ...ofMember(data), revokesLeases: { stateAt: null } }) };
+  return {
+    until: null,
+    revision,
+    dataIn: async () => ({ ...convertCopyToStoredData(data), revokesLeases: { stateAt: null } }),
+  };
 }

@@ -6,19 +6,25 @@ import type { RestorePoint } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { listKeys } from '../aws/objects.ts';
 import {
-  clusterToken,
   DamagedLog,
   endAt,
   isIntact,
-  partsSince,
-  readAll,
+  listPartsSince,
+  readClusterToken,
   readDescription,
   readPart,
   stateAt,
+  verifyParts,
 } from './archive.ts';
-import { type ArchivedState, backupsIn, lastEntry, stateBefore, stateSince } from './decide/archivedState.ts';
-import { indexOfRevision } from './decide/revisionSearch.ts';
-import { restoredRevision, withRestored } from './restored.ts';
+import {
+  type ArchivedState,
+  cutStateBefore,
+  followLog,
+  getLastArchivedIndex,
+  parseBackupKeys,
+} from './decide/archivedState.ts';
+import { searchIndexOfRevision } from './decide/revisionSearch.ts';
+import { readRestoredRevision, withRestoredEtcd } from './restored.ts';
 
 /**
  * @param to null: the newest state
@@ -28,7 +34,7 @@ import { restoredRevision, withRestored } from './restored.ts';
  */
 export async function findState(to: RestorePoint | null, isOptional = false): Promise<ArchivedState | null> {
   const isRevision = to !== null && typeof to === 'object';
-  return optional(isOptional, isRevision ? stateOfRevision(to.revision) : stateAt(to));
+  return optional(isOptional, isRevision ? findStateOfRevision(to.revision) : stateAt(to));
 }
 
 interface IntactState {
@@ -43,16 +49,16 @@ interface IntactState {
  * @param isOptional as in `findState`
  * @throws Fault as stateAt
  */
-export async function intactState(newest: ArchivedState | null, isOptional = false): Promise<IntactState> {
+export async function findIntactState(newest: ArchivedState | null, isOptional = false): Promise<IntactState> {
   const state = await optional(isOptional, stateAt(null, undefined, isIntact));
-  const isShorter = newest !== null && (state === null || lastEntry(state) < lastEntry(newest));
+  const isShorter = newest !== null && (state === null || getLastArchivedIndex(state) < getLastArchivedIndex(newest));
   if (state === null) return { state, ...(isShorter && { damagedObject: newest.backup.key }) };
   try {
-    await readAll(state.parts);
+    await verifyParts(state.parts);
     return { state, ...(isShorter && { damagedObject: newest.backup.key }) };
   } catch (error) {
     if (!(error instanceof DamagedLog)) throw error;
-    return { state: stateBefore(state, error.part), damagedObject: error.part.key };
+    return { state: cutStateBefore(state, error.part), damagedObject: error.part.key };
   }
 }
 
@@ -80,7 +86,7 @@ export async function lastEntryAt(state: ArchivedState, to: string, bucket?: str
  * @param state as returned by `findState` for the same revision
  * @throws Fault `PreflightFailed` if there is none
  */
-export async function entryOfRevision({ backup, parts }: ArchivedState, revision: number): Promise<number> {
+export async function findEntryOfRevision({ backup, parts }: ArchivedState, revision: number): Promise<number> {
   const near = await Promise.all(parts.slice(-3).map((part) => readPart(part)));
   const before = near
     .flatMap(({ marks }) => marks)
@@ -90,8 +96,8 @@ export async function entryOfRevision({ backup, parts }: ArchivedState, revision
   const earlier = before.findLast(({ index, atMs }) => index < last && atMs <= lastMs - exactMs);
   const { lastRevision } = await readDescription(backup.key);
   const begin = earlier ?? { index: backup.upTo - 1, revision: (lastRevision ?? 0) - 1 };
-  const index = await indexOfRevision(revision, begin, parts.at(-1)?.last ?? backup.upTo, async (until) =>
-    Number(await withRestored({ backup, parts }, until, restoredRevision)),
+  const index = await searchIndexOfRevision(revision, begin, parts.at(-1)?.last ?? backup.upTo, async (until) =>
+    Number(await withRestoredEtcd({ backup, parts }, until, readRestoredRevision)),
   );
   if (index === null) throw new Fault('PreflightFailed', `the archive does not contain revision ${revision}`);
   return index;
@@ -99,35 +105,35 @@ export async function entryOfRevision({ backup, parts }: ArchivedState, revision
 
 /**
  * Returns the raft index of the last entry to restore; null: all entries.
- * @throws Fault as entryOfRevision
+ * @throws Fault as findEntryOfRevision
  */
-export async function lastEntryOf(state: ArchivedState, to: RestorePoint | null): Promise<number | null> {
+export async function findLastEntry(state: ArchivedState, to: RestorePoint | null): Promise<number | null> {
   if (to === null) return null;
-  return typeof to === 'string' ? lastEntryAt(state, to) : entryOfRevision(state, to.revision);
+  return typeof to === 'string' ? lastEntryAt(state, to) : findEntryOfRevision(state, to.revision);
 }
 
 /** Returns the state until shortly after a revision. etcd reports revisions with its log from 3.4 on. */
-async function stateOfRevision(revision: number): Promise<ArchivedState | null> {
-  const backups = backupsIn(await listKeys(`base/${await clusterToken()}/`));
+async function findStateOfRevision(revision: number): Promise<ArchivedState | null> {
+  const backups = parseBackupKeys(await listKeys(`base/${await readClusterToken()}/`));
   const isBefore = async ({ key }: ArchivedBackupKey) => ((await readDescription(key)).lastRevision ?? 0) <= revision;
-  const backup = backups[await lastWith(backups, isBefore)];
+  const backup = backups[await searchLastMatch(backups, isBefore)];
   if (backup === undefined) return null;
-  const { parts } = stateSince(backup, await partsSince(backup, null), null);
+  const { parts } = followLog(backup, await listPartsSince(backup, null), null);
   const revisionOf = async (part: LogPartKey) => (await readPart(part)).marks.at(-1)?.revision;
-  const before = await lastWith(parts, async (part) => ((await revisionOf(part)) ?? revision) < revision);
+  const before = await searchLastMatch(parts, async (part) => ((await revisionOf(part)) ?? revision) < revision);
   const reaches = parts[before + 1];
   if (reaches === undefined || (await revisionOf(reaches)) === undefined) return null;
   // After failed uploads, one part can span a long time.
   const { marks } = await readPart(reaches);
   const { atMs } = marks.find((mark) => (mark.revision ?? 0) >= revision) ?? reaches;
-  // As in `entryOfRevision`, the revision may only be reached in the next part.
+  // As in `findEntryOfRevision`, the revision may only be reached in the next part.
   return { backup, parts: parts.slice(0, before + 3), atMs, endsAtGap: false };
 }
 
 /**
  * Returns the index of the last item that satisfies `holds`, or -1. Binary search: all items before it must satisfy it.
  */
-async function lastWith<Item>(items: readonly Item[], holds: (item: Item) => Promise<boolean>): Promise<number> {
+async function searchLastMatch<Item>(items: readonly Item[], holds: (item: Item) => Promise<boolean>): Promise<number> {
   let [last, end] = [-1, items.length];
   while (end - last > 1) {
     const middle = Math.floor((last + end) / 2);

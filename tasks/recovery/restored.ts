@@ -10,19 +10,19 @@ import { Fault } from '#model/reports/faults.ts';
 import { factsOf, needsV2Flag } from '#model/versions/minors.ts';
 import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
 import { dataSize, logSize } from '../../agent/host/etcdFiles.ts';
-import { storedAlarmsIn } from '../../agent/restore/alarms.ts';
+import { readStoredAlarms } from '../../agent/restore/alarms.ts';
 import { databaseBytesOf, databaseIn, leasesIn, usersIn } from '../../agent/restore/database.ts';
 import { runAlone } from '../../agent/restore/runAlone.ts';
 import { openStored, restoreStored, type StoredContent, type StoredDataKeys } from '../../agent/restore/storedData.ts';
 import { functionMemoryBytes } from '../aws/environment.ts';
 import { openObject } from '../aws/objects.ts';
 import { inParallel } from '../shared/parallel.ts';
-import { partsAtOnce, readDescription, readPart, releaseOf } from './archive.ts';
+import { limitPartsInMemory, readDescription, readPart, readStateRelease } from './archive.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import { storageRemedy } from './decide/dataFit.ts';
-import { memoryShortage } from './decide/functionMemory.ts';
+import { describeMemoryShortage } from './decide/functionMemory.ts';
 import { proveWrite } from './proveWrite.ts';
-import { FunctionTooSmall, inWorkspace, newClusterId, runMs } from './workspace.ts';
+import { createClusterId, FunctionTooSmall, runMs, withWorkspace } from './workspace.ts';
 
 export interface StateToRestore extends Pick<ArchivedState, 'backup' | 'parts'> {
   /** With the archive. Default: the cluster's bucket. */
@@ -47,20 +47,20 @@ export interface RestoredEtcd {
  * @param until raft index of the last entry, not before the backup ends; null: all entries
  * @throws Error if an object is missing or damaged, or etcd does not load the data
  */
-export async function withRestored<Result>(
+export async function withRestoredEtcd<Result>(
   state: StateToRestore,
   until: number | null,
   use: (etcd: RestoredEtcd) => Promise<Result>,
 ): Promise<Result> {
-  const { description, data } = await dataOf(state, until);
+  const { description, data } = await locateData(state, until);
   const { version } = data;
-  return withData(data, ({ run, folder }) => run((address) => use({ address, version, folder, description })));
+  return withRestoredData(data, ({ run, folder }) => run((address) => use({ address, version, folder, description })));
 }
 
 const callMs = 60_000;
 
 /** Call it first: the leases of the restored data expire, and that raises the revision. Null for the v2 API. */
-export function restoredRevision({
+export function readRestoredRevision({
   address,
   version,
 }: Pick<RestoredEtcd, 'address' | 'version'>): Promise<number | null> {
@@ -85,37 +85,37 @@ export interface Contents {
  * @param database of a stopped etcd, or a snapshot file
  * @param logBytes of the log beside it
  */
-export function contentsIn(database: string, logBytes = 0): Contents {
+export function readDatabaseContents(database: string, logBytes = 0): Contents {
   const size = { databaseBytes: databaseBytesOf(database), logBytes };
-  const alarms = alarmNames(storedAlarmsIn(database));
+  const alarms = alarmNames(readStoredAlarms(database));
   return { ttls: leasesIn(database).map(({ ttlSeconds }) => ttlSeconds), users: usersIn(database), alarms, size };
 }
 
-/** Restores a state as `withRestored` does, and proves that it takes a write. */
-export async function contentsOfState(state: StateToRestore, until: number | null): Promise<Contents> {
-  return contentsOf((await dataOf(state, until)).data);
+/** Restores a state as `withRestoredEtcd` does, and proves that it takes a write. */
+export async function testState(state: StateToRestore, until: number | null): Promise<Contents> {
+  return testData((await locateData(state, until)).data);
 }
 
 /** The same for the data of a member, which is optional. */
-export function contentsOfStored(stored: StoredDataKeys): Promise<Contents> {
+export function testStoredData(stored: StoredDataKeys): Promise<Contents> {
   const open = () => openStored(stored, (key) => openObject(key));
-  return contentsOf({ version: stored.etcdVersion, v2Api: stored.v2Api, isOptional: true, open });
+  return testData({ version: stored.etcdVersion, v2Api: stored.v2Api, isOptional: true, open });
 }
 
-function contentsOf(data: Data): Promise<Contents> {
-  return withData(data, async ({ run, dataDir }) => {
+function testData(data: RestorableData): Promise<Contents> {
+  return withRestoredData(data, async ({ run, dataDir }) => {
     // The database has all leases, users and alarms once etcd has applied the log.
     const revision = await run(async (address) => {
-      const restored = await restoredRevision({ address, version: data.version });
+      const restored = await readRestoredRevision({ address, version: data.version });
       await proveWrite(address, data.version);
       return restored;
     });
     if (factsOf(data.version).dataApi === 'v2') return { ttls: [], users: new Map(), alarms: [], revision };
-    return { ...contentsIn(databaseIn(dataDir), logSize(dataDir)), revision };
+    return { ...readDatabaseContents(databaseIn(dataDir), logSize(dataDir)), revision };
   });
 }
 
-interface Data extends Pick<StateToRestore, 'isOptional'> {
+interface RestorableData extends Pick<StateToRestore, 'isOptional'> {
   readonly version: string;
   readonly v2Api: boolean;
   /** Absent: auth is disabled in the restored data, so that its keys can be read. */
@@ -125,17 +125,17 @@ interface Data extends Pick<StateToRestore, 'isOptional'> {
   readonly open: () => Promise<StoredContent>;
 }
 
-export async function dataOf(
+export async function locateData(
   state: StateToRestore,
   until: number | null,
-): Promise<{ readonly description: LastBackup; readonly data: Data }> {
+): Promise<{ readonly description: LastBackup; readonly data: RestorableData }> {
   const { parts, bucket, isOptional } = state;
   const description = await readDescription(state.backup.key, bucket);
-  const version = await releaseOf(state, bucket);
+  const version = await readStateRelease(state, bucket);
   const open = async () => ({
     data: await openObject(description.key, bucket),
     sha256: description.sha256,
-    ...(parts.length > 0 && { entries: entriesOf(parts, bucket) }),
+    ...(parts.length > 0 && { entries: readEntries(parts, bucket) }),
     ...(until !== null && { until }),
   });
   const v2Api = description.v2Api && needsV2Flag(version);
@@ -153,11 +153,11 @@ interface RestoredData {
  * Restores data in a temporary folder, and deletes it once `use` has ended.
  * @throws FunctionTooSmall
  */
-export function withData<Result>(
-  { version, v2Api, keepsAuth, leastSize, isOptional, open }: Data,
+export function withRestoredData<Result>(
+  { version, v2Api, keepsAuth, leastSize, isOptional, open }: RestorableData,
   use: (restored: RestoredData) => Promise<Result>,
 ): Promise<Result> {
-  return inWorkspace(async ({ folder, install, freeBytes }) => {
+  return withWorkspace(async ({ folder, install, freeBytes }) => {
     const binary = await install(version);
     const needed = leastSize === undefined ? 0 : leastSize.databaseBytes + leastSize.logBytes;
     if (needed > freeBytes())
@@ -166,10 +166,10 @@ export function withData<Result>(
       );
     const [dataDir, isV3] = [join(folder, 'data'), factsOf(version).dataApi === 'v3'];
     const member = { version, dataDir, peerUrl: peerUrl('127.0.0.1'), withoutAuth: isV3 && !keepsAuth };
-    await restoreStored(await open(), { ...member, clusterId: newClusterId() });
+    await restoreStored(await open(), { ...member, clusterId: createClusterId() });
     const started = { name: 'restored', ...member, v2Api };
     const size = { databaseBytes: dataSize(dataDir), logBytes: logSize(dataDir) };
-    const shortage = memoryShortage(size, functionMemoryBytes());
+    const shortage = describeMemoryShortage(size, functionMemoryBytes());
     // A function that runs out of memory can end with its whole task, which no handler catches.
     if (shortage !== null && isOptional) throw new FunctionTooSmall(shortage);
     function explain(error: Error): never {
@@ -180,6 +180,7 @@ export function withData<Result>(
   });
 }
 
-async function* entriesOf(parts: readonly LogPartKey[], bucket?: string): AsyncGenerator<readonly LogRecord[]> {
-  for await (const { entries } of inParallel(parts, partsAtOnce(32), (part) => readPart(part, bucket))) yield entries;
+async function* readEntries(parts: readonly LogPartKey[], bucket?: string): AsyncGenerator<readonly LogRecord[]> {
+  for await (const { entries } of inParallel(parts, limitPartsInMemory(32), (part) => readPart(part, bucket)))
+    yield entries;
 }

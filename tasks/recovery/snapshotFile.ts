@@ -6,7 +6,13 @@ import { pipeline } from 'node:stream/promises';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
 import { sha256Of } from '../../agent/host/checksums.ts';
 import { declaredBytes, valuesIn } from '../../agent/restore/database.ts';
-import { checksumBytes, type FileKind, formRefusal, kindOfFile, type SnapshotFacts } from './decide/snapshotRules.ts';
+import {
+  checksumBytes,
+  detectFileKind,
+  type FileKind,
+  findFormRefusal,
+  type SnapshotFacts,
+} from './decide/snapshotRules.ts';
 
 /** The file itself is at fault, so another attempt does not help. */
 export class UnusableFile extends Error {}
@@ -30,32 +36,32 @@ export async function receiveSnapshot(
   checks: { readonly declared: SizeCheck; readonly unpacked: SizeCheck },
 ): Promise<SnapshotFacts> {
   let size = 0;
-  async function* checked(): AsyncGenerator<Buffer> {
-    const { head, whole } = await peeked(unpacked(content));
-    const kind = kindOfFile(head);
-    refuse(kind === 'database' ? checks.declared(declaredBytes(head) ?? 0) : formRefusal(kind, head.length));
+  async function* checkChunks(): AsyncGenerator<Buffer> {
+    const { head, whole } = await peek(decompress(content));
+    const kind = detectFileKind(head);
+    refuse(kind === 'database' ? checks.declared(declaredBytes(head) ?? 0) : findFormRefusal(kind, head.length));
     for await (const chunk of whole) {
       size += chunk.length;
       refuse(checks.unpacked(size));
       yield chunk;
     }
   }
-  await pipeline(checked(), createWriteStream(file, { mode: 0o600 })).finally(() => content.destroy());
-  refuse(formRefusal('database', size));
+  await pipeline(checkChunks(), createWriteStream(file, { mode: 0o600 })).finally(() => content.destroy());
+  refuse(findFormRefusal('database', size));
   const end = size - checksumBytes;
   const checksum = (await buffer(createReadStream(file, { start: end }))).toString('hex');
   if (checksum !== (await sha256Of(createReadStream(file, { end: end - 1 }))))
     throw new UnusableFile('its checksum is wrong: it is damaged or cut short. Save or upload it again');
-  return { ...factsOfDatabase(file), checksum };
+  return { ...readDatabaseFacts(file), checksum };
 }
 
 function refuse(refusal: string | null): void {
   if (refusal !== null) throw new UnusableFile(refusal);
 }
 
-async function* unpacked(content: Readable): AsyncGenerator<Buffer> {
-  const { head, whole } = await peeked(content);
-  const kind = kindOfFile(head);
+async function* decompress(content: Readable): AsyncGenerator<Buffer> {
+  const { head, whole } = await peek(content);
+  const kind = detectFileKind(head);
   const decompressor = decompressors[kind]?.();
   if (decompressor === undefined) return yield* whole;
   // The pipeline passes its error to the decompressor.
@@ -72,7 +78,7 @@ async function* unpacked(content: Readable): AsyncGenerator<Buffer> {
 const headBytes = 512;
 
 /** Reads the first bytes of a stream. `whole` begins with them. */
-async function peeked(stream: AsyncIterable<Buffer>): Promise<{ head: Buffer; whole: AsyncIterable<Buffer> }> {
+async function peek(stream: AsyncIterable<Buffer>): Promise<{ head: Buffer; whole: AsyncIterable<Buffer> }> {
   const chunks = stream[Symbol.asyncIterator]();
   let head = Buffer.alloc(0);
   while (head.length < headBytes) {
@@ -91,7 +97,7 @@ async function peeked(stream: AsyncIterable<Buffer>): Promise<{ head: Buffer; wh
  * The names are those of etcd's server/storage/schema.
  * @throws UnusableFile for a database of another program
  */
-function factsOfDatabase(database: string): Omit<SnapshotFacts, 'checksum'> {
+function readDatabaseFacts(database: string): Omit<SnapshotFacts, 'checksum'> {
   const entry = (bucket: string, name: string) => valuesIn(database, bucket).find(({ key }) => String(key) === name);
   if (valuesIn(database, 'meta').length === 0) throw new UnusableFile('it is a database, but not one of etcd');
   // During a downgrade, the cluster version is lowered before the storage is converted.

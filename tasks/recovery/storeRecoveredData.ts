@@ -6,14 +6,14 @@ import { readArchive, readDormant } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
 import { renewLease } from '../shared/lease.ts';
 import { ownRecord, writeOwnRecord } from '../shared/operationRecord.ts';
-import { copiesOf } from './copies.ts';
+import { readCopies } from './copies.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
-import { revokedOfArchive, revokedOfCopy, revokedOfStart } from './decide/clientEffects.ts';
-import { leftOutWrites } from './decide/leftOutWrites.ts';
-import { bestCopy, isOlder } from './decide/recoveryPlan.ts';
-import { flawText } from './decide/trust.ts';
-import { dataOfArchive, ofMember, storeRecovered } from './recoveredData.ts';
-import { findState, intactState, lastEntryAt, lastEntryOf } from './restorePoints.ts';
+import { getArchiveLeaseRule, getCopyLeaseRule, getStartLeaseRule } from './decide/clientEffects.ts';
+import { countLeftOutWrites } from './decide/leftOutWrites.ts';
+import { chooseBestCopy, isOlderThanLastStart } from './decide/recoveryPlan.ts';
+import { describeFlaw } from './decide/trust.ts';
+import { convertCopyToStoredData, prepareArchivedData, storeRecovered } from './recoveredData.ts';
+import { findIntactState, findLastEntry, findState, lastEntryAt } from './restorePoints.ts';
 import { readFlaw } from './trustedState.ts';
 
 /**
@@ -24,14 +24,14 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
   const { execution, token } = input;
   await renewLease(input);
   const planned = await ownRecord('recovering', token);
-  const copies = await copiesOf(planned);
+  const copies = await readCopies(planned);
   // Recorded first, because the new cluster adds its own writes to the archive.
-  const leftOut = planned.leftOut ?? leftOutWrites(planned, copies, (await readArchive())?.writes ?? 0);
+  const leftOut = planned.leftOut ?? countLeftOutWrites(planned, copies, (await readArchive())?.writes ?? 0);
   const record = { ...planned, leftOut };
   if (planned.leftOut === undefined) await writeOwnRecord(record);
   const { cluster, notLoaded } = record;
   const { laterWrites, isCounted } = leftOut;
-  const reportOf = ({ member: source, storedAt: to, damagedObject }: StoredData) => ({
+  const buildReport = ({ member: source, storedAt: to, damagedObject }: StoredData) => ({
     cluster,
     source,
     to,
@@ -50,16 +50,16 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
     (await storeRecovered({
       ...record,
       laterWrites,
-      data: await chosenData(record, copies, before),
+      data: await chooseData(record, copies, before),
       before,
       who: execution,
       why: 'RecoverCluster',
     }));
   await writeOwnRecord({ ...record, chosenAt: record.chosenAt ?? new Date().toISOString() });
-  return reportOf(chosen);
+  return buildReport(chosen);
 };
 
-async function chosenData(
+async function chooseData(
   record: RecoveringRecord,
   all: readonly StoredMemberData[],
   before: DormantRecord | null,
@@ -67,22 +67,23 @@ async function chosenData(
   const { to, from, resumedAt, startedWith, differing, notLoaded = [] } = record;
   const isNewest = to === null && from === null;
   // The last member has stored it since the recovery began.
-  if (isNewest && all.length === 0 && notLoaded.length === 0 && isDormant(before)) return ofStart(before.data);
+  if (isNewest && all.length === 0 && notLoaded.length === 0 && isDormant(before)) return reuseStartData(before.data);
   const copies = (from ?? all).filter(({ member }) => !notLoaded.includes(member));
   const hasArchive = from === null && !notLoaded.includes('archive');
   const archived = hasArchive ? await findState(to, isNewest && copies.length > 0) : null;
   const archive = await readArchive();
-  const copy = bestCopy(to, copies, archived, { archive, differing, resumedAt });
-  if (copy !== null) return { ...ofMember(copy), ...(from !== null && { revokesLeases: revokedOfCopy(copy) }) };
-  if (!hasArchive) throw nothingToRestore(notLoaded);
+  const copy = chooseBestCopy(to, copies, archived, { archive, differing, resumedAt });
+  if (copy !== null)
+    return { ...convertCopyToStoredData(copy), ...(from !== null && { revokesLeases: getCopyLeaseRule(copy) }) };
+  if (!hasArchive) throw createNoDataError(notLoaded);
   // The archive has no backup since the last start, so the data of that start is newer.
-  if (isNewest && startedWith !== undefined && isOlder(archived, record))
-    return { ...ofStart(startedWith), revokesLeases: revokedOfStart(startedWith) };
-  return archivedData(record, copies, archived, archive);
+  if (isNewest && startedWith !== undefined && isOlderThanLastStart(archived, record))
+    return { ...reuseStartData(startedWith), revokesLeases: getStartLeaseRule(startedWith) };
+  return chooseArchiveOrCopy(record, copies, archived, archive);
 }
 
 /** Returns the data of the archive, or a copy that reaches further than its intact part. */
-async function archivedData(
+async function chooseArchiveOrCopy(
   { to, until, folder, differing, notLoaded = [] }: RecoveringRecord,
   copies: readonly StoredMemberData[],
   archived: ArchivedState | null,
@@ -90,28 +91,32 @@ async function archivedData(
 ): Promise<StoredData> {
   const isNewest = to === null;
   // An earlier state was restored before the members stopped (planRecovery.ts).
-  const { state, ...damaged } = isNewest ? await intactState(archived, copies.length > 0) : { state: archived };
+  const { state, ...damaged } = isNewest ? await findIntactState(archived, copies.length > 0) : { state: archived };
   // Without its damaged objects, the archive can end before the log of a member.
-  const better = isNewest ? bestCopy(null, copies, state, { archive, differing }) : null;
-  if (better !== null) return { ...ofMember(better), ...damaged };
-  if (state === null) throw nothingToRestore(notLoaded);
+  const better = isNewest ? chooseBestCopy(null, copies, state, { archive, differing }) : null;
+  if (better !== null) return { ...convertCopyToStoredData(better), ...damaged };
+  if (state === null) throw createNoDataError(notLoaded);
   // The plan has relied on a member for the entries that the archive lacks.
   const flaw = isNewest && notLoaded.length > 0 ? await readFlaw(state, archive) : null;
   if (flaw?.kind === 'incomplete')
-    throw new Error(`etcd could not load the data of ${notLoaded.join(', ')}, and ${flawText(flaw)}`);
+    throw new Error(`etcd could not load the data of ${notLoaded.join(', ')}, and ${describeFlaw(flaw)}`);
   // The end of the archive can have been stored since the plan.
-  const last = typeof to === 'string' ? await lastEntryAt(state, to) : (until ?? (await lastEntryOf(state, to)));
-  return { ...(await dataOfArchive(state, last, folder)), revokesLeases: revokedOfArchive(state, to), ...damaged };
+  const last = typeof to === 'string' ? await lastEntryAt(state, to) : (until ?? (await findLastEntry(state, to)));
+  return {
+    ...(await prepareArchivedData(state, last, folder)),
+    revokesLeases: getArchiveLeaseRule(state, to),
+    ...damaged,
+  };
 }
 
-function nothingToRestore(notLoaded: readonly string[]): Error {
+function createNoDataError(notLoaded: readonly string[]): Error {
   if (notLoaded.length === 0) return new Error('there is no data to restore');
   return new Error(
     `etcd could not load any data (${notLoaded.join(', ')}). To restore an earlier state instead, add "to" and "confirm"`,
   );
 }
 
-function ofStart(data: StoredData): StoredData {
+function reuseStartData(data: StoredData): StoredData {
   const { raisesRevisionsTo: _, damagedObject: __, ...kept } = data;
   return kept;
 }

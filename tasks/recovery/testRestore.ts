@@ -7,11 +7,11 @@ import { environment } from '../aws/environment.ts';
 import { listKeys } from '../aws/objects.ts';
 import { putRestoreTest, readArchive, readBackupRequest, readDormant } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
-import { clusterToken, DamagedLog, hasData, partsSince, readAll, stateAt } from './archive.ts';
-import { readDifference } from './compareReplay.ts';
-import { newestBackup, stateSince } from './decide/archivedState.ts';
-import { differenceText } from './decide/replay.ts';
-import { type RestoredEtcd, withRestored } from './restored.ts';
+import { DamagedLog, hasData, listPartsSince, readClusterToken, stateAt, verifyParts } from './archive.ts';
+import { findReplayDifference } from './compareReplay.ts';
+import { findNewestBackup, followLog } from './decide/archivedState.ts';
+import { describeDifference } from './decide/replay.ts';
+import { type RestoredEtcd, withRestoredEtcd } from './restored.ts';
 import { readFlaw } from './trustedState.ts';
 
 /**
@@ -25,18 +25,18 @@ export const handler: Handler<'testRestore'> = async () => {
   const [known, dormant, request] = await Promise.all([readArchive(), readDormant(), readBackupRequest()]);
   if (known !== null && !isDormant(dormant) && Date.now() - Date.parse(known.at) > stoppedAfterMs)
     throw new Fault('RestoreTestFailed', `the archive of cluster ${cluster} has no writes since ${known.at}`);
-  const backups = await listKeys(`base/${await clusterToken()}/`);
-  const checkpoint = known === null ? null : usableCheckpoint(known, backups, request?.at);
+  const backups = await listKeys(`base/${await readClusterToken()}/`);
+  const checkpoint = known === null ? null : findUsableCheckpoint(known, backups, request?.at);
   const archived = await stateAt(checkpoint?.at ?? null).catch((error: Error) => {
     throw error instanceof DamagedLog || error instanceof Fault ? new Fault('RestoreTestFailed', error.message) : error;
   });
-  const newest = newestBackup(backups, null);
+  const newest = findNewestBackup(backups, null);
   // A recovery would use an older one. Its log must not expire.
   if (newest !== null && !(await hasData(newest)))
     throw new Fault('RestoreTestFailed', `the data of the backup ${newest.key} is missing in the bucket`);
   if (archived === null) throw new Fault('RestoreTestFailed', `the archive of cluster ${cluster} has no backup yet`);
   const { key, upTo } = archived.backup;
-  const whole = stateSince(archived.backup, await partsSince(archived.backup, null), null);
+  const whole = followLog(archived.backup, await listPartsSince(archived.backup, null), null);
   const flaw = await readFlaw(whole, known);
   // The archive from before a recovery is tested until the new cluster has a backup.
   if (flaw?.kind === 'incomplete') throw new Fault('RestoreTestFailed', `after the backup ${key}, ${flaw.problem}`);
@@ -46,13 +46,13 @@ export const handler: Handler<'testRestore'> = async () => {
     const text = `restoring the backup ${key} with the log until ${at} failed: ${error.message}`;
     throw new Fault('RestoreTestFailed', text);
   };
-  const data = await withRestored(archived, until, (etcd) => compared(etcd, checkpoint)).catch(failed);
+  const data = await withRestoredEtcd(archived, until, (etcd) => compareWithMembers(etcd, checkpoint)).catch(failed);
   if (!data.hashIsEqual) {
-    const difference = await readDifference(archived, until, data.revision).catch(failed);
-    if (difference !== null) failed(new Error(differenceText(difference)));
+    const difference = await findReplayDifference(archived, until, data.revision).catch(failed);
+    if (difference !== null) failed(new Error(describeDifference(difference)));
   }
   // The log since the comparison.
-  await readAll(whole.parts.slice(archived.parts.length)).catch(failed);
+  await verifyParts(whole.parts.slice(archived.parts.length)).catch(failed);
   const test = { cluster, item: 'restore-test', at: new Date().toISOString() } as const;
   const state = new Date(isDormant(dormant) ? beganMs : archived.atMs).toISOString();
   const record = { ...test, state, base: key, ...data };
@@ -72,7 +72,7 @@ const staleAfterMs = 8 * 3_600_000;
  * The members of a new cluster can compare their data before its first backup. That state cannot be restored.
  * @param requestedAt ISO 8601: when a backup was last requested. It is tested instead of an earlier one
  */
-function usableCheckpoint(
+function findUsableCheckpoint(
   { id, at, checkpoint }: ArchiveRecord,
   backups: readonly string[],
   requestedAt?: string,
@@ -80,19 +80,19 @@ function usableCheckpoint(
   if (checkpoint === undefined) return null;
   const comparedAtMs = Date.parse(checkpoint.at);
   const isFresh = Date.parse(at) - comparedAtMs < staleAfterMs;
-  const backup = newestBackup(backups, comparedAtMs);
+  const backup = findNewestBackup(backups, comparedAtMs);
   if (!isFresh || backup?.archive !== id) return null;
   const isReplaced =
     requestedAt !== undefined &&
     backup.beganMs < Date.parse(requestedAt) &&
-    backup.key !== newestBackup(backups, null)?.key;
+    backup.key !== findNewestBackup(backups, null)?.key;
   return isReplaced ? null : checkpoint;
 }
 
 const callMs = 120_000;
 
 /** @throws Error if the restored data is not that of the members */
-async function compared({ address, version, description }: RestoredEtcd, checkpoint: Checkpoint | null) {
+async function compareWithMembers({ address, version, description }: RestoredEtcd, checkpoint: Checkpoint | null) {
   const revision = await createEtcdClient({ address, version, timeoutMs: callMs }).revision();
   const least = checkpoint?.revision ?? description.revision;
   if (revision !== null && least !== null && revision < least)

@@ -1,13 +1,13 @@
 /** Restores the archived state of a clone in this function, before any instance starts with it. */
 import { handler as storeRelease } from '../shared/storeRelease.ts';
-import { releaseOf } from './archive.ts';
-import { readDifference, replaysQuickly } from './compareReplay.ts';
-import type { Difference } from './decide/replay.ts';
-import { type Contents, contentsOfState, type StateToRestore } from './restored.ts';
+import { readStateRelease } from './archive.ts';
+import { findReplayDifference, replaysQuickly } from './compareReplay.ts';
+import type { ReplayDifference } from './decide/replay.ts';
+import { type Contents, type StateToRestore, testState } from './restored.ts';
 
 export interface TestedClone {
   readonly contents: Contents;
-  readonly difference: Difference | null;
+  readonly difference: ReplayDifference | null;
 }
 
 /**
@@ -19,9 +19,9 @@ export async function testClone(archived: StateToRestore, until: number | null):
   const state = { ...archived, isOptional: true };
   try {
     if (!(await replaysQuickly(state))) return null;
-    await storeRelease({ version: await releaseOf(state, state.bucket) });
-    const contents = await contentsOfState(state, until);
-    return { contents, difference: await readDifference(state, until, contents.revision) };
+    await storeRelease({ version: await readStateRelease(state, state.bucket) });
+    const contents = await testState(state, until);
+    return { contents, difference: await findReplayDifference(state, until, contents.revision) };
   } catch (error) {
     console.warn(`the archived state was not tested: ${(error as Error).message}`);
     return null;

@@ -1,19 +1,19 @@
 /** Restores the requested data in this function: the members that still serve are stopped only if it takes a write. */
 import { Fault } from '#model/reports/faults.ts';
-import type { Course } from './decide/recoveryPhase.ts';
-import { holdsData, pointText, type RecoveryFacts } from './decide/recoveryPlan.ts';
+import type { ResolvedRequest } from './decide/recoveryPhase.ts';
+import { describeRestorePoint, holdsData, type RecoveryFacts } from './decide/recoveryPlan.ts';
 import type { ImportedSnapshot } from './importSnapshot.ts';
 import type { TestedState } from './outlook.ts';
-import { contentsOfBestCopy } from './provenCopy.ts';
-import { contentsOfState } from './restored.ts';
-import { lastEntryOf } from './restorePoints.ts';
+import { testBestCopy } from './provenCopy.ts';
+import { testState } from './restored.ts';
+import { findLastEntry } from './restorePoints.ts';
 
 /**
  * The newest state is not tested: the cluster is down, and the members' data is not in the bucket yet.
  * @throws Fault `PreflightFailed`
  */
-export async function testedState(
-  { request: { to }, continued, from }: Course,
+export async function testRequestedState(
+  { request: { to }, continued, from }: ResolvedRequest,
   { archived: state, reports }: Pick<RecoveryFacts, 'archived' | 'reports'>,
   file: ImportedSnapshot | null,
 ): Promise<TestedState> {
@@ -21,15 +21,15 @@ export async function testedState(
   if (continued !== null) return { until: continued.until ?? null };
   if (file !== null) return { until: null, contents: file.contents };
   if (to === null || state === null) {
-    const contents = from !== null && reports.some(holdsData) ? await contentsOfBestCopy(from) : null;
+    const contents = from !== null && reports.some(holdsData) ? await testBestCopy(from) : null;
     if (typeof contents !== 'string') return { until: null, ...(contents && { contents }) };
     return { until: null, warnings: [`the replaced data was not tested, so its alarms are unknown: ${contents}`] };
   }
-  const until = await lastEntryOf(state, to);
-  const contents = await contentsOfState(state, until).catch((error: Error) => {
+  const until = await findLastEntry(state, to);
+  const contents = await testState(state, until).catch((error: Error) => {
     throw new Fault(
       'PreflightFailed',
-      `the archived state of ${pointText(to)} cannot be restored from the backup ${state.backup.key}: ${error.message}`,
+      `the archived state of ${describeRestorePoint(to)} cannot be restored from the backup ${state.backup.key}: ${error.message}`,
     );
   });
   return { until, contents, ...(typeof to !== 'string' && to) };

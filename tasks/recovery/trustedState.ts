@@ -1,14 +1,14 @@
-/** Reads a state of the archive together with the evidence that `flawOf` needs. */
+/** Reads a state of the archive together with the evidence that `findFlaw` needs. */
 import type { ArchiveRecord } from '#model/formats/archive.ts';
 import type { RestorePoint } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { readArchive } from '../aws/record.ts';
-import { newestPart, readDescription, readPart, stateAt } from './archive.ts';
+import { findNewestPart, readDescription, readPart, stateAt } from './archive.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
-import { type ArchiveEnd, type Evidence, type Flaw, flawOf, flawText } from './decide/trust.ts';
+import { type ArchiveEnd, describeFlaw, type Evidence, type Flaw, findFlaw } from './decide/trust.ts';
 import { findState } from './restorePoints.ts';
 
-interface Source extends Pick<Evidence, 'behindMs' | 'damagedObject'> {
+interface TrustOptions extends Pick<Evidence, 'behindMs' | 'damagedObject'> {
   /** With the archive of another cluster. Default: the cluster's own archive. */
   readonly bucket?: string | undefined;
 }
@@ -17,13 +17,16 @@ interface Source extends Pick<Evidence, 'behindMs' | 'damagedObject'> {
  * Returns the state of a time or a revision, or the newest one; null if there is no backup from then or before.
  * @throws Fault `PreflightFailed` if it may lack requested writes
  */
-export async function trustedState(to: RestorePoint | null, source: Source = {}): Promise<ArchivedState | null> {
+export async function findTrustedState(
+  to: RestorePoint | null,
+  source: TrustOptions = {},
+): Promise<ArchivedState | null> {
   const { bucket } = source;
   if (to !== null) return typeof to === 'string' ? stateAt(to, bucket) : findState(to);
   const known = bucket === undefined ? await readArchive() : null;
   const state = await stateAt(null, bucket);
   const flaw = state && (await readFlaw(state, known, source));
-  if (flaw !== null) throw new Fault('PreflightFailed', flawText(flaw));
+  if (flaw !== null) throw new Fault('PreflightFailed', describeFlaw(flaw));
   return state;
 }
 
@@ -35,14 +38,18 @@ export async function trustedState(to: RestorePoint | null, source: Source = {})
 export async function readFlaw(
   state: ArchivedState,
   known: ArchiveRecord | null,
-  { bucket, ...evidence }: Source = {},
+  { bucket, ...evidence }: TrustOptions = {},
 ): Promise<Flaw | null> {
-  const end = await readEnd(state, known, bucket);
+  const end = await readArchiveEnd(state, known, bucket);
   // infra/cdk/names.ts names the bucket of the setting `copyRegion`.
-  return flawOf(state, { ...evidence, end, isCopy: bucket?.startsWith('copy-') === true }, Date.now());
+  return findFlaw(state, { ...evidence, end, isCopy: bucket?.startsWith('copy-') === true }, Date.now());
 }
 
-async function readEnd(state: ArchivedState, known: ArchiveRecord | null, bucket?: string): Promise<ArchiveEnd | null> {
+async function readArchiveEnd(
+  state: ArchivedState,
+  known: ArchiveRecord | null,
+  bucket?: string,
+): Promise<ArchiveEnd | null> {
   const { backup, endsAtGap } = state;
   const isOfSuccessor = async (clusterId: string) =>
     (await readDescription(backup.key, bucket)).clusterId !== clusterId;
@@ -51,7 +58,7 @@ async function readEnd(state: ArchivedState, known: ArchiveRecord | null, bucket
     const end = { archive, index: last.index, atMs: Date.parse(at) };
     return { ...end, isOfSuccessor: archive !== backup.archive && (await isOfSuccessor(clusterId)) };
   }
-  const part = await newestPart(backup, bucket);
+  const part = await findNewestPart(backup, bucket);
   if (part === null) return null;
   const end = { archive: part.archive, index: part.last, atMs: part.atMs };
   // This list is newer than the state, so a further part of the same log proves nothing.

@@ -40,7 +40,7 @@ export class FunctionTooSmall extends Fault {
 }
 
 /** @throws FunctionTooSmall if the function runs out of storage */
-export async function inWorkspace<Result>(use: (workspace: Workspace) => Promise<Result>): Promise<Result> {
+export async function withWorkspace<Result>(use: (workspace: Workspace) => Promise<Result>): Promise<Result> {
   // Lambda keeps the files of an attempt that timed out, and runs the next one in the same environment.
   for (const name of await readdir(tmpdir()))
     if (name.startsWith(prefix)) await rm(join(tmpdir(), name), { recursive: true, force: true });
@@ -70,7 +70,7 @@ export async function inWorkspace<Result>(use: (workspace: Workspace) => Promise
   }
 }
 
-export function newClusterId(): string {
+export function createClusterId(): string {
   return randomBytes(7).toString('hex').replace(/^0+/, '');
 }
 
@@ -80,7 +80,7 @@ const uploads = 3;
 const pauseMs = 2_000;
 
 /** Uploads a file to the cluster's bucket. The SDK does not send a stream again, so this function does. */
-export async function upload(key: string, file: string): Promise<void> {
+export async function uploadFile(key: string, file: string): Promise<void> {
   const { size } = await stat(file);
   for (let left = uploads; ; left--)
     try {

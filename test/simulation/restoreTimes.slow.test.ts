@@ -1,12 +1,12 @@
 /** A restore to a time has the clients' state of that second, or is refused. */
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { type Timeline, timelineOf } from '#model/data/timeline.ts';
+import { buildTimeline, type Timeline } from '#model/data/timeline.ts';
 import { archivedBackupKey, decodeParts, type LogPart, type LogPartKey } from '#model/formats/archive.ts';
 import { healthKeys } from '../../agent/clients/etcd/etcdClient.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
 import { restorableIn } from '../../infra/cli/backups/periods.ts';
-import { backupsIn, partsIn, stateSince } from '../../tasks/recovery/decide/archivedState.ts';
+import { followLog, parseBackupKeys, parsePartKeys } from '../../tasks/recovery/decide/archivedState.ts';
 import { endOrRefusal, placeIn } from '../../tasks/recovery/decide/archivedTimes.ts';
 import { isAll } from '../inAll.ts';
 import { archivingCluster } from './archivingCluster.ts';
@@ -26,11 +26,11 @@ async function backedUp(random: Random) {
   const timelines = new Map<string, Timeline>();
   async function read({ key, first }: LogPartKey): Promise<Timeline> {
     if (!timelines.has(key))
-      timelines.set(key, timelineOf(decodeParts(gunzipSync(await get(key)))[0] as LogPart, first, healthKeys));
+      timelines.set(key, buildTimeline(decodeParts(gunzipSync(await get(key)))[0] as LogPart, first, healthKeys));
     return timelines.get(key) as Timeline;
   }
   async function endOf(toMs: number) {
-    const [state] = backupsIn(keys()).map((backup) => stateSince(backup, partsIn(keys()), toMs));
+    const [state] = parseBackupKeys(keys()).map((backup) => followLog(backup, parsePartKeys(keys()), toMs));
     if (state === undefined) throw new Error('there is no backup');
     return endOrRefusal(await placeIn(state, toMs, read), state, toMs, world.archive);
   }
@@ -68,7 +68,7 @@ test.each(seeds)('random writes and faults, seed %i', async (seed) => {
   const endMs = world.nowMs;
   if (random.chance(0.7)) world.uploads = 'work';
   await cluster.run(40_000);
-  const parts = partsIn(cluster.keys());
+  const parts = parsePartKeys(cluster.keys());
   if (random.chance(0.3) && parts.length > 0) world.bucket.delete(random.pick(parts).key);
 
   for (let left = 50; left > 0; left--) {

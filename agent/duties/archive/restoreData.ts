@@ -10,14 +10,14 @@ import { stepTimeoutMs } from '#model/versions/upgradeStep.ts';
 import { dataSize, logSize } from '../../host/etcdFiles.ts';
 import { installedIn } from '../../host/releases.ts';
 import type { NewCluster } from '../../restore/newCluster.ts';
-import { indexAboveAll } from '../../restore/raiseIndex.ts';
+import { chooseIndexAboveAll } from '../../restore/raiseIndex.ts';
 import {
+  chooseRaisingRelease,
   hasV2Keys,
   passRevisions,
   type RestoredMember,
   raiseRevisions,
-  raisingRelease,
-  writtenRevision,
+  writeProbeKey,
 } from '../../restore/raiseRevisions.ts';
 import { NotLoaded, runAlone, type StoppedMember } from '../../restore/runAlone.ts';
 import type { AgentBasics } from '../basics.ts';
@@ -78,7 +78,7 @@ export async function restoreData(
   // The v2 API has no tokens, and its keys expire at a time of day.
   if (!hasV3) return problems;
   const ending = {
-    firstIndex: indexAboveAll(clock.awsMs()),
+    firstIndex: chooseIndexAboveAll(clock.awsMs()),
     keepsLeasesFromSeconds: keptFromSeconds(revokesLeases, clock.awsMs()),
     ...(clearsCorrupt && { clearsCorrupt }),
   };
@@ -128,7 +128,7 @@ async function endOldWatches(
     // The tool that raises revisions drops the keys of the v2 API.
     if (to !== undefined && !(servesV2Api(version, v2Api) && (await hasV2Keys(address, member.dataDir))))
       // Refused while auth is on.
-      return { to, least: await writtenRevision(address, version).catch(() => null) };
+      return { to, least: await writeProbeKey(address, version).catch(() => null) };
     if (passesRevisions > mostPassed)
       throw new Error(
         `clients may have seen ${passesRevisions.toLocaleString('en')} newer revisions, and the agent can add at most ${mostPassed.toLocaleString('en')}`,
@@ -137,7 +137,7 @@ async function endOldWatches(
     return null;
   });
   if (raised === null) return;
-  const release = raisingRelease(version) ?? version;
+  const release = chooseRaisingRelease(version) ?? version;
   await install(release);
   const etcdutl = installedIn(layout.releases).tool(release, 'etcdutl');
   if (etcdutl === null) throw new Error(`the archive of etcd ${release} does not contain etcdutl`);

@@ -1,7 +1,7 @@
 /** Stores a part of the log in the cluster's bucket. */
 
 import { Readable } from 'node:stream';
-import { farApartMs, stretchesIn, timelineOf } from '#model/data/timeline.ts';
+import { buildTimeline, farApartMs, findUntimedStretches } from '#model/data/timeline.ts';
 import { encodePart, type LogPart, logPartKey, type Mark } from '#model/formats/archive.ts';
 import { entryPlace, type LogRecord } from '#model/formats/wal.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
@@ -38,5 +38,5 @@ function isTimed(part: LogPart, first: number): boolean {
   if (marks[0]?.tookMs === undefined || marks[0].index !== first - 1) return false;
   // Saves a second pass over the entries.
   const areClose = marks.every(({ atMs }, at) => atMs - (marks[at - 1]?.atMs ?? atMs) <= farApartMs);
-  return areClose || stretchesIn(timelineOf(part, first, healthKeys)).length === 0;
+  return areClose || findUntimedStretches(buildTimeline(part, first, healthKeys)).length === 0;
 }

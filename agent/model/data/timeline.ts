@@ -19,7 +19,7 @@ export interface Timeline {
 }
 
 /** @param first index of the first entry of the part */
-export function timelineOf(
+export function buildTimeline(
   { marks, entries }: Pick<LogPart, 'marks' | 'entries'>,
   first: number,
   healthKeys: readonly string[],
@@ -34,7 +34,7 @@ export function timelineOf(
 }
 
 /** The parts of two leaders can overlap. */
-export function joined(timelines: readonly Timeline[]): Timeline {
+export function joinTimelines(timelines: readonly Timeline[]): Timeline {
   const sorted = (indexes: readonly number[]) => [...new Set(indexes)].sort((one, other) => one - other);
   return {
     marks: timelines.flatMap(({ marks }) => marks).sort((a, b) => a.index - b.index || a.atMs - b.atMs),
@@ -50,7 +50,7 @@ export interface UntimedStretch {
 }
 
 /** Returns the stretches between marks, of which `placeOf` refuses the times. */
-export function stretchesIn({ marks, writes }: Timeline): readonly UntimedStretch[] {
+export function findUntimedStretches({ marks, writes }: Timeline): readonly UntimedStretch[] {
   return marks.slice(1).flatMap((after, at) => {
     const before = marks[at] as Mark;
     const isUnknown =

@@ -1,7 +1,7 @@
 /** The policy statements of each permission of the tasks. */
 
 import { ArnFormat, Fn, Token } from 'aws-cdk-lib';
-import { snapshotPlace } from '../../../tasks/recovery/decide/snapshotRules.ts';
+import { parseSnapshotUrl } from '../../../tasks/recovery/decide/snapshotRules.ts';
 import { imageParameter, imageRoles } from '../../../tasks/shared/imageParameters.ts';
 import type { Permission } from '../../../tasks/shared/permissions.ts';
 import { documentName } from '../names.ts';
@@ -197,7 +197,7 @@ function snapshotsOf(resources: Resources): Grant {
   const uploaded = ofObjects(resources, ['snapshots'], 's3:GetObject', 'Operators choose the names of their files.');
   const { snapshot, scope } = resources;
   if (snapshot === undefined) return uploaded;
-  const place = snapshotPlace(snapshot);
+  const place = parseSnapshotUrl(snapshot);
   // These characters have a meaning in a policy (IAM: Policy elements, Variables and tags, Special characters).
   const path = place && `${place.bucket}/${place.key.replaceAll(/[*?$]/g, (character) => `\${${character}}`)}`;
   const resource = Token.isUnresolved(snapshot) ? Fn.select(1, Fn.split('s3://', snapshot)) : path;

@@ -19,7 +19,7 @@ import {
 import { duration, readTime } from '../../../tasks/input/timeReaders.ts';
 import { release } from '../../../tasks/input/versionReaders.ts';
 import { windowText } from '../../../tasks/maintenance/decide/window.ts';
-import { snapshotPlace, snapshotUrlForm } from '../../../tasks/recovery/decide/snapshotRules.ts';
+import { parseSnapshotUrl, snapshotUrlForm } from '../../../tasks/recovery/decide/snapshotRules.ts';
 import { mostMembers } from '../../../tasks/regions/decide/regionLayout.ts';
 import { accountFields, regionFields } from './accountSettings.ts';
 import { adoptionFields } from './adoptionSettings.ts';
@@ -172,7 +172,9 @@ const time = reader<string>('a time such as 2026-12-17T14:02:10Z', (value) => {
   const isTimestamp = v.is(v.pipe(v.string(), v.isoTimestamp()), value);
   return typeof read === 'string' && isTimestamp && Date.parse(value) === Date.parse(read) ? value : read;
 });
-const snapshotUrl = reader<string>(snapshotUrlForm, (url) => (snapshotPlace(url) === null ? new Wrong() : String(url)));
+const snapshotUrl = reader<string>(snapshotUrlForm, (url) =>
+  parseSnapshotUrl(url) === null ? new Wrong() : String(url),
+);
 const source = 'either a cluster or a bucket, or a snapshot without a time: {"cluster": "orders"}';
 const archiveFields = {
   restoreDays: setting(

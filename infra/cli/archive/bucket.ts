@@ -9,7 +9,7 @@ import type { LastBackup } from '#model/data/backups.ts';
 import type { ArchivedBackupKey } from '#model/formats/archive.ts';
 import { unpackMember } from '../../../agent/host/dataArchive.ts';
 import { databaseIn } from '../../../agent/restore/database.ts';
-import { backupsIn } from '../../../tasks/recovery/decide/archivedState.ts';
+import { parseBackupKeys } from '../../../tasks/recovery/decide/archivedState.ts';
 import type { StoredObject } from '../backups/text.ts';
 import { requireSpace } from '../shared/freeSpace.ts';
 
@@ -33,7 +33,7 @@ export function bucketOf(client: S3Client, Bucket: string): Bucket {
 export async function listBackups(bucket: Bucket): Promise<readonly ArchivedBackupKey[]> {
   const keys: string[] = [];
   for await (const { key } of bucket.list('base/')) keys.push(key);
-  return backupsIn(keys);
+  return parseBackupKeys(keys);
 }
 
 export async function descriptionOf(bucket: Bucket, { key }: ArchivedBackupKey): Promise<LastBackup> {

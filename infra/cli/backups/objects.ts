@@ -1,7 +1,7 @@
 /** Reads the archive in the cluster's bucket. */
 import { GetObjectCommand, paginateListObjectsV2, type S3Client } from '@aws-sdk/client-s3';
 import { logPartsAfter } from '#model/formats/archive.ts';
-import { backupsIn } from '../../../tasks/recovery/decide/archivedState.ts';
+import { parseBackupKeys } from '../../../tasks/recovery/decide/archivedState.ts';
 import { inParallel } from '../../../tasks/shared/parallel.ts';
 import { restorableIn } from './periods.ts';
 import { backupsText, type StoredObject } from './text.ts';
@@ -30,7 +30,7 @@ async function archivedObjects(client: S3Client, Bucket: string): Promise<readon
     return found;
   }
   const backups = await range('base/');
-  const borders = backupsIn(backups.map(({ key }) => key)).map((backup) =>
+  const borders = parseBackupKeys(backups.map(({ key }) => key)).map((backup) =>
     logPartsAfter(backup.key.split('/')[1] ?? '', backup),
   );
   const ranges = [undefined, ...new Set(borders.sort())].map((after, at, all) => [after, all[at + 1]] as const);

@@ -1,11 +1,16 @@
 /** Finds the periods of which a restore accepts every second. */
 import { gunzipSync } from 'node:zlib';
-import { joined, timelineOf, type UntimedStretch } from '#model/data/timeline.ts';
+import { buildTimeline, joinTimelines, type UntimedStretch } from '#model/data/timeline.ts';
 import { archivedBackupIn, decodeParts, type LogPartKey } from '#model/formats/archive.ts';
 import { healthKeys } from '../../../agent/clients/etcd/etcdClient.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
-import { type RestorablePeriod, restorablePeriods } from '../../../tasks/recovery/decide/archivedState.ts';
-import { type Doubt, doubtsIn, periodsWithout, stretchesOf } from '../../../tasks/recovery/decide/archivedTimes.ts';
+import { listUnbrokenPeriods, type RestorablePeriod } from '../../../tasks/recovery/decide/archivedState.ts';
+import {
+  listUncertainParts,
+  readUntimedStretches,
+  splitPeriods,
+  type UncertainPart,
+} from '../../../tasks/recovery/decide/archivedTimes.ts';
 import { inParallel } from '../../../tasks/shared/parallel.ts';
 
 export interface Restorable {
@@ -30,15 +35,15 @@ export async function restorableIn(
   const data = allKeys.filter((key) => key.endsWith('.tar.gz'));
   const keys = allKeys.filter((key) => !lacksData(key, data));
   const read = async ({ key, first }: LogPartKey) =>
-    joined(decodeParts(gunzipSync(await get(key))).map((part) => timelineOf(part, first, healthKeys)));
+    joinTimelines(decodeParts(gunzipSync(await get(key))).map((part) => buildTimeline(part, first, healthKeys)));
   const [stretches, unread]: [UntimedStretch[], string[]] = [[], []];
-  const resolved = (doubt: Doubt) =>
-    stretchesOf(doubt, read).catch((error: Error) => {
+  const resolved = (doubt: UncertainPart) =>
+    readUntimedStretches(doubt, read).catch((error: Error) => {
       unread.push(`${doubt.state.parts[doubt.at]?.key}: ${error.message}`);
       return [doubt];
     });
-  for await (const found of inParallel(doubtsIn(keys), atOnce, resolved)) stretches.push(...found);
-  const periods = periodsWithout(restorablePeriods(keys), stretches, keys);
+  for await (const found of inParallel(listUncertainParts(keys), atOnce, resolved)) stretches.push(...found);
+  const periods = splitPeriods(listUnbrokenPeriods(keys), stretches, keys);
   return { periods, untimed: stretches.length - unread.length, unread };
 }
 

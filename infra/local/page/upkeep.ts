@@ -1,7 +1,7 @@
 /** Combines the status of the leader's agent and the lock. Pure. */
 import type { LockRecord } from '#model/record/record.ts';
 import type { Description } from '../../../agent/protocol.ts';
-import { backupsIn } from '../../../tasks/recovery/decide/archivedState.ts';
+import { parseBackupKeys } from '../../../tasks/recovery/decide/archivedState.ts';
 import { problemsOfAgents } from '../../cli/status/agentProblems.ts';
 import type { UpkeepView } from './views.ts';
 
@@ -41,7 +41,7 @@ export function upkeepView(
 
 function archiveView(leader: Description | undefined, backups: readonly string[]): UpkeepView['archive'] {
   if (leader?.archiveBehindMs == null) return null;
-  const [oldest] = backupsIn(backups);
+  const [oldest] = parseBackupKeys(backups);
   return {
     behindMs: leader.archiveBehindMs,
     oldestBackupAt: oldest === undefined ? null : new Date(oldest.atMs).toISOString(),

@@ -10,14 +10,14 @@ const markedCorrupt =
  * Returns why the data is not restored, or null.
  * @param alarms their names
  */
-export function alarmRefusal(alarms: readonly string[], acceptCorrupt = false): string | null {
+export function findAlarmRefusal(alarms: readonly string[], acceptCorrupt = false): string | null {
   if (acceptCorrupt || !alarms.includes('CORRUPT')) return null;
   const others = alarms.includes('NOSPACE') ? ' It also has the alarm NOSPACE.' : '';
   return `${markedCorrupt}.${others} To restore it anyway and clear the alarm, add "acceptCorrupt": true to the input (recover --accept-corrupt) or to restoreFrom`;
 }
 
 /** Returns the steps of the plan, one for each alarm. */
-export function alarmSteps(alarms: readonly string[]): readonly string[] {
+export function describeAlarmSteps(alarms: readonly string[]): readonly string[] {
   const steps: Readonly<Record<string, string>> = {
     CORRUPT: 'Clear the alarm CORRUPT. Warning: etcd had marked this data as corrupt, so check its keys.',
     NOSPACE:
@@ -27,7 +27,7 @@ export function alarmSteps(alarms: readonly string[]): readonly string[] {
 }
 
 /** Returns the names of the alarms that the members have. From 3.4 on, etcd also reports them without a quorum. */
-export function reportedAlarms(reports: readonly MemberReport[]): readonly string[] {
+export function listReportedAlarms(reports: readonly MemberReport[]): readonly string[] {
   const reasons = reports.flatMap(({ description }) => (description === null ? [] : healthReasons(description.health)));
   return [...new Set(reasons.flatMap((reason) => alarmOf(reason) ?? []))].sort();
 }

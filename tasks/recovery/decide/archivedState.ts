@@ -16,16 +16,16 @@ export interface ArchivedState {
  * @param keys of objects in the bucket
  * @param toMs epoch milliseconds; null: now
  */
-export function newestBackup(keys: readonly string[], toMs: number | null): ArchivedBackupKey | null {
-  return backupsIn(keys).findLast(({ atMs }) => toMs === null || atMs <= toMs) ?? null;
+export function findNewestBackup(keys: readonly string[], toMs: number | null): ArchivedBackupKey | null {
+  return parseBackupKeys(keys).findLast(({ atMs }) => toMs === null || atMs <= toMs) ?? null;
 }
 
 /**
  * Returns what a backup can be restored to with the log since.
  * @param log parts in the order of their keys
- * @param toMs as `newestBackup`
+ * @param toMs as `findNewestBackup`
  */
-export function stateSince(backup: ArchivedBackupKey, log: readonly LogPartKey[], toMs: number | null): ArchivedState {
+export function followLog(backup: ArchivedBackupKey, log: readonly LogPartKey[], toMs: number | null): ArchivedState {
   const parts: LogPartKey[] = [];
   let [next, atMs, endsAtGap] = [backup.from + 1, backup.beganMs, false];
   for (const part of log) {
@@ -41,13 +41,13 @@ export function stateSince(backup: ArchivedBackupKey, log: readonly LogPartKey[]
 }
 
 /** Returns the state without a part of the log and those after it. */
-export function stateBefore(state: ArchivedState, part: LogPartKey): ArchivedState {
+export function cutStateBefore(state: ArchivedState, part: LogPartKey): ArchivedState {
   const parts = state.parts.slice(0, state.parts.indexOf(part));
   return { ...state, parts, atMs: Math.max(state.backup.beganMs, ...parts.map(({ atMs }) => atMs)) };
 }
 
 /** Returns the raft index of the last entry of an archived state. */
-export function lastEntry({ backup, parts }: Pick<ArchivedState, 'backup' | 'parts'>): number {
+export function getLastArchivedIndex({ backup, parts }: Pick<ArchivedState, 'backup' | 'parts'>): number {
   return parts.at(-1)?.last ?? backup.from;
 }
 
@@ -63,11 +63,11 @@ export interface RestorablePeriod {
  * Returns the periods without a gap in the log, the earliest first.
  * @param keys of objects in the bucket, in their order
  */
-export function restorablePeriods(keys: readonly string[]): readonly RestorablePeriod[] {
+export function listUnbrokenPeriods(keys: readonly string[]): readonly RestorablePeriod[] {
   const periods: RestorablePeriod[] = [];
-  const log = partsIn(keys);
-  for (const backup of backupsIn(keys)) {
-    const { atMs } = stateSince(backup, log, null);
+  const log = parsePartKeys(keys);
+  for (const backup of parseBackupKeys(keys)) {
+    const { atMs } = followLog(backup, log, null);
     const last = periods.at(-1);
     if (last === undefined || last.toMs < backup.atMs)
       periods.push({ fromMs: backup.atMs, toMs: Math.max(backup.atMs, atMs), backups: 1 });
@@ -81,11 +81,11 @@ export function restorablePeriods(keys: readonly string[]): readonly RestorableP
   return periods;
 }
 
-export function partsIn(keys: readonly string[]): readonly LogPartKey[] {
+export function parsePartKeys(keys: readonly string[]): readonly LogPartKey[] {
   return keys.flatMap((key) => logPartIn(key) ?? []);
 }
 
 /** Returns the backups of the archive, the oldest first. */
-export function backupsIn(keys: readonly string[]): readonly ArchivedBackupKey[] {
+export function parseBackupKeys(keys: readonly string[]): readonly ArchivedBackupKey[] {
   return keys.flatMap((key) => archivedBackupIn(key) ?? []).sort((one, other) => one.atMs - other.atMs);
 }

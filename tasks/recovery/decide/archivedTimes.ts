@@ -4,39 +4,39 @@ import {
   type End,
   exactMs,
   farApartMs,
-  joined,
+  findUntimedStretches,
+  joinTimelines,
   type PlaceInLog,
   placeOf,
-  stretchesIn,
   type Timeline,
   type UntimedStretch,
 } from '#model/data/timeline.ts';
 import type { ArchiveRecord, LogPartKey } from '#model/formats/archive.ts';
 import {
   type ArchivedState,
-  backupsIn,
-  lastEntry,
-  partsIn,
+  followLog,
+  getLastArchivedIndex,
+  parseBackupKeys,
+  parsePartKeys,
   type RestorablePeriod,
-  stateSince,
 } from './archivedState.ts';
 
 export type ReadTimeline = (part: LogPartKey) => Promise<Timeline>;
 
 /** Returns the timeline of the last parts, back to a mark of this time or before, with all entries after it. */
-async function timelineBack(parts: readonly LogPartKey[], toMs: number, read: ReadTimeline): Promise<Timeline> {
+async function readTimelineBack(parts: readonly LogPartKey[], toMs: number, read: ReadTimeline): Promise<Timeline> {
   const timelines: Timeline[] = [];
   for (const part of parts.toReversed()) {
     const timeline = await read(part);
     timelines.push(timeline);
     if (timeline.marks.some(({ index, atMs }) => atMs <= toMs && index >= part.first - 1)) break;
   }
-  return joined(timelines);
+  return joinTimelines(timelines);
 }
 
-/** @param state as returned by `stateSince` for the same time */
+/** @param state as returned by `followLog` for the same time */
 export async function placeIn({ backup, parts }: ArchivedState, toMs: number, read: ReadTimeline): Promise<PlaceInLog> {
-  return placeOf(toMs, await timelineBack(parts, toMs, read), backup);
+  return placeOf(toMs, await readTimelineBack(parts, toMs, read), backup);
 }
 
 /** The nearest times that can be restored: epoch milliseconds. `toMs` is null if the log has no later one. */
@@ -57,24 +57,24 @@ export function endOrRefusal(
   known: ArchiveRecord | null,
 ): End | Refusal {
   if (place.kind !== 'open') return place;
-  const isWhole = known?.id === state.backup.archive && known.last.index <= lastEntry(state);
+  const isWhole = known?.id === state.backup.archive && known.last.index <= getLastArchivedIndex(state);
   const quietMs = isWhole && known.quietUntil !== undefined ? Date.parse(known.quietUntil) : 0;
   return toMs - quietMs <= exactMs ? place : { fromMs: Math.max(place.atMs, state.backup.atMs, quietMs), toMs: null };
 }
 
 /** A part whose key does not tell whether all of its times can be restored, with the parts from its backup on. */
-export interface Doubt extends UntimedStretch {
+export interface UncertainPart extends UntimedStretch {
   readonly state: ArchivedState;
   /** Place of the part in `state.parts`. */
   readonly at: number;
 }
 
 /** @param keys of objects in the bucket, in their order */
-export function doubtsIn(keys: readonly string[]): readonly Doubt[] {
-  const [backups, log] = [backupsIn(keys), partsIn(keys)];
+export function listUncertainParts(keys: readonly string[]): readonly UncertainPart[] {
+  const [backups, log] = [parseBackupKeys(keys), parsePartKeys(keys)];
   return backups.flatMap((backup, number) => {
     const endMs = backups[number + 1]?.atMs ?? Number.POSITIVE_INFINITY;
-    const state = stateSince(backup, log, endMs);
+    const state = followLog(backup, log, endMs);
     return state.parts.flatMap((part, at) => {
       const fromMs = Math.max(backup.atMs, state.parts[at - 1]?.atMs ?? 0);
       const isSure = part.isTimed || part.atMs - fromMs <= farApartMs;
@@ -84,15 +84,15 @@ export function doubtsIn(keys: readonly string[]): readonly Doubt[] {
 }
 
 /** Returns the stretches of a part that a restore refuses. */
-export async function stretchesOf(
-  { state, at, fromMs, toMs }: Doubt,
+export async function readUntimedStretches(
+  { state, at, fromMs, toMs }: UncertainPart,
   read: ReadTimeline,
 ): Promise<readonly UntimedStretch[]> {
   const { backup, parts } = state;
-  const timeline = await timelineBack(parts.slice(0, at + 1), fromMs, read);
+  const timeline = await readTimelineBack(parts.slice(0, at + 1), fromMs, read);
   const marks = [{ index: backup.upTo, atMs: backup.atMs }, ...timeline.marks.filter(({ atMs }) => atMs > backup.atMs)];
   const writes = timeline.writes.filter((index) => index > backup.upTo);
-  return stretchesIn({ ...timeline, marks, writes })
+  return findUntimedStretches({ ...timeline, marks, writes })
     .map((one) => ({ fromMs: Math.max(one.fromMs, fromMs), toMs: Math.min(one.toMs, toMs) }))
     .filter((one) => one.fromMs < one.toMs);
 }
@@ -102,12 +102,12 @@ export async function stretchesOf(
  * @param keys of objects in the bucket
  * @param stretches in the order of time
  */
-export function periodsWithout(
+export function splitPeriods(
   periods: readonly RestorablePeriod[],
   stretches: readonly UntimedStretch[],
   keys: readonly string[],
 ): readonly RestorablePeriod[] {
-  const backups = backupsIn(keys);
+  const backups = parseBackupKeys(keys);
   const period = (fromMs: number, toMs: number) => ({
     fromMs,
     toMs,

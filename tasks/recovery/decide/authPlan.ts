@@ -30,14 +30,14 @@ export interface AuthPlan {
 /** A plan is part of the state of its execution, whose size is limited. */
 const mostNamed = 50;
 
-export function authPlan(facts: AuthPlanFacts): AuthPlan {
+export function planAuth(facts: AuthPlanFacts): AuthPlan {
   const { settings, file } = facts;
   const ofFile = file?.hasAuth
     ? ['The file has auth on, and it stays on. Add the user of the agents, with the role root.']
     : [];
   const isWanted = isAuthBinding(facts) || (settings?.auth === true && file?.hasAuth === true);
-  const obstacle = isWanted ? obstacleOf(facts) : null;
-  if (isWanted && obstacle === null) return { steps: [...ofFile, ...userSteps(facts)], warnings: [] };
+  const obstacle = isWanted ? findAuthObstacle(facts) : null;
+  if (isWanted && obstacle === null) return { steps: [...ofFile, ...describeUserSteps(facts)], warnings: [] };
   if (obstacle !== null) {
     const warning = `the agents cannot turn auth on or apply the users, because ${obstacle}. Unless the data has auth on, every client has full access, also a removed one, and the alarm AuthNotEnforced fires`;
     return { steps: [...ofFile, `Warning: ${warning}.`], warnings: [warning] };
@@ -48,14 +48,14 @@ export function authPlan(facts: AuthPlanFacts): AuthPlan {
 }
 
 /** The recovery takes the lock from any other operation, so only the transport and the release count. */
-function obstacleOf(facts: AuthPlanFacts): string | null {
+function findAuthObstacle(facts: AuthPlanFacts): string | null {
   const { etcdVersions } = facts.outlook;
   const versions = etcdVersions.length > 0 ? etcdVersions : [firstWithUsers];
   const obstacles = versions.map((version) => authObstacle({ ...facts, upgrade: null, lock: null, version, nowMs: 0 }));
   return obstacles.find((obstacle) => obstacle !== null) ?? null;
 }
 
-function userSteps({ settings, auth, outlook, clients }: AuthPlanFacts): readonly string[] {
+function describeUserSteps({ settings, auth, outlook, clients }: AuthPlanFacts): readonly string[] {
   const managed = [...Object.keys(settings?.users ?? {}), ...administrators];
   const rolesOf = outlook.users ?? new Map<string, readonly string[]>();
   const others = [...rolesOf.keys()].filter((name) => !managed.includes(name));
@@ -72,14 +72,16 @@ function userSteps({ settings, auth, outlook, clients }: AuthPlanFacts): readonl
   ]);
   const isRead = outlook.users !== undefined;
   return [
-    `Turn auth on and apply the setting users before a client can connect. These users will exist: ${named(existing)}${isRead ? '' : ', and those of the data that were made by hand'}.`,
+    `Turn auth on and apply the setting users before a client can connect. These users will exist: ${formatNames(existing)}${isRead ? '' : ', and those of the data that were made by hand'}.`,
     ...(byHand.length === 0
       ? []
-      : [`These users were made by hand, and get back their roles and passwords of that state: ${named(byHand)}.`]),
+      : [
+          `These users were made by hand, and get back their roles and passwords of that state: ${formatNames(byHand)}.`,
+        ]),
     ...(lockedOut.size === 0
       ? []
       : [
-          `These clients will have no user and are locked out${isRead ? '' : ', unless the data has one that was made by hand'}: ${named([...lockedOut])}.`,
+          `These clients will have no user and are locked out${isRead ? '' : ', unless the data has one that was made by hand'}: ${formatNames([...lockedOut])}.`,
         ]),
     ...(clients === null
       ? ['The client certificates could not be read. Every client without a user is locked out.']
@@ -88,7 +90,7 @@ function userSteps({ settings, auth, outlook, clients }: AuthPlanFacts): readonl
   ];
 }
 
-function named(names: readonly string[]): string {
+function formatNames(names: readonly string[]): string {
   const more = names.length > mostNamed ? ` and ${names.length - mostNamed} more` : '';
   return `${names.toSorted().slice(0, mostNamed).join(', ')}${more}`;
 }

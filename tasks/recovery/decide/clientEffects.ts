@@ -8,18 +8,18 @@ import { factsOf } from '#model/versions/minors.ts';
 import type { ArchivedState } from './archivedState.ts';
 
 /** Returns the rule for a state of the archive, also for its newest one. Without writes, it lasted until `to`. */
-export function revokedOfArchive({ atMs }: Pick<ArchivedState, 'atMs'>, to: RestorePoint | null): RevokedLeases {
+export function getArchiveLeaseRule({ atMs }: Pick<ArchivedState, 'atMs'>, to: RestorePoint | null): RevokedLeases {
   return { stateAt: typeof to === 'string' ? to : new Date(atMs).toISOString() };
 }
 
 /** Returns the rule for an undo. The key has the time at which the member stopped (`bucketKeys.backup`). */
-export function revokedOfCopy({ key }: Pick<StoredMemberData, 'key'>): RevokedLeases {
+export function getCopyLeaseRule({ key }: Pick<StoredMemberData, 'key'>): RevokedLeases {
   const [, hour, minute, second] = /\/(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d)Z-[^/]*$/.exec(key) ?? [];
   return { stateAt: hour === undefined ? null : `${hour}:${minute}:${second}Z` };
 }
 
 /** Returns the rule for the data with which the lost cluster had started, and beyond which it has run. */
-export function revokedOfStart({ revokesLeases, storedAt }: StoredData): RevokedLeases {
+export function getStartLeaseRule({ revokesLeases, storedAt }: StoredData): RevokedLeases {
   return revokesLeases ?? { stateAt: storedAt };
 }
 
@@ -49,7 +49,7 @@ export interface LeaseCounts {
 }
 
 /** Returns null if the leases are unknown. */
-export function leaseCounts({ ttls, revokesLeases }: Outlook, nowMs: number): LeaseCounts | null {
+export function countLeases({ ttls, revokesLeases }: Outlook, nowMs: number): LeaseCounts | null {
   if (ttls === null || typeof ttls === 'string') return null;
   const least = keptFromSeconds(revokesLeases, nowMs);
   const revoked = ttls.filter((ttl) => ttl < least).length;
@@ -57,7 +57,7 @@ export function leaseCounts({ ttls, revokesLeases }: Outlook, nowMs: number): Le
 }
 
 /** One sentence or two for each effect. */
-export function clientEffects(outlook: Outlook, nowMs: number): readonly string[] {
+export function describeClientEffects(outlook: Outlook, nowMs: number): readonly string[] {
   const { etcdVersions, running } = outlook;
   const others = running.filter((version) => !etcdVersions.includes(version));
   const now = others.length === 0 ? '' : `, although the members run ${others.join(' and ')} now`;
@@ -72,15 +72,15 @@ export function clientEffects(outlook: Outlook, nowMs: number): readonly string[
           'Keys with a TTL expire at their original time. A lock whose time has not passed returns to its earlier owner.',
         ]
       : [
-          leaseText(outlook, nowMs),
+          describeLeases(outlook, nowMs),
           'Clients that log in with a password get the error "invalid auth token", and log in again. Restart those that do not.',
         ]),
   ];
 }
 
-function leaseText(outlook: Outlook, nowMs: number): string {
+function describeLeases(outlook: Outlook, nowMs: number): string {
   const { revokesLeases, mayRevoke, ttls } = outlook;
-  const counts = leaseCounts(outlook, nowMs);
+  const counts = countLeases(outlook, nowMs);
   const number = (count: number) => count.toLocaleString('en');
   const unknown = typeof ttls === 'string' ? ` The leases could not be counted: ${ttls}` : '';
   const counted =

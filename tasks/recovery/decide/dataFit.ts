@@ -23,7 +23,7 @@ export interface DataSpace {
   readonly functionMemoryBytes?: number;
 }
 
-export function spaceOf(size: DataSize, { quotaMiB, dataVolumeGiB }: RecoveryLimits): DataSpace {
+export function calculateSpace(size: DataSize, { quotaMiB, dataVolumeGiB }: RecoveryLimits): DataSpace {
   return {
     databaseBytes: size.databaseBytes,
     quotaBytes: quotaMiB * mebibyte,
@@ -33,12 +33,12 @@ export function spaceOf(size: DataSize, { quotaMiB, dataVolumeGiB }: RecoveryLim
 }
 
 /** Returns the sentence of a plan. */
-export function spaceStep({ databaseBytes, quotaBytes, volumeNeededBytes, volumeBytes }: DataSpace): string {
+export function describeSpace({ databaseBytes, quotaBytes, volumeNeededBytes, volumeBytes }: DataSpace): string {
   return `The database takes ${sizeText(databaseBytes)} of a quota of ${sizeText(quotaBytes)}. A new member needs ${sizeText(volumeNeededBytes)} of a data volume with ${sizeText(volumeBytes)}.`;
 }
 
 /** Returns why the quota is too small, as a clause; null if it has space. */
-function quotaShortage({ databaseBytes: bytes }: DataSize, quotaMiB: number): string | null {
+function describeQuotaShortage({ databaseBytes: bytes }: DataSize, quotaMiB: number): string | null {
   if (hasSpace({ bytes, quotaBytes: quotaMiB * mebibyte })) return null;
   return `the database has ${sizeText(bytes)}, and quotaMiB is ${quotaMiB}: raise that to ${Math.ceil((1.5 * bytes) / mebibyte)} or more, and deploy`;
 }
@@ -47,21 +47,21 @@ function quotaShortage({ databaseBytes: bytes }: DataSize, quotaMiB: number): st
  * Returns why the members must not be replaced for this data, as a clause; null if nothing is known against it.
  * @param checked a database above the quota also serves, since agents then start etcd with a higher one
  */
-export function fitRefusal(size: DataSize, limits: RecoveryLimits, checked: readonly Checked[]): string | null {
+export function findFitRefusal(size: DataSize, limits: RecoveryLimits, checked: readonly SpaceLimit[]): string | null {
   const isAboveQuota = size.databaseBytes > limits.quotaMiB * mebibyte;
   const found = [
-    checked.includes('quota') && isAboveQuota ? quotaShortage(size, limits.quotaMiB) : null,
+    checked.includes('quota') && isAboveQuota ? describeQuotaShortage(size, limits.quotaMiB) : null,
     checked.includes('volume') ? volumeShortage(size, limits.dataVolumeGiB) : null,
   ].filter((text) => text !== null);
   return found.length === 0 ? null : found.join('; ');
 }
 
-export type Checked = 'quota' | 'volume';
+export type SpaceLimit = 'quota' | 'volume';
 
 export const ignoreHint = 'To restore it anyway, add "ignore": ["space"]';
 
-export function fitWarnings(size: DataSize, { quotaMiB, dataVolumeGiB }: RecoveryLimits): readonly string[] {
-  const [quota, volume] = [quotaShortage(size, quotaMiB), volumeShortage(size, dataVolumeGiB)];
+export function listFitWarnings(size: DataSize, { quotaMiB, dataVolumeGiB }: RecoveryLimits): readonly string[] {
+  const [quota, volume] = [describeQuotaShortage(size, quotaMiB), volumeShortage(size, dataVolumeGiB)];
   return [
     ...(quota === null ? [] : [`${quota}. Until then, the members run with a higher quota than the setting`]),
     ...(volume === null ? [] : [`${volume}. Otherwise the revisions may not be raised, and members may not join`]),
@@ -69,7 +69,7 @@ export function fitWarnings(size: DataSize, { quotaMiB, dataVolumeGiB }: Recover
 }
 
 /** etcdutl copies the file, and begins a log. */
-export function largestFileBytes(storageBytes: number): number {
+export function calculateLargestFileBytes(storageBytes: number): number {
   return Math.max(0, Math.floor((storageBytes - spaceToRun(0)) / 2));
 }
 

@@ -1,6 +1,6 @@
 /** Finds the backups and parts of the log that have expired. Pure. */
 import { type ArchivedBackupKey, logPartIn } from '#model/formats/archive.ts';
-import { backupsIn, newestBackup } from './archivedState.ts';
+import { findNewestBackup, parseBackupKeys } from './archivedState.ts';
 
 export interface Retention {
   /** Days of which every second can be restored. */
@@ -16,23 +16,23 @@ export const dayMs = 86_400_000;
  * nothing has expired.
  * @param keys of all backups
  */
-export function firstNeeded(
+export function findFirstNeededBackup(
   keys: readonly string[],
   nowMs: number,
   { restoreDays }: Retention,
 ): ArchivedBackupKey | null {
-  return newestBackup(keys, nowMs - restoreDays * dayMs);
+  return findNewestBackup(keys, nowMs - restoreDays * dayMs);
 }
 
 /** Returns the expired backups before the first needed one: one of each day is kept for longer. */
-export function expiredBackups(
+export function listExpiredBackups(
   keys: readonly string[],
   first: ArchivedBackupKey,
   nowMs: number,
   { backupDays }: Retention,
 ): readonly ArchivedBackupKey[] {
   const days = new Set<number>();
-  return backupsIn(keys).filter(({ atMs }) => {
+  return parseBackupKeys(keys).filter(({ atMs }) => {
     if (atMs >= first.atMs) return false;
     const day = Math.floor(atMs / dayMs);
     const isKept = !days.has(day) && atMs >= nowMs - backupDays * dayMs;
@@ -44,13 +44,13 @@ export function expiredBackups(
 /**
  * Returns when a member's data was copied, from the key of the copy: epoch milliseconds; NaN for another kind of key.
  */
-export function copyTimeIn(key: string): number {
+export function parseCopyTime(key: string): number {
   const [, date, hours, minutes, seconds] = /\/(\d{4}-\d\d-\d\d)T(\d\d)(\d\d)(\d\d)Z-[^/]+$/.exec(key) ?? [];
   return Date.parse(`${date}T${hours}:${minutes}:${seconds}Z`);
 }
 
 /** Returns whether a part of the log ends before the first needed backup. */
-export function isExpired(key: string, first: ArchivedBackupKey): boolean {
+export function isPartExpired(key: string, first: ArchivedBackupKey): boolean {
   const part = logPartIn(key);
   if (part === null) return false;
   return part.archive === first.archive ? part.last <= first.from : part.atMs < first.atMs;

@@ -10,13 +10,13 @@ const perDatabaseByte = 0.25;
 const largestMiB = 10_240;
 
 /** Small values need more. */
-export function memoryToRestore({ databaseBytes, logBytes }: DataSize): number {
+export function estimateMemoryToRestore({ databaseBytes, logBytes }: DataSize): number {
   return Math.ceil(baseBytes + perLogByte * logBytes + perDatabaseByte * databaseBytes);
 }
 
 /** Returns why the function may run out of memory, as a clause; null if the estimate fits. */
-export function memoryShortage(size: DataSize, memoryBytes: number): string | null {
-  const needed = memoryToRestore(size);
+export function describeMemoryShortage(size: DataSize, memoryBytes: number): string | null {
+  const needed = estimateMemoryToRestore(size);
   if (needed <= memoryBytes) return null;
   const advised = Math.min(Math.ceil((1.25 * needed) / mebibyte), largestMiB);
   return `the data needs about ${sizeText(needed)} of memory, and the function has ${sizeText(memoryBytes)}: raise recoveryMemoryMiB to ${advised}`;

@@ -1,5 +1,5 @@
 /**
- * Decides whether RecoverCluster continues the last recovery or begins a new one: `recoveryPhase` finds the phase, and
+ * Decides whether RecoverCluster continues the last recovery or begins a new one: `findRecoveryPhase` finds the phase, and
  * `actions` has what a request does in it. Pure.
  *
  * agent/model/rules/recovery.ts decides whether a recovery has the lock and has chosen its data, because agents use the
@@ -12,9 +12,9 @@ import type { RecoveringRecord, StoredMemberData } from '#model/record/recoveryR
 import { hasChosen, type RecoveryChoice, recoveryUnderLock } from '#model/rules/recovery.ts';
 import type { MemberReport } from '../../shared/decide/memberReports.ts';
 import type { CheckedRecovery } from '../tasks.ts';
-import { pointText } from './recoveryPlan.ts';
+import { describeRestorePoint } from './recoveryPlan.ts';
 import type { Serving } from './serving.ts';
-import { snapshotAmong } from './snapshotRules.ts';
+import { findSnapshotUrl } from './snapshotRules.ts';
 
 export interface PhaseFacts {
   readonly cluster: string;
@@ -42,7 +42,7 @@ export type RecoveryPhase =
 /** Time in which a recovery that has the lock stops the members. */
 const stopsWithinMs = 300_000;
 
-export function recoveryPhase({ reports, serving, recovering, dormant, lock, archive }: PhaseFacts): RecoveryPhase {
+export function findRecoveryPhase({ reports, serving, recovering, dormant, lock, archive }: PhaseFacts): RecoveryPhase {
   const halted = recoveryUnderLock(recovering, lock);
   if (halted === null) return 'none';
   const hasStarted = halted.endedAt !== undefined || hasResumed(halted, dormant);
@@ -81,7 +81,7 @@ const actions: Readonly<Record<RecoveryPhase, Readonly<Record<'same' | 'other', 
 };
 
 /** What an execution recovers. */
-export interface Course {
+export interface ResolvedRequest {
   /** With the time, the confirmation and the choices of the recovery that it continues. */
   readonly request: CheckedRecovery;
   /** The halted recovery that it continues. */
@@ -95,9 +95,9 @@ export interface Course {
 }
 
 /** @param checksum of the requested snapshot file. Another file can have replaced the earlier one at its URL */
-export function courseOf(asked: CheckedRecovery, facts: PhaseFacts, checksum?: string): Course {
+export function resolveRequest(asked: CheckedRecovery, facts: PhaseFacts, checksum?: string): ResolvedRequest {
   const { cluster, recovering, copies, dormant } = facts;
-  const action = actions[recoveryPhase(facts)][asksForSame(asked, recovering, checksum) ? 'same' : 'other'];
+  const action = actions[findRecoveryPhase(facts)][asksForSame(asked, recovering, checksum) ? 'same' : 'other'];
   const continued = action === 'begin' ? null : recovering;
   const confirm = action === 'confirmAgain' ? asked.confirm : cluster;
   const { leases, acceptCorrupt } = continued ?? {};
@@ -106,21 +106,21 @@ export function courseOf(asked: CheckedRecovery, facts: PhaseFacts, checksum?: s
     request: continued === null ? asked : { ...choices, ...asked, to: continued.to, confirm },
     continued,
     isChosen: action === 'await',
-    from: continued?.from ?? (asked.action === 'undo' ? replacedData(facts) : null),
+    from: continued?.from ?? (asked.action === 'undo' ? listReplacedData(facts) : null),
     // If the cluster has started from stored data since, that is newer.
-    copies: lastStart(recovering, dormant).dormantToken === recovering?.dormantToken ? copies : [],
+    copies: findLastStart(recovering, dormant).dormantToken === recovering?.dormantToken ? copies : [],
   };
 }
 
 /** An operator who repeats "10m ago" to continue a halted recovery would begin another one, to a later state. */
-export function relativeTimeRefusals({ isRelative }: CheckedRecovery, facts: PhaseFacts): readonly string[] {
-  if (!isRelative || recoveryPhase(facts) === 'none') return [];
-  const to = facts.recovering?.to == null ? '' : ` to ${pointText(facts.recovering.to)}`;
+export function listRelativeTimeRefusals({ isRelative }: CheckedRecovery, facts: PhaseFacts): readonly string[] {
+  if (!isRelative || findRecoveryPhase(facts) === 'none') return [];
+  const to = facts.recovering?.to == null ? '' : ` to ${describeRestorePoint(facts.recovering.to)}`;
   return [`a recovery${to} has halted. To continue it, omit "to". To restore another state, give its exact time`];
 }
 
 /** The leases to revoke are part of the chosen data, so a request that waits for it cannot change them. */
-export function leaseRefusals({ isChosen, request, continued }: Course): readonly string[] {
+export function listLeaseRefusals({ isChosen, request, continued }: ResolvedRequest): readonly string[] {
   if (!isChosen || request.leases === continued?.leases) return [];
   return [
     'the halted recovery has chosen its data already, and which leases it revokes. Resume it without "leases", or free the lock (docs/runbook.md#lock-held) and restore a state with "to"',
@@ -131,15 +131,15 @@ export function leaseRefusals({ isChosen, request, continued }: Course): readonl
 function asksForSame({ action, to }: CheckedRecovery, recovering: RecoveringRecord | null, checksum?: string): boolean {
   if (checksum !== undefined) return recovering?.from?.[0]?.snapshotChecksum === checksum;
   // An undo restores copies of members. The only other source in `from` is a snapshot file.
-  if (action === 'undo') return recovering?.from !== null && snapshotAmong(recovering?.from) === null;
-  return to === null || (recovering?.to != null && pointText(to) === pointText(recovering.to));
+  if (action === 'undo') return recovering?.from !== null && findSnapshotUrl(recovering?.from) === null;
+  return to === null || (recovering?.to != null && describeRestorePoint(to) === describeRestorePoint(recovering.to));
 }
 
 /**
  * Returns the data that the last recovery has replaced. Data that differed from the majority's, or that etcd could not
  * load, only if there is no other.
  */
-function replacedData({ recovering, copies, dormant, serving }: PhaseFacts): readonly StoredMemberData[] {
+function listReplacedData({ recovering, copies, dormant, serving }: PhaseFacts): readonly StoredMemberData[] {
   // A recovery that halted early has replaced nothing.
   if (recovering === null || (!hasChosen(recovering, dormant) && serving.verdict !== 'no')) return [];
   const { differing, notLoaded = [] } = recovering;
@@ -151,7 +151,7 @@ function replacedData({ recovering, copies, dormant, serving }: PhaseFacts): rea
  * Returns when the old cluster had last started from stored data, as in the item `recovering`. What members stored
  * before that is older, and its log cannot be compared.
  */
-export function lastStart(
+export function findLastStart(
   before: RecoveringRecord | null,
   dormant: DormantRecord | null,
 ): Pick<RecoveringRecord, 'dormantToken' | 'resumedAt' | 'startedWith'> {

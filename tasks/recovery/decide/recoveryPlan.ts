@@ -11,8 +11,8 @@ import type { ClusterInstance } from '../../shared/decide/group.ts';
 import type { MemberReport } from '../../shared/decide/memberReports.ts';
 import type { CheckedRecovery, RecoveryPlan } from '../tasks.ts';
 import type { ArchivedState } from './archivedState.ts';
-import { mayServeText, type Serving } from './serving.ts';
-import { snapshotAmong } from './snapshotRules.ts';
+import { describeMayServe, type Serving } from './serving.ts';
+import { findSnapshotUrl } from './snapshotRules.ts';
 import type { Flaw } from './trust.ts';
 
 export interface RecoveryFacts {
@@ -60,7 +60,7 @@ export interface RecoveryFacts {
 export const holdsData = ({ description }: MemberReport) => description?.holdsData === true;
 
 /** Returns the instances that hold data of the old cluster. */
-export function oldMembers({
+export function listOldMembers({
   reports,
   isChosen,
   dormant,
@@ -76,37 +76,37 @@ export function oldMembers({
 const keeping = '. To keep the newest data, and end the halted recovery, free the lock (docs/runbook.md#lock-held)';
 
 /** Returns why the cluster is not recovered, each reason with the next step. */
-export function recoveryRefusals(facts: RecoveryFacts): readonly string[] {
+export function listRecoveryRefusals(facts: RecoveryFacts): readonly string[] {
   const { cluster, request, archived, flaw, from, copies, isChosen } = facts;
   if (isChosen) return [];
   const { to, confirm, dryRun } = request;
   const isEarlier = to !== null || from !== null;
-  const refusal = isEarlier ? earlierRefusal(facts) : newestRefusal(facts);
+  const refusal = isEarlier ? findEarlierStateRefusal(facts) : findNewestStateRefusal(facts);
   if (refusal !== null) return [refusal];
-  const hasMemberData = oldMembers(facts).length + copies.length > 0;
+  const hasMemberData = listOldMembers(facts).length + copies.length > 0;
   const hasData = hasMemberData || facts.hasStart;
   const hasGap = flaw !== null && !isEarlier && !(hasMemberData && coversArchive(facts));
   return [
-    ...(dryRun ? [] : obstacles(facts)),
-    ...(hasGap && confirm !== cluster && !dryRun ? [gapText(flaw, cluster)] : []),
-    ...(archived === null && from === null && (to !== null || !hasData) ? [missingText(to)] : []),
+    ...(dryRun ? [] : listObstacles(facts)),
+    ...(hasGap && confirm !== cluster && !dryRun ? [describeGap(flaw, cluster)] : []),
+    ...(archived === null && from === null && (to !== null || !hasData) ? [describeMissingState(to)] : []),
   ];
 }
 
 /** Returns why an earlier state is not restored, or null. */
-function earlierRefusal({ cluster, request, from, isContinued }: RecoveryFacts): string | null {
+function findEarlierStateRefusal({ cluster, request, from, isContinued }: RecoveryFacts): string | null {
   if (from?.length === 0) return 'there is nothing to undo: the last recovery replaced no data';
   if (request.confirm === cluster || request.dryRun) return null;
-  const state = request.to === null ? (snapshotAmong(from) ?? 'the last recovery') : pointText(request.to);
+  const state = request.to === null ? (findSnapshotUrl(from) ?? 'the last recovery') : describeRestorePoint(request.to);
   return `the cluster will not have the writes after ${state}. Confirm that with "confirm": "${cluster}"${isContinued ? keeping : ''}`;
 }
 
 /** Returns why the newest state may need no recovery, or null. */
-function newestRefusal({ cluster, request, serving, dormant, isContinued }: RecoveryFacts): string | null {
+function findNewestStateRefusal({ cluster, request, serving, dormant, isContinued }: RecoveryFacts): string | null {
   if (serving.verdict === 'yes')
     return `it answers reads and writes, and needs no recovery. To restore an earlier state, add "to" with a time, and "confirm"${isContinued ? keeping : ''}`;
   if (serving.verdict === 'unknown' && request.confirm !== cluster)
-    return `${mayServeText(serving)}. To stop and replace these members anyway, add "confirm": "${cluster}"`;
+    return `${describeMayServe(serving)}. To stop and replace these members anyway, add "confirm": "${cluster}"`;
   if (dormant === null || isContinued) return null;
   return 'it has no members, and the next instance starts it with the stored data (docs/runbook.md#cluster-dormant). To restore another state, add "to" with a time, and "confirm"';
 }
@@ -118,39 +118,43 @@ function coversArchive({ archivedIndex, logEnds, copies }: RecoveryFacts): boole
 }
 
 /** Returns what the operator has to do before the recovery can begin. */
-export function obstacles(
+export function listObstacles(
   facts: Pick<RecoveryFacts, 'held' | 'instances' | 'reports' | 'foreign' | 'request'>,
 ): readonly string[] {
   const { held, foreign, request } = facts;
-  return [...held, ...silences(facts), ...foreign.filter((name) => !request.stopped.includes(name)).map(foreignText)];
+  return [
+    ...held,
+    ...describeSilentInstances(facts),
+    ...foreign.filter((name) => !request.stopped.includes(name)).map(describeForeignMember),
+  ];
 }
 
 /** In these phases of an adoption, new instances wait, so that none would start with the recovered data. */
-export function adoptionObstacles(adoption: Pick<AdoptionRecord, 'phase'> | null): readonly string[] {
+export function listAdoptionObstacles(adoption: Pick<AdoptionRecord, 'phase'> | null): readonly string[] {
   if (adoption === null || !blocksJoining(adoption)) return [];
   return adoption.phase === 'leaving'
     ? ['an adoption is being rolled back: reverse that with {"action": "adopt"} as the input of AdoptCluster']
     : [`only the old cluster has members (the adoption is in the phase ${adoption.phase})`];
 }
 
-function gapText({ problem, until }: Flaw, cluster: string): string {
+function describeGap({ problem, until }: Flaw, cluster: string): string {
   return `${problem}, so the writes until ${until} would be lost: no member is known to have them. If an object was deleted or replaced, restore it: the bucket keeps it for 7 days (docs/runbook.md#all-members-lost). To recover without these writes, add "confirm": "${cluster}"`;
 }
 
 /** Describes a time or a revision. */
-export function pointText(to: RestorePoint): string {
+export function describeRestorePoint(to: RestorePoint): string {
   return typeof to === 'string' ? to : `revision ${to.revision}`;
 }
 
 /** Returns a clause: the archive does not have this state. */
-export function missingText(to: RestorePoint | null): string {
+export function describeMissingState(to: RestorePoint | null): string {
   if (to === null) return 'the archive has no data of this cluster';
   if (typeof to === 'string') return `the archive has no state from ${to} or before`;
-  return `the archive does not contain ${pointText(to)}, or the release of etcd did not report revisions (before 3.4)`;
+  return `the archive does not contain ${describeRestorePoint(to)}, or the release of etcd did not report revisions (before 3.4)`;
 }
 
 /** Returns why a plan no longer applies when the lock is taken. */
-export function changesSince(
+export function listChangesSincePlan(
   { number, to, from, mayServe }: Pick<RecoveryPlan, 'number' | 'to' | 'from' | 'mayServe'>,
   { before, serving }: { readonly before: RecoveringRecord | null; readonly serving: Serving },
 ): readonly string[] {
@@ -158,19 +162,25 @@ export function changesSince(
     return ['another recovery has ended since this one was planned: start it again'];
   if (to !== null || from !== null) return [];
   if (serving.verdict === 'yes') return ['the cluster answers reads and writes again, so it was not recovered'];
-  return serving.verdict === 'unknown' && mayServe === undefined ? [mayServeText(serving)] : [];
+  return serving.verdict === 'unknown' && mayServe === undefined ? [describeMayServe(serving)] : [];
 }
 
-function foreignText(name: string): string {
+function describeForeignMember(name: string): string {
   return `${name} is a member, but no instance of this cluster, and may continue to accept writes. Stop its etcd permanently, then add "stopped": ["${name}"]`;
 }
 
 /** Returns a reason for each instance that does not answer: it may hold newer writes, or serve clients. */
-export function silences({ instances, reports }: Pick<RecoveryFacts, 'instances' | 'reports'>): readonly string[] {
-  return instances.flatMap((instance) => silenceOf(instance, reports));
+export function describeSilentInstances({
+  instances,
+  reports,
+}: Pick<RecoveryFacts, 'instances' | 'reports'>): readonly string[] {
+  return instances.flatMap((instance) => describeSilentInstance(instance, reports));
 }
 
-function silenceOf({ instanceId, region, state }: ClusterInstance, reports: readonly MemberReport[]): string[] {
+function describeSilentInstance(
+  { instanceId, region, state }: ClusterInstance,
+  reports: readonly MemberReport[],
+): string[] {
   if (state === 'shutting-down') return [];
   const report = reports.find((one) => one.instanceId === instanceId);
   const lacksVolume = report?.description?.problems.some(({ heading }) => heading === volumeFaultHeading);
@@ -183,7 +193,7 @@ function silenceOf({ instanceId, region, state }: ClusterInstance, reports: read
 }
 
 /** Returns whether the archive has nothing since the cluster last started from stored data. */
-export function isOlder(
+export function isOlderThanLastStart(
   state: ArchivedState | null,
   { resumedAt }: { readonly resumedAt?: string | undefined },
 ): boolean {
@@ -191,7 +201,7 @@ export function isOlder(
 }
 
 /** Returns the names of the members whose data certainly differs from that of the majority. */
-export function differingIn(data: DataRecord | null): readonly string[] {
+export function listDifferingMembers(data: DataRecord | null): readonly string[] {
   return data?.findings.filter(({ times }) => times >= confirmations).map(({ name }) => name) ?? [];
 }
 
@@ -210,21 +220,21 @@ interface KnownData {
  * @param known.resumedAt ISO 8601: when the cluster last started from stored data. Its log can have begun again at the
  * first entry
  */
-export function bestCopy(
+export function chooseBestCopy(
   to: RestorePoint | null,
   copies: readonly StoredMemberData[],
   state: ArchivedState | null,
   { archive, differing = [], resumedAt }: KnownData = {},
 ): StoredMemberData | null {
   if (to !== null) return null;
-  const archived = isOlder(state, { resumedAt }) ? null : state;
+  const archived = isOlderThanLastStart(state, { resumedAt }) ? null : state;
   const sound = copies.filter(({ member }) => !differing.includes(member));
-  const best = longest(sound, archived, archive);
-  return best === null && archived === null ? longest(copies, null, archive) : best;
+  const best = findLongestCopy(sound, archived, archive);
+  return best === null && archived === null ? findLongestCopy(copies, null, archive) : best;
 }
 
 /** Returns the copy whose log reaches as far as the archive, and furthest; null if none does. */
-function longest(
+function findLongestCopy(
   copies: readonly StoredMemberData[],
   archived: ArchivedState | null,
   archive?: ArchiveRecord | null,

@@ -5,7 +5,7 @@ import { dryRun, field, machineInput, refuseWith } from '../../input/machineInpu
 import { boolean, choice, didYouMean, list, name, reader, Wrong, wholeIn } from '../../input/readers.ts';
 import { isRelativeTime, readTime } from '../../input/timeReaders.ts';
 import type { CheckedRecovery } from '../tasks.ts';
-import { snapshotPlace, snapshotUrlForm } from './snapshotRules.ts';
+import { parseSnapshotUrl, snapshotUrlForm } from './snapshotRules.ts';
 
 /**
  * Reads a state of the archive.
@@ -36,7 +36,7 @@ export const recoveryInput = machineInput({
     action: field(choice(['recover', 'undo']), '`undo` restores what the last recovery replaced.', 'recover'),
     to: field(restorePoint(nowMs), 'The state to restore. Default: the newest'),
     snapshot: field(
-      reader<string>(snapshotUrlForm, (url) => (snapshotPlace(url) === null ? new Wrong() : String(url))),
+      reader<string>(snapshotUrlForm, (url) => (parseSnapshotUrl(url) === null ? new Wrong() : String(url))),
       'Restores a file of `etcdctl snapshot save`.',
     ),
     // The plan compares it, and names the right one if it is needed.

@@ -1,18 +1,18 @@
 /** Describes what a recovery does, and what it restores. Pure. */
-import { lastEntry } from './archivedState.ts';
-import { obstacles, oldMembers, pointText, type RecoveryFacts } from './recoveryPlan.ts';
-import { mayServeText } from './serving.ts';
-import { snapshotAmong } from './snapshotRules.ts';
+import { getLastArchivedIndex } from './archivedState.ts';
+import { describeRestorePoint, listObstacles, listOldMembers, type RecoveryFacts } from './recoveryPlan.ts';
+import { describeMayServe } from './serving.ts';
+import { findSnapshotUrl } from './snapshotRules.ts';
 
 /** agent/duties/archive/archiver.ts archives each write in this time. */
 const archivedWithinSeconds = 5;
 
 /** One sentence for each step. */
-export function recoverySteps(facts: RecoveryFacts): readonly string[] {
+export function describeRecoverySteps(facts: RecoveryFacts): readonly string[] {
   const { archived, copies, isChosen, flaw, laterWrites, newestAt, request, writesPerSecond } = facts;
   const capacity = facts.isUnwanted ? ['Wait until you restore the capacity of the Auto Scaling group.'] : [];
   if (isChosen) return [...capacity, 'Wait for the new cluster, whose data an earlier execution has chosen.'];
-  const old = oldMembers(facts);
+  const old = listOldMembers(facts);
   const [hasMembers, members] = [old.length > 0, old.join(', ')];
   const from = archived && new Date(archived.atMs).toISOString();
   const period = facts.from === null && from !== null ? ` from ${from} to ${newestAt}` : '';
@@ -31,11 +31,11 @@ export function recoverySteps(facts: RecoveryFacts): readonly string[] {
   const { differing } = facts;
   const worse = `The data of ${differing.join(', ')} differs from that of the other members, and is only used if there is no other.`;
   return [
-    ...obstacles(facts).map((text) => `Not possible yet: ${text}`),
-    ...(facts.serving.verdict === 'unknown' ? [`Warning: ${mayServeText(facts.serving)}.`] : []),
+    ...listObstacles(facts).map((text) => `Not possible yet: ${text}`),
+    ...(facts.serving.verdict === 'unknown' ? [`Warning: ${describeMayServe(facts.serving)}.`] : []),
     ...(hasMembers ? stop : []),
     ...capacity,
-    `Start a new cluster with the data of ${sourceOf(facts)}. The other instances join it.`,
+    `Start a new cluster with the data of ${describeSource(facts)}. The other instances join it.`,
     ...(hasMembers && differing.length > 0 ? [worse] : []),
     ...(flaw === null ? [] : [lost]),
     ...(isArchived ? [`Writes after ${from} are lost: ${amount}.`] : []),
@@ -46,16 +46,17 @@ export function recoverySteps(facts: RecoveryFacts): readonly string[] {
 }
 
 /** Describes the source, and how far each one reaches if that is known. */
-function sourceOf(facts: RecoveryFacts): string {
+function describeSource(facts: RecoveryFacts): string {
   const { request, archived, from, logEnds } = facts;
-  const file = snapshotAmong(from);
+  const file = findSnapshotUrl(from);
   if (file !== null) return `${file}, which replaces all keys and users`;
   if (from !== null) return `${from.map(({ member }) => member).join(' or ')}, whose log reaches furthest`;
   const { to } = request;
-  if (to !== null && typeof to === 'object') return `the archive until ${pointText(to)}`;
+  if (to !== null && typeof to === 'object') return `the archive until ${describeRestorePoint(to)}`;
   const archive =
-    archived && `the archive until ${new Date(archived.atMs).toISOString()} (entry ${lastEntry(archived)} of the log)`;
-  const members = oldMembers(facts);
+    archived &&
+    `the archive until ${new Date(archived.atMs).toISOString()} (entry ${getLastArchivedIndex(archived)} of the log)`;
+  const members = listOldMembers(facts);
   if (archive !== null && (members.length === 0 || to !== null)) return archive;
   const ends = members.flatMap((member) => (logEnds.has(member) ? `${member} to entry ${logEnds.get(member)}` : []));
   const known = ends.length === 0 ? '' : ` (${ends.join(', ')})`;

@@ -6,7 +6,7 @@
 import type { Timeline } from '#model/data/timeline.ts';
 
 /** A stretch of the log in which no client has written, so that all of its entries have the same revision. */
-export interface Pause {
+export interface WritePause {
   /** Raft index of its last mark. */
   readonly index: number;
   /** As the leader last reported it, and when: epoch milliseconds. */
@@ -23,7 +23,7 @@ export interface Pause {
  * @param timeline with all writes after the entry `first`
  * @param until raft index of the last restored entry
  */
-export function pausesIn({ marks, writes }: Timeline, first: number, until: number): readonly Pause[] {
+export function findPauses({ marks, writes }: Timeline, first: number, until: number): readonly WritePause[] {
   const lastWrite = (index: number) => writes.findLast((write) => write <= index);
   const usable = marks.filter(({ index, revision }) => index >= first && revision !== undefined);
   const restored = lastWrite(until);
@@ -39,7 +39,7 @@ export function pausesIn({ marks, writes }: Timeline, first: number, until: numb
 /** etcd reports an entry as committed before it has applied it, so the revision of a mark can lag behind. */
 const appliedWithinMs = 2_000;
 
-export interface Difference {
+export interface ReplayDifference {
   /** Epoch milliseconds. */
   readonly atMs: number;
   readonly replayed: number;
@@ -51,11 +51,11 @@ export interface Difference {
  * stays, so a short pause counts only together with another one.
  * @param revisionIn replays the log up to a pause
  */
-export async function differenceIn(
-  pauses: readonly Pause[],
-  revisionIn: (pause: Pause) => Promise<number>,
-): Promise<Difference | null> {
-  let suspected: Difference | null = null;
+export async function findDifference(
+  pauses: readonly WritePause[],
+  revisionIn: (pause: WritePause) => Promise<number>,
+): Promise<ReplayDifference | null> {
+  let suspected: ReplayDifference | null = null;
   for (const pause of pauses) {
     // A busy cluster has no quiet mark, and only the restored state costs no replay.
     if (pause.quietMs === 0 && !pause.isRestored) continue;
@@ -69,19 +69,19 @@ export async function differenceIn(
 }
 
 /** Returns a clause. */
-export function differenceText({ atMs, replayed, members }: Difference): string {
+export function describeDifference({ atMs, replayed, members }: ReplayDifference): string {
   return `the replayed log has the revision ${replayed} at ${new Date(atMs).toISOString()}, but the members had ${members}`;
 }
 
 /** Returns a clause for a cluster that has started with this state. */
-export function doubtText(difference: Difference): string {
-  return `${differenceText(difference)}, so this state may never have existed: a replay can apply a transaction that etcd had refused (etcd issue 18667)`;
+export function describeDoubt(difference: ReplayDifference): string {
+  return `${describeDifference(difference)}, so this state may never have existed: a replay can apply a transaction that etcd had refused (etcd issue 18667)`;
 }
 
 /**
  * Returns sentences for a restore.
  * @param backupAtMs when the backup before that log was complete
  */
-export function replayWarning(difference: Difference, backupAtMs: number): string {
-  return `${doubtText(difference)}. The backup of ${new Date(backupAtMs).toISOString()} is exact, and so is a new one. Only "ignore": ["replay"] restores this state to the cluster`;
+export function describeReplayWarning(difference: ReplayDifference, backupAtMs: number): string {
+  return `${describeDoubt(difference)}. The backup of ${new Date(backupAtMs).toISOString()} is exact, and so is a new one. Only "ignore": ["replay"] restores this state to the cluster`;
 }

@@ -11,7 +11,7 @@ export const restoreTestInput = machineInput({
 });
 
 /** Returns a warning if an operator has given fields that have no effect. */
-export function ignoredFields(input: unknown): readonly string[] {
+export function describeIgnoredFields(input: unknown): readonly string[] {
   if (typeof input !== 'object' || input === null || ('source' in input && input.source === 'aws.events')) return [];
   const ignored = Object.keys(input).filter((name) => name !== 'backup' && name !== 'Comment');
   return ignored.length === 0 ? [] : [`${shortened(ignored.join(', '))}: ignored, because the only field is backup`];

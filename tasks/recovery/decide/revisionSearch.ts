@@ -7,7 +7,7 @@
  * @param last index of the last entry
  * @param revisionAt restores the state after an entry
  */
-export async function indexOfRevision(
+export async function searchIndexOfRevision(
   revision: number,
   begin: { readonly index: number; readonly revision: number },
   last: number,

@@ -12,19 +12,26 @@ export type Serving =
   | { readonly verdict: 'unknown'; readonly members: readonly string[]; readonly why: string };
 
 /** @param notes the voters that agents without an answer of etcd have last seen */
-export function servingOf(reports: readonly MemberReport[], notes: readonly Pick<LogEndRecord, 'voters'>[]): Serving {
+export function decideServing(
+  reports: readonly MemberReport[],
+  notes: readonly Pick<LogEndRecord, 'voters'>[],
+): Serving {
   const agents = reports.flatMap(({ description }) => description ?? []);
   if (agents.some(({ answersReads }) => answersReads)) return { verdict: 'yes' };
   const possible = reports.filter(({ description }) => description === null || mayHaveLeader(description));
   // An agent that does not answer is an obstacle of its own, also with a confirmation.
   const members = possible.filter(({ description }) => description !== null).map(({ instanceId }) => instanceId);
-  const listed = agents.flatMap(({ member }) => (member === null ? [] : [votersIn(member)]));
+  const listed = agents.flatMap(({ member }) => (member === null ? [] : [listVoters(member)]));
   // A note can include learners, so a member's own list is preferred.
   const lists = (listed.length > 0 ? listed : notes.map(({ voters }) => voters)).filter(({ length }) => length > 0);
   const canHaveQuorum = (voters: readonly string[]) =>
     possible.filter(({ instanceId }) => voters.includes(instanceId)).length >= quorum(voters.length);
   if (members.length === 0 || (lists.length > 0 && !lists.some(canHaveQuorum))) return { verdict: 'no' };
-  return { verdict: 'unknown', members, why: whyUnknown(possible.flatMap(({ description }) => description ?? [])) };
+  return {
+    verdict: 'unknown',
+    members,
+    why: explainUnknownServing(possible.flatMap(({ description }) => description ?? [])),
+  };
 }
 
 function mayHaveLeader(agent: Description): boolean {
@@ -34,11 +41,11 @@ function mayHaveLeader(agent: Description): boolean {
   return agent.phase !== 'crashLooping' || agent.member !== null;
 }
 
-function votersIn({ members }: NonNullable<Description['member']>): readonly string[] {
+function listVoters({ members }: NonNullable<Description['member']>): readonly string[] {
   return members.filter(({ isLearner }) => !isLearner).map(({ name }) => name);
 }
 
-function whyUnknown(agents: readonly Description[]): string {
+function explainUnknownServing(agents: readonly Description[]): string {
   const rejected = lockedOut(agents);
   if (rejected !== null)
     return `Agents without etcd user: ${rejected.text} (docs/runbook.md#${rejected.heading}). A recovery keeps the users, so it does not fix this`;
@@ -47,6 +54,6 @@ function whyUnknown(agents: readonly Description[]): string {
 }
 
 /** Returns a clause. */
-export function mayServeText({ members, why }: Extract<Serving, { verdict: 'unknown' }>): string {
+export function describeMayServe({ members, why }: Extract<Serving, { verdict: 'unknown' }>): string {
   return `${members.join(', ')} may be serving clients. ${why}`;
 }

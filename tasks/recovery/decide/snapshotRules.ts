@@ -5,7 +5,7 @@ import { compareVersions, isOlderMinor, minorOf } from '#model/versions/versions
 export const snapshotUrlForm = 'the URL of a file in S3, such as "s3://BUCKET/snapshots/etcd.db"';
 
 /** Returns null if the text is no such URL. The key is taken as it is written, as the AWS CLI does. */
-export function snapshotPlace(url: unknown): { readonly bucket: string; readonly key: string } | null {
+export function parseSnapshotUrl(url: unknown): { readonly bucket: string; readonly key: string } | null {
   if (typeof url !== 'string') return null;
   const [, bucket, key] = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])\/(.*[^/])$/i.exec(url.trim()) ?? [];
   return bucket === undefined || key === undefined ? null : { bucket, key };
@@ -26,7 +26,7 @@ const signatures = {
 export type FileKind = keyof typeof signatures | 'unknown';
 
 /** @param head the first 512 bytes */
-export function kindOfFile(head: Buffer): FileKind {
+export function detectFileKind(head: Buffer): FileKind {
   const found = Object.entries(signatures).find(
     ([, [at, hex]]) => head.toString('hex', at, at + hex.length / 2) === hex,
   );
@@ -37,7 +37,7 @@ export function kindOfFile(head: Buffer): FileKind {
 export const checksumBytes = 32;
 
 /** Returns why a file is no whole snapshot, as a clause; null if only its checksum is left to check. */
-export function formRefusal(kind: FileKind, bytes: number): string | null {
+export function findFormRefusal(kind: FileKind, bytes: number): string | null {
   if (bytes === 0) return 'it is empty';
   if (kind === 'tar' || kind === 'zip') return `it is a ${kind} archive. Unpack it, and upload the snapshot in it`;
   if (kind === 'unknown') return 'it is no file of etcdctl snapshot save';
@@ -71,7 +71,7 @@ export interface SnapshotTarget {
 const oldestTarget = '3.2.0';
 
 /** Returns why the cluster cannot get this data, as a clause; null if it can. */
-export function targetRefusal({ version, hasAuth }: SnapshotFacts, target: SnapshotTarget): string | null {
+export function findTargetRefusal({ version, hasAuth }: SnapshotFacts, target: SnapshotTarget): string | null {
   if (compareVersions(target.version, oldestTarget) < 0)
     return `the cluster has etcd ${target.version}, and needs 3.2 or later for such a file`;
   if (version !== null && isOlderMinor(target.version, version))
@@ -82,6 +82,6 @@ export function targetRefusal({ version, hasAuth }: SnapshotFacts, target: Snaps
 }
 
 /** Returns the URL of the file that a recovery restores; null if it restores other data. */
-export function snapshotAmong(from: RecoveringRecord['from'] | undefined): string | null {
-  return from?.find(({ member }) => snapshotPlace(member) !== null)?.member ?? null;
+export function findSnapshotUrl(from: RecoveringRecord['from'] | undefined): string | null {
+  return from?.find(({ member }) => parseSnapshotUrl(member) !== null)?.member ?? null;
 }

@@ -3,7 +3,7 @@
  * clones and TestRestore. The state of a time is only found if the log reaches that time (archivedTimes.ts), and that of
  * a revision is verified by its restore. Pure.
  */
-import { type ArchivedState, lastEntry } from './archivedState.ts';
+import { type ArchivedState, getLastArchivedIndex } from './archivedState.ts';
 
 /** How far the cluster has archived its log, whatever is left of it in the bucket. */
 export interface ArchiveEnd {
@@ -47,7 +47,7 @@ const copiedWithinMs = 900_000;
 const time = (atMs: number) => new Date(atMs).toISOString();
 
 /** Returns why the newest state may lack writes; null if it can be trusted. */
-export function flawOf(state: ArchivedState, evidence: Evidence, nowMs: number): Flaw | null {
+export function findFlaw(state: ArchivedState, evidence: Evidence, nowMs: number): Flaw | null {
   const { end, behindMs = 0, damagedObject, isCopy = false } = evidence;
   const reachedMs = Math.max(state.backup.atMs, state.parts.at(-1)?.atMs ?? 0);
   const flaw = (kind: Flaw['kind'], problem: string, untilMs = end?.atMs ?? nowMs): Flaw => {
@@ -58,12 +58,15 @@ export function flawOf(state: ArchivedState, evidence: Evidence, nowMs: number):
   if (behindMs > lateMs) return flaw('late', `the archive lacks the writes since ${time(nowMs - behindMs)}`, nowMs);
   if (isCopy && (end?.atMs ?? 0) - reachedMs <= copiedWithinMs) return null;
   const { archive } = state.backup;
-  if (state.endsAtGap || (end?.archive === archive && end.index > lastEntry(state)))
-    return flaw('incomplete', `the archived log lacks the entry ${lastEntry(state) + 1}`);
+  if (state.endsAtGap || (end?.archive === archive && end.index > getLastArchivedIndex(state)))
+    return flaw('incomplete', `the archived log lacks the entry ${getLastArchivedIndex(state) + 1}`);
   if (end === null || end.archive <= archive) return null;
   // The same cluster begins another archive only if etcd has deleted entries before they were archived.
   if (!end.isOfSuccessor)
-    return flaw('incomplete', `the archived log lacks the entry ${lastEntry(state) + 1}, and has begun again later`);
+    return flaw(
+      'incomplete',
+      `the archived log lacks the entry ${getLastArchivedIndex(state) + 1}, and has begun again later`,
+    );
   return flaw('replaced', 'the cluster was recovered, and has no backup of its new data yet');
 }
 
@@ -74,6 +77,6 @@ const remedies: Readonly<Record<Flaw['kind'], string>> = {
 };
 
 /** Returns the refusal of a state with a flaw. */
-export function flawText({ kind, problem, reached, until }: Flaw): string {
+export function describeFlaw({ kind, problem, reached, until }: Flaw): string {
   return `${problem}, so writes from ${reached} to ${until} may be missing. ${remedies[kind]}, or set "to": "${reached}" to omit the later writes`;
 }

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { entryPlace, type LogRecord } from '#model/formats/wal.ts';
-import { entriesAfter, newestSnapshot, surveyLog } from '../../../agent/restore/etcdLogSurvey.ts';
+import { findNewestSnapshot, readEntriesAfter, surveyLog } from '../../../agent/restore/etcdLogSurvey.ts';
 import { newFolder } from '../../folders.ts';
 import { entry, hardState, logName, metadata, snapshot, writeIn, writeSnapshot } from '../host/logRecords.ts';
 import { logFile } from '../logFile.ts';
@@ -38,7 +38,7 @@ test('a raft snapshot is not used if the log has its index with another term', a
   writeSnapshot(dataDir, 2, 3);
   const configuration = { voters: new Set(), learners: new Set() };
   const record = Buffer.from('08001000', 'hex');
-  expect(await newestSnapshot(dataDir, await survey())).toEqual({ index: 0, term: 0, record, configuration });
+  expect(await findNewestSnapshot(dataDir, await survey())).toEqual({ index: 0, term: 0, record, configuration });
 });
 
 test.each([
@@ -53,7 +53,9 @@ test.each([
   [0, 3, [[3, 1_002]]],
 ])('entries after the index %d and the record %d come in batches of 1,000', async (index, from, expected) => {
   const { folder, names } = logOf(...Array.from({ length: 1_002 }, (_, at) => entry(1, at + 1)), hardState(1, 2_000));
-  const batches: LogRecord[][] = await Readable.from(entriesAfter({ index, term: 1 }, folder, names, from)).toArray();
+  const batches: LogRecord[][] = await Readable.from(
+    readEntriesAfter({ index, term: 1 }, folder, names, from),
+  ).toArray();
   const indexes = batches.map((batch) => batch.map((record) => entryPlace(record).index));
   expect(indexes.map((batch) => [batch[0], batch.at(-1)])).toEqual(expected);
 });

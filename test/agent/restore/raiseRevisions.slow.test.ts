@@ -6,10 +6,10 @@ import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { exchange } from '../../../agent/clients/http.ts';
 import { prepareNewCluster } from '../../../agent/restore/newCluster.ts';
 import {
+  chooseRaisingRelease,
   passRevisions,
   raiseRevisions,
-  raisingRelease,
-  writtenRevision,
+  writeProbeKey,
 } from '../../../agent/restore/raiseRevisions.ts';
 import { runAlone } from '../../../agent/restore/runAlone.ts';
 import { resolveEtcd, resolveEtcdutl } from '../../../infra/local/etcd/resolve.ts';
@@ -33,8 +33,8 @@ test.each(started('3.5.36', ...(isAll ? others : [])))('etcd %s', async (version
   const { dataDir } = first;
   const member = { name: memberName, version, dataDir, peerUrl: peerUrl(address) };
   await prepareNewCluster({ ...member, clusterId: 'abcdef01' });
-  const least = await runAlone(await resolveEtcd(version), member, 60_000, (at) => writtenRevision(at, version));
-  const etcdutl = await resolveEtcdutl(raisingRelease(version) ?? '');
+  const least = await runAlone(await resolveEtcd(version), member, 60_000, (at) => writeProbeKey(at, version));
+  const etcdutl = await resolveEtcdutl(chooseRaisingRelease(version) ?? '');
   const fresh = { ...member, clusterToken: 'new' };
   await expect(raiseRevisions(etcdutl, fresh, { to, least: least + 1 })).rejects.toThrow('the database ends at');
   await raiseRevisions(etcdutl, fresh, { to, least });

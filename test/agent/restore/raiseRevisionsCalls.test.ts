@@ -3,13 +3,18 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { hasV2Keys, passRevisions, raiseRevisions, raisingRelease } from '../../../agent/restore/raiseRevisions.ts';
+import {
+  chooseRaisingRelease,
+  hasV2Keys,
+  passRevisions,
+  raiseRevisions,
+} from '../../../agent/restore/raiseRevisions.ts';
 import { newFolder } from '../../folders.ts';
 import { answerRequests } from '../host/builtins.ts';
 import { writeIn, writeSnapshot } from '../host/logRecords.ts';
 
 test('data from 3.2 on is raised by etcdutl 3.5.36, and from 3.6 on by its own release', () => {
-  const releases = ['3.1.20', '3.2.0', '3.5.40', '3.6.0'].map(raisingRelease);
+  const releases = ['3.1.20', '3.2.0', '3.5.40', '3.6.0'].map(chooseRaisingRelease);
   expect(releases).toEqual([null, '3.5.36', '3.5.36', '3.6.0']);
 });
 

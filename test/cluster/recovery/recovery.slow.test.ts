@@ -8,7 +8,7 @@ import { commonNames } from '#model/security/certificates.ts';
 import { progressOf } from '../../../agent/clients/etcd/etcdProgress.ts';
 import type { TlsIdentity } from '../../../agent/clients/http.ts';
 import { read, readFolder, write } from '../../../infra/local/rehearse/kv.ts';
-import { newestBackup } from '../../../tasks/recovery/decide/archivedState.ts';
+import { findNewestBackup } from '../../../tasks/recovery/decide/archivedState.ts';
 import { newFolder } from '../../folders.ts';
 import { isAll, testInAll } from '../../inAll.ts';
 import { dnsAgrees } from '../support/afterScenario.ts';
@@ -56,7 +56,7 @@ async function compared(): Promise<void> {
     await writeAll(cluster, 'marker', 1);
     const { checkpoint } = (await itemOf(cluster, 'archive')) ?? {};
     // A restore test needs a backup from before the comparison.
-    return checkpoint && newestBackup(archiveKeys(cluster), Date.parse(checkpoint.at));
+    return checkpoint && findNewestBackup(archiveKeys(cluster), Date.parse(checkpoint.at));
   });
 }
 

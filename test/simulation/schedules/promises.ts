@@ -4,7 +4,12 @@
  */
 import { lastingNames } from '#model/dns/endpointNames.ts';
 import { archivedBackupIn, logPartIn } from '#model/formats/archive.ts';
-import { lastEntry, newestBackup, partsIn, stateSince } from '../../../tasks/recovery/decide/archivedState.ts';
+import {
+  findNewestBackup,
+  followLog,
+  getLastArchivedIndex,
+  parsePartKeys,
+} from '../../../tasks/recovery/decide/archivedState.ts';
 import { type Ability, followAbility, servesAt } from './ableAgents.ts';
 import type { Client } from './client.ts';
 import type { Scene } from './scene.ts';
@@ -61,10 +66,10 @@ function followArchive(scene: Scene): () => number | null {
     // A recovery begins another archive.
     if (serving !== undefined && serving !== scene.serving) keys = [];
     serving = scene.serving;
-    const backup = newestBackup(keys, null);
+    const backup = findNewestBackup(keys, null);
     if (backup === null) return null;
     keys = keys.filter((key) => key === backup.key || (logPartIn(key)?.last ?? 0) > backup.from);
-    return Math.max(backup.upTo, lastEntry(stateSince(backup, partsIn(keys.toSorted()), null)));
+    return Math.max(backup.upTo, getLastArchivedIndex(followLog(backup, parsePartKeys(keys.toSorted()), null)));
   };
 }
 

@@ -9,7 +9,7 @@ import {
 import { adoptionPlan } from '../../../tasks/adoption/decide/adoptionPlan.ts';
 import { adoptionInput, checkAdoptionInput } from '../../../tasks/adoption/decide/adoptionRequest.ts';
 import { adoptionChangeRefusal } from '../../../tasks/deploy/decide/adoptionDeployment.ts';
-import { adoptionObstacles } from '../../../tasks/recovery/decide/recoveryPlan.ts';
+import { listAdoptionObstacles } from '../../../tasks/recovery/decide/recoveryPlan.ts';
 import { factsWith } from './facts.ts';
 
 const old = adoptionPlan(factsWith()).old as OldCluster;
@@ -125,9 +125,9 @@ describe('the actions of AdoptCluster', () => {
 });
 
 test('RecoverCluster refuses the phases in which no instance would start with its data', () => {
-  const refused = phases.filter((phase) => adoptionObstacles(inPhase(phase)).length > 0);
+  const refused = phases.filter((phase) => listAdoptionObstacles(inPhase(phase)).length > 0);
   expect(refused).toEqual(['preparing', ...backwardPhases]);
-  expect(adoptionObstacles(inPhase('leaving')).join()).toContain('{"action": "adopt"}');
+  expect(listAdoptionObstacles(inPhase('leaving')).join()).toContain('{"action": "adopt"}');
 });
 
 describe('a deployment during an adoption', () => {

@@ -78,9 +78,9 @@ test('a restore ends at the last mark before its time, but not within the backup
   const ends = async (seconds: number) => archive.endAt(await stateAt(at(seconds)), ms(seconds));
   expect(await ends(4)).toEqual({ index: 12, atMs: ms(0) });
   expect(await ends(14)).toEqual({ index: 20, atMs: ms(10) });
-  expect(await points.lastEntryOf(await stateAt(at(15)), at(15))).toBe(25);
+  expect(await points.findLastEntry(await stateAt(at(15)), at(15))).toBe(25);
   expect(await points.lastEntryAt({ ...(await stateAt(at(1))), parts: [] }, at(1))).toBeNull();
-  expect(await points.lastEntryOf(await stateAt(null), null)).toBeNull();
+  expect(await points.findLastEntry(await stateAt(null), null)).toBeNull();
 });
 
 test('an earlier backup replaces a damaged one, but only within the same archive', async () => {
@@ -98,18 +98,18 @@ test('a backup with another SHA-256 is reported only if the state ends earlier w
   const newest = await backup(30, 21);
   await put(newest.data, 'DATA');
   const state = await stateAt(null);
-  expect(await points.intactState(state)).toEqual({ state: expect.objectContaining({ atMs: ms(20) }) });
+  expect(await points.findIntactState(state)).toEqual({ state: expect.objectContaining({ atMs: ms(20) }) });
   remove(last);
-  expect(await points.intactState(state)).toMatchObject({ state: { atMs: ms(10) }, damagedObject: newest.key });
+  expect(await points.findIntactState(state)).toMatchObject({ state: { atMs: ms(10) }, damagedObject: newest.key });
   await put(data, 'DATA');
-  expect(await points.intactState(state, true)).toEqual({ state: null, damagedObject: newest.key });
-  await expect(points.intactState(state)).rejects.toMatchObject(fault('PreflightFailed', newest.key));
+  expect(await points.findIntactState(state, true)).toEqual({ state: null, damagedObject: newest.key });
+  await expect(points.findIntactState(state)).rejects.toMatchObject(fault('PreflightFailed', newest.key));
 });
 
 test.each([/\.json$/, /\d\.gz$/])('an error of S3 for %s does not count as damage', async (objects) => {
   await shortArchive();
   deny('s3', objects);
-  await expect(points.intactState(null, true)).rejects.toMatchObject({ name: 'AccessDenied' });
+  await expect(points.findIntactState(null, true)).rejects.toMatchObject({ name: 'AccessDenied' });
 });
 
 test('a part that is empty, or deleted after the listing, is not merged', async () => {
@@ -147,9 +147,11 @@ test('the writes that a restore omits are those of clients after the last restor
   await part(21, 30, 20, { entries });
   const state = await stateAt(at(15));
   const ends = [at(14), at(15), { revision: 24 }, { revision: 25 }];
-  expect(await Promise.all(ends.map((to) => leftOut.laterWrites(400, state, to)))).toEqual([103, 101, 103, 101]);
-  expect(await leftOut.laterWrites(400, { ...state, parts: [] }, at(1))).toBe(350);
-  expect(leftOut.newestUntilMs({ to: at(15) }, state, null)).toBe(ms(15));
+  expect(await Promise.all(ends.map((to) => leftOut.estimateLaterWrites(400, state, to)))).toEqual([
+    103, 101, 103, 101,
+  ]);
+  expect(await leftOut.estimateLaterWrites(400, { ...state, parts: [] }, at(1))).toBe(350);
+  expect(leftOut.findNewestUntilMs({ to: at(15) }, state, null)).toBe(ms(15));
 });
 
 test('keys are not read from a state that the archive does not have', async () => {
@@ -170,8 +172,8 @@ test('the log is listed until two parts after a time, since a new leader repeats
   await shortArchive();
   for (const first of [31, 41]) await part(first, first + 9, first - 1);
   const { backup: newest } = await stateAt(null);
-  expect((await archive.partsSince(newest, ms(10))).map(({ last }) => last)).toEqual([20, 30, 40]);
-  expect(await archive.newestPart(newest)).toMatchObject({ last: 50 });
+  expect((await archive.listPartsSince(newest, ms(10))).map(({ last }) => last)).toEqual([20, 30, 40]);
+  expect(await archive.findNewestPart(newest)).toMatchObject({ last: 50 });
 });
 
 test.each([
@@ -180,7 +182,7 @@ test.each([
   ['the end of the log if the cluster version was lowered before the backup', '3.6.1', '3.5.0', '3.5.36'],
 ])('a state is loaded by the release of %s', async (_what, etcdVersion, clusterVersion, expected) => {
   await Promise.all([backup(10, 1, { etcdVersion, clusterVersion }), part(11, 20, 10)]);
-  expect(await archive.releaseOf(await stateAt(null))).toBe(expected);
+  expect(await archive.readStateRelease(await stateAt(null))).toBe(expected);
 });
 
 test('parts are merged in their order, and another object begins after 8 MiB', async () => {
@@ -200,9 +202,9 @@ test('the rate of writes is that of the last part, over at least a second, and u
   const short = await stateAt(null);
   await part(31, 40, 20.5);
   const rates = [short, await stateAt(null), { ...short, parts: short.parts.slice(1) }, null];
-  expect(await Promise.all(rates.map(leftOut.writesPerSecond))).toEqual([10, 100, null, null]);
+  expect(await Promise.all(rates.map(leftOut.readWritesPerSecond))).toEqual([10, 100, null, null]);
   await put(first, 'damaged');
-  expect(await leftOut.writesPerSecond(short)).toBeNull();
+  expect(await leftOut.readWritesPerSecond(short)).toBeNull();
 });
 
 test('the entry of a revision is estimated from the backup or the marks, and confirmed by a restore', async () => {
@@ -210,12 +212,12 @@ test('the entry of a revision is estimated from the backup or the marks, and con
   const { starts } = fakeEtcd();
   const { allMs } = deadlines();
   const state = await stateAt(null);
-  expect([await points.lastEntryOf(state, { revision: 13 }), await points.entryOfRevision(state, 26)]).toEqual([
+  expect([await points.findLastEntry(state, { revision: 13 }), await points.findEntryOfRevision(state, 26)]).toEqual([
     13, 26,
   ]);
   expect(starts.map(({ revision }) => revision)).toEqual([13, 26]);
   expect(allMs().at(-1)).toBe(60_000);
-  await expect(points.entryOfRevision(state, 31)).rejects.toMatchObject(
+  await expect(points.findEntryOfRevision(state, 31)).rejects.toMatchObject(
     fault('PreflightFailed', 'the archive does not contain revision 31'),
   );
 });

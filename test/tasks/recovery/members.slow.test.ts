@@ -125,7 +125,11 @@ test('instances are wanted while the group has a capacity', async () => {
 
 test('foreign members are taken from the record only if no instance lists members', async () => {
   await record({ membership: { outside: { clusterId: 'c', names: ['b', 'a', one] } }, ...started(one) });
-  const found = [find.foreignMembers([]), find.foreignMembers([], 'd'), find.foreignMembers(['x', 'x'], 'c')];
+  const found = [
+    find.findForeignMembers([]),
+    find.findForeignMembers([], 'd'),
+    find.findForeignMembers(['x', 'x'], 'c'),
+  ];
   expect(await Promise.all(found)).toEqual([['a', 'b'], [], ['x']]);
 });
 

@@ -39,11 +39,11 @@ async function fileOf(version: string, alarms: Readonly<Record<string, string>>,
 
 async function restored(file: Buffer, version: string, acceptCorrupt = false) {
   const { importSnapshot } = await import('../../../tasks/recovery/importSnapshot.ts');
-  const { ofMember } = await import('../../../tasks/recovery/recoveredData.ts');
+  const { convertCopyToStoredData } = await import('../../../tasks/recovery/recoveredData.ts');
   await linkRelease(releases, version);
   const url = `s3://${bucket}/${await put('snapshots/etcd.db', file)}`;
   const { data, contents } = await importSnapshot(url, { version, isSecure: true, acceptCorrupt }, 'data/file.tar.gz');
-  return { ...(await startedWith(ofMember(data))), named: contents.alarms };
+  return { ...(await startedWith(convertCopyToStoredData(data))), named: contents.alarms };
 }
 
 /** The first member is the only one, and a second one gets its data. */

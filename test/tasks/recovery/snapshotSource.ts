@@ -13,7 +13,7 @@ import { restoreData } from '../../../agent/duties/archive/restoreData.ts';
 import { createReports } from '../../../agent/duties/reports.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { prepareNewCluster } from '../../../agent/restore/newCluster.ts';
-import { raisingRelease } from '../../../agent/restore/raiseRevisions.ts';
+import { chooseRaisingRelease } from '../../../agent/restore/raiseRevisions.ts';
 import type { RestoreMember } from '../../../agent/restore/restoreProcess.ts';
 import { openStored, restoreStored } from '../../../agent/restore/storedData.ts';
 import { resolveEtcd, resolveEtcdctl, resolveEtcdutl } from '../../../infra/local/etcd/resolve.ts';
@@ -27,7 +27,7 @@ export const asRoot = '--user=root:secret';
 
 /** Puts a release, and the etcdutl for its data, into a folder of releases. */
 export async function linkRelease(releases: string, version: string): Promise<void> {
-  const tools = raisingRelease(version) ?? version;
+  const tools = chooseRaisingRelease(version) ?? version;
   for (const one of new Set([version, tools])) {
     const folder = join(releases, one);
     rmSync(folder, { recursive: true, force: true });

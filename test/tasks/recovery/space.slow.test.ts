@@ -162,7 +162,7 @@ describe('an archived state', () => {
 });
 
 test('a function that runs out of storage names the setting, and does not blame the data', async () => {
-  const { inWorkspace } = await import('../../../tasks/recovery/workspace.ts');
+  const { withWorkspace } = await import('../../../tasks/recovery/workspace.ts');
   const { writeFile } = await import('node:fs/promises');
-  await expect(inWorkspace(() => writeFile('/dev/full', 'x'))).rejects.toMatchObject(refusal(/recoveryStorageMiB/));
+  await expect(withWorkspace(() => writeFile('/dev/full', 'x'))).rejects.toMatchObject(refusal(/recoveryStorageMiB/));
 });

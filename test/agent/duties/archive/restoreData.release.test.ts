@@ -15,7 +15,7 @@ import { archiveMember } from '../../../../agent/host/dataArchive.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { createLogTail } from '../../../../agent/host/logTail.ts';
 import { prepareNewCluster } from '../../../../agent/restore/newCluster.ts';
-import { raisingRelease } from '../../../../agent/restore/raiseRevisions.ts';
+import { chooseRaisingRelease } from '../../../../agent/restore/raiseRevisions.ts';
 import type { RestoreMember } from '../../../../agent/restore/restoreProcess.ts';
 import { restoreStored } from '../../../../agent/restore/storedData.ts';
 import { resolveEtcd, resolveEtcdutl } from '../../../../infra/local/etcd/resolve.ts';
@@ -102,7 +102,7 @@ async function backupOf(server: Member): Promise<string> {
  */
 async function restored(version: string, backup: string, about: Partial<StoredData>, log?: readonly LogRecord[]) {
   const [folder, layout, reports] = [newFolder(), layoutBelow(newFolder()), createReports()];
-  const tools = raisingRelease(version);
+  const tools = chooseRaisingRelease(version);
   if (tools !== null) {
     mkdirSync(join(layout.releases, tools), { recursive: true });
     symlinkSync(await resolveEtcdutl(tools), join(layout.releases, tools, 'etcdutl'));

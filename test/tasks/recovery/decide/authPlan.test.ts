@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { CertifiedClient } from '#model/security/clientCertificates.ts';
-import { type AuthPlanFacts, authPlan } from '../../../../tasks/recovery/decide/authPlan.ts';
+import { type AuthPlanFacts, planAuth } from '../../../../tasks/recovery/decide/authPlan.ts';
 import { type Partly, partly } from '../../../partly.ts';
 
 const certified = (name: string, isValid = true) =>
@@ -21,7 +21,7 @@ function planOf(more: Partly<AuthPlanFacts> = {}) {
     outlook: { etcdVersions: ['3.5.36'], users },
     file: null,
   });
-  return authPlan({ ...usual, ...partly<AuthPlanFacts>(more) });
+  return planAuth({ ...usual, ...partly<AuthPlanFacts>(more) });
 }
 
 test('names the users that will exist, and the clients without one', () => {

@@ -6,12 +6,12 @@ import type { DormantRecord } from '#model/record/dormant.ts';
 import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
 import type { Description } from '../../../../agent/protocol.ts';
 import * as archive from '../../../../tasks/recovery/decide/archivedState.ts';
-import { expiredBackups, isExpired } from '../../../../tasks/recovery/decide/expiredBackups.ts';
+import { isPartExpired, listExpiredBackups } from '../../../../tasks/recovery/decide/expiredBackups.ts';
 import { keysInput } from '../../../../tasks/recovery/decide/keysRequest.ts';
-import { lastStart } from '../../../../tasks/recovery/decide/recoveryPhase.ts';
+import { findLastStart } from '../../../../tasks/recovery/decide/recoveryPhase.ts';
 import * as plan from '../../../../tasks/recovery/decide/recoveryPlan.ts';
-import { recoverySteps } from '../../../../tasks/recovery/decide/recoverySteps.ts';
-import { indexOfRevision } from '../../../../tasks/recovery/decide/revisionSearch.ts';
+import { describeRecoverySteps } from '../../../../tasks/recovery/decide/recoverySteps.ts';
+import { searchIndexOfRevision } from '../../../../tasks/recovery/decide/revisionSearch.ts';
 import { type Partly, partly } from '../../../partly.ts';
 
 const place = (atMs: number, name = 'a') => ({ archive: name, from: 10, upTo: 12, beganMs: atMs - 10, atMs });
@@ -20,7 +20,7 @@ const backup = (atMs: number) => ({ ...place(atMs), key: backupKey(atMs) });
 const part = (first: number, last: number, atMs: number, name = 'a') =>
   logPartKey('t', { archive: name, first, last, term: 2, atMs });
 const state = (log: string[], toMs: number | null = null) =>
-  archive.stateSince(backup(100), archive.partsIn(log), toMs);
+  archive.followLog(backup(100), archive.parsePartKeys(log), toMs);
 
 test.each<[string, string[], number | null, number, boolean]>([
   ['no log', [], null, 10, false],
@@ -28,20 +28,20 @@ test.each<[string, string[], number | null, number, boolean]>([
   ['a log that lacks the first entry after the backup', [part(12, 20, 200)], null, 10, true],
   ['a part that ends exactly at the time', [part(11, 20, 200), part(21, 30, 300)], 200, 20, false],
 ])('the end of a state with %s', (_what, log, toMs, last, endsAtGap) =>
-  expect([archive.lastEntry(state(log, toMs)), state(log, toMs).endsAtGap]).toEqual([last, endsAtGap]),
+  expect([archive.getLastArchivedIndex(state(log, toMs)), state(log, toMs).endsAtGap]).toEqual([last, endsAtGap]),
 );
 
 test('backups are ordered by their time, and one at the end of a period continues it', () =>
-  expect(archive.restorablePeriods([backupKey(200), backupKey(100), part(11, 20, 200)])).toEqual([
+  expect(archive.listUnbrokenPeriods([backupKey(200), backupKey(100), part(11, 20, 200)])).toEqual([
     { fromMs: 100, toMs: 200, backups: 2 },
   ]));
 
 test('a daily backup and the log of an earlier archive expire only after their time', () => {
   const day = 86_400_000;
   const expired = (nowMs: number) =>
-    expiredBackups([backupKey(day)], backup(2 * day), nowMs, { restoreDays: 1, backupDays: 3 });
+    listExpiredBackups([backupKey(day)], backup(2 * day), nowMs, { restoreDays: 1, backupDays: 3 });
   expect([expired(4 * day), expired(4 * day + 1)]).toEqual([[], [backup(day)]]);
-  expect([99, 100].map((atMs) => isExpired(part(1, 2, atMs, 'z'), backup(100)))).toEqual([true, false]);
+  expect([99, 100].map((atMs) => isPartExpired(part(1, 2, atMs, 'z'), backup(100)))).toEqual([true, false]);
 });
 
 test('RestoreKeys converts a time to UTC, and by default reads the newest state', () => {
@@ -59,7 +59,9 @@ test.each<[string, number, (index: number) => number, number | null]>([
   ['passes entries without a revision', 103, (index) => (index < 18 ? 100 : 83 + index), 20],
   ['ends if the revision is skipped', 103, (index) => (index < 12 ? 100 : 104), null],
 ])('the search for a revision %s', async (_what, revision, revisionAt, index) =>
-  expect(await indexOfRevision(revision, { index: 10, revision: 100 }, 50, async (at) => revisionAt(at))).toBe(index),
+  expect(await searchIndexOfRevision(revision, { index: 10, revision: 100 }, 50, async (at) => revisionAt(at))).toBe(
+    index,
+  ),
 );
 
 test.each([
@@ -68,17 +70,17 @@ test.each([
   ['preparing', ['only the old cluster has members (the adoption is in the phase preparing)']],
   ['leaving', ['an adoption is being rolled back: reverse that with {"action": "adopt"} as the input of AdoptCluster']],
 ] as const)('the obstacles of an adoption in the phase %s', (phase, obstacles) =>
-  expect(plan.adoptionObstacles(phase && { phase })).toEqual(obstacles),
+  expect(plan.listAdoptionObstacles(phase && { phase })).toEqual(obstacles),
 );
 
 test('stored data counts as the last start only after the cluster has started with it', () => {
-  expect(lastStart(null, partly<DormantRecord>({ token: 7, data: { key: 'a' } }))).toEqual({ dormantToken: 7 });
-  expect(plan.isOlder(null, {})).toBe(false);
+  expect(findLastStart(null, partly<DormantRecord>({ token: 7, data: { key: 'a' } }))).toEqual({ dormantToken: 7 });
+  expect(plan.isOlderThanLastStart(null, {})).toBe(false);
 });
 
 test('without an archive, a member with an empty log is chosen', () => {
   const copy = partly<StoredMemberData>({ member: 'i-1', log: { lastTerm: 0, lastIndex: 0 } });
-  expect(plan.bestCopy(null, [copy], null)).toBe(copy);
+  expect(plan.chooseBestCopy(null, [copy], null)).toBe(copy);
 });
 
 type Given = Partly<plan.RecoveryFacts>;
@@ -107,7 +109,7 @@ const facts = (more: Given, to: string | null = null) =>
   });
 
 test('the instance with the claim is replaced only if its agent answers', () =>
-  expect(plan.oldMembers(facts({ reports: [report('i-1', null)], dormant: { claim: member } }))).toEqual([]));
+  expect(plan.listOldMembers(facts({ reports: [report('i-1', null)], dormant: { claim: member } }))).toEqual([]));
 
 test.each<[string, Given, string | null, string]>([
   ['a member serves', { reports: [member], serving: { verdict: 'yes' } }, null, 'it answers reads'],
@@ -119,7 +121,7 @@ test.each<[string, Given, string | null, string]>([
   ],
   ['the archive has only a log', { archived: null }, null, 'the archive has no data'],
 ])('a recovery is refused if %s', (_what, more, to, reason) =>
-  expect(plan.recoveryRefusals(facts(more, to))).toEqual([expect.stringContaining(reason)]),
+  expect(plan.listRecoveryRefusals(facts(more, to))).toEqual([expect.stringContaining(reason)]),
 );
 
 const stop = 'Stop etcd on i-1 and store its data in the bucket.';
@@ -148,7 +150,7 @@ test.each<[string, Given, string | null, string[]]>([
     ],
   ],
 ])('the steps of a recovery from %s', (_what, more, to, steps) =>
-  expect(recoverySteps(facts(more, to))).toEqual(steps),
+  expect(describeRecoverySteps(facts(more, to))).toEqual(steps),
 );
 
 test.each(['onlyMissing', 'withLeases'])('%s is refused if it would have no effect', (option) => {
@@ -161,7 +163,7 @@ test.each(['onlyMissing', 'withLeases'])('%s is refused if it would have no effe
 test('a recovery does not ignore a member whose data volume cannot be read', () => {
   const instances = [{ instanceId: 'i-1', region: 'eu-west-1', state: 'running' }];
   const reports = [report('i-1', { holdsData: true, problems: [{ heading: 'data-volume-failed' }] })];
-  expect(plan.recoveryRefusals(facts({ instances, reports }))).toEqual([
+  expect(plan.listRecoveryRefusals(facts({ instances, reports }))).toEqual([
     expect.stringMatching(/^i-1 may hold newer data, and its data volume cannot be read.*create-snapshots/),
   ]);
 });

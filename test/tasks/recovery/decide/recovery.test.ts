@@ -8,32 +8,32 @@ import { isReplaced, recoveryUnderLock } from '#model/rules/recovery.ts';
 import { bucketKeys } from '../../../../agent/protocol.ts';
 import {
   type ArchivedState,
-  newestBackup,
-  partsIn,
-  restorablePeriods,
-  stateBefore,
-  stateSince,
+  cutStateBefore,
+  findNewestBackup,
+  followLog,
+  listUnbrokenPeriods,
+  parsePartKeys,
 } from '../../../../tasks/recovery/decide/archivedState.ts';
 import {
-  copyTimeIn,
-  expiredBackups,
-  firstNeeded,
-  isExpired,
+  findFirstNeededBackup,
+  isPartExpired,
+  listExpiredBackups,
+  parseCopyTime,
 } from '../../../../tasks/recovery/decide/expiredBackups.ts';
 import { keysInput } from '../../../../tasks/recovery/decide/keysRequest.ts';
-import { hasResumed, lastStart } from '../../../../tasks/recovery/decide/recoveryPhase.ts';
+import { findLastStart, hasResumed } from '../../../../tasks/recovery/decide/recoveryPhase.ts';
 import {
-  bestCopy,
-  changesSince,
-  differingIn,
-  isOlder,
-  oldMembers,
+  chooseBestCopy,
+  isOlderThanLastStart,
+  listChangesSincePlan,
+  listDifferingMembers,
+  listOldMembers,
+  listRecoveryRefusals,
   type RecoveryFacts,
-  recoveryRefusals,
 } from '../../../../tasks/recovery/decide/recoveryPlan.ts';
 import { recoveryInput } from '../../../../tasks/recovery/decide/recoveryRequest.ts';
-import { recoverySteps } from '../../../../tasks/recovery/decide/recoverySteps.ts';
-import { indexOfRevision } from '../../../../tasks/recovery/decide/revisionSearch.ts';
+import { describeRecoverySteps } from '../../../../tasks/recovery/decide/recoverySteps.ts';
+import { searchIndexOfRevision } from '../../../../tasks/recovery/decide/revisionSearch.ts';
 import { partly } from '../../../partly.ts';
 
 const backup = (archive: string, from: number, atMs: number) =>
@@ -42,8 +42,8 @@ const part = (archive: string, first: number, last: number, atMs: number) =>
   logPartKey('t', { archive, first, last, term: 2, atMs });
 
 const archivedState = (all: readonly string[], toMs: number | null) => {
-  const found = newestBackup(all, toMs);
-  return found && stateSince(found, partsIn(all), toMs);
+  const found = findNewestBackup(all, toMs);
+  return found && followLog(found, parsePartKeys(all), toMs);
 };
 
 const keys = [
@@ -85,18 +85,18 @@ test('a state has no parts of another archive, also if their entries would fit',
 test('a damaged part ends a state at the part before it', () => {
   const state = archivedState(keys.slice(0, 4), null) as ArchivedState;
   expect(state.atMs).toBe(1_300);
-  expect(stateBefore(state, state.parts[2] as LogPartKey)).toMatchObject({
+  expect(cutStateBefore(state, state.parts[2] as LogPartKey)).toMatchObject({
     atMs: 1_200,
     parts: state.parts.slice(0, 2),
   });
-  expect(stateBefore(state, state.parts[0] as LogPartKey)).toMatchObject({ atMs: 990, parts: [] });
+  expect(cutStateBefore(state, state.parts[0] as LogPartKey)).toMatchObject({ atMs: 990, parts: [] });
 });
 
 test('a backup alone has the writes until it was begun, not until it was stored', () =>
   expect(archivedState([backup('a', 10, 1_000)], null)?.atMs).toBe(990));
 
 test('periods end at gaps', () =>
-  expect(restorablePeriods(keys)).toEqual([
+  expect(listUnbrokenPeriods(keys)).toEqual([
     { fromMs: 1_000, toMs: 2_100, backups: 2 },
     { fromMs: 3_000, toMs: 3_100, backups: 1 },
   ]));
@@ -115,35 +115,37 @@ describe('the cluster continues from', () => {
     ['no member with a damaged log', [{ member: 'x', log: null } as StoredMemberData], undefined],
     ['the archive if no log reaches as far', [copy('x', 2, 69)], undefined],
     ['a member whose log ends like the archive', [copy('x', 2, 70)], 'x'],
-  ])('%s', (_what, copies, member) => expect(bestCopy(null, copies, archived)?.member).toBe(member));
+  ])('%s', (_what, copies, member) => expect(chooseBestCopy(null, copies, archived)?.member).toBe(member));
   test('a newer backup, and not from an older log', () => {
     const alone = archivedState([backup('a', 10, 100)], null);
-    expect(bestCopy(null, [copy('x', 5, 9)], alone)).toBeNull();
-    expect(bestCopy(null, [copy('x', 5, 10)], alone)?.member).toBe('x');
+    expect(chooseBestCopy(null, [copy('x', 5, 9)], alone)).toBeNull();
+    expect(chooseBestCopy(null, [copy('x', 5, 10)], alone)?.member).toBe('x');
     // A member that was cut off before the election of the term 6.
     const archive = { id: 'a', last: { index: 9, term: 6 } } as ArchiveRecord;
-    expect(bestCopy(null, [copy('x', 5, 99)], alone, { archive })).toBeNull();
-    expect(bestCopy(null, [copy('x', 6, 11)], alone, { archive })?.member).toBe('x');
+    expect(chooseBestCopy(null, [copy('x', 5, 99)], alone, { archive })).toBeNull();
+    expect(chooseBestCopy(null, [copy('x', 6, 11)], alone, { archive })?.member).toBe('x');
     const chosen = (id: string, index: number) =>
-      bestCopy(null, [copy('x', 5, 99)], alone, { archive: { id, last: { index, term: 6 } } as ArchiveRecord })?.member;
+      chooseBestCopy(null, [copy('x', 5, 99)], alone, { archive: { id, last: { index, term: 6 } } as ArchiveRecord })
+        ?.member;
     // The term only counts if it is from the same archive, and not from after the backup.
     expect([chosen('a', 10), chosen('a', 11), chosen('b', 9)]).toEqual([undefined, 'x', 'x']);
   });
   test('a member whose cluster has started after the archive ended', () => {
     const resumedAt = new Date(3_101).toISOString();
-    expect(bestCopy(null, [copy('x', 1, 3)], archived)).toBeNull();
-    expect(bestCopy(null, [copy('x', 1, 3)], archived, { resumedAt })?.member).toBe('x');
-    expect(isOlder(archived, { resumedAt: new Date(3_100).toISOString() })).toBe(false);
-    expect(isOlder(null, { resumedAt })).toBe(true);
+    expect(chooseBestCopy(null, [copy('x', 1, 3)], archived)).toBeNull();
+    expect(chooseBestCopy(null, [copy('x', 1, 3)], archived, { resumedAt })?.member).toBe('x');
+    expect(isOlderThanLastStart(archived, { resumedAt: new Date(3_100).toISOString() })).toBe(false);
+    expect(isOlderThanLastStart(null, { resumedAt })).toBe(true);
   });
   test('a member whose data differs, only if there is no other data', () => {
     const differing = ['x'];
-    expect(bestCopy(null, [copy('x', 2, 80)], archived, { differing })).toBeNull();
-    expect(bestCopy(null, [copy('x', 2, 80), copy('y', 2, 71)], archived, { differing })?.member).toBe('y');
-    expect(bestCopy(null, [copy('x', 2, 80), copy('y', 2, 71)], null, { differing })?.member).toBe('y');
-    expect(bestCopy(null, [copy('x', 2, 80)], null, { differing })?.member).toBe('x');
+    expect(chooseBestCopy(null, [copy('x', 2, 80)], archived, { differing })).toBeNull();
+    expect(chooseBestCopy(null, [copy('x', 2, 80), copy('y', 2, 71)], archived, { differing })?.member).toBe('y');
+    expect(chooseBestCopy(null, [copy('x', 2, 80), copy('y', 2, 71)], null, { differing })?.member).toBe('y');
+    expect(chooseBestCopy(null, [copy('x', 2, 80)], null, { differing })?.member).toBe('x');
   });
-  test('the archive for an earlier state', () => expect(bestCopy('2026', [copy('x', 9, 99)], archived)).toBeNull());
+  test('the archive for an earlier state', () =>
+    expect(chooseBestCopy('2026', [copy('x', 9, 99)], archived)).toBeNull());
 });
 
 describe('a recovery', () => {
@@ -219,17 +221,17 @@ describe('a recovery', () => {
     ],
     ['a cluster without members', { dormant: {} }, 'the next instance starts it with the stored data'],
   ])('is refused for %s', (_what, more, reason) =>
-    expect(recoveryRefusals({ ...facts, ...more }).join()).toContain(reason),
+    expect(listRecoveryRefusals({ ...facts, ...more }).join()).toContain(reason),
   );
   test('is possible', () => {
-    expect(recoveryRefusals(facts)).toEqual([]);
-    expect(recoveryRefusals({ ...facts, request: { ...earlier, confirm: 'orders' } })).toEqual([]);
-    expect(recoveryRefusals({ ...facts, reports: [report('i-1', true)], archived: null })).toEqual([]);
+    expect(listRecoveryRefusals(facts)).toEqual([]);
+    expect(listRecoveryRefusals({ ...facts, request: { ...earlier, confirm: 'orders' } })).toEqual([]);
+    expect(listRecoveryRefusals({ ...facts, reports: [report('i-1', true)], archived: null })).toEqual([]);
     const incomplete = { ...facts, flaw };
-    expect(recoveryRefusals({ ...incomplete, reports: [report('i-1', true)] })).toEqual([]);
-    expect(recoveryRefusals({ ...incomplete, request: { ...facts.request, confirm: 'orders' } })).toEqual([]);
+    expect(listRecoveryRefusals({ ...incomplete, reports: [report('i-1', true)] })).toEqual([]);
+    expect(listRecoveryRefusals({ ...incomplete, request: { ...facts.request, confirm: 'orders' } })).toEqual([]);
     const request = { ...facts.request, stopped: ['old-1'] };
-    expect(recoveryRefusals({ ...facts, request, foreign: ['old-1'] })).toEqual([]);
+    expect(listRecoveryRefusals({ ...facts, request, foreign: ['old-1'] })).toEqual([]);
   });
   const confirmed = { ...earlier, confirm: 'orders' };
   const serving = { verdict: 'yes' } as const;
@@ -243,11 +245,11 @@ describe('a recovery', () => {
     ['from the data of the last start alone', { archived: null, hasStart: true }],
     ['as an undo without an archive', { archived: null, from: copies, request: { ...confirmed, to: null } }],
     ['as a dry run with a gap', { flaw, request: { ...facts.request, dryRun: true } }],
-  ])('is possible %s', (_what, more) => expect(recoveryRefusals({ ...facts, ...more })).toEqual([]));
+  ])('is possible %s', (_what, more) => expect(listRecoveryRefusals({ ...facts, ...more })).toEqual([]));
   test('to a revision names it', () => {
     const request = { ...confirmed, to: { revision: 7 } };
-    expect(recoveryRefusals({ ...facts, request, archived: null }).join()).toContain('does not contain revision 7');
-    expect(recoverySteps({ ...facts, request }).join()).toContain('the data of the archive until revision 7.');
+    expect(listRecoveryRefusals({ ...facts, request, archived: null }).join()).toContain('does not contain revision 7');
+    expect(describeRecoverySteps({ ...facts, request }).join()).toContain('the data of the archive until revision 7.');
   });
   const member = { reports: [report('i-1', true)] };
   const stop = ['Stop etcd on i-1', 'Terminate i-1. The Auto Scaling group launches'];
@@ -263,52 +265,54 @@ describe('a recovery', () => {
       ['Stop etcd on i-1', '2 newer writes. They stay', 'Terminate i-1', 'data of i-1, whose log reaches furthest'],
     ],
   ])('has the steps for %s', (_what, more, steps) =>
-    expect(recoverySteps({ ...facts, ...more })).toEqual(steps.map((step) => expect.stringContaining(step))),
+    expect(describeRecoverySteps({ ...facts, ...more })).toEqual(steps.map((step) => expect.stringContaining(step))),
   );
   test('can be planned before it is possible', () => {
     const request = { ...earlier, confirm: null, dryRun: true };
     const planned = { ...facts, request, reports: [report('i-1', null)], foreign: ['old-1'] };
-    expect(recoveryRefusals(planned)).toEqual([]);
-    expect(recoverySteps(planned).slice(0, 2)).toEqual([
+    expect(listRecoveryRefusals(planned)).toEqual([]);
+    expect(describeRecoverySteps(planned).slice(0, 2)).toEqual([
       expect.stringMatching(/^Not possible yet: i-1 may hold newer data, and its agent does not answer/),
       expect.stringMatching(/^Not possible yet: old-1 is a member, but no instance of this cluster/),
     ]);
-    expect(recoveryRefusals({ ...planned, archived: null }).join()).toContain('the archive has no state');
+    expect(listRecoveryRefusals({ ...planned, archived: null }).join()).toContain('the archive has no state');
   });
   test('is not begun if the cluster has changed since the plan', () => {
     const plan = { number: 2, to: null, from: null };
     const before = { number: 1 } as RecoveringRecord;
-    expect(changesSince(plan, { before, serving: facts.serving })).toEqual([]);
-    expect(changesSince(plan, { before, serving })).toEqual([
+    expect(listChangesSincePlan(plan, { before, serving: facts.serving })).toEqual([]);
+    expect(listChangesSincePlan(plan, { before, serving })).toEqual([
       'the cluster answers reads and writes again, so it was not recovered',
     ]);
-    expect(changesSince({ ...plan, from: copies }, { before: null, serving })).toEqual([]);
-    expect(changesSince({ ...plan, to: '2026' }, { before, serving })).toEqual([]);
-    expect(changesSince(plan, { before: { ...before, number: 2 }, serving }).join()).toContain('another recovery');
+    expect(listChangesSincePlan({ ...plan, from: copies }, { before: null, serving })).toEqual([]);
+    expect(listChangesSincePlan({ ...plan, to: '2026' }, { before, serving })).toEqual([]);
+    expect(listChangesSincePlan(plan, { before: { ...before, number: 2 }, serving }).join()).toContain(
+      'another recovery',
+    );
   });
   test('says how far each source reaches', () => {
     const logEnds = new Map([['i-1', 75]]);
-    expect(recoverySteps({ ...facts, reports: [report('i-1', true)], writesPerSecond: 12.4 }).at(-1)).toBe(
+    expect(describeRecoverySteps({ ...facts, reports: [report('i-1', true)], writesPerSecond: 12.4 }).at(-1)).toBe(
       'Writes after 2027 are missing if only the lost members had them: usually those of less than 5 seconds, about 62.',
     );
-    expect(recoverySteps({ ...facts, reports: [report('i-1', true)], logEnds }).at(-2)).toBe(
+    expect(describeRecoverySteps({ ...facts, reports: [report('i-1', true)], logEnds }).at(-2)).toBe(
       'Start a new cluster with the data of the member whose log reaches furthest (i-1 to entry 75), or the archive until 1970-01-01T00:00:03.100Z (entry 70 of the log), if that reaches further. The other instances join it.',
     );
-    expect(recoverySteps({ ...facts, reports: [report('i-1', true)], laterWrites: 1_234 })[1]).toBe(
+    expect(describeRecoverySteps({ ...facts, reports: [report('i-1', true)], laterWrites: 1_234 })[1]).toBe(
       'Leave out about 1,234 newer writes from 1970-01-01T00:00:03.100Z to 2027. They stay in the bucket.',
     );
-    expect(recoverySteps({ ...facts, flaw }).at(-2)).toContain('from 1970-01-01T00:00:03.100Z to 2026');
-    expect(recoverySteps({ ...facts, writesPerSecond: 12.4 }).at(-1)).toBe(
+    expect(describeRecoverySteps({ ...facts, flaw }).at(-2)).toContain('from 1970-01-01T00:00:03.100Z to 2026');
+    expect(describeRecoverySteps({ ...facts, writesPerSecond: 12.4 }).at(-1)).toBe(
       'Writes after 1970-01-01T00:00:03.100Z are lost: usually those of less than 5 seconds, about 62.',
     );
   });
   test('replaces the instances with data, until the new cluster has its data', () => {
     const reports = [report('i-1', false), report('i-2', true), report('i-3', true)];
     const facts = { reports, isContinued: false, isChosen: false, dormant: null };
-    expect(oldMembers(facts)).toEqual(['i-2', 'i-3']);
+    expect(listOldMembers(facts)).toEqual(['i-2', 'i-3']);
     const claim = { instanceId: 'i-1', zone: '', claimedAt: '' };
-    expect(oldMembers({ ...facts, dormant: { claim } })).toEqual(['i-1', 'i-2', 'i-3']);
-    expect(oldMembers({ ...facts, isChosen: true })).toEqual([]);
+    expect(listOldMembers({ ...facts, dormant: { claim } })).toEqual(['i-1', 'i-2', 'i-3']);
+    expect(listOldMembers({ ...facts, isChosen: true })).toEqual([]);
   });
 });
 
@@ -335,7 +339,7 @@ test.each([{}, { action: 'undo' }, { to: { revision: 1 }, confirm: 'orders', sto
 );
 test('the data of a member certainly differs after three comparisons', () => {
   const findings = [2, 3].map((times) => ({ name: `i-${times}`, times }));
-  expect(differingIn(partly<DataRecord>({ findings }))).toEqual(['i-3']);
+  expect(listDifferingMembers(partly<DataRecord>({ findings }))).toEqual(['i-3']);
 });
 test('times are converted to UTC', () =>
   expect(recoveryInput.read({ to: '2026-12-17T15:02+01:00' }).to).toBe('2026-12-17T14:02:00.000Z'));
@@ -371,13 +375,13 @@ test('no instance starts stored data that a recovery replaces', () => {
 test('the data of old members counts until their cluster has started from stored data', () => {
   const before = { folder: 'data/x/recovered-3/', dormantToken: 4, resumedAt: '2026' } as RecoveringRecord;
   const dormant = { token: 7, data: { key: 'data/x/recovered-3/data' } } as DormantRecord;
-  expect(lastStart(null, null).dormantToken).toBe(0);
-  expect(lastStart(before, dormant)).toEqual({ dormantToken: 4, resumedAt: '2026' });
-  expect(lastStart(null, dormant).dormantToken).toBe(7);
+  expect(findLastStart(null, null).dormantToken).toBe(0);
+  expect(findLastStart(before, dormant)).toEqual({ dormantToken: 4, resumedAt: '2026' });
+  expect(findLastStart(null, dormant).dormantToken).toBe(7);
   const { data: startedWith } = dormant;
   const resumed = { dormantToken: 7, resumedAt: '2027', startedWith };
-  expect(lastStart(before, { ...dormant, resumedAt: '2027' })).toEqual(resumed);
-  expect(lastStart(before, { ...dormant, data: { key: 'data/x/member-1' } as StoredData }).dormantToken).toBe(7);
+  expect(findLastStart(before, { ...dormant, resumedAt: '2027' })).toEqual(resumed);
+  expect(findLastStart(before, { ...dormant, data: { key: 'data/x/member-1' } as StoredData }).dormantToken).toBe(7);
 });
 
 test('a halted recovery is over if its cluster has started, also if that has stored later data', () => {
@@ -397,10 +401,10 @@ describe('expired backups', () => {
   const at = (days: number) => now - days * day;
   const retention = { restoreDays: 7, backupDays: 30 };
   const removed = (all: readonly string[]) => {
-    const first = firstNeeded(all, now, retention);
+    const first = findFirstNeededBackup(all, now, retention);
     if (first === null) return null;
-    const backups = expiredBackups(all, first, now, retention).map(({ atMs }) => (now - atMs) / day);
-    return { backups, parts: all.filter((key) => isExpired(key, first)) };
+    const backups = listExpiredBackups(all, first, now, retention).map(({ atMs }) => (now - atMs) / day);
+    return { backups, parts: all.filter((key) => isPartExpired(key, first)) };
   };
   const older = [part('a', 1, 10, at(8.6)), part('z', 1, 99, at(9))];
   const needed = [part('a', 5, 11, at(8.4)), part('a', 12, 20, at(5)), part('b', 1, 2, at(1))];
@@ -418,7 +422,7 @@ describe('expired backups', () => {
 
   test('the key of a copy has its time', () => {
     const key = bucketKeys.backup({ clusterToken: 'token', atMs: 1_000, operation: 'left', member: 'i-1' });
-    expect([copyTimeIn(key), copyTimeIn('backups/token/other')]).toEqual([1_000, Number.NaN]);
+    expect([parseCopyTime(key), parseCopyTime('backups/token/other')]).toEqual([1_000, Number.NaN]);
   });
 
   test('nothing expires in the first days', () => expect(removed([backup('a', 10, at(6))])).toBeNull());
@@ -429,7 +433,7 @@ describe('the entry of a revision', () => {
   const revisionAt = (index: number) => 100 + Math.ceil(((index - 10) * 2) / 3);
   const search = async (revision: number) => {
     let restores = 0;
-    const found = await indexOfRevision(revision, { index: 10, revision: 100 }, 3_010, async (index) => {
+    const found = await searchIndexOfRevision(revision, { index: 10, revision: 100 }, 3_010, async (index) => {
       restores++;
       return revisionAt(index);
     });

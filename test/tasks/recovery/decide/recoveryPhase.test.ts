@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import {
-  courseOf,
+  findRecoveryPhase,
+  listRelativeTimeRefusals,
   type PhaseFacts,
-  recoveryPhase,
-  relativeTimeRefusals,
+  resolveRequest,
 } from '../../../../tasks/recovery/decide/recoveryPhase.ts';
 import { recoveryInput } from '../../../../tasks/recovery/decide/recoveryRequest.ts';
 import { type Partly, partly } from '../../../partly.ts';
@@ -39,12 +39,12 @@ test.each<[string, Partly<PhaseFacts>, string, string]>([
   ['its cluster may serve', { recovering: ended, serving: { verdict: 'unknown' } }, 'chosen', 'waits'],
 ])('the last recovery: %s', (_what, more, phase, outcome) => {
   const outcomeOf = (input: object) => {
-    const { continued, isChosen, request } = courseOf(recoveryInput.read(input), facts(more));
+    const { continued, isChosen, request } = resolveRequest(recoveryInput.read(input), facts(more));
     if (continued === null) return 'begins';
     if (isChosen) return 'waits';
     return request.confirm === null ? 'needs confirm' : 'continues';
   };
-  expect(recoveryPhase(facts(more))).toBe(phase);
+  expect(findRecoveryPhase(facts(more))).toBe(phase);
   expect([{}, { to }].map(outcomeOf)).toEqual([outcome, outcome]);
   expect([{ to: '2026-12-17T09:00:00Z' }, { action: 'undo' }].map(outcomeOf)).toEqual(['begins', 'begins']);
 });
@@ -53,13 +53,13 @@ test('a halted recovery continues with the same snapshot file, but not with anot
   const snapshot = 's3://files/etcd.db';
   const recovering = { ...halted, to: null, from: [{ member: snapshot, snapshotChecksum: 'first' }] };
   const continued = (checksum: string) =>
-    courseOf(recoveryInput.read({ snapshot }), facts({ recovering }), checksum).continued;
+    resolveRequest(recoveryInput.read({ snapshot }), facts({ recovering }), checksum).continued;
   expect([continued('first'), continued('second')]).toEqual([recovering, null]);
 });
 
 test('a relative time is refused while a recovery is halted, because it would begin another one', () => {
   const read = (input: object) => recoveryInput.read(input, Date.parse(to));
-  expect(relativeTimeRefusals(read({ to: '10m ago' }), facts({}))).toEqual([expect.stringContaining(to)]);
-  expect(relativeTimeRefusals(read({ to: '10m ago' }), facts({ recovering: null }))).toEqual([]);
-  expect(relativeTimeRefusals(read({ to }), facts({}))).toEqual([]);
+  expect(listRelativeTimeRefusals(read({ to: '10m ago' }), facts({}))).toEqual([expect.stringContaining(to)]);
+  expect(listRelativeTimeRefusals(read({ to: '10m ago' }), facts({ recovering: null }))).toEqual([]);
+  expect(listRelativeTimeRefusals(read({ to }), facts({}))).toEqual([]);
 });

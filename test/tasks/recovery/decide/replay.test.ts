@@ -1,14 +1,14 @@
 /** When the marks of the archive prove that a replay differs from the members. */
 import { expect, test } from 'vitest';
-import { differenceIn, pausesIn } from '../../../../tasks/recovery/decide/replay.ts';
+import { findDifference, findPauses } from '../../../../tasks/recovery/decide/replay.ts';
 
 type Mark = [index: number, atMs: number, revision: number];
 
 /** Clients wrote the entries 10, 20 and 30. `replayed` has the revision of a replay after each of them. */
 async function differenceOf(given: Mark[], replayed: number[], until = 35) {
   const marks = given.map(([index, atMs, revision]) => ({ index, atMs, revision }));
-  const pauses = pausesIn({ marks, writes: [10, 20, 30], elections: [] }, 5, until);
-  return differenceIn(pauses, async ({ index }) => replayed[Math.floor(index / 10) - 1] ?? 0);
+  const pauses = findPauses({ marks, writes: [10, 20, 30], elections: [] }, 5, until);
+  return findDifference(pauses, async ({ index }) => replayed[Math.floor(index / 10) - 1] ?? 0);
 }
 
 const pause = (index: number, revision: number, forMs: number): Mark[] => [
