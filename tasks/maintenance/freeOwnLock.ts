@@ -5,7 +5,7 @@ import type { Handler } from '../operations.ts';
 import { afterTrial } from '../rotation/imageTrial.ts';
 import { handler as restoreGroup } from '../rotation/restoreGroup.ts';
 import { freeLock } from '../shared/underLock.ts';
-import { handler as finishUpgrade } from '../upgrade/finishUpgrade.ts';
+import { finishUpgrade } from '../upgrade/steps.ts';
 import { isOwnStep } from './decide/stops.ts';
 import { recordStop } from './stops.ts';
 

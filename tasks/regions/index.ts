@@ -6,21 +6,12 @@ import * as memberWaits from '../shared/memberWaits.ts';
 import * as underLock from '../shared/underLock.ts';
 import { warnOfClients } from '../shared/warnOfClients.ts';
 import { handler as abandonRegionChange } from './abandonRegionChange.ts';
-import { handler as addMember } from './addMember.ts';
-import { handler as allowJoining } from './allowJoining.ts';
-import { handler as awaitTiming } from './awaitTiming.ts';
-import { handler as beginRegionChange } from './beginRegionChange.ts';
-import { handler as changeTiming } from './changeTiming.ts';
-import { handler as chooseMeasuringInstances } from './chooseMeasuringInstances.ts';
-import { handler as chooseMove } from './chooseMove.ts';
 import { regionInput } from './decide/regionRequest.ts';
-import { handler as disableRegion } from './disableRegion.ts';
-import { handler as enableRegion } from './enableRegion.ts';
 import { handler as finishRegionChange } from './finishRegionChange.ts';
-import { handler as measureRoundTrips } from './measureRoundTrips.ts';
+import { addMember, chooseMove, removeMember } from './moves.ts';
 import { handler as planRegionChange } from './planRegionChange.ts';
-import { handler as recordTiming } from './recordTiming.ts';
-import { handler as removeMember } from './removeMember.ts';
+import { allowJoining, awaitTiming, beginRegionChange, changeTiming, disableRegion, enableRegion } from './steps.ts';
+import { chooseMeasuringInstances, measureRoundTrips, recordTiming } from './timing.ts';
 
 const plan = warnOfClients(planRegionChange);
 

@@ -2,13 +2,10 @@
 
 import type { Handlers } from '../shared/dispatch.ts';
 import { awaitMemberGone, awaitNewMember, awaitNewMemberHealth } from '../shared/memberWaits.ts';
-import { handler as addInstance } from './addInstance.ts';
-import { handler as beginRotation } from './beginRotation.ts';
 import { handler as chooseInstance } from './chooseInstance.ts';
-import { handler as recordReplacement } from './recordReplacement.ts';
 import { handler as restoreGroup } from './restoreGroup.ts';
+import { addInstance, beginRotation, recordReplacement, terminateInstance } from './steps.ts';
 import type { replacementTasks } from './tasks.ts';
-import { handler as terminateInstance } from './terminateInstance.ts';
 
 export const replacement: Handlers<keyof typeof replacementTasks> = {
   beginRotation,

@@ -4,15 +4,17 @@ import { withFormerNames } from '../shared/formerNames.ts';
 import { nextMember } from '../shared/nextMember.ts';
 import * as underLock from '../shared/underLock.ts';
 import { warnOfClients } from '../shared/warnOfClients.ts';
-import { handler as beginTlsMigration } from './beginTlsMigration.ts';
-import { handler as chooseTransport } from './chooseTransport.ts';
 import { authorityInput } from './decide/authorityRequest.ts';
 import { reconfigureTo } from './decide/memberSecurity.ts';
 import { tlsMigrationInput } from './decide/tlsMigrationRequest.ts';
-import { handler as finishTlsMigration } from './finishTlsMigration.ts';
+import {
+  beginTlsMigration,
+  chooseTransport,
+  finishTlsMigration,
+  planTlsMigration,
+  reconfigureMember,
+} from './migrationSteps.ts';
 import { handler as planAuthorityRotation } from './planAuthorityRotation.ts';
-import { handler as planTlsMigration } from './planTlsMigration.ts';
-import { handler as reconfigureMember } from './reconfigureMember.ts';
 
 const tasks: HandlersOf<'tls'> = {
   ...underLock,

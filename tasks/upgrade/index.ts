@@ -5,15 +5,12 @@ import { withFormerNames } from '../shared/formerNames.ts';
 import { handler as storeRelease } from '../shared/storeRelease.ts';
 import * as underLock from '../shared/underLock.ts';
 import { warnOfClients } from '../shared/warnOfClients.ts';
-import { handler as beginUpgrade } from './beginUpgrade.ts';
 import { handler as chooseHop } from './chooseHop.ts';
-import { handler as chooseMember } from './chooseMember.ts';
 import { upgradeInput } from './decide/upgradeRequest.ts';
-import { handler as finishUpgrade } from './finishUpgrade.ts';
 import * as memberCommands from './memberCommands.ts';
 import * as membership from './membership.ts';
 import { handler as planUpgrade } from './planUpgrade.ts';
-import { handler as recordHop } from './recordHop.ts';
+import { beginUpgrade, chooseMember, finishUpgrade, recordHop } from './steps.ts';
 
 const tasks: HandlersOf<'upgrade'> = {
   ...replacement,

@@ -15,8 +15,7 @@ beforeAll(async () => {
   const record = { CLUSTER: 'etcd', TABLE: 'etcd-etcd', GROUP: 'etcd-etcd', REGIONS: 'eu-west-1' };
   aws = await openTasksAws({ ...record, TLS: 'false' });
   createGroup(aws.localAws, 0);
-  ({ handler: read } = await import('../../../tasks/bootstrap/readClusterRecord.ts'));
-  ({ handler: write } = await import('../../../tasks/bootstrap/writeBootstrapRecord.ts'));
+  ({ readClusterRecord: read, writeBootstrapRecord: write } = await import('../../../tasks/bootstrap/steps.ts'));
   ({ readBootstrap } = await import('../../../tasks/aws/record.ts'));
 });
 afterAll(() => aws.close());

@@ -29,10 +29,10 @@ useLocalCluster({
 });
 const load = async () => ({
   dispatch: (await import('../../../tasks/bootstrap/index.ts')).handler,
-  find: (await import('../../../tasks/bootstrap/findInstances.ts')).handler,
-  read: (await import('../../../tasks/bootstrap/readClusterRecord.ts')).handler,
-  write: (await import('../../../tasks/bootstrap/writeBootstrapRecord.ts')).handler,
-  mark: (await import('../../../tasks/bootstrap/markCreated.ts')).handler,
+  find: (await import('../../../tasks/bootstrap/steps.ts')).findInstances,
+  read: (await import('../../../tasks/bootstrap/steps.ts')).readClusterRecord,
+  write: (await import('../../../tasks/bootstrap/steps.ts')).writeBootstrapRecord,
+  mark: (await import('../../../tasks/bootstrap/steps.ts')).markCreated,
   confirm: (await import('../../../tasks/bootstrap/memberHealth.ts')).confirmMembership,
 });
 let tasks: Awaited<ReturnType<typeof load>>;

@@ -78,10 +78,10 @@ export function regionTests(): void {
   });
 
   test('a new cluster in two regions waits until each region has its number of instances with addresses', async () => {
-    const { handler } = await import('../../../tasks/bootstrap/findInstances.ts');
+    const { findInstances } = await import('../../../tasks/bootstrap/steps.ts');
     const find = () => {
       vi.stubEnv('REGION_MEMBERS', '2,1');
-      return handler({ deadline: '2999-01-01T00:00:00Z' }).finally(vi.unstubAllEnvs);
+      return findInstances({ deadline: '2999-01-01T00:00:00Z' }).finally(vi.unstubAllEnvs);
     };
     const setAddresses = async (region: string, ...ids: string[]) => {
       const Instances = ids.map((InstanceId) => ({ InstanceId, PrivateIpAddress: `10.0.0.${InstanceId.at(-1)}` }));

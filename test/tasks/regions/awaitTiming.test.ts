@@ -39,7 +39,7 @@ beforeAll(async () => {
     MEMBER_HEALTHY_TIMEOUT_SECONDS: '900',
   });
   vi.resetModules();
-  ({ handler } = await import('../../../tasks/regions/awaitTiming.ts'));
+  ({ awaitTiming: handler } = await import('../../../tasks/regions/steps.ts'));
 });
 afterAll(() => {
   restoreEnvironment();

@@ -1,0 +1,198 @@
+/** The steps of ClusterBootstrap that read and write the record and the group, in their order. */
+
+import { createHash } from 'node:crypto';
+import { hasReached } from '#model/record/adoption.ts';
+import { Fault } from '#model/reports/faults.ts';
+import { firstWithUsers } from '#model/users/declaredUsers.ts';
+import { isOlderMinor } from '#model/versions/versions.ts';
+import { environment } from '../aws/environment.ts';
+import { readGroups } from '../aws/group.ts';
+import { privateAddresses } from '../aws/instances.ts';
+import {
+  audit,
+  isDeleted,
+  protectTable,
+  putDeletion,
+  readAdoption,
+  readBootstrap,
+  readDormant,
+  readSettings,
+  replaceBootstrap,
+  writeBootstrapOnce,
+  writeCreatedOnce,
+} from '../aws/record.ts';
+import type { Handler, Tasks } from '../operations.ts';
+import { type GroupInstance, stayingIds } from '../shared/decide/group.ts';
+import { isAbandoned } from './abandoned.ts';
+import { checkBootstrapInput } from './decide/bootstrapRequest.ts';
+import { memberOf, searchRegions } from './decide/members.ts';
+import { missingMembers, recordState } from './decide/recordState.ts';
+import type { FoundInstance } from './tasks.ts';
+
+/**
+ * Validates the input of ClusterBootstrap before anything is read or written.
+ * @throws Fault `InvalidInput`
+ */
+export const checkRequest: Handler<'checkRequest'> = async ({ request, startTime }) => {
+  const { cluster } = checkBootstrapInput(request, environment('CLUSTER'));
+  const timeoutMs = Number(environment('INSTANCES_IN_SERVICE_TIMEOUT_SECONDS')) * 1000;
+  return { cluster, instancesDeadline: new Date(Date.parse(startTime) + timeoutMs).toISOString() };
+};
+
+/**
+ * Returns the state of the bootstrap record. A record whose instances are all terminated counts as absent, if the
+ * cluster was never created.
+ * @throws Fault `PreflightFailed` if the instances wait for an adoption, or it is not complete
+ * @throws Fault `BootstrapMemberMissing` if only some of its instances left the group before the cluster was created
+ */
+export const readClusterRecord: Handler<'readClusterRecord'> = async () => {
+  const record = await readBootstrap();
+  if (record === null && (await readSettings())?.adopt !== undefined)
+    throw new Fault(
+      'PreflightFailed',
+      'the cluster has the setting adopt: start AdoptCluster, or remove the setting to create an empty cluster',
+    );
+  if (record?.adopted && !hasReached(await readAdoption(), 'adopted'))
+    throw new Fault(
+      'PreflightFailed',
+      'an adoption is under way, or was rolled back: start AdoptCluster with the setting adopt, or delete this stack',
+    );
+  const state = recordState(record);
+  if (record === null || state.state !== 'written') return state;
+  const missing = missingMembers(record, stayingIds(await readGroups()));
+  if (missing.length > 0) {
+    if (await isAbandoned(record)) return recordState(null);
+    const others = record.members.map(({ instanceId }) => instanceId).filter((id) => !missing.includes(id));
+    throw new Fault(
+      'BootstrapMemberMissing',
+      `the bootstrap record of cluster ${record.cluster} contains ${missing.join(', ')}, which left the Auto Scaling group before the cluster was created. ${others.length === 0 ? 'EC2 has not terminated all of its instances yet: wait' : `Terminate ${others.join(', ')} as well, wait until EC2 has terminated all of them`}, then start ClusterBootstrap again`,
+    );
+  }
+  return state;
+};
+
+/**
+ * Returns the instances in service.
+ * @throws Fault `InstancesNotInService` once the deadline has passed
+ */
+export const findInstances: Handler<'findInstances'> = async ({ deadline }) => {
+  const search = await searchGroups();
+  const { verdict, reason } = search;
+  if (verdict === 'ready' || Date.now() < Date.parse(deadline)) return search;
+  throw new Fault(
+    'InstancesNotInService',
+    `the Auto Scaling group ${environment('GROUP')} did not launch enough healthy instances in time: ${reason}`,
+  );
+};
+
+type Search = Tasks['findInstances']['output'];
+
+/**
+ * Searches the groups of all regions. A region whose stack is not deployed yet has no group: the state machine waits
+ * for it.
+ */
+async function searchGroups(): Promise<Search> {
+  const members = environment('REGION_MEMBERS').split(',').map(Number);
+  const groups = await readGroups().catch((error: Error) => error);
+  if (groups instanceof Error) return { verdict: 'waiting', instances: [], reason: groups.message };
+  const wanted = groups.map(({ region, instances }, index) => ({ region, instances, wanted: members[index] ?? 0 }));
+  const { verdict, chosen, reason } = searchRegions(wanted);
+  if (verdict === 'waiting') return { verdict, instances: [], reason };
+  const found = await Promise.all(chosen.map((one) => withAddresses(one.region, one.instances)));
+  const instances = found.flat();
+  const all = chosen.every((one, index) => one.instances.length === found[index]?.length);
+  return all ? { verdict, instances, reason } : { verdict: 'waiting', instances: [], reason };
+}
+
+async function withAddresses(region: string, instances: readonly GroupInstance[]): Promise<readonly FoundInstance[]> {
+  const addresses = await privateAddresses(
+    region,
+    instances.map(({ instanceId }) => instanceId),
+  );
+  return instances.flatMap(({ instanceId, zone }) => {
+    const address = addresses.get(instanceId);
+    return address === undefined ? [] : [{ instanceId, zone, address }];
+  });
+}
+
+/**
+ * Writes the record from which all members start. If there is one already, it is kept, unless all of its instances are
+ * terminated.
+ * @throws Fault `RecordConflict` if the existing record has no members, and is not that of an adopted cluster
+ */
+export const writeBootstrapRecord: Handler<'writeBootstrapRecord'> = async ({
+  execution,
+  found,
+  isRestored,
+  etcdVersion,
+}) => {
+  const cluster = environment('CLUSTER');
+  const writtenAt = new Date().toISOString();
+  const isSecure = environment('TLS') === 'true';
+  // No client works yet, so auth locks none out.
+  const withAuth = isSecure && !isOlderMinor(etcdVersion, firstWithUsers) && (await readSettings())?.auth === true;
+  const record = {
+    cluster,
+    item: 'bootstrap',
+    // Derived from the execution, so that a repeated task writes the same token.
+    clusterToken: `${cluster}-${createHash('sha256').update(execution).digest('hex').slice(0, 16)}`,
+    etcdVersion,
+    members: found.map((instance) => memberOf(instance, isSecure)),
+    writtenAt,
+    writtenBy: execution,
+    ...(isRestored && { createdAt: writtenAt }),
+    ...(withAuth && { withAuth }),
+  } as const;
+  const before = await readBootstrap();
+  if (before === null) await writeBootstrapOnce(record);
+  else if (await isAbandoned(before)) await replaceBootstrap(before, record);
+  const kept = await readBootstrap();
+  if (kept === null || (kept.members.length === 0 && !kept.adopted)) {
+    throw new Fault(
+      'RecordConflict',
+      `the bootstrap record of cluster ${cluster} ${kept === null ? 'does not exist' : 'has no members'}`,
+    );
+  }
+  // Also if an earlier attempt of this task wrote the record and then failed.
+  if (kept.writtenBy === execution) {
+    const what = `bootstrap record written: ${kept.members.map(({ name }) => name).join(', ')}, etcd ${kept.etcdVersion}`;
+    await audit(
+      {
+        at: kept.writtenAt,
+        who: execution,
+        what,
+        why: 'ClusterBootstrap',
+        after: kept.members.map(({ name }) => name),
+      },
+      'bootstrap',
+    );
+  }
+  return recordState(kept, found, isRestored);
+};
+
+/**
+ * Marks the cluster as created: from now on, an empty member never forms a new cluster. Idempotent.
+ * @throws Fault `RecordConflict`
+ */
+export const markCreated: Handler<'markCreated'> = async ({ execution, membership }) => {
+  const at = new Date().toISOString();
+  const marked = await writeCreatedOnce(at);
+  const createdAt = (await readBootstrap())?.createdAt;
+  if (createdAt === undefined) {
+    throw new Fault(
+      'RecordConflict',
+      `the bootstrap record of cluster ${environment('CLUSTER')} does not exist, although its members are running`,
+    );
+  }
+  // Not earlier: if CloudFormation rolls back the creation, it must be able to delete the table.
+  await protectTable();
+  if (await isDeleted()) await putDeletion({ dormantToken: (await readDormant())?.token ?? 0, returnedAt: at });
+  if (marked) {
+    const what = `cluster ${membership.clusterId} created with etcd ${membership.etcdVersion}`;
+    await audit(
+      { event: 'membership', at, who: execution, what, why: 'ClusterBootstrap', after: membership },
+      'created',
+    );
+  }
+  return { createdAt };
+};

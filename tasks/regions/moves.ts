@@ -1,0 +1,84 @@
+/** The steps of MultiregionMigration that move one member. */
+import { createHash } from 'node:crypto';
+import { Fault } from '#model/reports/faults.ts';
+import { readGroup, readGroups, setDesiredCapacity, terminateInstance } from '../aws/group.ts';
+import { audit } from '../aws/record.ts';
+import type { Handler } from '../operations.ts';
+import { stayingIds, stayingInstances } from '../shared/decide/group.ts';
+import { renewLease } from '../shared/lease.ts';
+import { ownRecord } from '../shared/operationRecord.ts';
+import { betweenStepsMs, describeMembers, retryTransientProblems } from '../shared/queryAgents.ts';
+import { membersAt } from './decide/regionLayout.ts';
+import { chooseMove as decideMove, unusedCapacity } from './decide/regionMove.ts';
+import { lowerCapacity } from './lowerCapacity.ts';
+
+/**
+ * Chooses the next move from the current state.
+ * @throws Fault `MemberNotHealthy` if an unhealthy member prevents all moves
+ */
+export const chooseMove: Handler<'chooseMove'> = async (input) => {
+  const { execution, token } = input;
+  await renewLease(input);
+  const record = await ownRecord('regions', token);
+  const { choice, groups } = await retryTransientProblems(async () => {
+    const groups = await readGroups();
+    const choice = decideMove({ record, groups, reports: await describeMembers(stayingIds(groups), execution) });
+    return { seen: { choice, groups }, passing: choice.problems };
+  }, betweenStepsMs);
+  if (choice.verdict === 'halted')
+    throw new Fault(
+      'MemberNotHealthy',
+      `the region change stopped before the next member: ${choice.problems.join('; ')}`,
+    );
+  if (choice.move.step === 'done')
+    // If an instance has started since the groups were read, the next move removes it by name.
+    for (const { region, capacity } of unusedCapacity(record, groups))
+      if (!(await lowerCapacity(region, capacity))) return chooseMove(input);
+  return { ...choice.move, label: `${choice.move.step}-${digestOf(choice.move.label)}` };
+};
+
+/** Shortens a label for the id of a command. */
+function digestOf(label: string): string {
+  return createHash('sha256').update(label).digest('hex').slice(0, 16);
+}
+
+/**
+ * Raises the desired capacity to one more than the region's members. Idempotent.
+ * @throws Fault `PreflightFailed`
+ */
+export const addMember: Handler<'addMember'> = async (input) => {
+  const { move } = input;
+  await renewLease(input);
+  const group = await readGroup(move.region);
+  const members = stayingInstances(group).filter(({ instanceId }) => move.known.includes(instanceId)).length;
+  const wanted = members + 1;
+  if (wanted > group.maxSize)
+    throw new Fault(
+      'PreflightFailed',
+      `the Auto Scaling group ${group.name} in ${move.region} cannot launch another member, because its max size is ${group.maxSize}: raise the max size, then resume the operation`,
+    );
+  if (group.desiredCapacity < wanted) await setDesiredCapacity(move.region, wanted);
+  return { desiredCapacity: Math.max(group.desiredCapacity, wanted) };
+};
+
+/**
+ * Terminates an instance and decrements the desired capacity. The capacity stays if it is not above the target: Auto
+ * Scaling had then launched an additional instance to balance the zones. A lifecycle hook keeps the instance until its
+ * agent has removed the member, which requires the quorum. Idempotent.
+ */
+export const removeMember: Handler<'removeMember'> = async (input) => {
+  const { execution, token, move } = input;
+  const { region, old: instance } = move;
+  await renewLease(input);
+  const record = await ownRecord('regions', token);
+  const group = await readGroup(region);
+  if (!stayingInstances(group).some(({ instanceId }) => instanceId === instance)) return { instance };
+  await terminateInstance(region, instance, group.desiredCapacity > membersAt(record.to, record.home, region));
+  const at = new Date().toISOString();
+  const what = `terminated instance ${instance} in ${region}`;
+  await audit(
+    { at, who: execution, what, why: 'MultiregionMigration', after: { region, instance } },
+    `moved-${instance}`,
+  );
+  return { instance };
+};

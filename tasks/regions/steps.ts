@@ -1,0 +1,118 @@
+/** The steps of MultiregionMigration before and after the members move, in their order. */
+
+import { Fault } from '#model/reports/faults.ts';
+import { environment, memberHealthyTimeoutMs } from '../aws/environment.ts';
+import { readGroup, readGroups, setDesiredCapacity } from '../aws/group.ts';
+import { audit, putTiming, readRegionChange, readTiming } from '../aws/record.ts';
+import type { Handler } from '../operations.ts';
+import { stayingIds, stayingInstances } from '../shared/decide/group.ts';
+import { listedNames, type MemberReport } from '../shared/decide/memberReports.ts';
+import { renewLease, startUnderLock } from '../shared/lease.ts';
+import { ownRecord, writeOwnRecord } from '../shared/operationRecord.ts';
+import { describeMembers } from '../shared/queryAgents.ts';
+import { begunChange } from './decide/regionChange.ts';
+import { judgeRoundTrips, restartsTimeoutMs, withoutShortening } from './decide/timing.ts';
+import { leastOf, unjoinedInstances } from './decide/unjoined.ts';
+import { readMembership, terminateUnjoined } from './terminateUnjoined.ts';
+
+/**
+ * Records the target and the previous numbers of members, so that another execution can resume or roll back the change.
+ */
+export const beginRegionChange: Handler<'beginRegionChange'> = async (input) => {
+  const { execution, token, plan } = input;
+  await renewLease(input);
+  const before = await readRegionChange();
+  if (before?.token === token) return { beganAt: before.beganAt };
+  const now = new Date().toISOString();
+  const record = begunChange(before, plan, { execution, token, now });
+  await writeOwnRecord(record);
+  const what = `region change started: ${record.home} ${record.to.home}, ${record.second} ${record.to.second}`;
+  await audit({ at: now, who: execution, what, why: plan.action, before, after: record }, `regions-${token}`);
+  return { beganAt: record.beganAt };
+};
+
+/** Launches the first instance of the second region. It does not join yet. Idempotent. */
+export const enableRegion: Handler<'enableRegion'> = async (input) => {
+  await renewLease(input);
+  const { second } = await ownRecord('regions', input.token);
+  const { desiredCapacity } = await readGroup(second);
+  if (desiredCapacity > 0) return { desiredCapacity };
+  await setDesiredCapacity(second, 1);
+  return { desiredCapacity: 1 };
+};
+
+/**
+ * Sets etcd's heartbeat interval and election timeout, and allows members to restart for them under the lock.
+ * @throws Fault `RegionsTooFar` if a round trip fails or is too long. Nothing has changed then
+ */
+export const changeTiming: Handler<'changeTiming'> = async (input) => {
+  const { execution, token, measured, maxRoundTripMs } = input;
+  const judged = judgeRoundTrips(measured, maxRoundTripMs);
+  if (judged.verdict === 'unfit') throw new Fault('RegionsTooFar', judged.problems.join('; '));
+  await renewLease(input, (lock) => ({ ...lock, allowsRestarts: true }));
+  const { roundTripMs } = judged;
+  const reports = await describeMembers(stayingIds(await readGroups()), execution);
+  const timing = withoutShortening(judged.timing, await readTiming(), reports);
+  const cluster = environment('CLUSTER');
+  const writtenAt = new Date().toISOString();
+  await putTiming({ cluster, item: 'timing', ...timing, roundTripMs, writtenAt, writtenBy: execution });
+  const what = `heartbeat of ${timing.heartbeatIntervalMs} ms, election timeout of ${timing.electionTimeoutMs} ms`;
+  const measuredWhy = measured.length === 0 ? 'all members are in one region' : `a round trip takes ${roundTripMs} ms`;
+  const why = timing === judged.timing ? measuredWhy : 'etcd before 3.5 cannot get a shorter election timeout safely';
+  await audit({ at: writtenAt, who: execution, what, why, after: timing }, `timing-${token}`);
+  return { ...timing, roundTripMs, members: membersAmong(reports) };
+};
+
+/** Returns the instances that are members. Others start their etcd with the new timing when they join. */
+function membersAmong(reports: readonly MemberReport[]): readonly string[] {
+  const listed = listedNames(reports);
+  return reports.map(({ instanceId }) => instanceId).filter((id) => listed.includes(id));
+}
+
+/**
+ * Sends the command to wait until the member uses the new timing. Agents restart the members one by one.
+ * @throws Fault as startUnderLock
+ */
+export const awaitTiming: Handler<'awaitTiming'> = async (task) => {
+  const { heartbeatIntervalMs, electionTimeoutMs } = task.timing;
+  const timeoutMs = restartsTimeoutMs(task.timing, memberHealthyTimeoutMs());
+  return startUnderLock(task, task.member, {
+    command: 'awaitTiming',
+    id: `${task.execution.split(':').at(-1)}/${heartbeatIntervalMs}-${electionTimeoutMs}/awaitTiming/${task.member}`,
+    input: { timing: { heartbeatIntervalMs, electionTimeoutMs }, timeoutMs },
+  });
+};
+
+/** Allows instances to join. From now on, no member restarts for a changed setting. */
+export const allowJoining: Handler<'allowJoining'> = async (input) => {
+  await renewLease(input, ({ allowsRestarts: _, ...lock }) => ({ ...lock, allowsJoining: true }));
+  return { open: true };
+};
+
+/**
+ * Terminates the instance that was only launched to measure the round trips.
+ * @throws Fault `RegionsTooFar` if members have moved already, in a change that was resumed. They stay where they are.
+ * The lock stays held,
+ *   because an operator has to decide how to continue
+ */
+export const disableRegion: Handler<'disableRegion'> = async (input) => {
+  await renewLease(input);
+  const record = await ownRecord('regions', input.token);
+  const { home, second, from } = record;
+  const membership = await readMembership(input.execution);
+  const membersIn = (region: string) => {
+    const group = membership.groups.find((one) => one.region === region);
+    const staying = group === undefined ? [] : stayingInstances(group);
+    return staying.filter(({ instanceId }) => membership.listed.includes(instanceId)).length;
+  };
+  const now = { home: membersIn(home), second: membersIn(second) };
+  if (now.home !== from.home || now.second !== from.second)
+    throw new Fault(
+      'RegionsTooFar',
+      `members have moved already: ${home} has ${now.home} instead of ${from.home}, and ${second} has ${now.second} instead of ${from.second}. They stay there`,
+    );
+  const { terminate } = unjoinedInstances(membership.groups, membership.listed, leastOf(record));
+  // An instance that has measured is running, so there is no unused capacity to lower.
+  await terminateUnjoined({ terminate: terminate.filter(({ region }) => region === second), lower: [] });
+  return { members: now };
+};

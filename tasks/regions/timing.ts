@@ -1,0 +1,77 @@
+/** Measures the round trips between the regions, and records etcd's timing for them. ClusterBootstrap uses it too. */
+import { Fault } from '#model/reports/faults.ts';
+import { environment } from '../aws/environment.ts';
+import { readGroups } from '../aws/group.ts';
+import { privateAddresses } from '../aws/instances.ts';
+import { putTiming, readBootstrap, readTiming } from '../aws/record.ts';
+import { startCommand } from '../aws/runCommand.ts';
+import type { Handler } from '../operations.ts';
+import { commandId } from '../shared/decide/commandIds.ts';
+import { type GroupState, stayingInstances } from '../shared/decide/group.ts';
+import { measuringInstancesOf } from './decide/measuringInstances.ts';
+import { judgeRoundTrips } from './decide/timing.ts';
+
+/**
+ * Chooses the measuring instances.
+ * @throws Fault `InstanceNotReachable` while a region has no instance in service
+ */
+export const chooseMeasuringInstances: Handler<'chooseMeasuringInstances'> = async () => {
+  const groups = await readGroups();
+  const placed = (await Promise.all(groups.map(placedIn))).flat();
+  const instances = measuringInstancesOf(placed);
+  if (instances.length === groups.length) return { instances };
+  const empty = groups.filter(({ region }) => !placed.some((one) => one.region === region)).map(({ region }) => region);
+  throw new Fault('InstanceNotReachable', `there is no instance in service yet in ${empty.join(', ')}`);
+};
+
+async function placedIn(group: GroupState) {
+  const { region } = group;
+  const inService = stayingInstances(group).filter(({ lifecycleState }) => lifecycleState === 'InService');
+  const addresses = await privateAddresses(
+    region,
+    inService.map(({ instanceId }) => instanceId),
+  );
+  return inService.flatMap(({ instanceId, zone }) => {
+    const address = addresses.get(instanceId);
+    return address === undefined ? [] : [{ instanceId, zone, address, region }];
+  });
+}
+
+/** Timeout of one attempt in milliseconds. Longer than any round trip on earth. */
+const tryTimeoutMs = 3_000;
+
+/**
+ * Sends the command to measure the round trips to the instances of the other region.
+ * @throws Fault as startCommand
+ */
+export const measureRoundTrips: Handler<'measureRoundTrips'> = async ({ execution, instance, taskToken }) =>
+  startCommand(instance.instanceId, {
+    command: 'measureRoundTrips',
+    id: commandId(execution, 'measureRoundTrips', instance.instanceId),
+    input: { addresses: instance.addresses, timeoutMs: tryTimeoutMs },
+    taskToken,
+  });
+
+/** A new cluster accepts any measured round trip: default timeouts on slow links would be worse. */
+const anyMs = 5_000;
+
+/**
+ * Records heartbeat interval and election timeout of a new cluster. If the cluster has started already, it keeps the
+ * recorded values: others would require restarts, and those need the operation lock.
+ * @throws Fault `PreflightFailed` if the members cannot reach each other
+ */
+export const recordTiming: Handler<'recordTiming'> = async ({ execution, measured }) => {
+  const cluster = environment('CLUSTER');
+  const begun = (await readBootstrap()) === null ? null : await readTiming();
+  if (begun !== null) {
+    const { heartbeatIntervalMs, electionTimeoutMs, roundTripMs } = begun;
+    return { heartbeatIntervalMs, electionTimeoutMs, roundTripMs, members: [] };
+  }
+  const judged = judgeRoundTrips(measured, anyMs);
+  if (judged.verdict === 'unfit')
+    throw new Fault('PreflightFailed', `cluster ${cluster} cannot be created: ${judged.problems.join('; ')}`);
+  const { timing, roundTripMs } = judged;
+  const writtenAt = new Date().toISOString();
+  await putTiming({ cluster, item: 'timing', ...timing, roundTripMs, writtenAt, writtenBy: execution });
+  return { ...timing, roundTripMs, members: [] };
+};

@@ -1,0 +1,91 @@
+/** The small steps of a rotation, in their order. */
+
+import { Fault } from '#model/reports/faults.ts';
+import { environment } from '../aws/environment.ts';
+import {
+  readGroups,
+  setDesiredCapacity,
+  suspendProcesses,
+  terminateInstance as terminateInGroup,
+} from '../aws/group.ts';
+import { audit, readRotation } from '../aws/record.ts';
+import type { Handler } from '../operations.ts';
+import { stayingIds, withinBounds } from '../shared/decide/group.ts';
+import { renewLease } from '../shared/lease.ts';
+import { ownRecord, writeOwnRecord } from '../shared/operationRecord.ts';
+import { rotatedGroup } from './decide/rotatedGroups.ts';
+import { beginning } from './decide/rotationPlan.ts';
+import { withCurrent, withReplacement } from './decide/rotationRecord.ts';
+import { acceptImage, launchOnTrial } from './imageTrial.ts';
+
+/** Records the state of the group, so that it can be restored. Then suspends the processes that would interfere. */
+export const beginRotation: Handler<'beginRotation'> = async (input) => {
+  const { execution, token, request, resumedFrom } = input;
+  await renewLease(input);
+  const [before, groups] = await Promise.all([readRotation(), readGroups()]);
+  const now = new Date().toISOString();
+  const resumes = before !== null && before.beganAt === resumedFrom;
+  const begin = { cluster: environment('CLUSTER'), execution, token, now, request, resumes };
+  // A repeated task finds its own record and keeps it.
+  const record = before?.token === token && before.restoredAt === undefined ? before : beginning(before, groups, begin);
+  await writeOwnRecord(record);
+  await suspendProcesses(rotatedGroup(record, groups).region, record.suspended);
+  const what = `rotation started for ${record.instances.join(', ') || 'no instance'}`;
+  const after = { desiredCapacity: record.desiredCapacity, suspended: record.suspended };
+  await audit({ at: now, who: execution, what, why: request.reason, after }, `rotation-${token}`);
+  return { instances: record.instances };
+};
+
+/**
+ * Raises the desired capacity to one more than the cluster's members. Idempotent.
+ * @throws Fault `PreflightFailed`
+ */
+export const addInstance: Handler<'addInstance'> = async (input) => {
+  await renewLease(input);
+  const [record, groups] = await Promise.all([ownRecord('rotation', input.token), readGroups()]);
+  const group = rotatedGroup(record, groups);
+  const wanted = withinBounds(group, record.desiredCapacity) + 1;
+  if (wanted > group.maxSize)
+    throw new Fault(
+      'PreflightFailed',
+      `the Auto Scaling group ${group.name} cannot launch a new instance, because its max size is ${group.maxSize}: raise the max size, then start the operation again`,
+    );
+  const raise = async () => {
+    if (group.desiredCapacity < wanted) await setDesiredCapacity(group.region, wanted);
+  };
+  await (record.newImage ? launchOnTrial(group.region, wanted, raise) : raise());
+  return { desiredCapacity: Math.max(group.desiredCapacity, wanted) };
+};
+
+/**
+ * Terminates the old instance after the new one is healthy. A lifecycle hook keeps the instance until its agent has
+ * removed the member, which requires the quorum. Idempotent.
+ * @throws Fault `NoNewMember` if the new instance is terminating itself
+ */
+export const terminateInstance: Handler<'terminateInstance'> = async (input) => {
+  const { execution, token, old, newMember } = input;
+  await renewLease(input);
+  const [record, groups] = await Promise.all([ownRecord('rotation', token), readGroups()]);
+  const group = rotatedGroup(record, groups);
+  const staying = stayingIds([group]);
+  if (staying.includes(old) && !staying.includes(newMember))
+    throw new Fault('NoNewMember', `${old} was not terminated, because its replacement ${newMember} is terminating`);
+  if (record.newImage) await acceptImage(group.region, newMember, execution);
+  if (record.current?.old === old) await writeOwnRecord(withCurrent(record, { ...record.current, newMember }));
+  if (staying.includes(old)) {
+    await terminateInGroup(group.region, old);
+    const at = new Date().toISOString();
+    const what = `terminated instance ${old}, replaced by ${newMember}`;
+    await audit({ at, who: execution, what, why: record.reason, after: { old, newMember } }, `replaced-${old}`);
+  }
+  return { old, observer: newMember };
+};
+
+/** Records a finished replacement. */
+export const recordReplacement: Handler<'recordReplacement'> = async (input) => {
+  await renewLease(input);
+  const record = withReplacement(await ownRecord('rotation', input.token), new Date().toISOString());
+  await writeOwnRecord(record);
+  const done = record.replaced.map(({ old }) => old);
+  return { replaced: done.length, remaining: record.instances.filter((id) => !done.includes(id)).length };
+};

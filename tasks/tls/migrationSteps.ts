@@ -1,0 +1,130 @@
+/** The steps of MigrateToTls, in their order. */
+import { Fault } from '#model/reports/faults.ts';
+import { clusterTransport } from '#model/security/transport.ts';
+import { environment, memberHealthyTimeoutMs } from '../aws/environment.ts';
+import { readGroups } from '../aws/group.ts';
+import { audit, readBootstrap, readLock, readTransport } from '../aws/record.ts';
+import type { Handler } from '../operations.ts';
+import { securityCommandId } from '../shared/decide/commandIds.ts';
+import { stayingIds } from '../shared/decide/group.ts';
+import { lockProblems } from '../shared/decide/lock.ts';
+import { renewLease, startUnderLock } from '../shared/lease.ts';
+import { endedHolder } from '../shared/lockHolder.ts';
+import { ownRecord, writeOwnRecord } from '../shared/operationRecord.ts';
+import { retryTransientProblems, settledFacts, surveyMembers } from '../shared/queryAgents.ts';
+import { readFacts } from '../shared/readFacts.ts';
+import {
+  begunMigration,
+  endedMigration,
+  migrationPlan,
+  migrationProblems,
+  nextStep,
+  servedBy,
+} from './decide/tlsMigration.ts';
+import type { MigrationPlan } from './tasks.ts';
+
+/**
+ * Checks whether the members can be reconfigured now, and returns the plan.
+ * @throws Fault `PreflightFailed`, with all reasons
+ */
+export const planTlsMigration: Handler<'planTlsMigration'> = async ({ execution, request }) => {
+  const cluster = environment('CLUSTER');
+  if (request.action === 'abandon') return abandonment(execution, cluster);
+  const { facts, problems } = await settledFacts(
+    () => readFacts(execution),
+    (seen) => migrationProblems(seen, request.to),
+  );
+  // A resumed migration may start with an unhealthy member: its step repairs the member or reports the reason.
+  const passing = facts.holderEnded ? [] : problems.passing;
+  const all = [...problems.lasting, ...passing];
+  if (all.length > 0)
+    throw new Fault('PreflightFailed', `cluster ${cluster} cannot be reconfigured: ${all.join('; ')}`);
+  return migrationPlan(facts, request, cluster);
+};
+
+/** Plans to abandon a halted migration. It needs no answer from members, so that it works in every state of them. */
+async function abandonment(execution: string, cluster: string): Promise<MigrationPlan> {
+  const [lock, record, bootstrap] = await Promise.all([readLock(), readTransport(), readBootstrap()]);
+  const held = lockProblems({ lock, holderEnded: await endedHolder(lock, execution) });
+  if (held.length > 0) throw new Fault('PreflightFailed', held.join('; '));
+  const from = clusterTransport(bootstrap, record).settled;
+  const steps = ['The members stay as they are, and the lock is released.'];
+  return { cluster, from, to: record?.moving ?? from, transports: [], order: [], steps };
+}
+
+/**
+ * Records the target of the migration. From now on, agents use TLS with members that support it, and HTTP with all
+ * others.
+ */
+export const beginTlsMigration: Handler<'beginTlsMigration'> = async (input) => {
+  const { execution, token, request, plan } = input;
+  await renewLease(input);
+  const before = await readTransport();
+  if (before?.token === token) return { beganAt: before.beganAt };
+  const now = new Date().toISOString();
+  const { from, to } = plan;
+  const begun = begunMigration(before, { cluster: environment('CLUSTER'), execution, token, now, from, to });
+  // Without a migration to abandon, the agents must not take the cluster for one that is moving.
+  const { moving: _, ...unmoved } = begun;
+  const record = request.action === 'abandon' ? { ...(before ?? unmoved), token, execution } : begun;
+  await writeOwnRecord(record);
+  const what =
+    request.action === 'abandon' ? `migration to ${to} abandoned` : `migration from ${from} to ${to} started`;
+  await audit({ at: now, who: execution, what, why: 'MigrateToTls', before, after: record }, `migration-${token}`);
+  return { beganAt: record.beganAt };
+};
+
+/**
+ * Chooses the next transport from the members' current ones.
+ * @throws Fault `MemberNotHealthy` if a member does not report its transport
+ */
+export const chooseTransport: Handler<'chooseTransport'> = async (input) => {
+  const { execution, token, request } = input;
+  await renewLease(input);
+  const record = await ownRecord('transport', token);
+  const surveys = await retryTransientProblems(async () => {
+    const seen = await surveyMembers(stayingIds(await readGroups()), execution);
+    return { seen, passing: seen.filter(({ survey }) => survey === null).map(({ problem }) => problem) };
+  });
+  const silent = surveys.filter(({ survey }) => survey === null);
+  if (silent.length > 0)
+    throw new Fault(
+      'MemberNotHealthy',
+      `the migration stopped before the next step: ${silent.map(({ instanceId, problem }) => `${instanceId} does not report its transport (${problem})`).join('; ')}`,
+    );
+  const next = nextStep(surveys, request.to);
+  const served = servedBy(surveys);
+  // All members serve this transport, so clients can switch to it.
+  if (next !== 'both' && record.settled !== served) await writeOwnRecord({ ...record, settled: served });
+  const wanted = { transport: next ?? served, trusted: [], issuer: '' };
+  return { step: next === null ? 'done' : 'reconfigure', wanted };
+};
+
+/**
+ * Sends the command to use the target transport and certificates, and to become healthy again.
+ * @throws Fault as startUnderLock
+ */
+export const reconfigureMember: Handler<'reconfigureMember'> = async (task) =>
+  startUnderLock(task, task.member, {
+    command: 'reconfigureMember',
+    id: securityCommandId(task.execution, task.wanted, task.member),
+    input: { ...task.wanted, timeoutMs: memberHealthyTimeoutMs() },
+  });
+
+/** Records the end, after which agents require the transport of their members. Returns the report. */
+export const finishTlsMigration: Handler<'finishTlsMigration'> = async (input) => {
+  const { execution, token, request, plan } = input;
+  await renewLease(input);
+  const before = await ownRecord('transport', token);
+  const abandoned = request.action === 'abandon';
+  const to = before.moving ?? before.settled;
+  const endedAt = before.endedAt ?? new Date().toISOString();
+  if (before.endedAt === undefined) {
+    const record = endedMigration(before, endedAt, abandoned);
+    await writeOwnRecord(record);
+    const what = `migration to ${to} ${abandoned ? 'abandoned' : 'ended'}`;
+    await audit({ at: endedAt, who: execution, what, why: 'MigrateToTls', before, after: record }, `migrated-${token}`);
+  }
+  const { beganAt } = before;
+  return { cluster: environment('CLUSTER'), from: plan.from, to, beganAt, endedAt, abandoned };
+};

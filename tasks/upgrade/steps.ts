@@ -1,0 +1,84 @@
+/** The small steps of RollingUpgrade and UpgradeHop, in their order. */
+
+import { Fault } from '#model/reports/faults.ts';
+import { environment } from '../aws/environment.ts';
+import { audit, readUpgrade } from '../aws/record.ts';
+import type { Handler } from '../operations.ts';
+import { isLate } from '../rotation/decide/rotationStep.ts';
+import { renewLease } from '../shared/lease.ts';
+import { nextMember } from '../shared/nextMember.ts';
+import { ownRecord, writeOwnRecord } from '../shared/operationRecord.ts';
+import { upgradeTo } from './decide/memberUpgrade.ts';
+import { begunUpgrade, withFinishedHop } from './decide/upgradeRecord.ts';
+import type { UpgradeReport } from './tasks.ts';
+
+/** Records the target, so that another execution can resume the upgrade after a crash. Idempotent. */
+export const beginUpgrade: Handler<'beginUpgrade'> = async (input) => {
+  const { execution, token, request, plan } = input;
+  await renewLease(input);
+  const before = await readUpgrade();
+  if (before?.token === token) return { beganAt: before.beganAt };
+  const now = new Date().toISOString();
+  // The earlier execution took the lock, but failed before it recorded an upgrade.
+  if (request.action === 'abandon' && (before === null || before.endedAt !== undefined)) return { beganAt: now };
+  const record = begunUpgrade(before, { cluster: environment('CLUSTER'), execution, token, now, request, plan });
+  await writeOwnRecord(record);
+  const what = `${request.action === 'upgrade' ? 'upgrade' : `${request.action} of the upgrade`} to ${plan.to} started`;
+  const hops = plan.hops.map(({ kind, to }) => `${kind} ${to}`);
+  await audit(
+    { event: 'version', at: now, who: execution, what, why: `upgrade from ${plan.from}`, after: hops },
+    `upgrade-${token}`,
+  );
+  return { beganAt: record.beganAt };
+};
+
+/** @throws Fault `TimeIsUp` after the input's `until`, or as `nextMember` */
+export const chooseMember: Handler<'chooseMember'> = async (input) => {
+  const [next, record] = await Promise.all([nextMember(input, upgradeTo(input.hop)), readUpgrade()]);
+  if (next.step !== 'done' && record !== null && isLate(record, new Date().toISOString()))
+    throw new Fault('TimeIsUp', `the upgrade stopped before ${next.member}, because its time ended at ${record.until}`);
+  return next;
+};
+
+/** Records that every member runs the hop's release. */
+export const recordHop: Handler<'recordHop'> = async (input) => {
+  const { execution, token, hop, reported } = input;
+  await renewLease(input);
+  const before = await ownRecord('upgrade', token);
+  // An earlier attempt of this task has finished the hop.
+  if (before.current === undefined) return { done: before.done.length };
+  const at = new Date().toISOString();
+  const record = withFinishedHop(before, hop, reported, at);
+  await writeOwnRecord(record);
+  const what = `every member runs etcd ${hop.to}`;
+  await audit(
+    { event: 'version', at, who: execution, what, why: `${hop.kind} from ${hop.from}`, after: reported },
+    `hop-${hop.to}`,
+  );
+  return { done: record.done.length };
+};
+
+/** Records the end of the upgrade and returns the report. */
+export const finishUpgrade: Handler<'finishUpgrade'> = async (input) => {
+  const { execution, token, abandoned } = input;
+  await renewLease(input);
+  if (abandoned && (await readUpgrade())?.token !== token) return nothingBegun();
+  const record = await ownRecord('upgrade', token);
+  const endedAt = record.endedAt ?? new Date().toISOString();
+  if (record.endedAt === undefined) {
+    await writeOwnRecord({ ...record, endedAt });
+    const what = `upgrade to ${record.to} ${abandoned ? 'abandoned' : 'ended'}`;
+    await audit(
+      { event: 'version', at: endedAt, who: execution, what, why: `upgrade from ${record.from}`, after: record.done },
+      `upgraded-${token}`,
+    );
+  }
+  const { from, to, beganAt, done } = record;
+  return { cluster: environment('CLUSTER'), from, to, beganAt, endedAt, abandoned, hops: done };
+};
+
+/** Report for an execution that took the lock, but failed before it recorded an upgrade. */
+function nothingBegun(): UpgradeReport {
+  const at = new Date().toISOString();
+  return { cluster: environment('CLUSTER'), from: '', to: '', beganAt: at, endedAt: at, abandoned: true, hops: [] };
+}
