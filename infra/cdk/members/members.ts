@@ -1,18 +1,18 @@
 /** The resources of the cluster in each region: Run Command document, role and Auto Scaling group. */
-
-import type { Stack } from 'aws-cdk-lib';
+import { Stack } from 'aws-cdk-lib';
 import type { AutoScalingGroup } from 'aws-cdk-lib/aws-autoscaling';
-import type { Role } from 'aws-cdk-lib/aws-iam';
+import { PolicyStatement, type Role } from 'aws-cdk-lib/aws-iam';
 import type { CfnDocument } from 'aws-cdk-lib/aws-ssm';
+import { oldNameTypes } from '#model/dns/oldNames.ts';
 import type { Capacity } from '../../../tasks/deploy/decide/groupSizes.ts';
 import { mostMembers } from '../../../tasks/regions/decide/regionLayout.ts';
 import { type CapacityProps, setCapacity } from '../customResources/capacity.ts';
 import type { AgentRelease } from '../customResources/deployment.ts';
 import { certifierName, namedArn } from '../names.ts';
+import { statementsForNames } from '../network/dns.ts';
 import type { Network } from '../network/network.ts';
 import type { Place } from '../settings/regions.ts';
 import type { Settings } from '../settings/settings.ts';
-import { grantForAdoption } from './adoptionPermissions.ts';
 import { grantToAgents } from './agentPermissions.ts';
 import { createCommandDocument } from './commandDocument.ts';
 import { createImage } from './image.ts';
@@ -63,4 +63,22 @@ export function createMembers(scope: Stack, { settings, resources, ...props }: M
 export function capacityOf({ regions, members }: Settings, desired: number, least: number): Capacity {
   if (regions === undefined) return { least: members, desired, most: members + 1 };
   return { least, desired, most: mostMembers + 1 };
+}
+
+/** Permissions of the agents for an adopted cluster. */
+function grantForAdoption(role: Role, { adopt, legacyNames }: Settings): void {
+  if (adopt?.secretArn !== undefined)
+    role.addToPolicy(new PolicyStatement({ actions: ['secretsmanager:GetSecretValue'], resources: [adopt.secretArn] }));
+  if (legacyNames === undefined) return;
+  const { domain, hostedZoneId: resourceName } = legacyNames;
+  const zone = Stack.of(role).formatArn({
+    service: 'route53',
+    region: '',
+    account: '',
+    resource: 'hostedzone',
+    resourceName,
+  });
+  const names = Object.keys(oldNameTypes).map((label) => `${label}.${domain}`);
+  for (const statement of statementsForNames(zone, names, Object.values(oldNameTypes), ['CREATE', 'UPSERT', 'DELETE']))
+    role.addToPolicy(statement);
 }

@@ -1,14 +1,16 @@
 /** Creates the stacks of one cluster. */
-import type { Environment, Stack, Stage } from 'aws-cdk-lib';
+import { CfnOutput, type Environment, Stack, type StackProps, type Stage } from 'aws-cdk-lib';
+import type { Construct } from 'constructs';
 import { Fault } from '#model/reports/faults.ts';
 import { stackNames } from '../names.ts';
 import { connectNetworks } from '../network/network.ts';
 import { refuseCopyAtHome, refuseOtherRegion } from '../settings/contradictions.ts';
 import type { TwoRegions } from '../settings/regions.ts';
+import type { Settings } from '../settings/settings.ts';
 import { ClusterStack, type ClusterStackProps } from './clusterStack.ts';
-import { CopyStack } from './copyStack.ts';
 import { PeeringStack } from './peeringStack.ts';
 import { SecondRegionStack } from './secondRegionStack.ts';
+import { createArchiveCopy } from './storage.ts';
 
 type Props = ClusterStackProps & { readonly env: Environment };
 type Stacks = readonly [home: ClusterStack, ...Stack[]];
@@ -77,4 +79,16 @@ export function environmentOf(looksUp: boolean): Environment {
     );
   }
   return { ...(account !== undefined && { account }), ...(region !== undefined && { region }) };
+}
+
+/**
+ * The stack with the copy of the archive in another region, from which a cluster can be created if the home region is
+ * lost.
+ */
+class CopyStack extends Stack {
+  constructor(scope: Construct, id: string, settings: Settings, props: StackProps) {
+    super(scope, id, { ...props, stackName: id, description: `etcd cluster ${settings.cluster}: copy of the archive` });
+    const { bucketName } = createArchiveCopy(this, settings);
+    new CfnOutput(this, 'ArchiveCopy', { value: bucketName, description: 'S3 bucket for the setting restoreFrom' });
+  }
 }

@@ -1,7 +1,13 @@
 /** `etcd-appliance logs`: shows the logs of agents, etcd and tasks, also of instances that are gone. */
 import { pipeline } from 'node:stream/promises';
-import { CloudWatchLogsClient } from '@aws-sdk/client-cloudwatch-logs';
-import { levels } from '#model/reports/logLines.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  CloudWatchLogsClient,
+  type FilteredLogEvent,
+  type FilterLogEventsRequest,
+  paginateFilterLogEvents,
+} from '@aws-sdk/client-cloudwatch-logs';
+import { levels, logGroupOf, logStreamPrefix, tasksLogGroupOf } from '#model/reports/logLines.ts';
 import { choice, name, reader, readOption, Wrong } from '../../../tasks/input/readers.ts';
 import { readTime } from '../../../tasks/input/timeReaders.ts';
 import { clusterOptions, clusterUsage, locationOf } from '../shared/clusterLocation.ts';
@@ -9,7 +15,6 @@ import { type Invocation, printing, say } from '../shared/invocation.ts';
 import { commandLine, valuesOf } from '../shared/options.ts';
 import { output, withCluster } from '../shared/outputs.ts';
 import { entryJson, entryOf, entryText } from './entries.ts';
-import { eventsSince, followEvents } from './read.ts';
 
 const usage = `Usage: ${commandLine('logs')} [options]
 
@@ -73,4 +78,41 @@ export function parse(args: readonly string[]): Invocation {
         return 0;
       }),
   };
+}
+
+type Events = AsyncGenerator<FilteredLogEvent, undefined>;
+
+/** Yields the events from a time on, oldest first. Only one page of each group is in memory. */
+async function* eventsSince(client: CloudWatchLogsClient, cluster: string, startTime: number): Events {
+  // Each group is sorted by time (API reference: FilterLogEvents).
+  async function* eventsOf(request: FilterLogEventsRequest): Events {
+    for await (const { events = [] } of paginateFilterLogEvents({ client }, { ...request, startTime })) yield* events;
+  }
+  const tasks = eventsOf({ logGroupName: tasksLogGroupOf(cluster) });
+  let task = (await tasks.next()).value;
+  for await (const event of eventsOf({ logGroupName: logGroupOf(cluster), logStreamNamePrefix: logStreamPrefix })) {
+    for (; task && Number(task.timestamp) <= Number(event.timestamp); task = (await tasks.next()).value) yield task;
+    yield event;
+  }
+  if (task) yield task;
+  yield* tasks;
+}
+
+const pollMs = 3_000;
+/** Agents send their lines in batches, so each poll reads this much of the past again. */
+const lateMs = 300_000;
+
+/** Continues without end. A line that arrives late follows newer ones. */
+async function* followEvents(client: CloudWatchLogsClient, cluster: string, startTime: number): Events {
+  const seen = new Map<string, number>();
+  for (let fromMs = startTime; ; await sleep(pollMs)) {
+    const nextMs = Math.max(fromMs, Date.now() - lateMs);
+    for await (const event of eventsSince(client, cluster, fromMs)) {
+      const [id, atMs] = [`${event.logStreamName} ${event.eventId}`, Number(event.timestamp)];
+      if (!seen.has(id)) yield event;
+      if (atMs >= nextMs) seen.set(id, atMs);
+    }
+    fromMs = nextMs;
+    for (const [id, atMs] of seen) if (atMs < fromMs) seen.delete(id);
+  }
 }

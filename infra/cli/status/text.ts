@@ -1,17 +1,17 @@
 /** Formats the status as text. Pure. */
-
 import type { UpgradeRecord } from '#model/record/record.ts';
 import { phaseText, verdictText } from '#model/reports/phase.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { alarmOf, healthReasons } from '#model/reports/reasons.ts';
 import type { Description } from '../../../agent/protocol.ts';
+import { stopText } from '../../../tasks/maintenance/decide/stops.ts';
+import { nextWindow } from '../../../tasks/maintenance/decide/window.ts';
+import { fixesAfter } from '../../cdk/members/revisions.ts';
 import { archiveState, bytesText, durationText, table } from '../shared/text.ts';
 import { clientLines } from './clients.ts';
 import { differences } from './dns.ts';
 import type { EndpointStatus, InstanceFacts, StatusFacts } from './facts.ts';
-import { maintenanceLines } from './maintenance.ts';
 import { isUnread, operating } from './problems.ts';
-import { rotationLines } from './rotation.ts';
 import { warningsOf } from './warnings.ts';
 
 const notKnown = 'not known';
@@ -137,4 +137,40 @@ function upgradeText({ from, to, beganAt, endedAt, current, done }: UpgradeRecor
   const hops = `${done.length} ${done.length === 1 ? 'hop' : 'hops'} done`;
   const now = current === undefined ? '' : `, ${current.from} to ${current.to} under way`;
   return `${from} to ${to}, started ${beganAt}, ${endedAt === undefined ? `${hops}${now}` : `ended ${endedAt}`}`;
+}
+
+/** This is no problem of the cluster, so the exit code stays. Agents of 1.0 do not report their user data. */
+function rotationLines(instances: readonly InstanceFacts[]): readonly string[] {
+  const behind = instances
+    .map(({ instanceId, agent }) => ({ instanceId, lacks: fixesAfter(agent?.userDataRevision ?? Infinity) }))
+    .filter(({ lacks }) => lacks.length > 0);
+  if (behind.length === 0) return [];
+  return [
+    `Launched by an earlier release: ${behind.map(({ instanceId }) => instanceId).join(', ')}`,
+    'Only RotateInstances brings these fixes (docs/upgrades.md#replacing-instances):',
+    ...new Set(behind.flatMap(({ lacks }) => lacks.map((fix) => `  ${fix}`))),
+    '',
+  ];
+}
+
+/** The cluster works in spite of these findings, so the exit code stays. */
+export function maintenanceLines({
+  maintenance,
+  maintenanceStop: stop,
+  at,
+}: Pick<StatusFacts, 'maintenance' | 'maintenanceStop' | 'at'>): readonly string[] {
+  if (maintenance === undefined) return [];
+  if (maintenance === null) return ["Maintenance: not checked yet. The command 'maintain --dry-run' checks now", ''];
+  const { checkedAt, window, pending } = maintenance;
+  const next = window && new Date(nextWindow(window, Date.parse(at)).startMs).toISOString().slice(0, 10);
+  const rows = [
+    ...(stop ? [['stopped', stopText(stop)]] : []),
+    ...pending.map(({ overdue, text }) => [overdue ? 'overdue' : 'pending', text]),
+  ];
+  return [
+    `Maintenance: ${window ? `window ${window} UTC, next on ${next}` : 'no window'}. Checked ${checkedAt}`,
+    ...table(rows),
+    rows.length === 0 ? '  nothing is pending' : '  docs/runbook.md#maintenance-pending',
+    '',
+  ];
 }

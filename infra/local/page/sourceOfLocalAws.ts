@@ -1,6 +1,8 @@
 /** Reads the cluster for the page, through the Step Functions API and the agents' status endpoints. */
 import type { EventEmitter } from 'node:events';
 import { get } from 'node:http';
+import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
+import { paginateListObjectsV2, S3Client, type S3ClientConfig } from '@aws-sdk/client-s3';
 import {
   DescribeExecutionCommand,
   DescribeStateMachineForExecutionCommand,
@@ -11,10 +13,13 @@ import {
   StartExecutionCommand,
   StopExecutionCommand,
 } from '@aws-sdk/client-sfn';
+import type { LockRecord } from '#model/record/record.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
 import { type Description, statusPort } from '../../../agent/protocol.ts';
-import { createBackups } from './backups.ts';
-import { lockReader } from './lock.ts';
+import { readItem } from '../../../tasks/aws/items.ts';
+import { listed } from '../../../tasks/aws/pages.ts';
+import { describeArchive } from '../../cli/backups/objects.ts';
+import { backupsText } from '../../cli/backups/text.ts';
 import { type InstanceFacts, memberView } from './members.ts';
 import type { Change, PageSource, StatesCalls } from './source.ts';
 import { upkeepView } from './upkeep.ts';
@@ -127,4 +132,47 @@ function fetchText(url: string, deadlineMs: number): Promise<string> {
       );
     });
   });
+}
+
+/**
+ * @param outputs of the stack; empty during the deployment
+ * @returns null if the lock was never taken, undefined if it cannot be read
+ */
+function lockReader(
+  client: DynamoDBClientConfig,
+  outputs: () => Readonly<Record<string, string>>,
+): () => Promise<LockRecord | null | undefined> {
+  const table = new DynamoDBClient(client);
+  return async () => {
+    const { TableName, ClusterName: cluster } = outputs();
+    if (TableName === undefined || cluster === undefined) return undefined;
+    return readItem(table, TableName, cluster, 'lock').catch(() => undefined);
+  };
+}
+
+interface Backups {
+  /**
+   * Returns the keys of the first thousand objects, which begin with the oldest backup; none if the bucket cannot be
+   * read.
+   */
+  oldest(): Promise<readonly string[]>;
+  /** Returns the output of `npm run backups`. */
+  text(): Promise<string>;
+}
+
+/** @param outputs of the stack; empty during the deployment */
+function createBackups(client: S3ClientConfig, outputs: () => Readonly<Record<string, string>>): Backups {
+  const s3 = new S3Client({ ...client, forcePathStyle: true });
+  return {
+    async oldest() {
+      const { BucketName: Bucket } = outputs();
+      if (Bucket === undefined) return [];
+      const pages = paginateListObjectsV2({ client: s3 }, { Bucket, Prefix: 'base/' });
+      return listed(pages, (page) => page.Contents?.flatMap(({ Key }) => Key ?? []), 1_000).catch(() => []);
+    },
+    async text() {
+      const { BucketName } = outputs();
+      return BucketName === undefined ? backupsText([]) : describeArchive(s3, BucketName);
+    },
+  };
 }

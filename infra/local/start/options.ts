@@ -1,13 +1,13 @@
 /** The options of `npm start`, checked before anything starts. */
 import { minors } from '#model/versions/versions.ts';
-import { choice, readOption, whole } from '../../../tasks/input/readers.ts';
+import { choice, nearest, readOption, whole } from '../../../tasks/input/readers.ts';
 import { duration } from '../../../tasks/input/timeReaders.ts';
 import { release } from '../../../tasks/input/versionReaders.ts';
 import { layoutRefusal } from '../../../tasks/regions/decide/regionLayout.ts';
+import { settingsFromContext } from '../../cdk/settings/settings.ts';
 import { defaultDataFolder } from '../../cli/shared/clusterLocation.ts';
 import { refusal, valuesOf } from '../../cli/shared/options.ts';
-import type { SettingValues } from './localUse.ts';
-import { parseAssignments, parseUnset } from './settingOptions.ts';
+import { localUseOf, type SettingValues, settingsUsed } from './localUse.ts';
 
 /** The options that were given. The data folder, cdk.json or the defaults determine the others. */
 export interface StartOptions {
@@ -152,4 +152,45 @@ function tls(values: { readonly tls?: boolean; readonly 'no-tls'?: boolean }): {
 function dataFolder(text: string | undefined): string {
   if (text === '') throw refusal('--data is empty; give the name of a folder');
   return text ?? defaultDataFolder;
+}
+
+const prefix = 'etcd-appliance.';
+
+/**
+ * Parses `NAME=VALUE` as `cdk -c etcd-appliance.NAME=VALUE` does. The last value of a name applies.
+ * @returns the values, unchecked; null stands for the default
+ * @throws Fault `InvalidInput`
+ */
+function parseAssignments(assignments: readonly string[]): SettingValues {
+  const context = assignments.map((assignment) => {
+    const [, name, value] = /^([^=]+)=(.*)$/s.exec(assignment) ?? [];
+    if (name === undefined) throw refusal(`--set is '${assignment}'; allowed: NAME=VALUE, such as quotaMiB=4096`);
+    return [prefix + localName('--set', name), value?.trim() === 'null' ? null : value];
+  });
+  return settingsFromContext(Object.fromEntries(context));
+}
+
+/**
+ * @param set the result of `parseAssignments`
+ * @throws Fault `InvalidInput`
+ */
+function parseUnset(names: readonly string[], set: SettingValues): readonly string[] {
+  return names.map((given) => {
+    const name = localName('--unset', given);
+    if (name in set) throw refusal(`--set and --unset both name ${name}; give one of them`);
+    if (localUseOf(name) !== 'creation') return name;
+    throw refusal(`--unset names ${name}, which cdk.json only sets for a new cluster; create one with --fresh`);
+  });
+}
+
+function localName(option: string, given: string): string {
+  const name = given.trim().replace(/^etcd-appliance\./, '');
+  const use = localUseOf(name);
+  if (use !== undefined && use !== 'never') return name;
+  const why = use === undefined ? 'is not a setting' : 'only applies on AWS';
+  const allowed = settingsUsed('always', 'creation', 'option').toSorted();
+  const near = use === undefined ? nearest(name, allowed) : null;
+  throw refusal(
+    `${option} names ${name}, which ${why}; ${near ? `did you mean ${near}?` : `allowed: ${allowed.join(', ')}`}`,
+  );
 }

@@ -9,12 +9,10 @@
  */
 import { randomUUID } from 'node:crypto';
 import { AwsError, type LocalContext, type Service } from '../wire/service.ts';
-import { type AutoScalingOptions, createCapacity } from './capacity.ts';
-import type { Group } from './group.ts';
-import { hookOperations } from './hookOperations.ts';
-import { type HookInput, hookFrom } from './hooks.ts';
+import { type AutoScalingOptions, type Capacity, createCapacity } from './capacity.ts';
+import { type Group, type ScalingProcess, scalingProcesses } from './group.ts';
+import { actionResults, type HookInput, hookFrom, type LifecycleAction, oneOf } from './hooks.ts';
 import { autoScalingOperations } from './operations.ts';
-import { processOperations } from './processes.ts';
 
 export interface AutoScaling extends Service {
   createGroup(group: Omit<Group, 'arn' | 'deleting'>): Group;
@@ -73,4 +71,74 @@ export function createAutoScaling(context: LocalContext, options: AutoScalingOpt
       capacity.lifecycle.hooks.put(`${group}/${hook.name}`, hook);
     },
   };
+}
+
+interface ActionInput {
+  readonly AutoScalingGroupName?: string;
+  readonly LifecycleHookName?: string;
+  readonly LifecycleActionToken?: string;
+  readonly InstanceId?: string;
+}
+
+/** The operations for lifecycle actions. */
+function hookOperations(capacity: Capacity): Service['operations'] {
+  const { lifecycle } = capacity;
+  return {
+    CompleteLifecycleAction: (input: ActionInput & { LifecycleActionResult?: string }) => {
+      const result = oneOf('LifecycleActionResult', input.LifecycleActionResult, actionResults);
+      lifecycle.complete(actionFor(capacity, input), result, 'by CompleteLifecycleAction');
+    },
+    RecordLifecycleActionHeartbeat: (input: ActionInput) => lifecycle.heartbeat(actionFor(capacity, input)),
+  };
+}
+
+/** @throws AwsError if there is no such action or it has ended */
+function actionFor({ lifecycle, find }: Capacity, input: ActionInput): LifecycleAction {
+  const { name: group } = find(input.AutoScalingGroupName ?? '');
+  const { LifecycleHookName: hook = '', LifecycleActionToken: token, InstanceId: instanceId } = input;
+  if (lifecycle.hooks.get(`${group}/${hook}`) === null)
+    throw new AwsError('ValidationError', `No Lifecycle Hook found with name ${hook} in group ${group}`);
+  const found = lifecycle
+    .actions()
+    .find(
+      (action) =>
+        action.group === group &&
+        action.hook === hook &&
+        (token === undefined ? action.instanceId === instanceId : action.token === token),
+    );
+  if (found !== undefined) return found;
+  const whose = token === undefined ? `instance ID ${instanceId ?? ''}` : `token ${token}`;
+  throw new AwsError('ValidationError', `No active Lifecycle Action found with ${whose}`);
+}
+
+interface ProcessesInput {
+  readonly AutoScalingGroupName?: string;
+  /** Absent or empty for all processes. */
+  readonly ScalingProcesses?: readonly string[];
+}
+
+/** Suspends and resumes the processes of a group. */
+function processOperations({ groups, find, reconcile }: Capacity): Service['operations'] {
+  return {
+    SuspendProcesses: (input: ProcessesInput) => {
+      const group = find(input.AutoScalingGroupName ?? '');
+      const before = group.suspendedProcesses ?? [];
+      const reason = `User suspended at ${new Date().toISOString()}`;
+      const added = chosen(input)
+        .filter((process) => before.every(({ name }) => name !== process))
+        .map((name) => ({ name, reason }));
+      groups.put(group.name, { ...group, suspendedProcesses: [...before, ...added] });
+    },
+    ResumeProcesses: (input: ProcessesInput) => {
+      const group = find(input.AutoScalingGroupName ?? '');
+      const resumed = chosen(input);
+      const suspendedProcesses = (group.suspendedProcesses ?? []).filter(({ name }) => !resumed.includes(name));
+      groups.put(group.name, { ...group, suspendedProcesses });
+      void reconcile();
+    },
+  };
+}
+
+function chosen({ ScalingProcesses }: ProcessesInput): readonly ScalingProcess[] {
+  return ScalingProcesses?.map((name) => oneOf('ScalingProcesses', name, scalingProcesses)) ?? scalingProcesses;
 }

@@ -4,8 +4,7 @@ import { AwsError, type LocalContext, type Service } from '../../wire/service.ts
 import { type DescribeInput, describing } from '../describing.ts';
 import { tagAttributes } from '../filters.ts';
 import { type Peering, type Peerings, requestedState, sideIn, statusOf, toApi } from './peerings.ts';
-import type { Vpc, Vpcs } from './records.ts';
-import { requestedTags, type TagSpecification } from './tagSpecifications.ts';
+import type { Tags, Vpc, Vpcs } from './records.ts';
 
 export interface PeeringParts {
   readonly vpcs: Vpcs;
@@ -107,4 +106,21 @@ function requireStatus(peering: Peering, allowed: readonly string[]): void {
   if (allowed.includes(status)) return;
   const message = `The VPC peering connection ${peering.peeringId} is ${status}, not ${allowed.join(' or ')}.`;
   throw new AwsError('InvalidStateTransition', message);
+}
+
+interface TagSpecification {
+  readonly ResourceType?: string;
+  readonly Tags?: readonly { readonly Key?: string; readonly Value?: string }[];
+}
+
+/** @throws AwsError if the tags are for another resource type */
+function requestedTags(specifications: readonly TagSpecification[] = [], type: string): Tags {
+  const other = specifications.find(({ ResourceType }) => ResourceType !== type);
+  if (other !== undefined)
+    throw new AwsError(
+      'InvalidParameterValue',
+      `'${other.ResourceType}' is not a valid taggable resource type for this operation.`,
+    );
+  const tags = specifications.flatMap((one) => one.Tags ?? []);
+  return Object.fromEntries(tags.map(({ Key = '', Value = '' }) => [Key, Value]));
 }
