@@ -1,9 +1,9 @@
 /** Sends an application 20 writes a second, whether or not it has answered the earlier ones. */
+import { startOpenLoop } from '../../infra/local/rehearse/openLoop.ts';
 import { eventually } from '../cluster/support/cluster.ts';
 import type { Application } from './application.ts';
 
 const everyMs = 50;
-/** A write that is later is left out, so that a pause of this process causes no burst. */
 const longestDelayMs = 250;
 
 /** Times are milliseconds since 1970. */
@@ -25,28 +25,20 @@ export interface Load {
 
 export function startLoad(application: Application): Load {
   const sent: { readonly sentAt: number; readonly ended: Promise<Write> }[] = [];
-  const { mostOpen = Number.POSITIVE_INFINITY } = application;
-  let open = 0;
-  let dueAt = Date.now();
 
-  function send(): void {
-    const [key, sentAt] = [`write-${sent.length}`, Date.now()];
-    open++;
+  function send(number: number): Promise<Write> {
+    const key = `write-${number}`;
+    const sentAt = Date.now();
     const failure = application.write(key).then(
       () => null,
       ({ message }: Error) => message,
     );
-    const ended = failure.then((error) => {
-      open--;
-      return { key, sentAt, endedAt: Date.now(), error };
-    });
+    const ended = failure.then((error) => ({ key, sentAt, endedAt: Date.now(), error }));
     sent.push({ sentAt, ended });
+    return ended;
   }
-  const timer = setInterval(() => {
-    dueAt = Math.max(dueAt, Date.now() - longestDelayMs);
-    for (; dueAt <= Date.now() && open < mostOpen; dueAt += everyMs) send();
-  }, everyMs / 2);
-  application.host.closing.addEventListener('abort', () => clearInterval(timer));
+  const { mostOpen, host } = application;
+  const loop = startOpenLoop({ everyMs, longestDelayMs, mostOpen, signal: host.closing }, send);
 
   const writes = (from = 0, to = Number.POSITIVE_INFINITY) =>
     Promise.all(sent.filter(({ sentAt }) => sentAt >= from && sentAt < to).map(({ ended }) => ended));
@@ -55,7 +47,7 @@ export function startLoad(application: Application): Load {
     application,
     writes,
     async stop() {
-      clearInterval(timer);
+      await loop.stop();
       const acknowledged = (await writes()).filter(({ error }) => error === null).map(({ key }) => key);
       const stored = await eventually('the application lists its keys', application.stored);
       const { watched } = application;

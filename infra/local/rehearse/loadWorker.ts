@@ -1,11 +1,11 @@
 /** The thread of a load (load.ts): starts the writes and records their results. */
 import dns, { type LookupOptions } from 'node:dns';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import type { TlsIdentity } from '../../../agent/clients/http.ts';
 import { write } from './kv.ts';
 import { type Attempt, type FromLoad, type LoadOptions, type LoadTarget, loadFolder, type ToLoad } from './load.ts';
+import { startOpenLoop } from './openLoop.ts';
 
 const timeoutMs = 5_000;
 const stateIntervalMs = 250;
@@ -18,7 +18,6 @@ const began = performance.now();
 const now = () => performance.now() - began;
 const attempts: Attempt[] = [];
 const acknowledged: string[] = [];
-const underWay = new Set<Promise<void>>();
 let offered = 0;
 let failed = 0;
 let cut = 0;
@@ -69,22 +68,12 @@ function longestGapMs(): number {
   return Math.max(longestMs, (stoppedAtMs ?? now()) - lastAckMs);
 }
 
-/** Starts all writes that are due by the clock, so that a late timer does not lower the rate. */
-async function offer(): Promise<void> {
-  for (let next = now(); stoppedAtMs === null; next += everyMs) {
-    await sleep(Math.max(0, next - now()));
-    if (stoppedAtMs !== null) return;
-    const done: Promise<void> = attempt().finally(() => underWay.delete(done));
-    underWay.add(done);
-  }
-}
-
 async function stop(): Promise<void> {
   if (stoppedAtMs !== null) return;
   longestMs = longestGapMs();
   stoppedAtMs = now();
   const record = { beganAtMs, lastedMs: stoppedAtMs, attempts };
-  await Promise.all([offering, ...underWay]);
+  await loop.stop();
   clearInterval(stateTimer);
   send({ result: { offered, failed, cut, longestGapMs: longestMs, acknowledged, record } });
   parentPort?.close();
@@ -99,7 +88,7 @@ const stateTimer = setInterval(sendState, stateIntervalMs);
 parentPort?.on('message', (message: ToLoad) => {
   if ('stop' in message) return void stop();
   target = aimedAt(message.target);
-  void Promise.all(underWay).then(() => send({ aimed: message.aim }));
+  void loop.settled().then(() => send({ aimed: message.aim }));
 });
-const offering = offer();
+const loop = startOpenLoop({ everyMs }, attempt);
 sendState();

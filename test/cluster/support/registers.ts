@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { expect } from 'vitest';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
+import { startOpenLoop } from '../../../infra/local/rehearse/openLoop.ts';
 import { isAll } from '../../inAll.ts';
 import { conflictInWords, conflicts } from '../../linearizability/check.ts';
 import type { Operation, Outcome } from '../../linearizability/history.ts';
@@ -66,18 +67,16 @@ export function startRegisters({
 }: RegistersOptions): Registers {
   const history: Operation[] = [];
   const unacknowledged: { readonly sentAtMs: number; readonly why: string }[] = [];
-  const pending = new Set<Promise<unknown>>();
   const random = seeded(1);
   // Unique, so that all keys are empty at first.
   const client = randomUUID().slice(0, 8);
   const now = performance.now.bind(performance);
   const began = now();
-  let count = 0;
 
-  async function operation(): Promise<void> {
+  async function operation(number: number): Promise<void> {
     const kind = random.chance(shareOfPuts) ? 'put' : 'get';
     const key = `register-${client}-${Math.floor((now() - began) / sliceMs)}-${random.below(keysAtOnce)}`;
-    const value = String(++count);
+    const value = String(number + 1);
     const all = await addresses();
     if (all.length > 0) await recorded(kind, key, value, random.pick(all));
   }
@@ -112,16 +111,10 @@ export function startRegisters({
     await Promise.all(Array.from({ length: finalReadsAtOnce }, reader));
   }
 
-  const timer = setInterval(() => {
-    const done: Promise<void> = operation().finally(() => pending.delete(done));
-    pending.add(done);
-  }, everyMs);
-  const halt = () => clearInterval(timer);
-  cluster.closing.addEventListener('abort', halt);
+  const loop = startOpenLoop({ everyMs, longestDelayMs: everyMs, signal: cluster.closing }, operation);
   return {
     async stop(members) {
-      halt();
-      await Promise.all(pending);
+      await loop.stop();
       const counts = { ok: 0, unknown: 0, failed: 0 };
       for (const { outcome } of history) counts[outcome]++;
       const changes = leaderChanges(cluster);

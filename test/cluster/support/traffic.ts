@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
+import { startOpenLoop } from '../../../infra/local/rehearse/openLoop.ts';
 import type { TestCluster } from './cluster.ts';
 
 export interface TrafficOptions {
@@ -38,8 +39,6 @@ export function startTraffic({
 }: TrafficOptions): Traffic {
   const acknowledged: string[] = [];
   const failed: string[] = [];
-  const pending = new Set<Promise<void>>();
-  let count = 0;
 
   async function operation(key: string, first: number): Promise<void> {
     const deadline = Date.now() + operationMs;
@@ -60,16 +59,12 @@ export function startTraffic({
     failed.push(`${key}: ${last}`);
   }
 
-  const timer = setInterval(() => {
-    const done: Promise<void> = operation(`traffic-${++count}`, count).finally(() => pending.delete(done));
-    pending.add(done);
-  }, everyMs);
-  cluster.closing.addEventListener('abort', () => clearInterval(timer));
+  const pace = { everyMs, longestDelayMs: everyMs, signal: cluster.closing };
+  const loop = startOpenLoop(pace, (number) => operation(`traffic-${number + 1}`, number + 1));
   return {
     acknowledged,
     async stop() {
-      clearInterval(timer);
-      await Promise.all(pending);
+      await loop.stop();
       return { acknowledged, failed };
     },
   };
