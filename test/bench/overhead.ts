@@ -1,22 +1,22 @@
-/** What clients notice of the agents: the same etcd processes with running and with stopped agents, in turns. */
+/** What clients notice of a defragmentation and a join, against the same etcd processes with stopped agents. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { callEtcd } from '../../agent/clients/etcd/etcdCall.ts';
 import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
-import { hashAt } from '../../agent/clients/etcd/etcdHash.ts';
 import { createdCluster, type TestCluster } from '../cluster/support/cluster.ts';
 import { audited } from '../cluster/support/fragmented.ts';
 import { updateGroup } from '../cluster/support/group.ts';
-import { itemOf, putItem, setInRecord } from '../cluster/support/record.ts';
+import { itemOf, setInRecord } from '../cluster/support/record.ts';
 import { errorsOf, startGoLoad, type TimedRequest } from '../goLoad/load.ts';
+import { quantilesOf, until } from './latency.ts';
 import { printHeader } from './operation.ts';
 import { agentPids, cpuSeconds, etcdPids, mostMiB } from './processes.ts';
+import { withoutAgents } from './scheduling.ts';
 
 /** With its key, such a value takes 10 KiB of the database. */
 export const largeValue = { bytes: 10_000, perMiB: 102.4 };
 const load = { rate: 200, reads: true };
 /** For the connections of a new client, and for agents that were stopped. */
 const warmUpMs = 2_000;
-const givenUpAfterMs = 300_000;
 
 interface Scene {
   readonly cluster: TestCluster;
@@ -31,10 +31,6 @@ interface Period {
 }
 
 const periods: readonly Period[] = [
-  { name: 'after the writes', run: (scene) => Promise.all([archived(scene), sleep(scene.seconds * 1_000)]) },
-  { name: 'idle', run: ({ seconds }) => sleep(seconds * 1_000) },
-  { name: 'backup', run: backUp },
-  { name: 'comparison', run: compare },
   { name: 'defragmentation', prepare: fragment, run: defragment },
   { name: 'join', run: join },
 ];
@@ -45,6 +41,7 @@ export async function reportOverhead(version: string, sizes: readonly number[], 
     const cluster = await createdCluster({ members: 3, etcd: version, tls: true, settings });
     try {
       await fill(cluster, size);
+      await archived({ cluster, version, seconds });
       await measure({ cluster, version, seconds });
     } finally {
       await cluster.close();
@@ -78,7 +75,7 @@ async function measure(scene: Scene): Promise<void> {
     printRow(name, requests, (cpuSeconds(agents) - cpu).toFixed(1), mostMiB(agents, 'VmHWM'));
     // Four members are another cluster.
     if (run === join) continue;
-    bare.push(...(await during(cluster, () => withoutAgents(agents, () => sleep((seconds / 3) * 1_000)))));
+    bare.push(...(await during(cluster, () => withoutAgents(cluster, () => sleep((seconds / 3) * 1_000)))));
   }
   printRow('agents stopped, between these', bare, 0, 0);
 }
@@ -92,24 +89,10 @@ async function during(cluster: TestCluster, work: () => Promise<unknown>): Promi
   return (await client.stop()).filter(({ atMs }) => atMs >= fromMs && atMs < toMs);
 }
 
-export function withoutAgents<T>(agents: readonly number[], work: () => Promise<T>): Promise<T> {
-  for (const pid of agents) process.kill(pid, 'SIGSTOP');
-  return work().finally(() => {
-    for (const pid of agents) process.kill(pid, 'SIGCONT');
-  });
-}
-
 function printRow(name: string, requests: readonly TimedRequest[], ...more: readonly (string | number)[]): void {
-  const times = requests.map(({ tookMs }) => tookMs).sort((a, b) => a - b);
-  const quantiles = [0.5, 0.99, 0.999, 1].map((share) => times[Math.ceil(share * times.length) - 1]?.toFixed(1));
-  const cells = [name, Math.round(times.length / load.rate), ...quantiles, errorsOf(requests).length, ...more];
+  const quantiles = quantilesOf(requests).map((ms) => ms.toFixed(1));
+  const cells = [name, Math.round(requests.length / load.rate), ...quantiles, errorsOf(requests).length, ...more];
   process.stdout.write(`| ${cells.join(' | ')} |\n`);
-}
-
-/** Polls only the record, and rarely: a request for an agent's status would be load of its own. */
-async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  for (const endMs = Date.now() + givenUpAfterMs; !(await holds()); await sleep(1_000))
-    if (Date.now() > endMs) throw new Error(`${what}: not within ${givenUpAfterMs / 1_000} s`);
 }
 
 async function membersOf({ cluster, version }: Scene) {
@@ -128,18 +111,6 @@ async function archived(scene: Scene): Promise<void> {
     // Agents check every 10 s whether a backup is due.
     return calmRounds > 11;
   });
-}
-
-async function backUp({ cluster }: Scene): Promise<void> {
-  const at = new Date().toISOString();
-  await putItem(cluster, { cluster: cluster.outputs.ClusterName, item: 'backup-request', at });
-  await until('a backup', async () => ((await itemOf(cluster, 'backup'))?.last?.at ?? '') >= at);
-}
-
-/** Makes the calls of the leader's agent, whose own comparison cannot be requested. */
-async function compare(scene: Scene): Promise<void> {
-  for (const member of await membersOf(scene)) await hashAt(member, 0, member.timeoutMs);
-  await sleep(5_000);
 }
 
 async function fragment(scene: Scene): Promise<void> {

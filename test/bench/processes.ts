@@ -11,10 +11,25 @@ export async function etcdPids(cluster: TestCluster): Promise<number[]> {
   return (await cluster.members()).flatMap(({ status }) => status?.etcd.pid ?? []);
 }
 
-/** Returns the sum of their user and system times, which Linux counts in hundredths. */
+/** Returns the processes that the main thread of this one has started. */
+export function childrenOf(pid: number): number[] {
+  return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number);
+}
+
+/** Returns the sum of their user and system times, with those of their ended children. Linux counts hundredths. */
 export function cpuSeconds(pids: readonly number[]): number {
-  const times = pids.flatMap((pid) => readFileSync(`/proc/${pid}/stat`, 'utf8').split(' ').slice(13, 15));
+  const times = pids.flatMap((pid) => statOf(pid).split(' ').slice(13, 17));
   return times.reduce((sum, time) => sum + Number(time), 0) / 100;
+}
+
+/** Is empty for a process that has ended. */
+function statOf(pid: number): string {
+  try {
+    return readFileSync(`/proc/${pid}/stat`, 'utf8');
+  } catch (error) {
+    if (['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code ?? '')) return '';
+    throw error;
+  }
 }
 
 /** Returns the memory of the largest one: resident, at its peak, or without mapped files. */

@@ -10,6 +10,7 @@ import { reportDelay, reportRecovery } from './archive.ts';
 import { reportArchiveCost, reportSnapshots } from './archiveCost.ts';
 import { reportAudit } from './audit.ts';
 import { bootBare } from './bare.ts';
+import { reportLatencyOfClients } from './latency.ts';
 import { median } from './median.ts';
 import { measureMemory } from './memory.ts';
 import { emulateReplacement, oldWaitsSeconds } from './oldProcedure.ts';
@@ -28,15 +29,20 @@ const { values } = parseArgs({
     upgrades: { type: 'string', default: '3.4.15:3.5.36,2.3.8:3.0.17' },
     adoptions: { type: 'string', default: '2.3.8:5,3.4.15:5' },
     sizes: { type: 'string' },
-    seconds: { type: 'string', default: '30' },
+    seconds: { type: 'string', default: '60' },
+    members: { type: 'string', default: '3' },
+    weights: { type: 'string', default: 'equal,ec2' },
     hours: { type: 'string', default: '1,10' },
-    only: { type: 'string', default: 'boot,replace,upgrade,regions,archive,adopt,memory,tuning,overhead,audit' },
+    only: {
+      type: 'string',
+      default: 'boot,replace,upgrade,regions,archive,adopt,memory,tuning,latency,overhead,audit',
+    },
     help: { type: 'boolean', short: 'h', default: false },
   },
 });
 
 const usage = `Usage: npm run bench -- [--etcd X.Y.Z] [--rounds N] [--memory-minutes N] [--upgrades FROM:TO,...]
-                        [--sizes MIB,...] [--seconds N] [--hours N,...] [--adoptions X.Y.Z:MEMBERS,...] [--only boot,replace,upgrade,regions,archive,adopt,memory,tuning,overhead,audit]
+                        [--sizes MIB,...] [--seconds N] [--members N] [--weights equal,ec2] [--hours N,...] [--adoptions X.Y.Z:MEMBERS,...] [--only boot,replace,upgrade,regions,archive,adopt,memory,tuning,latency,overhead,audit]
 
   boot     from nothing to every member healthy, 1, 3 and 5 members, beside a script that starts the same etcd processes
   replace  every instance replaced under 100 writes a second: RotateInstances beside the predecessor's procedure
@@ -48,8 +54,9 @@ const usage = `Usage: npm run bench -- [--etcd X.Y.Z] [--rounds N] [--memory-min
   adopt    AdoptCluster (2.3.8:5,3.4.15:5) under 100 writes a second, beside a rotation by the predecessor; 15 minutes each
   memory   the agent after so many minutes (0: left out), beside a Node process with an HTTP server
   tuning   throughput and memory of one member with tuneMemory and separateHttpPort, while 1,000 MiB are written
-  overhead latency of etcd's Go client with and without agents, with 100 and 1,000 MiB of data: idle for --seconds, and
-           during a backup, a comparison of data, a defragmentation and a join
+  latency  latency of etcd's Go client with 1,000 MiB on the disk, and each stall with its cause: an unbroken period of at
+           least --seconds with a backup, a compaction and a comparison for each of --weights, and one without agents
+  overhead the same latency during a defragmentation and a join, with 100 and 1,000 MiB of data
   audit    top and history for --hours (1,10) of 1,000 writes a second, beside a download of the same objects
 `;
 
@@ -75,9 +82,22 @@ async function main(): Promise<void> {
   if (only.includes('audit')) await reportAudit(values.hours.split(',').map(Number));
   if (only.includes('tuning')) await reportTuning(values.etcd, sizes('1000'));
   if (only.includes('overhead')) await reportOverhead(values.etcd, sizes('100,1000'), Number(values.seconds));
+  // Last, because it lowers the CPU weight of this process.
+  if (only.includes('latency')) await reportStalls();
 }
 
 const sizes = (usual: string) => (values.sizes ?? usual).split(',').map(Number);
+
+async function reportStalls(): Promise<void> {
+  if (!['equal', 'ec2', 'equal,ec2'].includes(values.weights))
+    throw new Error(`--weights is '${values.weights}'; allowed: equal, ec2, or equal,ec2`);
+  const [sizeMiB = 0, ...others] = sizes('1000');
+  // The lower weight stays with this process and all that it starts.
+  if (others.length > 0) throw new Error('latency measures one size in a run; give --sizes a single number');
+  const weights = values.weights.split(',').map((weight) => weight === 'ec2');
+  const [members, seconds] = [Number(values.members), Number(values.seconds)];
+  await reportLatencyOfClients({ version: values.etcd, members, sizeMiB, seconds, weights });
+}
 
 function upgrades(): readonly Way[] {
   return values.upgrades.split(',').map((way) => {

@@ -3,8 +3,9 @@ import { hashAt } from '../../agent/clients/etcd/etcdHash.ts';
 import { createdCluster } from '../cluster/support/cluster.ts';
 import { startGoLoad } from '../goLoad/load.ts';
 import { printHeader } from './operation.ts';
-import { largeValue, withoutAgents } from './overhead.ts';
-import { agentPids, cpuSeconds, etcdPids, mostMiB } from './processes.ts';
+import { largeValue } from './overhead.ts';
+import { cpuSeconds, etcdPids, mostMiB } from './processes.ts';
+import { withoutAgents } from './scheduling.ts';
 
 const variants = [{ tuneMemory: false }, { tuneMemory: true }, { tuneMemory: true, separateHttpPort: true }];
 
@@ -27,7 +28,7 @@ async function measure(version: string, size: number, settings: (typeof variants
     ];
     const load = await startGoLoad(cluster, { keys: count, count, bytes: largeValue.bytes });
     const beganMs = Date.now();
-    return await withoutAgents(agentPids(cluster), async () => {
+    return await withoutAgents(cluster, async () => {
       await load.ended;
       const speed = [Math.round((1_000 * count) / (Date.now() - beganMs)), cpuSeconds(pids)];
       // Maps the whole database, as each comparison and compaction does.
