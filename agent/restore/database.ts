@@ -1,5 +1,5 @@
 /**
- * Reads buckets of the v3 database of a stopped etcd, which needs no user. The format is that of bbolt, the same
+ * Reads buckets of etcd's v3 database from its file, which needs no user and no lock. The format is that of bbolt, the same
  * from etcd 3.0 to 3.7 (go.etcd.io/bbolt: internal/common/{meta,page,bucket}.go). All numbers are little-endian.
  */
 import { closeSync, fstatSync, fsyncSync, openSync, readSync, writeSync } from 'node:fs';
@@ -41,35 +41,83 @@ export function valuesIn(database: string, bucket: string): readonly BucketValue
   return [...eachValueIn(database, bucket)];
 }
 
-/** As `valuesIn`, for a bucket of any size: it holds one page of values at a time. */
-export function* eachValueIn(database: string, bucket: string): Generator<BucketValue> {
+/**
+ * As `valuesIn`, for a bucket of any size: it holds one page of values at a time. If etcd commits meanwhile, the values
+ * continue after the last key, as they are in the new commit.
+ * @param after only later keys are returned
+ */
+export function* eachValueIn(database: string, bucket: string, after?: Buffer): Generator<BucketValue> {
   const file = openSync(database, 'r');
-  const read = (at: number, length: number): Placed => {
-    const bytes = Buffer.alloc(length);
-    if (readSync(file, bytes, 0, length, at) < length) throw new Error(`${database} is cut short`);
-    return { bytes, at };
-  };
   try {
-    const first = read(0, metaBytes).bytes;
-    if (first.readUInt32LE(16) !== magic) throw new Error(`${database} is no database of etcd`);
-    const pageBytes = first.readUInt32LE(24);
-    const [meta] = [first, read(pageBytes, metaBytes).bytes]
-      .filter(isIntact)
-      .sort((one, other) => Number(other.readBigUInt64LE(64) - one.readBigUInt64LE(64)));
-    if (meta === undefined) throw new Error(`${database} is damaged`);
-    const page = (id: bigint) => {
-      const at = Number(id) * pageBytes;
-      return read(at, (1 + read(at, headBytes).bytes.readUInt32LE(12)) * pageBytes);
-    };
-    const found = [...valuesBelow(page(meta.readBigUInt64LE(32)), page)].find(({ key }) => String(key) === bucket);
-    if (found === undefined) return;
-    const root = found.value.readBigUInt64LE(0);
-    // A small bucket has its only page in its value.
-    const inline = { bytes: found.value.subarray(headBytes), at: found.at + headBytes };
-    yield* valuesBelow(root === 0n ? inline : page(root), page);
+    for (let last = after, isComplete = false; !isComplete; )
+      try {
+        for (const value of valuesOf(newestCommit(file, database), bucket, last)) {
+          last = value.key;
+          yield value;
+        }
+        isComplete = true;
+      } catch (error) {
+        if (!(error instanceof Outdated)) throw error;
+      }
   } finally {
     closeSync(file);
   }
+}
+
+/** etcd has committed again, so a page may have been reused. */
+class Outdated extends Error {}
+
+interface Commit {
+  readonly root: bigint;
+  /** @throws Outdated */
+  readonly page: (id: bigint) => Placed;
+}
+
+/**
+ * bbolt changes no page of the newest commit. The next commit overwrites the other meta page, and only the one after it
+ * can reuse these pages (db.go: beginRWTx; tx.go: writeMeta). So a page is valid if that meta page is unchanged after
+ * the read.
+ */
+function newestCommit(file: number, database: string): Commit {
+  const read = (at: number, length: number): Buffer => {
+    const bytes = Buffer.allocUnsafe(length);
+    if (readSync(file, bytes, 0, length, at) < length) throw new Error(`${database} is cut short`);
+    return bytes;
+  };
+  const first = read(0, metaBytes);
+  if (first.readUInt32LE(16) !== magic) throw new Error(`${database} is no database of etcd`);
+  const pageBytes = first.readUInt32LE(24);
+  const second = read(pageBytes, metaBytes);
+  const [meta] = [first, second]
+    .filter(isIntact)
+    .sort((one, other) => Number(other.readBigUInt64LE(64) - one.readBigUInt64LE(64)));
+  if (meta === undefined) throw new Error(`${database} is damaged`);
+  const [other, otherAt] = meta === first ? [second, pageBytes] : [first, 0];
+  const pages = Number(meta.readBigUInt64LE(56));
+  const readValid = (at: number, length: number): Buffer => {
+    const bytes = read(at, length);
+    if (!read(otherAt, metaBytes).equals(other)) throw new Outdated();
+    return bytes;
+  };
+  return {
+    root: meta.readBigUInt64LE(32),
+    page(id) {
+      const at = Number(id) * pageBytes;
+      const bytes = readValid(at, pageBytes);
+      const further = bytes.readUInt32LE(12);
+      if (further > pages) throw new Error(`the database is damaged at byte ${at}`);
+      return { bytes: further === 0 ? bytes : readValid(at, (1 + further) * pageBytes), at };
+    },
+  };
+}
+
+function* valuesOf({ root, page }: Commit, bucket: string, after?: Buffer): Generator<BucketValue> {
+  const found = [...leavesBelow(page(root), page)].flat().find(({ key }) => String(key) === bucket);
+  if (found === undefined) return;
+  const id = found.value.readBigUInt64LE(0);
+  // A small bucket has its only page in its value.
+  const inline = { bytes: found.value.subarray(headBytes), at: found.at + headBytes };
+  for (const values of leavesBelow(id === 0n ? inline : page(id), page, after)) yield* values;
 }
 
 /**
@@ -99,21 +147,30 @@ function isIntact(meta: Buffer): boolean {
   return [...meta.subarray(16, 72)].reduce(step, 0xcbf29ce484222325n) === meta.readBigUInt64LE(72);
 }
 
-/** An element of a branch has its page at 8. One of a leaf has the key's offset at 4, and the sizes at 8 and 12. */
-function* valuesBelow({ bytes, at }: Placed, page: (id: bigint) => Placed): Generator<BucketValue> {
+/**
+ * Yields the values of each leaf. An element of a branch has the offset and size of its first key at 0 and 4, and its
+ * page at 8. One of a leaf has the key's offset at 4, and the sizes at 8 and 12.
+ */
+function* leavesBelow({ bytes, at }: Placed, page: Commit['page'], after?: Buffer): Generator<readonly BucketValue[]> {
   const kind = bytes.readUInt16LE(8);
-  const elements = Array.from({ length: bytes.readUInt16LE(10) }, (_, index) => (1 + index) * headBytes);
+  const elements: number[] = [];
+  for (let index = 1, count = bytes.readUInt16LE(10); index <= count; index++) elements.push(index * headBytes);
   if (kind === pageKinds.branch) {
-    for (const one of elements) yield* valuesBelow(page(bytes.readBigUInt64LE(one + 8)), page);
+    const keyOf = (one: number) =>
+      bytes.subarray(one + bytes.readUInt32LE(one)).subarray(0, bytes.readUInt32LE(one + 4));
+    const from = after === undefined ? 0 : elements.findLastIndex((one) => keyOf(one).compare(after) <= 0);
+    for (const [index, one] of elements.slice(Math.max(from, 0)).entries())
+      yield* leavesBelow(page(bytes.readBigUInt64LE(one + 8)), page, index === 0 ? after : undefined);
     return;
   }
   if (kind !== pageKinds.leaf) throw new Error(`the database is damaged at byte ${at}`);
-  yield* elements.map((one) => {
+  const values = elements.map((one) => {
     const key = one + bytes.readUInt32LE(one + 4);
     const value = key + bytes.readUInt32LE(one + 8);
     const end = value + bytes.readUInt32LE(one + 12);
     return { key: bytes.subarray(key, value), value: bytes.subarray(value, end), at: at + value };
   });
+  yield after === undefined ? values : values.filter(({ key }) => key.compare(after) > 0);
 }
 
 export interface Lease {
