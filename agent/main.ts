@@ -30,6 +30,7 @@ async function main(args: readonly string[]): Promise<number> {
   if (verb === 'install' && payload !== undefined && rest.length === 0) return install(payload);
   // Only for the agent itself.
   if (verb === 'restore' && payload === undefined) return restore();
+  if (verb === 'hash' && payload === undefined) return hash();
   process.stderr.write(usage);
   return 2;
 }
@@ -54,6 +55,14 @@ async function install(version: string): Promise<number> {
 async function restore(): Promise<number> {
   const { restoreForAgent } = await import('./restore/restoreProcess.ts');
   await restoreForAgent(agentEnvironment(process.env));
+  // The standard input is still open.
+  process.exit(0);
+}
+
+async function hash(): Promise<number> {
+  const { hashForAgent } = await import('./duties/upkeep/fileHash/hashProcess.ts');
+  // Writes to a pipe are synchronous on Linux.
+  print(`${JSON.stringify(await hashForAgent())}\n`);
   // The standard input is still open.
   process.exit(0);
 }

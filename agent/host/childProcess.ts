@@ -3,6 +3,7 @@
  * Node's largest compiler, which saves memory and slows long computations (`nodeOptions` in the user data).
  */
 import { spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
 import { createAws } from '../clients/aws/aws.ts';
 import { createMetadata } from '../clients/aws/metadata.ts';
 import type { Download } from './bucket.ts';
@@ -20,25 +21,47 @@ export class ChildFailed extends Error {
   }
 }
 
+export interface ChildOptions {
+  /** It gets the lowest priority for the CPU. */
+  readonly inBackground?: boolean;
+  /** It is killed after this time. */
+  readonly timeoutMs?: number;
+}
+
 /**
  * @param input a line for its standard input, which stays open until the child ends
+ * @returns its standard output
  * @throws ChildFailed
  */
-export function runChild(args: readonly string[], input = ''): Promise<void> {
-  const program = process.argv[1] ?? '';
+export function runChild(args: readonly string[], input = '', options: ChildOptions = {}): Promise<string> {
+  // `os.setPriority` would change only one thread.
+  const priority = options.inBackground ? ['nice', '-n', '19'] : [];
+  const [command = '', ...words] = [...priority, process.execPath, process.argv[1] ?? '', ...args];
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [program, ...args], { stdio: ['pipe', 'ignore', 'pipe'] });
-    let stderr = '';
+    const child = spawn(command, words, { timeout: options.timeoutMs, killSignal: 'SIGKILL' });
+    let [stdout, stderr] = ['', ''];
+    child.stdout.on('data', (chunk: Buffer) => (stdout += chunk));
     child.stderr.on('data', (chunk: Buffer) => (stderr = (stderr + chunk).slice(-4_000)));
     // The child has ended, and says why.
     child.stdin.on('error', () => {});
     child.stdin.write(`${input}\n`);
     child.once('error', reject);
     child.once('close', (code, signal) => {
-      if (code === 0) resolve();
+      if (code === 0) resolve(stdout);
       else reject(new ChildFailed(stderr.trim() || `${args[0]} failed: ${signal ?? `exit ${code}`}`, code));
     });
   });
+}
+
+/** Returns the line that the agent has sent to this child. From then on, the child exits with the agent. */
+export async function inputOfChild(): Promise<string> {
+  const lines = createInterface({ input: process.stdin });
+  const line = await new Promise<string>((resolve, reject) => {
+    lines.once('line', resolve);
+    lines.once('close', () => reject(new Error('only the agent runs this command')));
+  });
+  lines.once('close', () => process.exit(1));
+  return line;
 }
 
 export interface ChildAccess {

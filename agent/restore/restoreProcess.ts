@@ -1,7 +1,6 @@
 /** Restores a member in a child process: the checksums of 100 MiB take minutes in the agent's own. */
-import { createInterface } from 'node:readline';
 import type { StoredData } from '#model/record/dormant.ts';
-import { accessOfChild, ChildFailed, runChild } from '../host/childProcess.ts';
+import { accessOfChild, ChildFailed, inputOfChild, runChild } from '../host/childProcess.ts';
 import type { AgentEnvironment } from '../host/layout.ts';
 import { type NewCluster, prepareNewCluster } from './newCluster.ts';
 import { NotLoaded } from './runAlone.ts';
@@ -21,23 +20,18 @@ export type RestoreMember = (stored: StoredData | null, member: NewCluster) => P
 
 const damagedExit = 3;
 
-export const restoreByChild: RestoreMember = (stored, member) =>
-  runChild(['restore'], JSON.stringify({ stored, member } satisfies Restore)).catch((error: Error) => {
+export const restoreByChild: RestoreMember = async (stored, member) => {
+  await runChild(['restore'], JSON.stringify({ stored, member } satisfies Restore)).catch((error: Error) => {
     throw error instanceof ChildFailed && error.exitCode === damagedExit ? new NotLoaded(error.message) : error;
   });
+};
 
 /**
  * Runs the restore that the agent requests on the standard input. Exits with the agent, because the next one writes to
  * the same folder.
  */
 export async function restoreForAgent(environment: AgentEnvironment): Promise<void> {
-  const lines = createInterface({ input: process.stdin });
-  const line = await new Promise<string>((resolve, reject) => {
-    lines.once('line', resolve);
-    lines.once('close', () => reject(new Error('only the agent runs this command')));
-  });
-  lines.once('close', () => process.exit(1));
-  const { stored, member } = JSON.parse(line) as Restore;
+  const { stored, member } = JSON.parse(await inputOfChild()) as Restore;
   const content = stored && (await openStored(stored, (await accessOfChild(environment)).download));
   try {
     await (content === null ? prepareNewCluster(member) : restoreStored(content, member));

@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
 import type { BackupRecord } from '#model/data/backups.ts';
+import type { HashAnswer, HashRequest } from '#model/data/hashRequests.ts';
 import type { RecordedData } from '#model/data/memberData.ts';
 import type { RevisionsRecord } from '#model/data/revisions.ts';
 import type { ArchiveRecord } from '#model/formats/archive.ts';
@@ -198,6 +199,14 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
     readData: () => get('data'),
     async writeData(data: RecordedData): Promise<void> {
       await put('data', data);
+    },
+    readHashRequest: () => get('hash-request'),
+    async writeHashRequest(request: Fields<HashRequest>): Promise<void> {
+      await put('hash-request', request);
+    },
+    readHash: (member: string) => get(`hash#${member}`),
+    async writeHash(answer: Fields<HashAnswer>): Promise<void> {
+      await put(`hash#${instanceId}`, answer);
     },
     readDataReplacement: () => get('data-replacement'),
     /**

@@ -1,50 +1,72 @@
 /** Compares the data of all voters at one revision. */
 
-import { type DataVerdict, dataVerdict, type HashedMember, notComparable } from '#model/data/memberData.ts';
+import {
+  type DataHash,
+  type DataVerdict,
+  dataVerdict,
+  differentReleases,
+  type HashedMember,
+  notComparable,
+} from '#model/data/memberData.ts';
 import type { AgreedData } from '#model/formats/archive.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { hashAt } from '../../clients/etcd/etcdHash.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { AgentContext } from '../context.ts';
 import type { ClusterState, ReadClusterView } from '../view/clusterView.ts';
-import { peerOf } from '../view/peers.ts';
+import { type Peer, peerOf } from '../view/peers.ts';
 
 export interface DataComparison {
   readonly result: DataVerdict;
   /** The majority's data; null if there is none, or only one member. */
   readonly agreed: AgreedData | null;
-  /** Milliseconds that the slowest member needed for its hash. */
+  /** Milliseconds that the slowest member needed for `HashKV`. */
   readonly slowestMs: number;
 }
 
-export type CompareData = (
-  seen: Pick<ClusterState, 'members' | 'peers' | 'agreedVoters'>,
-  clock: Clock,
-) => Promise<DataComparison>;
+type Compared = Pick<ClusterState, 'members' | 'peers' | 'agreedVoters'>;
+export type CompareData = (seen: Compared, clock: Clock) => Promise<DataComparison>;
+
+export interface ComparisonPlan extends Pick<Compared, 'agreedVoters'> {
+  /** Every member that answers has it. */
+  readonly revision: number;
+  readonly voters: readonly {
+    readonly memberId: string;
+    /** null for a foreign member, which has no agent. */
+    readonly instanceId: string | null;
+    /** X.Y.Z; null: unknown. */
+    readonly version: string | null;
+    /** null if it does not answer. */
+    readonly peer: Peer | null;
+  }[];
+}
 
 const callTimeoutMs = 1_500;
 /** Enough for a database of 16 GiB that has to be read from the volume. */
 const hashTimeoutMs = 120_000;
 
-/**
- * Queries one member at a time, since a member serves no requests while it computes its hash. Members that do not
- * answer are not counted.
- */
-export const compareData: CompareData = async ({ members, peers, agreedVoters }, clock) => {
-  const voters = members
-    .filter(({ isLearner }) => !isLearner)
-    .map(({ id, peerUrls }) => ({ memberId: id, peer: peerOf(peers, { peerUrls }) }));
-  const [only, ...others] = voters;
+/** Compares with etcd's own `HashKV`. Members that do not answer are not counted. */
+export const compareData: CompareData = async (seen, clock) => {
+  const plan = await planComparison(seen);
+  return 'result' in plan ? plan : compareAsPlanned(plan, clock);
+};
+
+export function withoutVerdict(reason: string): DataComparison {
+  return { result: { verdict: 'unknown', reason }, agreed: null, slowestMs: 0 };
+}
+
+/** Returns the comparison itself if it needs no hashes. */
+export async function planComparison(seen: Compared): Promise<ComparisonPlan | DataComparison> {
+  const { members, peers, agreedVoters = [] } = seen;
+  const listed = members.filter(({ isLearner }) => !isLearner).map((one) => ({ ...one, peer: peerOf(peers, one) }));
+  const [only, ...others] = listed;
   if (only !== undefined && others.length === 0)
-    return {
-      result: { verdict: 'majority', revision: 0, agreeing: [only.memberId], odd: [] },
-      agreed: null,
-      slowestMs: 0,
-    };
-  const reason = notComparable(voters.flatMap(({ peer }) => peer?.version ?? []));
-  if (reason !== null) return { result: { verdict: 'unknown', reason }, agreed: null, slowestMs: 0 };
+    return { result: { verdict: 'majority', revision: 0, agreeing: [only.id], odd: [] }, agreed: null, slowestMs: 0 };
+  const versions = listed.flatMap(({ peer }) => peer?.version ?? []);
+  const reason = notComparable(versions) ?? differentReleases(versions);
+  if (reason !== null) return withoutVerdict(reason);
   const revisions = await Promise.all(
-    voters.map(({ peer }) =>
+    listed.map(({ peer }) =>
       peer === undefined
         ? null
         : createEtcdClient({ ...peer, timeoutMs: callTimeoutMs })
@@ -52,15 +74,33 @@ export const compareData: CompareData = async ({ members, peers, agreedVoters },
             .catch(() => null),
     ),
   );
-  const revision = Math.min(...revisions.filter((one) => one !== null));
+  const known = revisions.filter((one) => one !== null);
+  if (known.length === 0) return withoutVerdict('no voter has reported its revision');
+  const voters = listed.map(({ id, name, foreign, peer = null }, index) => ({
+    memberId: id,
+    instanceId: foreign ? null : name,
+    version: peer?.version ?? null,
+    peer: revisions[index] === null ? null : peer,
+  }));
+  return { revision: Math.min(...known), voters, agreedVoters };
+}
+
+/**
+ * Queries one member at a time, since a member serves no requests while it computes its hash.
+ * @param known hashes by member id. These members are not queried
+ */
+export async function compareAsPlanned(
+  { revision, voters, agreedVoters }: ComparisonPlan,
+  clock: Clock,
+  known: ReadonlyMap<string, DataHash> = new Map(),
+): Promise<DataComparison> {
   const hashed: HashedMember[] = [];
   let slowestMs = 0;
-  for (const [index, { memberId, peer }] of voters.entries()) {
+  for (const { memberId, version, peer } of voters) {
     const beganAtMs = clock.monotonicMs();
-    const isReachable = peer !== undefined && revisions[index] !== null;
-    const hash = isReachable ? await hashAt(peer, revision, hashTimeoutMs).catch(() => null) : null;
+    const hash = known.get(memberId) ?? (await (peer && hashAt(peer, revision, hashTimeoutMs).catch(() => null)));
     slowestMs = Math.max(slowestMs, clock.monotonicMs() - beganAtMs);
-    hashed.push({ memberId, version: peer?.version ?? null, hash });
+    hashed.push({ memberId, version, hash });
   }
   const result = dataVerdict(revision, hashed, agreedVoters);
   const agreeing = result.verdict === 'majority' ? result.agreeing[0] : undefined;
@@ -71,7 +111,7 @@ export const compareData: CompareData = async ({ members, peers, agreedVoters },
       .appliedIndex()
       .catch(() => null));
   return { result, agreed: hash && index ? { ...hash, revision, index } : null, slowestMs };
-};
+}
 
 const freshForMs = 60_000;
 

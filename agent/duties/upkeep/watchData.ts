@@ -1,9 +1,10 @@
 /**
- * Compares the members' data regularly, records which members differ, and reports them. Runs in the leader's
- * agent.
+ * Compares the members' data regularly, records which members differ, and reports them. The leader's agent
+ * does that. The others hash their database files for it.
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import { hashFileFromBytes } from '#model/data/hashRequests.ts';
 import {
   comparisonIntervalMs,
   confirmations,
@@ -19,7 +20,9 @@ import { logChanges } from '../../host/log.ts';
 import type { DifferingData } from '../../protocol.ts';
 import type { AgentContext } from '../context.ts';
 import type { ClusterState } from '../view/clusterView.ts';
-import { type CompareData, compareData } from './compareData.ts';
+import { type CompareData, compareData, type DataComparison } from './compareData.ts';
+import { createHashAnswering } from './fileHash/answerRequests.ts';
+import { type CompareFiles, compareFiles } from './fileHash/compareFiles.ts';
 
 export interface DataWatch {
   /**
@@ -46,7 +49,11 @@ const blindAfterMs = 3_600_000;
 const heading = 'members-hold-different-data';
 const nothing: RecordedData = { findings: [], agreedVoters: [] };
 
-export function createDataWatch(context: AgentContext, compare: CompareData = compareData): DataWatch {
+export function createDataWatch(
+  context: AgentContext,
+  compare: CompareData = compareData,
+  compareByFiles: CompareFiles = compareFiles,
+): DataWatch {
   const { record, readClusterView, reports, log, clock } = context;
   let state: DataWatch['state'] = null;
   let agreed: AgreedData | null = null;
@@ -54,22 +61,29 @@ export function createDataWatch(context: AgentContext, compare: CompareData = co
   let comparedAtMs = 0;
   /** The settings at the last comparison, if it has left no doubt. A large database then waits longer. */
   let calm: ClusterState['settings'] | null = null;
+  /**
+   * How long the last comparison of files has taken. It misses damage to what it has already read, so the next one ends
+   * within an interval of its beginning.
+   */
+  let filesMs = 0;
+  const answerHashRequest = createHashAnswering(context);
   const logChange = logChanges(log);
 
   function stop(): void {
     [state, agreed, calm] = [null, null, null];
     nextAtMs = null;
+    filesMs = 0;
     reports.set('data', []);
   }
 
   async function round(databaseBytes: number): Promise<void> {
     const now = clock.monotonicMs();
     if (nextAtMs !== null && now < nextAtMs) return;
-    if (calm !== null && now < comparedAtMs + comparisonIntervalMs(calm, databaseBytes)) return;
+    if (calm !== null && now < comparedAtMs + comparisonIntervalMs(calm, databaseBytes) - filesMs) return;
     const { seen } = await readClusterView();
     if (seen === null) return;
     const everyMs = seen.settings.compareDataSeconds * 1000;
-    await (nextAtMs === null ? takeOver(seen, everyMs, now) : compareAndRecord(seen, everyMs, now));
+    await (nextAtMs === null ? takeOver(seen, everyMs, now) : compareAndRecord(seen, databaseBytes, now));
   }
 
   /** Reports what the previous leader has found, and schedules the first comparison. */
@@ -81,11 +95,22 @@ export function createDataWatch(context: AgentContext, compare: CompareData = co
     report(found, null, members, now);
   }
 
-  async function compareAndRecord(seen: ClusterState, everyMs: number, now: number): Promise<void> {
+  /** Compares, and schedules the next comparison. etcd itself confirms a known difference, or its end. */
+  async function compareNow(seen: ClusterState, databaseBytes: number): Promise<DataComparison> {
+    const byFiles = databaseBytes >= hashFileFromBytes && state?.odd.length === 0 && state.split.length === 0;
+    const [everyMs, beganMs] = [seen.settings.compareDataSeconds * 1000, clock.monotonicMs()];
+    const comparison = await (byFiles ? compareByFiles(context, seen, databaseBytes) : compare(seen, clock));
+    const { slowestMs, result } = comparison;
+    filesMs = byFiles && result.verdict === 'majority' && result.odd.length === 0 ? clock.monotonicMs() - beganMs : 0;
+    const afterHashMs = slowestMs < noticedMs ? 0 : pausePerHash * slowestMs;
+    nextAtMs = clock.monotonicMs() + Math.max(everyMs - 2 * filesMs, afterHashMs);
+    return comparison;
+  }
+
+  async function compareAndRecord(seen: ClusterState, databaseBytes: number, now: number): Promise<void> {
     const { members, version } = seen;
-    const { result, slowestMs, agreed: found } = await compare(seen, clock);
+    const { result, slowestMs, agreed: found } = await compareNow(seen, databaseBytes);
     agreed = found;
-    nextAtMs = clock.monotonicMs() + Math.max(everyMs, slowestMs < noticedMs ? 0 : pausePerHash * slowestMs);
     // A planned pause is no time without a result.
     if (now - comparedAtMs >= blindAfterMs && calm !== null) comparedAtMs = now;
     if (result.verdict !== 'unknown' || notComparable([version]) !== null) comparedAtMs = now;
@@ -122,7 +147,11 @@ export function createDataWatch(context: AgentContext, compare: CompareData = co
   }
 
   return {
-    round: async (leads, databaseBytes = 0) => (leads ? round(databaseBytes) : stop()),
+    round(leads, databaseBytes = 0) {
+      if (leads) return round(databaseBytes);
+      stop();
+      return answerHashRequest(databaseBytes);
+    },
     get state() {
       return state;
     },

@@ -51,8 +51,8 @@ export function dataVerdict(
   agreedVoters: readonly string[] = [],
 ): DataVerdict {
   const answers = voters.flatMap(({ hash, ...voter }) => (hash === null ? [] : [{ ...voter, ...hash }]));
-  const releases = new Set(voters.flatMap(({ version }) => version ?? []));
-  if (releases.size > 1) return unknown(`the members run different releases: ${[...releases].sort().join(', ')}`);
+  const different = differentReleases(voters.flatMap(({ version }) => version ?? []));
+  if (different !== null) return unknown(different);
   const compactions = new Set(answers.map(({ compactRevision }) => compactRevision));
   if (compactions.size > 1) return unknown('the members are being compacted');
   const byHash = Map.groupBy(answers, ({ hash }) => hash);
@@ -69,9 +69,15 @@ export function dataVerdict(
   return unknown(`${answers.length} of ${voters.length} voters returned a hash`);
 }
 
+/** Returns which releases the members run, as a clause; null if all run the same. */
+export function differentReleases(versions: readonly string[]): string | null {
+  const releases = [...new Set(versions)].sort();
+  return releases.length > 1 ? `the members run different releases: ${releases.join(', ')}` : null;
+}
+
 /**
- * Returns the milliseconds between two comparisons that find no difference. A member serves no requests while it reads
- * its database, so the interval grows with its size, and the share of delayed requests stays the same.
+ * Returns the milliseconds between two comparisons that find no difference. Each reads the whole database, so the
+ * interval grows with its size, and their share of the CPU and the disk stays the same.
  */
 export function comparisonIntervalMs(settings: ClusterSettings, databaseBytes: number): number {
   const [everyMs, { compareDataMiB }] = [settings.compareDataSeconds * 1000, laterSettingsOf(settings)];

@@ -4,6 +4,7 @@
  */
 
 import type { BackupRecord, BackupRequestRecord, RestoreTestItem } from '../data/backups.ts';
+import type { HashAnswer, HashRequest } from '../data/hashRequests.ts';
 import type { DataRecord, DataReplacement } from '../data/memberData.ts';
 import type { RevisionsRecord } from '../data/revisions.ts';
 import type { ArchiveRecord } from '../formats/archive.ts';
@@ -89,6 +90,8 @@ export interface Items {
   agentRelease: AgentReleaseRecord;
   /** The members whose data differs from the majority. Written by the leader's agent. */
   data: DataRecord;
+  /** The revision at which the agents hash their database files for a comparison. Written by the leader's agent. */
+  'hash-request': HashRequest;
   /** The last member that was replaced because of its data. Written by that member's agent. */
   'data-replacement': DataReplacement;
   /** Whether auth has been on, and the users, roles and permissions of that time. Written by agents and the command `users`. */
@@ -109,6 +112,8 @@ export interface Items {
   [instance: `started#${string}`]: StartedRecord;
   /** When its agent last ran, the progress of its etcd, and the services that it lacks. Written by its agent. */
   [instance: `presence#${string}`]: PresenceRecord;
+  /** The hash of its database file for the last comparison. Written by its agent. */
+  [instance: `hash#${string}`]: HashAnswer;
   /** When it last reported that it is leaving. Written by its agent. */
   [instance: `leaving#${string}`]: { readonly at: string };
   /** The end of its raft log while there is no leader. Written by its agent. */

@@ -1,47 +1,23 @@
 /** Members with different data: the agents compare hashes, report a difference, and replace the member that differs. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createEtcdMembership } from '../../../agent/clients/etcd/etcdMembership.ts';
-import { processOf, startTimeOf } from '../../../agent/host/processes.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { createdCluster, eventually, statusOf, type TestCluster, within } from '../support/cluster.ts';
 import { leaderFirst, type Member, rejoined, settled } from '../support/group.ts';
 import { pause } from '../support/instanceFaults.ts';
 import { layoutOf } from '../support/instanceFiles.ts';
 import { itemOf, setInRecord } from '../support/record.ts';
+import { damage, right } from './damagedValue.ts';
 
 const etcd = '3.5.36';
-const [right, wrong] = ['balance=100', 'balance=900'];
 let cluster: TestCluster;
 
 beforeAll(async () => {
   cluster = await createdCluster({ members: 3, etcd, settings: { compareDataSeconds: 1 } });
 });
 afterAll(() => cluster?.close());
-
-/** Changes a value in a member's database while the agent is stopped. bbolt has no checksum for such pages. */
-async function damage({ instanceId, address, status }: Member): Promise<void> {
-  const layout = layoutOf(cluster, instanceId);
-  const [agent, pid] = [processOf(join(layout.run, 'agent.pid')), status?.etcd.pid];
-  if (agent === null || !pid) throw new Error(`${instanceId} has no agent or no etcd`);
-  process.kill(agent.pid, 'SIGSTOP');
-  try {
-    process.kill(pid, 'SIGKILL');
-    await eventually('etcd has ended', async () => startTimeOf(pid) === null);
-    const file = join(layout.dataDir, 'member/snap/db');
-    const database = readFileSync(file, 'latin1');
-    if (!database.includes(right)) throw new Error(`${right} is not in the database yet`);
-    writeFileSync(file, database.replaceAll(right, wrong), 'latin1');
-  } finally {
-    process.kill(agent.pid, 'SIGCONT');
-  }
-  await within(
-    60_000,
-    `${instanceId} returns the wrong value`,
-    async () => (await read(address, etcd, 'account').catch(() => null)) === wrong,
-  );
-}
 
 async function written(): Promise<readonly [Member, Member, Member]> {
   const members = await settled(cluster, 3);
@@ -74,7 +50,7 @@ test('the agents only report a difference without a majority, and upload and rep
   const [away, sound, odd] = await written();
   const fault = await pause(cluster.localAws, away.instanceId);
   try {
-    await damage(odd);
+    await damage(cluster, odd, etcd);
     const text = await reports(/hold different data/);
     expect(text).toContain(sound.instanceId);
     expect(text).toContain(odd.instanceId);
@@ -99,7 +75,7 @@ test('a leader with different data transfers the leadership, and the agents repl
     return members.every(({ status }) => agreedVoters.includes(status?.member?.id ?? ''));
   });
   const odd = members.find(({ status }) => !status?.member?.isLeader) as Member;
-  await damage(odd);
+  await damage(cluster, odd, etcd);
   const [leader] = leaderFirst(await settled(cluster, 3));
   const here = createEtcdMembership({ address: leader.address, version: etcd, timeoutMs: 10_000 });
   await here.moveLeader(odd.status?.member?.id ?? '');

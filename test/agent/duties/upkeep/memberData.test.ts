@@ -97,9 +97,15 @@ const texts = () => reports.all().map(({ text }) => text);
 
 describe('the agent of the leader', () => {
   let watch: DataWatch;
+  let files: { begunAtMs: number[]; takeMs: number };
   beforeEach(() => {
     const clock = { monotonicMs: () => world.nowMs };
-    watch = createDataWatch(contextWith({ record, readClusterView, reports, clock }), compare);
+    files = { begunAtMs: [], takeMs: 0 };
+    watch = createDataWatch(contextWith({ record, readClusterView, reports, clock }), compare, async () => {
+      files.begunAtMs.push(world.nowMs);
+      world.nowMs += files.takeMs;
+      return { result: world.result, agreed: null, slowestMs: 0 };
+    });
   });
   async function until(ms: number, leads = true, bytes = 0): Promise<void> {
     for (; world.nowMs < ms; world.nowMs += 5_000) await watch.round(leads, bytes);
@@ -112,13 +118,20 @@ describe('the agent of the leader', () => {
     expect([world.writes, texts(), watch.state]).toEqual([0, [], { odd: [], split: [] }]);
   });
 
-  test('compares a large database less often, but confirms a difference as soon as in a small one', async () => {
+  test('compares the files of a large database less often, but etcd confirms a difference as soon as in a small one', async () => {
     const bytes = 500 * 1024 ** 2;
     world.result = same;
     await until(400_000, true, bytes);
     world.result = oddC;
     await until(750_000, true, bytes);
-    expect(world.comparisons).toEqual([15_000, 315_000, 615_000, 675_000, 735_000]);
+    expect(files.begunAtMs).toEqual([15_000, 315_000, 615_000]);
+    expect(world.comparisons).toEqual([675_000, 735_000]);
+  });
+
+  test('ends a comparison of files within an interval of the beginning of the one before', async () => {
+    [world.result, files.takeMs] = [same, 40_000];
+    await until(600_000, true, 500 * 1024 ** 2);
+    expect(files.begunAtMs).toEqual([15_000, 275_000, 535_000]);
   });
 
   test('waits a whole minute if the previous leader found a difference', async () => {
