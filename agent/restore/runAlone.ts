@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { clientPort } from '#model/dns/addresses.ts';
 import { buildEtcdArguments, type TlsFiles } from '#model/process/arguments.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
-import { authRefusal, callByGrpc } from '../clients/etcd/etcdCall.ts';
+import { authRefusal, callEtcd } from '../clients/etcd/etcdCall.ts';
 import { exchange, type TlsIdentity } from '../clients/http.ts';
 import { etcdVariables } from '../host/etcdProcess.ts';
 
@@ -92,7 +92,7 @@ async function answersReads(address: string, { version, secure }: StoppedMember)
   try {
     const answer = await (secure === undefined
       ? exchange({ ...request, timeoutMs: callTimeoutMs })
-      : callByGrpc({ address, version, path: '/kv/range', body, credentials: secure, timeoutMs: callTimeoutMs }));
+      : callEtcd({ address, version, path: '/kv/range', body, credentials: secure, timeoutMs: callTimeoutMs }));
     return answer.status === 200 || authRefusal.test(answer.body);
   } catch {
     return false;

@@ -13,7 +13,7 @@ import {
   type UserChange,
 } from '#model/users/userChanges.ts';
 import { requireSuccess } from './etcdAnswers.ts';
-import { callByGrpc, type EtcdCall } from './etcdCall.ts';
+import { callEtcd, type EtcdCall } from './etcdCall.ts';
 import { parseMetric, readMetricsPage } from './etcdMetrics.ts';
 import { authenticate } from './etcdUsers.ts';
 
@@ -49,7 +49,7 @@ const readsAtOnce = 16;
 export function createEtcdAuth(target: Pick<EtcdCall, 'address' | 'version' | 'credentials'>): EtcdAuth {
   async function call<Answer>(method: string, body: object = {}): Promise<Partial<Answer>> {
     const path = `/auth/${method}`;
-    return requireSuccess(await callByGrpc({ ...target, path, body, timeoutMs }), path) as Partial<Answer>;
+    return requireSuccess(await callEtcd({ ...target, path, body, timeoutMs }), path) as Partial<Answer>;
   }
 
   async function list(): Promise<Pick<EtcdUsers, 'users' | 'roles'>> {

@@ -55,9 +55,6 @@ export async function callEtcd(call: EtcdCall): Promise<HttpAnswer> {
   }
 }
 
-/** The same, for callers that name the protocol. */
-export { callEtcd as callByGrpc };
-
 /**
  * Calls anonymously: while auth is on, every request is rejected. The gateway's clients can block the call. Throws like
  * `callEtcd`.

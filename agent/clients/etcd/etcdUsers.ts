@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { commonNames } from '#model/security/certificates.ts';
 import { requireSuccess } from './etcdAnswers.ts';
-import { callByGrpc, type EtcdCall, type EtcdCredentials } from './etcdCall.ts';
+import { callEtcd, type EtcdCall, type EtcdCredentials } from './etcdCall.ts';
 
 type Target = Pick<EtcdCall, 'address' | 'version' | 'credentials'>;
 
@@ -12,7 +12,7 @@ const timeoutMs = 3_000;
 
 /** Returns a token for further calls. Throws etcd's message. */
 export async function authenticate(target: Target, user: string, password: string): Promise<string> {
-  const answer = await callByGrpc({ ...target, path: '/auth/authenticate', body: { name: user, password }, timeoutMs });
+  const answer = await callEtcd({ ...target, path: '/auth/authenticate', body: { name: user, password }, timeoutMs });
   return String(requireSuccess(answer, `the user ${user}`).token);
 }
 
@@ -30,6 +30,6 @@ export async function deleteAgentUser(target: Target, credentials: EtcdCredentia
 }
 
 async function change(target: Target, credentials: EtcdCredentials, path: string, body: object, done?: RegExp) {
-  const answer = await callByGrpc({ ...target, credentials, path, body, timeoutMs });
+  const answer = await callEtcd({ ...target, credentials, path, body, timeoutMs });
   if (!done?.test(answer.body)) requireSuccess(answer, `the user ${name}`);
 }

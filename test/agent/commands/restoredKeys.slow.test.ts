@@ -93,7 +93,7 @@ describe.each(isAll ? ['3.4.15', '3.5.36', '3.7.4'] : ['3.5.36'])('etcd %s', (ve
 
   test('a value is compared that is too large for the gateway of older releases', async () => {
     const large = { key: base64('large'), value: Buffer.alloc(5_000_000).toString('base64') };
-    requireSuccess(await calls.callByGrpc({ ...place, path: '/kv/put', body: large, timeoutMs: 30_000 }), 'put');
+    requireSuccess(await calls.callEtcd({ ...place, path: '/kv/put', body: large, timeoutMs: 30_000 }), 'put');
     expect((await readKey(place, large.key))?.value === large.value).toBe(true);
   });
 

@@ -1,6 +1,6 @@
 /** A client that knows the address of every instance at once, without DNS, and writes there in a loop. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { callByGrpc } from '../../../agent/clients/etcd/etcdCall.ts';
+import { callEtcd } from '../../../agent/clients/etcd/etcdCall.ts';
 import type { TlsIdentity } from '../../../agent/clients/http.ts';
 import { etcd as version } from './archive.ts';
 import { allInstances, eventually, type TestCluster } from './cluster.ts';
@@ -21,7 +21,7 @@ export function keepWritingAs(cluster: TestCluster, identity: TlsIdentity, key: 
   async function put({ instanceId, address }: { instanceId: string; address: string }): Promise<void> {
     const body = { key: Buffer.from(key).toString('base64') };
     const call = { address, version, path: '/kv/put', body, credentials: { identity }, timeoutMs: 10_000 };
-    const answer = await callByGrpc(call).catch(() => null);
+    const answer = await callEtcd(call).catch(() => null);
     const { code = 0, message = 'ok' } = JSON.parse(answer?.body ?? '{}');
     // gRPC's CANCELLED and UNAVAILABLE: the member starts or stops.
     if (answer === null || [1, 14].includes(code) || /stopped/.test(message)) return;

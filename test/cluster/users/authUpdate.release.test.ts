@@ -4,7 +4,7 @@ import { GetSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-sec
 import { expect } from '@jest/globals';
 import type { UserChange } from '#model/users/userChanges.ts';
 import { createEtcdAuth } from '../../../agent/clients/etcd/etcdAuth.ts';
-import { callByGrpc, type EtcdCredentials } from '../../../agent/clients/etcd/etcdCall.ts';
+import { callEtcd, type EtcdCredentials } from '../../../agent/clients/etcd/etcdCall.ts';
 import { authenticate } from '../../../agent/clients/etcd/etcdUsers.ts';
 import { createdResources } from '../../../infra/local/aws/cloudformation/resources.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
@@ -47,7 +47,7 @@ async function olderCluster(members: number, settings: object) {
 
   async function put(key: string, credentials: () => Promise<EtcdCredentials>): Promise<string> {
     const call = { address, version, path: '/kv/put', body: { key: btoa(key) }, timeoutMs: 30_000 };
-    const { message = 'ok' } = JSON.parse((await callByGrpc({ ...call, credentials: await credentials() })).body);
+    const { message = 'ok' } = JSON.parse((await callEtcd({ ...call, credentials: await credentials() })).body);
     // etcd's Go client and Patroni repeat this request too.
     return /revision of auth store is old/.test(message) ? put(key, credentials) : message;
   }

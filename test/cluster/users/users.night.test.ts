@@ -4,7 +4,7 @@ import { GetSecretValueCommand, PutSecretValueCommand, SecretsManagerClient } fr
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { clientUrl } from '#model/dns/addresses.ts';
 import { createEtcdAuth } from '../../../agent/clients/etcd/etcdAuth.ts';
-import { callByGrpc } from '../../../agent/clients/etcd/etcdCall.ts';
+import { callEtcd } from '../../../agent/clients/etcd/etcdCall.ts';
 import type { TlsIdentity } from '../../../agent/clients/http.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { archived, etcd as version } from '../support/archive.ts';
@@ -56,7 +56,7 @@ async function deploy(settings: Readonly<Record<string, unknown>>): Promise<void
 /** Returns `ok`, or etcd's error. */
 async function putAsShop(address: string, name: string): Promise<string> {
   const call = { address, version, path: '/kv/put', body: { key: key(name) }, timeoutMs: 30_000 };
-  return JSON.parse((await callByGrpc({ ...call, credentials: { identity: shop } })).body).message ?? 'ok';
+  return JSON.parse((await callEtcd({ ...call, credentials: { identity: shop } })).body).message ?? 'ok';
 }
 
 /** A client of the JSON gateway that logs in after one of these two errors, as Patroni does (patroni/dcs/etcd3.py). */

@@ -1,6 +1,6 @@
 /** Names and field numbers are those of etcd's api/etcdserverpb/rpc.proto. */
 import { expect, test } from '@jest/globals';
-import { callByGrpc } from '../../../../agent/clients/etcd/etcdCall.ts';
+import { callEtcd } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { getMethod } from '../../../../agent/clients/etcd/etcdMethods.ts';
 import { message } from '../../../protobuf.ts';
 import { address, frame, grpcReplies } from './wire.ts';
@@ -76,7 +76,7 @@ test.each<[string, string, object, Fields, Fields?, object?]>([
   ['/maintenance/transfer-leadership', 'Maintenance/MoveLeader', { targetID: '7' }, [7]],
 ])('%s is %s, and encodes %j', async (path, name, body, sent, fields = [], answer = {}) => {
   const { calls } = grpcReplies(bytes([[11, 12, 13, 14], ...fields]));
-  const response = await callByGrpc({ address, version: '3.6.0', path, body, timeoutMs: 60_000 });
+  const response = await callEtcd({ address, version: '3.6.0', path, body, timeoutMs: 60_000 });
   expect(calls).toMatchObject([{ headers: { ':path': `/etcdserverpb.${name}` }, body: frame(bytes(sent)) }]);
   expect([response.status, JSON.parse(response.body)]).toEqual([200, { header, ...answer }]);
 });

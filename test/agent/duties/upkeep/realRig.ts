@@ -1,7 +1,7 @@
 /** The members of a bench as an `AuthRig`. */
 import { commonNames } from '#model/security/certificates.ts';
 import { createEtcdAuth } from '../../../../agent/clients/etcd/etcdAuth.ts';
-import { authRefusal, callByGrpc, type EtcdCredentials } from '../../../../agent/clients/etcd/etcdCall.ts';
+import { authRefusal, callEtcd, type EtcdCredentials } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { authenticate } from '../../../../agent/clients/etcd/etcdUsers.ts';
 import type { TlsIdentity } from '../../../../agent/clients/http.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';
@@ -23,7 +23,7 @@ export async function realRig(
       async may(access, key) {
         const path = access === 'read' ? '/kv/range' : '/kv/put';
         const request = { address, version, path, body: { key: base64(key) }, credentials, timeoutMs: 30_000 };
-        const { message } = JSON.parse((await callByGrpc(request)).body);
+        const { message } = JSON.parse((await callEtcd(request)).body);
         if (message !== undefined && !authRefusal.test(message)) throw new Error(message);
         return message === undefined;
       },

@@ -4,7 +4,7 @@ import { generateKeyPairSync, sign } from 'node:crypto';
 import { clientUrl } from '#model/dns/addresses.ts';
 import { commonNames } from '#model/security/certificates.ts';
 import { createEtcdAuth } from '../../../../agent/clients/etcd/etcdAuth.ts';
-import { callByGrpc } from '../../../../agent/clients/etcd/etcdCall.ts';
+import { callEtcd } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
 import type { TlsIdentity } from '../../../../agent/clients/http.ts';
 import { createUserKeeping } from '../../../../agent/duties/upkeep/users.ts';
@@ -51,7 +51,7 @@ export async function startUsersBench(version: string) {
   /** Calls by gRPC, by default as the agent. @returns the answer; `message` has the error */
   async function call(path: string, body: object, identity?: TlsIdentity, at = address) {
     const credentials = identity && { identity };
-    return JSON.parse((await callByGrpc({ address: at, version, path, body, credentials, timeoutMs: 30_000 })).body);
+    return JSON.parse((await callEtcd({ address: at, version, path, body, credentials, timeoutMs: 30_000 })).body);
   }
 
   async function callGateway(path: string, body: object, headers = {}) {
