@@ -5,9 +5,12 @@ import { levels } from '#model/reports/logLines.ts';
 import { choice, name, parseWhole, reader, readOption, Wrong } from '../../../tasks/input/readers.ts';
 import { readTime } from '../../../tasks/input/timeReaders.ts';
 import { clusterOptions, clusterUsage, locationOf } from '../shared/clusterLocation.ts';
+import { outcomeText } from '../shared/form.ts';
 import { type Invocation, printing, say } from '../shared/invocation.ts';
 import { commandLine, valuesOf } from '../shared/options.ts';
 import { type Outputs, withCluster } from '../shared/outputs.ts';
+import { isForPerson } from '../shared/terminal.ts';
+import { countText } from '../shared/text.ts';
 import { entryJson, entryOf, entryText } from './entries.ts';
 import { createEventReader } from './events.ts';
 
@@ -65,13 +68,15 @@ export function parse(args: readonly string[]): Invocation {
   async function* lines(outputs: Outputs): AsyncGenerator<string> {
     const events = await createEventReader(outputs, Math.max(0, Date.parse(since)));
     const earlier = matching(events.readNew());
-    let isEmpty = tail !== 0;
+    let count = 0;
     for await (const line of tail === null ? earlier : await keepLast(earlier, tail)) {
-      isEmpty = false;
+      count += 1;
       yield line;
     }
     if (values.follow) yield* matching(events.follow());
-    if (isEmpty) say(`No lines match since ${since}. An idle cluster logs little: try an earlier --since.`);
+    if (count === 0 && tail !== 0)
+      say(`No lines match since ${since}. An idle cluster logs little: try an earlier --since.`);
+    else if (isForPerson(values.json)) yield outcomeText({ result: describeFound(count, tail, since) });
   }
 
   return {
@@ -84,6 +89,11 @@ export function parse(args: readonly string[]): Invocation {
         return 0;
       }),
   };
+}
+
+function describeFound(count: number, tail: number | null, since: string): string {
+  if (count === tail) return `Shown: the last ${countText(count, 'line')}. Without --tail, you get all since ${since}.`;
+  return `Found ${countText(count, 'line')} since ${since}. To see older ones, give an earlier --since.`;
 }
 
 async function keepLast(lines: AsyncIterable<string>, count: number): Promise<readonly string[]> {

@@ -12,6 +12,7 @@ import { figuresOf, type Stretch, type StretchFigures } from './figures.ts';
 import { startOldClients } from './oldClients.ts';
 import type { RehearseOptions } from './options.ts';
 import { loadText } from './rehearsal.ts';
+import type { Findings } from './summaryText.ts';
 
 export interface Adopted {
   readonly succeeded: boolean;
@@ -79,7 +80,7 @@ function problemOf(end: string, lost: ClientsResult['lost']): string | null {
   return lost.length > 0 ? `${lost.length} acknowledged writes are missing` : null;
 }
 
-export function adoptionText({ headline, whole, clients, steps }: Adopted): string {
+export function adoptionFindings({ headline, whole, clients, steps }: Adopted): Findings {
   const rows = steps.map(({ state, failed, longestGapMs, fromMs, untilMs }) => [
     state,
     String(failed),
@@ -87,7 +88,6 @@ export function adoptionText({ headline, whole, clients, steps }: Adopted): stri
     durationText(untilMs - fromMs),
   ]);
   const lost = `${clients.lost?.length ?? 'an unknown number'} of ${clients.acknowledged.length} acknowledged writes lost`;
-  return [headline, `${loadText(whole)}, ${lost}`, ...table([['Step', 'failed', 'longest gap', 'time'], ...rows])].join(
-    '\n',
-  );
+  const stepTable = table([['Step', 'failed', 'longest gap', 'time'], ...rows]);
+  return { headline, figures: [`${loadText(whole)}, ${lost}`, ...stepTable] };
 }

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { exitAtOnceAfter, onInterruption } from '../../cli/shared/exit.ts';
 import { type Screen, screenOn } from '../../cli/shared/screen.ts';
-import { adoptionText, adoptUnderLoad } from './adoption.ts';
+import { adoptionFindings, adoptUnderLoad } from './adoption.ts';
 import { openCluster, type RehearsalCluster } from './cluster.ts';
 import { parseRehearseOptions, type RehearseOptions, usage } from './options.ts';
 import { upgradeUnderLoad } from './rehearsal.ts';
@@ -10,7 +10,7 @@ import { adoptionPage } from './report/adoptionPage.ts';
 import { reportPage } from './report/page.ts';
 import { chooseReportFile } from './reportFile.ts';
 import { type Rehearsal, summaryOf } from './summary.ts';
-import { summaryText } from './summaryText.ts';
+import { findingsText, upgradeFindings } from './summaryText.ts';
 
 async function main(): Promise<number> {
   const options = parseRehearseOptions(process.argv.slice(2));
@@ -45,23 +45,27 @@ async function rehearse(
     `Creating ${members} member${members === 1 ? '' : 's'} with etcd ${from}, then ${operation} with a write every ${everyMs} ms`,
   );
   const cluster = await openCluster(options, (line) => screen.say(`         ${line}`), opened);
-  const { page, text, succeeded } = await (options.adopt ? adoption : upgrade)(cluster, options, screen, at);
+  const { page, findings, succeeded } = await (options.adopt ? adoption : upgrade)(cluster, options, screen, at);
   screen.end();
   if (keep) screen.say(`The cluster is kept. To start it again: npx etcd-appliance start --data ${cluster.folder}`);
   writeFileSync(file, page);
-  screen.say(`\n${text}\nReport: ${file}`);
+  process.stdout.write(findingsText(findings, file, screen.isTerminal));
   return succeeded ? 0 : 1;
 }
 
 async function upgrade(cluster: RehearsalCluster, options: RehearseOptions, screen: Screen, at: string) {
   const rehearsal: Rehearsal = { at, options, upgraded: await upgradeUnderLoad(cluster, options, screen) };
   const summary = summaryOf(rehearsal);
-  return { page: reportPage(rehearsal, summary), text: summaryText(summary), succeeded: summary.succeeded };
+  return { page: reportPage(rehearsal, summary), findings: upgradeFindings(summary), succeeded: summary.succeeded };
 }
 
 async function adoption(cluster: RehearsalCluster, options: RehearseOptions, screen: Screen, at: string) {
   const adopted = await adoptUnderLoad(cluster, options, screen);
-  return { page: adoptionPage(at, options, adopted), text: adoptionText(adopted), succeeded: adopted.succeeded };
+  return {
+    page: adoptionPage(at, options, adopted),
+    findings: adoptionFindings(adopted),
+    succeeded: adopted.succeeded,
+  };
 }
 
 exitAtOnceAfter(main());

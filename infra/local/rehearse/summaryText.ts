@@ -1,13 +1,25 @@
 /** Formats a rehearsal for the terminal. Pure. */
 import { isOlderMinor } from '#model/versions/versions.ts';
+import { outcomeText } from '../../cli/shared/form.ts';
 import { durationText, table } from '../../cli/shared/text.ts';
 import type { Summary } from './summary.ts';
 
-export function summaryText(summary: Summary): string {
+export interface Findings {
+  readonly headline: string;
+  readonly figures: readonly string[];
+}
+
+/** A person finds the headline in the last line, like the result of every command. A script finds it in the first. */
+export function findingsText({ headline, figures }: Findings, reportFile: string, isForPerson: boolean): string {
+  const report = `Report: ${reportFile}`;
+  if (isForPerson) return outcomeText({ details: [...figures, '', report], result: headline });
+  return `\n${[headline, ...figures, report].join('\n')}\n`;
+}
+
+export function upgradeFindings(summary: Summary): Findings {
   const { hops, whole, cut, lost, acknowledged } = summary;
   const ms = (value: number) => `${Math.round(value)} ms`;
-  return [
-    headlineOf(summary),
+  const figures = [
     `${whole.failed} of ${whole.offered} writes failed, longest gap ${ms(whole.longestGapMs)}, ${lost ?? 'an unknown number'} of ${acknowledged} acknowledged writes lost`,
     ...(cut === 0
       ? []
@@ -21,7 +33,8 @@ export function summaryText(summary: Summary): string {
         durationText(untilMs - fromMs),
       ]),
     ]),
-  ].join('\n');
+  ];
+  return { headline: headlineOf(summary), figures };
 }
 
 export function headlineOf({ succeeded, from, to, members, tookMs, problem }: Summary): string {

@@ -9,6 +9,7 @@ import { Fault } from '#model/reports/faults.ts';
 import type { IdentityFiles } from '../../cli/clientCertificate/issue.ts';
 import { exitAtOnceAfter, onInterruption } from '../../cli/shared/exit.ts';
 import { output } from '../../cli/shared/outputs.ts';
+import { isForPerson } from '../../cli/shared/terminal.ts';
 import { type LocalAws, openLocalAws } from '../aws/localAws.ts';
 import { makeFolder } from '../aws/regions/folder.ts';
 import { progressPrinter } from '../etcd/progress.ts';
@@ -60,6 +61,8 @@ async function main(): Promise<void> {
   } finally {
     for (const close of opened.reverse()) await close();
   }
+  if (isForPerson())
+    print(`Stopped. To resume the cluster, run the same command${options.fresh ? ' without --fresh' : ''}.`);
 }
 
 type Closing = () => Promise<void>;

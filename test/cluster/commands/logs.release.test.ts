@@ -6,7 +6,7 @@ import type { Entry } from '../../../infra/cli/logs/entries.ts';
 import { expectLabelled } from '../../jest/expectations.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { createdCluster, eventually, type TestCluster } from '../support/cluster.ts';
-import { keepEndpoints, kill, startCli } from '../support/commands.ts';
+import { keepEndpoints, kill, startCli, startOnTerminal } from '../support/commands.ts';
 import { gone, leaderFirst, settled, terminate } from '../support/group.ts';
 import { layoutOf } from '../support/instanceFiles.ts';
 
@@ -63,4 +63,12 @@ test('the last lines of an instance outlive it, in one order with etcd and the t
   expect(new Set(all.map(({ source }) => source))).toEqual(new Set(['agent', 'etcd', 'task']));
   expect(all.map(({ time }) => time)).toEqual(all.map(({ time }) => time).sort());
   expect(JSON.stringify(all)).not.toContain('CloudWatchMetrics');
+});
+
+test('a terminal gets the number of lines as the result, and a pipe only the lines', async () => {
+  const shown = (await startOnTerminal(['logs', '--data', cluster.folder]).ended).stdout.trim().split(/\r?\n/);
+  const count = shown.filter((line) => /^\d{4}-/.test(line)).length;
+  expect(shown.at(-1)).toContain(`Found ${count.toLocaleString('en')} lines`);
+  const piped = await startCli(cluster, 'logs', '--tail', '3').ended;
+  expect(piped.stdout.trim().split('\n')).toHaveLength(3);
 });

@@ -4,7 +4,7 @@ import type { LoadRecord } from '../../../../infra/local/rehearse/load.ts';
 import type { Upgraded } from '../../../../infra/local/rehearse/rehearsal.ts';
 import { reportPage } from '../../../../infra/local/rehearse/report/page.ts';
 import { type Rehearsal, summaryOf } from '../../../../infra/local/rehearse/summary.ts';
-import { summaryText } from '../../../../infra/local/rehearse/summaryText.ts';
+import { findingsText, upgradeFindings } from '../../../../infra/local/rehearse/summaryText.ts';
 
 const beganAtMs = Date.UTC(2026, 10, 25);
 const attempts: LoadRecord['attempts'] = Array.from({ length: 1_000 }, (_, index) => ({
@@ -79,7 +79,16 @@ describe('a rehearsal', () => {
   ])('has failed if %s', (_, changes, problem) => {
     const summary = summaryOf(rehearsal(changes));
     expect(summary.succeeded).toBe(false);
-    expect(summaryText(summary)).toContain(problem);
+    expect(upgradeFindings(summary).headline).toContain(problem);
+  });
+
+  test('has its result in the last line on a terminal, and in the first one in a pipe', () => {
+    const findings = upgradeFindings(summaryOf(rehearsal()));
+    const linesFor = (isForPerson) => findingsText(findings, 'report.html', isForPerson).trim().split('\n');
+    expect(linesFor(true).at(-1)).toMatch(/^Upgraded 3 members/);
+    expect(linesFor(true)).toContain('Report: report.html');
+    expect(linesFor(false).at(0)).toMatch(/^Upgraded 3 members/);
+    expect(linesFor(false).at(-1)).toBe('Report: report.html');
   });
 });
 
