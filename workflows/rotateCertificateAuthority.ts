@@ -135,7 +135,7 @@ const wanted = (issuer: string) => ({ transport: 'tls', trusted: JsonPath.object
 const awareness =
   'These client certificates were issued without the new CA certificate. Give every client the "certificates" of this output as its CA file, then start RotateCertificateAuthority with "sign": "now". Or wait until these certificates have expired.';
 const renewal =
-  'These client certificates were signed by the authority to be removed. Issue every client a new one (npm run client-certificate), then start RotateCertificateAuthority with "drop": "now". Or wait until these certificates have expired.';
+  'These client certificates were signed by the authority to be removed. Issue every client a new one (etcd-appliance client-certificate), then start RotateCertificateAuthority with "drop": "now". Or wait until these certificates have expired.';
 
 /** Returns a state that outputs what the operator has to do before the next execution. */
 function outputWhatItWaitsFor(scope: MachineScope['scope'], state: string, what: string): Pass {

@@ -45,7 +45,7 @@ export function awaitNewVoter(step: AdoptionStep, context: AdoptionContext): Pro
     const down = members
       .filter(({ healthy }) => !healthy)
       .map((one) => `; ${nameMember(one)} is not healthy (member ID ${one.id})`);
-    return `${joined} of ${settings.members} are healthy voters${down.join('')}. npm run status shows what the others wait for`;
+    return `${joined} of ${settings.members} are healthy voters${down.join('')}. etcd-appliance status shows what the others wait for`;
   });
 }
 

@@ -60,7 +60,7 @@ export function createOutputs(stack: Stack, parts: ClusterParts): void {
     ['BucketName', bucket.bucketName, 'S3 bucket with the archive, backups, etcd releases and the agent'],
     ['DocumentName', document.ref, 'Run Command document for commands to the agents'],
     ['QueryDocumentName', queryDocumentName(cluster), 'Run Command document that only reads the state of an agent'],
-    ['CertificateSigner', signer.functionName, 'Function that signs certificates: npm run client-certificate'],
+    ['CertificateSigner', signer.functionName, 'Function that signs certificates: etcd-appliance client-certificate'],
     ['HostedZoneName', hostedZone.zoneName, 'Private hosted zone of the cluster'],
     [
       'DashboardConsole',

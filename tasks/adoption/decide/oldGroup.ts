@@ -46,7 +46,7 @@ export function describeGroupSteps({ group }: OldCluster, empties: boolean): rea
 export function describeStillListed(
   listed: readonly { readonly id: string; readonly name: string }[] | null,
 ): string[] {
-  if (listed === null) return ['no new member is healthy, so the member list is unknown: see npm run status'];
+  if (listed === null) return ['no new member is healthy, so the member list is unknown: see etcd-appliance status'];
   return listed.map(
     ({ id, name }) => `the old member ${name} is still in the member list: run "etcdctl member remove ${id}" first`,
   );

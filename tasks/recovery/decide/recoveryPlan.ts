@@ -143,7 +143,7 @@ export function listAdoptionObstacles(adoption: Pick<AdoptionRecord, 'phase'> | 
 }
 
 function describeGap({ problem, until }: Flaw, cluster: string): string {
-  return `${problem}, so the writes until ${until} would be lost: no member is known to have them. If an object was deleted or replaced, restore it: the bucket keeps it for 7 days (docs/runbook.md#all-members-lost). To recover without these writes, add "confirm": "${cluster}"`;
+  return `${problem}, so the writes until ${until} would be lost: no member is known to have them. If an object was deleted or replaced, restore it: the bucket keeps it for 7 days (docs/runbook.md#archive-damaged). To recover without these writes, add "confirm": "${cluster}"`;
 }
 
 /** Describes a time or a revision. */

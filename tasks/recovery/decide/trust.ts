@@ -77,7 +77,7 @@ export function findFlaw(state: ArchivedState, evidence: Evidence, nowMs: number
 }
 
 const remedies: Readonly<Record<Flaw['kind'], string>> = {
-  incomplete: 'Restore the object, or make a new backup (docs/runbook.md#restore-test-failed)',
+  incomplete: 'Restore the object, or make a new backup (docs/runbook.md#archive-damaged)',
   replaced: 'Wait for the backup',
   late: 'Wait for the archive (docs/runbook.md#archive-late)',
 };
