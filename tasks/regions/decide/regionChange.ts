@@ -165,12 +165,14 @@ export function listNextSteps({
 }: Pick<RegionChangeRecord, 'home' | 'second' | 'to'>): readonly string[] {
   if (to.second === 0)
     return [
-      `delete the stack of ${second}, then the peering stack, while the settings still contain both regions: disable termination protection, then run npx cdk destroy --exclusively (docs/deleting.md#delete-one-of-two-regions)`,
-      `then remove etcd-appliance.regions from the settings, set etcd-appliance.members to ${to.home}, and deploy`,
+      `delete the stack of ${second} and the peering stack, while the settings still contain both regions: disable termination protection, then run npx cdk destroy (docs/deleting.md#delete-one-of-two-regions)`,
+      `then remove etcd-appliance.regions from the settings, set etcd-appliance.members to ${to.home}, move other fields of the home region such as vpcId beside it, and deploy`,
     ];
   const regions = JSON.stringify([
     { region: home, members: to.home },
     { region: second, members: to.second },
   ]);
-  return [`set etcd-appliance.regions to ${regions}, so that the next deployment matches the cluster`];
+  return [
+    `set etcd-appliance.regions to ${regions}, so that the next deployment matches the cluster. Keep the other fields of each region, such as vpcId`,
+  ];
 }

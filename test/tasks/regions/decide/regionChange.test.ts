@@ -131,7 +131,7 @@ describe('the plan', () => {
     expect(listNextSteps(changeRecord())[0]).toContain('[{"region":"home","members":4},{"region":"away","members":1}]');
     const [first, second] = listNextSteps(changeRecord({ to: { home: 5, second: 0 } }));
     // Without the setting, the app no longer contains the other stacks.
-    expect(first).toContain('delete the stack of away, then the peering stack, while the settings still contain both');
+    expect(first).toContain('delete the stack of away and the peering stack, while the settings still contain both');
     expect(second).toContain('remove etcd-appliance.regions from the settings');
   });
 
