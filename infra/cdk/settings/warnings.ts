@@ -1,4 +1,5 @@
 /** Finds settings that are unwise or have no effect. Release 1.0 deployed them, so they are not refused. Pure. */
+import { quorum } from '#model/rules/membership.ts';
 import { whyKnownBad } from '#model/versions/hops.ts';
 import { formatValue } from '../../../tasks/input/readers.ts';
 import { ruleQuota, rulesOf } from './contradictions.ts';
@@ -33,6 +34,7 @@ export function warningsOf(given: GivenSettings, settings: Settings): readonly s
     withZeros !== undefined &&
       `the block ${withZeros} has a leading zero, which some programs read as octal. Write ${withZeros.replaceAll(/\b0(?=\d)/g, '')}`,
     tooLittleMemory(settings),
+    noQuorumAtHome(settings),
     rulesOf(settings) > ruleQuota.usual &&
       `the clients need at least ${rulesOf(settings)} rules in one security group, and the default quota is ${ruleQuota.usual}. Use larger blocks, or raise the quota`,
     ...(['cidr', 'zones', 'natGateways'] as const).map((name) => !hasNewVpc && unused(name, 'in an existing VPC')),
@@ -45,6 +47,13 @@ export function warningsOf(given: GivenSettings, settings: Settings): readonly s
     backupDays < restoreDays && unused('backupDays', `below restoreDays, which is ${restoreDays}`),
   ];
   return found.flatMap((text) => (text === false ? [] : [`etcd-appliance: ${text}.`]));
+}
+
+function noQuorumAtHome({ regions }: Settings): string | false {
+  if (regions === undefined) return false;
+  const [home, second] = regions;
+  if (home.members >= quorum(home.members + second.members)) return false;
+  return `regions has ${home.members} + ${second.members} members, so the home region has no quorum of its own, and the loss of ${second.region} stops all writes. Give the home region more members than the second one (docs/two-regions.md)`;
 }
 
 /** Of every type that the preflight chooses by itself. */

@@ -68,6 +68,13 @@ test.each<[object, RegExp]>([
   [{ 'etcd-appliance': { members: 5 } }, /move its settings up/],
 ])('%j is refused', (given, message) => expect(() => parseSettings(given)).toThrow(message));
 
+const inTwoRegions = (home: number, second: number) => ({
+  regions: [
+    { region: 'eu-west-1', members: home },
+    { region: 'eu-central-1', members: second },
+  ],
+});
+
 test.each<[object, string | null]>([
   [{ tags: { absent: undefined } }, null],
   [{ etcdVersion: ' v3.6.17', zones: 2, natGateways: 2, cidr: '10.0.0.0/16', clientCidrs: blocks(59) }, null],
@@ -82,6 +89,9 @@ test.each<[object, string | null]>([
   [{ zones: 2, natGateways: 3 }, 'one is created in each of 2 zones'],
   [{ connectionRevision: 2 }, 'no effect without regions'],
   [{ backupDays: 3 }, 'no effect below restoreDays'],
+  [inTwoRegions(3, 2), null],
+  [inTwoRegions(2, 3), 'the loss of eu-central-1 stops all writes'],
+  [inTwoRegions(2, 2), 'the loss of eu-central-1 stops all writes'],
 ])('%j works, with the warning %j', (given, warning) => {
   expect(warningsOf(given, parseSettings(given))).toEqual(warning === null ? [] : [expect.stringContaining(warning)]);
 });
