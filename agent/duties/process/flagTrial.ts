@@ -27,9 +27,9 @@ export interface FlagTrial {
   due(version: string): Flags;
   /**
    * Returns the flags for a start.
-   * @param bootstraps whether the member forms a new cluster
+   * @param isFirstMember whether it is one of the first members of a new or an adopted cluster
    */
-  start(version: string, bootstraps: boolean): Flags;
+  start(version: string, isFirstMember: boolean): Flags;
   /** Runs a restart in which this member tries the new flags, if it is the one to do that. */
   whileTrying(restart: () => Promise<void>): Promise<void>;
   /** Returns whether the flags may be the cause of this exit. The next start is then without them. */
@@ -105,14 +105,14 @@ export function createFlagTrial({ identity, layout, record, reports, log, clock 
       const goesOn = facts.trying !== null && sameFlags(facts.trying, facts.wanted);
       return goesOn || holdsTrial(facts) ? facts.wanted : chooseSafeFlags(facts);
     },
-    start(version, bootstraps) {
+    start(version, isFirstMember) {
       const { wanted, recorded } = note.value;
       const trials = version === note.value.version ? note.value.trials : 0;
       if (trials >= mostTrials && holdsTrial(buildFacts(version)))
         refuse(wanted, version, `etcd was interrupted in each of ${mostTrials} starts with them`);
       const facts = buildFacts(version);
-      // A new cluster has no proven flags, and no clients that a failed start could harm.
-      const tries = isTrialRestart ? holdsTrial(facts) : bootstraps && recorded === null && mayBeTried(facts);
+      // The first members have no proven flags, and no clients that a failed start could harm.
+      const tries = isTrialRestart ? holdsTrial(facts) : isFirstMember && recorded === null && mayBeTried(facts);
       isTrialRestart = false;
       change({ version, trying: tries ? wanted : null, trials: trials + Number(tries) });
       return tries ? wanted : chooseSafeFlags(facts);
@@ -156,7 +156,7 @@ export function createFlagTrial({ identity, layout, record, reports, log, clock 
       });
       if (step.action === 'return') {
         const error = status.readAndWrite.ok ? 'it has no leader' : status.readAndWrite.error;
-        // Without a trial of its own, the member is in a new cluster, and may have waited for the others.
+        // Without a trial of its own, the member is one of the first, and may have waited for the others.
         if (holdsTrial(facts) && sameFlags(facts.trying ?? [], facts.wanted))
           refuse(facts.wanted, version, `etcd was not healthy within ${Math.round(withinMs / 1000)} s: ${error}`);
         return restart();

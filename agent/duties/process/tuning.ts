@@ -159,8 +159,10 @@ export function createTuning(
       // The first members of a cluster decide its version. A recovery can also return to an older release.
       const founds = bootstraps || (started.value === null && hasNoPeers(command.arguments));
       if (founds || !allowsCheckpoints(version)) clusterVersion.set(version);
+      // The clients of an old cluster reach this member at once, and may depend on a flag such as --max-request-bytes.
+      const joinsOldCluster = started.value === null && lastSettings?.adopt !== undefined;
       const own = {
-        flags: trial.start(version, bootstraps),
+        flags: trial.start(version, bootstraps || joinsOldCluster),
         leaseCheckpoints: allowsCheckpoints(clusterVersion.value),
       };
       const tuning = known.value && { ...buildTuning(version, known.value), ...own };

@@ -14,7 +14,9 @@ const versions = ['2.3.8', '3.0.17', '3.2.32', '3.4.15'];
 const rows = isAll ? versions.flatMap((etcd) => [3, 5].map((size) => [size, etcd] as const)) : [[3, '3.4.15'] as const];
 
 test.each(rows)('%i members of etcd %s are adopted without a lost write', async (oldMembers, etcd) => {
-  const cluster = await openTestCluster(besideOld({ etcd, oldMembers }));
+  const hasLimit = etcd === '3.4.15';
+  const settings = hasLimit ? { maxRequestBytes: 3_000_000 } : {};
+  const cluster = await openTestCluster(besideOld({ etcd, oldMembers, settings }));
   onTestFinished(cluster.close);
   const clients = await startOldClients(cluster.localAws, etcd, isAll ? 10 : 50);
   onTestFinished(() =>
@@ -39,6 +41,11 @@ test.each(rows)('%i members of etcd %s are adopted without a lost write', async 
   expect(waiting).toMatchObject({ phase: 'serving', inUse: [expect.stringContaining(instanceId)] });
   expect(waiting.declined).toContain('Do not stop the old members');
   expect((await oldState(cluster)).members).toHaveLength(oldMembers + 3);
+  // Clients already use the new members, so these need the limits of the settings from their first start.
+  for (const { address, status } of hasLimit ? await cluster.members() : []) {
+    await write(address, etcd, 'large', 'x'.repeat(2_000_000), 60_000);
+    expect(status?.etcd.starts).toBe(1);
+  }
 
   expect(await adopted(cluster, confirmed)).toMatchObject({ phase: 'finished', inUse: [] });
   const members = await cluster.members();

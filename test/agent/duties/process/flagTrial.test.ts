@@ -21,6 +21,7 @@ const message = 'invalid value "99999999999" for flag -max-concurrent-streams: v
 const usage = `${message}\nUsage:\n\n  etcd [flags]\n`;
 
 let wanted: string[];
+let adopt: object | undefined;
 let item: FlagsRecord | null;
 let nowMs: number;
 let clusterVersion: string | null;
@@ -29,10 +30,11 @@ let agents: Agent[];
 let reaction: string | 'SIGKILL' | 'hangs';
 beforeEach(() => {
   [wanted, item, nowMs, clusterVersion, agents, reaction] = [[], null, 0, '3.5.0', [], usage];
+  adopt = undefined;
 });
 
 const record = {
-  readSettings: async () => ({ quotaMiB: 64, compactionHours: 0, regions: [], flags: wanted }),
+  readSettings: async () => ({ quotaMiB: 64, compactionHours: 0, regions: [], flags: wanted, adopt }),
   readTiming: async () => null,
   readFlags: async () => item,
   async replaceFlags(before: FlagsRecord | null, after: FlagState) {
@@ -251,6 +253,39 @@ test('a new cluster starts without flags that etcd refuses', async () => {
   await pass(600);
   expect([item?.proven, item?.refused?.why, startsWith(bad)]).toEqual([[], message, [1, 1, 1]]);
   expect(agents.map(({ starts }) => starts.length)).toEqual([2, 2, 2]);
+});
+
+describe('the members that join an old cluster', () => {
+  beforeEach(() => {
+    adopt = { endpoints: ['http://10.0.1.5:2379'] };
+  });
+
+  test('have the flags from their first start', async () => {
+    wanted = [good];
+    await cluster(3);
+    await pass(60);
+    expect([item?.proven, startsWith(good)]).toEqual([[good], [1, 1, 1]]);
+    expect(agents.map(({ starts }) => starts.length)).toEqual([1, 1, 1]);
+  });
+
+  test('start without flags that etcd has refused on the first one', async () => {
+    wanted = [bad];
+    for (const name of ['i-0', 'i-1', 'i-2']) {
+      agents.push(await startAgent(name));
+      await pass(20);
+    }
+    expect([item?.refused?.why, startsWith(bad)]).toEqual([message, [1, 0, 0]]);
+    expect(agents.map(({ has }) => has(bad))).toEqual([false, false, false]);
+  });
+
+  test('try later flags one at a time', async () => {
+    const [, , last] = await cluster(3);
+    wanted = [good];
+    await pass(5);
+    last.exit('SIGKILL');
+    await setImmediate();
+    expect(startsWith(good)).toEqual([0, 1, 0]);
+  });
 });
 
 test('a release that refuses the proven flags starts without them', async () => {
