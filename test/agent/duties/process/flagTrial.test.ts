@@ -21,7 +21,7 @@ const message = 'invalid value "99999999999" for flag -max-concurrent-streams: v
 const usage = `${message}\nUsage:\n\n  etcd [flags]\n`;
 
 let wanted: string[];
-let adopt: object | undefined;
+let moreSettings: object;
 let item: FlagsRecord | null;
 let nowMs: number;
 let clusterVersion: string | null;
@@ -30,11 +30,11 @@ let agents: Agent[];
 let reaction: string | 'SIGKILL' | 'hangs';
 beforeEach(() => {
   [wanted, item, nowMs, clusterVersion, agents, reaction] = [[], null, 0, '3.5.0', [], usage];
-  adopt = undefined;
+  moreSettings = {};
 });
 
 const record = {
-  readSettings: async () => ({ quotaMiB: 64, compactionHours: 0, regions: [], flags: wanted, adopt }),
+  readSettings: async () => ({ quotaMiB: 64, compactionHours: 0, regions: [], flags: wanted, ...moreSettings }),
   readTiming: async () => null,
   readFlags: async () => item,
   async replaceFlags(before: FlagsRecord | null, after: FlagState) {
@@ -257,7 +257,7 @@ test('a new cluster starts without flags that etcd refuses', async () => {
 
 describe('the members that join an old cluster', () => {
   beforeEach(() => {
-    adopt = { endpoints: ['http://10.0.1.5:2379'] };
+    moreSettings = { adopt: { endpoints: ['http://10.0.1.5:2379'] } };
   });
 
   test('have the flags from their first start', async () => {

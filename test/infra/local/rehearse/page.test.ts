@@ -84,7 +84,7 @@ describe('a rehearsal', () => {
 
   test('has its result in the last line on a terminal, and in the first one in a pipe', () => {
     const findings = upgradeFindings(summaryOf(rehearsal()));
-    const linesFor = (isForPerson) => findingsText(findings, 'report.html', isForPerson).trim().split('\n');
+    const linesFor = (isForPerson: boolean) => findingsText(findings, 'report.html', isForPerson).trim().split('\n');
     expect(linesFor(true).at(-1)).toMatch(/^Upgraded 3 members/);
     expect(linesFor(true)).toContain('Report: report.html');
     expect(linesFor(false).at(0)).toMatch(/^Upgraded 3 members/);
