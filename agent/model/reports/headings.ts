@@ -6,6 +6,7 @@ export const headings = [
   'agent-release-failed',
   'agent-restarting',
   'agents-without-etcd-user',
+  'all-members-lost',
   'archive-late',
   'auth-not-enforced',
   'auth-waits',

@@ -86,6 +86,8 @@ const consequences: Readonly<Partial<Record<Cause, readonly Consequence[]>>> = {
     'processes-suspended',
     'dns-unknown',
   ],
+  // `no-leader` stays beside it, because scripts have looked for that heading after such a loss.
+  'all-members-lost': ofNoLeader,
   'no-leader': ofNoLeader,
   // The errors of the members stay: they show why the agents get no answer.
   'etcd-not-observed': [['member-not-healthy', 'noMemberList'], ...ofAgentsWithoutEtcd],

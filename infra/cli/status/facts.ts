@@ -86,6 +86,8 @@ export interface InstanceFacts {
   /** Lifecycle state in Auto Scaling: `InService`, `Terminating:Wait`, ... */
   readonly lifecycleState: string;
   readonly address: string | null;
+  /** Set if the group lists it as terminating, and EC2 has released its address. */
+  readonly isTerminated?: true;
   /** Report of the agent. Null if it could not be reached. */
   readonly agent: Description | null;
   /** Why the agent could not be reached. */

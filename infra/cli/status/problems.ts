@@ -11,6 +11,7 @@ import { regionOfZone } from '#model/rules/regions.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { awaitsAdoption, ofAdoption } from './adoption.ts';
 import { type Found, once, reportedBy, withRestoreTest } from './agentProblems.ts';
+import { ofAllLost } from './allLost.ts';
 import { isBlind, ofBlindAgents, ofBlindLeader } from './blindness.ts';
 import {
   allCertificatesEnded,
@@ -133,7 +134,8 @@ function ofCluster(facts: StatusFacts): Problem[] {
     running.find(({ member }) => member?.leaderId);
   if (leader === undefined) {
     const blindness = ofBlindAgents(group);
-    return blindness.length > 0 ? blindness : [{ text: withoutLeader(running, group), heading: 'no-leader' }];
+    if (blindness.length > 0) return blindness;
+    return [...ofAllLost(facts), { text: withoutLeader(running, group), heading: 'no-leader' }];
   }
   const upgrading = operating(facts) && facts.lock?.purpose === 'RollingUpgrade';
   return [

@@ -172,7 +172,8 @@ async function describeAll({ region, instances: listed }: Found, outputs: Output
     listed.map(({ instanceId }) => instanceId),
   ).catch(() => null);
   const described = listed.map(async (one): Promise<InstanceFacts> => {
-    const place = { ...one, address: addresses?.get(one.instanceId) ?? null };
+    const isTerminated = one.lifecycleState.startsWith('Terminat') && addresses?.has(one.instanceId) === false;
+    const place = { ...one, address: addresses?.get(one.instanceId) ?? null, ...(isTerminated && { isTerminated }) };
     try {
       return { ...place, agent: await describeAgent(one.instanceId, outputs), unreachable: null };
     } catch (error) {

@@ -26,7 +26,7 @@ export function statusText(facts: StatusFacts, problems: readonly Problem[]): st
     '',
     `Members of the Auto Scaling group ${group.name}, desired capacity ${group.desired}`,
     ...table(group.instances.map((instance) => Object.values(cellsOf(instance)))),
-    ...memberRemarks(facts),
+    ...memberRemarks(group.instances),
     '',
     ...clusterLines(facts),
     '',
@@ -40,15 +40,18 @@ export function titleLine(facts: StatusFacts): string {
   return `Cluster ${cluster}, ${created}. Status of ${facts.at}`;
 }
 
-export function memberRemarks({ group }: StatusFacts): readonly string[] {
+export function memberRemarks(instances: readonly InstanceFacts[]): readonly string[] {
   return [
-    ...group.instances.flatMap(reasonsOf),
-    ...group.instances.flatMap(({ agent }) => (agent?.foreignMembers ?? []).map(foreignLine)),
+    ...instances.flatMap(reasonsOf),
+    ...instances.flatMap(({ agent }) => (agent?.foreignMembers ?? []).map(foreignLine)),
   ];
 }
 
-/** Returns the lines below the members. */
-export function clusterLines(facts: StatusFacts): readonly string[] {
+/**
+ * Returns the lines below the members.
+ * @param more further lines after that of the archive
+ */
+export function clusterLines(facts: StatusFacts, more: readonly string[] = []): readonly string[] {
   const { group, dns, executions } = facts;
   const suspended = group.suspended.map(({ process, reason }) => `${process}${reason === '' ? '' : ` (${reason})`}`);
   return [
@@ -58,6 +61,7 @@ export function clusterLines(facts: StatusFacts): readonly string[] {
     `DNS        ${dns.verdict === 'inSync' ? `in sync, ${dns.actual.length} records` : `${dns.verdict}: ${dns.reason}`}`,
     ...(dns.verdict === 'inSync' ? [] : differences(dns).map((line) => `           ${line}`)),
     `Archive    ${archiveText(group.instances)}`,
+    ...more,
     `Suspended  ${suspended.length === 0 ? 'no process of the group' : suspended.join(', ')}`,
     '',
     ...maintenanceLines(facts),

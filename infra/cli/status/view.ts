@@ -4,7 +4,7 @@ import { inCommandWords, type Typed } from '../operations/advice.ts';
 import { type Outcome, paragraphs, sentence, wrapped } from '../shared/form.ts';
 import { commandLine } from '../shared/options.ts';
 import { countText, table } from '../shared/text.ts';
-import type { StatusFacts } from './facts.ts';
+import type { InstanceFacts, StatusFacts } from './facts.ts';
 import { cellsOf, clusterLines, memberRemarks, titleLine } from './text.ts';
 import { warningsOf } from './warnings.ts';
 
@@ -16,26 +16,21 @@ export function statusOutcome(facts: StatusFacts, problems: readonly Problem[], 
     `${' '.repeat(prefix.length)}${help}`,
   ];
   const section = (heading: string, lines: readonly string[]) => (lines.length === 0 ? [] : [heading, ...lines]);
-  const cells = group.instances.map((instance) => ({
-    ...cellsOf(instance),
-    agent: instance.agent?.agentVersion ?? '-',
-  }));
-  const columns = (...names: readonly (keyof (typeof cells)[number])[]) =>
-    cells.length === 0 ? ['  none'] : table([names, ...cells.map((row) => names.map((name) => row[name]))]);
+  const existing = group.instances.filter(({ isTerminated }) => !isTerminated);
   const found = problems.length === 0 ? 'no problem' : countText(problems.length, 'problem');
   return {
     details: paragraphs(
       [titleLine(facts)],
       [
         'Members',
-        ...columns('instance', 'role', 'health', 'etcd', 'serves', 'database', 'disk'),
-        ...memberRemarks(facts),
+        ...instanceTable(existing, ['instance', 'role', 'health', 'etcd', 'serves', 'database', 'disk']),
+        ...memberRemarks(existing),
       ],
       [
         `Instances of the Auto Scaling group ${group.name}, desired capacity ${group.desired}`,
-        ...columns('instance', 'zone', 'address', 'state', 'agent'),
+        ...instanceTable(group.instances, ['instance', 'zone', 'address', 'state', 'agent']),
       ],
-      clusterLines(facts),
+      clusterLines(withoutNoise(facts), [`Auth       ${describeAuth(facts)}`]),
       section(
         'Warnings',
         warnings.flatMap(({ text, page }) => item('  - ', text, page)),
@@ -49,4 +44,34 @@ export function statusOutcome(facts: StatusFacts, problems: readonly Problem[], 
     ),
     result: `Found ${found}${warnings.length === 0 ? '' : ` and ${countText(warnings.length, 'warning')}`} in cluster ${cluster}.`,
   };
+}
+
+type Column = keyof ReturnType<typeof cellsOf>;
+
+function instanceTable(instances: readonly InstanceFacts[], columns: readonly Column[]): readonly string[] {
+  const rows = instances.map((instance) => ({
+    ...cellsOf(instance),
+    ...(instance.isTerminated && { state: 'terminated' }),
+    agent: instance.agent?.agentVersion ?? '-',
+  }));
+  return rows.length === 0 ? ['  none'] : table([columns, ...rows.map((row) => columns.map((name) => row[name]))]);
+}
+
+/** Commands make a dry run before they ask, and records are no differences while the right ones are unknown. */
+function withoutNoise(facts: StatusFacts): StatusFacts {
+  const { dns, executions } = facts;
+  return {
+    ...facts,
+    dns: dns.verdict === 'unknown' ? { ...dns, desired: [], actual: [] } : dns,
+    executions: executions
+      .filter(({ name, status }) => !name.startsWith('dry-run-') || status !== 'SUCCEEDED')
+      .toSorted((a, b) => b.startedAt.localeCompare(a.startedAt)),
+  };
+}
+
+function describeAuth({ group, access }: StatusFacts): string {
+  const reported = group.instances.flatMap(({ agent }) => agent?.auth?.enabled ?? []);
+  if (reported.length === 0) return 'not known';
+  if (reported.includes(false)) return 'off: every client can read and change all keys';
+  return access?.users.length ? `on, users in the settings: ${access.users.join(', ')}` : 'on';
 }

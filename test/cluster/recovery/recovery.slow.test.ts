@@ -27,7 +27,7 @@ import {
   writeAll,
 } from '../support/archive.ts';
 import { createdCluster, eventually, type TestCluster } from '../support/cluster.ts';
-import { keepEndpoints, startCli } from '../support/commands.ts';
+import { keepEndpoints, problemsNow, startCli } from '../support/commands.ts';
 import { etcdctlAs } from '../support/etcdctl.ts';
 import { recover, recovered, startRecovery, stopAt, testRestore } from '../support/executions.ts';
 import { type Member, settled } from '../support/group.ts';
@@ -147,6 +147,7 @@ test('all members and disks are lost: the archive has the writes, their revision
   await writeAll(cluster, 'watched', 20);
   await archived(cluster);
   await terminateThroughEc2(cluster, await cluster.members());
+  await eventually('the diagnosis', async () => (await problemsNow(cluster))[0]?.heading === 'all-members-lost');
   const { source } = await recovered(cluster);
   expect(source).toBe('archive');
   expect(await missingOf('lost', 200)).toEqual([]);

@@ -1,0 +1,18 @@
+/** Recognizes a cluster that has lost all members. No agent reports that, since none of them is a member. Pure. */
+import type { Problem } from '#model/reports/problems.ts';
+import type { InstanceFacts, StatusFacts } from './facts.ts';
+
+/** Returns no problem if any instance may still have a member: an agent or a region that does not answer proves nothing. */
+export function ofAllLost({ group, silent, unread, lock }: StatusFacts): Problem[] {
+  const isRecovering = lock?.holder !== undefined && lock.purpose === 'RecoverCluster';
+  if (isRecovering || silent.length > 0 || unread.some(({ service }) => service === 'DynamoDB')) return [];
+  const remaining = group.instances.filter(({ isTerminated }) => !isTerminated);
+  if (remaining.length === 0 || !remaining.every(waitsToJoin)) return [];
+  const waiting = remaining.map(({ instanceId }) => instanceId).join(', ');
+  const text = `all members are lost: the group has only instances without data (${waiting}), and they wait for you. Start the state machine RecoverCluster, first with {"dryRun": true}`;
+  return [{ text, heading: 'all-members-lost' }];
+}
+
+function waitsToJoin({ agent }: InstanceFacts): boolean {
+  return (agent?.phase === 'joining' || agent?.phase === 'awaitingJoin') && agent.etcd.pid === null;
+}
