@@ -127,11 +127,18 @@ test.each(['no-leadr', 'nothing like it'])('the command runbook refuses the head
   await expect(parseCommandLine(['runbook', heading])).rejects.toThrow(/no heading .*("no-leader"|where to begin)/);
 });
 
-test.each([['no-leader'], ['No', 'leader'], ['(docs/runbook.md#no-leader)']])(
-  'it prints the heading %s',
-  (...words) => {
-    const main = join(project, 'infra/cli/main.ts');
-    const text = execFileSync(process.execPath, [main, 'runbook', ...words], { encoding: 'utf8' });
-    expect(text.match(/^#+ .*/gm)).toEqual(['### No leader']);
-  },
-);
+test('the command runbook finds the heading of an alarm with another name', async () => {
+  expect((await parseCommandLine(['runbook', 'RestoreUntested'])).text).toMatch(/^### Restore test overdue/);
+});
+
+test.each([
+  ['no-leader'],
+  ['No', 'leader'],
+  ['(docs/runbook.md#no-leader)'],
+  ['NoLeader'],
+  ['etcd-orders-NoLeader5F1C09AB-x7Yq2'],
+])('it prints the heading %s', (...words) => {
+  const main = join(project, 'infra/cli/main.ts');
+  const text = execFileSync(process.execPath, [main, 'runbook', ...words], { encoding: 'utf8' });
+  expect(text.match(/^#+ .*/gm)).toEqual(['### No leader']);
+});

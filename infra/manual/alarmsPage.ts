@@ -14,9 +14,9 @@ const introduction = `# Alarms
 
 These are the CloudWatch alarms of a cluster. [Monitoring](monitoring.md#alarms) says how to be notified.
 
-CloudFormation gives each alarm a name that begins with the stack's name and contains the name below, such as \`etcd-orders-NoLeader...\`. The alarm's description has the commands to run first. To read what to do in a terminal, give the last part of its link to the command:
+CloudFormation gives each alarm a name that begins with the stack's name and contains the name below, such as \`etcd-orders-NoLeader...\`. The alarm's description has the commands to run first. To read what to do in a terminal, give either name to the command:
 
-    npx etcd-appliance runbook no-leader
+    npx etcd-appliance runbook NoLeader
 
 The column _after_ is how long the [metric](metrics.md) has to show the problem before the alarm starts.`;
 

@@ -5,11 +5,13 @@ import { didYouMean, findNearest, formatValue } from '../../../tasks/input/reade
 import { packageRoot } from '../../package/packaged.ts';
 import { type Invocation, jsonText, printing } from '../shared/invocation.ts';
 import { commandLine, refusal, valuesOf } from '../shared/options.ts';
+import { findHeadingOfAlarm } from './alarms.ts';
 
 const command = commandLine('runbook');
-const usage = `Usage: ${command} [HEADING] [--json]
+const usage = `Usage: ${command} [HEADING | ALARM] [--json]
 
 Prints what to do for the heading that an alarm, an error or the status names, such as no-leader.
+The name of an alarm works too, such as NoLeader.
 Without a heading, it prints the symptoms and the first steps.
 `;
 
@@ -27,7 +29,8 @@ export function parse(args: readonly string[]): Invocation {
   if (values.help) return printing(usage);
   const parts = readFileSync(join(packageRoot, 'docs/runbook.md'), 'utf8').split(/^(?=#+ )/m);
   const sections = new Map(parts.map((part) => [anchorOf(part.slice(0, part.indexOf('\n'))), part]));
-  const heading = anchorOf(args.filter((word) => !isOption(word)).join(' '));
+  const typed = anchorOf(args.filter((word) => !isOption(word)).join(' '));
+  const heading = sections.has(typed) ? typed : (findHeadingOfAlarm(typed) ?? typed);
   const text = heading === '' ? parts.slice(0, 2).join('') : sections.get(heading);
   if (text === undefined) {
     const hint = didYouMean(findNearest(heading, [...sections.keys()])) || `'${command}' shows where to begin`;
