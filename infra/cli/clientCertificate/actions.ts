@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { authorityName } from '../../../tasks/certificates/decide/certificateContents.ts';
 import type { JudgedClient } from '../../../tasks/certificates/decide/clientCertificate.ts';
-import type { ClusterLocation } from '../shared/clusterLocation.ts';
+import { type ClusterLocation, commandFor } from '../shared/clusterLocation.ts';
 import { outcomeText } from '../shared/form.ts';
 import { jsonText, say } from '../shared/invocation.ts';
 import { refusal } from '../shared/options.ts';
@@ -63,7 +63,12 @@ async function certifyBy(
   replaceFile(files.certificate, answer.certificate);
   const issued = { name, answer, files, hasOtherAuthorities: renews && authorities !== null, outputs, awsOptions };
   if (options.json) return issuedJson(issued);
-  return isForPerson() ? outcomeText(issuedOutcome(issued, renews)) : issuedText(issued);
+  return isForPerson() ? outcomeText(issuedOutcome(issued, renews, localCheck(options, name))) : issuedText(issued);
+}
+
+function localCheck({ of, certifier, out }: ClientCertificateOptions, name: string): string | null {
+  if (certifier !== null || !('data' in of)) return null;
+  return commandFor(of, 'etcdctl', '--name', name, '--certificates', out, 'endpoint', 'health');
 }
 
 /** @param cluster absent: only the signer's answer tells it */

@@ -28,10 +28,12 @@ export function issuedText(issued: Issued): string {
   const { name, answer, files } = issued;
   const head = `${name}: serial ${answer.serial}, valid until ${answer.notAfter}`;
   const listed = `${head}\n  ${files.key}\n  ${files.certificate}\n  ${files.authorities}`;
-  return `${[listed, ...usageParagraphs(issued, '')].join('\n\n')}\n`;
+  const check = checkLine(issued);
+  return `${[listed, ...(check === null ? [] : [check]), ...usageParagraphs(issued)].join('\n\n')}\n`;
 }
 
-export function issuedOutcome(issued: Issued, isRenewed: boolean): Outcome {
+/** @param localCheck for a local cluster: a command that tries the certificate without an installed etcdctl */
+export function issuedOutcome(issued: Issued, isRenewed: boolean, localCheck: string | null): Outcome {
   const { name, answer, files } = issued;
   const rows = [
     ['Private key', files.key],
@@ -39,21 +41,26 @@ export function issuedOutcome(issued: Issued, isRenewed: boolean): Outcome {
     ['CA file', files.authorities],
     ['Serial', answer.serial],
   ];
+  const check = localCheck === null ? checkLine(issued) : `  ${localCheck}`;
+  const trial = check === null ? [] : [`To try it:\n${check}`];
   return {
-    details: [[table(rows).join('\n'), ...usageParagraphs(issued, 'To try it:\n')].join('\n\n')],
+    details: [[table(rows).join('\n'), ...trial, ...usageParagraphs(issued)].join('\n\n')],
     result: `${isRenewed ? 'Renewed' : 'Issued'}: the certificate of ${name}, valid until ${answer.notAfter}.`,
   };
 }
 
-/** @param heading stands before the command that tries the certificate */
-function usageParagraphs(issued: Issued, heading: string): readonly string[] {
-  const { name, answer, files, hasOtherAuthorities, outputs, awsOptions } = issued;
-  const { gateway, passwordSecret } = answer;
-  const { key, certificate, authorities } = files;
+/** Returns the command that tries the certificate; null if the endpoints are unknown. */
+function checkLine({ files: { key, certificate, authorities }, outputs }: Issued): string | null {
   const check = healthCheck(outputs, ['--cacert', authorities, '--cert', certificate, '--key', key]);
-  const paragraphs = check === null ? [] : [`${heading}${shellLine(check)}`];
+  return check === null ? null : shellLine(check);
+}
+
+function usageParagraphs(issued: Issued): readonly string[] {
+  const { name, answer, files, hasOtherAuthorities, awsOptions } = issued;
+  const { gateway, passwordSecret } = answer;
+  const paragraphs: string[] = [];
   if (hasOtherAuthorities)
-    paragraphs.push(`${authorities} has changed: restart clients that read it only at their start.`);
+    paragraphs.push(`${files.authorities} has changed: restart clients that read it only at their start.`);
   if (gateway)
     paragraphs.push(
       `The certificate has no common name. With auth, the client also needs a user and its password (etcdctl: --user ${name}).`,

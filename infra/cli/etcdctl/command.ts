@@ -1,7 +1,9 @@
 /** `etcd-appliance etcdctl`: runs etcdctl with the endpoints of a cluster and a certificate, or prints them. */
 import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
-import { clusterOptions, clusterUsage, locationOf } from '../shared/clusterLocation.ts';
+import { join } from 'node:path';
+import { type ClusterLocation, clusterOptions, clusterUsage, locationOf } from '../shared/clusterLocation.ts';
 import { type Invocation, jsonText, print, printing, say } from '../shared/invocation.ts';
 import { commandLine, valuesOf } from '../shared/options.ts';
 import { withCluster } from '../shared/outputs.ts';
@@ -17,7 +19,7 @@ If your PATH has no etcdctl, it downloads or builds one for a local cluster.
   --member ID       addresses only the member on this instance
   --name NAME       name of the certificate, as for client-certificate   (operator)
   --certificates DIR
-                    folder with NAME.key, NAME.crt and ca.crt      (., or the data folder)
+                    folder with NAME.key, NAME.crt and ca.crt      (.; a local cluster's folder if it has the key)
 ${clusterUsage}
 `;
 
@@ -37,7 +39,7 @@ export function parse(args: readonly string[]): Invocation {
   if (values.help) return printing(usage);
   const { member = null, name = 'operator', json = false } = values;
   const of = locationOf(values);
-  const folder = values.certificates ?? ('data' in of ? of.data : '.');
+  const folder = values.certificates ?? chooseFolder(of, name);
   return {
     run: () =>
       withCluster(of, async (outputs) => {
@@ -59,6 +61,13 @@ export function parse(args: readonly string[]): Invocation {
         return print(lines.join(''));
       }),
   };
+}
+
+/** `npm start` keeps its certificate in the data folder, and `client-certificate` writes to the current one. */
+function chooseFolder(of: ClusterLocation, name: string): string {
+  if (!('data' in of)) return '.';
+  const hasKey = (folder: string) => existsSync(join(folder, `${name}.key`));
+  return !hasKey(of.data) && hasKey('.') ? '.' : of.data;
 }
 
 type Variables = Readonly<Record<string, string | null>>;
