@@ -9,6 +9,7 @@ import { paragraphs } from '../shared/form.ts';
 import { type Invocation, jsonText, print, printing } from '../shared/invocation.ts';
 import { commandLine, refusal, valuesOf } from '../shared/options.ts';
 import { printOutcome } from '../shared/terminal.ts';
+import { shellWords } from '../shared/text.ts';
 import { appFile, ignoreFile, newCdkJson } from './files.ts';
 
 const usage = `Usage: ${commandLine('init')} [FOLDER] [options]
@@ -33,7 +34,11 @@ export function parse(args: readonly string[]): Invocation {
       const result = `Wrote ${written.join(', ')} to ${folder}.`;
       const [install = '', ...deploy] = next;
       const details = paragraphs(
-        ['In that folder, install the packages:', `  ${install}`],
+        [
+          'First install the packages:',
+          ...(folder === process.cwd() ? [] : [`  ${shellWords(['cd', folder])}`]),
+          `  ${install}`,
+        ],
         ['To try the cluster on this machine, without an AWS account:', `  ${commandLine('start')}`],
         ['To deploy it to AWS, edit cdk.json, and run:', ...deploy.map((command) => `  ${command}`)],
       );

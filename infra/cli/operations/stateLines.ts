@@ -1,5 +1,6 @@
 /** Shows the states of an execution while it runs. A pipe gets all of them, and a terminal those that do the work. */
 import type { HistoryEvent } from '@aws-sdk/client-sfn';
+import type { NextInstance } from '../../../tasks/rotation/tasks.ts';
 import { isBriefState, stateNames } from '../../../workflows/stateNames.ts';
 import { lineOf } from '../executions/follow.ts';
 import type { Screen } from '../shared/screen.ts';
@@ -23,6 +24,14 @@ function isWork({ type }: HistoryEvent, line: string): boolean {
   return /^(Task|Map|Parallel)State/.test(type ?? '') && !isBriefState(line) && line !== stateNames.freeOwnLock;
 }
 
+/** A rotation repeats the same states for each instance, so the first of them says how far it is. */
+function describeReplacement({ stateEnteredEventDetails: entered }: HistoryEvent): string {
+  if (entered?.name !== stateNames.addInstance) return '';
+  // A change of regions has a state of the same name.
+  const { next } = JSON.parse(entered.input ?? '{}') as { readonly next?: NextInstance };
+  return next === undefined ? '' : ` to replace ${next.old} (${next.remaining} left, including this one)`;
+}
+
 /** @param isQuiet whether only the status line is shown */
 export function createStateLines(screen: Screen, startedAtMs: number, isQuiet: boolean): StateLines {
   let last = '';
@@ -38,7 +47,9 @@ export function createStateLines(screen: Screen, startedAtMs: number, isQuiet: b
       if (line !== running.line && line !== stateNames.freeOwnLock) running = { line, sinceMs: atMs };
       // A loop enters the same state repeatedly.
       if (isQuiet || line === shown || (screen.isTerminal && !isWork(event, line))) return;
-      screen.say(`${clock(atMs)}  ${isNested ? '  ' : ''}${line}`);
+      screen.say(
+        `${clock(atMs)}  ${isNested ? '  ' : ''}${line}${screen.isTerminal ? describeReplacement(event) : ''}`,
+      );
       shown = line;
     },
     showStatus() {

@@ -3,7 +3,7 @@ import { sizeText } from '#model/data/volumeSpace.ts';
 import { getHopFacts } from '#model/versions/hops.ts';
 import { compareVersions, type Minor, parseMinor } from '#model/versions/versions.ts';
 import { changesMinor } from '../../../tasks/upgrade/decide/hop.ts';
-import type { UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
+import type { Gate, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import type { Typed } from '../operations/advice.ts';
 import { causeLines, failureResult } from '../operations/failure.ts';
 import type { Input } from '../operations/table.ts';
@@ -51,7 +51,7 @@ export function upgradePlan(plan: UpgradePlan, input: Input, typed: Typed): Plan
     title: `${way}${resumedFrom === null ? '' : `, which began at ${resumedFrom}`}`,
     steps: hops.map((hop) => `etcd ${hopText(hop)}`),
     details: labelledLines([
-      ['Checks', hops.flatMap(({ gates }) => gates.map(({ reason }) => sentence(reason)))],
+      ['Checks', hops.flatMap(({ gates }) => gates.map(describeGate))],
       ['Order', [order.map(({ member, leads }) => `${member}${leads ? ' (the leader)' : ''}`).join(', ')]],
       ['Backup', [`${lastBackup === null ? 'There is none yet' : `The newest is from ${lastBackup.at}`}. ${next}`]],
       [
@@ -66,6 +66,11 @@ export function upgradePlan(plan: UpgradePlan, input: Input, typed: Typed): Plan
     lost: lost.length > 0 ? lost : [strategy === 'inPlace' ? 'Nothing.' : 'No key.'],
     undo: isRollBack ? [typed('upgrade', '--to', first.from)] : from === to ? ['Not needed.'] : undoOf(plan, typed),
   };
+}
+
+/** A planned gate's reason is only the danger, so it needs the words that the upgrade averts it. */
+function describeGate({ state, reason }: Gate): string {
+  return sentence(`${state === 'met' ? 'Met' : 'The upgrade handles this itself'}: ${reason}`);
 }
 
 function wayText(plan: UpgradePlan): string {

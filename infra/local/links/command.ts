@@ -5,6 +5,8 @@ import { resolve } from 'node:path';
 import { Fault } from '#model/reports/faults.ts';
 import { exitAfter } from '../../cli/shared/exit.ts';
 import { localPage } from '../../cli/shared/outputs.ts';
+import { isForPerson } from '../../cli/shared/terminal.ts';
+import { countText } from '../../cli/shared/text.ts';
 import { tokenHeader } from '../page/guard.ts';
 import type { LinksView, RefusalView } from '../page/views.ts';
 import { parseLinksOptions, usage } from './options.ts';
@@ -21,6 +23,7 @@ async function main(): Promise<number> {
   let view = await request(data, page);
   const cuts = healAll ? view.links.filter(({ cut }) => cut).map(({ from, to }) => ({ from, to, cut: false })) : [];
   for (const change of [...changes, ...cuts]) view = await request(data, page, change);
+  if (cuts.length > 0 && isForPerson(json)) process.stdout.write(`Healed ${countText(cuts.length, 'link')}.\n`);
   process.stdout.write(json ? `${JSON.stringify(view, null, 2)}\n` : linksText(view));
   return 0;
 }

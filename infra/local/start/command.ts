@@ -135,6 +135,7 @@ async function startCluster(folder: string, choice: Choice, options: StartOption
   for (const line of advice) print(line);
   if (advice.length > 0) return print('Ctrl-C stops its processes and keeps the data.');
   await awaitLeavingMembers(localAws, outputs, print);
+  explainBootstrap(isNew);
   const bootstrapped = await bootstrapCluster(localAws, outputs, print).catch((error: Error) => {
     // The page shows the failed execution and can start it again.
     print(error.message);
@@ -154,6 +155,12 @@ async function startCluster(folder: string, choice: Choice, options: StartOption
   const endpoints = { ...reached, ...bootstrapped, ...secured, ...(operator && { operator }) };
   process.stdout.write(describeEndpoints(endpoints, writeEndpoints(folder, endpoints)));
   print('The cluster is running. Ctrl-C stops it and keeps the data.');
+}
+
+/** The names of its states read as if an existing cluster were replaced. */
+function explainBootstrap(isNew: boolean): void {
+  if (isNew || !isForPerson()) return;
+  print('Resuming. ClusterBootstrap runs again to wait for the members. It keeps an existing cluster as it is.');
 }
 
 /** Names the cuts of the last run. Those from AWS end, because the deployment needs the agents. */

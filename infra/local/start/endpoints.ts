@@ -82,7 +82,8 @@ export function describeEndpoints(endpoints: Endpoints, file: string): string {
     ),
     `  saved in  ${file}`,
     '',
-    `  export AWS_ENDPOINT_URL=${endpoints.awsEndpoint} AWS_REGION=${endpoints.region}`,
+    // boto3 and version 1 of the AWS CLI do not read AWS_REGION.
+    `  export AWS_ENDPOINT_URL=${endpoints.awsEndpoint} AWS_REGION=${endpoints.region} AWS_DEFAULT_REGION=${endpoints.region}`,
     `  export AWS_ACCESS_KEY_ID=${endpoints.credentials.accessKeyId} AWS_SECRET_ACCESS_KEY=${endpoints.credentials.secretAccessKey}`,
     ...clientCommands(urls, endpoints.operator, relative('.', dirname(file)) || '.'),
     `  dig @${dns.address}${digPort} +short SRV _etcd-client${areSecure(urls) ? '-ssl' : ''}._tcp.${dns.domain}`,

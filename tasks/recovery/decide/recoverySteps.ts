@@ -27,7 +27,10 @@ export function describeRecoverySteps(facts: RecoveryFacts): readonly string[] {
   const isNewest = request.to === null && facts.from === null;
   const isArchiveOnlySource = isNewest && !hasMembers && copies.length === 0 && stateAt !== null;
   const gapStep = `A part of the archive is missing or damaged: the writes from ${stateAt} to ${flaw?.until} cannot be restored.`;
-  const writes = writesPerSecond === null ? '' : `, about ${Math.round(writesPerSecond * archivedWithinSeconds)}`;
+  const writes =
+    writesPerSecond === null
+      ? ''
+      : `, about ${Math.round(writesPerSecond * archivedWithinSeconds)} at the recent rate of writes`;
   const amount = `usually those of less than ${archivedWithinSeconds} seconds${writes}`;
   const { differing } = facts;
   const differingStep = `The data of ${differing.join(', ')} differs from that of the other members, and is only used if there is no other.`;

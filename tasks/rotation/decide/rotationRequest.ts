@@ -37,7 +37,8 @@ export const rotationInput = machineInput({
     pauseBetweenMembersSeconds,
   }),
   checked({ reason, instances = 'all', ...given }): CheckedRotation {
-    if (reason === undefined) throw new InputFault('reason', 'is missing; set it to the reason for the rotation');
+    if (reason === undefined)
+      throw new InputFault('reason', 'is missing; set it to the reason for the rotation, such as "new image"');
     return { ...given, reason, instances };
   },
 });

@@ -67,7 +67,7 @@ test('without members, the plan restores the whole archive and estimates the los
     steps: [
       'Wait until you restore the capacity of the Auto Scaling group.',
       expect.stringContaining('(entry 30 of the log)'),
-      `Writes after ${at(20)} are lost: usually those of less than 5 seconds, about 50.`,
+      `Writes after ${at(20)} are lost: usually those of less than 5 seconds, about 50 at the recent rate of writes.`,
       ...['etcd 3.5.36', 'watches end', 'TTL below 3,580 s', 'password'].map((text) => expect.stringContaining(text)),
     ],
     warnings: [notCompared],

@@ -118,7 +118,12 @@ export function terminalFormat(period: Period, withValues: boolean): Format {
       result: `Found ${count === 0 ? 'no change' : countText(count, 'change')} ${periodText(period)}.`,
     }),
   );
-  return { ...format, begin: () => '\n' };
+  const reassurance = '   This does not affect the changes at other times, or their undo commands.\n';
+  return {
+    ...format,
+    begin: () => '\n',
+    note: (note) => format.note(note) + (note.kind === 'attempted' ? reassurance : ''),
+  };
 }
 
 /** @param ending gets the number of changes, and the line about failed requests if there are any */

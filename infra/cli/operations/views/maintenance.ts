@@ -3,7 +3,7 @@ import type { HistoryEvent } from '@aws-sdk/client-sfn';
 import type { MaintenanceReport } from '../../../../tasks/maintenance/tasks.ts';
 import type { RotationReport } from '../../../../tasks/rotation/tasks.ts';
 import { stateNames } from '../../../../workflows/stateNames.ts';
-import { listLines, type Outcome, paragraphs } from '../../shared/form.ts';
+import { labelledLines, listLines, type Outcome, paragraphs } from '../../shared/form.ts';
 import { countText } from '../../shared/text.ts';
 import { replacementLines } from './rotation.ts';
 import { lostWithInstances, type View } from './view.ts';
@@ -58,7 +58,10 @@ export const maintenanceView: View<MaintenanceReport, MaintenanceReport> = {
 
 function nothingToDo({ pending }: MaintenanceReport, cluster: string): Outcome {
   return {
-    details: listLines('Pending, but not work that this command does now (docs/maintenance.md)', pending),
+    details: paragraphs(
+      labelledLines([['Checked', ['The image, the release of etcd, events that EC2 has scheduled, and the zones.']]]),
+      listLines('Pending, but not work that this command does now (docs/maintenance.md)', pending),
+    ),
     result: `Nothing to do: no instance of cluster ${cluster} is due to be replaced or patched.`,
   };
 }

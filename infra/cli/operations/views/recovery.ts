@@ -56,6 +56,7 @@ export const recoveryView: View<RecoveryPlan, RecoveryReport> = {
         ['Source', [source === 'archive' ? 'The archive.' : `The data of ${source}.`]],
         ['Lost', lost],
         ['Undo', mayUndo ? undoOf(true, context) : []],
+        ['Next', ['Further members join one at a time. Until they have, the status lists them as problems.']],
       ]),
       result: source.startsWith('s3://')
         ? `Recovered: cluster ${cluster} serves the data of the snapshot file.`

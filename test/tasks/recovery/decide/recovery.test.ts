@@ -293,7 +293,7 @@ describe('a recovery', () => {
   test('says how far each source reaches', () => {
     const logEnds = new Map([['i-1', 75]]);
     expect(describeRecoverySteps({ ...facts, reports: [report('i-1', true)], writesPerSecond: 12.4 }).at(-1)).toBe(
-      'Writes after 2027 are missing if only the lost members had them: usually those of less than 5 seconds, about 62.',
+      'Writes after 2027 are missing if only the lost members had them: usually those of less than 5 seconds, about 62 at the recent rate of writes.',
     );
     expect(describeRecoverySteps({ ...facts, reports: [report('i-1', true)], logEnds }).at(-2)).toBe(
       'Start a new cluster with the data of the member whose log reaches furthest (i-1 to entry 75), or the archive until 1970-01-01T00:00:03.100Z (entry 70 of the log), if that reaches further. The other instances join it.',
@@ -303,7 +303,7 @@ describe('a recovery', () => {
     );
     expect(describeRecoverySteps({ ...facts, flaw }).at(-2)).toContain('from 1970-01-01T00:00:03.100Z to 2026');
     expect(describeRecoverySteps({ ...facts, writesPerSecond: 12.4 }).at(-1)).toBe(
-      'Writes after 1970-01-01T00:00:03.100Z are lost: usually those of less than 5 seconds, about 62.',
+      'Writes after 1970-01-01T00:00:03.100Z are lost: usually those of less than 5 seconds, about 62 at the recent rate of writes.',
     );
   });
   test('replaces the instances with data, until the new cluster has its data', () => {
