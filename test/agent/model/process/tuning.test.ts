@@ -132,3 +132,12 @@ test('etcd 3.7 gets the gate without which it warns, but does not restart for it
   expect(earlier).not.toEqual(args);
   expect(isTunedAs(earlier, '3.7.4', tuning)).toBe(true);
 });
+
+test.each([
+  ['2.0.13', 'http://10.0.0.1:2379'],
+  ['2.1.1', 'http://10.0.0.1:2379,http://etcd.internal:2379'],
+])('with a lasting name, etcd %s advertises %s, and needs no further restart', (version, urls) => {
+  const tuning = { quotaMiB: 8, compactionHours: 0, advertisedName: 'etcd.internal' };
+  const args = withTuning(['--advertise-client-urls=http://10.0.0.1:2379'], version, tuning);
+  expect([args, isTunedAs(args, version, tuning)]).toEqual([[`--advertise-client-urls=${urls}`], true]);
+});
