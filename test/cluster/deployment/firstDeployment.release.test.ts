@@ -40,8 +40,8 @@ test('a deployment fails before it creates anything if the quota of vCPUs is too
   expect(await leftovers()).toEqual(nothing);
 });
 
-test('an account with small functions refuses the deployment first, and the error names the setting', async () => {
-  localAws.services.account.change({ functionMiB: 512 });
+test('an account with small functions refuses the deployment early, and the error names the setting', async () => {
+  localAws.services.account.change({ vCpus: 8, functionMiB: 512 });
   await expect(deployCluster(localAws, prepared)).rejects.toThrow(/RecoveryMemoryMiB.*less than or equal to 512/);
   localAws.services.account.change({ functionMiB: 10_240 });
   expect(own.log()).not.toContain('(AWS::EC2::VPC)');
