@@ -62,7 +62,9 @@ export async function openHostCluster(network: Network, assembly?: string): Prom
         .flatMap(({ instanceId }) => all.get(instanceId) ?? []),
     isCurrent: (host) => current.has(host),
     async deployCurrent() {
-      if (!isDeployed) await deployCluster(cluster.localAws, await prepareTestCluster(clusterOptions));
+      if (isDeployed) return;
+      // These sources have state machines that the earlier release lacks.
+      Object.assign(cluster.outputs, await deployCluster(cluster.localAws, await prepareTestCluster(clusterOptions)));
       isDeployed = true;
     },
   };
