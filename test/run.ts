@@ -4,8 +4,9 @@
  * Prints its preparations, and always ends with `N passed, N failed`.
  */
 import { execFile, spawn, spawnSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { killProcesses, processesOf } from '../infra/local/aws/ec2/processes.ts';
@@ -17,10 +18,9 @@ import { runApart } from './host/namespaces.ts';
 import { prepareHosts, whyNoHosts } from './host/prepare.ts';
 import { installPackage } from './packages.ts';
 import { installPythonTool, pythonToolMissing } from './pythonTools.ts';
-import { filesOf, kindOf } from './suites.ts';
+import { filesOf, hasCluster, kindOf, type Suite } from './suites.ts';
 
 const project = join(import.meta.dirname, '..');
-const report = join(project, 'test-output', `tests-${process.pid}.json`);
 
 const etcdctlVersion = '3.5.36';
 interface Count {
@@ -45,7 +45,7 @@ async function main(args: readonly string[]): Promise<Count> {
   if (files.length > 0) return jest(given);
   // Tests mostly wait, and leave time for the checks.
   const [tests, checks] = await Promise.all([
-    jest([...selectSuite(fast ? 'fast' : all ? 'all' : 'usual'), ...options]),
+    runSuite(fast ? 'fast' : all ? 'all' : 'usual', options),
     Promise.all([
       check('types', 'typescript/bin/tsc', '--noEmit'),
       check('types of the page', 'typescript/bin/tsc', '--noEmit', '-p', 'infra/local/page/browser'),
@@ -57,9 +57,29 @@ async function main(args: readonly string[]): Promise<Count> {
   return { passed: tests.passed + checks.length - faults.length, failed: tests.failed + faults.length };
 }
 
-/** Returns jest's options for the files of a suite. It would print file names that are given as patterns. */
-function selectSuite(suite: Parameters<typeof filesOf>[0]): string[] {
-  return filesOf(suite).map((file) => `--testMatch=**/${file}`);
+/**
+ * A cluster's heartbeats, polls and clients take CPU for as long as it runs. With three clusters on two slow cores, a
+ * rotation took five times as long, and requests timed out. So each cluster has two cores, which it shares with other files.
+ */
+const clusterWorkers = Math.min(3, Math.max(1, Math.floor(availableParallelism() / 2)));
+const otherWorkers = 2;
+
+/** Runs the files with real clusters beside the others, each kind in a jest of its own. */
+async function runSuite(suite: Suite, options: readonly string[]): Promise<Count> {
+  const files = filesOf(suite);
+  if (!files.some(hasCluster)) return jest([...selectFiles(files), ...options]);
+  // On a terminal, each jest would redraw its progress over the lines of the other.
+  const runPlainly: typeof run = (args, env) => run(args, { ...env, TERM: 'dumb' });
+  const [ofClusters, ofOthers] = await Promise.all([
+    jest([...selectFiles(files.filter(hasCluster)), ...options], clusterWorkers, runPlainly),
+    jest([...selectFiles(files.filter((file) => !hasCluster(file))), ...options], otherWorkers, runPlainly),
+  ]);
+  return { passed: ofClusters.passed + ofOthers.passed, failed: ofClusters.failed + ofOthers.failed };
+}
+
+/** Returns jest's options for these files. It would print file names that are given as patterns. */
+function selectFiles(files: readonly string[]): string[] {
+  return files.map((file) => `--testMatch=**/${file}`);
 }
 
 function matchesOnlyFast(pattern: string): boolean {
@@ -77,7 +97,7 @@ async function release(options: readonly string[]): Promise<Count> {
   process.env.TESTS = 'all';
   await prepare();
   const parts = {
-    'earlier releases, all minors and faults': () => jest([...selectSuite('release'), ...options]),
+    'earlier releases, all minors and faults': () => runSuite('release', options),
     hosts: () => hosts(options),
     applications: () => applications(options),
   };
@@ -97,7 +117,7 @@ async function release(options: readonly string[]): Promise<Count> {
  * @param given parts of file names, and options
  */
 function applications(given: readonly string[]): Promise<Count> {
-  const files = given.every((arg) => arg.startsWith('--')) ? selectSuite('applications') : [];
+  const files = given.every((arg) => arg.startsWith('--')) ? selectFiles(filesOf('applications')) : [];
   return jest([...files, ...given], 1);
 }
 
@@ -113,7 +133,7 @@ async function hosts(given: readonly string[]): Promise<Count> {
     return { passed: 0, failed: (await inTemporaryFolder(runApart, ['test/host/idle.ts'])) === 0 ? 0 : 1 };
   const options = given.filter((arg) => arg.startsWith('--'));
   const names = given.filter((arg) => !options.includes(arg)).join('|');
-  const args = [...selectSuite('host'), '--verbose', `--testNamePattern=${names || '.'}`, ...options];
+  const args = [...selectFiles(filesOf('host')), '--verbose', `--testNamePattern=${names || '.'}`, ...options];
   const count = await jest(args, 1, runApart);
   if (count.passed + count.failed > 0) return count;
   say(`No scenario has "${names}" in its name.`);
@@ -155,7 +175,7 @@ async function installCheckers(): Promise<void> {
   if (prometheus) say(prometheus);
 }
 
-/** Tests of clusters wait for etcd a part of the time, so two cores run three at a time, and the faults at each state. */
+/** For the fast suite, and files that are named. Tests wait a part of the time, so two cores run three at a time. */
 function workersFor(args: readonly string[]): number {
   return args.some((arg) => arg.includes('eachState')) ? 4 : 3;
 }
@@ -163,10 +183,11 @@ function workersFor(args: readonly string[]): number {
 /** @param args patterns of file names, or options of jest. `--update` is short for its `--updateSnapshot` */
 async function jest(args: readonly string[], workers = workersFor(args), start = run): Promise<Count> {
   const given = args.map((arg) => (arg === '--update' ? '--updateSnapshot' : arg));
+  const report = join(project, 'test-output', `tests-${randomUUID()}.json`);
   const options = ['--json', `--outputFile=${report}`];
   if (!given.some((arg) => arg.startsWith('--maxWorkers'))) options.push(`--maxWorkers=${workers}`);
   const code = await inTemporaryFolder(start, [join('node_modules', 'jest', 'bin', 'jest.js'), ...options, ...given]);
-  const result = readReport();
+  const result = readReport(report);
   rmSync(report, { force: true });
   if (result === null) return { passed: 0, failed: 1 };
   // A file that failed to load, or in its last hook, has no failed test to count.
@@ -186,7 +207,7 @@ interface Report {
   }[];
 }
 
-function readReport(): Report | null {
+function readReport(report: string): Report | null {
   try {
     return JSON.parse(readFileSync(report, 'utf8')) as Report;
   } catch {

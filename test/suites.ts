@@ -28,5 +28,8 @@ export function filesOf(suite: Suite | (typeof apart)[number]): string[] {
   });
 }
 
+/** Whether a file runs the whole product with real etcd, in real time. */
+export const hasCluster = (file: string): boolean => /^test\/(cluster|applications)\//.test(file);
+
 /** Files with clusters or simulations leave too much behind to share their process. Others share the modules they load. */
 export const needsOwnProcess = (path: string): boolean => /(^|\/)test\/(cluster|simulation|applications)\//.test(path);
