@@ -44,8 +44,8 @@ jobs:
     name: ${{ matrix.name }}
     needs: package
     runs-on: ubuntu-24.04
-    # test:release takes up to 75 minutes after its downloads.
-    timeout-minutes: 120
+    # test:release takes hours on a slow runner.
+    timeout-minutes: 300
     strategy:
       fail-fast: false
       matrix:
