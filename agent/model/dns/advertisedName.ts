@@ -2,7 +2,6 @@
  * The lasting name that a member advertises after its address, for clients that replace their endpoints with the member
  * list. All members choose the same one: docs/design.md has the reason. Pure.
  */
-import { compareVersions } from '../versions/versions.ts';
 import { whyNotOurs } from './dnsChanges.ts';
 import { classifyName, clusterDomain, type RecordSet } from './dnsRecords.ts';
 import { findLastingNames } from './lastingRecords.ts';
@@ -19,14 +18,6 @@ export function listOwnedNames(cluster: string, zoneName: string, zone: readonly
   return findLastingNames(zone, cluster, domain).flatMap(({ name, state }) =>
     state === 'ours' ? name.slice(0, -1) : [],
   );
-}
-
-/**
- * etcd 2.0 replaces a name in its URLs with an address when it starts, and exits if the name has no record
- * (etcdmain/config.go: resolveUrls).
- */
-export function keepsAdvertisedName(version: string): boolean {
-  return compareVersions(version, '2.1.0') >= 0;
 }
 
 const flag = '--advertise-client-urls=';

@@ -1,7 +1,7 @@
 /** The settings of etcd that an operator can change in a running cluster, and their flags. Pure. */
 
 import { mebibyte } from '../data/volumeSpace.ts';
-import { keepsAdvertisedName, withAdvertisedName } from '../dns/advertisedName.ts';
+import { withAdvertisedName } from '../dns/advertisedName.ts';
 import type { AgentSettings } from '../record/clusterSettings.ts';
 import { getMinorFacts } from '../versions/minors.ts';
 import { compareVersions } from '../versions/versions.ts';
@@ -80,7 +80,7 @@ function backendArguments(version: string, { quotaMiB, compactionHours }: FlagSe
 
 /** Returns the command line with these settings. */
 export function withTuning(args: readonly string[], version: string, tuning: EtcdTuning): string[] {
-  const name = keepsAdvertisedName(version) ? tuning.advertisedName : undefined;
+  const name = getMinorFacts(version).keepsAdvertisedName ? tuning.advertisedName : undefined;
   const own = withAdvertisedName(args, name).filter((argument) => !isTuned(argument));
   return [...own, ...withHttpUrl(tuningArguments(version, tuning), args)];
 }

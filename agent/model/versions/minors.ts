@@ -20,6 +20,11 @@ export interface MinorFacts {
   readonly arm64: boolean;
   /** Whether learners exist (3.4: CHANGELOG-3.4). */
   readonly learners: boolean;
+  /**
+   * Whether a member can advertise a name. 2.0 replaces it with an address when it starts, and exits if the name has no
+   * record (etcdmain/config.go: resolveUrls).
+   */
+  readonly keepsAdvertisedName: boolean;
   /** TLS features, measured with real binaries: docs/security.md, "TLS by etcd minor". */
   readonly tls: TlsFacts;
 }
@@ -61,9 +66,10 @@ const v2 = {
   logger: false,
   arm64: false,
   learners: false,
+  keepsAdvertisedName: true,
   tls: tls21,
 } as const;
-const v3 = { dataApi: 'v3', strictReconfigCheck: true } as const;
+const v3 = { dataApi: 'v3', strictReconfigCheck: true, keepsAdvertisedName: true } as const;
 const upTo33 = { ...v3, v2ByDefault: true, enableV2: true, logger: false, arm64: false, learners: false } as const;
 const from34 = {
   ...v3,
@@ -76,7 +82,7 @@ const from34 = {
 } as const;
 
 const table: Readonly<Record<Minor, MinorFacts>> = {
-  '2.0': { ...v2, latestPatch: '2.0.13', strictReconfigCheck: false, tls: tls20 },
+  '2.0': { ...v2, latestPatch: '2.0.13', strictReconfigCheck: false, keepsAdvertisedName: false, tls: tls20 },
   '2.1': { ...v2, latestPatch: '2.1.3', strictReconfigCheck: false },
   '2.2': { ...v2, latestPatch: '2.2.5', strictReconfigCheck: false },
   '2.3': { ...v2, latestPatch: '2.3.8', strictReconfigCheck: true },
