@@ -1,7 +1,7 @@
 /** Finds settings that are unwise or have no effect. Release 1.0 deployed them, so they are not refused. Pure. */
-import { quorum } from '#model/rules/membership.ts';
 import { whyKnownBad } from '#model/versions/hops.ts';
 import { formatValue } from '../../../tasks/input/readers.ts';
+import { hasQuorumAtHome } from '../../../tasks/regions/decide/regionLayout.ts';
 import { ruleQuota, rulesOf } from './contradictions.ts';
 import { memoryMiBOf } from './instanceTypes.ts';
 import type { GivenSettings, Settings } from './settings.ts';
@@ -52,7 +52,7 @@ export function warningsOf(given: GivenSettings, settings: Settings): readonly s
 function noQuorumAtHome({ regions }: Settings): string | false {
   if (regions === undefined) return false;
   const [home, second] = regions;
-  if (home.members >= quorum(home.members + second.members)) return false;
+  if (hasQuorumAtHome({ home: home.members, second: second.members })) return false;
   return `regions has ${home.members} + ${second.members} members, so the home region has no quorum of its own, and the loss of ${second.region} stops all writes. Give the home region more members than the second one (docs/two-regions.md)`;
 }
 

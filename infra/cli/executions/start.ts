@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { DescribeExecutionCommand, type SFNClient, StartExecutionCommand } from '@aws-sdk/client-sfn';
 import type { Request } from '../operations/request.ts';
 import { refusal } from '../shared/options.ts';
+import { executionName } from './names.ts';
 
 export interface Shown {
   readonly arn: string;
@@ -25,23 +26,6 @@ export async function executionOf(
     }),
   );
   return { arn: executionArn, startedAtMs: startDate?.getTime() ?? Date.now() };
-}
-
-/**
- * Returns a name such as `to-3.6.17-20261124-101112-7f3a`. Pure.
- * @param unique distinguishes two executions that start within a second
- */
-export function executionName({ to, action, failure, dryRun }: Request['input'], now: Date, unique: string): string {
-  // Names have no colons (Step Functions API: StartExecution), and other values can have any character.
-  const target = typeof to === 'string' ? `to-${to.replaceAll(/[^\w.-]/g, '')}` : 'command';
-  const what =
-    (action ?? failure) === undefined
-      ? target
-      : String(action ?? failure)
-          .replace('rollBack', 'roll-back')
-          .replaceAll(/[^\w-]/g, '');
-  const time = now.toISOString().replace(/\..*$/, '').replaceAll(/[-:]/g, '').replace('T', '-');
-  return `${dryRun === true ? 'dry-run-' : ''}${what}-${time}-${unique}`;
 }
 
 /** Returns the ARN of an execution. Pure. Throws `InvalidInput` for an execution of another state machine. */

@@ -1,11 +1,12 @@
 /** Recognizes a cluster that has lost all members. No agent reports that, since none of them is a member. Pure. */
 import type { Problem } from '#model/reports/problems.ts';
-import type { InstanceFacts, StatusFacts } from './facts.ts';
+import { type InstanceFacts, isUnread, type StatusFacts } from './facts.ts';
 
 /** Returns no problem if any instance may still have a member: an agent or a region that does not answer proves nothing. */
-export function ofAllLost({ group, silent, unread, lock }: StatusFacts): Problem[] {
+export function ofAllLost(facts: StatusFacts): Problem[] {
+  const { group, silent, lock } = facts;
   const isRecovering = lock?.holder !== undefined && lock.purpose === 'RecoverCluster';
-  if (isRecovering || silent.length > 0 || unread.some(({ service }) => service === 'DynamoDB')) return [];
+  if (isRecovering || silent.length > 0 || isUnread(facts, 'DynamoDB')) return [];
   const remaining = group.instances.filter(({ isTerminated }) => !isTerminated);
   if (remaining.length === 0 || !remaining.every(waitsToJoin)) return [];
   const waiting = remaining.map(({ instanceId }) => instanceId).join(', ');

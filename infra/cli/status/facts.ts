@@ -1,4 +1,4 @@
-/** Data of `npm run status`, which `--json` prints unchanged. Types only. */
+/** Data of `npm run status`, which `--json` prints unchanged. */
 
 import type { RestoreTestItem } from '#model/data/backups.ts';
 import type { RecordSet } from '#model/dns/dnsRecords.ts';
@@ -53,6 +53,11 @@ export interface StatusFacts {
   readonly clients: readonly CertifiedClient[] | { readonly unknown: string };
   /** Latest executions of each state machine, newest first. */
   readonly executions: readonly ExecutionFacts[];
+}
+
+/** Returns whether a service did not answer, so that missing data means nothing. */
+export function isUnread({ unread }: Pick<StatusFacts, 'unread'>, service: string): boolean {
+  return unread.some((one) => one.service === service);
 }
 
 export interface UpkeepSettings {

@@ -24,7 +24,7 @@ import {
 } from './causes.ts';
 import { ofClients } from './clients.ts';
 import { dnsProblems } from './dns.ts';
-import type { InstanceFacts, StatusFacts } from './facts.ts';
+import { type InstanceFacts, isUnread, type StatusFacts } from './facts.ts';
 import { haltedUpgradeText } from './haltedUpgrade.ts';
 import { withUserTrust } from './userTrust.ts';
 
@@ -104,11 +104,6 @@ function notRead({ service, reason }: StatusFacts['unread'][number]): Problem {
   if (service === 'DynamoDB')
     return { text: `the cluster record could not be read from DynamoDB: ${reason}`, heading: 'record-unreachable' };
   return { text: `the executions could not be read from ${service}: ${reason}`, heading: 'aws-service-not-answering' };
-}
-
-/** Returns whether a service did not answer, so that missing data means nothing. */
-export function isUnread({ unread }: Pick<StatusFacts, 'unread'>, service: string): boolean {
-  return unread.some((one) => one.service === service);
 }
 
 function ofRecord(facts: StatusFacts): Problem[] {

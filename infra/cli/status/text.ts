@@ -10,8 +10,8 @@ import { fixesAfter } from '../../cdk/members/revisions.ts';
 import { archiveState, bytesText, durationText, table } from '../shared/text.ts';
 import { clientLines } from './clients.ts';
 import { differences } from './dns.ts';
-import type { EndpointStatus, InstanceFacts, StatusFacts } from './facts.ts';
-import { isUnread, operating } from './problems.ts';
+import { type EndpointStatus, type InstanceFacts, isUnread, type StatusFacts } from './facts.ts';
+import { operating } from './problems.ts';
 import { warningsOf } from './warnings.ts';
 
 const notKnown = 'not known';

@@ -1,5 +1,6 @@
 /** The status on a terminal. The problems stand at the end, where they stay in sight. */
 import type { Problem } from '#model/reports/problems.ts';
+import { dryRunPrefix } from '../executions/names.ts';
 import { inCommandWords, type Typed } from '../operations/advice.ts';
 import { type Outcome, paragraphs, sentence, wrapped } from '../shared/form.ts';
 import { commandLine } from '../shared/options.ts';
@@ -64,7 +65,7 @@ function withoutNoise(facts: StatusFacts): StatusFacts {
     ...facts,
     dns: dns.verdict === 'unknown' ? { ...dns, desired: [], actual: [] } : dns,
     executions: executions
-      .filter(({ name, status }) => !name.startsWith('dry-run-') || status !== 'SUCCEEDED')
+      .filter(({ name, status }) => !name.startsWith(dryRunPrefix) || status !== 'SUCCEEDED')
       .toSorted((a, b) => b.startedAt.localeCompare(a.startedAt)),
   };
 }

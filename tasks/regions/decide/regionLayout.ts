@@ -20,12 +20,16 @@ export function countToleratedFailures(layout: RegionMembers): number {
   return total(layout) - quorum(total(layout));
 }
 
+export function hasQuorumAtHome(layout: RegionMembers): boolean {
+  return layout.home >= quorum(total(layout));
+}
+
 /** Returns why a layout is not allowed, or null. Continues a sentence that starts with the field's name. */
 export function whyLayoutIsRefused(layout: RegionMembers): string | null {
   const { home } = layout;
   const members = total(layout);
   if (members > mostMembers) return `makes ${members} members in total; allowed: at most ${mostMembers}`;
-  if (home < quorum(members))
+  if (!hasQuorumAtHome(layout))
     return `would take the quorum from the home region: it would have ${home} of ${members} members, but the quorum is ${quorum(members)}, so the loss of the other region would stop all writes; allowed: fewer than in the home region`;
   return null;
 }

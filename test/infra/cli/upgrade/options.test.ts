@@ -2,7 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { arnOf, executionName } from '../../../../infra/cli/executions/start.ts';
+import { executionName } from '../../../../infra/cli/executions/names.ts';
+import { arnOf } from '../../../../infra/cli/executions/start.ts';
 import { requestOf } from '../../../../infra/cli/operations/request.ts';
 
 const parse = (args: readonly string[]) => requestOf('upgrade', args);
