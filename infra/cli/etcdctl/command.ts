@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
-import { join } from 'node:path';
+import { identityFiles } from '../clientCertificate/issue.ts';
 import { type ClusterLocation, clusterOptions, clusterUsage, locationOf } from '../shared/clusterLocation.ts';
 import { type Invocation, jsonText, print, printing, say } from '../shared/invocation.ts';
 import { commandLine, valuesOf } from '../shared/options.ts';
@@ -64,9 +64,9 @@ export function parse(args: readonly string[]): Invocation {
 }
 
 /** `npm start` keeps its certificate in the data folder, and `client-certificate` writes to the current one. */
-function chooseFolder(of: ClusterLocation, name: string): string {
+export function chooseFolder(of: ClusterLocation, name: string): string {
   if (!('data' in of)) return '.';
-  const hasKey = (folder: string) => existsSync(join(folder, `${name}.key`));
+  const hasKey = (folder: string) => existsSync(identityFiles(folder, name).key);
   return !hasKey(of.data) && hasKey('.') ? '.' : of.data;
 }
 
