@@ -18,7 +18,7 @@ import { runApart } from './host/namespaces.ts';
 import { prepareHosts, whyNoHosts } from './host/prepare.ts';
 import { installPackage } from './packages.ts';
 import { installPythonTool, pythonToolMissing } from './pythonTools.ts';
-import { filesOf, hasCluster, kindOf, type Suite } from './suites.ts';
+import { filesOf, hasCluster, isSimulated, kindOf, type Suite } from './suites.ts';
 
 const project = join(import.meta.dirname, '..');
 
@@ -68,13 +68,19 @@ const otherWorkers = 2;
 async function runSuite(suite: Suite, options: readonly string[]): Promise<Count> {
   const files = filesOf(suite);
   if (!files.some(hasCluster)) return jest([...selectFiles(files), ...options]);
-  // On a terminal, each jest would redraw its progress over the lines of the other.
-  const runPlainly: typeof run = (args, env) => run(args, { ...env, TERM: 'dumb' });
-  const [ofClusters, ofOthers] = await Promise.all([
-    jest([...selectFiles(files.filter(hasCluster)), ...options], clusterWorkers, runPlainly),
-    jest([...selectFiles(files.filter((file) => !hasCluster(file))), ...options], otherWorkers, runPlainly),
+  const [ofClusters, ofOthers] = [files.filter(hasCluster), files.filter((file) => !hasCluster(file))];
+  return sumOf([
+    jest([...selectFiles(ofClusters), ...options], clusterWorkers, runPlainly),
+    jest([...selectFiles(ofOthers), ...options], otherWorkers, runPlainly),
   ]);
-  return { passed: ofClusters.passed + ofOthers.passed, failed: ofClusters.failed + ofOthers.failed };
+}
+
+async function sumOf(runs: readonly (Count | Promise<Count>)[]): Promise<Count> {
+  const counts = await Promise.all(runs);
+  return {
+    passed: counts.reduce((sum, { passed }) => sum + passed, 0),
+    failed: counts.reduce((sum, { failed }) => sum + failed, 0),
+  };
 }
 
 /** Returns jest's options for these files. It would print file names that are given as patterns. */
@@ -96,20 +102,31 @@ async function release(options: readonly string[]): Promise<Count> {
   }
   process.env.TESTS = 'all';
   await prepare();
+  const files = filesOf('release');
+  const runFiles = (selected: readonly string[], workers: number, start: Start) =>
+    jest([...selectFiles(selected), ...options], workers, start);
+  const ofApplications = filesOf('applications').filter((file) => kindOf(file) === 'release');
+  const others = files.filter((file) => !hasCluster(file) && !isSimulated(file));
+  // Real clusters fail requests on a full CPU. So only simulations run beside them, in the time that they leave.
   const parts = {
-    'earlier releases, all minors and faults': () => runSuite('release', options),
-    hosts: () => hosts(options),
-    applications: () => applications(options),
+    applications: () => runFiles(ofApplications, 1, run),
+    'clusters and simulations': () =>
+      sumOf([
+        runFiles(files.filter(hasCluster), clusterWorkers, runPlainly),
+        runFiles(files.filter(isSimulated), clusterWorkers, runAtLowPriority),
+      ]),
+    'hosts and all other files': () => sumOf([hosts(options), runFiles(others, otherWorkers, runPlainly)]),
   };
-  const total = { passed: 0, failed: 0 };
+  const counts: Count[] = [];
   for (const [name, part] of Object.entries(parts)) {
     say(`Testing ${name}`);
-    const { passed, failed } = await part();
-    say(`Tested ${name}: ${passed} passed, ${failed} failed`);
-    total.passed += passed;
-    total.failed += failed;
+    const startedAtMs = Date.now();
+    const count = await part();
+    const minutes = Math.round((Date.now() - startedAtMs) / 60_000);
+    say(`Tested ${name} in ${minutes} minutes: ${count.passed} passed, ${count.failed} failed`);
+    counts.push(count);
   }
-  return total;
+  return sumOf(counts);
 }
 
 /**
@@ -216,7 +233,7 @@ function readReport(report: string): Report | null {
 }
 
 /** Runs Node with a folder for temporary files, which is deleted afterwards. Returns its exit code. */
-async function inTemporaryFolder(start: typeof run, args: readonly string[]): Promise<number> {
+async function inTemporaryFolder(start: Start, args: readonly string[]): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), 'tests-'));
   // Saves two thirds of the time that each command of the project needs to load its TypeScript.
   const NODE_COMPILE_CACHE = join(project, '.cache', 'compiled');
@@ -231,9 +248,22 @@ async function endLeftovers(folder: string): Promise<void> {
   rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
 }
 
-function run(args: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
+/** Runs Node with these arguments, and returns its exit code. */
+type Start = (args: readonly string[], env: NodeJS.ProcessEnv) => Promise<number>;
+
+const run: Start = (args, env) => runProgram(process.execPath, args, env);
+
+/** On a terminal, two jests would redraw their progress over each other's lines. */
+const plainTerminal = { TERM: 'dumb' };
+const runPlainly: Start = (args, env) => run(args, { ...env, ...plainTerminal });
+
+/** `os.setPriority` would change only one thread. */
+const runAtLowPriority: Start = (args, env) =>
+  runProgram('nice', ['-n', '19', process.execPath, ...args], { ...env, ...plainTerminal });
+
+function runProgram(program: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
   return new Promise((resolve) => {
-    const child = spawn(process.execPath, args, { cwd: project, env, stdio: ['ignore', 'inherit', 'inherit'] });
+    const child = spawn(program, args, { cwd: project, env, stdio: ['ignore', 'inherit', 'inherit'] });
     child.once('error', () => resolve(1));
     child.once('close', (code) => resolve(code ?? 1));
   });

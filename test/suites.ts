@@ -14,19 +14,23 @@ const kindsOf = {
 } satisfies Record<string, readonly Kind[]>;
 export type Suite = keyof typeof kindsOf;
 
-/** The release tests in these folders run one at a time: applications need both cores, and hosts a namespace. */
-const apart = ['applications', 'host'] as const;
-
 export const kindOf = (file: string): string => /\.(\w+)\.test\.ts$/.exec(file)?.[1] ?? 'fast';
+
+/** The long tests in these folders run one at a time: applications need both cores, and hosts a namespace. */
+const apart = ['applications', 'host'] as const;
+const kindsApart: readonly string[] = ['release', 'night'] satisfies Kind[];
 
 /** @returns paths from the project's folder */
 export function filesOf(suite: Suite | (typeof apart)[number]): string[] {
   return globSync('test/**/*.test.ts', { cwd: join(import.meta.dirname, '..') }).filter((file) => {
-    const folder = kindOf(file) === 'release' && apart.find((name) => file.startsWith(`test/${name}/`));
+    const folder = kindsApart.includes(kindOf(file)) && apart.find((name) => file.startsWith(`test/${name}/`));
     if (suite === 'applications' || suite === 'host') return folder === suite;
     return !folder && kindsOf[suite].some((kind) => kind === kindOf(file));
   });
 }
+
+/** Whether a file runs in simulated time, so that a busy machine cannot change its result. */
+export const isSimulated = (file: string): boolean => file.startsWith('test/simulation/');
 
 /** Whether a file runs the whole product with real etcd, in real time. */
 export const hasCluster = (file: string): boolean => /^test\/(cluster|applications)\//.test(file);
