@@ -85,7 +85,7 @@ async function replaceAuthority({ cluster, loads, deploy }: Scene): Promise<void
   expect(path.at(-1)).toContain('Certificate authority rotated');
 }
 
-async function enableAuth({ cluster, deploy }: Scene): Promise<void> {
+export async function enableAuth({ cluster, deploy }: Scene): Promise<void> {
   await deploy({ auth: true });
   const [member] = await cluster.members();
   const root = await etcdctlAs(member?.address ?? '', await clientIdentity(cluster, 'root'));

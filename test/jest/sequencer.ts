@@ -10,6 +10,8 @@ export type Tests = Parameters<Sequencer.default['sort']>[0];
 /** These files take minutes, and would end long after the others if they began late. */
 const longest = [
   /schedules\/(eachState|safety|shortSafety|operations|seeds)\./,
+  /applications\/faults\./,
+  /applications\/operations\./,
   /cluster\/\w+\/(upgrade|package|permissions)\.release/,
   /cluster\/\w+\/(recovery|adopt|start)\.slow/,
 ];
