@@ -30,6 +30,8 @@ export interface FlagTrial {
    * @param isFirstMember whether it is one of the first members of a new or an adopted cluster
    */
   start(version: string, isFirstMember: boolean): Flags;
+  /** Returns whether etcd has the wanted flags, and this agent does not know yet that they are proven. */
+  isTrying(): boolean;
   /** Runs a restart in which this member tries the new flags, if it is the one to do that. */
   whileTrying(restart: () => Promise<void>): Promise<void>;
   /** Returns whether the flags may be the cause of this exit. The next start is then without them. */
@@ -95,6 +97,11 @@ export function createFlagTrial({ identity, layout, record, reports, log, clock 
     });
   }
 
+  function isTrying(): boolean {
+    const { trying, wanted } = note.value;
+    return trying !== null && sameFlags(trying, wanted);
+  }
+
   /** Whether the last exit was blamed on unproven flags, and etcd has not been healthy without them yet. */
   let isSuspicion = false;
 
@@ -102,8 +109,7 @@ export function createFlagTrial({ identity, layout, record, reports, log, clock 
     know,
     due(version) {
       const facts = buildFacts(version);
-      const goesOn = facts.trying !== null && sameFlags(facts.trying, facts.wanted);
-      return goesOn || holdsTrial(facts) ? facts.wanted : chooseSafeFlags(facts);
+      return isTrying() || holdsTrial(facts) ? facts.wanted : chooseSafeFlags(facts);
     },
     start(version, isFirstMember) {
       const { wanted, recorded } = note.value;
@@ -117,6 +123,7 @@ export function createFlagTrial({ identity, layout, record, reports, log, clock 
       change({ version, trying: tries ? wanted : null, trials: trials + Number(tries) });
       return tries ? wanted : chooseSafeFlags(facts);
     },
+    isTrying,
     async whileTrying(restart) {
       isTrialRestart = true;
       await restart().finally(() => {

@@ -23,7 +23,7 @@ import { createFlagTrial, type FlagTrial } from './flagTrial.ts';
 import { createOwnedNames } from './ownedNames.ts';
 import type { Transport } from './transport.ts';
 
-export interface Tuning extends Pick<FlagTrial, 'whileTrying' | 'explainsExit' | 'review'> {
+export interface Tuning extends Pick<FlagTrial, 'isTrying' | 'whileTrying' | 'explainsExit' | 'review'> {
   /** Reads the settings. Keeps the last ones if the record does not answer. */
   refresh(): Promise<void>;
   /** Returns the command with the current settings, and records it as started. */
@@ -193,6 +193,7 @@ export function createTuning(
       const running = getRunningAndWanted();
       return running !== null && findElectionTimeout(running[0]) !== findElectionTimeout(withTuning(...running));
     },
+    isTrying: trial.isTrying,
     whileTrying: trial.whileTrying,
     explainsExit: trial.explainsExit,
     review(observation, restart) {

@@ -54,6 +54,8 @@ export function createOwnDefragmentation(
 
   async function readObstacle(state: ClusterState): Promise<string | null> {
     if (backups.isRunning) return 'this member makes a backup';
+    // Only a trial starts with unproven flags. The member would serve without them, and then restart a second time.
+    if (tuning.isTrying()) return 'this member tries new flags';
     // Also this one: before 3.6.5, a defragmentation corrupts a database that is being replaced by a snapshot.
     const down = selectOwnMembers(state.members).find(({ healthy, differs }) => !healthy || differs);
     if (down !== undefined) return `${down.name || down.id} is not healthy`;

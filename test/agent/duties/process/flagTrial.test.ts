@@ -119,6 +119,7 @@ async function startAgent(name: string, { version = '3.5.36', state = 'existing'
     causes,
     has,
     exit,
+    isTrying: tuning.isTrying,
     problems: () => reports.all().map(({ text }) => text),
     upgrade: (to: string) => supervisor.restart(() => commandFor(to)),
     async round(leads: boolean, members: readonly string[]) {
@@ -193,6 +194,19 @@ describe('new flags', () => {
     wanted = [other];
     await pass(30);
     for (const { has, problems } of agents) expect([has(other), problems()]).toEqual([true, []]);
+  });
+
+  test('are on trial in all first members until they are proven, and later in one member', async () => {
+    const listTrying = () => agents.map(({ isTrying }) => isTrying());
+    wanted = [good];
+    await cluster(3, { state: 'new' });
+    expect(listTrying()).toEqual([true, true, true]);
+    await pass(20);
+    expect(listTrying()).toEqual([false, false, false]);
+
+    wanted = [other];
+    await pass(10);
+    expect(listTrying()).toEqual([false, true, false]);
   });
 
   test('are given up if etcd is killed in each of three trials', async () => {

@@ -29,7 +29,7 @@ test.each<[string, object, object | null, boolean]>([
       database: { bytes: 400 * 1024 ** 2, inUseBytes: 100 * 1024 ** 2 },
       status: { alarms: [], serverVersion: '3.5.36' },
     }),
-    tuning: { settings: () => settings },
+    tuning: { settings: () => settings, isTrying: () => false },
   });
   const round = createOwnDefragmentation(context, partly({}));
   // One size alone does not show whether a compaction runs.

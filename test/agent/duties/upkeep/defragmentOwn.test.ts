@@ -18,6 +18,7 @@ const usual = {
   alarms: [] as string[],
   lock: null as object | null,
   isRunning: false,
+  triesFlags: false,
   /** MiB of this member's file, of those of the others, in use, and of the file after a restart. */
   own: 400,
   others: 400,
@@ -54,7 +55,11 @@ async function member(given: World = {}, whileDrained: World = {}) {
     }),
     etcd: { membership: () => ({ moveLeader: async () => void done.push('hand over') }) },
     supervisor: { version: world.version, restart: async () => void Object.assign(world, { own: world.restarted }) },
-    tuning: { settings: () => settings, onceWith: (_, restart) => restart().then(() => void done.push('restart')) },
+    tuning: {
+      settings: () => settings,
+      isTrying: () => world.triesFlags,
+      onceWith: (_, restart) => restart().then(() => void done.push('restart')),
+    },
   });
   const draining = {
     async drain() {
@@ -103,6 +108,12 @@ test('the leader waits for fragmented followers, but not for ever', async () => 
   const round = await member({ leaderId: 'id-i-1' });
   expect(await round({ nowMs: 300_000 })).toBe('');
   expect(await round({ nowMs: 3_600_000 })).toContain('restart');
+});
+
+test('a member waits until its new flags are proven, because it would restart without them', async () => {
+  const round = await member({ triesFlags: true });
+  expect(await round()).toBe('');
+  expect(await round({ triesFlags: false })).toBe(restarts);
 });
 
 test('a member waits for the end of a compaction, and restarts at most once an hour', async () => {
