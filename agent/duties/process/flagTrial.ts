@@ -11,6 +11,7 @@ import {
   holdsTrial,
   listFlagProblems,
   mayBeTried,
+  triesWantedFlags,
 } from '#model/process/flagTrial.ts';
 import { answersReads } from '#model/rules/health.ts';
 import { stepTimeoutMs } from '#model/versions/upgradeStep.ts';
@@ -97,11 +98,6 @@ export function createFlagTrial({ identity, layout, record, reports, log, clock 
     });
   }
 
-  function isTrying(): boolean {
-    const { trying, wanted } = note.value;
-    return trying !== null && sameFlags(trying, wanted);
-  }
-
   /** Whether the last exit was blamed on unproven flags, and etcd has not been healthy without them yet. */
   let isSuspicion = false;
 
@@ -109,7 +105,7 @@ export function createFlagTrial({ identity, layout, record, reports, log, clock 
     know,
     due(version) {
       const facts = buildFacts(version);
-      return isTrying() || holdsTrial(facts) ? facts.wanted : chooseSafeFlags(facts);
+      return triesWantedFlags(facts) || holdsTrial(facts) ? facts.wanted : chooseSafeFlags(facts);
     },
     start(version, isFirstMember) {
       const { wanted, recorded } = note.value;
@@ -123,7 +119,7 @@ export function createFlagTrial({ identity, layout, record, reports, log, clock 
       change({ version, trying: tries ? wanted : null, trials: trials + Number(tries) });
       return tries ? wanted : chooseSafeFlags(facts);
     },
-    isTrying,
+    isTrying: () => triesWantedFlags(note.value),
     async whileTrying(restart) {
       isTrialRestart = true;
       await restart().finally(() => {

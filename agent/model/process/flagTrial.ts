@@ -77,7 +77,7 @@ export function decideFlagStep(facts: TrialFacts): FlagStep {
   const { proven, trial, refused } = recorded;
   if (!healthy) return trying !== null && forMs >= facts.startWithinMs ? { action: 'return' } : none;
   if (sameFlags(wanted, proven)) return trial || refused ? { action: 'write', state: { proven } } : none;
-  if (trying !== null && sameFlags(trying, wanted))
+  if (triesWantedFlags(facts))
     return forMs >= provenAfterMs ? { action: 'write', state: { proven: wanted }, event: 'proven' } : none;
   if (!mayBeTried({ ...facts, refusal: null })) return none;
   // A refusal is recorded only once the member is healthy without the flags, which proves that they were the cause.
@@ -96,6 +96,11 @@ function mayClaim({ wanted, recorded: { trial }, members, leads, wantedForMs }: 
 export function mayBeTried(facts: FlagFacts): boolean {
   const { wanted, recorded, version } = facts;
   return !sameFlags(wanted, recorded.proven) && describeUnfitFlags(version, wanted).length === 0 && !findRefusal(facts);
+}
+
+/** Returns whether this member was started with the wanted flags, and they are not proven yet. */
+export function triesWantedFlags({ trying, wanted }: Pick<FlagFacts, 'trying' | 'wanted'>): boolean {
+  return trying !== null && sameFlags(trying, wanted);
 }
 
 /** Returns whether this member is the one that tries the wanted flags. */
