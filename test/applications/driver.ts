@@ -1,8 +1,8 @@
 /**
  * Sends requests through one of the programs in drivers/. It reads lines `put KEY` and `list ID`, and answers each with
  * `ok KEY`, `ok ID KEY...` or `failed KEY REASON`. It prints `ready` first, and may print `incident TEXT`. It writes the
- * responses of its watch to the descriptor 3, in etcdctl's JSON. At the end of its input, it completes the open
- * requests and exits.
+ * responses of its watch to the descriptor 3, in etcdctl's JSON. A program whose watch does not continue by itself prints
+ * `unwatched`, and then reads `watch REVISION`. At the end of its input, it completes the open requests and exits.
  */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -49,6 +49,7 @@ export async function startDriver(host: ClientHost, script: string): Promise<Dri
       if (word === 'ready') ready.resolve(child);
       else if (word === 'ok') open.get(id)?.resolve(rest);
       else if (word === 'failed') open.get(id)?.reject(new Error(rest.join(' ')));
+      else if (word === 'unwatched') child.stdin?.write(`watch ${revision + 1}\n`);
       else incidents.push(line.replace(/^incident /, ''));
     });
     // The handler of `close` reports a process that has exited.
