@@ -3,7 +3,7 @@ import type { Config } from 'jest';
 /** Ends only a test that hangs: nothing may fail because the machine is busy. */
 const timeoutMs = 1_800_000;
 
-/** docs/contributing.md says how these parts differ from jest's defaults, and why. */
+/** docs/internals/contributing.md says how these parts differ from jest's defaults, and why. */
 const config: Config = {
   roots: ['test'],
   testMatch: ['**/*.test.ts'],

@@ -202,7 +202,7 @@ describe('files', () => {
   });
 
   test('exist if a document names them', () => {
-    const named = readdirSync(join(project, 'docs'))
+    const named = readdirSync(join(project, 'docs'), { recursive: true, encoding: 'utf8' })
       .filter((file) => file.endsWith('.md'))
       .flatMap((file) => [...textOf(`docs/${file}`).matchAll(/`(test\/[\w./-]+)`/g)].map(([, path = '']) => path));
     expect(named.length).toBeGreaterThan(20);

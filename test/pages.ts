@@ -7,7 +7,7 @@ export const project = join(import.meta.dirname, '..');
 export const textOf = (path: string) => readFileSync(join(project, path), 'utf8');
 
 /** Paths from the project's folder. */
-export const pages = globSync(['*.md', 'docs/*.md', 'examples/*/*.md', 'infra/**/*.md'], {
+export const pages = globSync(['*.md', 'docs/**/*.md', 'examples/*/*.md', 'infra/**/*.md'], {
   cwd: project,
   exclude: ['**/node_modules'],
 });

@@ -1,5 +1,5 @@
 /**
- * Runs a suite of tests (docs/contributing.md), or the given files. Other options are jest's:
+ * Runs a suite of tests (docs/internals/contributing.md), or the given files. Other options are jest's:
  * `npm run test:all -- --shard=1/4` runs a quarter of the files.
  * Prints its preparations, and always ends with `N passed, N failed`.
  */

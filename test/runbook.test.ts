@@ -32,11 +32,13 @@ test('each heading has the impact and what to do, and then at most a check and t
   expect(sections.filter((section) => !complete.test(partsOf(section)))).toEqual([]);
 });
 
-test('the index lists every page', () => {
-  const index = textOf('docs/README.md');
-  // Two are the index itself, and a page that only keeps an old link working.
-  const listed = pages.filter((page) => page.startsWith('docs/') && !/\/(README|decisions)\.md$/.test(page));
-  expect(listed.filter((page) => !index.includes(`](${basename(page)})`))).toEqual([]);
+/** These pages only keep released links working. */
+const movedPages = pages.filter((page) => textOf(page).startsWith('This page has moved'));
+
+test.each(['docs', 'docs/internals'])('the index of %s lists every page', (folder) => {
+  const index = `${folder}/README.md`;
+  const listed = pages.filter((page) => dirname(page) === folder && page !== index && !movedPages.includes(page));
+  expect(listed.filter((page) => !textOf(index).includes(`](${basename(page)})`))).toEqual([]);
 });
 
 describe('links resolve', () => {
@@ -51,7 +53,7 @@ describe('links resolve', () => {
   });
 
   test('in the sources', () => {
-    const links = (sources + textOf('docs/monitoring/alerts.yml')).match(/(?<![\w/])docs\/[a-z-]+\.md(#[a-z0-9-]+)?/g);
+    const links = (sources + textOf('docs/monitoring/alerts.yml')).match(/(?<![\w/])docs\/[a-z/-]+\.md(#[a-z0-9-]+)?/g);
     expect([...new Set(links)].filter(isBroken)).toEqual([]);
   });
 
@@ -60,6 +62,7 @@ describe('links resolve', () => {
       link.startsWith('#') ? page + link : join(dirname(page), link),
     );
     expect(links.filter(isBroken)).toEqual([]);
+    expect(links.filter((link) => movedPages.some((moved) => link.startsWith(moved)))).toEqual([]);
   });
 });
 

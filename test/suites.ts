@@ -1,4 +1,4 @@
-/** A test file's name says which suites run it: docs/contributing.md. */
+/** A test file's name says which suites run it: docs/internals/contributing.md. */
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
 

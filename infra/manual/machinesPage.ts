@@ -21,7 +21,7 @@ const introduction = `# State machines
 
 <!-- Written by \`npm run docs\` from infra/cdk/operations/machines.ts, workflows/ and tasks/inputs.ts. -->
 
-Each operation is a state machine of Step Functions. A [command](commands.md) starts it for you and shows its progress. You can also start it in the Step Functions console, where its name begins with that of its cluster: \`${machineName('NAME', 'RollingUpgrade')}\`. Operations that take [the lock](concepts.md#the-lock-and-the-turn) run one at a time.`;
+Each operation is a state machine of Step Functions. A [command](commands.md) starts it for you and shows its progress. You can also start it in the Step Functions console, where its name begins with that of its cluster: \`${machineName('NAME', 'RollingUpgrade')}\`. Operations that take [the lock](concepts.md#the-lock) run one at a time.`;
 
 const inputs = `## Inputs
 

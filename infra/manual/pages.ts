@@ -12,7 +12,7 @@ import { tablePage } from './tablePage.ts';
 export const generatedPages: Readonly<Record<string, () => string | Promise<string>>> = {
   'docs/settings.md': settingsPage,
   'docs/construct.md': constructPage,
-  'docs/table.md': tablePage,
+  'docs/internals/table.md': tablePage,
   'docs/state-machines.md': machinesPage,
   'docs/command-reference.md': commandsPage,
   'docs/alarms.md': alarmsPage,

@@ -1,17 +1,17 @@
-/** The text of docs/table.md, from the comments of agent/model/record/items.ts. */
+/** The text of docs/internals/table.md, from the comments of agent/model/record/items.ts. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const project = join(import.meta.dirname, '../..');
 
-const introduction = `# The table
+const introduction = `# The DynamoDB table
 
 <!-- Written by \`npm run docs\` from agent/model/record/items.ts. -->
 
 Agents and tasks coordinate through one DynamoDB table, the output \`TableName\`. The partition key \`cluster\` is the name of the cluster, or \`CLUSTER/authority\` for the certificate authority. The sort key is \`item\`. \`agent/model/record/items.ts\` leads to the fields of each item.`;
 
 /**
- * Returns the whole text of docs/table.md.
+ * Returns the whole text of docs/internals/table.md.
  * @throws Error if the comment of an item lacks its content or its writers
  */
 export function tablePage(source = readFileSync(join(project, 'agent/model/record/items.ts'), 'utf8')): string {

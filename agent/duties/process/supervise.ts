@@ -26,7 +26,7 @@ export interface StartCause {
 
 /**
  * Why etcd does not start with its data again. The agent sets the data aside, and joins as a new member
- * (docs/concepts.md, "When data is set aside"). With `notJoined`, etcd has written nothing, and keeps its registration.
+ * (docs/internals/agent.md, "When data is set aside"). With `notJoined`, etcd has written nothing, and keeps its registration.
  */
 export type WhyGivenUp = 'wiped' | 'removed' | 'forgotten' | 'corrupt' | 'failing' | 'notJoined';
 

@@ -1,4 +1,4 @@
-/** The rounds by which the leader's duties continue elsewhere if its agent fails. docs/design.md has the reasons. */
+/** The rounds by which the leader's duties continue elsewhere if its agent fails. docs/internals/design.md has the reasons. */
 import type { AgentContext } from '../context.ts';
 import { createAwsReach } from './awsReach.ts';
 import { createIdleLeaderWatch } from './idleLeader.ts';

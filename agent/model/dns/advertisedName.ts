@@ -1,6 +1,6 @@
 /**
  * The lasting name that a member advertises after its address, for clients that replace their endpoints with the member
- * list. All members choose the same one: docs/design.md has the reason. Pure.
+ * list. All members choose the same one: docs/internals/design.md has the reason. Pure.
  */
 import { whyNotOurs } from './dnsChanges.ts';
 import { classifyName, clusterDomain, type RecordSet } from './dnsRecords.ts';

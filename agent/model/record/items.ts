@@ -1,5 +1,5 @@
 /**
- * The map of the DynamoDB table: the type of each item by its sort key. `npm run docs` writes docs/table.md from the
+ * The map of the DynamoDB table: the type of each item by its sort key. `npm run docs` writes docs/internals/table.md from the
  * comments, which have the form "CONTENT. Written by WRITERS."
  */
 

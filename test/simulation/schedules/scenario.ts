@@ -31,7 +31,7 @@ export interface Scenario {
   readonly calls: number;
   /** How often members start etcd for it, also if it is stopped or a tolerated fault occurs. */
   readonly starts?: number;
-  /** Whether a resumption terminates an unfinished new instance, which may have started etcd (docs/design.md). */
+  /** Whether a resumption terminates an unfinished new instance, which may have started etcd (docs/internals/design.md). */
   readonly discardsOnResume?: boolean;
   /**
    * Whether the members show the result of the operation.

@@ -4,7 +4,7 @@ import { requestMetrics } from '#model/reports/requestMetrics.ts';
 import { launched, type Properties, propertiesOf, type Template } from '../synthesized.ts';
 import { hoursPerMonth, instancePrices, prices } from './prices.ts';
 
-/** What no template says. The calls to the table are rounded up from those of idle agents (docs/performance.md). */
+/** What no template says. The calls to the table are rounded up from those of idle agents (docs/internals/performance.md). */
 const usage = {
   /** In a minute, for each member and once more for the leader. */
   tableReads: 160,
