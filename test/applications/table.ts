@@ -1,4 +1,4 @@
-/** Prints what the applications saw, as the table of docs/clients.md. */
+/** Prints what the applications saw, as the table of docs/internals/performance.md. */
 import type { Write } from './load.ts';
 import type { Step } from './steps.ts';
 

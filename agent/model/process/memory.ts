@@ -1,4 +1,4 @@
-/** The variables that fit etcd's memory to its instance. docs/internals/performance.md has their effect. Pure. */
+/** The variables that fit etcd's memory to its instance. docs/database.md#memory describes them. Pure. */
 import { mebibyte } from '../data/volumeSpace.ts';
 import { compareVersions } from '../versions/versions.ts';
 
