@@ -91,9 +91,8 @@ describe('commands can be pasted', () => {
   };
   const inputOf = (machine: string) => machineInputs[machine as keyof typeof machineInputs];
 
-  // These pages have the usage of the commands, with placeholders.
-  const withUsage = ['docs/commands.md', 'docs/command-reference.md'];
-  test.each(pages.filter((page) => !withUsage.includes(page)))('those of %s pass the parsers', async (page) => {
+  // That page has the usage of the commands, with placeholders.
+  test.each(pages.filter((page) => page !== 'docs/commands.md'))('those of %s pass the parsers', async (page) => {
     const code = [...codeLinesIn(textOf(page)), ...inlineCodeIn(textOf(page))];
     for (const line of code.flatMap((text) => /npx etcd-appliance (.+?)(\)")?$/.exec(text)?.[1] ?? [])) {
       const words = wordsOf(line);

@@ -35,7 +35,7 @@ interface Constructs extends OfRegion {
   tags: Readonly<Record<string, string | undefined>>;
 }
 
-/** All settings of docs/settings.md, and references to other constructs (docs/construct.md). */
+/** All settings of docs/settings.md, and references to other constructs (docs/settings.md#the-construct). */
 export interface EtcdClusterProps extends Widened<GivenSettings, Constructs> {
   /** The VPC of the members. The default hosted zone is then `etcd-CLUSTER.internal`. Default: `vpcId`, or a new VPC. */
   readonly vpc?: IVpc | undefined;

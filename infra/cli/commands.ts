@@ -3,7 +3,6 @@ import manifest from '../../package.json' with { type: 'json' };
 import { didYouMean, findNearest, formatValue } from '../../tasks/input/readers.ts';
 import { type Invocation, printing } from './shared/invocation.ts';
 import { commandLine, refusal } from './shared/options.ts';
-import { table } from './shared/text.ts';
 
 interface Command {
   readonly summary: string;
@@ -12,62 +11,87 @@ interface Command {
 
 const operation = () => import('./operations/command.ts');
 
-export const commands: Readonly<Record<string, Command>> = {
-  list: { summary: 'lists all clusters of the account', load: () => import('./list/command.ts') },
-  status: { summary: 'shows members, lock and problems', load: () => import('./status/command.ts') },
-  logs: { summary: 'shows the logs of agents, etcd and tasks', load: () => import('./logs/command.ts') },
-  upgrade: { summary: 'upgrades or downgrades etcd', load: () => import('./upgrade/command.ts') },
-  rotate: { summary: 'replaces the instances, or the certificate authority', load: operation },
-  maintain: { summary: 'installs pending patches now, or lists them', load: operation },
-  migrate: { summary: 'changes to TLS, or moves members between regions', load: operation },
-  adopt: { summary: 'takes over a running cluster', load: operation },
-  bootstrap: { summary: 'continues the creation of the cluster', load: operation },
-  backup: { summary: 'makes a backup now, and tests it', load: operation },
-  backups: { summary: 'lists the times that can be restored', load: () => import('./backups/command.ts') },
-  top: {
-    summary: 'shows which prefixes and clients fill the database',
-    load: () => import('./archive/top/command.ts'),
+type Commands = Readonly<Record<string, Command>>;
+
+/** By the titles and in the order of the help. */
+export const commandGroups: Readonly<Record<string, Commands>> = {
+  'Every day': {
+    start: {
+      summary: 'runs a cluster on this machine',
+      load: program(new URL('../local/start/command.ts', import.meta.url)),
+    },
+    status: { summary: 'shows members, lock and problems', load: () => import('./status/command.ts') },
+    etcdctl: { summary: 'runs etcdctl with endpoints and certificate', load: () => import('./etcdctl/command.ts') },
+    'client-certificate': {
+      summary: 'issues or renews the certificate of a client',
+      load: () => import('./clientCertificate/command.ts'),
+    },
+    upgrade: { summary: 'upgrades or downgrades etcd', load: () => import('./upgrade/command.ts') },
+    history: { summary: 'shows who changed or deleted a key', load: () => import('./archive/history/command.ts') },
+    restore: {
+      summary: 'reads or puts back keys of an earlier time, while the cluster serves',
+      load: () => import('./restore/command.ts'),
+    },
+    recover: { summary: 'recovers a lost cluster, or returns it to an earlier state', load: operation },
+    runbook: { summary: 'prints what to do for an alarm or a problem', load: () => import('./runbook/command.ts') },
   },
-  history: { summary: 'shows who changed or deleted a key', load: () => import('./archive/history/command.ts') },
-  'test-restore': { summary: 'tests that the archive can be restored', load: operation },
-  restore: { summary: 'reads keys or a snapshot file from the archive', load: () => import('./restore/command.ts') },
-  recover: { summary: 'recovers a lost cluster, or returns it to an earlier state', load: operation },
-  drill: { summary: 'makes the leader fail on purpose, and measures the repair', load: operation },
-  unlock: { summary: 'releases the lock of a halted operation', load: () => import('./unlock/command.ts') },
-  etcdctl: { summary: 'runs etcdctl with endpoints and certificate', load: () => import('./etcdctl/command.ts') },
-  'client-certificate': {
-    summary: 'issues or renews the certificate of a client',
-    load: () => import('./clientCertificate/command.ts'),
+  'Look closer': {
+    list: { summary: 'lists all clusters of the account', load: () => import('./list/command.ts') },
+    logs: { summary: 'shows the logs of agents, etcd and tasks', load: () => import('./logs/command.ts') },
+    top: {
+      summary: 'shows which prefixes and clients fill the database',
+      load: () => import('./archive/top/command.ts'),
+    },
+    backups: { summary: 'lists the times that can be restored', load: () => import('./backups/command.ts') },
+    users: {
+      summary: 'lists and accepts rights that the settings do not give',
+      load: () => import('./users/command.ts'),
+    },
   },
-  users: {
-    summary: 'lists and accepts rights that the settings do not give',
-    load: () => import('./users/command.ts'),
+  'Maintain and repair': {
+    maintain: { summary: 'installs pending patches now, or lists them', load: operation },
+    rotate: { summary: 'replaces the instances, or the certificate authority', load: operation },
+    backup: { summary: 'makes a backup now, and tests it', load: operation },
+    'test-restore': { summary: 'tests that the archive can be restored', load: operation },
+    unlock: { summary: 'releases the lock of a halted operation', load: () => import('./unlock/command.ts') },
+    bootstrap: { summary: 'continues the creation of the cluster', load: operation },
   },
-  policy: { summary: 'prints the IAM policy for these commands', load: () => import('./policy/command.ts') },
-  init: { summary: 'writes a CDK app that needs only cdk.json', load: () => import('./init/command.ts') },
-  export: { summary: 'writes the stack as a Terraform module', load: () => import('./export/command.ts') },
-  start: {
-    summary: 'runs a cluster on this machine',
-    load: program(new URL('../local/start/command.ts', import.meta.url)),
+  'Set up and move': {
+    init: { summary: 'writes a CDK app that needs only cdk.json', load: () => import('./init/command.ts') },
+    export: { summary: 'writes the stack as a Terraform module', load: () => import('./export/command.ts') },
+    policy: { summary: 'prints the IAM policy for these commands', load: () => import('./policy/command.ts') },
+    adopt: { summary: 'takes over a running cluster', load: operation },
+    migrate: { summary: 'changes to TLS, or moves members between regions', load: operation },
   },
-  rehearse: {
-    summary: 'tries an upgrade or an adoption on this machine, under load',
-    load: program(new URL('../local/rehearse/command.ts', import.meta.url)),
+  Practise: {
+    drill: { summary: 'makes the leader fail on purpose, and measures the repair', load: operation },
+    rehearse: {
+      summary: 'tries an upgrade or an adoption on this machine, under load',
+      load: program(new URL('../local/rehearse/command.ts', import.meta.url)),
+    },
+    selftest: {
+      summary: 'deploys, operates and deletes a test cluster in your account',
+      load: program(new URL('./selftest/command.ts', import.meta.url)),
+    },
   },
-  selftest: {
-    summary: 'deploys, operates and deletes a test cluster in your account',
-    load: program(new URL('./selftest/command.ts', import.meta.url)),
-  },
-  runbook: { summary: 'prints what to do for an alarm or a problem', load: () => import('./runbook/command.ts') },
 };
+
+export const commands: Commands = Object.assign({}, ...Object.values(commandGroups));
 
 function program(file: URL): Command['load'] {
   return async () => (await import('./shared/node24.ts')).withNode24(file);
 }
 
+function describeGroup([title, group]: readonly [string, Commands]): string {
+  const width = Math.max(...Object.keys(commands).map((name) => name.length));
+  return [title, ...Object.entries(group).map(([name, { summary }]) => `  ${name.padEnd(width)}  ${summary}`)].join(
+    '\n',
+  );
+}
+
 const usage = `Usage: ${commandLine('COMMAND')} [options]
 
-${table(Object.entries(commands).map(([name, { summary }]) => [name, summary])).join('\n')}
+${Object.entries(commandGroups).map(describeGroup).join('\n\n')}
 
 ${commandLine('help')} COMMAND shows the options of a command. --version shows the version.
 Choose the cluster with --stack NAME, or once with ETCD_APPLIANCE_STACK. The default is the local cluster.

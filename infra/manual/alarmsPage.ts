@@ -1,4 +1,4 @@
-/** The text of docs/alarms.md, from the alarms that the stack creates. */
+/** The text of docs/monitoring.md#all-alarms, from the alarms that the stack creates. */
 import { AutoScalingGroup } from 'aws-cdk-lib/aws-autoscaling';
 import type { CfnAlarm } from 'aws-cdk-lib/aws-cloudwatch';
 import { Alarm } from 'aws-cdk-lib/aws-cloudwatch';
@@ -8,17 +8,13 @@ import { parseSettings } from '../cdk/settings/settings.ts';
 import { createAllMachines } from './definitions.ts';
 import { formatCode, formatSentence, formatTable, joinParagraphs } from './markdown.ts';
 
-const introduction = `# Alarms
+const introduction = `## All alarms
 
-<!-- Written by \`npm run docs\` from infra/cdk/monitoring/. -->
-
-These are the CloudWatch alarms of a cluster. [Monitoring](monitoring.md#alarms) says how to be notified.
-
-CloudFormation gives each alarm a name that begins with the stack's name and contains the name below, such as \`etcd-orders-NoLeader...\`. The alarm's description has the commands to run first. To read what to do in a terminal, give either name to the command:
+CloudFormation gives each alarm a name that begins with the stack's name and contains the name below, such as \`etcd-orders-NoLeader...\`. To read what to do in a terminal, give either name to the command:
 
     npx etcd-appliance runbook NoLeader
 
-The column _after_ is how long the [metric](metrics.md) has to show the problem before the alarm starts.`;
+The column _after_ is how long the [metric](#metrics) has to show the problem before the alarm starts.`;
 
 /** Each group has the alarms that its settings add to those of the groups before it. */
 const groups = [
@@ -33,18 +29,18 @@ const groups = [
     settings: {},
   },
   {
-    title: 'With `auth`',
+    title: 'Alarms with `auth`',
     text: 'A cluster with `"auth": true` has this alarm with every value of `cloudWatch`.',
     settings: { auth: true },
   },
   {
-    title: 'With `clientAlarms`',
-    text: 'These report [what clients experience](monitoring.md#alarms-for-clients). `minimal` has none of them.',
+    title: 'Alarms with `clientAlarms`',
+    text: 'These report [what clients experience](#alarms-for-clients). `minimal` has none of them.',
     settings: { clientAlarms: true },
   },
 ] as const;
 
-/** The whole text of docs/alarms.md. */
+/** The text of docs/monitoring.md#all-alarms. */
 export function alarmsPage(): string {
   const listed = new Set<string>();
   const sections = groups.flatMap(({ title, text, settings }) => {
@@ -52,7 +48,7 @@ export function alarmsPage(): string {
     for (const { node } of alarms) listed.add(node.id);
     // An operation has one alarm for each way in which it can end badly, all with the same description.
     const rows = [...Map.groupBy(alarms, readSummary).values()].map(describeAlarms);
-    return [`## ${title}`, text, formatTable(['alarm', 'meaning', 'after', 'metric', 'what to do'], rows)];
+    return [`### ${title}`, text, formatTable(['alarm', 'meaning', 'after', 'metric', 'what to do'], rows)];
   });
   return joinParagraphs(introduction, ...sections);
 }

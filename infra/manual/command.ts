@@ -6,5 +6,5 @@ import { generatedPages } from './pages.ts';
 for (const [path, generate] of Object.entries(generatedPages)) {
   const file = join(import.meta.dirname, '../..', path);
   mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(file, await generate());
+  writeFileSync(file, await generate(path));
 }

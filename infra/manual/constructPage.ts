@@ -1,4 +1,4 @@
-/** The text of docs/construct.md, from the doc comments of the construct and the table of its references. */
+/** The text of docs/settings.md#the-construct, from the doc comments of the construct and the table of its references. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { references } from '../cdk/settings/references.ts';
@@ -14,19 +14,17 @@ export function constructPage(): string {
     types.length > 0 ? [`| ${name} | ${types.join(', ')} |`] : [],
   );
   const others = settings.flatMap(([name, types]) => (types.length > 0 ? [] : [name]));
-  return `# The construct
-
-<!-- Written by \`npm run docs\` from infra/etcdCluster.ts, infra/cdk/etcdClusterProps.ts and infra/cdk/settings/references.ts. -->
+  return `## The construct
 
 \`new EtcdCluster(scope, id, props)\` creates a cluster [in your own CDK app](clients.md#in-your-own-cdk-app).
 
-## Properties
+### Properties
 
-Every [setting](settings.md) is a property. \`undefined\` means absent. The construct does not read the context.
+Every setting is a property. \`undefined\` means absent. The construct does not read the context.
 
 ${membersOf(props)}
 
-## References
+### References
 
 These settings take a token, such as \`topic.topicArn\`, or the construct:
 
@@ -36,9 +34,9 @@ ${withTypes.join('\n')}
 
 These take tokens: ${others.join(', ')}. \`hostedZone\` also takes an \`IHostedZone\`, and \`image\` an \`IMachineImage\`.
 
-The synthesis cannot check the value of a token. It refuses tokens in other settings, and in those that the stacks of two regions share. The cluster's stack depends on each stack that it refers to, so these cannot use \`loadBalancerDnsName\`.
+\`cdk synth\` cannot check the value of a token. It refuses tokens in other settings, and in those that the stacks of two regions share. The cluster's stack depends on each stack that it refers to, so these cannot use \`loadBalancerDnsName\`.
 
-## Attributes and methods
+### Attributes and methods
 
 ${membersOf(construct)}
 `;
@@ -54,7 +52,7 @@ function membersOf(source: string): string {
       .replaceAll(/\s*\n\s*\*?/g, '')
       .replace(/@(param|throws).*?(?=@returns|$)/, '')
       .replace(/@returns(.*?) *(@.*|$)/, 'Returns the$1.')
-      .replaceAll(/ \(docs\/[\w-]+\.md\)/g, '');
+      .replaceAll(/ \(docs\/[\w-]+\.md[#\w-]*\)/g, '');
     const shown = (type ?? result ?? '').replace(/^readonly | \| undefined$/g, '');
     return `| ${code(name)} | ${code(shown)} | ${text.replaceAll(/\s+/g, ' ').trim()} |`;
   });

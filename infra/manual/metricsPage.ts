@@ -1,15 +1,13 @@
-/** The text of docs/metrics.md, from the comments of the tables of metrics in agent/model/reports. */
+/** The text of docs/monitoring.md#metrics, from the comments of the tables of metrics in agent/model/reports. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { overdueMetric } from '#model/record/maintenanceRecord.ts';
 import { clientMetric, metricNamespace, metricPeriodSeconds } from '#model/reports/metrics.ts';
 import { formatCode, formatTable, joinParagraphs } from './markdown.ts';
 
-const introduction = `# Metrics
+const introduction = `## Metrics
 
-<!-- Written by \`npm run docs\` from agent/model/reports/metrics.ts and requestMetrics.ts. -->
-
-Each agent sends its values to CloudWatch every ${metricPeriodSeconds} seconds, in the namespace \`${metricNamespace}\`. A value that the agent cannot read is omitted, and never sent as 0. The [alarms](alarms.md) and the dashboard read these metrics. etcd's own metrics are for [Prometheus](monitoring.md#prometheus).
+Each agent sends its values to CloudWatch every ${metricPeriodSeconds} seconds, in the namespace \`${metricNamespace}\`. A value that the agent cannot read is omitted, and never sent as 0. The [alarms](#all-alarms) and the dashboard read these metrics. etcd's own metrics are for [Prometheus](#prometheus).
 
 Each metric has a price. With \`cloudWatch\` set to \`reduced\` or \`minimal\`, only the values that an alarm reads become metrics, and not for each member. The others stay in the log group \`/etcd-appliance/CLUSTER\`, where Logs Insights can query them.`;
 
@@ -27,17 +25,17 @@ const groups = [
   },
   {
     table: 'authMetrics',
-    title: 'With `auth`',
+    title: 'Metrics with `auth`',
     text: 'Every agent sends this with the dimension `Cluster`, while the setting `auth` is true.',
   },
   {
     table: 'requestMetrics',
-    title: 'With `clientAlarms`',
-    text: "Every agent sends these with the dimension `Cluster`. They cover the last minute, and include the agents' own requests. [Not every release](monitoring.md#alarms-for-clients) of etcd has them.",
+    title: 'Metrics with `clientAlarms`',
+    text: "Every agent sends these with the dimension `Cluster`. They cover the last minute, and include the agents' own requests. [Not every release](#alarms-for-clients) of etcd has them.",
   },
 ] as const;
 
-const others = `## Other metrics
+const others = `### Other metrics
 
 - \`${clientMetric}\` is 1 for each client whose certificate [ends soon](certificates.md#warnings) or has ended. It has the dimensions \`Cluster\` and \`Client\`.
 - \`${overdueMetric}\` counts the [overdue findings](maintenance.md#what-is-pending) of the daily check. It has the dimension \`Cluster\`.
@@ -49,12 +47,12 @@ function readSources(): string {
 }
 
 /**
- * Returns the whole text of docs/metrics.md.
+ * Returns the text of docs/monitoring.md#metrics.
  * @throws Error if a metric has no comment
  */
 export function metricsPage(source: string = readSources()): string {
   const sections = groups.flatMap(({ table, title, text }) => [
-    `## ${title}`,
+    `### ${title}`,
     text,
     formatTable(['metric', 'unit', 'meaning'], listMetrics(source, table)),
   ]);

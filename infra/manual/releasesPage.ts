@@ -1,34 +1,16 @@
 /** The text of docs/supported-releases.md, from the tables of etcd's minors and hops. */
 import { getHopFacts, type HopFacts } from '#model/versions/hops.ts';
-import { firstWithTls, getMinorFacts } from '#model/versions/minors.ts';
+import { getMinorFacts } from '#model/versions/minors.ts';
 import { type Minor, minors } from '#model/versions/versions.ts';
 import manifest from '../../package.json' with { type: 'json' };
 import { defaultEtcdVersion } from '../cdk/settings/settingsSchema.ts';
 import { formatSentence, formatTable, joinParagraphs } from './markdown.ts';
 
-const introduction = `# Supported releases
-
-<!-- Written by \`npm run docs\` from agent/model/versions/ and package.json. -->
-
-## Which etcd to run
+const introduction = `## Which etcd to run
 
 A new cluster gets etcd ${defaultEtcdVersion}, unless you set \`etcdVersion\`. For production, run the newest patch release of ${minors.at(-2)} or ${minors.at(-1)}: the etcd project maintains its two newest minors. [Maintenance](maintenance.md#what-is-pending) reports when yours falls behind.
 
 The appliance runs every minor from ${minors[0]} to ${minors.at(-1)}, so that it can [adopt](adopting.md) an old cluster and [upgrade](upgrades.md) it. It also runs patch releases that are newer than those below. A newer minor needs [an update of the appliance](updating.md).`;
-
-const features = `## What older minors lack
-
-| from etcd | the appliance can |
-| --- | --- |
-| ${firstWithTls} | use TLS. [Security](security.md#tls-by-etcd-minor) has the differences between the minors |
-| 2.3 | adopt a cluster |
-| 3.2 | load a [snapshot file](backup-and-restore.md#snapshot-files), and show the [outcomes](top-and-history.md#outcomes) of requests in \`top\` and \`history\` |
-| 3.3 | move the leadership, [take over from a failed agent](guarantees.md#a-failed-agent), compare the members' data, and serve [Prometheus](monitoring.md#prometheus) |
-| 3.4 | add members as learners, grow or rotate a single member, restore a revision, and run on \`arm64\` |
-| 3.5 | keep [users](users.md) as declared, and set [lease checkpoints](flags.md#lease-checkpoints) |
-| 3.6 | [downgrade](upgrades.md#downgrade) to the minor before |
-
-Each [flag of etcd](flags.md) has its own first release, and [older patch releases](users.md#limits) do not enforce all roles.`;
 
 const upgrades = `## What each upgrade requires
 
@@ -60,12 +42,11 @@ const requirements: Readonly<Record<keyof HopFacts, (value: string | true) => st
   downgrade: () => 'It can be downgraded later.',
 };
 
-/** The whole text of docs/supported-releases.md. */
+/** The generated part of docs/supported-releases.md. */
 export function releasesPage(): string {
   return joinParagraphs(
     introduction,
     formatTable(['minor', 'newest known release', 'API of clients'], minors.toReversed().map(describeMinor)),
-    features,
     upgrades,
     formatTable(['to', 'rule', 'why', 'source'], minors.toReversed().flatMap(describeHop)),
     tools,

@@ -1,6 +1,7 @@
-/** The text of docs/settings.md, from the schema of the settings. */
+/** The tables of docs/settings.md, from the schema of the settings. */
 import * as v from 'valibot';
 import { settingGroups } from '../cdk/settings/settingsSchema.ts';
+import { formatCode, formatTable, joinParagraphs } from './markdown.ts';
 
 type Schema = v.GenericSchema & {
   readonly wrapped?: Schema;
@@ -10,42 +11,47 @@ type Schema = v.GenericSchema & {
   readonly message?: string;
 };
 
-const introduction = `# Settings
+/** These stand first, and in no other group. */
+const everydaySettings: readonly string[] = [
+  'cluster',
+  'etcdVersion',
+  'preset',
+  'vpcId',
+  'clientSecurityGroups',
+  'users',
+  'auth',
+  'alarmTopicArn',
+  'maintenanceWindow',
+];
 
-<!-- Written by \`npm run docs\` from infra/cdk/settings/settingsSchema.ts. -->
+type Setting = readonly [name: string, field: Schema];
 
-Settings are the object \`etcd-appliance\` in the \`context\` of \`cdk.json\`, or the properties of [the construct](construct.md):
-
-    { "context": { "etcd-appliance": { "cluster": "orders", "members": 5 } } }
-
-On the command line, a setting applies to one deployment:
-
-    npx cdk deploy -c etcd-appliance.members=5
-
-Numbers are whole. Durations and sizes may have a unit: \`"15m"\`, \`"4GiB"\`. An invalid or misplaced setting fails the deployment before it changes anything, and an unwise one gets a warning. Changes of \`quotaMiB\`, \`compactionHours\` and the [flags of etcd](flags.md) restart the running members one by one.`;
-
-/** The whole text of docs/settings.md. */
 export function settingsPage(): string {
-  const groups = Object.entries(settingGroups).map(([title, fields]) => section(title, fields));
-  return `${[introduction, ...groups].join('\n\n')}\n`;
+  const isEveryday = ([name]: Setting): boolean => everydaySettings.includes(name);
+  const groups = Object.entries(settingGroups).map(([title, fields]) => ({ title, settings: Object.entries(fields) }));
+  return joinParagraphs(
+    section(
+      'What most clusters need',
+      groups.flatMap(({ settings }) => settings.filter(isEveryday)),
+    ),
+    ...groups.map(({ title, settings }) =>
+      section(
+        title,
+        settings.filter((setting) => !isEveryday(setting)),
+      ),
+    ),
+  );
 }
 
-function section(title: string, fields: Readonly<Record<string, v.GenericSchema>>): string {
-  const rows = Object.entries(fields).map(([name, field]) => row(name, field));
-  return [
-    `## ${title}`,
-    '',
-    '| setting | default | allowed | description |',
-    '| --- | --- | --- | --- |',
-    ...rows,
-  ].join('\n');
+function section(title: string, settings: readonly Setting[]): string {
+  return `## ${title}\n\n${formatTable(['setting', 'default', 'allowed', 'description'], settings.map(row))}`;
 }
 
-function row(name: string, field: Schema): string {
+function row([name, field]: Setting): readonly string[] {
   const schema = field.wrapped ?? field;
   const [text, computed] = (v.getDescription(schema) ?? '').split(/ ?Default: /);
   const constant = field.default === undefined ? '' : `\`${JSON.stringify(field.default)}\``;
-  return `| \`${name}\` | ${computed ?? constant} | ${allowed(schema)} | ${text} |`;
+  return [formatCode(name), computed ?? constant, allowed(schema), text ?? ''];
 }
 
 /** The allowed values, from the error message. */

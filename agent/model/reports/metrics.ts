@@ -21,7 +21,7 @@ type Unit = 'Count' | 'Bytes' | 'Seconds' | 'Milliseconds' | 'Percent';
 
 /**
  * Metrics of each member, with the dimensions `Cluster` and `Member`, and again with `Cluster` only, for alarms on all
- * members. The comments of the metrics in this file are the text of docs/metrics.md.
+ * members. The comments of the metrics in this file are the text of docs/monitoring.md#metrics.
  */
 export const memberMetrics = {
   /** 1 if the member commits a write and answers a linearizable read, otherwise 0. */

@@ -85,7 +85,7 @@ const tracing = v.strictObject({
 export const monitoringFields = {
   cloudWatch: setting(
     choice(['full', 'reduced', 'minimal']),
-    '`reduced` keeps all alarms, and only the metrics that they read. `minimal` keeps [five alarms](alarms.md#in-every-cluster), and that of `auth`.',
+    '`reduced` keeps all alarms, and only the metrics that they read. `minimal` keeps [five alarms](monitoring.md#in-every-cluster), and that of `auth`.',
     'full',
   ),
   clientAlarms: setting(

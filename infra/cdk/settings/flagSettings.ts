@@ -69,7 +69,7 @@ export const flagFields = {
   ),
   separateHttpPort: setting(
     boolean,
-    `Makes gRPC with TLS faster, and [moves HTTP](flags.md#a-separate-port-for-http) to port ${httpPort}. **That breaks clients of the gateway, such as Patroni.** From etcd 3.4.25 and 3.5.8 on. Default: \`false\``,
+    `Makes gRPC with TLS faster, and [moves HTTP](#a-separate-port-for-http) to port ${httpPort}. **That breaks clients of the gateway, such as Patroni.** From etcd 3.4.25 and 3.5.8 on. Default: \`false\``,
   ),
   etcdFlags: setting(
     v.union(
@@ -77,7 +77,7 @@ export const flagFields = {
       [v.array(v.string()), v.custom<Readonly<Record<string, string | number | boolean>>>(isObject)],
       flagForms,
     ),
-    '[Other flags](flags.md#other-flags) of etcd. Default: none',
+    '[Other flags](#other-flags) of etcd. Default: none',
   ),
 };
 

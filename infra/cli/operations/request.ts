@@ -31,6 +31,10 @@ export interface Request {
   readonly typed: Readonly<Record<string, unknown>>;
 }
 
+/** What the help of every operation says. */
+export const operationUsage = `Ctrl-C stops watching, but not the execution.
+Exit code: 0 if it succeeded, 1 if it failed, was refused or left work undone, 2 for invalid options or without consent.`;
+
 export function usageOf(name: OperationName): string {
   const { machine, synopsis, about, options, destroys }: Operation = operations[name];
   const rows = [
@@ -41,8 +45,7 @@ export function usageOf(name: OperationName): string {
   return `Usage: ${[commandLine(name), synopsis, '[options]'].filter(Boolean).join(' ')}
 
 ${about}
-Starts ${machine} and shows its progress. Ctrl-C stops watching, but not the execution.
-Exit code: 0 if it succeeded, 1 if it failed or was refused, 2 for invalid options or without consent.
+Starts ${machine} and shows its progress. ${operationUsage}
 
 ${table(rows).join('\n')}
 

@@ -207,7 +207,8 @@ function compareOtherFlags({ facts, version, oldFlags, newFlags }: Sides): reado
   const lost = oldFlags.filter((flag) => !newFlags.includes(flag) && !isCompared(splitFlag(flag)[0]));
   const typed = lost.map((flag) => `--${flag}`).join(' ');
   return [
-    lost.length > 0 && `The new members will not have these flags of the old ones: ${typed}. See docs/flags.md.`,
+    lost.length > 0 &&
+      `The new members will not have these flags of the old ones: ${typed}. See docs/settings.md#changing-flags-of-etcd.`,
     ...describeUnfitFlags(version, facts.flags).map(
       (reason) => `The new members run etcd ${version} without a setting of this stack: ${reason}.`,
     ),

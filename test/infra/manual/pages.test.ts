@@ -5,7 +5,7 @@ import { tablePage } from '../../../infra/manual/tablePage.ts';
 import { textOf } from '../../pages.ts';
 
 test.each(Object.entries(generatedPages))('%s is up to date; `npm run docs` writes it', async (path, generate) => {
-  expect(textOf(path)).toBe(await generate());
+  expect(textOf(path)).toBe(await generate(path));
 });
 
 test.each(['', '  /** The lock. */\n'])('an item whose comment is %j is refused', (comment) => {
