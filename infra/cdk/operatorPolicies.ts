@@ -60,7 +60,7 @@ export function operatorPolicy(access: OperatorAccess, cluster: OperatedCluster)
   return { Version: '2012-10-17', Statement };
 }
 
-/** Returns the rows by the id of their statement, which docs/operators.md explains. */
+/** Returns the rows by the id of their statement, which docs/security.md#permissions-of-operators explains. */
 function rowsOf({ cluster, partition, account, regions, hostedZoneId = '*' }: OperatedCluster): Record<string, Row> {
   const arn = (service: string, resource: string, region = regions[0]) =>
     `arn:${partition}:${service}:${region}:${account}:${resource}`;

@@ -1,4 +1,4 @@
-/** Follows docs/adopting-kubeadm.md, while a client writes through two API servers. */
+/** Follows docs/adopting.md#from-kubeadm, while a client writes through two API servers. */
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
@@ -23,7 +23,7 @@ import { startLoad } from './load.ts';
 import { announce, expectUndisturbed, saveLogs } from './moving.ts';
 import { createReader, recipeOf } from './recipes.ts';
 
-const recipe = recipeOf(null, 'docs/adopting-kubeadm.md');
+const recipe = recipeOf('From kubeadm', 'docs/adopting.md');
 const kubectl = 'kubectl --kubeconfig /etc/kubernetes/admin.conf';
 const oldLimits = { 'quota-backend-bytes': '4294967296', 'max-request-bytes': '10485760' };
 /** Above etcd's default limit of a request. No ConfigMap may be that large. */

@@ -1,4 +1,4 @@
-/** Follows both ways of docs/leaving.md out of one cluster with TLS. In foreignMembers.night.test.ts, three members leave. */
+/** Follows both ways of docs/deleting.md#leave-for-another-etcd out of one cluster with TLS. In foreignMembers.night.test.ts, three members leave. */
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from '@jest/globals';
@@ -58,7 +58,7 @@ const parseKeys = (output: string) =>
 testWithDns('a snapshot file moves the keys with their revisions and leases', async () => {
   const hosts = await openOwnHosts();
   const [first] = hosts;
-  const page = createReader(recipeOf('By a snapshot file', 'docs/leaving.md'));
+  const page = createReader(recipeOf('Leave by a snapshot file', 'docs/deleting.md'));
   const fill = `etcdctl put /app/a 1; etcdctl put /app/a 2
     etcdctl put /app/leased 3 --lease "$(etcdctl lease grant 3600 | cut -d' ' -f2)"`;
   const setUp = recipeOf('Set up etcdctl', 'docs/runbook.md').blockWith('client-certificate');
@@ -86,7 +86,7 @@ testWithDns('own members take over without TLS, while a client writes', async ()
   const [first] = hosts;
   const logs = keepLogs(cluster);
   onTestFinished(() => saveLogs('leaving', [logs]));
-  const page = createReader(recipeOf('Live', 'docs/leaving.md'));
+  const page = createReader(recipeOf('Leave live', 'docs/deleting.md'));
   // On a terminal, the operator would answer the question.
   for (const to of ['both', 'plain']) await first.run(`${page.next(`--to ${to}`).trim()} --yes`);
 

@@ -1,4 +1,4 @@
-/** Follows docs/moving-patroni.md, while a client inserts rows. */
+/** Follows docs/adopting.md#moving-patroni-in, while a client inserts rows. */
 import { expect, test } from '@jest/globals';
 import { resolveEtcd } from '../../infra/local/etcd/resolve.ts';
 import { createdCluster, eventually } from '../cluster/support/cluster.ts';
@@ -44,7 +44,7 @@ test('Patroni moves to a cluster with TLS and auth, and PostgreSQL fails no inse
   const recipe = recipeOf('Patroni');
   await host.run(recipe.blockWith('client-certificate').split('\n')[0] ?? '');
   const section = await sectionOf(cluster, recipe);
-  const page = createReader(recipeOf(null, 'docs/moving-patroni.md'));
+  const page = createReader(recipeOf('Moving Patroni in', 'docs/adopting.md'));
   await database.run(page.next('pause'));
   page.next('systemctl stop patroni');
   for (const node of nodes) await database.stop(node);

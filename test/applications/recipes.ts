@@ -11,12 +11,11 @@ export interface Recipe {
 
 /**
  * Returns the section with this heading of the second level.
- * @param heading null: the whole page
  * @param page path from the project's folder
  */
-export function recipeOf(heading: string | null, page = 'docs/clients.md'): Recipe {
+export function recipeOf(heading: string, page = 'docs/clients.md'): Recipe {
   const whole = readFileSync(join(import.meta.dirname, '../..', page), 'utf8');
-  const section = heading === null ? whole : whole.split(/^## /m).find((text) => text.startsWith(`${heading}\n`));
+  const section = whole.split(/^## /m).find((text) => text.startsWith(`${heading}\n`));
   if (section === undefined) throw new Error(`${page} has no section ${heading}`);
   const blocks = [...section.matchAll(/^```\w*\n([\s\S]*?)^```$|^((?: {4}.*\n)+)/gm)].map(
     ([, fenced, indented = '']) => fenced ?? indented.replaceAll(/^ {4}/gm, ''),

@@ -10,7 +10,7 @@ import { type Outputs, output, withCluster } from '../shared/outputs.ts';
 
 const usage = `Usage: ${commandLine('policy')} read|operate [options]
 
-Prints an IAM policy for one cluster as JSON. It creates nothing. See docs/operators.md.
+Prints an IAM policy for one cluster as JSON. It creates nothing. See docs/security.md#permissions-of-operators.
 
   read              for list, status, logs, backups, top, history, users, etcdctl and --watch. It changes nothing,
                     but it reveals all keys and values, because the backups contain them
@@ -20,8 +20,9 @@ ${clusterUsage}
 `;
 
 const warnings = {
-  read: 'This policy reveals all keys and values. To prevent that, remove its statement Archive: see docs/operators.md.',
-  operate: 'This policy can replace all data, and gives full access to etcd: see docs/operators.md.',
+  read: 'This policy reveals all keys and values. To prevent that, remove its statement Archive: see docs/security.md#permissions-of-operators.',
+  operate:
+    'This policy can replace all data, and gives full access to etcd: see docs/security.md#permissions-of-operators.',
 } as const;
 
 export function parse(args: readonly string[]): Invocation {

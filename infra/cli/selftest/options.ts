@@ -30,7 +30,7 @@ export const usage = `Usage: npx etcd-appliance selftest [options]
 
 Proves the product in your AWS account, with a cluster of three members under a name of its own. It tries a client
 with auth, a maintenance window, an upgrade, three failures and a restore, and measures AWS. Then it deletes everything,
-and writes a report. It names account, time and cost, and asks first. See docs/selftest.md.
+and writes a report. It names account, time and cost, and asks first. See docs/accounts.md#selftest.
 
   --profile NAME         profile of the AWS configuration                 (AWS_PROFILE)
   --region NAME          region of the cluster                            (AWS_REGION, or the profile's)

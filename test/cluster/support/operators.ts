@@ -1,4 +1,4 @@
-/** Roles that have nothing but a policy of docs/operators.md. */
+/** Roles that have nothing but a policy of docs/security.md#permissions-of-operators. */
 import { type OperatorPolicy, operatorPolicy } from '../../../infra/cdk/operatorPolicies.ts';
 import { sessionArn } from '../../../infra/local/aws/iam/access.ts';
 import type { LocalAws } from '../../../infra/local/aws/localAws.ts';

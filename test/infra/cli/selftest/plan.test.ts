@@ -120,7 +120,7 @@ test.each<[string, Partial<Occasion>]>([
   ['`--vpc ID`', { vpcId }],
 ])('the manual has the estimate for the option %s', (option, variant) => {
   const [, minutes, dollars] = /(\d+) minutes and (\S+) dollars/.exec(estimateText(planWith({}, variant))) ?? [];
-  expect(textOf('docs/selftest.md')).toMatch(new RegExp(`^\\| ${option} .*\\| +${minutes} \\| +${dollars} \\|$`, 'm'));
+  expect(textOf('docs/accounts.md')).toMatch(new RegExp(`^\\| ${option} .*\\| +${minutes} \\| +${dollars} \\|$`, 'm'));
 });
 
 test('an invalid setting that the selftest uses is refused', () => {
