@@ -16,7 +16,7 @@ import { runbook } from './runbook.ts';
 const sources = globSync('{agent,infra,tasks,workflows}/**/*.{ts,tsx,mjs}', { cwd: project }).map(textOf).join('\n');
 
 test('the messages that the runbook quotes exist', () => {
-  const text = runbook + textOf('docs/backup-and-restore.md');
+  const text = runbook + textOf('docs/archive.md');
   // Labels in the AWS console begin with a capital letter.
   const quotes = [...text.matchAll(/(?<![\w`])_([a-z][^_`\n]+)_(?!\w)/g)].map(([, quote = '']) => quote);
   const parts = quotes.flatMap((quote) => quote.split(/\.\.\.| N /)).map((part) => part.trim());

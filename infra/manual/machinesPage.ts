@@ -45,8 +45,8 @@ The graphs are those of three members in one region. ClusterBootstrap has more s
 const guides: Readonly<Record<OperatorMachine, string>> = {
   RollingUpgrade: '[upgrades](upgrades.md)',
   RotateInstances: '[replacing instances](upgrades.md#replacing-instances)',
-  Maintenance: '[maintenance](maintenance.md)',
-  RecoverCluster: '[restore an earlier state](backup-and-restore.md#restore-an-earlier-state)',
+  Maintenance: '[maintenance](upgrades.md#maintenance)',
+  RecoverCluster: '[recover to an earlier time](backup-and-restore.md#recover-to-an-earlier-time)',
   RestoreKeys: '[restore some keys](backup-and-restore.md#restore-some-keys)',
   TestRestore: '[backups](backup-and-restore.md#backups)',
   Drill: '[drills](guarantees.md#drills)',

@@ -56,12 +56,12 @@ export const clientFields = {
   clientSecurityGroups: setting(groups, 'Security groups that can reach port 2379.', []),
   loadBalancer: setting(
     boolean,
-    'An internal [network load balancer](clients.md#load-balancer) for clients without DNS discovery. Each restart of a member then takes about 2 minutes longer. Only in one region.',
+    'An internal [network load balancer](addresses.md#load-balancer) for clients without DNS discovery. Each restart of a member then takes about 2 minutes longer. Only in one region.',
     false,
   ),
   endpointServicePrincipals: setting(
     names(resource(/^arn:aws[a-z-]*:iam::\d{12}:(root|(role|user)\/\S+)$/, principal), 'a list of ARNs'),
-    'Accounts, roles and users that may connect [other VPCs](clients.md#other-vpcs-and-accounts) to the load balancer.',
+    'Accounts, roles and users that may connect [other VPCs](addresses.md#other-vpcs-and-accounts) to the load balancer.',
     [],
   ),
   users: setting(

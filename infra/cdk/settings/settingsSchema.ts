@@ -183,7 +183,7 @@ const source = 'either a cluster or a bucket, or a snapshot without a time: {"cl
 const archiveFields = {
   restoreDays: setting(
     duration(1, 365, 'd'),
-    'Days for which the archive keeps every write, so that you can [restore an earlier state](backup-and-restore.md#restore-an-earlier-state) to the second. [Some times](backup-and-restore.md#times-that-cannot-be-restored) cannot be restored.',
+    'Days for which the archive keeps every write, so that you can [restore an earlier state](backup-and-restore.md#recover-to-an-earlier-time) to the second. [Some times](archive.md#times-that-cannot-be-restored) cannot be restored.',
     7,
   ),
   backupDays: setting(
@@ -226,7 +226,7 @@ const archiveFields = {
       v.check(({ cluster, bucket, snapshot }) => [cluster, bucket, snapshot].filter(Boolean).length === 1, source),
       v.check(({ snapshot, to }) => snapshot === undefined || to === undefined, source),
     ),
-    'Creates the cluster with the data of [another one](backup-and-restore.md#clone-a-cluster): `{"cluster": "orders"}`, with `to` from an earlier time. `leases` keeps or revokes [all leases](backup-and-restore.md#what-clients-see-after-a-restore). `bucket` instead of `cluster` names the bucket of an archive in another region or account. `snapshot` names a [snapshot file](backup-and-restore.md#snapshot-files) in S3. `acceptCorrupt` clears the [alarm CORRUPT](backup-and-restore.md#when-a-restore-has-succeeded) of the data. With its own name, a [deleted cluster](deleting.md#bring-a-deleted-cluster-back) returns. Default: an empty cluster',
+    'Creates the cluster with the data of [another one](backup-and-restore.md#clone-a-cluster): `{"cluster": "orders"}`, with `to` from an earlier time. `leases` keeps or revokes [all leases](backup-and-restore.md#what-clients-see-after-a-restore). `bucket` instead of `cluster` names the bucket of an archive in another region or account. `snapshot` names a [snapshot file](archive.md#snapshot-files) in S3. `acceptCorrupt` clears the [alarm CORRUPT](archive.md#when-a-restore-has-succeeded) of the data. With its own name, a [deleted cluster](deleting.md#bring-a-deleted-cluster-back) returns. Default: an empty cluster',
   ),
 };
 
@@ -251,7 +251,7 @@ const certificateFields = {
 const operationFields = {
   maintenanceWindow: setting(
     windowText,
-    'When [Maintenance](maintenance.md) replaces instances that have an old image or a scheduled event of EC2. Default: none',
+    'When [Maintenance](upgrades.md#maintenance) replaces instances that have an old image or a scheduled event of EC2. Default: none',
   ),
   patchEtcd: setting(
     boolean,

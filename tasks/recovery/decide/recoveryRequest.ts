@@ -24,7 +24,7 @@ export function restorePoint(nowMs?: number) {
   });
 }
 
-export const aboutReplay = '`["replay"]` accepts a [replay that differs](backup-and-restore.md#a-replay-that-differs).';
+export const aboutReplay = '`["replay"]` accepts a [replay that differs](archive.md#a-replay-that-differs).';
 const ignoredFindings = (aboutSpace: string) =>
   field(list(choice(['space', 'replay']), 'a list with "space" or "replay"'), `${aboutSpace} ${aboutReplay}`);
 

@@ -20,7 +20,7 @@ export type Planned =
  * the health check (measured: 6 to 8).
  */
 const memberSeconds = 18;
-/** Added with a load balancer, until the member's target is unused (docs/clients.md#load-balancer). */
+/** Added with a load balancer, until the member's target is unused (docs/addresses.md#load-balancer). */
 const targetSeconds = 130;
 /** Duration of a change of the cluster version in seconds (measured: 3 to 4). */
 const versionChangeSeconds = 5;

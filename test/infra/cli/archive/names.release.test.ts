@@ -1,4 +1,4 @@
-/** Measures which name etcd writes into its log. docs/top-and-history.md has the result. */
+/** Measures which name etcd writes into its log. docs/archive.md#who-wrote-what has the result. */
 import { test } from '@jest/globals';
 import { clientUrl } from '#model/dns/addresses.ts';
 import { gatewayPrefix } from '#model/versions/minors.ts';
