@@ -36,9 +36,9 @@ export type { EtcdClusterProps, EtcdUser, UserOptions };
 export class EtcdCluster extends Construct implements IConnectable {
   /** Access for clients, also for prefix lists (docs/clients.md). In two regions, to the members of the home region. */
   readonly connections: Connections;
-  /** The domain with the SRV records of the members, for `--discovery-srv`. It is known at synthesis. */
+  /** The domain with the SRV records of the members, for `--discovery-srv`. It is known during `cdk synth`. */
   readonly discoveryDomain: string;
-  /** Three URLs for clients, which last as long as the cluster (docs/addresses.md). They are known at synthesis. */
+  /** Three URLs for clients, which last as long as the cluster (docs/addresses.md). They are known during `cdk synth`. */
   readonly endpoints: readonly string[];
   /** Absent without the setting `loadBalancer`. Only a stack that is deployed after the cluster can use it (docs/clients.md). */
   readonly loadBalancerDnsName: string | undefined;

@@ -136,7 +136,7 @@ const networkFields = {
   ),
   advertiseNames: setting(
     boolean,
-    'Adds a lasting name to [the member list](addresses.md#clients-that-follow-the-member-list), for clients such as Vault. A change restarts the members. Default: `true` for a new cluster on AWS, and `false` for an adopted, older or local one. An existing cluster keeps its value',
+    'Adds a DNS name of the cluster to [the member list](addresses.md#clients-that-follow-the-member-list), for clients such as Vault. A change restarts the members. Default: `true` for a new cluster on AWS, and `false` for an adopted, older or local one. An existing cluster keeps its value',
   ),
 };
 
