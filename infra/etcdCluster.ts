@@ -126,7 +126,7 @@ export class EtcdCluster extends Construct implements IConnectable {
   }
 
   /**
-   * Allows a role to run the commands that change nothing, such as `status`, `logs` and `history` (docs/security.md#permissions-of-operators).
+   * Allows a role to run the commands that change nothing, such as `status`, `logs` and `history` (docs/security.md).
    * It can read the backups, which contain all keys and values.
    */
   grantOperatorRead(grantee: IGrantable): Grant {
@@ -134,7 +134,7 @@ export class EtcdCluster extends Construct implements IConnectable {
   }
 
   /**
-   * Allows a role to run all commands for this cluster, such as `upgrade` and `recover` (docs/security.md#permissions-of-operators). It can
+   * Allows a role to run all commands for this cluster, such as `upgrade` and `recover` (docs/security.md). It can
    * replace all data, and get a certificate for every user of etcd.
    */
   grantOperate(grantee: IGrantable): Grant {

@@ -1,4 +1,4 @@
-/** Finds the heading of an alarm in docs/monitoring.md#all-alarms, which is generated from the alarms. Their code needs the CDK. */
+/** Finds the heading of an alarm in docs/monitoring.md, which is generated from the alarms. Their code needs the CDK. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../../package/packaged.ts';

@@ -24,7 +24,7 @@ function ofLastStart({ dormant, group, at }: StatusFacts): readonly Warning[] {
     .filter((text) => !reported.includes(text))
     .map((text) => ({
       text: `after the start at ${dormant.resumedAt}, ${text}`,
-      page: 'docs/archive.md#when-a-restore-has-succeeded',
+      page: 'docs/backup-and-restore.md#when-a-restore-has-succeeded',
     }));
 }
 
