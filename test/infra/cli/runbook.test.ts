@@ -1,0 +1,48 @@
+/** `etcd-appliance runbook` with what an operator has at hand: the name of an alarm, or some words. */
+import { expect, test } from '@jest/globals';
+import { parseCommandLine } from '../../../infra/cli/commands.ts';
+import { codeLinesIn, inlineCodeIn, textOf } from '../../pages.ts';
+import { runCommand } from './terminal.ts';
+
+async function findHeading(typed: string): Promise<string> {
+  return JSON.parse((await runCommand(`runbook ${typed} --json`, 'pipe')).stdout).heading;
+}
+
+test('every alarm leads to its heading, also by its name in CloudWatch', async () => {
+  const rows = textOf('docs/monitoring.md')
+    .split('\n')
+    .filter((line) => /^\| `.*runbook\.md#/.test(line));
+  const alarms = rows.flatMap((row) => inlineCodeIn(row.split('|')[1] ?? '').map((alarm) => ({ alarm, row })));
+  expect(alarms.length).toBeGreaterThan(50);
+  for (const { alarm, row } of alarms)
+    for (const typed of [alarm, `etcd-orders-${alarm}5F1C09AB-x7Yq2`])
+      expect(row).toContain(`(runbook.md#${await findHeading(typed)})`);
+});
+
+test('every alert of Prometheus leads to a heading', async () => {
+  const alerts = textOf('docs/monitoring/alerts.yml').match(/(?<=alert: ).+/g) ?? [];
+  expect(alerts.length).toBeGreaterThan(5);
+  for (const alert of alerts) expect(await findHeading(alert)).not.toBe('');
+});
+
+test('the name of an error leads to its heading', async () => {
+  expect(await findHeading('UnsafeToStop')).toBe('unsafe-to-stop');
+});
+
+test.each([
+  ['quorum lost', 'quorum-permanently-lost'],
+  ['volume is full', 'data-volume-full'],
+  ['expired certificate', 'client-certificate-ends'],
+  ['RollingUpgradeAbortd', 'upgrade-halted'],
+])('%j gets the suggestion %s', async (typed, heading) => {
+  await expect(parseCommandLine(['runbook', typed])).rejects.toThrow(heading);
+});
+
+test('a terminal gets no Markdown, and the same commands as a pipe', async () => {
+  const piped = (await runCommand('runbook no-space', 'pipe')).stdout;
+  const { stdout, text } = await runCommand('runbook no-space', 'terminal');
+  expect(piped).toContain('**Impact:**');
+  expect(stdout).not.toMatch(/\*\*|\]\(|^#| _\w/m);
+  expect(text).toContain('runbook lock-held');
+  for (const line of codeLinesIn(piped)) expect(stdout).toContain(`    ${line}\n`);
+});
