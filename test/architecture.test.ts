@@ -86,7 +86,7 @@ const infraRooms = [
   /^infra\/cdk\/(etcdClusterProps|operatorPolicies|userGrants)\./,
   /^infra\/cdk\/settings\//,
   /^infra\/cdk\/names\./,
-  /^infra\/package\/(install|packaged)\./,
+  /^infra\/package\/(install|packaged|smallFile)\./,
 ];
 const floorOf = (file: string) => infraRooms.findIndex((room) => room.test(file));
 /** Allowed sources of type-only imports: decisions use the types of the tasks. */

@@ -1,8 +1,9 @@
 /** Reads the settings of a CDK app from its context, and refuses those in places where they would have no effect. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Fault } from '#model/reports/faults.ts';
 import { findNearest } from '../../../tasks/input/readers.ts';
+import { readSmallFile } from '../../package/smallFile.ts';
 import { settingNames, wordOf } from './refusal.ts';
 import { isPlainObject, settingsFromContext } from './settings.ts';
 
@@ -27,7 +28,7 @@ export function settingsInFile(file: string): Values {
   const { app = 'infra/app.ts' } = content;
   const context = contextOf(content);
   const ofInit = join(dirname(file), 'app.mjs');
-  const code = app === 'node app.mjs' && existsSync(ofInit) ? readFileSync(ofInit, 'utf8') : String(app);
+  const code = app === 'node app.mjs' && existsSync(ofInit) ? readSmallFile(ofInit) : String(app);
   // Any other app may have its own keys with the names of settings.
   const isOwnApp = /etcd-appliance\/app|infra\/app\.ts/.test(code);
   refuseBesideContext(isOwnApp ? content : { [own]: content[own] });
@@ -47,7 +48,7 @@ function contextOf({ context = {} }: Values): Values {
 
 function readObject(file: string): Values {
   // Editors on Windows write a byte order mark, which the CDK accepts.
-  const content: unknown = JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, ''));
+  const content: unknown = JSON.parse(readSmallFile(file).replace(/^\uFEFF/, ''));
   if (!isPlainObject(content)) throw new Fault('InvalidInput', `${file} must contain an object`);
   return content;
 }

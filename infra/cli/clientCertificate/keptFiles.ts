@@ -1,8 +1,8 @@
 /** Reads what a renewal keeps of a client's files. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
-import { readIfThere } from '../../../agent/host/files.ts';
+import { existsSync } from 'node:fs';
 import { clientDaysRefusal } from '../../../tasks/certificates/decide/clientCertificate.ts';
+import { readSmallFile, readSmallFileIfThere } from '../../package/smallFile.ts';
 import { refusal } from '../shared/options.ts';
 
 /** @throws Fault `InvalidInput` if the file is missing, or has no key that the signer accepts */
@@ -10,7 +10,7 @@ export function keptKey(file: string): KeyObject {
   // A new key in a mistyped folder would end the alarm, while the client keeps its old certificate.
   if (!existsSync(file))
     throw refusal(`--renew: ${file} does not exist; check --out and the name, or omit --renew to create a key`);
-  const pem = readFileSync(file);
+  const pem = readSmallFile(file);
   const key = parsed(() => createPrivateKey(pem));
   if (key?.asymmetricKeyDetails?.namedCurve === 'prime256v1') return key;
   throw refusal(`--renew: ${file} is not a private key on P-256 without a passphrase; move it, and omit --renew`);
@@ -18,7 +18,7 @@ export function keptKey(file: string): KeyObject {
 
 /** Returns the lifetime and the kind of a certificate, or nothing if it is missing or damaged. */
 export function keptProperties(file: string): { readonly days?: number; readonly gateway?: boolean } {
-  const pem = readIfThere(file) ?? '';
+  const pem = readSmallFileIfThere(file) ?? '';
   const certificate = parsed(() => new X509Certificate(pem));
   if (certificate === null) return {};
   const days = Math.round((Date.parse(certificate.validTo) - Date.parse(certificate.validFrom)) / 86_400_000);
@@ -37,7 +37,7 @@ export function hasCommonName({ subject = '' }: X509Certificate): boolean {
  */
 export function refuseForeignFiles(files: readonly string[], isOwn: (issuer: string) => boolean): void {
   const isForeign = (file: string) =>
-    (readIfThere(file) ?? '').trim() !== '' && !certificatesIn(file).some((pem) => isOwn(issuerOf(pem) ?? ''));
+    (readSmallFileIfThere(file) ?? '').trim() !== '' && !certificatesIn(file).some((pem) => isOwn(issuerOf(pem) ?? ''));
   const foreign = files.find(isForeign);
   if (foreign !== undefined)
     throw refusal(
@@ -55,7 +55,7 @@ export function withAuthorities(file: string, trusted: readonly string[]): strin
   const isReplaced = (pem: string) => [null, ...own].includes(issuerOf(pem));
   const present = certificatesIn(file).filter(isReplaced);
   if (present.toSorted().join('') === trusted.toSorted().join('')) return null;
-  const added = (readIfThere(file) ?? '').replaceAll(certificateBlock, (pem) => (isReplaced(pem) ? '' : pem));
+  const added = (readSmallFileIfThere(file) ?? '').replaceAll(certificateBlock, (pem) => (isReplaced(pem) ? '' : pem));
   return `${trusted.join('')}${added}`;
 }
 
@@ -68,7 +68,7 @@ export function issuerOf(pem: string): string | null {
 const certificateBlock = /-----BEGIN CERTIFICATE-----[^-]*(-----END CERTIFICATE-----\r?\n?)?/g;
 
 function certificatesIn(file: string): readonly string[] {
-  return (readIfThere(file)?.match(certificateBlock) ?? []).map((pem) => `${pem.trimEnd()}\n`);
+  return (readSmallFileIfThere(file)?.match(certificateBlock) ?? []).map((pem) => `${pem.trimEnd()}\n`);
 }
 
 function parsed<T>(parse: () => T): T | null {

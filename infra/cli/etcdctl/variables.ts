@@ -1,9 +1,10 @@
 /** Finds the endpoints and the certificate for etcdctl. */
 import { X509Certificate } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { clientUrl } from '#model/dns/addresses.ts';
 import { readTransport } from '../../../tasks/aws/record.ts';
+import { readSmallFile } from '../../package/smallFile.ts';
 import { type IdentityFiles, identityFiles } from '../clientCertificate/issue.ts';
 import { type ClusterLocation, commandFor } from '../shared/clusterLocation.ts';
 import { commandLine, refusal } from '../shared/options.ts';
@@ -68,7 +69,7 @@ async function endpointsOf(outputs: Outputs, { of, member }: Choice): Promise<st
 function usableFiles({ of, name, folder }: Choice): IdentityFiles {
   const files = identityFiles(resolve(folder), name);
   const missing = Object.values(files).find((file) => !existsSync(file));
-  if (missing === undefined && Date.parse(new X509Certificate(readFileSync(files.certificate)).validTo) > Date.now())
+  if (missing === undefined && Date.parse(new X509Certificate(readSmallFile(files.certificate)).validTo) > Date.now())
     return files;
   const renew = existsSync(files.key) ? ['--renew'] : [];
   const issue = commandFor(of, 'client-certificate', '--name', name, '--out', folder, ...renew);

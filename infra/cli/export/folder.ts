@@ -1,6 +1,7 @@
 /** Writes the files of an export. It replaces only those of an earlier export of the same cluster. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readSmallFile } from '../../package/smallFile.ts';
 import { refusal } from '../shared/options.ts';
 import { assetsFolder, markerKey, templateFile } from './names.ts';
 import type { Marker } from './plan.ts';
@@ -32,7 +33,7 @@ function readMarker(folder: string): Marker | null {
   const file = join(folder, templateFile);
   if (!existsSync(file)) return null;
   try {
-    return JSON.parse(readFileSync(file, 'utf8'))?.Metadata?.[markerKey] ?? null;
+    return JSON.parse(readSmallFile(file))?.Metadata?.[markerKey] ?? null;
   } catch (error) {
     if (error instanceof SyntaxError) return null;
     throw error;

@@ -1,10 +1,11 @@
 /** `etcd-appliance init`: writes a CDK app for people who have none. */
 
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import manifest from '../../../package.json' with { type: 'json' };
 import { isPackaged, packageRoot } from '../../package/packaged.ts';
+import { readSmallFile } from '../../package/smallFile.ts';
 import { paragraphs } from '../shared/form.ts';
 import { type Invocation, jsonText, print, printing } from '../shared/invocation.ts';
 import { commandLine, refusal, valuesOf } from '../shared/options.ts';
@@ -86,7 +87,7 @@ function init(folder: string, cluster: string): Initialized {
 function manifestIn(folder: string): Readonly<Record<string, object | undefined>> {
   const file = join(folder, 'package.json');
   try {
-    return JSON.parse(readFileSync(file, 'utf8').trim());
+    return JSON.parse(readSmallFile(file).trim());
   } catch (error) {
     throw refusal(`${file} cannot be read (${(error as Error).message}), so nothing was written`);
   }

@@ -1,10 +1,9 @@
 /** Decides what the selftest deploys. */
-import { readFileSync } from 'node:fs';
 import * as v from 'valibot';
 
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { type GivenSettings, parseSettings, readFields, settingsFromContext } from '../../cdk/settings/settings.ts';
-
+import { readSmallFile } from '../../package/smallFile.ts';
 import { refusal } from '../shared/options.ts';
 import type { Variant } from './options.ts';
 
@@ -104,7 +103,7 @@ const form = v.object({ context: v.optional(v.record(v.string(), v.unknown()), {
 /** @throws Fault `InvalidInput` */
 export function readContext(file: string): Context {
   try {
-    return v.parse(form, JSON.parse(readFileSync(file, 'utf8'))).context;
+    return v.parse(form, JSON.parse(readSmallFile(file))).context;
   } catch (error) {
     throw refusal(`${file} cannot be read (${(error as Error).message}): fix it, or name another file with --cdk-json`);
   }

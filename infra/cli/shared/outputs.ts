@@ -1,6 +1,7 @@
 /** Reads the outputs of a cluster's stack, and configures the AWS SDK for it. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { readSmallFile } from '../../package/smallFile.ts';
 import { type Account, type ClusterLocation, commandFor } from './clusterLocation.ts';
 import { say } from './invocation.ts';
 import { commandLine, refusal } from './options.ts';
@@ -114,7 +115,7 @@ function endpointsFile(folder: string): string {
 
 function endpointsIn(file: string): LocalEndpoints {
   try {
-    return JSON.parse(readFileSync(file, 'utf8')) as LocalEndpoints;
+    return JSON.parse(readSmallFile(file)) as LocalEndpoints;
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     const why = code === 'ENOENT' ? 'no local cluster has run there' : message;

@@ -2,10 +2,10 @@
  * Finds options that npm has kept for itself. npm passes on only the arguments after `--`, and sets a variable
  * `npm_config_*` for each option before it (npm docs: config, Environment Variables; npm-run-script).
  */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#model/reports/faults.ts';
 import { findNearest } from '../../../tasks/input/readers.ts';
+import { readSmallFile } from '../../package/smallFile.ts';
 
 /** npm always sets `prefix`. `npx --yes` agrees to an installation, and is no answer to a question of a command. */
 const ofNpm = ['prefix', 'yes'];
@@ -45,7 +45,7 @@ function isConfigured(name: string, value: string, environment: NodeJS.ProcessEn
 
 function linesOf(file: string | undefined): readonly string[] {
   try {
-    return file === undefined ? [] : readFileSync(file, 'utf8').split(/\r?\n/);
+    return file === undefined ? [] : readSmallFile(file).split(/\r?\n/);
   } catch {
     // Each of the files is optional.
     return [];

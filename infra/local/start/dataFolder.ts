@@ -2,7 +2,8 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#model/reports/faults.ts';
-import { listFolder, readIfThere } from '../../../agent/host/files.ts';
+import { listFolder } from '../../../agent/host/files.ts';
+import { readSmallFileIfThere } from '../../package/smallFile.ts';
 
 /** What `npm start` and the local AWS write, also in version 0.1. A suffix is that of a temporary or a database file. */
 const ownNames = [
@@ -18,7 +19,7 @@ const ownNamesIn = (folder: string) => listFolder(folder).filter((name) => ownNa
 export function hasCluster(folder: string): boolean {
   if (databases.some((name) => existsSync(join(folder, name)))) return true;
   try {
-    const { members, etcd } = JSON.parse(readIfThere(join(folder, 'cluster.json')) ?? '');
+    const { members, etcd } = JSON.parse(readSmallFileIfThere(join(folder, 'cluster.json')) ?? '');
     return typeof members === 'number' && typeof etcd === 'string';
   } catch {
     return false;

@@ -7,9 +7,10 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { clientUrl } from '#model/dns/addresses.ts';
 import { isRenewalDue } from '#model/security/certificates.ts';
 import { exchange, type TlsIdentity } from '../../../agent/clients/http.ts';
-import { readIfThere, writeDurably } from '../../../agent/host/files.ts';
+import { writeDurably } from '../../../agent/host/files.ts';
 import { type IdentityFiles, identityFiles, issueClient } from '../../cli/clientCertificate/issue.ts';
 import { output } from '../../cli/shared/outputs.ts';
+import { readSmallFileIfThere } from '../../package/smallFile.ts';
 import type { LocalAws } from '../aws/localAws.ts';
 import type { Choice } from './chooseSettings.ts';
 
@@ -37,7 +38,7 @@ export function withOperatorUser({ cluster, settings }: Choice): Choice {
 /** Returns the saved certificate, or null if there is none that stays valid until the next start. */
 export function keptIdentity(folder: string, nowMs: number): TlsIdentity | null {
   const files = operatorFiles(folder);
-  const [certificate, key, authorities] = [files.certificate, files.key, files.authorities].map(readIfThere);
+  const [certificate, key, authorities] = [files.certificate, files.key, files.authorities].map(readSmallFileIfThere);
   if (certificate == null || key == null || authorities == null) return null;
   const issued = new X509Certificate(certificate);
   const validity = { notBeforeMs: Date.parse(issued.validFrom), notAfterMs: Date.parse(issued.validTo) };

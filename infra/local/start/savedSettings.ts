@@ -1,11 +1,12 @@
 /** Saves the options of a cluster in its data folder, so that the next start resumes the same cluster. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#model/reports/faults.ts';
 import { firstWithTls, servesTls } from '#model/versions/minors.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { writeDurably } from '../../../agent/host/files.ts';
 import { defaultEtcdVersion } from '../../cdk/settings/settingsSchema.ts';
+import { readSmallFile } from '../../package/smallFile.ts';
 import { makeFolder } from '../aws/regions/folder.ts';
 import type { SettingValues } from './localUse.ts';
 import type { StartOptions } from './options.ts';
@@ -97,7 +98,7 @@ export function savedCluster(folder: string): ClusterChoice | null {
   const file = savedAt(folder);
   if (!existsSync(file)) return null;
   try {
-    const { remoteMembers, ...saved } = JSON.parse(readFileSync(file, 'utf8')) as SavedCluster;
+    const { remoteMembers, ...saved } = JSON.parse(readSmallFile(file)) as SavedCluster;
     return { tls: false, ...(remoteMembers !== undefined && { secondMembers: remoteMembers }), ...saved };
   } catch (error) {
     const help = 'add --fresh to delete the cluster and create a new one, or choose another folder with --data';

@@ -1,0 +1,38 @@
+/** Reads the files that are needed whole, such as cdk.json and certificates. */
+import { closeSync, openSync, readSync } from 'node:fs';
+import { Fault } from '#model/reports/faults.ts';
+
+/** The largest real ones are a template and a bundle of all public CAs, with less than 1 MiB each. */
+const mostMiB = 16;
+
+/**
+ * Returns the text of a file. It counts the bytes that arrive, because a pipe reports no size.
+ * @throws Fault `InvalidInput` above the limit, or the error of reading the file
+ */
+export function readSmallFile(file: string): string {
+  const content = Buffer.allocUnsafe(mostMiB * 2 ** 20 + 1);
+  const descriptor = openSync(file, 'r');
+  try {
+    for (let filled = 0; filled < content.length; ) {
+      const bytes = readSync(descriptor, content, filled, content.length - filled, null);
+      if (bytes === 0) return content.toString('utf8', 0, filled);
+      filled += bytes;
+    }
+  } finally {
+    closeSync(descriptor);
+  }
+  throw new Fault(
+    'InvalidInput',
+    `${file} is larger than ${mostMiB} MiB, which is the limit; check that it is the right file`,
+  );
+}
+
+/** As `readSmallFile`, but returns null if the file is missing or empty. */
+export function readSmallFileIfThere(file: string): string | null {
+  try {
+    return readSmallFile(file) || null;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    throw error;
+  }
+}
