@@ -6,6 +6,7 @@ import { type DeclaredUser, firstWithUsers, passwordSecretName } from '#model/us
 import { servesV2Api } from '#model/versions/minors.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
 import type { SettingsProperties } from '../../../tasks/deploy/decide/clusterSettings.ts';
+import { describeUnlikelyPrefixes } from '../../../tasks/input/unlikelyKeys.ts';
 import { namedArn } from '../names.ts';
 import type { Settings } from '../settings/settings.ts';
 import { idOfClient, isAliasName } from './clientCertificates.ts';
@@ -44,6 +45,8 @@ export function createUsers(scope: Stack, settings: Settings, clientAlias: (name
   function declare(name: string, added: DeclaredUser, client?: IGrantable): void {
     warnIfUnfit(scope, settings);
     if (declared.size === 0) warnIfAuthUnset(scope, settings);
+    for (const warning of describeUnlikelyPrefixes({ [name]: added }))
+      Annotations.of(scope).addWarningV2('etcd-appliance:prefix', `etcd-appliance: ${warning}`);
     if (isAliasName(name)) clientAlias(name);
     const before = declared.get(name) ?? {};
     const user = merged(before, added);

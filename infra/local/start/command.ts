@@ -6,8 +6,11 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Fault } from '#model/reports/faults.ts';
+import { describeUnlikelyPrefixes } from '../../../tasks/input/unlikelyKeys.ts';
+import { parseSettings } from '../../cdk/settings/settings.ts';
 import type { IdentityFiles } from '../../cli/clientCertificate/issue.ts';
 import { exitAtOnceAfter, onInterruption } from '../../cli/shared/exit.ts';
+import { say } from '../../cli/shared/invocation.ts';
 import { output } from '../../cli/shared/outputs.ts';
 import { isForPerson } from '../../cli/shared/terminal.ts';
 import { type LocalAws, openLocalAws } from '../aws/localAws.ts';
@@ -51,6 +54,7 @@ async function main(): Promise<void> {
   if (options.fresh && hasCluster(folder)) await deleteCluster(folder);
   print(`etcd ${choice.cluster.etcd}, ${sizeOf(choice.cluster)}, data in ${folder}`);
   for (const line of describeSettings(choice, ofCdkJson)) print(line);
+  for (const warning of describeUnlikelyPrefixes(parseSettings(choice.settings).users)) say(`Warning: ${warning}`);
   const opened: Closing[] = [];
   try {
     await Promise.race([
