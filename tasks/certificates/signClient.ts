@@ -7,6 +7,7 @@ import { audit, readSettings } from '../aws/record.ts';
 import { homeRegion } from '../aws/regions.ts';
 import { makeCertificate } from './certificate.ts';
 import { type CertificateRefusal, isRefused } from './decide/certificateRefusal.ts';
+import { adviseClient, type ClientAdvice } from './decide/clientAdvice.ts';
 import { clientContents, judgeClient } from './decide/clientCertificate.ts';
 import { openOwnAuthority } from './ownAuthority.ts';
 import { parsePublicKey } from './publicKey.ts';
@@ -18,19 +19,22 @@ export interface ClientCertificateAnswer extends IssuedCertificate {
   readonly gateway?: boolean;
   /** Where Secrets Manager has the password, if the setting `users` declares the name with `gateway`. */
   readonly passwordSecret?: { readonly name: string; readonly region: string };
+  /** Only for an operator, because it can name another user. */
+  readonly advice?: ClientAdvice;
 }
 
 /** Signs a certificate with any allowed name. IAM controls who may invoke the function. */
 export async function signClient(
   event: unknown,
-  requester = 'an operator',
+  requester: 'an operator' | 'a service' = 'an operator',
 ): Promise<ClientCertificateAnswer | CertificateRefusal> {
   const asked = judgeClient(event);
   if (isRefused(asked)) return asked;
   const { name, days, askedBy } = asked;
   const key = parsePublicKey(asked.key, 'the key');
   if (isRefused(key)) return key;
-  const hasPassword = (await readSettings())?.users?.[name]?.gateway === true;
+  const settings = await readSettings();
+  const hasPassword = settings?.users?.[name]?.gateway === true;
   const kind = asked.gateway || hasPassword ? { gateway: true } : {};
   const authority = await openOwnAuthority(days);
   const nowMs = Date.now();
@@ -61,5 +65,13 @@ export async function signClient(
     `certificates-${made.serial}`,
   );
   const passwordSecret = { name: passwordSecretName(environment('CLUSTER'), name), region: homeRegion() };
-  return { certificate: pem, ...issued, trusted: authority.trusted, ...kind, ...(hasPassword && { passwordSecret }) };
+  const advice = requester === 'an operator' && adviseClient(asked, settings?.users ?? {}, settings?.auth === true);
+  return {
+    certificate: pem,
+    ...issued,
+    trusted: authority.trusted,
+    ...kind,
+    ...(hasPassword && { passwordSecret }),
+    ...(advice && { advice }),
+  };
 }

@@ -61,14 +61,15 @@ async function certifyBy(
   // The CA file is first: a rotation takes a new certificate as proof that the client has the new authority.
   if (authorities !== null) replaceFile(files.authorities, authorities);
   replaceFile(files.certificate, answer.certificate);
+  if (answer.advice?.warning !== undefined) say(`Warning: ${answer.advice.warning}`);
   const issued = { name, answer, files, hasOtherAuthorities: renews && authorities !== null, outputs, awsOptions };
   if (options.json) return issuedJson(issued);
-  return isForPerson() ? outcomeText(issuedOutcome(issued, renews, localCheck(options, name))) : issuedText(issued);
+  return isForPerson() ? outcomeText(issuedOutcome(issued, renews, localEtcdctl(options, name))) : issuedText(issued);
 }
 
-function localCheck({ of, certifier, out }: ClientCertificateOptions, name: string): string | null {
+function localEtcdctl({ of, certifier, out }: ClientCertificateOptions, name: string): string | null {
   if (certifier !== null || !('data' in of)) return null;
-  return commandFor(of, 'etcdctl', '--name', name, '--certificates', out, 'endpoint', 'health');
+  return commandFor(of, 'etcdctl', '--name', name, '--certificates', out);
 }
 
 /** @param cluster absent: only the signer's answer tells it */

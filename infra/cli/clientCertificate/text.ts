@@ -19,6 +19,8 @@ export interface Issued {
   readonly awsOptions: readonly string[];
 }
 
+const healthRequest = ['endpoint', 'health'];
+
 export function issuedJson({ name, answer, files, hasOtherAuthorities }: Issued): string {
   const { serial, notAfter, gateway = false, passwordSecret } = answer;
   return jsonText({ name, serial, notAfter, gateway, passwordSecret, files, authoritiesChanged: hasOtherAuthorities });
@@ -28,12 +30,12 @@ export function issuedText(issued: Issued): string {
   const { name, answer, files } = issued;
   const head = `${name}: serial ${answer.serial}, valid until ${answer.notAfter}`;
   const listed = `${head}\n  ${files.key}\n  ${files.certificate}\n  ${files.authorities}`;
-  const check = checkLine(issued);
+  const check = checkLine(issued, healthRequest);
   return `${[listed, ...(check === null ? [] : [check]), ...usageParagraphs(issued)].join('\n\n')}\n`;
 }
 
-/** @param localCheck for a local cluster: a command that tries the certificate without an installed etcdctl */
-export function issuedOutcome(issued: Issued, isRenewed: boolean, localCheck: string | null): Outcome {
+/** @param localEtcdctl for a local cluster: the command that uses the certificate without an installed etcdctl */
+export function issuedOutcome(issued: Issued, isRenewed: boolean, localEtcdctl: string | null): Outcome {
   const { name, answer, files } = issued;
   const rows = [
     ['Private key', files.key],
@@ -41,7 +43,8 @@ export function issuedOutcome(issued: Issued, isRenewed: boolean, localCheck: st
     ['CA file', files.authorities],
     ['Serial', answer.serial],
   ];
-  const check = localCheck === null ? checkLine(issued) : `  ${localCheck}`;
+  const request = chooseTrial(answer);
+  const check = localEtcdctl === null ? checkLine(issued, request) : `  ${localEtcdctl} ${shellWords(request)}`;
   const trial = check === null ? [] : [`To try it:\n${check}`];
   return {
     details: [[table(rows).join('\n'), ...trial, ...usageParagraphs(issued)].join('\n\n')],
@@ -49,9 +52,19 @@ export function issuedOutcome(issued: Issued, isRenewed: boolean, localCheck: st
   };
 }
 
+/** `endpoint health` reads the key `health`, and takes "permission denied" for a success (etcdctl: ep_command.go). */
+function chooseTrial({ gateway, advice }: ClientCertificateAnswer): readonly string[] {
+  return gateway || advice?.trialKey === undefined
+    ? healthRequest
+    : ['get', advice.trialKey, '--keys-only', '--write-out', 'json'];
+}
+
 /** Returns the command that tries the certificate; null if the endpoints are unknown. */
-function checkLine({ files: { key, certificate, authorities }, outputs }: Issued): string | null {
-  const check = healthCheck(outputs, ['--cacert', authorities, '--cert', certificate, '--key', key]);
+function checkLine(
+  { files: { key, certificate, authorities }, outputs }: Issued,
+  request: readonly string[],
+): string | null {
+  const check = buildCheck(outputs, ['--cacert', authorities, '--cert', certificate, '--key', key], request);
   return check === null ? null : shellLine(check);
 }
 
@@ -73,13 +86,17 @@ function usageParagraphs(issued: Issued): readonly string[] {
   return paragraphs;
 }
 
-function healthCheck({ ClientEndpoints, DiscoveryDomain }: Outputs, tls: readonly string[]): readonly string[] | null {
+function buildCheck(
+  { ClientEndpoints, DiscoveryDomain }: Outputs,
+  tls: readonly string[],
+  request: readonly string[],
+): readonly string[] | null {
   // The output follows the setting `tls`, which MigrateToTls does not change.
   const endpoints = ClientEndpoints?.replaceAll('http://', 'https://');
-  if (endpoints !== undefined) return ['etcdctl', '--endpoints', endpoints, ...tls, 'endpoint', 'health'];
+  if (endpoints !== undefined) return ['etcdctl', '--endpoints', endpoints, ...tls, ...request];
   if (DiscoveryDomain === undefined) return null;
   // Without --cluster, the `endpoint` commands ignore --discovery-srv (etcd issue 17886).
-  return ['etcdctl', '--discovery-srv', DiscoveryDomain, ...tls, 'endpoint', 'health', '--cluster'];
+  return ['etcdctl', '--discovery-srv', DiscoveryDomain, ...tls, ...healthRequest, '--cluster'];
 }
 
 function shellLine(words: readonly string[]): string {

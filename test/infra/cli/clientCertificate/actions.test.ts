@@ -11,6 +11,7 @@ import { newFolder } from '../../../folders.ts';
 import { testIf } from '../../../jest/lifecycle.ts';
 import { createTestAuthority } from '../../../tasks/certificates/testAuthority.ts';
 import { at, deny, fault, held, items, localAws, lock, record, useLocalCluster } from '../../../tasks/localCluster.ts';
+import { runCommand } from '../terminal.ts';
 
 useLocalCluster({ CERTIFICATE_DAYS: '7' });
 const load = async () => ({
@@ -307,4 +308,38 @@ test('a second key in the folder keeps all that the operator has added to the CA
   await issue();
   expect([authorities().length, read('ca.crt').endsWith(added)]).toEqual([4, true]);
   expectUsableFiles();
+});
+
+test.each([
+  ['Shop', true, /Warning: .*Did you mean "shop"/],
+  ['shpo', true, /Warning: .*no user shpo/],
+  ['Shop', null, /Warning: .*Did you mean "shop"/],
+  ['shop --gateway', true, /Warning: .*"gateway": true/],
+  ['shop', true, /^(?!.*Warning)/s],
+  ['root', true, /^(?!.*Warning)/s],
+  ['billing', null, /^(?!.*Warning)/s],
+])(
+  'beside the user shop, the name %s with auth %s is issued, and standard error matches %s',
+  async (name, auth, said) => {
+    await record({ settings: { auth, users: { shop: { readWrite: ['/shop/'] } } } });
+    const { code, stdout, stderr } = await runCommand(
+      `client-certificate --data ${data} --out ${out} --name ${name}`,
+      'pipe',
+    );
+    expect([code, stderr]).toEqual([0, expect.stringMatching(said)]);
+    expect(stdout).not.toContain('Warning');
+  },
+);
+
+test.each(['shop', 'Shop'])('the suggested check of %s reads a key that only the user shop may read', async (name) => {
+  await record({ settings: { auth: true, users: { shop: { readWrite: ['/shop/'] } } } });
+  const { text } = await runCommand(`client-certificate --data ${data} --out ${out} --name ${name}`, 'terminal');
+  expect(text).toMatch(/etcdctl .* get \/shop\/ /);
+});
+
+test('a role learns nothing about other users from its alias', async () => {
+  await record({ settings: { auth: true, users: { apps: { read: ['/hidden/'] } } } });
+  await run('--certifier', alias);
+  const answer = await jest.mocked(LambdaClient.prototype.send).mock.results.at(-1)?.value;
+  expect(JSON.parse(String(Object(answer).Payload))).not.toHaveProperty('advice');
 });
