@@ -7,7 +7,7 @@ import {
   commandFor,
   locationOf,
 } from '../shared/clusterLocation.ts';
-import { type Invocation, jsonText, print, printing } from '../shared/invocation.ts';
+import { type Invocation, jsonText, print, printing, say } from '../shared/invocation.ts';
 import { commandLine, refusal, valuesOf } from '../shared/options.ts';
 import { useForTasks, withCluster } from '../shared/outputs.ts';
 import { printOutcome } from '../shared/terminal.ts';
@@ -44,6 +44,8 @@ export function parse(args: readonly string[]): Invocation {
         const report = await (accept === undefined ? readReport() : acceptReport(Number(accept), reason));
         const isOpen = report.state === 'unchecked' || report.differences.length > 0;
         if (json) return print(jsonText(report), isOpen ? 1 : 0);
+        const { describeDeclaredUsers } = await import('./declared.ts');
+        if (accept === undefined) say(await describeDeclaredUsers());
         const text = reportText(report, of);
         const open = `Not accepted yet: ${countText(report.differences.length, 'difference')} in list ${report.number}.`;
         const outcome =

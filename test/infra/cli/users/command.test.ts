@@ -81,3 +81,9 @@ test.each([
 ])('%j is refused', (args, message) => {
   expect(() => parse(args)).toThrow(message);
 });
+
+test('the declared users are listed on standard error', async () => {
+  await record({ settings: { users: { shop: { readWrite: ['/shop/'] } } } });
+  expect((await run()).text).not.toContain('shop');
+  expect(jest.mocked(process.stderr.write).mock.calls.join()).toMatch(/shop .*\/shop\//);
+});
