@@ -3,6 +3,7 @@ import manifest from '../../package.json' with { type: 'json' };
 import { didYouMean, findNearest, formatValue } from '../../tasks/input/readers.ts';
 import { type Invocation, printing } from './shared/invocation.ts';
 import { commandLine, refusal } from './shared/options.ts';
+import { respellPeriod } from './shared/period.ts';
 
 interface Command {
   readonly summary: string;
@@ -27,7 +28,10 @@ export const commandGroups: Readonly<Record<string, Commands>> = {
       load: () => import('./clientCertificate/command.ts'),
     },
     upgrade: { summary: 'upgrades or downgrades etcd', load: () => import('./upgrade/command.ts') },
-    history: { summary: 'shows who changed or deleted a key', load: () => import('./archive/history/command.ts') },
+    history: {
+      summary: 'shows who changed or deleted a key',
+      load: withPeriod(() => import('./archive/history/command.ts')),
+    },
     restore: {
       summary: 'reads or puts back keys of an earlier time, while the cluster serves',
       load: () => import('./restore/command.ts'),
@@ -40,7 +44,7 @@ export const commandGroups: Readonly<Record<string, Commands>> = {
     logs: { summary: 'shows the logs of agents, etcd and tasks', load: () => import('./logs/command.ts') },
     top: {
       summary: 'shows which prefixes and clients fill the database',
-      load: () => import('./archive/top/command.ts'),
+      load: withPeriod(() => import('./archive/top/command.ts')),
     },
     backups: { summary: 'lists the times that can be restored', load: () => import('./backups/command.ts') },
     users: {
@@ -77,6 +81,13 @@ export const commandGroups: Readonly<Record<string, Commands>> = {
 };
 
 export const commands: Commands = Object.assign({}, ...Object.values(commandGroups));
+
+function withPeriod(load: Command['load']): Command['load'] {
+  return async () => {
+    const { parse } = await load();
+    return { parse: (args, name) => parse(respellPeriod(args, 'from'), name) };
+  };
+}
 
 function program(file: URL): Command['load'] {
   return async () => (await import('./shared/node24.ts')).withNode24(file);

@@ -3,12 +3,13 @@ import { pipeline } from 'node:stream/promises';
 import type { FilteredLogEvent } from '@aws-sdk/client-cloudwatch-logs';
 import { levels } from '#model/reports/logLines.ts';
 import { choice, name, parseWhole, reader, readOption, Wrong } from '../../../tasks/input/readers.ts';
-import { readTime } from '../../../tasks/input/timeReaders.ts';
+import { time } from '../../../tasks/input/timeReaders.ts';
 import { clusterOptions, clusterUsage, locationOf } from '../shared/clusterLocation.ts';
 import { outcomeText } from '../shared/form.ts';
 import { type Invocation, printing, say } from '../shared/invocation.ts';
-import { commandLine, valuesOf } from '../shared/options.ts';
+import { commandLine, refusal, valuesOf } from '../shared/options.ts';
 import { type Outputs, withCluster } from '../shared/outputs.ts';
+import { respellPeriod } from '../shared/period.ts';
 import { isForPerson } from '../shared/terminal.ts';
 import { countText } from '../shared/text.ts';
 import { entryJson, entryOf, entryText } from './entries.ts';
@@ -19,7 +20,8 @@ const usage = `Usage: ${commandLine('logs')} [options]
 Shows the logs of the agents, the warnings and errors of etcd, and the tasks, oldest first.
 It includes instances that are gone. Agents send their lines every 10 seconds.
 
-  --since TIME      a duration such as 30m or 2d, or a time        (1h)
+  --since TIME      a duration such as 30m or 2d, or a time        (an hour before --to)
+  --to TIME         end of the period                              (now)
   --tail N          only the last N of those lines
   --follow, -f      then prints new lines as they arrive, until Ctrl-C
   --instance ID     only the lines of this instance, and of the tasks for it
@@ -31,27 +33,23 @@ With --json, each line is an object with time, source, instance, level, message 
 
 const options = {
   ...clusterOptions,
-  since: { type: 'string', default: '1h' },
+  since: { type: 'string' },
+  to: { type: 'string' },
   follow: { type: 'boolean', short: 'f' },
   tail: { type: 'string', short: 'n' },
   instance: { type: 'string' },
   level: { type: 'string', default: 'info' },
 } as const;
 
-const past = reader<string>('a duration such as 1h, or a time with its zone such as 2026-12-17T14:02:10Z', (text) => {
-  const nowMs = Date.now();
-  const ago = readTime(`${text} ago`, nowMs);
-  const time = ago instanceof Wrong ? readTime(text, nowMs) : ago;
-  return typeof time === 'string' && Date.parse(time) > nowMs ? new Wrong('It is in the future.') : time;
-});
 const lineCount = reader<number>('a whole number from 0 to 1000000', (text) => parseWhole(text, 0, 1e6) ?? new Wrong());
 const instanceId = name(/^i-[0-9a-f]{8,17}$/, 'the id of an instance, i-...');
 
 export function parse(args: readonly string[]): Invocation {
-  const values = valuesOf(commandLine('logs'), args, options);
+  const values = valuesOf(commandLine('logs'), respellPeriod(args, 'since'), options);
   if (values.help) return printing(usage);
   const location = locationOf(values);
-  const since = readOption('--since', past, values.since);
+  if (values.follow && values.to !== undefined) throw refusal('--follow and --to exclude each other; omit one of them');
+  const { since, endMs } = readPeriod(values);
   const lowest = levels.indexOf(readOption('--level', choice(levels), values.level.replace(/^warning$/i, 'warn')));
   const instance = values.instance === undefined ? null : readOption('--instance', instanceId, values.instance);
   const tail = values.tail === undefined ? null : readOption('--tail', lineCount, values.tail);
@@ -59,6 +57,7 @@ export function parse(args: readonly string[]): Invocation {
 
   async function* matching(events: AsyncIterable<FilteredLogEvent>): AsyncGenerator<string> {
     for await (const event of events) {
+      if (Number(event.timestamp) > endMs) return;
       const entry = entryOf(event);
       if (entry === null || levels.indexOf(entry.level) < lowest || (instance && entry.instance !== instance)) continue;
       yield `${format(entry)}\n`;
@@ -89,6 +88,21 @@ export function parse(args: readonly string[]): Invocation {
         return 0;
       }),
   };
+}
+
+/** Without `--to` there is no end, since the clock of this machine may be behind. Throws `InvalidInput`. */
+function readPeriod({ since, to }: { readonly since?: string; readonly to?: string }): {
+  readonly since: string;
+  readonly endMs: number;
+} {
+  const nowMs = Date.now();
+  const readMs = (option: string, text: string): number => Date.parse(readOption(option, time(nowMs), text));
+  const endMs = to === undefined ? Number.POSITIVE_INFINITY : readMs('--to', to);
+  const startMs = since === undefined ? Math.min(nowMs, endMs) - 3_600_000 : readMs('--since', since);
+  if (startMs > nowMs)
+    throw refusal(`the period begins at '${since}', which is in the future; allowed: a time before now`);
+  if (startMs >= endMs) throw refusal(`the period begins at '${since}'; allowed: a time before --to`);
+  return { since: new Date(startMs).toISOString(), endMs };
 }
 
 function describeFound(count: number, tail: number | null, since: string): string {

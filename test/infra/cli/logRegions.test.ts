@@ -56,3 +56,13 @@ test.each([
 ])('--tail %d shows the last lines', async (count, lines) =>
   expect(await logs(` --tail ${count}`)).toEqual([lines, '']),
 );
+
+test('the period can be given as for history', async () => {
+  const { stdout } = await runCommand('logs --json --from 1970-01-01T00:00:00Z --to 1970-01-01T00:00:00.004Z', 'pipe');
+  expect(
+    stdout
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line).message),
+  ).toEqual(['1', '2', '3', '4']);
+});

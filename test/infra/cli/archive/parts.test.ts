@@ -68,7 +68,7 @@ test.each([
   ['history a b', /exactly one key/],
   ['history --hex abc', /two hex digits/],
   ['history a --value', /Did you mean --values/],
-  ['top --from 1h', /^--from .*1h ago/],
+  ['top --from=-1h', /^--from .*1h ago/],
   ['top --from 2026-01-02T00:00Z --to 2026-01-01T00:00Z', /^--from .*before --to/],
   ['top --size --to now', /omit --from and --to/],
   ['top --html=', /^--html is empty/],
