@@ -2,6 +2,7 @@
 import { type ParseArgsOptionsConfig, parseArgs } from 'node:util';
 import { Fault } from '#model/reports/faults.ts';
 import { findNearest } from '../../../tasks/input/readers.ts';
+import { warnOfUnlikelyKey } from './keyWarning.ts';
 import { refuseSwallowed } from './swallowed.ts';
 import { shellWords } from './text.ts';
 
@@ -28,7 +29,9 @@ export function argumentsOf<const Options extends ParseArgsOptionsConfig>(
   refuseSwallowed(Object.keys(options), args);
   try {
     const help = { type: 'boolean', short: 'h' } as const;
-    return parseArgs({ args: [...args], options: { ...options, help }, allowPositionals });
+    const parsed = parseArgs({ args: [...args], options: { ...options, help }, allowPositionals });
+    if ('prefix' in options) warnOfUnlikelyKey(parsed.values, parsed.positionals[0]);
+    return parsed;
   } catch (error) {
     const { message } = error as Error;
     const unknown = /^Unknown option '-*([^']*)'/.exec(message)?.[1];

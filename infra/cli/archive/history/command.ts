@@ -1,7 +1,7 @@
 /** `etcd-appliance history`: lists the changes of keys, and the commands that undo deletions. */
 import { once } from 'node:events';
 import { type ClusterLocation, clusterUsage, locationOf } from '../../shared/clusterLocation.ts';
-import { type Invocation, printing } from '../../shared/invocation.ts';
+import { type Invocation, printing, say } from '../../shared/invocation.ts';
 import { argumentsOf, commandLine, refusal } from '../../shared/options.ts';
 import { isForPerson } from '../../shared/terminal.ts';
 import { readChanges } from '../changes.ts';
@@ -17,6 +17,7 @@ import {
   withArchive,
 } from '../session.ts';
 import { type Format, jsonFormat, terminalFormat, textFormat } from './formats.ts';
+import { createPrefixSearch, type PrefixSearch } from './nearPrefix.ts';
 import { reportRecentDeletions } from './recentDeletions.ts';
 import { prepareUndo, type Undo } from './undo.ts';
 
@@ -57,6 +58,7 @@ export function parse(args: readonly string[]): Invocation {
   const request = {
     location,
     shownKeys: (values.prefix ? prefixRange : requestedRange)(key),
+    prefixSearch: values.hex ? null : createPrefixSearch(key),
     withFailed: values.failed === true,
   };
   async function run(session: Session): Promise<number> {
@@ -71,13 +73,14 @@ interface Request {
   readonly location: ClusterLocation;
   readonly period: Period;
   readonly shownKeys: Range;
+  readonly prefixSearch: PrefixSearch | null;
   readonly withFailed: boolean;
   readonly format: Format;
 }
 
 async function printHistory(
   session: Session,
-  { location, period, shownKeys, withFailed, format }: Request,
+  { location, period, shownKeys, prefixSearch, withFailed, format }: Request,
 ): Promise<number> {
   await reportRecentDeletions(session, period, shownKeys);
   const writeUndo = await prepareUndo(session.bucket, location, shownKeys);
@@ -94,7 +97,7 @@ async function printHistory(
     change(change, when, isRestorable) {
       const { outcome, key, write, isV2 } = change;
       if (!(outcome === 'applied' ? key >= shownKeys.key && key < shownKeys.end : overlap(write as Write, shownKeys)))
-        return;
+        return prefixSearch?.see(key);
       const hasFailed = outcome !== 'applied' && outcome !== 'attempted';
       if (hasFailed && !withFailed) return void hiddenFailures++;
       const canUndo = write?.kind !== 'put' && isRestorable && !hasFailed && !isV2;
@@ -112,5 +115,7 @@ async function printHistory(
     },
   });
   session.write(text + format.end(notes, hiddenFailures));
+  const warning = last === undefined && prefixSearch?.describe();
+  if (warning) say(`Warning: ${warning}`);
   return chooseExitCode(notes);
 }

@@ -110,11 +110,16 @@ export function textFormat(period: Period, withValues: boolean): Format {
   );
 }
 
+/** The archive of a new cluster has its first backup within this time. */
+const firstBackupMs = 60_000;
+
 export function terminalFormat(period: Period, withValues: boolean): Format {
   const earlier = period.beginsWithArchive ? beginningLines(period) : ['--from looks further back.'];
+  const remarks: string[] = [];
+  let hasChanges = false;
   const format = linesFormat(withValues, (count, failed) =>
     outcomeText({
-      details: [...earlier, ...failed],
+      details: [...earlier, ...remarks, ...failed],
       result: `Found ${count === 0 ? 'no change' : countText(count, 'change')} ${periodText(period)}.`,
     }),
   );
@@ -122,7 +127,18 @@ export function terminalFormat(period: Period, withValues: boolean): Format {
   return {
     ...format,
     begin: () => '\n',
-    note: (note) => format.note(note) + (note.kind === 'attempted' ? reassurance : ''),
+    change(...details) {
+      hasChanges = true;
+      return format.change(...details);
+    },
+    note(note) {
+      if (note.kind !== 'attempted') return format.note(note);
+      const isBeginning = period.beginsWithArchive && note.toMs - period.fromMs < firstBackupMs;
+      // The note follows the requests that it concerns.
+      if (hasChanges || !isBeginning) return format.note(note) + reassurance;
+      remarks.push(`Ends of leases are known from ${timeText(note.toMs)} on.`);
+      return '';
+    },
   };
 }
 

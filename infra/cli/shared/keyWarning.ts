@@ -1,0 +1,20 @@
+/** Warns of a key or a prefix that is probably not meant. The command still uses it as it was typed. */
+import { formatValue } from '../../../tasks/input/readers.ts';
+import { guessIntention } from '../../../tasks/input/unlikelyKeys.ts';
+import { say } from './invocation.ts';
+import { shellWords } from './text.ts';
+
+/** @param word `history` takes its key without an option, and its `--prefix` has no value */
+export function warnOfUnlikelyKey({ key, prefix }: Readonly<Record<string, unknown>>, word: string | undefined): void {
+  const typed = [key, prefix, word].find((one) => typeof one === 'string');
+  if (typed === undefined) return;
+  const isFolder = prefix === undefined && typed.endsWith('/');
+  const intention =
+    guessIntention(typed) ??
+    (isFolder && { why: 'it names one key, and not those below it', meant: typed, isPrefix: true });
+  if (!intention) return;
+  const option = intention.isPrefix || prefix !== undefined ? '--prefix' : '--key';
+  say(
+    `Warning: ${formatValue(typed)} is taken literally: ${intention.why}. Did you mean ${shellWords([option, intention.meant])}?`,
+  );
+}

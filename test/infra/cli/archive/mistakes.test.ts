@@ -1,0 +1,45 @@
+/** `history` and `top` with ordinary mistakes, on an archive with one write. */
+import { beforeAll, expect, test } from '@jest/globals';
+import { field } from '#model/formats/protobuf.ts';
+import { recordKinds } from '#model/formats/wal.ts';
+import { terminalFormat } from '../../../../infra/cli/archive/history/formats.ts';
+import { startCommand } from '../../../cluster/support/commands.ts';
+import { localAwsFor } from '../../local/aws/localAwsFor.ts';
+import { encoded } from './namedEtcd.ts';
+import { createArchive } from './testArchive.ts';
+
+const aws = localAwsFor('all');
+
+beforeAll(async () => {
+  const atMs = Date.now() - 3 * 3_600_000;
+  const marks = [
+    { index: 6, atMs },
+    { index: 7, atMs: atMs + 1_000 },
+  ];
+  const data = encoded(0, 2, 7, field(4, encoded('/shop/apples', '3')));
+  await createArchive(aws, 'archive').addPart([{ kind: recordKinds.entry, data }], marks);
+});
+
+const run = (line: string) =>
+  startCommand(process.execPath, ['infra/cli/main.ts', ...line.split(' '), '--json', '--data', aws.folder]).ended;
+
+test.each(['/shop', '--prefix shop'])('history %s names the prefix that has changes', async (words) => {
+  const { code, stdout, stderr } = await run(`history ${words}`);
+  expect([code, JSON.parse(stdout).changes]).toEqual([0, []]);
+  expect(stderr).toMatch(/Warning: .*--prefix \/shop\b/);
+});
+
+test.each(['history --prefix /shop/', 'top'])('%s takes the period as logs does', async (command) => {
+  const { stdout, stderr } = await run(`${command} --since 4h --until 2h`);
+  const { from, to } = JSON.parse(stdout);
+  expect(Date.parse(to) - Date.parse(from)).toBe(2 * 3_600_000);
+  expect(stdout).toContain('/shop/');
+  expect(stderr).not.toContain('Warning');
+});
+
+test('on a terminal, a history does not open with the seconds before the first backup', () => {
+  const format = terminalFormat({ fromMs: 0, toMs: 3_600_000, beginsWithArchive: true }, false);
+  expect(format.note({ kind: 'attempted', fromMs: 1, toMs: 9_000 })).toBe('');
+  expect(format.note({ kind: 'attempted', fromMs: 600_000, toMs: 609_000 })).toContain('Unknown outcomes');
+  expect(format.end([], 0)).toMatch(/leases.*00:00:09Z/);
+});
