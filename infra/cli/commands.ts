@@ -1,6 +1,7 @@
 /** The commands of `etcd-appliance`. Each is loaded only when it is used. */
 import manifest from '../../package.json' with { type: 'json' };
 import { didYouMean, findNearest, formatValue } from '../../tasks/input/readers.ts';
+import { findAlternative } from './otherCommands.ts';
 import { type Invocation, printing } from './shared/invocation.ts';
 import { commandLine, refusal } from './shared/options.ts';
 import { respellPeriod } from './shared/period.ts';
@@ -117,6 +118,9 @@ export async function parseCommandLine([name, ...args]: readonly string[]): Prom
   if (['--version', '-v', '-V', 'version'].includes(name)) return printing(`${manifest.version}\n`);
   if (['--help', '-h', 'help'].includes(name))
     return /^\w/.test(args[0] ?? '') ? parseCommandLine([...args, '--help']) : printing(usage);
+  const words = [name, ...args.slice(0, 1)].join(' ');
+  const alternative = findAlternative(words);
+  if (alternative !== undefined) throw refusal(`${formatValue(words)} is not a command. ${alternative}`);
   const command = Object.hasOwn(commands, name) ? commands[name] : undefined;
   if (command !== undefined) return (await command.load()).parse(args, name);
   const near = findNearest(name, [...Object.keys(commands), 'help', '--help', '--version']);

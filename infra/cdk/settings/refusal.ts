@@ -28,6 +28,12 @@ const needsValue: Readonly<Record<string, string>> = {
   image: 'a token can only stand for the id of an AMI',
 };
 
+/** Our settings for the words of other tools, as `wordOf` returns them. */
+const synonyms: readonly (readonly [words: RegExp, setting: string])[] = [
+  [/^(cluster|stack)?name$/, 'cluster'],
+  [/^(size|count|nodes|replicas|instances)$/, 'members'],
+];
+
 export function refusalOf(issues: readonly [v.BaseIssue<unknown>, ...v.BaseIssue<unknown>[]]): Fault {
   // A misspelled field is also the cause of a missing one.
   const issue = issues.find(({ expected }) => expected === 'never') ?? issues[0];
@@ -55,9 +61,13 @@ function alternativesTo(keys: readonly string[]): string {
   const [typed = '', parents] = [keys.at(-1), keys.slice(0, -1)];
   if (['context', 'etcd-appliance'].includes(typed)) return 'move its settings up, into the object etcd-appliance';
   const siblings = fieldsOf(parents.reduce<Shape | undefined>(below, schema));
+  const [, synonym] = synonyms.find(([words]) => words.test(wordOf(typed))) ?? [];
+  if (synonym !== undefined && siblings.includes(synonym))
+    return `did you mean etcd-appliance.${[...parents, synonym].join('.')}?`;
   const paths = settingNames.flatMap((name) => [name, ...fieldsOf(below(schema, name)).map((one) => `${name}.${one}`)]);
   const isTyped = (name: string | undefined) => name !== undefined && wordOf(name) === wordOf(typed);
-  const sibling = findNearest(typed, siblings);
+  const endsAsTyped = (name: string): boolean => wordOf(typed).length > 3 && wordOf(name).endsWith(wordOf(typed));
+  const sibling = findNearest(typed, siblings) ?? siblings.find(endsAsTyped) ?? null;
   const elsewhere = paths.find(isTyped) ?? paths.find((path) => isTyped(path.split('.')[1]));
   const near =
     elsewhere !== undefined && !isTyped(sibling ?? undefined) ? elsewhere : sibling && [...parents, sibling].join('.');

@@ -44,7 +44,8 @@ export function parse(args: readonly string[]): Invocation {
         ['To deploy it to AWS, edit cdk.json, and run:', ...deploy.map((command) => `  ${command}`)],
       );
       const piped = `${result}\nEdit cdk.json, then run in that folder:\n  ${next.join('\n  ')}\n`;
-      return printOutcome(piped, { details, result });
+      const trial = `To try the cluster on this machine before you deploy it, run: ${commandLine('start')}\n`;
+      return printOutcome(piped + trial, { details, result });
     },
   };
 }

@@ -37,7 +37,7 @@ export function argumentsOf<const Options extends ParseArgsOptionsConfig>(
     const unknown = /^Unknown option '-*([^']*)'/.exec(message)?.[1];
     const word = /^Unexpected argument '(.*)'\. This command/.exec(message)?.[1];
     const names = [...Object.keys(options), 'help'];
-    const near = word === undefined ? unknown && findNearest(unknown, names) : guessOption(word, names);
+    const near = word === undefined ? unknown && correctOption(unknown, args, names) : guessOption(word, names);
     const problem = word === undefined ? message : `Unexpected argument '${word}'`;
     throw refusal(`${problem}${near ? `. Did you mean --${near}?` : ';'} '${command} --help' lists the options`);
   }
@@ -58,9 +58,37 @@ const likelyOptions: readonly (readonly [value: RegExp, options: readonly string
 /** Returns the option, with its value, that a word without an option may stand for. */
 function guessOption(word: string, names: readonly string[]): string | null {
   if (names.includes(word)) return word;
+  if (/^(list|ls|show|get|add|create|delete|remove|all|now)$/.test(word)) return null;
   const likely = likelyOptions.flatMap(([value, options]) => (value.test(word) ? options : []));
   const option = likely.find((one) => names.includes(one));
-  if (option === undefined) return null;
+  return option === undefined ? null : formatOption(option, word);
+}
+
+/** Our options for those of other tools. */
+const synonyms: ReadonlyMap<string, readonly string[]> = new Map([
+  ['cluster', ['stack']],
+  ['cluster-name', ['stack']],
+  ['stack-name', ['stack']],
+  ['name', ['cluster', 'stack']],
+  ['user', ['name']],
+  ['version', ['etcd', 'to']],
+  ['at', ['to']],
+  ['time', ['to']],
+  ['output', ['out']],
+  ['member', ['instance', 'instances']],
+]);
+
+/** Returns the option that an unknown one may stand for. A synonym gets the value that was typed. */
+function correctOption(unknown: string, args: readonly string[], names: readonly string[]): string | null {
+  const option = synonyms.get(unknown)?.find((one) => names.includes(one));
+  if (option === undefined) return findNearest(unknown, names);
+  const value = parseArgs({ args: [...args], options: { [unknown]: { type: 'string' } }, strict: false }).values[
+    unknown
+  ];
+  return typeof value === 'string' && !value.startsWith('-') ? formatOption(option, value) : option;
+}
+
+function formatOption(option: string, word: string): string {
   // The stack of the cluster `orders` is `etcd-orders`.
   return `${option} ${shellWords([option === 'stack' && !word.startsWith('etcd-') ? `etcd-${word}` : word])}`;
 }

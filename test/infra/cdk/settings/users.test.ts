@@ -18,7 +18,7 @@ test.each<[string, string]>([
   ['null', 'users is null; allowed: an object with'],
   ['{"shop": []}', 'users is {"shop":[]}; allowed: an object with'],
   ['{"shop": "/shop/"}', 'users.shop must be an object'],
-  ['{"shop": {"write": []}}', 'users.shop.write is not a setting; allowed: read, readWrite, root, gateway'],
+  ['{"shop": {"keys": []}}', 'users.shop.keys is not a setting; allowed: read, readWrite, root, gateway'],
   ['{"shop": {"read": "/shop/"}}', 'users.shop.read is "/shop/"; allowed: a list of prefixes'],
   ['{"shop": {"read": [""]}}', 'users.shop.read.0 is ""; allowed: the start of keys'],
   ['{"shop": {"readWrite": ["\\ud800"]}}', 'users.shop.readWrite.0 is'],
