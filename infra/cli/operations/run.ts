@@ -71,6 +71,8 @@ async function showSuccess(request: Request, result: Result): Promise<number> {
     print(outcomeText({ details: paragraphs(details, advice), result: line }));
   } else {
     print(json ? jsonText(result) : resultText(name, result));
+    const explanation = viewOf(name).explain?.(result.output);
+    if (explanation) say(explanation);
     if (undone) say(undone);
   }
   return undone ? 1 : 0;

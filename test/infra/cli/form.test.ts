@@ -233,3 +233,11 @@ describe('the other operations', () => {
     expect([code, lastLine]).toEqual([exitCode, expect.stringMatching(result)]);
   });
 });
+
+test.each(['pipe', 'terminal'] as const)('in a %s, a restore test says if it has compared no hashes', async (where) => {
+  for (const hashIsEqual of [false, true]) {
+    ending({ outcome: 'Restore tested', output: { tested: { state: time, base: 'key', revision: 7, hashIsEqual } } });
+    const { text, stderr } = await runCommand('test-restore', where);
+    expect((where === 'pipe' ? stderr : text).includes('not compared')).toBe(!hashIsEqual);
+  }
+});

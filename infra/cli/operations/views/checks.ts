@@ -12,18 +12,19 @@ interface Tested {
   readonly removed?: RecoveryTasks['removeExpired']['output'];
 }
 
+/** Hashes that differ fail the test. */
+const notCompared = 'The hashes were not compared, because the members have none that fits this state.';
+
 export const backupView: View<never, Tested> = {
+  explain: ({ tested }) => (tested?.hashIsEqual === false ? `hashIsEqual: false is no failure. ${notCompared}` : null),
   outcome({ backup, tested, removed }, { cluster }) {
     const revision = tested.revision === null ? '' : `, at revision ${tested.revision}`;
-    const compared = tested.hashIsEqual ? "The restored data has the same hash as the members' data." : null;
+    const compared = tested.hashIsEqual ? "The restored data has the same hash as the members' data." : notCompared;
     return {
       details: labelledLines([
         ['Warning', (backup?.warnings ?? []).map(sentence)],
         ['Backup', [backup?.key ?? tested.base]],
-        [
-          'Tested',
-          [`A function has restored the state of ${tested.state}${revision}.`, ...(compared ? [compared] : [])],
-        ],
+        ['Tested', [`A function has restored the state of ${tested.state}${revision}.`, compared]],
         ['Removed', removed?.backups ? [`${countText(removed.backups, 'expired backup')}.`] : []],
       ]),
       result:

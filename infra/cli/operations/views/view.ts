@@ -19,6 +19,8 @@ export interface EndContext extends Context {
 
 /** The stack can be of an earlier release, whose outputs lack the optional fields. */
 export interface View<Planned = unknown, Reported = unknown> {
+  /** Returns a line for standard error, if the fields that a pipe gets could be misread. */
+  explain?(output: Reported): string | null;
   /** @param planned the output of a dry run. Absent: the machine has none */
   plan?(planned: Planned, context: Context): Plan;
   /** Returns the outcome if the plan has no work, and otherwise null. The command then does not ask. */
