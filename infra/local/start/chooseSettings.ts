@@ -9,6 +9,7 @@ import { type GivenSettings, parseSettings, readFields } from '../../cdk/setting
 import { schema } from '../../cdk/settings/settingsSchema.ts';
 import { warningsOf } from '../../cdk/settings/warnings.ts';
 import { refusal } from '../../cli/shared/options.ts';
+import { countText } from '../../cli/shared/text.ts';
 import { localRegions, settingsOf } from './deploy.ts';
 import { withLocalAdoption } from './localAdoption.ts';
 import { localUseOf, type SettingValues } from './localUse.ts';
@@ -59,6 +60,13 @@ export function chooseSettings(folder: string, typed: StartOptions, ofCdkJson: S
   const isUsed = typeof typedVersion === 'string' && ofCreation.etcdVersion === settings.etcdVersion;
   const warnings = warningsOf({ ...settings, ...(isUsed && { etcdVersion: typedVersion }) }, parsed);
   return { cluster, settings, ...(warnings.length > 0 && { warnings }) };
+}
+
+/** Returns the first line of a start. The folder knows only the first release, which an upgrade can have replaced. */
+export function describeCluster(folder: string, { etcd, members, secondMembers }: ClusterChoice): string {
+  const size =
+    secondMembers === undefined ? countText(members, 'member') : `${members} + ${secondMembers} members in two regions`;
+  return `${savedCluster(folder) === null ? `etcd ${etcd}` : 'Existing cluster'}, ${size}, data in ${folder}`;
 }
 
 /** Returns the lines that tell where the settings come from, and which ones of cdk.json are not used. */

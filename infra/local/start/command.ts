@@ -22,7 +22,7 @@ import { startPage } from '../page/server.ts';
 import { sourceOfLocalAws } from '../page/sourceOfLocalAws.ts';
 import { awaitLeavingMembers, type Bootstrapped, bootstrapCluster } from './bootstrap.ts';
 import { readCdkJson } from './cdkJson.ts';
-import { type Choice, chooseSettings, describeSettings } from './chooseSettings.ts';
+import { type Choice, chooseSettings, describeCluster, describeSettings } from './chooseSettings.ts';
 import { deleteOwnFiles, hasCluster, refuseTakenNames } from './dataFolder.ts';
 import { deployCluster, prepareCluster, setRoundTrip } from './deploy.ts';
 import { describeEndpoints, dnsEndpoint, type Endpoints, writeEndpoints } from './endpoints.ts';
@@ -33,7 +33,7 @@ import { localDefaults } from './localUse.ts';
 import { operatorFiles, operatorIdentity, withOperatorUser } from './operator.ts';
 import { parseStartOptions, type StartOptions, usage } from './options.ts';
 import { freePort } from './port.ts';
-import { type ClusterChoice, saveCluster } from './savedSettings.ts';
+import { saveCluster } from './savedSettings.ts';
 
 async function main(): Promise<void> {
   const options = parseStartOptions(process.argv.slice(2));
@@ -52,7 +52,7 @@ async function main(): Promise<void> {
   const choice = chooseSettings(folder, options, ofCdkJson);
   requireFolder(folder);
   if (options.fresh && hasCluster(folder)) await deleteCluster(folder);
-  print(`etcd ${choice.cluster.etcd}, ${sizeOf(choice.cluster)}, data in ${folder}`);
+  print(describeCluster(folder, choice.cluster));
   for (const line of describeSettings(choice, ofCdkJson)) print(line);
   for (const warning of describeUnlikelyPrefixes(parseSettings(choice.settings).users)) say(`Warning: ${warning}`);
   const opened: Closing[] = [];
@@ -73,11 +73,6 @@ type Closing = () => Promise<void>;
 
 /** Usual round-trip time between two regions of a continent. */
 const usualRoundTripMs = 25;
-
-function sizeOf({ members, secondMembers }: ClusterChoice): string {
-  if (secondMembers !== undefined) return `${members} + ${secondMembers} members in two regions`;
-  return `${members} member${members === 1 ? '' : 's'}`;
-}
 
 /** Creates or resumes the cluster and prints its endpoints. */
 async function startCluster(folder: string, choice: Choice, options: StartOptions, opened: Closing[]): Promise<void> {

@@ -14,7 +14,7 @@ import { wantedVersion } from '../../input/versionReaders.ts';
 import type { CheckedUpgrade } from '../tasks.ts';
 
 export const upgradeInput = machineInput({
-  example: { to: '3.6.17', dryRun: true },
+  example: { to: 'latest', dryRun: true },
   fields: () => ({
     to: field(wantedVersion, 'The target. Required for `upgrade`. Only `X.Y.Z` can be a downgrade.'),
     action: field(

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { readCdkJson } from '../../../../infra/local/start/cdkJson.ts';
-import { chooseSettings, describeSettings } from '../../../../infra/local/start/chooseSettings.ts';
+import { chooseSettings, describeCluster, describeSettings } from '../../../../infra/local/start/chooseSettings.ts';
 import type { SettingValues } from '../../../../infra/local/start/localUse.ts';
 import { withOperatorUser } from '../../../../infra/local/start/operator.ts';
 import { parseStartOptions } from '../../../../infra/local/start/options.ts';
@@ -234,4 +234,11 @@ describe('a folder of a release that ignored cdk.json', () => {
     const { settings } = start({ ...cdkJson, events: false }, '--unset quotaMiB');
     expect(settings).toEqual({ ...usual, events: false, quotaMiB: 512 });
   });
+});
+
+test('only a new cluster is announced with a release, since an existing one can have been upgraded', () => {
+  const cluster = { members: 3, etcd: '3.5.36', tls: true };
+  expect(describeCluster(folder, cluster)).toContain('3.5.36');
+  saveCluster(folder, cluster);
+  expect(describeCluster(folder, cluster)).not.toContain('3.5.36');
 });
