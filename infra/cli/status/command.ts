@@ -6,7 +6,7 @@ import {
   commandFor,
   locationOf,
 } from '../shared/clusterLocation.ts';
-import { type Invocation, jsonText, print, printing } from '../shared/invocation.ts';
+import { type Invocation, jsonText, print, printing, say } from '../shared/invocation.ts';
 import { commandLine, valuesOf } from '../shared/options.ts';
 import { type Outputs, withCluster } from '../shared/outputs.ts';
 import { printOutcome } from '../shared/terminal.ts';
@@ -32,11 +32,15 @@ export function parse(args: readonly string[]): Invocation {
 }
 
 async function status(of: ClusterLocation, outputs: Outputs, json = false): Promise<number> {
-  const facts = await (await import('./read.ts')).readStatus(outputs);
+  const { unlikelyPrefixes = [], ...facts } = await (await import('./read.ts')).readStatus(outputs);
+  for (const warning of unlikelyPrefixes) say(`Warning: ${warning}`);
   const problems = problemsOf(facts);
   const ok = problems.length === 0;
   const warnings = warningsOf(facts);
   if (json) return print(jsonText({ ok, problems, warnings, ...facts }), ok ? 0 : 1);
-  const outcome = statusOutcome(facts, problems, (...words) => commandFor(of, ...words));
+  // Programs cannot resolve the names of a local cluster, so a person is not told to advertise them.
+  const { advertiseNames, ...withoutSetting } = facts;
+  const shown = 'data' in of && advertiseNames === false ? withoutSetting : facts;
+  const outcome = statusOutcome(shown, problems, (...words) => commandFor(of, ...words));
   return printOutcome(statusText(facts, problems), outcome, ok ? 0 : 1);
 }

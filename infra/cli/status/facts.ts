@@ -42,6 +42,8 @@ export interface StatusFacts {
   readonly adoption?: AdoptionPhase | 'none';
   /** The setting `auth`, and the names of the declared users. Absent if the settings could not be read. */
   readonly access?: { readonly auth: boolean | null; readonly users: readonly string[] };
+  /** Warnings of users' prefixes that are probably not meant. They go to standard error, and not into the JSON. */
+  readonly unlikelyPrefixes?: readonly string[];
   /** The setting. Absent if the settings could not be read. */
   readonly advertiseNames?: boolean;
   /** The settings for the upkeep of the database. Absent if the settings could not be read. */

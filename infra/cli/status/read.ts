@@ -17,6 +17,7 @@ import {
   readUpgrade,
 } from '../../../tasks/aws/record.ts';
 import { recordSetsBelow } from '../../../tasks/aws/recordSets.ts';
+import { describeUnlikelyPrefixes } from '../../../tasks/input/unlikelyKeys.ts';
 import { readStop } from '../../../tasks/maintenance/stops.ts';
 import { type Outputs, output, useForTasks } from '../shared/outputs.ts';
 import { describeAgent } from './agent.ts';
@@ -96,6 +97,7 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
     }),
     ...(settings?.adopt && { adoption: adoption?.phase ?? 'none' }),
     ...(settings && { access: { auth: settings.auth ?? null, users: Object.keys(settings.users ?? {}) } }),
+    unlikelyPrefixes: describeUnlikelyPrefixes(settings?.users),
     ...(settings && selectAdvisedSettings(settings)),
     ...(auth && { userTrust: userTrustOf(auth) }),
     dns: await readDns(cluster, regions, settings, instances),

@@ -7,7 +7,7 @@ import type { Description } from '../../../agent/protocol.ts';
 import { stopText } from '../../../tasks/maintenance/decide/stops.ts';
 import { nextWindow } from '../../../tasks/maintenance/decide/window.ts';
 import { fixesAfter } from '../../cdk/members/revisions.ts';
-import { archiveState, bytesText, durationText, table } from '../shared/text.ts';
+import { archiveState, bytesText, countText, durationText, table } from '../shared/text.ts';
 import { clientLines } from './clients.ts';
 import { differences } from './dns.ts';
 import { type EndpointStatus, type InstanceFacts, isUnread, type StatusFacts } from './facts.ts';
@@ -18,19 +18,32 @@ const notKnown = 'not known';
 
 export function statusText(facts: StatusFacts, problems: readonly Problem[]): string {
   const { group } = facts;
+  const rows = group.instances.map(cellsOf);
+  const terminated = group.instances.flatMap(({ instanceId, isTerminated }) => (isTerminated ? instanceId : []));
   return [
     ...(problems.length === 0 ? ['No problems found.'] : problems.flatMap(problemLines)),
     ...warningsOf(facts).flatMap(({ text, page }) => [`Warning: ${text}`, `  ${page}`]),
     '',
     titleLine(facts),
     '',
+    // A header inside the table would change the widths of its columns, and scripts would take it for a member.
+    ...rows.slice(0, 1).map((cells) => `Columns: ${Object.keys(cells).join(', ')}`),
     `Members of the Auto Scaling group ${group.name}, desired capacity ${group.desired}`,
-    ...table(group.instances.map((instance) => Object.values(cellsOf(instance)))),
+    ...table(rows.map((cells) => Object.values(cells))),
     ...memberRemarks(group.instances),
     '',
+    ...(terminated.length === 0 ? [] : [`Terminated ${terminated.join(', ')}`, '']),
     ...clusterLines(facts),
     '',
+    describeResult(facts, problems),
+    '',
   ].join('\n');
+}
+
+export function describeResult(facts: StatusFacts, problems: readonly Problem[]): string {
+  const warnings = warningsOf(facts);
+  const found = problems.length === 0 ? 'no problem' : countText(problems.length, 'problem');
+  return `Found ${found}${warnings.length === 0 ? '' : ` and ${countText(warnings.length, 'warning')}`} in cluster ${facts.cluster}.`;
 }
 
 export function titleLine(facts: StatusFacts): string {
@@ -47,11 +60,8 @@ export function memberRemarks(instances: readonly InstanceFacts[]): readonly str
   ];
 }
 
-/**
- * Returns the lines below the members.
- * @param more further lines after that of the archive
- */
-export function clusterLines(facts: StatusFacts, more: readonly string[] = []): readonly string[] {
+/** Returns the lines below the members. */
+export function clusterLines(facts: StatusFacts): readonly string[] {
   const { group, dns, executions } = facts;
   const suspended = group.suspended.map(({ process, reason }) => `${process}${reason === '' ? '' : ` (${reason})`}`);
   return [
@@ -61,7 +71,7 @@ export function clusterLines(facts: StatusFacts, more: readonly string[] = []): 
     `DNS        ${dns.verdict === 'inSync' ? `in sync, ${dns.actual.length} records` : `${dns.verdict}: ${dns.reason}`}`,
     ...(dns.verdict === 'inSync' ? [] : differences(dns).map((line) => `           ${line}`)),
     `Archive    ${archiveText(group.instances)}`,
-    ...more,
+    `Auth       ${describeAuth(facts)}`,
     `Suspended  ${suspended.length === 0 ? 'no process of the group' : suspended.join(', ')}`,
     '',
     ...maintenanceLines(facts),
@@ -145,6 +155,13 @@ function archiveText(instances: readonly InstanceFacts[]): string {
   if (leader === undefined) return seesLeader ? last : `not written: no agent sees a leader, ${last}`;
   const tested = leader.restoreTestedAt == null ? '' : `, restore tested up to ${leader.restoreTestedAt}`;
   return `${archiveState(leader.archiveBehindMs ?? 0)}, ${last}${tested}`;
+}
+
+function describeAuth({ group, access }: StatusFacts): string {
+  const reported = group.instances.flatMap(({ agent }) => agent?.auth?.enabled ?? []);
+  if (reported.length === 0) return 'not known';
+  if (reported.includes(false)) return 'off: every client can read and change all keys';
+  return access?.users.length ? `on, users in the settings: ${access.users.join(', ')}` : 'on';
 }
 
 function lockText(facts: StatusFacts): string {

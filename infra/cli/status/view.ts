@@ -4,13 +4,13 @@ import { dryRunPrefix } from '../executions/names.ts';
 import { inCommandWords, type Typed } from '../operations/advice.ts';
 import { type Outcome, paragraphs, sentence, wrapped } from '../shared/form.ts';
 import { commandLine } from '../shared/options.ts';
-import { countText, table } from '../shared/text.ts';
+import { table } from '../shared/text.ts';
 import type { InstanceFacts, StatusFacts } from './facts.ts';
-import { cellsOf, clusterLines, memberRemarks, titleLine } from './text.ts';
+import { cellsOf, clusterLines, describeResult, memberRemarks, titleLine } from './text.ts';
 import { warningsOf } from './warnings.ts';
 
 export function statusOutcome(facts: StatusFacts, problems: readonly Problem[], typed: Typed): Outcome {
-  const { cluster, group } = facts;
+  const { group } = facts;
   const warnings = warningsOf(facts);
   const item = (prefix: string, text: string, help: string) => [
     ...wrapped(prefix, sentence(inCommandWords(text, null, typed))),
@@ -18,7 +18,6 @@ export function statusOutcome(facts: StatusFacts, problems: readonly Problem[], 
   ];
   const section = (heading: string, lines: readonly string[]) => (lines.length === 0 ? [] : [heading, ...lines]);
   const existing = group.instances.filter(({ isTerminated }) => !isTerminated);
-  const found = problems.length === 0 ? 'no problem' : countText(problems.length, 'problem');
   return {
     details: paragraphs(
       [titleLine(facts)],
@@ -31,7 +30,7 @@ export function statusOutcome(facts: StatusFacts, problems: readonly Problem[], 
         `Instances of the Auto Scaling group ${group.name}, desired capacity ${group.desired}`,
         ...instanceTable(group.instances, ['instance', 'zone', 'address', 'state', 'agent']),
       ],
-      clusterLines(withoutNoise(facts), [`Auth       ${describeAuth(facts)}`]),
+      clusterLines(withoutNoise(facts)),
       section(
         'Warnings',
         warnings.flatMap(({ text, page }) => item('  - ', text, page)),
@@ -43,7 +42,7 @@ export function statusOutcome(facts: StatusFacts, problems: readonly Problem[], 
         ),
       ),
     ),
-    result: `Found ${found}${warnings.length === 0 ? '' : ` and ${countText(warnings.length, 'warning')}`} in cluster ${cluster}.`,
+    result: describeResult(facts, problems),
   };
 }
 
@@ -68,11 +67,4 @@ function withoutNoise(facts: StatusFacts): StatusFacts {
       .filter(({ name, status }) => !name.startsWith(dryRunPrefix) || status !== 'SUCCEEDED')
       .toSorted((a, b) => b.startedAt.localeCompare(a.startedAt)),
   };
-}
-
-function describeAuth({ group, access }: StatusFacts): string {
-  const reported = group.instances.flatMap(({ agent }) => agent?.auth?.enabled ?? []);
-  if (reported.length === 0) return 'not known';
-  if (reported.includes(false)) return 'off: every client can read and change all keys';
-  return access?.users.length ? `on, users in the settings: ${access.users.join(', ')}` : 'on';
 }

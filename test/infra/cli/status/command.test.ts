@@ -1,0 +1,45 @@
+/** What `status` prints in a pipe and on a terminal, for scripted facts. */
+import { expect, jest, test } from '@jest/globals';
+import type { StatusFacts } from '../../../../infra/cli/status/facts.ts';
+import { mockFunctionsOf } from '../../../jest/mocks.ts';
+import type { Printed } from '../terminal.ts';
+import { agent, healthy, instance } from './healthy.ts';
+
+await mockFunctionsOf(
+  import.meta.resolve('../../../../infra/cli/shared/outputs.ts'),
+  import.meta.resolve('../../../../infra/cli/status/read.ts'),
+);
+const { withCluster } = await import('../../../../infra/cli/shared/outputs.ts');
+const { readStatus } = await import('../../../../infra/cli/status/read.ts');
+const { runCommand } = await import('../terminal.ts');
+
+function runStatus(facts: Partial<StatusFacts>, where: 'pipe' | 'terminal', place = '--data folder'): Promise<Printed> {
+  jest.mocked(withCluster).mockImplementation((_, work) => work({}));
+  jest.mocked(readStatus).mockResolvedValue({ ...healthy, ...facts });
+  return runCommand(`status ${place}`, where);
+}
+
+test('a pipe gets auth, the names of the columns, terminated instances and the result', async () => {
+  const instances = [
+    instance(1, { agent: agent(1, { auth: { enabled: true, servesV2: false } }) }),
+    instance(2, { agent: null, isTerminated: true }),
+  ];
+  const facts = { group: { ...healthy.group, instances } };
+  const { stdout, lastLine } = await runStatus(facts, 'pipe');
+  expect(stdout).toMatch(/^Auth +on/m);
+  expect(stdout).toMatch(/instance\W+zone\W+address/);
+  expect(stdout).toContain(`\nTerminated ${instance(2).instanceId}\n`);
+  expect(lastLine).toBe((await runStatus(facts, 'terminal')).lastLine);
+});
+
+test('a person is not told to advertise the names of a local cluster', async () => {
+  const facts = { advertiseNames: false };
+  expect((await runStatus(facts, 'terminal')).text).not.toContain('advertiseNames');
+  expect((await runStatus(facts, 'terminal', '--stack etcd-orders')).text).toContain('advertiseNames');
+});
+
+test('a prefix that is probably not meant is a warning on standard error, and no problem', async () => {
+  const { code, stdout, stderr } = await runStatus({ unlikelyPrefixes: ['the prefix /shop/*'] }, 'pipe');
+  expect([code, stdout]).toEqual([0, (await runStatus({}, 'pipe')).stdout]);
+  expect(stderr).toContain('/shop/*');
+});
