@@ -18,11 +18,11 @@ type Commands = Readonly<Record<string, Command>>;
 /** By the titles and in the order of the help. */
 export const commandGroups: Readonly<Record<string, Commands>> = {
   'Every day': {
+    status: { summary: 'shows members, lock and problems', load: () => import('./status/command.ts') },
     start: {
       summary: 'runs a cluster on this machine',
       load: program(new URL('../local/start/command.ts', import.meta.url)),
     },
-    status: { summary: 'shows members, lock and problems', load: () => import('./status/command.ts') },
     etcdctl: { summary: 'runs etcdctl with endpoints and certificate', load: () => import('./etcdctl/command.ts') },
     'client-certificate': {
       summary: 'issues or renews the certificate of a client',
