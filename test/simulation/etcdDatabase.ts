@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { readBucketValues } from '../../agent/restore/database.ts';
 import type { SavedKeys } from './etcdV3Store.ts';
 
-const pageBytes = 128;
+export const pageBytes = 128;
 
 /** @param firstIndex as in the cluster */
 export function databaseOf({ index, ...keys }: SavedKeys, firstIndex: number): Buffer {
@@ -25,11 +25,13 @@ export function databaseIn(path: string, firstIndex = 0): SavedKeys {
   return { ...(JSON.parse(line) as SavedKeys), index: applied - firstIndex };
 }
 
-function meta(): Buffer {
+/** A meta page that names the page of the root. */
+export function meta(root = 2, transaction = 0): Buffer {
   const page = Buffer.alloc(80);
   page.writeUInt32LE(0xed0cdaed, 16);
   page.writeUInt32LE(pageBytes, 24);
-  page.writeUInt32LE(2, 32);
+  page.writeUInt32LE(root, 32);
+  page.writeUInt32LE(transaction, 64);
   let sum = 0xcbf29ce484222325n;
   for (const byte of page.subarray(16, 72)) sum = BigInt.asUintN(64, (sum ^ BigInt(byte)) * 0x100000001b3n);
   page.writeBigUInt64LE(sum, 72);
@@ -37,7 +39,7 @@ function meta(): Buffer {
 }
 
 /** A page with one key. */
-function leaf(key: string, value: Buffer): Buffer {
+export function leaf(key: string, value: Buffer): Buffer {
   const head = Buffer.alloc(32);
   head.writeUInt16LE(2, 8);
   head.writeUInt16LE(1, 10);

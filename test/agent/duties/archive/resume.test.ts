@@ -86,6 +86,7 @@ function instance({ data = {}, dormant = {}, region = 'eu-west-1', wanted = 3, l
     log,
     install: first.install,
     step: () => resumption.step(partly(first)),
+    stepWithTls: () => resumption.step(partly({ ...first, prepareTransport: async () => 'tls' as const, files: {} })),
     end: (serves = true, readAlarms = async (): Promise<string[]> => []) =>
       endResumption(context, async () => serves, readAlarms),
   };
@@ -102,6 +103,22 @@ test.each([true, undefined])('the stored data becomes that of the only member, w
   expect(record.claimStart).toHaveBeenCalledWith('i-1', disk.claim(), 'eu-west-1a');
   expect(noteVoters).toHaveBeenCalledWith(['i-1']);
   expect([readdirSync(layout.dataDir), existsSync(join(layout.dataVolume, 'restore'))]).toEqual([['member'], false]);
+});
+
+test('data in which auth cannot be turned on does not become that of a member', async () => {
+  const { stepWithTls, record, disk } = instance();
+  Object.assign(record, {
+    readSettings: async () => ({ auth: true }),
+    readAuth: async () => ({ hasBeenOn: true }),
+    readBootstrap: async () => ({ members: [{ peerUrl: 'https://10.0.0.9:2380' }] }),
+    readTransport: async () => null,
+    readUpgrade: async () => null,
+  });
+  expect(await stepWithTls()).toEqual({
+    spec: null,
+    reason: expect.stringMatching(/enable auth|auth was not enabled/),
+  });
+  expect(disk.hasMember()).toBe(false);
 });
 
 test('the data is synced before it becomes that of the member', async () => {

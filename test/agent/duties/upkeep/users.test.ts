@@ -210,6 +210,15 @@ describe('once auth has been on', () => {
     expect([await agent.round(), await isOn()]).toEqual([[], true]);
   });
 
+  test('it stays off if a migration away from TLS begins while the users are prepared', async () => {
+    await admin().switchTo(false);
+    beforeNext('change', () => {
+      world.transport = partly<TransportRecord>({ settled: 'tls', moving: 'plain' });
+    });
+    expect(await agent.round()).toContainEqual(expect.stringContaining('without TLS'));
+    expect(await isOn()).toBe(false);
+  });
+
   test('without the setting nothing changes, and with it auth does not wait', async () => {
     await deploy({});
     await admin().switchTo(false);
