@@ -28,6 +28,9 @@ interface CustomResponse {
 const path = '/cloudformation-response/';
 /** CloudFormation's own limit is an hour. */
 const longestMs = 300_000;
+/** CloudFormation guide: Custom resource response objects. */
+const mostResponseBytes = 4_096;
+const tooLong: CustomResponse = { Status: 'FAILED', Reason: 'Response object is too long.' };
 
 export function createCustomResources(context: LocalContext, lambda: Lambda): CustomResources {
   const waiting = new Map<string, (response: CustomResponse) => void>();
@@ -89,7 +92,7 @@ export function createCustomResources(context: LocalContext, lambda: Lambda): Cu
       readBody(request).then(
         (body) => {
           response.writeHead(resolve === undefined ? 404 : 200).end();
-          resolve?.(JSON.parse(body.toString('utf8')));
+          resolve?.(body.length > mostResponseBytes ? tooLong : JSON.parse(body.toString('utf8')));
         },
         () => response.destroy(),
       );

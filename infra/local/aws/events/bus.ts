@@ -1,7 +1,7 @@
 /** EventBridge's default event bus. It passes events to the rules, and keeps them for `received`. */
 import { randomUUID } from 'node:crypto';
 import { documents } from '../wire/documents.ts';
-import type { LocalContext, Service } from '../wire/service.ts';
+import { AwsError, type LocalContext, type Service } from '../wire/service.ts';
 import { putRule } from './index.ts';
 
 export interface ReceivedEvent {
@@ -17,6 +17,14 @@ export interface EventBus extends Service {
 }
 
 type Entry = Partial<Record<'Source' | 'DetailType' | 'Detail', string>> & { readonly Time?: Date };
+
+/** Of all entries of one request (API reference: PutEvents). */
+const mostRequestBytes = 1024 ** 2;
+
+/** EventBridge guide: Calculating PutEvents event entry size. */
+function measureEntry({ Source = '', DetailType = '', Detail = '', Time }: Entry): number {
+  return Buffer.byteLength(Source + DetailType + Detail) + (Time === undefined ? 0 : 14);
+}
 
 export function createEventBus(context: LocalContext, deliver: (event: ReceivedEvent) => void): EventBus {
   const events = documents<ReceivedEvent>(context.database, 'events');
@@ -36,7 +44,11 @@ export function createEventBus(context: LocalContext, deliver: (event: ReceivedE
     name: 'events',
     received: events.all,
     operations: {
-      PutEvents: ({ Entries }: { Entries: readonly Entry[] }) => ({ Entries: Entries.map(put) }),
+      PutEvents({ Entries }: { Entries: readonly Entry[] }) {
+        if (Entries.reduce((sum, entry) => sum + measureEntry(entry), 0) >= mostRequestBytes)
+          throw new AwsError('ValidationException', 'Total size of the entries in the request is over the limit.');
+        return { Entries: Entries.map(put) };
+      },
       PutRule: (input: Readonly<Record<string, unknown>>) => putRule(context, input),
     },
   };

@@ -61,6 +61,15 @@ export const aliasType = 'AWS::Lambda::Alias';
 
 /** Idle environments are stopped after this time. */
 const idleMs = 60_000;
+/** Of the request and of the response (Lambda guide: Lambda quotas). */
+const mostPayloadBytes = 6 * 1024 ** 2;
+const responseTooLarge: InvokeResult = {
+  functionError: 'Unhandled',
+  payload: {
+    errorType: 'Function.ResponseSizeTooLarge',
+    errorMessage: 'Response payload size exceeded maximum allowed payload size.',
+  },
+};
 
 export function createLambda(context: LocalContext, { callers, writeLog, mayLog }: LambdaOptions): Lambda {
   const functions = documents<FunctionConfiguration>(context.database, 'lambda_functions');
@@ -113,6 +122,8 @@ export function createLambda(context: LocalContext, { callers, writeLog, mayLog 
     if (mayLog(log)) mayPut.add(configuration.name);
     else mayPut.delete(configuration.name);
     const json = JSON.stringify(event);
+    if (Buffer.byteLength(json) > mostPayloadBytes)
+      throw new AwsError('RequestTooLargeException', `Request must be smaller than ${mostPayloadBytes} bytes`, 413);
     const matchingHolds = [...holds].filter((hold) => hold.event.test(json));
     for (const hold of matchingHolds) hold.reached = true;
     const released = Promise.all(matchingHolds.map((hold) => hold.released)).then(() => undefined);
@@ -122,6 +133,7 @@ export function createLambda(context: LocalContext, { callers, writeLog, mayLog 
     const { payload, functionError } = await environment
       .invoke(event, configuration.arn, traceId, released)
       .finally(() => running.delete(traceId));
+    if (Buffer.byteLength(payload) > mostPayloadBytes) return responseTooLarge;
     return { payload: JSON.parse(payload), ...(functionError !== undefined && { functionError }) };
   }
 

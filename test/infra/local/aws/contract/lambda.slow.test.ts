@@ -54,6 +54,13 @@ describeTargets('Lambda', (target, isMoto) => {
     expect(await invoke('task', {})).toMatchObject({ payload: { calls: 2 } });
   });
 
+  test('limits the request and the response to 6 MB', async () => {
+    create(target, 'long', `export const handler = async (length) => 'x'.repeat(length)`);
+    expect((await invoke('long', 6_000_000)).functionError).toBeUndefined();
+    expect((await invoke('long', 6_300_000)).payload.errorType).toBe('Function.ResponseSizeTooLarge');
+    expect(await errorOf(invoke('long', 'x'.repeat(6_300_000)))).toBe('RequestTooLargeException');
+  });
+
   test('runs two concurrent invocations in two processes', async () => {
     create(
       target,
