@@ -2,9 +2,11 @@
  * Reads and changes etcd's users and roles, and switches auth. From 3.5 on. Calls use gRPC, which works with auth on
  * and off. etcd appends every one of them to its log, also those that only read.
  */
+
 import { randomBytes } from 'node:crypto';
 import { type DeclaredUsers, root } from '#model/users/declaredUsers.ts';
 import type { DisableCount } from '#model/users/distrust.ts';
+import { hasName } from '#model/users/lookups.ts';
 import {
   type EtcdUsers,
   getOwnRole,
@@ -82,12 +84,12 @@ export function createEtcdAuth(target: Pick<EtcdCall, 'address' | 'version' | 'c
     async readUsers(declared) {
       const { users, roles } = await list();
       const names = listNamesToRead(declared, roles);
-      const ownRoles = names.map(getOwnRole).filter((role) => roles.includes(role));
+      const ownRoles = names.map(getOwnRole).filter((role) => hasName(roles, role));
       return {
         users,
         roles,
         ...(await describe(
-          names.filter((name) => users.includes(name)),
+          names.filter((name) => hasName(users, name)),
           ownRoles,
         )),
       };

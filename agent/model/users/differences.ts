@@ -1,9 +1,11 @@
 /** What the record notes of etcd's users, and which differences the operator has to accept. Pure. */
+
 import type { Problem } from '../reports/problems.ts';
 import { commonNames } from '../security/certificates.ts';
 import { createEntryLookup, isRoleOfAgents, listUsers, selectUndeclared, subtractEntries } from './authEntries.ts';
 import type { AuthEntry, AuthState, Difference, NotedUsers } from './authRecord.ts';
 import type { CurrentUsers } from './distrust.ts';
+import { hasName } from './lookups.ts';
 import { administrators, getCreatingRole, type KeyPermission, marks } from './userChanges.ts';
 import { toNotAppliedProblem } from './userProblems.ts';
 
@@ -48,7 +50,7 @@ function listChangedRights(
   const trusted = listTrustedEntries(noted);
   const exists = createEntryLookup(entries);
   const endedWithDeclaration = ({ user, role = '' }: AuthEntry) =>
-    isRoleOfAgents(role) || (user !== undefined && created.includes(user) && !exists({ user }));
+    isRoleOfAgents(role) || (user !== undefined && hasName(created, user) && !exists({ user }));
   return [
     ...subtractEntries(selectUndeclared(entries), trusted).map((entry): Difference => ({ kind: 'added', ...entry })),
     ...subtractEntries(trusted, entries)

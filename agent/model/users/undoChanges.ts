@@ -2,11 +2,13 @@
  * Decides what the agents take back of etcd's users while these are not trusted. They change only the marks, and the
  * users that they created. Everything else is reported (differences.ts). Pure.
  */
+
 import { commonNames } from '../security/certificates.ts';
 import { createEntryLookup, isMark, isRoleOfAgents, listUsers } from './authEntries.ts';
-import type { AuthState, Distrust } from './authRecord.ts';
+import type { AuthEntry, AuthState, Distrust, NotedUsers } from './authRecord.ts';
 import { findDeclaration, root } from './declaredUsers.ts';
 import { listTrustedEntries } from './differences.ts';
+import { createIndexCache, hasName } from './lookups.ts';
 import {
   addRole,
   administrators,
@@ -21,6 +23,7 @@ import {
   type UserChange,
   type UserFacts,
   when,
+  withoutRepeats,
 } from './userChanges.ts';
 
 export interface UndoFacts extends UserFacts, Pick<AuthState, 'created' | 'noted'> {
@@ -28,6 +31,10 @@ export interface UndoFacts extends UserFacts, Pick<AuthState, 'created' | 'noted
   /** The users whose password the agents have set, with no change by anyone else since. */
   readonly replaced: ReadonlySet<string>;
 }
+
+const groupByUser = (entries: readonly AuthEntry[]) => Map.groupBy(entries, ({ user }) => user);
+const getNotedByUser = createIndexCache((noted: NotedUsers) => groupByUser(noted.entries));
+const getTrustedByUser = createIndexCache((noted: NotedUsers) => groupByUser(listTrustedEntries(noted)));
 
 /** Returns the changes that come before `planUserChanges`. Decide again after them, until there are none. */
 export function planUndoChanges(facts: UndoFacts): readonly UserChange[] {
@@ -39,17 +46,15 @@ export function planUndoChanges(facts: UndoFacts): readonly UserChange[] {
   const changes = [
     ...etcd.users
       .filter((user) => !administrators.includes(user))
-      .flatMap((user) => (own.includes(user) ? planForOwnUser(facts, user) : planForOtherUser(facts, user))),
+      .flatMap((user) => (hasName(own, user) ? planForOwnUser(facts, user) : planForOtherUser(facts, user))),
     // A user whose own role is missing would keep the rest of a declaration that has ended.
     ...notedRoles
       .filter((role) => role.startsWith(ownRolePrefix) && keepsDeclaredRoot(facts, role.slice(ownRolePrefix.length)))
       .flatMap((role) => addRole(etcd, role)),
     ...revokePermissionsOfMarks(facts),
   ];
-  // Several users can need the same missing role.
-  const different = [...new Map(changes.map((change) => [JSON.stringify(change), change])).values()];
   // etcd rejects a revocation of a role that was just deleted.
-  return different.toSorted((a, b) => Number(a.verb === 'deleteRole') - Number(b.verb === 'deleteRole'));
+  return withoutRepeats(changes).toSorted((a, b) => Number(a.verb === 'deleteRole') - Number(b.verb === 'deleteRole'));
 }
 
 /** Returns the existing users that the agents created, without the administrators. */
@@ -67,9 +72,9 @@ export function isOwnUser(
   isMarked: boolean,
 ): boolean {
   if (administrators.includes(user)) return false;
-  const isNoted = () => noted?.entries.some((entry) => entry.user === user) === true;
+  const isNoted = () => noted !== undefined && getNotedByUser(noted).has(user);
   // Of an earlier release or another cluster. A client gains nothing by a forged mark: such a user loses rights.
-  if (!created.includes(user)) return isMarked && !isNoted();
+  if (!hasName(created, user)) return isMarked && !isNoted();
   // With auth on, the operator may have used the name of a deleted user again.
   return isMarked || distrust === 'wasOff' || isNoted();
 }
@@ -96,7 +101,7 @@ function planForOtherUser(facts: UndoFacts, user: string): readonly UserChange[]
   return [
     ...revoke(etcd, user, marks.created),
     ...revoke(etcd, user, marks.password),
-    ...when(etcd.roles.includes(getCreatingRole(user)), { verb: 'deleteRole', role: getCreatingRole(user) }),
+    ...when(hasName(etcd.roles, getCreatingRole(user)), { verb: 'deleteRole', role: getCreatingRole(user) }),
     ...correctRootMark(facts, user),
   ];
 }
@@ -113,14 +118,15 @@ function correctRootMark(facts: UndoFacts, user: string): readonly UserChange[] 
 /** Gives a user its noted roles again. Keeps a role that was reported before, since the operator may have given it. */
 function restoreNotedRoles(facts: UndoFacts, user: string): readonly UserChange[] {
   const { declared, etcd, noted } = facts;
-  const given = listTrustedEntries(noted).flatMap((entry) => (entry.user === user && entry.role) || []);
+  const trusted = (noted && getTrustedByUser(noted).get(user)) ?? [];
+  const given = trusted.flatMap(({ role }) => role ?? []);
   const isDeclared = (role: string) =>
     role === getOwnRole(user) || isMark(role) || (role === root && findDeclaration(declared, user)?.root === true);
   const gained = (etcd.rolesOf.get(user) ?? []).filter(
     (role) => !isDeclared(role) && !given.includes(role) && !hadRole(facts, user, role),
   );
   // A role that is missing itself is the operator's to add again.
-  const lost = given.filter((role) => etcd.roles.includes(role));
+  const lost = given.filter((role) => hasName(etcd.roles, role));
   return [...gained.flatMap((role) => revoke(etcd, user, role)), ...lost.flatMap((role) => grant(etcd, user, role))];
 }
 
@@ -139,7 +145,8 @@ function revokePermissionsOfMarks({ etcd, noted, distrust }: UndoFacts): readonl
 }
 
 function hadRole({ noted }: UndoFacts, user: string, role: string): boolean {
-  return noted?.entries.some((entry) => entry.user === user && entry.role === role) === true;
+  const entries = (noted && getNotedByUser(noted).get(user)) ?? [];
+  return entries.some((entry) => entry.role === role);
 }
 
 /** Returns the changes that replace the passwords which are the agents' to choose. Administrators are first. */
@@ -150,16 +157,16 @@ export function planPasswordChanges(facts: UndoFacts): readonly UserChange[] {
   const isCertain = distrust === 'wasOff' || distrust === 'restored';
   // Before the first note, only the record shows that no client of the operator depends on a user's password.
   const isDue = (user: string) =>
-    noted === undefined ? isCertain && created.includes(user) : isCertain || !known.has(user);
+    noted === undefined ? isCertain && hasName(created, user) : isCertain || !known.has(user);
   const users = [
     commonNames.client,
-    ...(created.includes(root) && distrust !== 'rights' ? [root] : []),
+    ...(hasName(created, root) && distrust !== 'rights' ? [root] : []),
     ...listOwnUsers(facts).filter(
       (user) => findDeclaration(declared, user) !== undefined && (isGateway(user) || isDue(user)),
     ),
   ];
   return users
-    .filter((user) => etcd.users.includes(user) && !replaced.has(user))
+    .filter((user) => hasName(etcd.users, user) && !replaced.has(user))
     .flatMap((user) => {
       if (!isGateway(user)) return [{ verb: 'discardPassword', user }];
       // With auth on, the password is tested instead.

@@ -13,8 +13,10 @@
  * | `etcd-appliance:password` | the agents gave this user the password of its secret |
  * | `etcd-appliance:root` | the agents gave this user the role `root` |
  */
+
 import { commonNames } from '../security/certificates.ts';
 import { type DeclaredUser, type DeclaredUsers, findDeclaration, root } from './declaredUsers.ts';
+import { hasName } from './lookups.ts';
 
 /** As in etcd's JSON gateway: the keys are base64. */
 export interface KeyPermission {
@@ -81,7 +83,7 @@ function listManagedNames(declared: DeclaredUsers, roles: readonly string[]): re
 }
 
 export function isMadeByAgents({ roles, rolesOf }: EtcdUsers, user: string): boolean {
-  return rolesOf.get(user)?.includes(marks.created) === true || roles.includes(getCreatingRole(user));
+  return rolesOf.get(user)?.includes(marks.created) === true || hasName(roles, getCreatingRole(user));
 }
 
 /** Returns the changes in their order; none if everything matches. The agents' own user comes first. */
@@ -94,15 +96,17 @@ export function planUserChanges(facts: UserFacts): readonly UserChange[] {
       return wanted === undefined ? planForRemovedUser(etcd, user) : planForDeclaredUser(facts, user, wanted);
     }),
   ];
-  // Several users can need the same missing role.
-  const isSameRole = (a: UserChange, b: UserChange) =>
-    a.verb === 'addRole' && b.verb === 'addRole' && a.role === b.role;
-  return changes.filter((change, index) => !changes.slice(0, index).some((earlier) => isSameRole(earlier, change)));
+  return withoutRepeats(changes);
+}
+
+/** Keeps the first of equal changes. Several users can need the same missing role. */
+export function withoutRepeats(changes: readonly UserChange[]): readonly UserChange[] {
+  return [...new Map(changes.map((change) => [JSON.stringify(change), change])).values()];
 }
 
 /** Returns the changes after which the user exists and has the role `root`. */
 export function planForAdministrator(etcd: EtcdUsers, user: string): readonly UserChange[] {
-  return [...when(!etcd.users.includes(user), { verb: 'addUser', user }), ...grant(etcd, user, root)];
+  return [...when(!hasName(etcd.users, user), { verb: 'addUser', user }), ...grant(etcd, user, root)];
 }
 
 function planForDeclaredUser(
@@ -111,8 +115,8 @@ function planForDeclaredUser(
   wanted: DeclaredUser,
 ): readonly UserChange[] {
   const role = getOwnRole(user);
-  const isNew = !etcd.users.includes(user);
-  const isCreating = isNew || etcd.roles.includes(getCreatingRole(user));
+  const isNew = !hasName(etcd.users, user);
+  const isCreating = isNew || hasName(etcd.roles, getCreatingRole(user));
   const hadPassword = hasRole(etcd, user, marks.password);
   const password = wanted.gateway && (isNew || isMadeByAgents(etcd, user)) ? passwords.get(user) : undefined;
   return [
@@ -134,10 +138,10 @@ function planForDeclaredUser(
 
 /** A user that has left the settings is deleted if the agents made it. Otherwise it loses what they gave it. */
 function planForRemovedUser(etcd: EtcdUsers, user: string): readonly UserChange[] {
-  const isOurs = etcd.users.includes(user) && isMadeByAgents(etcd, user);
+  const isOurs = hasName(etcd.users, user) && isMadeByAgents(etcd, user);
   return [
     ...(isOurs ? [{ verb: 'deleteUser', user } as const] : revokeGivenRoot(etcd, user)),
-    ...when(etcd.roles.includes(getCreatingRole(user)), { verb: 'deleteRole', role: getCreatingRole(user) }),
+    ...when(hasName(etcd.roles, getCreatingRole(user)), { verb: 'deleteRole', role: getCreatingRole(user) }),
     // etcd also takes a deleted role from its users.
     { verb: 'deleteRole', role: getOwnRole(user) },
   ];
@@ -183,7 +187,7 @@ export function hasRole({ rolesOf }: EtcdUsers, user: string, role: string): boo
 }
 
 export function addRole({ roles }: EtcdUsers, role: string): readonly UserChange[] {
-  return when(!roles.includes(role), { verb: 'addRole', role });
+  return when(!hasName(roles, role), { verb: 'addRole', role });
 }
 
 export function grant(etcd: EtcdUsers, user: string, role: string): readonly UserChange[] {

@@ -1,4 +1,5 @@
 /** One check of etcd's users: reads them, decides whether they are trusted, changes them, and notes the result. */
+
 import { listEntries } from '#model/users/authEntries.ts';
 import { findDeclaration } from '#model/users/declaredUsers.ts';
 import { withNote } from '#model/users/differences.ts';
@@ -9,6 +10,7 @@ import {
   type DisableCount,
   findDistrust,
 } from '#model/users/distrust.ts';
+import { hasName } from '#model/users/lookups.ts';
 import { planPasswordChanges, planUndoChanges } from '#model/users/undoChanges.ts';
 import {
   administrators,
@@ -104,8 +106,15 @@ export function createUserCheck({
     restore,
   });
 
+  /** Returns whether the record has all that this reading shows, so that a routine check compares no long lists. */
+  function isNoted(reading: Reading): boolean {
+    const { noted, distrust, accepted } = state();
+    return memory.noted === reading && noted?.revision === reading.revision && distrust === undefined && !accepted;
+  }
+
   /** Records whether the changes that this check has not made are the operator's. */
   async function judge(reading: Reading): Promise<void> {
+    if (isNoted(reading)) return;
     const { noted, distrust, accepted } = state();
     if (!reading.enabled) return save({ ...state(), distrust: 'wasOff', accepted: undefined });
     if (noted === undefined) return judgeFirst(reading);
@@ -136,6 +145,7 @@ export function createUserCheck({
   }
 
   async function note(reading: Reading, verified: ReadonlySet<string>): Promise<void> {
+    if (isNoted(reading)) return;
     const { accepted, noted } = state();
     const isSame = noted?.revision === reading.revision;
     await save({ ...withNote(state(), toCurrentUsers(reading), verified), accepted: isSame ? accepted : undefined });
@@ -192,7 +202,7 @@ export function createUserCheck({
   /** Without a note, the name of a deleted user is free for the operator. */
   function forgetDeleted(users: EtcdUsers): Promise<void> {
     const isOwn = (user: string) => administrators.includes(user) || isMadeByAgents(users, user);
-    return save({ ...state(), created: state().created.filter((user) => users.users.includes(user) && isOwn(user)) });
+    return save({ ...state(), created: state().created.filter((user) => hasName(users.users, user) && isOwn(user)) });
   }
 
   return {
