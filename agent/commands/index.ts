@@ -1,6 +1,8 @@
 /** Receives commands, runs each of them once, and delivers its outcome. */
+
 import { join } from 'node:path';
 import { Fault } from '#model/reports/faults.ts';
+import { shortenText } from '#model/reports/shortTexts.ts';
 import type { TaskTokens } from '../clients/aws/taskToken.ts';
 import type { Tuning } from '../duties/process/tuning.ts';
 import { readAuthState } from '../duties/view/authState.ts';
@@ -65,6 +67,8 @@ type Verbs = {
 const defaultHeartbeatSeconds = 10;
 /** A survey of an etcd that hangs takes 6 s: each call has a timeout of 1.5 s. */
 const answerWithinMs = 8_000;
+/** A cause can quote a key. It shares a reply of 24,000 characters with the description of the member. */
+const mostCauseBytes = 4_000;
 
 export function createCommands(options: CommandsOptions): CommandReceiver {
   const { state, tokens, log } = options;
@@ -238,6 +242,7 @@ function createFencing(state: string) {
 }
 
 function failed(error: unknown): Extract<CommandOutcome, { status: 'failed' }> {
-  if (error instanceof Fault) return { status: 'failed', fault: error.name, cause: error.message };
-  return { status: 'failed', fault: 'CommandFailed', cause: `the agent failed: ${(error as Error)?.message ?? error}` };
+  const isFault = error instanceof Fault;
+  const cause = isFault ? error.message : `the agent failed: ${(error as Error)?.message ?? error}`;
+  return { status: 'failed', fault: isFault ? error.name : 'CommandFailed', cause: shortenText(cause, mostCauseBytes) };
 }

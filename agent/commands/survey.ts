@@ -1,5 +1,7 @@
 /** Collects what an upgrade has to know about this member. */
+
 import { getTransport, toStart } from '#model/process/arguments.ts';
+import { selectFirstNames, shortenText } from '#model/reports/shortTexts.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { createEtcdClient, readEtcdVersion } from '../clients/etcd/etcdClient.ts';
 import { createCopies } from '../host/copies.ts';
@@ -11,9 +13,8 @@ import type { MemberSecurity, Survey } from '../protocol.ts';
 import type { CommandContext } from './commandContext.ts';
 
 const callTimeoutMs = 1_500;
-/** How many v2 keys are returned: a reply is one line of at most 24,000 characters. */
-const mostKeys = 50;
-const longestKey = 200;
+/** A reply is one line of at most 24,000 characters. */
+const mostProblemBytes = 200;
 
 export async function survey(context: CommandContext): Promise<Survey> {
   const { layout, disk, identity } = context;
@@ -64,8 +65,8 @@ async function queryEtcd(address: string, dataDir: string): Promise<Answers> {
     client.raftIndex().catch(() => null),
     client.authEnabled().catch(() => null),
     listV2Keys(client, dataDir).then(
-      (keys) => ({ v2Keys: keys?.slice(0, mostKeys).map((key) => key.slice(0, longestKey)) ?? null, v2Problem: '' }),
-      (error: Error) => ({ v2Keys: null, v2Problem: error.message.slice(0, longestKey) }),
+      (keys) => ({ v2Keys: keys && selectFirstNames(keys), v2Problem: '' }),
+      (error: Error) => ({ v2Keys: null, v2Problem: shortenText(error.message, mostProblemBytes) }),
     ),
   ]);
   return { raftIndex, authEnabled, ...v2 };

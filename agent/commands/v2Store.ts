@@ -1,10 +1,12 @@
 /**
  * Checks and deletes keys of the v2 API. etcd 3.6 does not start if the v2 store or the log still contains client data.
  */
+
 import { execFile } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Fault } from '#model/reports/faults.ts';
+import { selectFirstNames } from '#model/reports/shortTexts.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { findInstalled } from '../host/releases.ts';
 import { topKeysInSnapshot, v2KeysInSnapshot } from '../host/v2Snapshot.ts';
@@ -50,7 +52,7 @@ export async function checkV2Store(context: CommandContext): Promise<Commands['c
     output = found;
     if (found.includes('custom')) break;
   }
-  const names = v2KeysInSnapshot(layout.dataDir, mostNames);
+  const names = selectFirstNames(v2KeysInSnapshot(layout.dataDir, mostNames));
   const which =
     names.length === 0 ? 'etcd does not report which keys' : `keys of the v2 API are left: ${names.join(', ')}`;
   throw new Fault(
@@ -61,8 +63,6 @@ export async function checkV2Store(context: CommandContext): Promise<Commands['c
 
 /** Hidden keys with known names: health checks and locks of this product and of its predecessor. */
 const hiddenKeys = ['/_etcd-appliance', '/_self_maintenance_lock'];
-/** How many deleted keys are reported. */
-const mostReported = 50;
 
 /**
  * Deletes every key of the v2 store through this member: the listed ones, and hidden ones that are known or in its
@@ -81,7 +81,7 @@ export async function deleteV2Keys(context: CommandContext): Promise<Commands['d
     );
   const all = [...new Set([...keys, ...hiddenKeys, ...topKeysInSnapshot(layout.dataDir)])];
   for (const key of all) await client.deleteV2Key(key);
-  const deleted = all.slice(0, mostReported);
+  const deleted = selectFirstNames(all);
   log('v2 keys deleted', { count: all.length, deleted });
   await record.audit({
     what: `${all.length} keys of the v2 store deleted recursively`,

@@ -1,5 +1,5 @@
 /** Collects the problems that the duties report. */
-import type { Problem } from '#model/reports/problems.ts';
+import { limitProblems, type Problem } from '#model/reports/problems.ts';
 
 export interface Reports {
   /**
@@ -7,7 +7,7 @@ export interface Reports {
    * @param expiresAfterMs for a duty that moves to another agent when the leader changes
    */
   set(source: string, problems: readonly Problem[], expiresAfterMs?: number): void;
-  /** The problems of all sources, in the order of their first report. */
+  /** The problems of all sources, in the order of their first report, as far as they fit into a reply. */
   all(): readonly Problem[];
 }
 
@@ -21,6 +21,6 @@ export function createReports(): Reports {
       if (expiresAfterMs === undefined) return;
       expiries.set(source, setTimeout(() => bySource.set(source, []), expiresAfterMs).unref());
     },
-    all: () => [...bySource.values()].flat(),
+    all: () => limitProblems([...bySource.values()].flat()),
   };
 }

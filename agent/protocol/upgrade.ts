@@ -53,7 +53,7 @@ export interface Survey {
   readonly clockMs: number;
   /** Whether etcd's authentication is enabled; null: unknown. */
   readonly authEnabled: boolean | null;
-  /** Top-level keys of the v2 store, at most 50 with 200 characters; null if the v2 API is not served. */
+  /** The first top-level keys of the v2 store, with long ones shortened; null if the v2 API is not served. */
   readonly v2Keys: readonly string[] | null;
   /** Why the keys could not be listed; empty if they were, or the v2 API is not served. */
   readonly v2Problem: string;

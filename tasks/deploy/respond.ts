@@ -1,7 +1,9 @@
 /** Sends the responses of custom resources to CloudFormation (AWS: custom resource response objects). */
+
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { shortenText } from '#model/reports/shortTexts.ts';
 import { onceGranted } from '../aws/granted.ts';
 
 /** Types of the custom resources, without the prefix `Custom::`. */
@@ -40,6 +42,8 @@ export interface Outcome {
 
 /** Between the attempts to send a response. */
 const pausesMs = [1_000, 2_000, 4_000];
+/** A response has at most 4,096 bytes, of which the physical id can take 1,024. */
+const mostReasonBytes = 2_000;
 
 /**
  * Runs the work and sends its outcome. Without a response, CloudFormation waits for an hour.
@@ -63,7 +67,7 @@ async function outcomeOf(event: CustomResourceEvent, work: () => Promise<Outcome
     const { physicalId, data } = await (event.RequestType === 'Delete' ? work() : onceGranted(work, 60_000));
     return { Status: 'SUCCESS', PhysicalResourceId: physicalId, ...(data && { Data: data }) };
   } catch (error) {
-    const Reason = `${(error as Error).name}: ${(error as Error).message}`.slice(0, 1_000);
+    const Reason = shortenText(`${(error as Error).name}: ${(error as Error).message}`, mostReasonBytes);
     return { Status: 'FAILED', Reason, PhysicalResourceId: event.PhysicalResourceId ?? `failed-${event.RequestId}` };
   }
 }

@@ -1,5 +1,6 @@
 import type { Heading } from './headings.ts';
 import type { ReasonCode } from './reasons.ts';
+import { measureJsonBytes, shortenText } from './shortTexts.ts';
 
 /** A problem that an operator has to solve, in the format of the agents, `npm run status` and the page. */
 export interface Problem {
@@ -8,4 +9,24 @@ export interface Problem {
   readonly heading: Heading;
   /** Distinguishes problems with the same heading, where a program depends on that. Absent in agents of 1.0. */
   readonly code?: ReasonCode;
+}
+
+/** Run Command cuts a reply after 24,000 characters, and tasks and commands then cannot read any of it. */
+const mostProblemBytes = 9_000;
+const mostOfOneKind = 3;
+
+/** Returns the problems so that they fit into an agent's reply. Each heading and code stays, since programs read them. */
+export function limitProblems(problems: readonly Problem[]): readonly Problem[] {
+  if (measureJsonBytes(problems) <= mostProblemBytes) return problems;
+  const kinds = Map.groupBy(problems, ({ heading, code }) => `${heading} ${code}`);
+  const kept = [...kinds.values()].flatMap(summarizeKind);
+  const textBytes = mostProblemBytes - measureJsonBytes(kept.map((problem) => ({ ...problem, text: '' })));
+  return kept.map((problem) => ({ ...problem, text: shortenText(problem.text, textBytes / kept.length) }));
+}
+
+function summarizeKind(problems: readonly Problem[]): readonly Problem[] {
+  const firstOmitted = problems[mostOfOneKind];
+  if (firstOmitted === undefined) return problems;
+  const text = `further problems of this kind are not listed: ${problems.length - mostOfOneKind}`;
+  return [...problems.slice(0, mostOfOneKind), { ...firstOmitted, text }];
 }

@@ -1,10 +1,13 @@
 /** Decides whether the agents may change users, and whether auth may be enabled. Pure. */
+
 import { type AdoptionRecord, isMixed } from '../record/adoption.ts';
 import type { Problem } from '../reports/problems.ts';
+import { summarizeNames } from '../reports/shortTexts.ts';
 import type { CertifiedClient } from '../security/clientCertificates.ts';
 import type { ClusterTransport } from '../security/transport.ts';
 import { compareVersions } from '../versions/versions.ts';
 import { findDeclaration, firstWithUsers } from './declaredUsers.ts';
+import { hasName } from './lookups.ts';
 import { isMadeByAgents, type UserFacts } from './userChanges.ts';
 
 export interface RunningCluster {
@@ -65,10 +68,10 @@ export function listObstaclesToAuth(facts: AuthFacts): readonly Problem[] {
     (one) => !one.dismissed && !one.dismissedForAuth && (one.validWithCommonName || one.validForGateway),
   );
   const describeClients = (those: readonly { readonly name: string }[], what: string, remedy: string) =>
-    those.length === 0 ? [] : [`${what}: ${those.map(({ name }) => name).join(', ')}. ${remedy}`];
+    those.length === 0 ? [] : [`${what}: ${summarizeNames(those.map(({ name }) => name))}. ${remedy}`];
   return [
     ...describeClients(
-      valid.filter(({ name }) => !etcd.users.includes(name)),
+      valid.filter(({ name }) => !hasName(etcd.users, name)),
       'valid client certificates have no user',
       'Add each to the setting users, or dismiss it: client-certificate --dismiss NAME',
     ),
@@ -86,7 +89,7 @@ export function listObstaclesToAuth(facts: AuthFacts): readonly Problem[] {
       `Once their clients use the new certificate and the password, ${confirmation}`,
     ),
     ...describeClients(
-      valid.filter(({ name }) => isGateway(name) && etcd.users.includes(name) && !isMadeByAgents(etcd, name)),
+      valid.filter(({ name }) => isGateway(name) && hasName(etcd.users, name) && !isMadeByAgents(etcd, name)),
       'gateway users were made by hand, and may have another password than their secret',
       `Delete each user, so that it gets that password. If its clients have its own password, ${confirmation}`,
     ),

@@ -1,9 +1,12 @@
 /** Describes auth after a recovery: which users will exist, and which clients are locked out. Pure. */
+
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
+import { summarizeNames } from '#model/reports/shortTexts.ts';
 import type { CertifiedClient } from '#model/security/clientCertificates.ts';
 import type { AuthState } from '#model/users/authRecord.ts';
 import { type AuthRequirementFacts, isAuthBinding, whyAuthMustStayOff } from '#model/users/authRequired.ts';
 import { firstWithUsers } from '#model/users/declaredUsers.ts';
+import { hasName } from '#model/users/lookups.ts';
 import { isOwnUser } from '#model/users/undoChanges.ts';
 import { administrators, marks } from '#model/users/userChanges.ts';
 import type { Outlook } from './clientEffects.ts';
@@ -26,9 +29,6 @@ export interface AuthPlan {
   readonly steps: readonly string[];
   readonly warnings: readonly string[];
 }
-
-/** A step lists at most this many names: a plan is part of the state of its execution, whose size is limited. */
-const mostNamed = 50;
 
 export function planAuth(facts: AuthPlanFacts): AuthPlan {
   const { settings, file } = facts;
@@ -63,17 +63,17 @@ function findAuthObstacle(facts: AuthPlanFacts): string | null {
 function describeUserSteps({ settings, auth, outlook, clients }: AuthPlanFacts): readonly string[] {
   const managed = [...Object.keys(settings?.users ?? {}), ...administrators];
   const rolesByUser = outlook.users ?? new Map<string, readonly string[]>();
-  const others = [...rolesByUser.keys()].filter((name) => !managed.includes(name));
+  const others = [...rolesByUser.keys()].filter((name) => !hasName(managed, name));
   const recorded = { created: auth?.created ?? [], noted: auth?.noted, distrust: 'wasOff' } as const;
   const deleted = others.filter((name) =>
     isOwnUser(recorded, name, rolesByUser.get(name)?.includes(marks.created) === true),
   );
-  const byHand = others.filter((name) => !deleted.includes(name));
+  const byHand = others.filter((name) => !hasName(deleted, name));
   const existing = [...managed, ...byHand];
   const certified = (clients ?? []).filter((one) => one.validWithCommonName || one.validForGateway);
   const lockedOut = new Set([
     ...deleted,
-    ...certified.map(({ name }) => name).filter((name) => !existing.includes(name)),
+    ...certified.map(({ name }) => name).filter((name) => !hasName(existing, name)),
   ]);
   const areUsersRead = outlook.users !== undefined;
   return [
@@ -95,7 +95,7 @@ function describeUserSteps({ settings, auth, outlook, clients }: AuthPlanFacts):
   ];
 }
 
+/** A plan is part of the state of its execution, whose size is limited. */
 function formatNames(names: readonly string[]): string {
-  const more = names.length > mostNamed ? ` and ${names.length - mostNamed} more` : '';
-  return `${names.toSorted().slice(0, mostNamed).join(', ')}${more}`;
+  return summarizeNames(names.toSorted());
 }

@@ -104,3 +104,12 @@ test.each([
   end({ status: healthyMember, member: { members: [] } });
   expect(await outcome()).toEqual({ status: 'succeeded', result: { gone: 'i-2', waitedMs } });
 });
+
+test('a cause that quotes a long key fits into the output of Run Command, and keeps its advice', async () => {
+  const { send, fail } = agent();
+  const reply = send({});
+  fail(new Error(`${'\u0001'.repeat(100_000)}. Delete that key`));
+  const line = JSON.stringify(await reply);
+  expect(line.length).toBeLessThan(24_000);
+  expect(line).toContain('Delete that key');
+});

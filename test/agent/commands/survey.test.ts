@@ -37,17 +37,18 @@ test('an instance without a member reports its disk', async () => {
   expect(Math.min(found.freeBytes, found.releasesFreeBytes, found.dataBytes)).toBeGreaterThan(0);
 });
 
-test('a member reports how it runs, and 50 keys of the v2 API with 200 characters each', async () => {
+test('a member reports how it runs, and as many keys of the v2 API as leave room for the rest of a reply', async () => {
   const found = await surveyed(
     { version: '3.5.36', v2Api: true, tuning: { snapshotCount: 100 } },
     {
       ...versionOf('3.5.36'),
       'GRPC /maintenance/status': { raftIndex: '40' },
-      'GET /v2/keys/': { node: { nodes: Array(51).fill({ key: `/${'k'.repeat(200)}` }) } },
+      'GET /v2/keys/': { node: { nodes: Array(51).fill({ key: `/key${'\u0001'.repeat(200)}` }) } },
     },
   );
   expect(found).toMatchObject({ security: plain, snapshotCount: 100, v2Api: true, raftIndex: 40 });
-  expect(found.v2Keys).toEqual(Array(50).fill(`/${'k'.repeat(199)}`));
+  expect(found.v2Keys?.[0]).toMatch(/^\/key/);
+  expect(JSON.stringify(found).length).toBeLessThan(24_000 / 4);
 });
 
 test('a member whose calls fail reports why its v2 keys are unknown', async () => {

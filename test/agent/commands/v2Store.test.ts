@@ -66,3 +66,12 @@ test.each<[string, Answers, number, object]>([
 ])('no v2 key is deleted %s', async (_, answers, token, outcome) => {
   expect(await deleted(answers, token)).toMatchObject({ ...outcome, paths: [], audited: [] });
 });
+
+test('long keys leave room in the result, the audit entry and the cause', async () => {
+  const keys = numbered(50).map((key) => key.padEnd(10_000, 'x'));
+  const { paths, ...reported } = await deleted({ 'GET /v2/keys/': { node: { nodes: keys.map((key) => ({ key })) } } });
+  const refusal = await checked('3.5.36', custom, keys);
+  expect(paths).toEqual(expect.arrayContaining(keys));
+  expect(refusal).toMatchObject(notEmpty('/k1xxx'));
+  expect(JSON.stringify([reported, refusal]).length).toBeLessThan(24_000);
+});

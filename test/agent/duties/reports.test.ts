@@ -17,3 +17,14 @@ test('a report expires unless its source repeats it', () => {
   jest.advanceTimersByTime(1);
   expect(reports.all()).toHaveLength(1);
 });
+
+test('many long problems leave room in the output of Run Command, and hide no other kind', () => {
+  const reports = createReports();
+  const ofUser = { text: `the user ${'\u0001'.repeat(10_000)}. Fix it`, heading: 'users-not-applied' } as const;
+  reports.set('users', Array(500).fill(ofUser));
+  reports.set('targets', [problem]);
+  const all = reports.all();
+  expect(JSON.stringify(all).length).toBeLessThan(24_000 / 2);
+  expect(all[0]?.text).toMatch(/^the user .* Fix it$/);
+  expect(all.slice(-2)).toEqual([{ ...ofUser, text: expect.stringContaining(String(502 - all.length)) }, problem]);
+});

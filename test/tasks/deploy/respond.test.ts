@@ -51,10 +51,12 @@ test.each([
   expect(pauses.length > 0).toBe(isRetried);
 });
 
-test('a reason is truncated to 1,000 characters, because the size of a response is limited', async () => {
+test.each(['x', '鍵', '\u0001'])('a response with a long reason of %j fits into 4,096 bytes', async (character) => {
   const received = cloudFormation();
-  await respondWith(created, () => Promise.reject(new Error('x'.repeat(5_000))));
-  expect(received.map(({ body }) => JSON.parse(body).Reason)).toEqual([`Error: ${'x'.repeat(993)}`]);
+  await respondWith(created, () => Promise.reject(new Error(`first ${character.repeat(5_000)} last`)));
+  const [{ body = '' } = {}] = received;
+  expect(Buffer.byteLength(body)).toBeLessThanOrEqual(4_096);
+  expect(JSON.parse(body).Reason).toMatch(/^Error: first .* last$/);
 });
 
 test('a response that was not accepted is sent again, and still reports the success', async () => {

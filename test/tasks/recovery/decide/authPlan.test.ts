@@ -66,3 +66,12 @@ test.each<[string, Partly<AuthPlanFacts>, boolean]>([
   expect(first).toContain(isSecured ? 'Turn auth on' : 'serves without auth');
   expect(planOf(facts).steps.length > 0).toBe(isSecured);
 });
+
+test('the plan stays small with 10,000 users, also if some have very long names', () => {
+  const names = Array.from({ length: 10_000 }, (_, index) =>
+    index < 50 ? `a${index}`.repeat(5_000) : `user-${index}`,
+  );
+  const plan = planOf({ outlook: { etcdVersions: [], users: new Map(names.map((name) => [name, []])) } });
+  expect(JSON.stringify(plan).length).toBeLessThan(32_768);
+  expect(plan.steps[1]).toMatch(/made by hand.* and 99\d\d more/);
+});
