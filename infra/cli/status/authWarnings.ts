@@ -1,4 +1,7 @@
-/** Finds where clients have more access than their users suggest. The cluster works, so the exit code stays. Pure. */
+/**
+ * Finds where clients have more access than their users suggest, and whether the users are near their limit. The
+ * cluster works, so the exit code stays. Pure.
+ */
 import { acceptanceAdvice } from '#model/users/differences.ts';
 import { listRoleBypasses } from '#model/versions/roleBypasses.ts';
 import { isSupported } from '#model/versions/versions.ts';
@@ -14,7 +17,12 @@ export function authWarnings({
 }: Pick<StatusFacts, 'access' | 'group' | 'userTrust'>): readonly Warning[] {
   const agents = group.instances.flatMap(({ agent }) => agent ?? []);
   if (access?.auth === true || agents.some(({ auth }) => auth?.enabled))
-    return [...ofV2(agents), ...ofReleases(agents), ...ofInherited(userTrust?.inherited ?? null)];
+    return [
+      ...ofV2(agents),
+      ...ofReleases(agents),
+      ...ofInherited(userTrust?.inherited ?? null),
+      ...(userTrust?.nearLimits ?? []).map((text) => ({ text, page: limitsPage })),
+    ];
   const isOff = agents.some(({ auth }) => auth?.enabled === false);
   if (!isOff || access?.auth !== null || access.users.length === 0) return [];
   const text = `auth is off, so the users ${access.users.join(', ')} are not limited: every client can read, change and delete all keys. Set "auth": true, or false to accept that`;

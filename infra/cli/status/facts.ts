@@ -72,6 +72,8 @@ export interface UserTrust {
   readonly problems: readonly Problem[];
   /** Describes the rights and passwords from before the agents kept notes; null: none is unaccepted. */
   readonly inherited: string | null;
+  /** Describes the numbers of users, roles and rights that are near their limit. Absent: none is. */
+  readonly nearLimits?: readonly string[];
 }
 
 export interface Warning {

@@ -37,3 +37,15 @@ test('rights from before the first note are a warning, and no problem', () => {
   expect([problemsOf(facts), authWarnings(facts).some(isAboutRoot)]).toEqual([[], true]);
   expect(authWarnings(factsWith({})).some(isAboutRoot)).toBe(false);
 });
+
+test.each([
+  ['9,000 users', 9_000, (name: string) => ({ user: name })],
+  ['12,000 roles', 12_000, (name: string) => ({ role: name })],
+  ['45,000 granted roles', 45_000, (name: string) => ({ user: 'app', role: name })],
+])('%s are a warning and no problem, and half as many are neither', (words, count, toEntry) => {
+  const factsOf = (length: number) =>
+    factsWith({ noted: { ...noted, entries: Array.from({ length }, (_, index) => toEntry(`name-${index}`)) } });
+  expect(authWarnings(factsOf(count)).map(({ text }) => text)).toContainEqual(expect.stringContaining(words));
+  expect(problemsOf(factsOf(count))).toEqual([]);
+  expect(authWarnings(factsOf(count / 2))).toEqual(authWarnings(factsOf(0)));
+});
