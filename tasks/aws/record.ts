@@ -213,10 +213,12 @@ export function replaceDormant(before: DormantRecord | null, data: DormantRecord
   });
 }
 
-/** Replaces the item `auth` if it has not changed since it was read. Returns whether it was replaced. */
-export function replaceAuth({ token }: Items['auth'], after: Items['auth']): Promise<boolean> {
+/** Sets `accepted` in the item `auth` if that still has this token. Returns whether it was set. */
+export async function markAuthAccepted(token: number): Promise<boolean> {
+  const item = await read('auth');
+  if (item?.token !== token) return false;
   const condition = { text: '#token = :token', names: { '#token': 'token' }, values: { ':token': token } };
-  return put('auth', { ...after, token: token + 1 }, condition);
+  return put('auth', { ...item, accepted: true, token: token + 1 }, condition);
 }
 
 /** Appends to the audit trail. A repeated task writes a second entry, unless it passes the same time. */

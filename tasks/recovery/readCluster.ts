@@ -2,6 +2,7 @@
 
 import type { LogEndRecord } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { createAuthReader } from '../../agent/host/authParts.ts';
 import { readCertifiedClients } from '../aws/authorityRecord.ts';
 import { environment } from '../aws/environment.ts';
 import {
@@ -87,9 +88,10 @@ export async function readServing(reports: readonly MemberReport[]): Promise<Ser
 
 /** Reads the settings and records of auth. A failure to list the client certificates does not stop a recovery. */
 export async function readAuthFacts(): Promise<RecordedAuth> {
+  const readAuth = createAuthReader(read);
   const [settings, auth, bootstrap, transport, clients] = await Promise.all([
     readSettings(),
-    read('auth'),
+    readAuth(),
     readBootstrap(),
     readTransport(),
     readCertifiedClients().catch(() => null),

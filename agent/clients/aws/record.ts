@@ -21,6 +21,8 @@ import { relievedForMs } from '#model/rules/leadership.ts';
 import { countTakeoversInRow } from '#model/rules/takeover.ts';
 import { queryCertifiedClients } from '#model/security/clientCertificates.ts';
 import type { AuthRecord, AuthState } from '#model/users/authRecord.ts';
+import { createAuthReader } from '../../host/authParts.ts';
+import { type AuthTable, replaceAuth } from './authItem.ts';
 import type { Aws } from './aws.ts';
 import { AwsCallError } from './awsErrors.ts';
 import type { Identity } from './identity.ts';
@@ -105,6 +107,18 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
     });
   }
 
+  const authTable: AuthTable = {
+    read: get,
+    replaceItem: (before, after) => replace('auth', before, after),
+    putPart: (name, part) =>
+      put(name, part, {
+        text: 'attribute_not_exists(#token) OR #token < :token OR (#token = :token AND #sha256 = :sha256)',
+        names: { '#token': 'token', '#sha256': 'sha256' },
+        values: { ':token': part.token, ':sha256': part.sha256 },
+        holdsAfterwards: true,
+      }),
+  };
+
   return {
     readAdoption: () => get('adoption'),
     readBootstrap: () => get('bootstrap'),
@@ -112,8 +126,8 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
     readSettings: () => get('settings'),
     /** Returns all clients that ever got a certificate. */
     readCertifiedClients: () => queryCertifiedClients(queryClientItems, aws.nowMs()),
-    readAuth: () => get('auth'),
-    replaceAuth: (before: AuthRecord | null, after: AuthState) => replace('auth', before, after),
+    readAuth: createAuthReader(get),
+    replaceAuth: (before: AuthRecord | null, after: AuthState) => replaceAuth(authTable, before, after),
     readUpgrade: () => get('upgrade'),
     readLock: () => get('lock'),
     readTurn: () => get('membership'),

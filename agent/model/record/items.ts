@@ -9,7 +9,7 @@ import type { DataRecord, DataReplacement } from '../data/memberData.ts';
 import type { RevisionsRecord } from '../data/revisions.ts';
 import type { ArchiveRecord } from '../formats/archive.ts';
 import type { FlagsRecord } from '../process/flagTrial.ts';
-import type { AuthRecord } from '../users/authRecord.ts';
+import type { AuthPart, StoredAuth } from '../users/splitAuth.ts';
 import type { AdoptionRecord } from './adoption.ts';
 import type { AgentReleaseRecord } from './agentRelease.ts';
 import type { AuditRecord } from './audit.ts';
@@ -95,7 +95,9 @@ export interface Items {
   /** The last member that was replaced because of its data. Written by that member's agent. */
   'data-replacement': DataReplacement;
   /** Whether auth has been on, and the users, roles and permissions of that time. Written by agents and the command `users`. */
-  auth: AuthRecord;
+  auth: StoredAuth;
+  /** A compressed part of those users, roles and permissions, if they do not fit into one item. Written by agents. */
+  [part: `auth#${string}`]: AuthPart;
 
   // Backups
   /** The end of the archived log. Written by the leader's agent. */

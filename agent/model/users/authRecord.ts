@@ -51,7 +51,7 @@ export interface AuthState {
   readonly accepted?: true | undefined;
 }
 
-/** Item `auth`. It is never deleted. */
+/** Item `auth`, with its parts if it has any (splitAuth.ts). It is never deleted. */
 export interface AuthRecord extends AuthState {
   readonly cluster: string;
   readonly item: 'auth';

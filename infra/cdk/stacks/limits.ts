@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { attachCustomSynthesis, type Stack, type Stage } from 'aws-cdk-lib';
 import { Construct } from 'constructs';
+import { mostItemBytes } from '#model/record/itemSize.ts';
 import { refusal } from '../settings/settingFields.ts';
 
 interface PropertyLimit {
@@ -46,11 +47,10 @@ const propertyLimits: readonly PropertyLimit[] = [
     what: 'the environment of a function',
     settings: 'image or restoreFrom',
   },
-  // DynamoDB guide: Constraints in Amazon DynamoDB.
   {
     type: 'Custom::ClusterSettings',
     path: ['Users'],
-    mostBytes: 409_600,
+    mostBytes: mostItemBytes,
     what: "the table's item with the settings",
     settings: 'users',
   },

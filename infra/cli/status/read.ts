@@ -2,6 +2,7 @@
 import { clusterDomain } from '#model/dns/dnsRecords.ts';
 import { type ClusterSettings, resolveLaterSettings } from '#model/record/clusterSettings.ts';
 import { freed } from '#model/rules/lockRules.ts';
+import { createAuthReader } from '../../../agent/host/authParts.ts';
 import { readCertifiedClients } from '../../../tasks/aws/authorityRecord.ts';
 import { hasEnded } from '../../../tasks/aws/executions.ts';
 import { privateAddresses } from '../../../tasks/aws/instances.ts';
@@ -67,7 +68,7 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
     lock: recordedLock,
     holderEnded: false,
   });
-  const auth = settings?.auth === true ? await read('DynamoDB', () => readItem('auth'), null) : null;
+  const auth = settings?.auth === true ? await read('DynamoDB', createAuthReader(readItem), null) : null;
   const maintenanceStop =
     maintenance && (await read('Step Functions', () => readStop(maintenance.patchEtcd ?? false), undefined));
   const [first] = unread();

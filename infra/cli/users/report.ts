@@ -2,7 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AuthRecord, Difference } from '#model/users/authRecord.ts';
 import { listDifferences, summarizeDifferences } from '#model/users/differences.ts';
-import { audit, read, replaceAuth } from '../../../tasks/aws/record.ts';
+import { createAuthReader } from '../../../agent/host/authParts.ts';
+import { audit, markAuthAccepted, read } from '../../../tasks/aws/record.ts';
 import { callerArn } from '../clientCertificate/ask.ts';
 import { say } from '../shared/invocation.ts';
 
@@ -18,8 +19,10 @@ export interface UsersReport {
 const mostPolls = 60;
 const pollMs = 1_000;
 
+const readAuth = createAuthReader(read);
+
 export async function readReport(): Promise<UsersReport> {
-  return reportOf(await read('auth'));
+  return reportOf(await readAuth());
 }
 
 function reportOf(item: AuthRecord | null): UsersReport {
@@ -34,7 +37,7 @@ function reportOf(item: AuthRecord | null): UsersReport {
  * @throws Error if the list is not the current one, or no agent answers
  */
 export async function acceptReport(number: number, reason: string | null): Promise<UsersReport> {
-  const item = await read('auth');
+  const item = await readAuth();
   const report = reportOf(item);
   if (item === null || report.differences.length === 0) return report;
   const outdated = new Error(
@@ -47,13 +50,13 @@ export async function acceptReport(number: number, reason: string | null): Promi
     why: reason || 'requested by an operator',
     before: summarizeDifferences(report.differences),
   };
-  if (!(await replaceAuth(item, { ...item, accepted: true }))) throw outdated;
+  if (!(await markAuthAccepted(number))) throw outdated;
   const note = (what: string, id: string) => audit({ at: new Date().toISOString(), what, ...entry }, `${id}-${number}`);
   await note("requested the acceptance of differences of etcd's users", 'users-requested');
   say('Waiting for the agents to confirm that the users have not changed.');
   for (let poll = 0; poll < mostPolls; poll++) {
     await sleep(pollMs);
-    const now = await read('auth');
+    const now = await readAuth();
     if (now?.accepted || now?.distrust !== undefined) continue;
     const after = reportOf(now);
     if (after.differences.length > 0) say('The users have changed since that list, so nothing was accepted.');

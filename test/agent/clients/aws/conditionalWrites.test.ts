@@ -1,39 +1,8 @@
 /** The conditions that keep two agents from harming each other, as the local DynamoDB evaluates them. */
-import { CreateTableCommand, DynamoDBClient, waitUntilTableExists } from '@aws-sdk/client-dynamodb';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { createAws } from '../../../../agent/clients/aws/aws.ts';
-import type { Metadata } from '../../../../agent/clients/aws/metadata.ts';
-import { createRecord } from '../../../../agent/clients/aws/record.ts';
-import { type LocalAws, openLocalAws } from '../../../../infra/local/aws/localAws.ts';
-import { newFolder } from '../../../folders.ts';
-import { partly } from '../../../partly.ts';
+import { expect, test } from '@jest/globals';
+import { useLocalTable } from './localTable.ts';
 
-const [region, table] = ['eu-west-1', 'record'];
-let localAws: LocalAws;
-
-beforeAll(async () => {
-  localAws = await openLocalAws({ folder: newFolder() });
-  const client = new DynamoDBClient({ region, endpoint: localAws.endpoint, credentials: localAws.credentials });
-  await client.send(
-    new CreateTableCommand({
-      TableName: table,
-      BillingMode: 'PAY_PER_REQUEST',
-      AttributeDefinitions: ['cluster', 'item'].map((AttributeName) => ({ AttributeName, AttributeType: 'S' })),
-      KeySchema: [
-        { AttributeName: 'cluster', KeyType: 'HASH' },
-        { AttributeName: 'item', KeyType: 'RANGE' },
-      ],
-    }),
-  );
-  await waitUntilTableExists({ client, maxWaitTime: 600, minDelay: 0.05, maxDelay: 0.05 }, { TableName: table });
-});
-afterAll(() => localAws.close());
-
-function recordOf(cluster: string, instanceId = 'i-a') {
-  const credentials = async () => ({ sessionToken: '', ...localAws.credentials });
-  const aws = createAws(partly<Metadata>({ credentials }), region, localAws.endpoint);
-  return createRecord(aws, partly({ cluster, table, instanceId }));
-}
+const { recordOf } = useLocalTable();
 
 const position = (id: string, index: number) => ({
   id,

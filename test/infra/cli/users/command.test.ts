@@ -2,13 +2,15 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, jest, test } from '@jest/globals';
+import { buildAuthHead, nameAuthPart } from '#model/users/splitAuth.ts';
+import { packAuthLists } from '../../../../agent/host/authParts.ts';
 import { parse } from '../../../../infra/cli/users/command.ts';
 import { newFolder } from '../../../folders.ts';
 import { waitFor } from '../../../jest/time.ts';
 import { items, localAws, record, useLocalCluster } from '../../../tasks/localCluster.ts';
 
 useLocalCluster();
-const noted = { revision: '9', entries: [], unaccepted: [{ kind: 'added', user: 'app', role: 'root' }] };
+const noted = { revision: '9', entries: [], unaccepted: [{ kind: 'added', user: 'app', role: 'root' }] } as const;
 const auth = { token: 7, hasBeenOn: true, created: [], noted };
 let data: string;
 
@@ -86,4 +88,17 @@ test('the declared users are listed on standard error', async () => {
   await record({ settings: { users: { shop: { readWrite: ['/shop/'] } } } });
   expect((await run()).text).not.toContain('shop');
   expect(jest.mocked(process.stderr.write).mock.calls.join()).toMatch(/shop .*\/shop\//);
+});
+
+test('a list in parts is shown, and its acceptance leaves it in parts', async () => {
+  const { sha256, contents } = packAuthLists(auth);
+  const head = buildAuthHead(auth, { slot: 0, count: 1, sha256 });
+  await record({ auth: head, [nameAuthPart(0, 0)]: { content: contents[0] } });
+  expect(await run()).toEqual({ code: 1, text: expect.stringContaining('the user app has the role root') });
+  const accepting = run('--accept', '7');
+  await waitFor(async () => expect((await items('auth'))[0]).toMatchObject({ accepted: true, noted: head.noted }), {
+    timeout: 20_000,
+  });
+  await answerAcceptance({ ...auth, noted: { ...noted, unaccepted: [] } });
+  expect((await accepting).code).toBe(0);
 });
