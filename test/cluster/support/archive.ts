@@ -30,12 +30,15 @@ export const archiveKeys = (cluster: TestCluster) =>
     cluster.localAws.services.s3.store.list(cluster.outputs.BucketName ?? '', prefix, '', 1_000).map(({ key }) => key),
   );
 
-/** Waits until the bucket has everything that was written before. Returns a time to which it can be restored. */
-export async function archived(cluster: TestCluster): Promise<string> {
+/**
+ * Waits until the bucket has everything that was written before. Returns a time to which it can be restored.
+ * @param writeMarker by default through the JSON gateway, which rejects this process while auth is on
+ */
+export async function archived(cluster: TestCluster, writeMarker = () => writeAll(cluster, 'marker', 1)): Promise<string> {
   const since = Date.now();
   const atMs = await eventually('the archive', async () => {
     // A part is stored once clients write.
-    await writeAll(cluster, 'marker', 1);
+    await writeMarker();
     const [archive, backup] = [await itemOf(cluster, 'archive'), await itemOf(cluster, 'backup')];
     const [one] = await cluster.members();
     if (archive?.clusterId !== one?.status?.member?.clusterId || backup?.last?.archive !== archive?.id) return null;
