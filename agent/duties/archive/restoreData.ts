@@ -27,8 +27,8 @@ export interface RestoreTarget extends Omit<RestoredMember, 'clusterToken'>, Pic
   readonly install: (version: string) => Promise<string>;
 }
 
-/** Time in which etcd has to apply the log, if the database is empty. */
-const applyTimeoutMs = 60_000;
+/** Time to apply the log, if the database is empty. Changes of users are small, but can take minutes (userLimits.ts). */
+const applyTimeoutMs = 600_000;
 /** Milliseconds for each revision that the agent writes, through one of two APIs. */
 const writeMs = 5;
 /** The most revisions that the agent writes: more take too long. */

@@ -309,35 +309,35 @@ const [to, v2] = [{ raisesRevisionsTo: 900 }, { raisesRevisionsTo: 900, passesRe
 const [runs, bumped] = ['install 3.5.36, etcd for', 'install 3.5.36, --bump-revision=860'];
 test.each<[string, Parameters<typeof raised>, string]>([
   ['stay after a regular stop', [{}], 'install 3.5.36'],
-  ['are raised by etcdutl', [to], `${runs} 122 s, put, ${bumped}`],
-  ['are raised while auth rejects the last write', [to, { written: 0 }], `${runs} 122 s, put, ${bumped}`],
+  ['are raised by etcdutl', [to], `${runs} 662 s, put, ${bumped}`],
+  ['are raised while auth rejects the last write', [to, { written: 0 }], `${runs} 662 s, put, ${bumped}`],
   [
     'of 3.4 are raised by a later release',
     [{ ...to, etcdVersion: '3.4.45' }],
-    `install 3.4.45, etcd for 122 s, put, ${bumped}`,
+    `install 3.4.45, etcd for 662 s, put, ${bumped}`,
   ],
-  ['are raised by etcdutl if the v2 API has no keys', [v2], `${runs} 123 s with v2, v2 keys, put, ${bumped}`],
+  ['are raised by etcdutl if the v2 API has no keys', [v2], `${runs} 663 s with v2, v2 keys, put, ${bumped}`],
   [
     'are passed by writes to both APIs if the v2 API has keys',
     [v2, { v2Keys: [{}] }],
-    `${runs} 123 s with v2, v2 keys, revisions, put, put, compaction`,
+    `${runs} 663 s with v2, v2 keys, revisions, put, put, compaction`,
   ],
-  ['are passed by writes without a target', [{ passesRevisions: 2 }], `${runs} 123 s, put, put, put, compaction`],
+  ['are passed by writes without a target', [{ passesRevisions: 2 }], `${runs} 663 s, put, put, put, compaction`],
   [
     'are not passed by more than a million writes',
     [{ passesRevisions: 2_000_000 }],
-    `${runs} 5122 s, reported: clients may have seen 2,000,000 newer revisions, ` +
+    `${runs} 5662 s, reported: clients may have seen 2,000,000 newer revisions, ` +
       'and the agent can add at most 1,000,000',
   ],
   [
     'stay if the database lacks the last write',
     [to, { written: 41 }],
-    `${runs} 122 s, put, install 3.5.36, reported: the database ends at revision 40, and the log at 41`,
+    `${runs} 662 s, put, install 3.5.36, reported: the database ends at revision 40, and the log at 41`,
   ],
   [
     'stay without etcdutl',
     [to, { hasEtcdutl: false }],
-    `${runs} 122 s, put, install 3.5.36, reported: the archive of etcd 3.5.36 does not contain etcdutl`,
+    `${runs} 662 s, put, install 3.5.36, reported: the archive of etcd 3.5.36 does not contain etcdutl`,
   ],
 ])('the revisions %s', async (_, given, expected) => expect(await raised(...given)).toBe(expected));
 
