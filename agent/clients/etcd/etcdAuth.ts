@@ -25,12 +25,14 @@ export interface AuthStatus {
   readonly revision: string;
 }
 
+/** Is called between the requests of a long read, and throws to end it. */
+export type Checkpoint = () => void | Promise<void>;
+
 export interface EtcdAuth {
   status(): Promise<AuthStatus>;
   /** Reads the roles and permissions of `listNamesToRead` only. */
   readUsers(declared: DeclaredUsers): Promise<EtcdUsers>;
-  /** @param checkTime is called between the requests, and throws to end them */
-  readAllUsers(checkTime?: () => void): Promise<EtcdUsers>;
+  readAllUsers(checkpoint?: Checkpoint): Promise<EtcdUsers>;
   /** Returns null if the user does not exist. */
   rolesOf(user: string): Promise<readonly string[] | null>;
   /** Returns null if the member does not report it. */
@@ -69,10 +71,10 @@ export function createEtcdAuth(target: Pick<EtcdCall, 'address' | 'version' | 'c
     return perm.map(withDefaults);
   }
 
-  async function describe(users: readonly string[], roles: readonly string[], checkTime = () => {}) {
+  async function describe(users: readonly string[], roles: readonly string[], checkpoint: Checkpoint = () => {}) {
     return {
-      rolesOf: await readEach(users, readRoles, checkTime),
-      permissionsOf: await readEach(roles, readPermissions, checkTime),
+      rolesOf: await readEach(users, readRoles, checkpoint),
+      permissionsOf: await readEach(roles, readPermissions, checkpoint),
     };
   }
 
@@ -94,7 +96,7 @@ export function createEtcdAuth(target: Pick<EtcdCall, 'address' | 'version' | 'c
         )),
       };
     },
-    async readAllUsers(checkTime) {
+    async readAllUsers(checkpoint) {
       const { users, roles } = await list();
       // The role `root` allows everything, whichever permissions it has.
       return {
@@ -103,7 +105,7 @@ export function createEtcdAuth(target: Pick<EtcdCall, 'address' | 'version' | 'c
         ...(await describe(
           users,
           roles.filter((role) => role !== root),
-          checkTime,
+          checkpoint,
         )),
       };
     },
@@ -138,11 +140,11 @@ export function createEtcdAuth(target: Pick<EtcdCall, 'address' | 'version' | 'c
 async function readEach<Value>(
   names: readonly string[],
   read: (name: string) => Promise<Value>,
-  checkTime: () => void,
+  checkpoint: Checkpoint,
 ): Promise<ReadonlyMap<string, Value>> {
   const found: (readonly [string, Value])[] = [];
   for (let from = 0; from < names.length; from += readsAtOnce) {
-    checkTime();
+    await checkpoint();
     const some = names.slice(from, from + readsAtOnce);
     found.push(...(await Promise.all(some.map(async (name) => [name, await read(name)] as const))));
   }

@@ -22,7 +22,7 @@ import {
   type UserChange,
   type UserFacts,
 } from '#model/users/userChanges.ts';
-import type { AuthStatus, EtcdAuth } from '../../../clients/etcd/etcdAuth.ts';
+import type { AuthStatus, Checkpoint, EtcdAuth } from '../../../clients/etcd/etcdAuth.ts';
 import type { AuthWriter, UserSettings, UsersContext } from './authWriter.ts';
 
 interface Reading extends AuthStatus {
@@ -67,6 +67,7 @@ export interface UserCheck {
 
 /** Undoing, matching, and granting the noted roles of a user that was added again each take a pass and a read. */
 const mostPasses = 10;
+const watchAuthEveryMs = 1_000;
 
 export function createUserCheck({
   context,
@@ -84,12 +85,24 @@ export function createUserCheck({
   const replaced = new Set<string>();
   const keepsNotes = () => auth === true || state().noted !== undefined;
 
+  /** Thousands of users take seconds to read. If auth goes off meanwhile, the next round must turn it on in time. */
+  function createAuthWatch(checkTime: () => void): Checkpoint {
+    let watchedAtMs = context.clock.monotonicMs();
+    return async () => {
+      checkTime();
+      if (context.clock.monotonicMs() - watchedAtMs < watchAuthEveryMs) return;
+      if (!(await etcd.status()).enabled) throw new Error('a client turned auth off while the users were read');
+      watchedAtMs = context.clock.monotonicMs();
+    };
+  }
+
   /** Returns null if the users changed meanwhile, so that the reading may mix two revisions. */
   async function read(checkTime: () => void): Promise<Reading | null> {
     const status = await etcd.status();
     const key = JSON.stringify([status, declared, auth, keepsNotes(), restore, [...passwords]]);
     if (memory.last?.key === key) return memory.last.reading;
-    const users = await (keepsNotes() ? etcd.readAllUsers(checkTime) : etcd.readUsers(declared));
+    const checkpoint = status.enabled && auth === true ? createAuthWatch(checkTime) : checkTime;
+    const users = await (keepsNotes() ? etcd.readAllUsers(checkpoint) : etcd.readUsers(declared));
     const states = new Map<string, PasswordState>();
     for (const [user, password] of passwords) states.set(user, await testPassword(etcd, status, user, password));
     const mayBeNoted = status.enabled && keepsNotes();

@@ -199,6 +199,23 @@ describe('once auth has been on', () => {
     expect(await rolesOf('app')).toEqual([created, 'etcd-appliance:user:app']);
   });
 
+  test('it is on again within 10 s, although it goes off during a long read of the users', async () => {
+    const etcd = rig.as(agentUser);
+    let offAtMs: number | undefined;
+    let onAtMs = Number.POSITIVE_INFINITY;
+    const readAllUsers: typeof etcd.readAllUsers = async (checkpoint) => {
+      if (offAtMs === undefined) await admin().switchTo(false);
+      offAtMs ??= world.nowMs;
+      for (const untilMs = world.nowMs + 20_000; world.nowMs < untilMs; world.nowMs += 100) await checkpoint?.();
+      return etcd.readAllUsers();
+    };
+    beforeNext('switchTo', () => (onAtMs = world.nowMs));
+    agent = startUsersAgent(world, { ...rig, as: () => ({ ...etcd, readAllUsers }) });
+    await expect(agent.round()).rejects.toThrow('auth off');
+    await agent.round();
+    expect(onAtMs - Number(offAtMs)).toBeLessThanOrEqual(10_000);
+  });
+
   test('it stays off during a migration away from TLS, and that is reported', async () => {
     await admin().switchTo(false);
     beforeNext('sleep 1000', () => {
