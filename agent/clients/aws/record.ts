@@ -208,6 +208,16 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
     },
     readBackup: () => get('backup'),
     readBackupRequest: () => get('backup-request'),
+    /** Makes a backup due until one has begun at this time, in epoch milliseconds. A later request stays. */
+    async requestBackup(atMs: number): Promise<void> {
+      const at = new Date(atMs).toISOString();
+      const text = 'attribute_not_exists(#at) OR #at <= :at';
+      await put(
+        'backup-request',
+        { at },
+        { text, names: { '#at': 'at' }, values: { ':at': at }, holdsAfterwards: true },
+      );
+    },
     readRestoreTest: () => get('restore-test'),
     readAgentRelease: () => get('agentRelease'),
     readData: () => get('data'),

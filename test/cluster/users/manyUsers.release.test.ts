@@ -74,7 +74,6 @@ async function expectClosedDuring(start: () => Promise<unknown>): Promise<void> 
 test('a user that leaves the settings is deleted', async () => {
   const etcd = await connect();
   await awaitNote(etcd);
-  // The backup is older than the tenants, so a restore has to apply each of their changes again.
   await archived(cluster, writeMarker);
   await addTenants(etcd, tenants);
   await awaitNote(etcd);
@@ -82,6 +81,16 @@ test('a user that leaves the settings is deleted', async () => {
   await within(120_000, 'the deletion', async () => (await etcd.rolesOf('former')) === null);
   await awaitNote(etcd);
   expect((await itemOf(cluster, 'auth'))?.noted).toHaveProperty('parts');
+});
+
+test('a backup follows the many changes', async () => {
+  const request = await itemOf(cluster, 'backup-request');
+  expect(request).not.toBeNull();
+  await within(
+    120_000,
+    'the backup',
+    async () => ((await itemOf(cluster, 'backup'))?.last?.at ?? '') > (request?.at ?? ''),
+  );
 });
 
 test('the cluster recovers from the loss of all instances, and doubts no user', async () => {

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import type { AuthRecord, AuthState } from '#model/users/authRecord.ts';
 import type { UserChange } from '#model/users/userChanges.ts';
+import { needsBackup } from '#model/users/userLimits.ts';
 import type { EtcdAuth } from '../../../clients/etcd/etcdAuth.ts';
 import type { AgentBasics } from '../../basics.ts';
 
@@ -57,6 +58,7 @@ export function createAuthWriter(
   async function save(next: AuthState): Promise<void> {
     if (isDeepStrictEqual(asStored(next), asStored(state()))) return;
     await confirm();
+    if (next.noted !== undefined && needsBackup(item?.noted, next.noted)) await record.requestBackup(clock.awsMs());
     if (!(await record.replaceAuth(item, next))) throw overtaken();
     item = { ...next, cluster: item?.cluster ?? '', item: 'auth', token: (item?.token ?? 0) + 1 };
   }

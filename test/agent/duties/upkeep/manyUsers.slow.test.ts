@@ -33,6 +33,10 @@ test('a user that leaves the settings is deleted, and routine checks read no use
   expect(calls).not.toContain('readAllUsers');
 });
 
+test('the many changes have led to one backup, and the deletion after them to no other', () => {
+  expect(world.requestedBackups).toBe(1);
+});
+
 test('a right that a client took while auth was off is undone, and one of the operator stays', async () => {
   await etcd.change({ verb: 'grantRole', user: 'shop', role: `role-of-${tenant}` }, new Map());
   await startAgent().round();

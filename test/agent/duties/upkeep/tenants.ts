@@ -6,15 +6,18 @@ import { onPrefix } from './authModel.ts';
 export const nameTenant = (index: number) => `tenant-of-the-platform-${index}`;
 
 export async function addTenants(etcd: EtcdAuth, count: number): Promise<void> {
-  for (let index = 0; index < count; index++) {
-    const user = nameTenant(index);
-    const role = `role-of-${user}`;
-    const changes: readonly UserChange[] = [
+  const tenants = Array.from({ length: count }, (_, index) => ({
+    user: nameTenant(index),
+    role: `role-of-${nameTenant(index)}`,
+  }));
+  // The grants come last, since each one makes all later changes slower.
+  const changes = [
+    ...tenants.flatMap(({ user, role }): UserChange[] => [
       { verb: 'addRole', role },
       { verb: 'grantPermission', role, permission: onPrefix('READWRITE', `/${user}/`) },
-      { verb: 'addUser', user },
-      { verb: 'grantRole', user, role },
-    ];
-    for (const change of changes) await etcd.change(change, new Map());
-  }
+    ]),
+    ...tenants.map(({ user }): UserChange => ({ verb: 'addUser', user })),
+    ...tenants.map((tenant): UserChange => ({ verb: 'grantRole', ...tenant })),
+  ];
+  for (const change of changes) await etcd.change(change, new Map());
 }

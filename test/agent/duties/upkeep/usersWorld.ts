@@ -29,6 +29,7 @@ export function createUsersWorld() {
     secrets: new Map<string, string>(),
     /** The agent's log and audit trail. */
     written: [] as unknown[],
+    requestedBackups: 0,
     nowMs: 0,
     /** Runs before each call of an agent to the record or to Secrets Manager. */
     beforeCall: async (_name: string): Promise<unknown> => null,
@@ -77,6 +78,7 @@ export function agentIn(world: UsersWorld, address: string, sleep?: (ms: number)
           if (world.clients instanceof Error) throw world.clients;
           return world.clients;
         }),
+      requestBackup: async () => void world.requestedBackups++,
       audit: (entry: unknown) => answer('audit', () => void world.written.push(entry)),
     },
     aws: awsAnswering(async (_service, _target, input) => {
