@@ -58,7 +58,7 @@ export function startDuties(context: AgentContext): () => DutyState {
   const wakeLeaderWork = createWakeUp();
   const takeover = createTakeover(
     context,
-    { ownSample: archiving.ownSample, isOnlyMember: () => leader.results.known?.members.length === 1 },
+    { ...archiving, isOnlyMember: () => leader.results.known?.members.length === 1 },
     // An observation from before the takeover would show this member as a follower.
     () => void clock.sleep(freshMs + 1).then(wakeLeaderWork.ring),
   );
@@ -76,6 +76,8 @@ export function startDuties(context: AgentContext): () => DutyState {
   const duties: readonly Duty[] = [
     { name: 'progress', everyMs: noteProgressEveryMs, whileLeaving: true, run: archiving.noteProgress },
     { name: 'archive', everyMs: noteProgressEveryMs, whileLeaving: true, run: archiving.round },
+    { name: 'archive lag', everyMs: 1_000, whileLeaving: true, run: archiving.measureLag },
+    { name: 'late part', everyMs: 2_000, whileLeaving: false, run: archiving.repeatLatePart },
     {
       name: 'promotion',
       everyMs: 500,

@@ -8,6 +8,7 @@ import type { MemberSpec } from '#model/process/arguments.ts';
 import type { FlagFacts, FlagsRecord } from '#model/process/flagTrial.ts';
 import type { EtcdTuning } from '#model/process/tuning.ts';
 import type { StoredData } from '#model/record/dormant.ts';
+import type { Coverage } from '#model/record/presence.ts';
 import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
 import type { Start } from '#model/record/start.ts';
 import type { Allowance } from '#model/reports/logLimit.ts';
@@ -41,6 +42,8 @@ export function markersOnRoot(folder: string) {
     failedSwap: json<FailedSwap>(folder, 'failed-swap.json'),
     /** Term and commit index, with which an older disk is recognized. */
     progress: json<RaftProgress>(folder, 'progress.json'),
+    /** How far the archive reaches while it is behind, for an agent that starts without AWS; otherwise null. */
+    coverage: json<Coverage | null>(folder, 'coverage.json'),
     /** Names of the voters when the member was last healthy. */
     voters: json<readonly string[]>(folder, 'voters.json'),
     replaced: json<Replaced>(folder, 'replaced.json'),

@@ -84,7 +84,10 @@ export interface Description extends PhaseReport {
   readonly restoreTestedAt: string | null;
   /** Whether the disk holds the data of a member. */
   readonly holdsData: boolean;
-  /** Age in milliseconds of the oldest write that is not in the archive; null if this member does not archive. */
+  /**
+   * Age in milliseconds of the oldest acknowledged write that the newest restorable state lacks; null if this member does
+   * not lead, or the age is unknown.
+   */
   readonly archiveBehindMs: number | null;
   /** Members whose data differs, as reported by the leader's agent; null for every other member. */
   readonly data: DifferingData | null;

@@ -30,6 +30,7 @@ const context = contextWith({
   record: {
     readBootstrap: async () => partly<BootstrapRecord>({ clusterToken: 'bench', createdAt: '2026-01-01T00:00:00Z' }),
     readArchive: async () => table.archive,
+    readBackup: async () => null,
     readSettings: async () => null,
     ...archiveWrites(table),
   },
@@ -37,11 +38,6 @@ const context = contextWith({
     const { length } = await buffer(content);
     storedBytes += length;
     return { bytes: length, sha256: '' };
-  },
-  backups: {
-    get archive() {
-      return table.archive?.id ?? null;
-    },
   },
 });
 const archiver = createArchiver(context, marks, () => null);
@@ -58,7 +54,7 @@ for (;;) {
     marks.note(sample);
     await archiver.round({ ...sample, version });
   }
-  if (isStarting && archiver.behindMs() === 0) {
+  if (isStarting && archiver.opened()?.coverage.next === 'nothing') {
     isStarting = false;
     process.send?.(storedBytes);
   }

@@ -84,6 +84,7 @@ export function archivingCluster(random: Random) {
         readArchive: async () => world.archive,
         ...archiveWrites(world),
         readBootstrap: async () => null,
+        readBackup: async () => null,
         readSettings: async () => null,
       },
       async upload(key: string, content: AsyncIterable<Buffer>) {
@@ -96,11 +97,6 @@ export function archivingCluster(random: Random) {
         return { bytes: bytes.length, sha256: 'unused' };
       },
       clock,
-      backups: {
-        get archive() {
-          return world.archive?.id ?? null;
-        },
-      },
     });
     const archiver = createArchiver(context, marks, () => null);
     async function everySecond(work: () => Promise<unknown>): Promise<void> {

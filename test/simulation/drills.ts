@@ -124,10 +124,15 @@ describe('a cluster that works', () => {
 
 describe('a drill fails', () => {
   /** Breaks the agents' calls at the last moment: the checks before would refuse the drill. */
-  async function drillWith(broken: Disturbance, failure: keyof typeof causingStates): Promise<Drilled> {
+  async function drillWith(
+    broken: Disturbance,
+    failure: keyof typeof causingStates,
+    breakMore = async () => {},
+  ): Promise<Drilled> {
     let disturbance = { remove() {} };
     beforeState(causingStates[failure], async () => {
       disturbance = cluster.localAws.services.disturbances.add({ caller: /\/i-[0-9a-f]+$/, ...broken });
+      await breakMore();
     });
     const drilled = await drill(cluster, { failure });
     disturbance.remove();
@@ -146,6 +151,14 @@ describe('a drill fails', () => {
   test('if the archive gets no writes', async () => {
     const broken = { service: 's3', operation: /^PUT .*\/log\//, kind: 'error' } as const;
     const { error, report } = await drillWith(broken, 'crash');
+    expect([error, missedIn(report)]).toEqual(['GuaranteeMissed', ['archiveLag']]);
+  });
+
+  test('if the parts go to a new archive that gets no backup', async () => {
+    const broken = { service: 's3', operation: /^(PUT|POST) .*\/base\//, kind: 'delay', delayMs: 60_000 } as const;
+    // No member's log has this entry, so the next leader begins another archive.
+    const causeGap = () => setInRecord(cluster, 'archive', 'last.index', 1_000_000);
+    const { error, report } = await drillWith(broken, 'crash', causeGap);
     expect([error, missedIn(report)]).toEqual(['GuaranteeMissed', ['archiveLag']]);
   });
 });

@@ -2,6 +2,7 @@
  * Samples the cluster during a drill, in a follower's agent: as a client of its own member, of the member that fails,
  * and of Route 53. model/reports/drillMeasures.ts evaluates the samples.
  */
+import { getRecordedCoverage } from '#model/data/coverage.ts';
 import { listClientAddresses } from '#model/dns/addresses.ts';
 import { leadsTo, selectClientSets } from '#model/dns/clientSets.ts';
 import { clusterDomain } from '#model/dns/dnsRecords.ts';
@@ -59,7 +60,7 @@ async function beginSampling(
   const namesElsewhereAtMs: number[] = [];
   const fullStrength: Period[] = [];
   const archived: Period[] = [];
-  /** Acknowledged writes that the archive lacks, each with a raft index that includes it. */
+  /** Acknowledged writes that cannot be restored yet, each with a raft index that includes it. */
   let unarchived: readonly { readonly index: number; readonly atMs: number }[] = [];
   const answeredAtMs = new Map(others.map(({ name }) => [name, nowMs()]));
   const alsoFailed = new Set<string>();
@@ -93,7 +94,8 @@ async function beginSampling(
   }
 
   async function readArchive(): Promise<void> {
-    const lastIndex = (await record.readArchive())?.last.index ?? 0;
+    const [archive, backup] = await Promise.all([record.readArchive(), record.readBackup()]);
+    const lastIndex = archive === null ? 0 : getRecordedCoverage(archive, backup?.last).index;
     for (const { index, atMs } of unarchived) if (index <= lastIndex) archived.push({ fromMs: atMs, untilMs: nowMs() });
     unarchived = unarchived.filter(({ index }) => index > lastIndex);
   }

@@ -1,7 +1,8 @@
 /**
  * Archives the committed raft log in the cluster's bucket, so that a cluster that lost all members can be restored with
  * the writes up to a few seconds before. Only the leader's agent does it. Each round reads the new entries, stores them
- * as a part if one is due (waitingEntries.ts), and writes the archive's position to the record.
+ * as a part if one is due (waitingEntries.ts), and writes the archive's position to the record. archiveLag.ts judges
+ * the result.
  *
  * When the leader changes, the old leader's agent drops the entries that it has not stored. The new one continues from
  * the position in the record (openArchive.ts). For a moment both can archive, so parts can overlap, and a restore skips
@@ -11,13 +12,12 @@
 import type { MarkBook } from '#model/data/markBook.ts';
 import type { AgreedData, ArchiveRecord } from '#model/formats/archive.ts';
 import { type LogRecord, parseEntryPlace } from '#model/formats/wal.ts';
-import type { Problem } from '#model/reports/problems.ts';
 import { logChanges } from '../../host/log.ts';
 import { LogGap } from '../../host/logTail.ts';
 import type { AgentContext } from '../context.ts';
 import { createLockingUpload } from './makeBackup.ts';
 import { type ArchivePosition, createArchiveOpening, type LeaderProgress } from './openArchive.ts';
-import { uploadPart } from './uploadPart.ts';
+import { createPartUploads, type PartUploads } from './partUploads.ts';
 import {
   type ArchiveInProgress,
   estimateRestoreBytes,
@@ -26,25 +26,22 @@ import {
   withNothingWaiting,
 } from './waitingEntries.ts';
 
-export interface Archiver {
+export interface Archiver extends Pick<PartUploads, 'repeatLatePart' | 'hasUnstoredPart'> {
   /**
    * Runs one round, to be called every second.
    * @param progress null if this member does not lead
    */
   round(progress: LeaderProgress | null): Promise<void>;
-  /**
-   * Age in milliseconds of the oldest write that cannot be restored from the archive; null if this member does not
-   * archive.
-   */
-  behindMs(): number | null;
+  /** The archive that this agent writes; null if it has opened none. */
+  opened(): Pick<ArchiveInProgress, 'id' | 'coverage'> | null;
+  /** Returns why the rounds fail or hang; null if they do not. */
+  whyStalled(): string | null;
 }
 
 /** While clients do not write, the record says so this often. A restore to the last seconds waits for it. */
 const recordQuietEveryMs = 10_000;
 /** How long a part waits for each of its two calls of the record. They usually take milliseconds. */
 const recordPatienceMs = 200;
-/** An archive that is further behind is reported as a problem. */
-const lateMs = 60_000;
 
 /**
  * @param markBook knows which index was committed when. It has a mark for each progress that a round gets
@@ -55,16 +52,17 @@ export function createArchiver(
   markBook: Pick<MarkBook, 'after'>,
   getAgreedData: () => AgreedData | null,
 ): Archiver {
-  const { identity, record, backups, reports, log, clock } = context;
+  const { identity, record, log, clock } = context;
   const nowMs = clock.preciseMs;
   const openArchive = createArchiveOpening(context);
   const logChange = logChanges(log);
   /** Stores an object, and locks it as the setting `archiveLockDays` requires. */
   let upload = context.upload;
+  const parts = createPartUploads((...object) => upload(...object), clock);
   /** null: this member does not lead, or has to open the archive in its next round. */
   let archive: ArchiveInProgress | null = null;
-  /** While rounds fail: since when writes can be missing from the archive. */
-  let failingSinceMs: number | null = null;
+  /** The error of the last round; null if it has succeeded. */
+  let failure: string | null = null;
   /** An entry that this member's log lacks; 0: none. Unless the archive has it already, another archive begins. */
   let missingIndex = 0;
   /** The last position that the record has rejected, because another agent is further or has begun another archive. */
@@ -76,17 +74,18 @@ export function createArchiver(
       if (archive?.clusterId !== progress.clusterId || isOvertaken(archive)) archive = await open(progress);
       if (archive === null) return;
       const firstUnreadIndex = archive.tail.next;
-      archive = await readNewEntries(archive, progress);
+      archive = await readNewEntries(archive, progress, markBook);
       while (isPartDue(archive, nowMs())) {
-        const afterPart = await storePart(archive, progress.version);
-        archive = await readNewEntries(afterPart, progress);
+        archive = await storePart(archive, progress.version);
+        failure = null;
+        archive = await readNewEntries(archive, progress, markBook);
       }
       // New entries, such as health checks, prove that this member still leads.
       const hasNewEntries = archive.tail.next > firstUnreadIndex;
-      if (hasNewEntries && archive.unreadCommits.length === 0) archive = await recordQuietTime(archive, progress);
-      failingSinceMs = null;
+      if (hasNewEntries && archive.tail.next > progress.commit) archive = await recordQuietTime(archive, progress);
+      failure = null;
+      parts.noteNothingDue('leader');
       logChange(null, 'log archived');
-      reports.set('archive', listLateProblems(getWithoutBackupSinceMs(), nowMs(), 'its log has no backup yet'));
     } catch (error) {
       handleFailure(error as Error);
     }
@@ -95,10 +94,10 @@ export function createArchiver(
   /** Drops the waiting entries: the next leader reads them from its own log. */
   function stopArchiving(): void {
     archive = null;
-    failingSinceMs = null;
+    failure = null;
     // The next leader can have the entries that this member lacks.
     missingIndex = 0;
-    reports.set('archive', []);
+    parts.noteNothingDue('follower');
   }
 
   /**
@@ -115,7 +114,7 @@ export function createArchiver(
     if (opened === null) return null;
     missingIndex = 0;
     await refreshUpload();
-    return withNothingWaiting(opened, progress, nowMs());
+    return withNothingWaiting(opened, nowMs());
   }
 
   /** Uploads all waiting entries as one part, and records the new position. Returns the archive after that part. */
@@ -127,7 +126,7 @@ export function createArchiver(
     const mark = newMarks.at(-1) ?? before.mark;
     const part = { cluster: identity.cluster, clusterId, etcdVersion, writes, marks, entries };
     await waitBriefly(refreshUpload());
-    await uploadPart(upload, { clusterToken, archive: id }, part);
+    await parts.store({ clusterToken, archive: id }, part);
 
     // A restore test compares its result with the checkpoint, so the archive must reach the compared index.
     const agreed = getAgreedData();
@@ -138,6 +137,7 @@ export function createArchiver(
       ...(isNewCheckpoint && { checkpoint: { ...agreed, at: new Date(mark.atMs).toISOString() } }),
       last,
       mark,
+      coverage: { clusterId, index: last.index, untilMs: Math.max(mark.atMs, before.readUntilMs), next: 'unread' },
       bytes: bytes + estimateRestoreBytes(entries),
       waiting: [],
       clientsWaitSinceMs: null,
@@ -162,10 +162,11 @@ export function createArchiver(
     current: ArchiveInProgress,
     quiet: Pick<ArchiveRecord, 'quietUntil' | 'quietRevision'> = {},
   ): Promise<void> {
-    const { id, clusterId, last, bytes, writes, checkpoint, mark } = current;
+    const { id, clusterId, last, bytes, writes, checkpoint, gapSince, mark } = current;
     const at = new Date(mark.atMs).toISOString();
     try {
-      const fields = { id, clusterId, last, bytes, writes, at, ...(checkpoint && { checkpoint }), ...quiet };
+      const optional = { ...(checkpoint && { checkpoint }), ...(gapSince && { gapSince }), ...quiet };
+      const fields = { id, clusterId, last, bytes, writes, at, ...optional };
       if (!(await record.advanceArchive(fields))) rejectedPosition = current;
     } catch (error) {
       log('archive not noted', { error: (error as Error).message }, 'warn');
@@ -186,39 +187,18 @@ export function createArchiver(
   function handleFailure(error: Error): void {
     // The message differs for each part, so the error's name decides whether the line is logged again.
     logChange(error.name, 'log not archived', { error: error.message }, 'warn');
+    failure = error.message;
     if (error instanceof LogGap) {
       missingIndex = error.index;
       archive = null;
-      return;
     }
-    // The entries keep waiting. The last mark can be from an earlier leader, which may have failed too.
-    failingSinceMs ??= archive?.clientsWaitSinceMs ?? archive?.mark.atMs ?? nowMs();
-    reports.set('archive', listLateProblems(getBehindSinceMs(), nowMs(), error.message));
-  }
-
-  /** Returns since when no backup precedes the log, so that it cannot be restored; null if there is one. */
-  function getWithoutBackupSinceMs(): number | null {
-    return archive !== null && backups.archive !== archive.id ? archive.needsBackupSinceMs : null;
-  }
-
-  /** Returns since when writes cannot be restored from the archive; null if all can. */
-  function getBehindSinceMs(): number | null {
-    const waitingSinceMs = archive?.clientsWaitSinceMs ?? archive?.unreadCommits[0]?.atMs ?? null;
-    return getWithoutBackupSinceMs() ?? failingSinceMs ?? waitingSinceMs;
   }
 
   return {
     round,
-    behindMs() {
-      const sinceMs = getBehindSinceMs();
-      if (sinceMs !== null) return Math.max(0, nowMs() - sinceMs);
-      return archive === null ? null : 0;
-    },
+    repeatLatePart: parts.repeatLatePart,
+    hasUnstoredPart: parts.hasUnstoredPart,
+    opened: () => archive,
+    whyStalled: () => failure ?? (parts.hasUnstoredPart() ? 'S3 does not answer the upload of a part' : null),
   };
-}
-
-function listLateProblems(behindSinceMs: number | null, nowMs: number, why: string): readonly Problem[] {
-  if (behindSinceMs === null || nowMs - behindSinceMs < lateMs) return [];
-  const text = `the archive of the cluster lacks the writes since ${new Date(behindSinceMs).toISOString()}: ${why}`;
-  return [{ text, heading: 'archive-late' }];
 }

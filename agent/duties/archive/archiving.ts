@@ -1,18 +1,25 @@
 /**
- * Connects the three duties that share the samples of this member's raft index: the note of its progress on the disk
- * (process/progress.ts), the marks that say which index was committed when (marking.ts), and the archive (archiver.ts).
+ * Connects the duties that share the samples of this member's raft index: the note of its progress on the disk
+ * (process/progress.ts), the marks that say which index was committed when (marking.ts), the archive (archiver.ts)
+ * and its lag (archiveLag.ts).
  */
 import { createMarkBook } from '#model/data/markBook.ts';
 import type { AgreedData } from '#model/formats/archive.ts';
 import { createProgressOfMember, readProgress } from '../../clients/etcd/etcdProgress.ts';
 import type { AgentContext } from '../context.ts';
 import { createProgressNoting } from '../process/progress.ts';
+import { type ArchiveLag, createArchiveLag } from './archiveLag.ts';
 import { type Archiver, createArchiver } from './archiver.ts';
 import { createMarking, type Marking } from './marking.ts';
+import type { LeaderProgress } from './openArchive.ts';
 
-export interface Archiving extends Pick<Archiver, 'behindMs'>, Pick<Marking, 'ownSample'> {
+export interface Archiving
+  extends Pick<Archiver, 'repeatLatePart' | 'hasUnstoredPart'>,
+    Omit<ArchiveLag, 'round'>,
+    Pick<Marking, 'ownSample'> {
   noteProgress(): Promise<void>;
   round(): Promise<void>;
+  measureLag(): Promise<void>;
 }
 
 export function createArchiving(context: AgentContext, getAgreedData: () => AgreedData | null): Archiving {
@@ -32,14 +39,23 @@ export function createArchiving(context: AgentContext, getAgreedData: () => Agre
     },
   });
   const archiver = createArchiver(context, markBook, getAgreedData);
+  const lag = createArchiveLag(context, markBook, archiver);
+
+  function getLeaderProgress(): LeaderProgress | null {
+    const leading = marking.leading();
+    const { version } = supervisor;
+    return leading === null || version === null ? null : { ...leading, version };
+  }
+
   return {
     noteProgress: createProgressNoting(notes, pid, marking.round),
-    round() {
-      const leading = marking.leading();
-      const { version } = supervisor;
-      return archiver.round(leading === null || version === null ? null : { ...leading, version });
-    },
-    behindMs: archiver.behindMs,
+    round: () => archiver.round(getLeaderProgress()),
+    repeatLatePart: archiver.repeatLatePart,
+    hasUnstoredPart: archiver.hasUnstoredPart,
+    measureLag: () => lag.round(getLeaderProgress()),
+    behindMs: lag.behindMs,
+    coverage: lag.coverage,
+    adoptCoverage: lag.adoptCoverage,
     ownSample: marking.ownSample,
   };
 }

@@ -1,7 +1,9 @@
 /** Finds where a new leader's agent continues the cluster's archive. Begins another if its log does not fit. */
+import { getCoverageOfParts, getRecordedCoverage } from '#model/data/coverage.ts';
 import type { RaftProgress } from '#model/data/progress.ts';
 import { type ArchiveRecord, archiveTime, type Mark } from '#model/formats/archive.ts';
 import { parseEntryPlace } from '#model/formats/wal.ts';
+import type { Coverage } from '#model/record/presence.ts';
 import { createLogTail, LogGap, type LogTail } from '../../host/logTail.ts';
 import type { AgentContext } from '../context.ts';
 
@@ -16,14 +18,17 @@ export interface LeaderProgress extends RaftProgress {
 }
 
 /** The fields of the item `archive` that say how far the archive is. */
-export type ArchivePosition = Pick<ArchiveRecord, 'id' | 'clusterId' | 'last' | 'bytes' | 'writes' | 'checkpoint'>;
+export type ArchivePosition = Pick<
+  ArchiveRecord,
+  'id' | 'clusterId' | 'last' | 'bytes' | 'writes' | 'checkpoint' | 'gapSince'
+>;
 
 export interface OpenedArchive extends ArchivePosition {
   /** Returns the entries that follow the archived ones. */
   readonly tail: LogTail;
   readonly clusterToken: string;
-  /** Until this archive has a backup, the writes since this time cannot be restored: epoch milliseconds. */
-  readonly needsBackupSinceMs: number;
+  /** What can be restored with the stored parts, provided that this archive has a backup. */
+  readonly coverage: Coverage;
   /** The last archived mark. */
   readonly mark: Mark;
 }
@@ -50,6 +55,12 @@ export function createArchiveOpening({ identity, layout, record, clock, log }: A
     return progress.commit > progressAtFirstDoubt.commit;
   }
 
+  /** Returns since when writes cannot be restored if this archive ends. It may have no backup either. */
+  async function readGapSince(ending: ArchiveRecord): Promise<string> {
+    const { untilMs } = getRecordedCoverage(ending, (await record.readBackup())?.last);
+    return new Date(untilMs).toISOString();
+  }
+
   return async (progress, missingIndex) => {
     const [recorded, bootstrap] = await Promise.all([record.readArchive(), record.readBootstrap()]);
     // Nothing may stay of a cluster that is never created.
@@ -61,18 +72,26 @@ export function createArchiveOpening({ identity, layout, record, clock, log }: A
       const tail = createLogTail(layout.dataDir, recorded.last.index);
       const mark = { index: recorded.last.index, atMs: Date.parse(recorded.at) };
       if (await hasArchivedEntry(tail, recorded.last))
-        return { ...recorded, tail, clusterToken, needsBackupSinceMs: nowMs(), mark };
+        return { ...recorded, tail, clusterToken, coverage: getCoverageOfParts(recorded), mark };
     }
     if (isSameCluster && !stillLeads(progress, recorded)) return null;
     const id = `${archiveTime(nowMs())}-${identity.instanceId}`;
-    const position = { id, clusterId, last: { index, term }, bytes: 0, writes: recorded?.writes ?? 0 };
-    if (!(await record.beginArchive(recorded, { ...position, at: new Date(atMs).toISOString() }))) return null;
+    const position = {
+      id,
+      clusterId,
+      last: { index, term },
+      bytes: 0,
+      writes: recorded?.writes ?? 0,
+      at: new Date(atMs).toISOString(),
+      ...(isSameCluster && { gapSince: await readGapSince(recorded) }),
+    };
+    if (!(await record.beginArchive(recorded, position))) return null;
     if (recorded !== null) log('the archive begins again', { id, last: position.last, before: recorded }, 'warn');
     return {
       ...position,
       tail: createLogTail(layout.dataDir, index + 1),
       clusterToken,
-      needsBackupSinceMs: isSameCluster ? Date.parse(recorded.at) : nowMs(),
+      coverage: getCoverageOfParts(position),
       mark: { index, atMs },
     };
   };

@@ -1,15 +1,13 @@
 /** The committed entries that wait in the leader's agent for the archive's next part, and when that part is due. */
-import { isOfClients, type Mark } from '#model/formats/archive.ts';
+import { extendCoverage } from '#model/data/coverage.ts';
+import type { MarkBook } from '#model/data/markBook.ts';
+import { isOfClients } from '#model/formats/archive.ts';
 import type { LogRecord } from '#model/formats/wal.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
 import type { LeaderProgress, OpenedArchive } from './openArchive.ts';
 
 /** The archive that this leader writes, and the entries that it lacks. Times are epoch milliseconds. */
 export interface ArchiveInProgress extends OpenedArchive {
-  /** Whether this leader has read any entry. The first ones can be as old as the last archived mark. */
-  readonly hasReadEntries: boolean;
-  /** Commit indexes that etcd has reported, and that the log tail has not reached yet. */
-  readonly unreadCommits: readonly Mark[];
   /** The log tail has returned all entries that were committed before this time. */
   readonly readUntilMs: number;
   /** Committed entries that are read, but not archived yet. */
@@ -30,12 +28,10 @@ const othersWaitMs = 600_000;
 const fullPartBytes = 8 * 1024 * 1024;
 
 /** Returns the state of an archive that was just opened. */
-export function withNothingWaiting(opened: OpenedArchive, progress: LeaderProgress, nowMs: number): ArchiveInProgress {
+export function withNothingWaiting(opened: OpenedArchive, nowMs: number): ArchiveInProgress {
   return {
     ...opened,
-    hasReadEntries: false,
-    unreadCommits: [],
-    readUntilMs: progress.atMs,
+    readUntilMs: opened.mark.atMs,
     waiting: [],
     waitingSinceMs: 0,
     clientsWaitSinceMs: null,
@@ -48,28 +44,20 @@ export function withNothingWaiting(opened: OpenedArchive, progress: LeaderProgre
  * not answer, they stay in etcd's log instead of the agent's memory.
  * @throws LogGap if this member's log lacks the next entry
  */
-export async function readNewEntries(archive: ArchiveInProgress, progress: LeaderProgress): Promise<ArchiveInProgress> {
-  const { tail, waiting } = archive;
+export async function readNewEntries(
+  archive: ArchiveInProgress,
+  progress: LeaderProgress,
+  markBook: Pick<MarkBook, 'after'>,
+): Promise<ArchiveInProgress> {
+  const { tail, waiting, readUntilMs: writtenSinceMs } = archive;
   const { commit, atMs } = progress;
-  const lastKnownCommit = archive.unreadCommits.at(-1)?.index ?? tail.next - 1;
-  const commits =
-    commit > lastKnownCommit ? [...archive.unreadCommits, { index: commit, atMs }] : archive.unreadCommits;
-
-  const shouldRead = commits.length > 0 && countBytes(waiting) < fullPartBytes;
+  const shouldRead = tail.next <= commit && countBytes(waiting) < fullPartBytes;
   const entries = shouldRead ? await tail.read(commit) : [];
-  if (entries.length === 0) return { ...archive, unreadCommits: commits, readUntilMs: atMs };
-
-  const reachedCommits = commits.filter(({ index }) => index < tail.next);
-  const unreadCommits = commits.slice(reachedCommits.length);
-  const writtenSinceMs = archive.hasReadEntries
-    ? Math.min(commits[0]?.atMs ?? atMs, archive.readUntilMs)
-    : archive.mark.atMs;
   const clientWrites = entries.filter((entry) => isOfClients(entry, healthKeys)).length;
   return {
     ...archive,
-    hasReadEntries: true,
-    unreadCommits,
-    readUntilMs: unreadCommits.length > 0 ? archive.readUntilMs : atMs,
+    coverage: extendCoverage(archive.coverage, { entries, progress, markBook, healthKeys }),
+    readUntilMs: tail.next > commit ? atMs : archive.readUntilMs,
     waiting: [...waiting, ...entries],
     writes: archive.writes + clientWrites,
     waitingSinceMs: waiting.length === 0 ? writtenSinceMs : archive.waitingSinceMs,

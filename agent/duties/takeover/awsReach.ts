@@ -1,5 +1,6 @@
 /**
  * Knows which services this agent reaches. A service counts as unreachable from a failed call until a probe succeeds.
+ * S3 also counts as unreachable while a part of this agent is not stored, whatever the probe returns.
  * Without a failure no probe is sent: all clusters of an account share a few requests to Route 53 a second.
  */
 import { type DutyService, dutyServices, serviceTitles } from '#model/record/presence.ts';
@@ -18,14 +19,20 @@ export interface AwsReach {
 const probeEveryMs = 1_900;
 const reportedAfterMs = 60_000;
 
-export function createAwsReach({ aws, record, identity, reports, clock }: AgentBasics): AwsReach {
+export function createAwsReach(
+  { aws, record, identity, reports, clock }: AgentBasics,
+  hasUnstoredPart: () => boolean,
+): AwsReach {
   /** The number of failed calls that the last successful probe has settled. */
   const settledTroubles = new Map<DutyService, number>();
   const lastProbes = new Map<DutyService, { readonly atMs: number; readonly result: Promise<ProbeResult> }>();
   const unreachableSinceMs = new Map<DutyService, number>();
 
+  const hasFailedCall = (service: DutyService): boolean =>
+    aws.troubleCount(service) > (settledTroubles.get(service) ?? 0);
+  const lacksPart = (service: DutyService): boolean => service === 's3' && hasUnstoredPart();
   const unreachable = (): readonly DutyService[] =>
-    dutyServices.filter((service) => aws.troubleCount(service) > (settledTroubles.get(service) ?? 0));
+    dutyServices.filter((service) => hasFailedCall(service) || lacksPart(service));
 
   async function sendProbe(service: DutyService, zoneId: string): Promise<ProbeResult> {
     const result = await (service === 's3' ? probeS3(aws, identity.bucket) : probeRoute53(aws, zoneId));
@@ -68,10 +75,11 @@ export function createAwsReach({ aws, record, identity, reports, clock }: AgentB
 
   return {
     unreachable,
-    probeAll: () => probe(dutyServices),
+    probeAll: () => probe(dutyServices.filter((service) => !lacksPart(service))),
     async round() {
       try {
-        if (unreachable().length > 0) await probe(unreachable());
+        const failed = dutyServices.filter(hasFailedCall);
+        if (failed.length > 0) await probe(failed);
       } finally {
         report();
       }

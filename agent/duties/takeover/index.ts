@@ -1,9 +1,9 @@
 /** The rounds by which the leader's duties continue elsewhere if its agent fails. docs/internals/design.md has the reasons. */
 import type { AgentContext } from '../context.ts';
-import { createAwsReach } from './awsReach.ts';
+import { type AwsReach, createAwsReach } from './awsReach.ts';
 import { createIdleLeaderWatch } from './idleLeader.ts';
 import { createPresenceNoting, type PresenceSources } from './notePresence.ts';
-import { createSilentLeaderWatch } from './silentLeader.ts';
+import { createSilentLeaderWatch, type SilentLeaderSources } from './silentLeader.ts';
 
 export interface Takeover {
   probeAws(): Promise<void>;
@@ -15,10 +15,10 @@ export interface Takeover {
 /** @param onLeading is called when this member has taken the leadership */
 export function createTakeover(
   context: AgentContext,
-  sources: Omit<PresenceSources, 'unreachable'>,
+  sources: Omit<PresenceSources & SilentLeaderSources, keyof AwsReach>,
   onLeading: () => void,
 ): Takeover {
-  const reach = createAwsReach(context);
+  const reach = createAwsReach(context, sources.hasUnstoredPart);
   const watchSilentLeader = createSilentLeaderWatch(context, { ...sources, ...reach });
   return {
     probeAws: reach.round,

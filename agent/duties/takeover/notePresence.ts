@@ -3,10 +3,13 @@ import type { Sample } from '#model/data/markBook.ts';
 import { type PresenceRecord, presenceEveryMs } from '#model/record/presence.ts';
 import { freeBytes } from '../../host/files.ts';
 import { logChanges } from '../../host/log.ts';
+import type { Archiving } from '../archive/archiving.ts';
 import type { AgentContext } from '../context.ts';
 import type { AwsReach } from './awsReach.ts';
 
-export interface PresenceSources extends Pick<AwsReach, 'unreachable'> {
+export interface PresenceSources
+  extends Pick<AwsReach, 'unreachable'>,
+    Pick<Archiving, 'hasUnstoredPart' | 'coverage'> {
   /** What this member has reported within the last seconds; null if it does not answer. */
   readonly ownSample: () => Sample | null;
   readonly isOnlyMember: () => boolean;
@@ -32,12 +35,20 @@ export function createPresenceNoting(context: AgentContext, sources: PresenceSou
     const sample = sources.ownSample();
     const leads = sample !== null && sample.leaderId === sample.memberId;
     const unreachable = sources.unreachable();
-    const news = `${leads} ${unreachable}`;
+    const hasUnstoredPart = sources.hasUnstoredPart();
+    const news = `${leads} ${unreachable} ${hasUnstoredPart}`;
     const atMs = clock.monotonicMs();
     if (noted?.news === news && atMs - noted.atMs < paceMs(leads) - toleranceMs) return;
     const progress = sample && { clusterId: sample.clusterId, term: sample.term, commit: sample.commit, leads };
+    const coverage = leads ? sources.coverage() : null;
     try {
-      await record.writePresence({ ...(progress && { progress }), unreachable, ...measureFreeSpace(context) });
+      await record.writePresence({
+        ...(progress && { progress }),
+        unreachable,
+        hasUnstoredPart,
+        ...(coverage && { coverage }),
+        ...measureFreeSpace(context),
+      });
       noted = { news, atMs };
       logChange(null, 'presence noted');
     } catch (error) {

@@ -1,23 +1,28 @@
 /**
  * Watches the notes of the leader's agent, and takes over the leadership within seconds if that agent hangs, has ended,
- * or alone does not reach AWS. Only the leader's agent archives writes, updates DNS, removes dead members, frees space
- * and keeps the users. model/rules/takeover.ts decides.
+ * stores no parts, or alone does not reach AWS. Only the leader's agent archives writes, updates DNS, removes dead
+ * members, frees space and keeps the users. model/rules/takeover.ts decides.
  */
+import { isCurrent } from '#model/data/coverage.ts';
 import type { Sample } from '#model/data/markBook.ts';
-import { type PresenceRecord, presenceEveryMs } from '#model/record/presence.ts';
+import { type DutyService, type PresenceRecord, presenceEveryMs } from '#model/record/presence.ts';
 import type { LeadershipRecord } from '#model/record/record.ts';
 import {
   countTakeoversInRow,
   isSilenceExcused,
+  listTakeoverCauses,
   reachesMore,
   secondChoiceDelayMs,
   whyTakeOver,
 } from '#model/rules/takeover.ts';
+import type { Archiving } from '../archive/archiving.ts';
 import type { AgentContext } from '../context.ts';
 import type { AwsReach } from './awsReach.ts';
 import { findPossibleTakeover, takeOver } from './takeOver.ts';
 
-export interface SilentLeaderSources extends Pick<AwsReach, 'probeAll' | 'unreachable'> {
+export interface SilentLeaderSources
+  extends Pick<AwsReach, 'probeAll' | 'unreachable'>,
+    Pick<Archiving, 'coverage' | 'adoptCoverage'> {
   /** What this member has reported within the last seconds; null if it does not answer. */
   readonly ownSample: () => Sample | null;
 }
@@ -54,11 +59,15 @@ export function createSilentLeaderWatch(context: AgentContext, sources: SilentLe
   let current: Watch | null = null;
   /** The leader that etcd has last refused to move here. Another member then gets its chance. */
   let refusedBy: string | null = null;
+  /** The takeovers of this agent for the archive, since the archive was last current. */
+  let futileTakeovers = 0;
 
   const hasReachedRecord = (watch: Watch): boolean => aws.troubleCount('dynamodb') === watch.troubleCount;
   const isUnbroken = (watch: Watch): boolean => !watch.hasGap && hasReachedRecord(watch);
   const isReadDue = ({ leadership, readAtMs }: Watch): boolean =>
     leadership !== undefined || readAtMs === null || nowMs() - readAtMs >= calmReadEveryMs;
+  const listCauses = ({ presence }: Watch): readonly DutyService[] =>
+    presence === null ? [] : listTakeoverCauses(presence, futileTakeovers);
 
   async function beginWatch(leaderId: string): Promise<Watch | null> {
     const known = current?.leaderId === leaderId ? current.leaderName : undefined;
@@ -79,17 +88,19 @@ export function createSilentLeaderWatch(context: AgentContext, sources: SilentLe
 
   /** Reads the note, and returns what is wrong with the leader's agent; null if it keeps its duties for now. */
   async function readReason(watch: Watch): Promise<string | null> {
-    const reached = watch.presence?.unreachable.length ? await sources.probeAll() : [];
+    const reached = listCauses(watch).length > 0 ? await sources.probeAll() : [];
     const presence = await record.readPresence(watch.leaderName);
     watch.hasGap ||= watch.readAtMs !== null && nowMs() - watch.readAtMs > longestGapMs;
     watch.readAtMs = nowMs();
     if (presence === null || (presence.at !== watch.presence?.at && presence.progress?.leads))
       watch.heardAtMs = nowMs();
     watch.presence = presence;
-    const isBetterOff = presence !== null && reachesMore(reached, presence);
+    if (presence?.coverage) sources.adoptCoverage(presence.coverage);
+    const causes = listCauses(watch);
+    const isBetterOff = presence !== null && reachesMore(reached, presence, causes);
     watch.reachesMoreSinceMs = isBetterOff ? (watch.reachesMoreSinceMs ?? nowMs()) : null;
     const silentForMs = nowMs() - watch.heardAtMs;
-    if (presence === null || (silentForMs < doubtedAfterMs && presence.unreachable.length === 0)) {
+    if (presence === null || (silentForMs < doubtedAfterMs && causes.length === 0)) {
       watch.leadership = undefined;
       return null;
     }
@@ -116,10 +127,12 @@ export function createSilentLeaderWatch(context: AgentContext, sources: SilentLe
     const why = `the agent of ${watch.leaderName} ${reason}`;
     const leads = await takeOver(possible, { why, leadership: watch.leadership ?? null }, context);
     refusedBy = leads ? null : watch.leaderId;
+    if (leads && listCauses(watch).includes('s3')) futileTakeovers++;
     return leads;
   }
 
   return async () => {
+    if (isCurrent(sources.coverage(), clock.preciseMs())) futileTakeovers = 0;
     const { leaderId = null, memberId } = sources.ownSample() ?? {};
     if (leaderId === null || leaderId === memberId) {
       current = null;

@@ -6,6 +6,7 @@
 import { freemem, totalmem } from 'node:os';
 import { clientPort } from '#model/dns/addresses.ts';
 import {
+  archiveValues,
   type ClusterMetric,
   clientMetric,
   clientRecords,
@@ -120,9 +121,9 @@ export function createMetrics(context: AgentContext): Metrics {
     member,
     archiveBehindMs,
     restoreTestedAt,
-  }: Description): Promise<Values<ClusterMetric> | null> {
+  }: Description): Promise<Values<ClusterMetric>> {
     const { state } = await readClusterView();
-    if (state === null || member === null) return null;
+    if (state === null || member === null) return archiveValues(archiveBehindMs);
     const [alarms, bootstrap, testFailed, lock] = await Promise.all([
       allAlarms(identity.address, etcd.version ?? state.version),
       record.readBootstrap().catch(() => null),

@@ -38,6 +38,11 @@ export interface ArchiveRecord {
   readonly quietUntil?: string;
   /** The leader's revision at that time, with which a replay is compared. Absent before etcd 3.4. */
   readonly quietRevision?: number;
+  /**
+   * ISO 8601. Until this archive has a backup, the writes since then cannot be restored. Absent if no gap precedes it, and
+   * with agents of earlier releases.
+   */
+  readonly gapSince?: string;
   /** Absent before the first comparison of the members' data. */
   readonly checkpoint?: Checkpoint;
 }
@@ -128,6 +133,11 @@ export function logPartKey(clusterToken: string, part: Omit<LogPartKey, 'key'>):
 
 /** The ids of archives begin with their time, so that they can be compared. */
 export const archiveTime = (atMs: number) => new Date(atMs).toISOString().replace(/[-:]|\.\d+/g, '');
+
+/** Returns when an archive began, in epoch milliseconds. */
+export function parseArchiveTime(id: string): number {
+  return Date.parse(id.replace(/^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ).*/, '$1-$2-$3:$4:$5'));
+}
 
 export function logPrefix(clusterToken: string, archive: string): string {
   return `log/${clusterToken}/${archive}/`;

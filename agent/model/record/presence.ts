@@ -6,6 +6,18 @@ export type DutyService = (typeof dutyServices)[number];
 
 export const serviceTitles: Readonly<Record<DutyService, string>> = { s3: 'S3', route53: 'Route 53' };
 
+/** How far the newest restorable state reaches. data/coverage.ts has its rules. */
+export interface Coverage {
+  /** etcd's id, lower-case hex. */
+  readonly clusterId: string;
+  /** All writes of clients up to this raft index can be restored. */
+  readonly index: number;
+  /** So can all that were acknowledged before this time: epoch milliseconds. */
+  readonly untilMs: number;
+  /** What follows the index: a write that cannot be restored, entries that can be such writes, or nothing until then. */
+  readonly next: 'write' | 'unread' | 'nothing';
+}
+
 /** Item `presence#INSTANCE`. Agents of earlier releases write none, and leave an existing one unchanged. */
 export interface PresenceRecord {
   readonly cluster: string;
@@ -20,8 +32,12 @@ export interface PresenceRecord {
     readonly commit: number;
     readonly leads: boolean;
   };
-  /** The services that have failed for this agent, and have not answered it since. */
+  /** The services that have failed for this agent, and have not answered it since. S3 also for an unstored part. */
   readonly unreachable: readonly DutyService[];
+  /** Whether a part of the log that this agent uploads hangs or is rejected. Absent with agents of earlier releases. */
+  readonly hasUnstoredPart?: boolean;
+  /** How far the archive reaches. Only in the note of the leader's agent, and only if it knows. */
+  readonly coverage?: Coverage;
   /** Of its data volume. Absent if that has a fault. */
   readonly freeBytes?: number;
 }

@@ -96,7 +96,7 @@ export const clusterMetrics = {
   DnsNotOurs: 'Count',
   /** 1 if the DNS records could not be read or changed. */
   DnsUnknown: 'Count',
-  /** Age of the oldest write that is not in the archive. */
+  /** Age of the oldest acknowledged write that the newest restorable state lacks. */
   ArchiveBehind: 'Seconds',
   /** Age of the newest state that a restore test has restored. Before the first test, the age of the cluster. */
   RestoreUntestedFor: 'Seconds',
@@ -195,7 +195,7 @@ export interface ClusterMetricFacts {
   readonly dns: 'inSync' | 'changed' | 'unknown' | 'notOurs' | null;
   /** Members with differing data; null before the first comparison. */
   readonly differing: number | null;
-  /** null: this agent does not archive. */
+  /** null if it is unknown. */
   readonly archiveBehindMs: number | null;
   /**
    * Time of the newest state that a restore test has restored, or else of the cluster's creation, ISO 8601; null if
@@ -235,13 +235,18 @@ export function clusterValues(facts: ClusterMetricFacts): Values<ClusterMetric> 
     ...((differing !== null || corrupt) && { DifferingMembers: Math.max(differing ?? 0, corrupt ?? 0) }),
     ...(versions.length > 0 && { VersionSkew: new Set(versions).size - 1 }),
     ...(dns !== null && { DnsNotOurs: Number(dns === 'notOurs'), DnsUnknown: Number(dns === 'unknown') }),
-    ...(facts.archiveBehindMs !== null && { ArchiveBehind: Math.round(facts.archiveBehindMs / 1000) }),
+    ...archiveValues(facts.archiveBehindMs),
     ...(facts.testedAt !== null && {
       RestoreUntestedFor: Math.round((facts.nowMs - Date.parse(facts.testedAt)) / 1000),
     }),
     ...(facts.testFailed !== undefined && { RestoreTestFailed: Number(facts.testFailed) }),
     ...lockValues(facts),
   };
+}
+
+/** An unknown lag has no value, so that the alarm keeps its state. */
+export function archiveValues(behindMs: number | null): Values<ClusterMetric> {
+  return behindMs === null ? {} : { ArchiveBehind: Math.round(behindMs / 1000) };
 }
 
 /** Counts a member once, even with two findings. */

@@ -1,8 +1,8 @@
 /**
  * Decides when a follower takes the leadership from a member whose agent does not run the leader's duties: that agent
- * is silent, or alone cannot reach a service. duties/takeover/idleLeader.ts adds the agent that runs but does no duties,
- * after `idleAllowedMs`. All durations are those of the follower's own clock, during which it has reached DynamoDB without
- * a failure. Pure.
+ * is silent, does not store its parts of the log, or alone cannot reach Route 53. duties/takeover/idleLeader.ts adds the
+ * agent that runs but does no duties, after `idleAllowedMs`. All durations are those of the follower's own clock, during
+ * which it has reached DynamoDB without a failure. Pure.
  */
 import type { AgentReleaseRecord } from '../record/agentRelease.ts';
 import { type DutyService, dutyServices, type PresenceRecord, serviceTitles } from '../record/presence.ts';
@@ -23,6 +23,11 @@ const updateAllowedMs = 30_000;
 export const idleAllowedMs = 180_000;
 /** Lets the preferred successors go first. Their agents may have failed too. */
 export const secondChoiceDelayMs = 2_000;
+/**
+ * For each agent. It ends the takeovers if the fault moves with the leadership. Other faults end them sooner, because an
+ * agent with an unstored part takes none (duties/archive/partUploads.ts).
+ */
+const mostFutileTakeovers = 2;
 
 export interface LeaderAgentFacts {
   /** The last note of the leader's agent. */
@@ -48,12 +53,29 @@ export function whyTakeOver(facts: LeaderAgentFacts): string | null {
 }
 
 /**
+ * Returns the services whose lack in the leader's agent is a cause for a takeover. S3 is one only while a write waits for
+ * a part that is not stored: a failed backup or probe says nothing about the parts.
+ * @param futileTakeovers how often this agent has taken over for the archive since the archive was last current
+ */
+export function listTakeoverCauses(presence: PresenceRecord, futileTakeovers: number): readonly DutyService[] {
+  // An agent of an earlier release notes only that it lacks S3.
+  const { unreachable, hasUnstoredPart = true, coverage } = presence;
+  const isArchiveCause = hasUnstoredPart && coverage?.next !== 'nothing' && futileTakeovers < mostFutileTakeovers;
+  return unreachable.filter((service) => service !== 's3' || isArchiveCause);
+}
+
+/**
  * Returns whether this agent reaches all that the leader's agent does, and more. An outage for all therefore moves nothing.
  * @param reached the services that have just answered this agent
+ * @param causes as `listTakeoverCauses`
  */
-export function reachesMore(reached: readonly DutyService[], { unreachable }: PresenceRecord): boolean {
+export function reachesMore(
+  reached: readonly DutyService[],
+  { unreachable }: PresenceRecord,
+  causes: readonly DutyService[],
+): boolean {
   const hasAllOfLeader = dutyServices.every((service) => unreachable.includes(service) || reached.includes(service));
-  return hasAllOfLeader && unreachable.some((service) => reached.includes(service));
+  return hasAllOfLeader && causes.some((service) => reached.includes(service));
 }
 
 export interface SilenceFacts extends Pick<LeaderAgentFacts, 'presence' | 'silentForMs'> {

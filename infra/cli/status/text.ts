@@ -150,9 +150,12 @@ function archiveText(instances: readonly InstanceFacts[]): string {
   const agents = instances.flatMap(({ agent }) => agent ?? []);
   const backup = agents.flatMap(({ lastBackupAt }) => lastBackupAt ?? []).sort();
   const last = `last backup ${backup.at(-1) ?? 'not known'}`;
-  const leader = agents.find(({ archiveBehindMs }) => archiveBehindMs != null);
+  // A member that was replaced as the leader may not know that yet, and sees no new writes.
+  const [leader] = agents
+    .filter(({ archiveBehindMs }) => archiveBehindMs != null)
+    .sort((one, other) => (other.archiveBehindMs ?? 0) - (one.archiveBehindMs ?? 0));
   const seesLeader = agents.length === 0 || agents.some(({ member }) => member?.leaderId != null);
-  if (leader === undefined) return seesLeader ? last : `not written: no agent sees a leader, ${last}`;
+  if (leader === undefined) return `${seesLeader ? 'lag not known' : 'not written: no agent sees a leader'}, ${last}`;
   const tested = leader.restoreTestedAt == null ? '' : `, restore tested up to ${leader.restoreTestedAt}`;
   return `${archiveState(leader.archiveBehindMs ?? 0)}, ${last}${tested}`;
 }

@@ -89,6 +89,7 @@ export function runningDuties(more: object = {}) {
     readSettings: noted('readSettings', none),
     readRotation: noted('readRotation', none),
     readArchive: noted('readArchive', none),
+    readBackup: async () => null,
     noteDuties: noted('noteDuties'),
     readLeadership: async () => null,
     readPresence: noted('readPresence', none),

@@ -112,13 +112,14 @@ test.each<[string, (duties: Duties) => unknown, number]>([
   await until(2);
   happen(duties);
   await until(35);
-  expect(duties.times('readArchive')).toEqual(Array.from({ length: last - 1 }, (_, index) => index + 2));
+  expect([...new Set(duties.times('readArchive'))]).toEqual(Array.from({ length: last - 1 }, (_, index) => index + 2));
   expect(duties.times('duty failed')).toEqual([]);
 });
 
-test('the agent shows the delay of a failing archive, and problems of the certificates', async () => {
+test('the agent shows the lag of the archive, and problems of the certificates', async () => {
   const { state, options, headings } = runningDuties();
-  options.record.readArchive = () => Promise.reject(new Error('throttled'));
+  const archive = { clusterId: 'c', gapSince: new Date(options.clock.awsMs() + 2_000).toISOString() };
+  Object.assign(options.record, { readArchive: async () => archive });
   options.transport.problems = () => [{ heading: 'not renewed' }];
   await until(5);
   expect([state().archiveBehindMs, headings()]).toEqual([3_000, ['not renewed']]);

@@ -43,13 +43,13 @@ test('health checks alone are stored ten minutes after the first one, and nothin
   expect([ranges(), state()]).toEqual([['3-5'], [0]]);
 });
 
-test('committed entries that are not in the log yet count as missing since etcd reported them', async () => {
+test('committed entries that are not in the log yet count as missing since the last sample without them', async () => {
   const { after, parts, state } = leader();
   await after(0);
   await after(1_000, [probe]);
   await after(1_000, [], { commit: 5 });
   await after(500, [], { commit: 5 });
-  expect(state()).toEqual([500]);
+  expect(state()).toEqual([1_500]);
   await after(500, [probe], { commit: 5 });
   await after(1_000, [put()]);
   expect(parts[0]?.marks.map(({ index, atMs }) => `${index} ${atMs}`)).toEqual(['2 100000', '3 101000', '5 102000']);
@@ -71,7 +71,8 @@ test.each([
   renameSync(fileAt(0), fileAt(firstIndex));
   world.backedUp = false;
   await after(0);
-  expect(world.archive).toEqual({ ...old, id: '19700101T000140Z-i-1', bytes: 0, at: iso(100_000) });
+  const gapSince = behindMs > 0 ? old.at : undefined;
+  expect(world.archive).toEqual({ ...old, id: '19700101T000140Z-i-1', bytes: 0, at: iso(100_000), gapSince });
   await after(59_999 - behindMs);
   expect(state()).toEqual([59_999]);
   await after(1);
@@ -82,7 +83,7 @@ test('a log that cannot be read is reported after a minute, and does not end the
   const { after, state, world, fileAt, archiver } = leader(old);
   mkdirSync(fileAt(1));
   await after(0);
-  await after(60_000);
+  await after(60_000, [put()]);
   expect([world.archive, state()]).toEqual([old, [60_000, expect.stringContaining('EISDIR')]]);
   await archiver.round(null);
   expect(state()).toEqual([null]);
@@ -217,7 +218,7 @@ test('8 MiB are stored at once, and no more is read while they wait', async () =
   // An entry has 16 bytes beside its value.
   await after(1, [put(8 * 1024 ** 2 - 16)]);
   await after(5_000, [put()]);
-  expect(ranges()).toEqual(['3-3']);
+  expect(ranges()).toEqual(['3-3', '4-4']);
 });
 
 test.each([

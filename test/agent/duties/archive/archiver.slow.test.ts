@@ -12,7 +12,6 @@ import { parseEntryPlace } from '#model/formats/wal.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { createEtcdClient, readEtcdVersion } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { readProgress } from '../../../../agent/clients/etcd/etcdProgress.ts';
-import { createArchiver } from '../../../../agent/duties/archive/archiver.ts';
 import { write } from '../../../../infra/local/rehearse/kv.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';
 import { newest, started } from '../../../etcdVersions.ts';
@@ -21,6 +20,7 @@ import { ownAddress } from '../../../loopback.ts';
 import { type EtcdServer, startEtcd } from '../../etcdServer.ts';
 import { contextWith } from '../context.ts';
 import { archiveWrites } from './archiveWrites.ts';
+import { backupOf, measuredArchiver } from './measuredArchiver.ts';
 
 const version = newest;
 let server: EtcdServer;
@@ -52,10 +52,11 @@ function newLeader({ address, dataDir }: Pick<EtcdServer, 'address' | 'dataDir'>
   const marks = createMarkBook();
   const context = contextWith({
     identity: { cluster: 'orders', instanceId: 'i-1' },
-    layout: { dataDir },
+    layout: { dataDir, state: newFolder() },
     record: {
       readBootstrap: async () => ({ clusterToken: 'token', createdAt: '2026-01-01T00:00:00Z' }),
       readArchive: async () => archive,
+      readBackup: async () => backupOf(hasBackup || archive?.id === 'old' ? archive : null),
       readSettings: async () => ({ archiveLockDays: lockDays }),
       ...archiveWrites({
         get archive() {
@@ -73,11 +74,6 @@ function newLeader({ address, dataDir }: Pick<EtcdServer, 'address' | 'dataDir'>
       bucket.set(key, chunks);
       return { bytes: chunks.length, sha256: '' };
     },
-    backups: {
-      get archive() {
-        return hasBackup ? (archive?.id ?? null) : null;
-      },
-    },
     clock: { preciseMs: () => nowMs },
     reports: {
       set(_, found) {
@@ -86,7 +82,7 @@ function newLeader({ address, dataDir }: Pick<EtcdServer, 'address' | 'dataDir'>
       all: () => problems,
     },
   });
-  const archiver = createArchiver(context, marks, () => agreed);
+  const archiver = measuredArchiver(context, marks, () => agreed);
   return {
     behindMs: archiver.behindMs,
     stepDown: () => archiver.round(null),

@@ -14,13 +14,13 @@ import {
 } from '#model/formats/archive.ts';
 import { field } from '#model/formats/protobuf.ts';
 import { createLogWriter } from '#model/formats/walFile.ts';
-import { createArchiver } from '../../../../agent/duties/archive/archiver.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import { newFolder } from '../../../folders.ts';
 import { partly } from '../../../partly.ts';
 import { message } from '../../../protobuf.ts';
 import { contextWith } from '../context.ts';
 import { archiveWrites } from './archiveWrites.ts';
+import { backupOf, measuredArchiver } from './measuredArchiver.ts';
 
 export const put = (bytes = 1) => field(4, Buffer.alloc(bytes, 'x'));
 export const probe = field(5, message([Buffer.from('etcd-appliance/health/i-1')]));
@@ -36,6 +36,7 @@ export function leader(archive: object | null = null) {
   const writes = archiveWrites(world);
   const record = {
     readArchive: jest.fn(async () => world.archive),
+    readBackup: jest.fn(async () => backupOf((world.backedUp ? world.archive : archive) as ArchiveRecord | null)),
     advanceArchive: jest.fn(writes.advanceArchive),
     beginArchive: jest.fn(writes.beginArchive),
     readBootstrap: jest.fn(async (): Promise<object | null> => ({ clusterToken: 'token', createdAt: iso(0) })),
@@ -46,28 +47,34 @@ export function leader(archive: object | null = null) {
     return {};
   });
   const agreedData = jest.fn((): Partial<AgreedData> | null => null);
-  const [log, marks] = [jest.fn(), createMarkBook()];
+  const log = jest.fn();
+  let marks = createMarkBook();
   const context = contextWith({
     identity: { cluster: 'orders', instanceId: 'i-1' },
-    layout: { dataDir },
+    layout: { dataDir, state: newFolder() },
     record,
     upload,
     reports,
-    backups: {
-      get archive() {
-        return world.backedUp ? (world.archive?.id ?? null) : null;
-      },
-    },
-    clock: { preciseMs: () => world.nowMs },
+    clock: { preciseMs: () => world.nowMs, monotonicMs: () => world.nowMs },
     log,
   });
-  const archiver = createArchiver(context, marks, partly(agreedData));
+  let archiver = measuredArchiver(context, marks, partly(agreedData));
   function append(content: Buffer): void {
     appendFileSync(fileAt(0), writer.add({ kind: 2, data: message([0, 3, ++world.commit, content]) }));
   }
   mkdirSync(join(dataDir, 'member/wal'), { recursive: true });
   appendFileSync(fileAt(0), writer.begin);
   [probe, probe].forEach(append);
+  /** Commits entries, lets time pass, and returns what etcd reports then. */
+  function pass(ms: number, entries: Buffer[] = [], more = {}) {
+    entries.forEach(append);
+    world.nowMs += ms;
+    const progress = { memberId: 'a', clusterId: 'c1', term: 3, version: '3.5.36', revision: world.commit * 10 };
+    const sample = { ...progress, leaderId: 'a', commit: world.commit, atMs: world.nowMs, tookMs: 0, ...more };
+    // A follower confirms the leader.
+    for (const memberId of ['a', 'b']) marks.note({ ...sample, memberId });
+    return sample;
+  }
   return {
     world,
     parts,
@@ -75,19 +82,16 @@ export function leader(archive: object | null = null) {
     upload,
     agreedData,
     archiver,
+    restartAgent() {
+      marks = createMarkBook();
+      archiver = measuredArchiver(context, marks, partly(agreedData));
+    },
     fileAt,
     log,
     ranges: () => parts.map(({ key }) => `${parsePartKey(key)?.first}-${parsePartKey(key)?.last}`),
     state: () => [archiver.behindMs(), ...reports.all().map(({ heading, text }) => `${heading}: ${text}`)],
+    pass,
     /** Commits entries, and runs a round this time after the one before. */
-    after(ms: number, entries: Buffer[] = [], more = {}) {
-      entries.forEach(append);
-      world.nowMs += ms;
-      const progress = { memberId: 'a', clusterId: 'c1', term: 3, version: '3.5.36', revision: world.commit * 10 };
-      const sample = { ...progress, leaderId: 'a', commit: world.commit, atMs: world.nowMs, tookMs: 0, ...more };
-      // A follower confirms the leader.
-      for (const memberId of ['a', 'b']) marks.note({ ...sample, memberId });
-      return archiver.round(sample);
-    },
+    after: (...step: Parameters<typeof pass>) => archiver.round(pass(...step)),
   };
 }

@@ -116,6 +116,12 @@ test('the agent creates a missing log stream', async () => {
   expect(called.map(({ target }) => target)).toEqual(['PutLogEvents', 'CreateLogStream', 'PutLogEvents']);
 });
 
+test("the leader publishes the archive's lag also without a view of the cluster", async () => {
+  description = { ...description, member: { isLeader: true }, archiveBehindMs: 90_000 } as Description;
+  await start({ record: { readSettings: async () => null }, readClusterView: async () => ({ state: null }) }).publish();
+  expect(last().ArchiveBehind).toBe(90);
+});
+
 test('the log gets the record even if CloudWatch rejects it', async () => {
   answers = [new AwsCallError('AccessDeniedException', 'no')];
   await expect(start().publish()).rejects.toThrow('AccessDeniedException: no');

@@ -44,7 +44,7 @@ test.each<[string, DutyService[], DutyService[], boolean]>([
   ['Route 53 is down for all, and the leader also lacks S3', ['s3'], ['s3', 'route53'], true],
   ['the leader lacks nothing', ['s3', 'route53'], [], false],
 ])('whether a follower reaches more if %s', (_, reached, lacking, expected) => {
-  expect(reachesMore(reached, noteOf(lacking))).toBe(expected);
+  expect(reachesMore(reached, noteOf(lacking), lacking)).toBe(expected);
 });
 
 describe('the silence of the leader’s agent', () => {

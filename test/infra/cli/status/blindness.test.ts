@@ -51,3 +51,10 @@ test('a leader that its agent cannot see is not archived, and the quorum is not 
 
 test('a follower that its agent cannot see does not affect the archive', () =>
   expect(statusWith({}, blind, {}).headings).not.toContain('archive-late'));
+
+test.each([
+  ['no agent knows its lag', [null, null, null], /Archive +lag not known/],
+  ['only a former leader sees no lag', [0, 43_000, null], /Archive +43 s behind/],
+])('the archive is not up to date if %s', (_, lagsMs, line) => {
+  expect(statusWith(...lagsMs.map((archiveBehindMs) => ({ archiveBehindMs }))).text).toMatch(line);
+});
