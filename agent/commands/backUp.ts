@@ -6,21 +6,24 @@ import { Fault } from '#model/reports/faults.ts';
 import { nameMember } from '#model/rules/knownMembers.ts';
 import {
   type BackupAccess,
+  buildCopyKey,
+  copyTimeoutMs,
   makeArchivedBackup,
-  makeBackup,
-  readClusterToken,
   uploadArchive,
+  uploadCopy,
 } from '../duties/archive/makeBackup.ts';
 import { compareData } from '../duties/upkeep/compareData.ts';
 import type { ClusterState } from '../duties/view/clusterView.ts';
 import { archiveMember } from '../host/dataArchive.ts';
-import { type BackedUp, type BackUpInput, bucketKeys } from '../protocol.ts';
+import { LogDamage } from '../host/logDamage.ts';
+import type { BackedUp, BackUpInput } from '../protocol.ts';
 import type { CommandContext } from './commandContext.ts';
 import { poll } from './poll.ts';
 
 /**
  * Backs up this member for the cluster. Fails if members hold different data: the backup could contain the wrong data,
- * and an upgrade must not begin.
+ * and an upgrade must not begin. It also fails if this member's log is damaged, with which etcd would not restart.
+ * Another member then makes a backup.
  * @throws Fault `BackupFailed`
  */
 export async function backUp(input: BackUpInput, context: CommandContext): Promise<BackedUp> {
@@ -44,7 +47,11 @@ function listDiffering(result: DataVerdict): readonly string[] {
 async function makeAndRecordBackup(context: CommandContext, timeoutMs: number): Promise<BackupFile> {
   const { record, clock, log } = context;
   const known = await record.readBackup();
-  const last = await makeArchivedBackup(context, timeoutMs, clock.awsMs);
+  const last = await makeArchivedBackup(context, timeoutMs, clock.preciseMs).catch(async (error: Error) => {
+    if (!(error instanceof LogDamage)) throw error;
+    await record.requestBackup(clock.preciseMs());
+    throw new Error(`${error.message}. Replace the instance (docs/runbook.md#log-damaged)`);
+  });
   if ((known?.busyUntilMs ?? 0) > clock.awsMs()) return last;
   // A recovery finds the backup in the bucket, so the operation can continue without the record.
   await record
@@ -64,12 +71,9 @@ export function awaitClusterState(
   return poll(untilKnown, read, (why) => new Fault('BackupFailed', `${failure}: ${why}`));
 }
 
-const replacedTimeoutMs = 3_600_000;
-
 /** Uploads the data of this member before the member is replaced. Throws Fault `BackupFailed`. */
 export async function uploadReplaced(context: BackupAccess): Promise<void> {
-  const backup = async () => makeBackup(context, await buildBackupKey('replaced', context), replacedTimeoutMs);
-  await awaitBackup(context, backup());
+  await awaitBackup(context, uploadCopy(context, 'replaced'));
 }
 
 /** @throws Fault `BackupFailed` */
@@ -87,7 +91,7 @@ async function awaitBackup({ identity }: BackupAccess, backup: Promise<BackupFil
 export async function storeStopped(context: BackupAccess & Pick<CommandContext, 'supervisor'>): Promise<string> {
   let key = '';
   await context.supervisor.swap(async () => {
-    ({ key } = await backUpStopped({ operation: 'left', timeoutMs: replacedTimeoutMs }, context));
+    ({ key } = await backUpStopped({ operation: 'left', timeoutMs: copyTimeoutMs }, context));
     return null;
   });
   return key;
@@ -104,16 +108,11 @@ export async function backUpStopped({ operation, timeoutMs }: BackUpInput, conte
     const content = archiveMember(layout.dataDir);
     return {
       member,
-      ...(await uploadArchive(content, await buildBackupKey(operation, context), {}, timeoutMs, context)),
+      ...(await uploadArchive(content, await buildCopyKey(operation, context), {}, timeoutMs, context)),
     };
   } catch (error) {
     throw new Fault('BackupFailed', `the data of ${member} was not copied: ${(error as Error).message}`, {
       cause: error,
     });
   }
-}
-
-async function buildBackupKey(operation: string, access: BackupAccess): Promise<string> {
-  const clusterToken = await readClusterToken(access);
-  return bucketKeys.backup({ clusterToken, atMs: access.clock.awsMs(), operation, member: access.identity.instanceId });
 }

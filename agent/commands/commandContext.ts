@@ -48,6 +48,7 @@ export interface CommandContext
     | 'readPresence'
     | 'readSettings'
     | 'replaceBackup'
+    | 'requestBackup'
     | 'writeCopy'
   >;
   readonly describe: () => Promise<Description>;

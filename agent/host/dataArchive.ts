@@ -2,16 +2,19 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import { createTarPacker } from 'modern-tar';
 import { parseLogName } from '#model/formats/wal.ts';
+import type { LogCoverage } from '#model/formats/walChecks.ts';
 import { unpackVerified } from './checksums.ts';
-import { snapshotFiles } from './etcdFiles.ts';
+import { parseSnapshotName, snapshotFiles } from './etcdFiles.ts';
 import { listLogFiles } from './etcdLog.ts';
 import { listFolder } from './files.ts';
 import { compressStream } from './gzip.ts';
 import type { Layout } from './layout.ts';
+import { LogDamage } from './logDamage.ts';
 import { findNeededFiles, type NeededFiles } from './neededLog.ts';
+import { createVerifiedLog, findDamageIn, readVerifiedSnapshot } from './verifiedLog.ts';
 
 /** etcd's v3 database, as a stream. */
 export type Database = Omit<TarFile, 'name'>;
@@ -19,20 +22,32 @@ export type Database = Omit<TarFile, 'name'>;
 /** Bytes of the database after which new files of the log are opened. */
 const openLogEvery = 1024 ** 2;
 
-/** `needed`: only the raft snapshot from which a restore starts, and the files of the log from its entry on. */
+/**
+ * `needed`: only the raft snapshot from which a restore starts, and the files of the log from its entry on, all verified.
+ * `whole`: all files as they are, also damaged ones.
+ */
 export type LogExtent = 'whole' | 'needed';
 
 /**
  * Archives the data of a member: its raft snapshots, database and log. etcd may be running if the database is a
  * snapshot that it sends. The archive can be unpacked as a data directory.
  * @param snapshot of the database; absent: the archive gets the database on the disk, if there is one
+ * @param appliedIndex an entry that a verified log must have
+ * @throws LogDamage before the archive is complete, if the extent is `needed`
  */
 export function archiveMember(
   dataDir: string,
   snapshot?: () => Promise<Database>,
   extent: LogExtent = 'whole',
+  appliedIndex = 0,
 ): AsyncGenerator<Buffer> {
-  return compressStream(packTar(readMemberFiles(dataDir, snapshot, extent)));
+  return compressStream(packTar(readMemberFiles(dataDir, snapshot, extent, appliedIndex)));
+}
+
+/** Verifies the files that a backup would have, without reading the database. Returns their damage, if any. */
+export function findLogDamage(dataDir: string): Promise<LogDamage | null> {
+  const noDatabase = async () => ({ bytes: 0, content: Readable.from([]) });
+  return findDamageIn(packTar(readMemberFiles(dataDir, noDatabase, 'needed', 0)));
 }
 
 /**
@@ -49,6 +64,7 @@ async function* readMemberFiles(
   dataDir: string,
   snapshot: (() => Promise<Database>) | undefined,
   extent: LogExtent,
+  appliedIndex: number,
 ): AsyncGenerator<TarFile> {
   const snapFolder = join(dataDir, 'member', 'snap');
   const logFolder = join(dataDir, 'member', 'wal');
@@ -65,9 +81,10 @@ async function* readMemberFiles(
     const newestAtBeginning = [...log.keys()].at(-1) ?? '';
     for (const path of snapshotFiles(dataDir)) await addOpened(raftSnapshots, path);
     if (extent === 'needed') needed = await findNeededFiles(raftSnapshots, log);
+    const foundSnapshots = [...raftSnapshots.keys()];
     await closeExcept(raftSnapshots, (name) => needed?.snapshots.includes(name) ?? true);
     await closeExcept(log, isNeededLog);
-    for (const [name, file] of raftSnapshots) yield await toTarFile(file, `member/snap/${name}`);
+    yield* needed === null ? readUnverified(raftSnapshots, 'snap') : readVerifiedSnapshots(raftSnapshots);
 
     const sent = await snapshot?.();
     if (sent !== undefined)
@@ -77,12 +94,57 @@ async function* readMemberFiles(
         yield* readFileIfThere(join(snapFolder, name), `member/snap/${name}`);
 
     await openLog();
-    const unbrokenFrom = needed?.firstLogFile ?? newestAtBeginning;
+    const unbrokenFrom = needed?.firstLogFile || newestAtBeginning;
     requireSequence([...log.keys()].filter((name) => name >= unbrokenFrom));
-    for (const [name, file] of log) yield await toTarFile(file, `member/wal/${name}`);
+    if (needed === null) return yield* readUnverified(log, 'wal');
+    const coverage = yield* readVerifiedLog(log, appliedIndex);
+    const newSnapshots = snapshotFiles(dataDir).filter((path) => !foundSnapshots.includes(basename(path)));
+    requireBeginning(coverage, needed.snapshots, newSnapshots);
   } finally {
     for (const file of [...raftSnapshots.values(), ...log.values()]) await file.close();
   }
+}
+
+async function* readUnverified(
+  files: ReadonlyMap<string, FileHandle>,
+  folder: 'snap' | 'wal',
+): AsyncGenerator<TarFile> {
+  for (const [name, file] of files) yield await toTarFile(file, `member/${folder}/${name}`);
+}
+
+async function* readVerifiedSnapshots(files: ReadonlyMap<string, FileHandle>): AsyncGenerator<TarFile> {
+  for (const [name, file] of files)
+    yield { name: `member/snap/${name}`, bytes: (await file.stat()).size, content: readVerifiedSnapshot(file, name) };
+}
+
+/** Yields the files, and returns which entries they have. */
+async function* readVerifiedLog(
+  files: ReadonlyMap<string, FileHandle>,
+  appliedIndex: number,
+): AsyncGenerator<TarFile, LogCoverage> {
+  const log = createVerifiedLog(appliedIndex);
+  const newest = [...files.keys()].at(-1);
+  if (newest === undefined && appliedIndex > 0) throw new LogDamage('member/wal has no files');
+  for (const [name, file] of files) {
+    const { size: bytes } = await file.stat();
+    yield { name: `member/wal/${name}`, bytes, content: log.readFile(file, name, bytes, name === newest) };
+  }
+  return log.coverage;
+}
+
+/**
+ * A restore needs every entry since the first one, or since a raft snapshot.
+ * @param packed the intact snapshots in the archive
+ * @param later the snapshots that etcd has written during the backup. One from the leader leaves a gap in the log
+ */
+function requireBeginning(coverage: LogCoverage, packed: readonly string[], later: readonly string[]): void {
+  const { unbrokenAfter } = coverage;
+  const selectContinued = (names: readonly string[]) =>
+    names.map(parseSnapshotName).filter(({ index }) => index >= unbrokenAfter);
+  if (unbrokenAfter <= 0 || selectContinued(packed).some((snapshot) => coverage.hasCommitted(snapshot))) return;
+  if (selectContinued([...packed, ...later]).length > 0)
+    throw new Error('the log continues a raft snapshot that was not complete when the backup began');
+  throw new LogDamage(`neither member/wal nor an intact raft snapshot has the entry ${unbrokenAfter}`);
 }
 
 /** Yields the database, and opens new files of the log meanwhile: under load, etcd begins and deletes some. */

@@ -1,5 +1,5 @@
 /** Reads the entries that a running etcd appends to its write-ahead log. */
-import { open } from 'node:fs/promises';
+import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
   findRecordBefore,
@@ -8,10 +8,11 @@ import {
   parseEntryPlace,
   parseHardState,
   parseLogName,
-  parseRecordAt,
   recordKinds,
 } from '#model/formats/wal.ts';
+import { parseCheckedRecord } from '#model/formats/walChecks.ts';
 import { listLogFiles } from './etcdLog.ts';
+import { examineStop, type LogPosition, toLogDamage } from './logDamage.ts';
 
 /** The next entry is no longer in the log, or never was: the leader sent a snapshot instead. */
 export class LogGap extends Error {
@@ -31,7 +32,7 @@ export interface LogTail {
    * Returns entries from `next` up to this index in order, as far as they are in the log: at least one of them, and
    * about `readBytes` at most.
    * @param commit index of an entry that is committed: later ones can still be replaced
-   * @throws LogGap if the log does not have the next entry
+   * @throws LogGap if the log does not have the next entry; LogDamage if the newest file is damaged before it
    */
   read(commit: number): Promise<readonly LogRecord[]>;
 }
@@ -49,21 +50,34 @@ export function createLogTail(dataDir: string, first: number): LogTail {
   let next = first;
   /** Entries from `next` on. */
   let entries: LogRecord[] = [];
-  let file: { readonly name: string; readonly at: number; readonly checksum: number } | null = null;
+  let file: LogPosition | null = null;
+  /** Whether the last read has stopped at something else than zeros or the end of the file. */
+  let isAtBrokenRecord = false;
 
   /** Highest commit index in the part of the log that was read: what follows cannot replace an entry up to it. */
   let settled = 0;
 
   const isFull = () => settled >= next && entries.reduce((sum, { data }) => sum + data.length, 0) >= readBytes;
 
+  function openFile(name: string): Promise<FileHandle> {
+    return open(join(folder, name)).catch((error: NodeJS.ErrnoException) => {
+      // etcd deletes old files.
+      throw error.code === 'ENOENT' ? new LogGap(next + entries.length) : error;
+    });
+  }
+
+  /** Returns whether the reader has stopped at damage. That reads the rest of the file, so it needs a suspicion. */
+  async function isDamagedAt(position: LogPosition, commit: number): Promise<boolean> {
+    if (!isAtBrokenRecord && next + entries.length > commit) return false;
+    const handle = await openFile(position.name);
+    return (await examineStop(handle, position).finally(() => handle.close())) === 'damaged';
+  }
+
   /** Reads what was appended to the current file. Returns whether there was something. */
   async function readFile(): Promise<boolean> {
     if (file === null) return false;
     const { name, at: begin } = file;
-    const handle = await open(join(folder, name)).catch((error: NodeJS.ErrnoException) => {
-      // etcd deletes old files.
-      throw error.code === 'ENOENT' ? new LogGap(next + entries.length) : error;
-    });
+    const handle = await openFile(name);
     try {
       // The file is filled with zeros, and most rounds find a few entries before them.
       for (let bytes = chunkBytes / 16; ; ) {
@@ -91,13 +105,14 @@ export function createLogTail(dataDir: string, first: number): LogTail {
     // A new leader begins in the middle of a file.
     const before = entries.length === 0 ? findRecordBefore(bytes, next) : null;
     let { end: at, checksum } = before ?? { end: 0, checksum: file.checksum };
-    let record = parseRecordAt(bytes, at, checksum);
-    for (; record !== null && 'kind' in record; record = parseRecordAt(bytes, at, checksum)) {
+    let record = parseCheckedRecord(bytes, at, checksum);
+    for (; record !== null && 'kind' in record; record = parseCheckedRecord(bytes, at, checksum)) {
       if (record.kind === recordKinds.entry) append(record);
       if (record.kind === recordKinds.hardState) settled = Math.max(settled, parseHardState(record).commit);
       ({ end: at, checksum } = record);
     }
     file = { ...file, at: file.at + at, checksum };
+    isAtBrokenRecord = record !== null;
     // A chunk can end within a record, or within its length.
     const end = record?.end ?? at + lengthBytes;
     return end > bytes.length ? end - at : 0;
@@ -118,25 +133,32 @@ export function createLogTail(dataDir: string, first: number): LogTail {
     return name;
   }
 
+  /** Reads the new records. Returns the index up to which the entries that were read are committed. */
+  async function readUpTo(commit: number): Promise<number> {
+    file ??= { name: firstFile(), at: 0, checksum: 0 };
+    while (!isFull()) {
+      // Listed first: etcd appends to a file until it begins the next one.
+      const name: string = file.name;
+      const following: string | undefined = listLogFiles(folder).find((one) => one > name);
+      if (await readFile()) continue;
+      if (await isDamagedAt(file, commit)) {
+        // The records behind the damage may have replaced the entries that are not settled.
+        entries = entries.slice(0, Math.max(0, settled - next + 1));
+        if (entries.length > 0) return commit;
+        if (following === undefined) throw toLogDamage(file);
+      }
+      if (following === undefined) return commit;
+      file = { name: following, at: 0, checksum: 0 };
+    }
+    return Math.min(commit, settled);
+  }
+
   return {
     get next() {
       return next;
     },
     async read(commit) {
-      file ??= { name: firstFile(), at: 0, checksum: 0 };
-      let last = commit;
-      for (;;) {
-        if (isFull()) {
-          last = Math.min(commit, settled);
-          break;
-        }
-        // Listed first: etcd appends to a file until it begins the next one.
-        const name: string = file.name;
-        const following: string | undefined = listLogFiles(folder).find((one) => one > name);
-        if (await readFile()) continue;
-        if (following === undefined) break;
-        file = { name: following, at: 0, checksum: 0 };
-      }
+      const last = await readUpTo(commit);
       const count = Math.max(0, Math.min(entries.length, last - next + 1));
       const committed = entries.slice(0, count);
       entries = entries.slice(count);

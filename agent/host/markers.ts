@@ -47,6 +47,8 @@ export function markersOnRoot(folder: string) {
     /** Names of the voters when the member was last healthy. */
     voters: json<readonly string[]>(folder, 'voters.json'),
     replaced: json<Replaced>(folder, 'replaced.json'),
+    /** A backup has found the member's log damaged. The id is null if etcd did not report it. */
+    damagedLog: json<{ readonly memberId: string | null; readonly reason: string }>(folder, 'damaged-log.json'),
     /** The restart with which a member that is cut off has shed its clients; null once it has caught up. */
     shedding: json<Shedding | null>(folder, 'shedding.json'),
     /** Exists once an agent has stopped etcd to remove its member. Empty. */

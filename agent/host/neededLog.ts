@@ -5,8 +5,6 @@
  * (wal.go, cut), so any file can be the first.
  */
 import type { FileHandle } from 'node:fs/promises';
-import { crc32c } from '#model/formats/crc32c.ts';
-import { parseSnapshotHeader } from '#model/formats/raftSnapshot.ts';
 import {
   type EntryPlace,
   parseHardState,
@@ -16,6 +14,8 @@ import {
   skimRecords,
 } from '#model/formats/wal.ts';
 import { parseSnapshotName } from './etcdFiles.ts';
+import { chunkBytes } from './logDamage.ts';
+import { findDamageIn, readVerifiedSnapshot } from './verifiedLog.ts';
 
 /** Open files by name, oldest first. */
 type OpenFiles = ReadonlyMap<string, FileHandle>;
@@ -23,23 +23,20 @@ type OpenFiles = ReadonlyMap<string, FileHandle>;
 export interface NeededFiles {
   /** The newest usable snapshot, and newer intact ones, which etcd may record before the backup ends. */
   readonly snapshots: readonly string[];
-  /** A restore needs this file and all later ones. */
+  /** A restore needs this file and all later ones. Empty: all files. */
   readonly firstLogFile: string;
 }
 
-/** Read at a time. The agent's other duties run between two reads. */
-const chunkBytes = 256 * 1024;
-
-/** Returns the names of the files that a restore needs; null if no snapshot is usable, so that it needs all. */
-export async function findNeededFiles(snapshots: OpenFiles, log: OpenFiles): Promise<NeededFiles | null> {
+/** Returns the names of the files that a restore needs. Without a usable snapshot, it needs the whole log. */
+export async function findNeededFiles(snapshots: OpenFiles, log: OpenFiles): Promise<NeededFiles> {
   const intact: string[] = [];
   for (const [name, file] of [...snapshots].toReversed()) {
-    if (!(await isSnapshotIntact(file))) continue;
+    if ((await findDamageIn(readVerifiedSnapshot(file, name))) !== null) continue;
     intact.push(name);
     const firstLogFile = await findFirstLogFile(log, parseSnapshotName(name));
     if (firstLogFile !== null) return { snapshots: intact, firstLogFile };
   }
-  return null;
+  return { snapshots: intact, firstLogFile: '' };
 }
 
 /**
@@ -68,28 +65,13 @@ async function findFirstLogFile(log: OpenFiles, snapshot: EntryPlace): Promise<s
 
 async function* skimFile(file: FileHandle): AsyncGenerator<SkimmedRecords> {
   const chunk = Buffer.allocUnsafe(chunkBytes);
-  for (let position = 0; ; ) {
+  const { size } = await file.stat();
+  // A damaged length can lead anywhere.
+  for (let position = 0; position < size; ) {
     const { bytesRead } = await file.read(chunk, 0, chunkBytes, position);
     const skimmed = skimRecords(chunk.subarray(0, bytesRead));
     if (skimmed.bytes === 0) return;
     yield skimmed;
     position += skimmed.bytes;
-  }
-}
-
-/** Returns whether the file of a raft snapshot has its checksum. It holds the v2 store, so it can be large. */
-async function isSnapshotIntact(file: FileHandle): Promise<boolean> {
-  const chunk = Buffer.allocUnsafe(chunkBytes);
-  const readAt = async (position: number) =>
-    chunk.subarray(0, (await file.read(chunk, 0, chunkBytes, position)).bytesRead);
-  const header = parseSnapshotHeader(await readAt(0));
-  if (header === null) return false;
-
-  let checksum = 0;
-  for (let position = header.bytes; ; ) {
-    const data = await readAt(position);
-    if (data.length === 0) return position > header.bytes && checksum === header.checksum;
-    checksum = crc32c(checksum, data);
-    position += data.length;
   }
 }

@@ -1,8 +1,10 @@
 /** Backs up the cluster once a day, and before the members of a deleted cluster stop. */
 import {
+  type BackupNeed,
   type BackupRecord,
   decideLastBackupStep,
   isBackupDue,
+  isBackupNeeded,
   isBackupUrgent,
   listBackupProblems,
   listFailedTestProblems,
@@ -12,10 +14,12 @@ import { stepTimeoutMs } from '#model/versions/upgradeStep.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import type { Upload } from '../../host/bucket.ts';
 import { dataSize } from '../../host/etcdFiles.ts';
+import { LogDamage } from '../../host/logDamage.ts';
 import type { AgentBasics } from '../basics.ts';
 import type { Observation } from '../view/observe.ts';
 import { readPauseReason } from '../view/operationLock.ts';
-import { makeArchivedBackup } from './makeBackup.ts';
+import { createDamageWatch } from './damagedLog.ts';
+import { makeArchivedBackup, uploadCopy } from './makeBackup.ts';
 import { paceBackup } from './paceBackup.ts';
 
 export interface Backups {
@@ -67,6 +71,9 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
   let isRunning = false;
   /** Whether the cluster is being deleted, so that its members wait for a backup. */
   let isLeaving = false;
+  /** Since when the cluster needs the backup after the one of `lastAt`; null if it needs none now. */
+  let neededSinceMs: number | null = null;
+  const watchDamage = createDamageWatch(parts);
 
   /** Returns whether this member's data is known to differ from the majority. Such data never becomes a backup. */
   async function differsFromMajority(): Promise<boolean> {
@@ -97,6 +104,7 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
       record.readSettings(),
       observe(),
     ]);
+    if (lastAt !== (recorded?.last?.at ?? null)) neededSinceMs = null;
     lastAt = recorded?.last?.at ?? null;
     archiveOfLast = recorded?.last?.archive ?? null;
     const { member, status } = observation;
@@ -105,31 +113,57 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
     const createdAtMs = bootstrap?.createdAt === undefined ? null : Date.parse(bootstrap.createdAt);
     const facts = { record: recorded, nowMs: nowMs(), createdAtMs };
     await reportOnBackups(member?.isLeader === true, facts);
-    const isDue = (differs: boolean) =>
-      isBackupDue({
-        ...facts,
-        archive,
-        requestedAt: request?.at,
-        clusterVersion: status.clusterVersion,
-        copyRegion: settings?.copyRegion ?? 'none',
-        member: {
-          // A full database needs a backup more than others.
-          healthy: answersReads(status) && !status.alarms.includes('CORRUPT'),
-          isLeader: member?.isLeader === true,
-          isLearner: status.learner,
-          differs,
-        },
-        voters: member?.members.filter(({ id, isLearner }) => !isLearner && !foreign.includes(id)).length ?? 0,
-      });
-    // Whether this member's data differs is read only if a backup is due otherwise.
-    if (!isDue(false) || nowMs() < retryAtMs) return;
-    // After a split no member is known to be right, and the last backup may be.
-    if (!isDue((await differsFromMajority()) || (await record.readData())?.split !== undefined)) return;
-    const isUrgent = isBackupUrgent(recorded?.last, archive, request?.at);
-    if (!isUrgent && (await readPauseReason('backUp', record)) !== null) return;
+    const need = {
+      ...facts,
+      archive,
+      requestedAt: request?.at,
+      clusterVersion: status.clusterVersion,
+      copyRegion: settings?.copyRegion ?? 'none',
+    };
+    await backUpIfDue(need, observation, foreign);
+  }
+
+  /** Returns for how long the cluster has needed a backup; null if it needs none, or that waits for an operation. */
+  async function measureNeed(need: BackupNeed): Promise<number | null> {
+    const isUrgent = isBackupUrgent(need.record?.last, need.archive, need.requestedAt);
+    const isNeeded = isBackupNeeded(need) && (isUrgent || (await readPauseReason('backUp', record)) === null);
+    neededSinceMs = isNeeded ? (neededSinceMs ?? need.nowMs) : null;
+    return neededSinceMs === null ? null : need.nowMs - neededSinceMs;
+  }
+
+  async function backUpIfDue(
+    need: BackupNeed,
+    { member, status }: Observation,
+    foreign: readonly string[],
+  ): Promise<void> {
+    const memberId = member?.id ?? null;
+    const hasDamagedLog = await watchDamage(memberId);
+    const neededForMs = await measureNeed(need);
+    if (neededForMs === null || nowMs() < retryAtMs) return;
+    const own = {
+      // A full database needs a backup more than others.
+      healthy: answersReads(status) && !status.alarms.includes('CORRUPT'),
+      isLeader: member?.isLeader === true,
+      isLearner: status.learner,
+      // After a split no member is known to be right, and the last backup may be.
+      differs: (await differsFromMajority()) || (await record.readData())?.split !== undefined,
+      hasDamagedLog,
+    };
+    const voters = member?.members.filter(({ id, isLearner }) => !isLearner && !foreign.includes(id)).length ?? 0;
+    if (!isBackupDue({ ...need, neededForMs, member: own, voters })) return;
     // An archive without a backup cannot be restored, and a full database is defragmented only after the backup.
-    const isPaced = archive !== null && archiveOfLast === archive.id && !status.alarms.includes('NOSPACE');
-    await backUp(recorded, { extraMs: overtimeMs, isPaced });
+    const isPaced = archiveOfLast === need.archive?.id && !status.alarms.includes('NOSPACE');
+    await backUp(need.record, { extraMs: overtimeMs, isPaced }).catch(async (error: Error) => {
+      if (error instanceof LogDamage && (await watchDamage(memberId)) && voters === 1) await copyDamaged();
+      throw error;
+    });
+  }
+
+  /** Saves the data of a member for which no other can make a backup. Its database does not depend on its log. */
+  async function copyDamaged(): Promise<void> {
+    const { key } = await uploadCopy(parts, 'damaged');
+    const what = `the data of ${identity.instanceId} is copied to ${key}`;
+    await record.audit({ what, why: 'its log is damaged, and no other member has made a backup' }).catch(() => {});
   }
 
   /**
@@ -180,19 +214,21 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
 
   /** @returns whether this member may leave */
   async function takeLastBackupStep(sinceMs: number): Promise<boolean> {
-    const [recorded, { status }] = await Promise.all([record.readBackup(), observe()]);
+    const [recorded, { member: own, status }] = await Promise.all([record.readBackup(), observe()]);
     const isCurrent = answersReads(status);
     const member = {
       isCurrent,
       isLearner: status.learner,
       differs: await differsFromMajority(),
+      hasDamagedLog: await watchDamage(own?.id ?? null),
       revision: await connectToRunningEtcd(identity.address, callTimeoutMs).then(
         ({ client }) => client.revision(),
         () => undefined,
       ),
     };
     const step = decideLastBackupStep({ record: recorded, nowMs: nowMs(), sinceMs, member });
-    return step === 'leave' || (step === 'make' && (await backUp(recorded)));
+    if (step === 'copy') await copyDamaged();
+    return step === 'make' ? backUp(recorded) : step !== 'wait';
   }
 
   return {

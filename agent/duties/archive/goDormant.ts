@@ -5,9 +5,10 @@
 
 import { isSuperseded, mostLostWrites, type StoredData } from '#model/record/dormant.ts';
 import { reachesFurther } from '#model/rules/recovery.ts';
+import type { Uploaded } from '../../clients/aws/awsUploads.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import { hashStream } from '../../host/checksums.ts';
-import { archiveMember } from '../../host/dataArchive.ts';
+import { archiveMember, findLogDamage } from '../../host/dataArchive.ts';
 import { readLogState } from '../../host/etcdLog.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import { bucketKeys } from '../../protocol.ts';
@@ -117,9 +118,26 @@ async function readRaftPosition({ identity }: Parts): Promise<RaftPosition> {
   }
 }
 
+/**
+ * Uploads only what the next start needs if that is intact, so that damage in an older file cannot prevent it. Otherwise
+ * it uploads all files as they are: this may be the only copy of the data.
+ */
+async function uploadLastCopy(parts: Parts, key: string, etcdVersion: string): Promise<Uploaded> {
+  const { identity, layout, record, uploadData, log } = parts;
+  const failure = await findLogDamage(layout.dataDir).catch((error: Error) => error);
+  const content = archiveMember(layout.dataDir, undefined, failure === null ? 'needed' : 'whole');
+  const file = await uploadData(key, content, { 'etcd-version': etcdVersion }, transferTimeoutMs);
+  if (failure !== null) {
+    log('stored log not verified', { key, reason: failure.message }, 'error');
+    const what = `the log of ${identity.instanceId} in ${key} may be damaged. If the cluster does not start with it, start RecoverCluster`;
+    await record.audit({ what, why: failure.message }).catch(() => {});
+  }
+  return file;
+}
+
 /** Uploads the data, and downloads it again: S3 verifies the checksum, but not that an instance may read the object. */
 async function uploadAndVerifyData(parts: Parts, position: RaftPosition): Promise<StoredData> {
-  const { identity, layout, disk, record, supervisor, uploadData, download, clock } = parts;
+  const { identity, disk, record, supervisor, download, clock } = parts;
   const member = disk.member();
   const etcdVersion = supervisor.version ?? member?.version;
   if (etcdVersion === undefined) throw new Error('the etcd release that wrote the data is unknown');
@@ -127,7 +145,7 @@ async function uploadAndVerifyData(parts: Parts, position: RaftPosition): Promis
   // The object that the record names is not overwritten before the record names the new one.
   const keys = bucketKeys.dormant(clusterToken);
   const key = before?.data.key === keys[0] ? keys[1] : keys[0];
-  const file = await uploadData(key, archiveMember(layout.dataDir), { 'etcd-version': etcdVersion }, transferTimeoutMs);
+  const file = await uploadLastCopy(parts, key, etcdVersion);
   const stored = await download(key, transferTimeoutMs);
   if (stored === null) throw new Error(`${key} cannot be read from the bucket after it was uploaded`);
   const sha256 = await hashStream(stored);

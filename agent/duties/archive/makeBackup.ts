@@ -14,12 +14,16 @@ import type { Upload } from '../../host/bucket.ts';
 import type { Clock } from '../../host/clock.ts';
 import { archiveMember, type Database, type LogExtent } from '../../host/dataArchive.ts';
 import { freeBytes } from '../../host/files.ts';
+import { LogDamage } from '../../host/logDamage.ts';
 import { spooling } from '../../host/spool.ts';
 import { bucketKeys } from '../../protocol.ts';
 import type { AgentBasics } from '../basics.ts';
+import type { AgentContext } from '../context.ts';
+import { noteLogDamage } from './damagedLog.ts';
 
 /** What a backup needs. Both the duties and the commands have it. */
-export interface BackupAccess extends Pick<AgentBasics, 'identity' | 'layout' | 'uploadData' | 'clock' | 'log'> {
+export interface BackupAccess
+  extends Pick<AgentContext, 'identity' | 'layout' | 'uploadData' | 'observe' | 'clock' | 'log'> {
   readonly record: Pick<ClusterRecord, 'readBootstrap' | 'readArchive' | 'readSettings'>;
 }
 
@@ -47,6 +51,7 @@ const dayMs = 86_400_000;
 /**
  * Adds a backup to the archive, from which the archived log continues. It exists once its description is stored.
  * @param nowMs epoch milliseconds, for the times of the backup
+ * @throws LogDamage, which is then noted for the status
  */
 export async function makeArchivedBackup(
   access: BackupAccess,
@@ -70,7 +75,10 @@ export async function makeArchivedBackup(
     bucketKeys.archivedBackupData({ clusterToken, archive, atMs: startedMs, member }),
     timeoutMs,
     'needed',
-  );
+  ).catch(async (error: Error) => {
+    if (error instanceof LogDamage) await noteLogDamage(access, error);
+    throw error;
+  });
   const { client } = await connectToRunningEtcd(address, lastCallTimeoutMs);
   const upTo = await client.raftIndex();
   const about = {
@@ -160,9 +168,21 @@ export async function makeBackup(
     size = { databaseBytes: database.bytes };
     return database;
   }
-  const content = archiveMember(layout.dataDir, dataApi === 'v3' ? takeSnapshot : undefined, extent);
+  const content = archiveMember(layout.dataDir, dataApi === 'v3' ? takeSnapshot : undefined, extent, raftIndex);
   const stored = await uploadArchive(content, key, metadata, timeoutMs, access);
   return { ...stored, ...size, etcdVersion: server, clusterVersion: cluster, raftIndex, revision, v2Api };
+}
+
+export const copyTimeoutMs = 3_600_000;
+
+/** Uploads all data of this running member as it is, outside the archive. */
+export async function uploadCopy(access: BackupAccess, cause: 'replaced' | 'damaged'): Promise<BackupFile> {
+  return makeBackup(access, await buildCopyKey(cause, access), copyTimeoutMs);
+}
+
+export async function buildCopyKey(operation: string, access: BackupAccess): Promise<string> {
+  const clusterToken = await readClusterToken(access);
+  return bucketKeys.backup({ clusterToken, atMs: access.clock.awsMs(), operation, member: access.identity.instanceId });
 }
 
 /** Returns the token that names the cluster's folders in the bucket. */

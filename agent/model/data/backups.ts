@@ -14,7 +14,7 @@ export interface BackupRecord {
   readonly busyUntilMs: number;
 }
 
-/** Item `backup-request` of the cluster record, written for an operator and after a failed restore test. */
+/** Item `backup-request` of the cluster record, written for an operator, and when the last backup may not be right. */
 export interface BackupRequestRecord {
   readonly cluster: string;
   readonly item: 'backup-request';
@@ -92,6 +92,8 @@ const mostLogBytes = 256 * 1024 ** 2;
 const overdueMs = 48 * hourMs;
 /** The leader begins to archive its log within seconds, unless this cluster did not start it. */
 const archiveAwaitedMs = 60_000;
+/** A backup slows its member down, so the leader leaves it to the followers for three of their rounds. */
+const leftToFollowersMs = 30_000;
 
 export interface BackupFacts {
   readonly record: BackupRecord | null;
@@ -105,7 +107,10 @@ export interface BackupFacts {
     readonly isLearner: boolean;
     /** Whether its data differs from that of the other members. */
     readonly differs: boolean;
+    readonly hasDamagedLog: boolean;
   };
+  /** For how long this member has seen that the cluster needs a backup. */
+  readonly neededForMs: number;
   /** Number of voters that this cluster started. */
   readonly voters: number;
   /** null: no log of this cluster was archived yet. */
@@ -118,14 +123,23 @@ export interface BackupFacts {
   readonly requestedAt?: string | undefined;
 }
 
-/**
- * Returns whether this member makes a backup now: once a day, on request, if the archive needs another backup, and if
- * the archive has a new `copyRegion`. A healthy follower makes it; the leader only if it is the only member.
- */
+/** Returns whether this member makes a backup now. A healthy follower makes it, and the leader if no follower does. */
 export function isBackupDue(facts: BackupFacts): boolean {
-  const { record, nowMs, createdAtMs, member, voters, copyRegion } = facts;
-  if (!member.healthy || member.isLearner || member.differs || (member.isLeader && voters > 1)) return false;
-  if (createdAtMs === null || (record?.busyUntilMs ?? 0) > nowMs) return false;
+  const { record, nowMs, member, voters, neededForMs } = facts;
+  if (!member.healthy || member.isLearner || member.differs || member.hasDamagedLog) return false;
+  if (member.isLeader && voters > 1 && neededForMs < leftToFollowersMs) return false;
+  return (record?.busyUntilMs ?? 0) <= nowMs && isBackupNeeded(facts);
+}
+
+export type BackupNeed = Omit<BackupFacts, 'member' | 'voters' | 'neededForMs'>;
+
+/**
+ * Returns whether the cluster needs a backup: once a day, on request, if the archive needs another one, and if the
+ * archive has a new `copyRegion`.
+ */
+export function isBackupNeeded(facts: BackupNeed): boolean {
+  const { record, nowMs, createdAtMs, copyRegion } = facts;
+  if (createdAtMs === null) return false;
   // The log continues only backups that were made after its beginning.
   if (facts.archive === null && nowMs - createdAtMs < archiveAwaitedMs) return false;
   const last = record?.last;
@@ -139,7 +153,7 @@ function isRequested(last: LastBackup | undefined, requestedAt: string | undefin
 }
 
 /** Returns whether the archived log continues this backup, and is not longer than the data itself. */
-function isContinued(last: LastBackup, { archive, clusterVersion }: BackupFacts): boolean {
+function isContinued(last: LastBackup, { archive, clusterVersion }: BackupNeed): boolean {
   if (archive === null) return true;
   // A release may not be able to read the log of a later minor.
   const isSameMinor = clusterVersion === null || clusterVersion === last.clusterVersion;
@@ -168,7 +182,7 @@ export function isBackupUrgent(
 export interface LastBackupFacts extends Pick<BackupFacts, 'record' | 'nowMs'> {
   /** When this member noticed the deletion: epoch milliseconds by AWS's clock. */
   readonly sinceMs: number;
-  readonly member: Pick<BackupFacts['member'], 'isLearner' | 'differs'> & {
+  readonly member: Pick<BackupFacts['member'], 'isLearner' | 'differs' | 'hasDamagedLog'> & {
     /** Whether it answers reads and writes, so that it has all data. */
     readonly isCurrent: boolean;
     /** etcd's revision of its data; null for the v2 API; undefined if etcd does not answer. */
@@ -176,16 +190,18 @@ export interface LastBackupFacts extends Pick<BackupFacts, 'record' | 'nowMs'> {
   };
 }
 
+export type LastBackupStep = 'make' | 'copy' | 'wait' | 'leave';
+
 /** The members of a deleted cluster notice the deletion within this time of each other. */
 const noticedWithinMs = 15_000;
 
 /**
  * Returns what a member of a deleted cluster does before it leaves. All members wait for one backup, made by a member
  * that has all data. Without a quorum, no member knows whether it has all data. Each member then makes a backup if its
- * data is newer than that of the last one.
+ * data is newer than that of the last one. A member with a damaged log uploads a `copy` if no other makes the backup.
  */
-export function decideLastBackupStep({ record, nowMs, sinceMs, member }: LastBackupFacts): 'make' | 'wait' | 'leave' {
-  const { revision, isCurrent, isLearner, differs } = member;
+export function decideLastBackupStep({ record, nowMs, sinceMs, member }: LastBackupFacts): LastBackupStep {
+  const { revision, isCurrent, isLearner, differs, hasDamagedLog } = member;
   if (isLearner || differs) return 'leave';
   const last = record?.last;
   const lastMs = last === undefined ? Number.NEGATIVE_INFINITY : Date.parse(last.at);
@@ -194,9 +210,10 @@ export function decideLastBackupStep({ record, nowMs, sinceMs, member }: LastBac
   // A daily backup from just before the deletion can lack writes. Clients may also write after the last backup.
   if (isDone && (!isNewer || (isCurrent && lastMs >= sinceMs))) return 'leave';
   if ((record?.busyUntilMs ?? 0) > nowMs) return 'wait';
-  if (isCurrent) return 'make';
+  if (isCurrent && !hasDamagedLog) return 'make';
   if (nowMs - sinceMs < noticedWithinMs) return 'wait';
-  return isNewer ? 'make' : 'leave';
+  if (!isCurrent && !isNewer) return 'leave';
+  return hasDamagedLog ? 'copy' : 'make';
 }
 
 /** Age of the newest restored state at which the alarm `RestoreUntested` starts. */

@@ -117,6 +117,26 @@ function exact(bytes: Buffer): bigint {
   return BigInt.asUintN(64, value);
 }
 
+/**
+ * Returns the number after a tag of one byte, which is the value or the length of that field, and the byte after it.
+ * Unlike `fieldsOf`, it needs only the beginning of a message.
+ * @returns null if another field is there, or the number has no end
+ */
+export function peekField(
+  beginning: Buffer,
+  at: number,
+  number: number,
+  kind: 'integer' | 'bytes',
+): { readonly value: number; readonly end: number } | null {
+  if (beginning[at] !== ((number << 3) | (kind === 'bytes' ? 2 : 0))) return null;
+  try {
+    const value = Number(readVarint(beginning, at + 1));
+    return { value, end: afterVarint };
+  } catch {
+    return null;
+  }
+}
+
 export function numberIn(fields: RawFields, number: number): number {
   return Number(fields[number] ?? 0);
 }

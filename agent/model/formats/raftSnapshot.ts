@@ -1,6 +1,6 @@
 /** The file of a raft snapshot, `member/snap/TERM-INDEX.snap`, and its record in the write-ahead log. Pure. */
 import { crc32c } from './crc32c.ts';
-import { bytesIn, decode, fieldsOf, messageOf, numberIn } from './protobuf.ts';
+import { bytesIn, decode, fieldsOf, messageOf, numberIn, peekField } from './protobuf.ts';
 import type { Configuration } from './soleMember.ts';
 import { type EntryPlace, ofSnapshotRecord } from './wal.ts';
 
@@ -26,23 +26,23 @@ export function hasRightChecksum(file: Buffer): boolean {
   return crc32c(0, bytesIn(fields, ofFile.data)) === numberIn(fields, ofFile.checksum);
 }
 
-/** The checksum and the length of the data are each a tag and a number of at most ten bytes. */
-const longestHeaderBytes = 22;
+export interface SnapshotHeader {
+  /** Size of the header. The rest of the file is the data. */
+  readonly bytes: number;
+  readonly dataBytes: number;
+  /** Of the data. */
+  readonly checksum: number;
+}
 
 /**
- * Returns the checksum of a file and the number of bytes before the data that it covers, which is the rest of the file.
  * @param beginning the first bytes of the file
  * @returns null if the file does not begin like a snapshot
  */
-export function parseSnapshotHeader(beginning: Buffer): { readonly checksum: number; readonly bytes: number } | null {
-  const header = beginning.subarray(0, longestHeaderBytes);
-  // The last byte of a number is below 128.
-  const endOfField = (tagAt: number) => header.findIndex((byte, at) => at > tagAt && byte < 128) + 1;
-  const afterChecksum = endOfField(0);
-  const bytes = endOfField(afterChecksum);
-  const hasTags = header[0] === ofFile.checksum << 3 && header[afterChecksum] === ((ofFile.data << 3) | 2);
-  if (!hasTags || bytes === 0 || afterChecksum > longestHeaderBytes / 2) return null;
-  return { checksum: numberIn(fieldsOf(header.subarray(0, afterChecksum)), ofFile.checksum), bytes };
+export function parseSnapshotHeader(beginning: Buffer): SnapshotHeader | null {
+  const checksum = peekField(beginning, 0, ofFile.checksum, 'integer');
+  if (checksum === null) return null;
+  const data = peekField(beginning, checksum.end, ofFile.data, 'bytes');
+  return data && { bytes: data.end, dataBytes: data.value, checksum: checksum.value };
 }
 
 /** Returns the content of a snapshot file. It does not verify the checksum. */

@@ -142,13 +142,22 @@ export function skimRecords(part: Buffer): SkimmedRecords {
   }
   const readRecord = (position: number): LogRecord | null => {
     const record = parseRecordAt(part, position, null);
-    return record !== null && 'kind' in record ? record : null;
+    return record !== null && 'kind' in record && isMessage(record.data) ? record : null;
   };
   return {
     snapshots: snapshotsAt.flatMap((position) => readRecord(position) ?? []),
     lastHardState: hardStateAt === null ? null : readRecord(hardStateAt),
     bytes: at,
   };
+}
+
+function isMessage(data: Buffer): boolean {
+  try {
+    fieldsOf(data);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Number of records between two whose index is read. */

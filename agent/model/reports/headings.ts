@@ -45,6 +45,7 @@ export const headings = [
   'last-copy-not-stored',
   'load-balancer',
   'lock-held',
+  'log-damaged',
   'maintenance-pending',
   'member-crash-looping',
   'member-cut-off',

@@ -2,10 +2,11 @@ import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from '@jest/globals';
 import { type LogRecord, parseEntryPlace, recordKinds } from '#model/formats/wal.ts';
+import { LogDamage } from '../../../agent/host/logDamage.ts';
 import { createLogTail, LogGap, type LogTail } from '../../../agent/host/logTail.ts';
 import { newFolder } from '../../folders.ts';
 import { message } from '../../protobuf.ts';
-import { logFile } from '../logFile.ts';
+import { logFile, withWrongBit } from '../logFile.ts';
 import { openFilesIn } from './openFiles.ts';
 
 let dataDir: string;
@@ -66,6 +67,35 @@ test('entries that are not in the log are a gap', async () => {
   await expect(tail.read(9)).rejects.toEqual(new LogGap(6));
   rmSync(pathOf(5));
   await expect(behind.read(9)).rejects.toEqual(new LogGap(6));
+});
+
+test('whichever byte is wrong, only committed entries are returned, and the reader never stops silently', async () => {
+  const committed = [entry(1), entry(2, 2), entry(3, 2)];
+  const records = [entry(1), commit(1), entry(2, 1), entry(2, 2), commit(2), entry(3, 2)];
+  const file = logFile([...records, commit(3), entry(4, 2, 200)], true);
+  writeFileSync(pathOf(0), file);
+  for (let bit = 0; bit < 8 * logFile(records, true).length; bit += 8) {
+    writeFileSync(pathOf(0), withWrongBit(file, bit), { flag: 'r+' });
+    const tail = createLogTail(dataDir, 1);
+    const returned: LogRecord[] = [];
+    try {
+      for (let round = 0; round < 3 && tail.next <= 3; round++) returned.push(...(await tail.read(3)));
+      expect([bit, tail.next]).toEqual([bit, 4]);
+    } catch (error) {
+      if (!(error instanceof LogDamage)) throw error;
+    }
+    expect([bit, returned]).toEqual([bit, committed.slice(0, returned.length)]);
+  }
+});
+
+test('damage in an older file is a gap after the entries that are known to be committed', async () => {
+  const intact = [entry(1), commit(1), entry(2, 1)];
+  const at = logFile(intact, true).length;
+  writeFileSync(pathOf(0), logFile([...intact, entry(2, 2), commit(2)], true).fill(0, at, at + 16));
+  write(3, commit(2), entry(3, 2));
+  const tail = createLogTail(dataDir, 1);
+  expect(await read(tail, 3)).toEqual(['1.1']);
+  await expect(tail.read(3)).rejects.toEqual(new LogGap(2));
 });
 
 test('a file that cannot be opened is no gap', async () => {

@@ -12,7 +12,7 @@ async function begins(isLeader: boolean, foreign: readonly string[], split?: Rec
   let begun = false;
   const context = contextWith({
     identity: { instanceId: 'i-1', address: '127.0.0.1' },
-    layout: { dataDir: tmpdir() },
+    layout: { dataDir: tmpdir(), state: tmpdir() },
     record: {
       readBackup: async () => null,
       readBackupRequest: async () => null,

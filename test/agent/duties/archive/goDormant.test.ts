@@ -1,7 +1,9 @@
 /** The last member stores its data: only a verified copy that is not outdated gets into the record. */
 import { createHash } from 'node:crypto';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { gunzipSync } from 'node:zlib';
 import { expect, jest, test } from '@jest/globals';
 import { recordKinds } from '#model/formats/wal.ts';
 import { createDormancy } from '../../../../agent/duties/archive/goDormant.ts';
@@ -9,6 +11,7 @@ import type { AgentContext } from '../../../../agent/duties/context.ts';
 import { newFolder } from '../../../folders.ts';
 import type { Partly } from '../../../partly.ts';
 import { message } from '../../../protobuf.ts';
+import { entry } from '../../host/logRecords.ts';
 import { logFile } from '../../logFile.ts';
 import { contextWith } from '../context.ts';
 import { createTrace, inOrder } from '../trace.ts';
@@ -23,7 +26,7 @@ function member({ record, damaged, ...more }: Partly<AgentContext> & { readonly 
   const { done, call } = createTrace();
   const folder = newFolder();
   const metadata = { kind: recordKinds.metadata, data: message([0xa1, 0xc1]) };
-  const log = logFile([metadata, { kind: recordKinds.entry, data: message([0, 4, 7, null]) }], true);
+  const log = logFile([metadata, ...[1, 2, 3, 4, 5, 6, 7].map((index) => entry(4, index))], true);
   const file = `${folder}/member/wal/0000000000000000-0000000000000000.wal`;
   mkdirSync(damaged ? file : `${folder}/member/wal`, { recursive: true });
   if (!damaged) writeFileSync(file, log);
@@ -53,7 +56,7 @@ function member({ record, damaged, ...more }: Partly<AgentContext> & { readonly 
       ...more,
     }),
   );
-  return { ...dormancy, done, call, replaceDormant };
+  return { ...dormancy, done, call, replaceDormant, file };
 }
 
 test.each([
@@ -72,6 +75,22 @@ test('the stored data names its release, and is read back from the same key', as
   await member({ uploadData, download }).store(isLast, true);
   expect(uploadData).toHaveBeenCalledWith(key, expect.anything(), { 'etcd-version': '3.5.36' }, expect.any(Number));
   expect(download).toHaveBeenCalledWith(key, expect.any(Number));
+});
+
+test('the only copy of the data is stored with its damaged log, and the audit trail says so', async () => {
+  let stored = Buffer.alloc(0);
+  const audit = jest.fn(async () => {});
+  const { store, file } = member({
+    record: { audit },
+    async uploadData(_key, content) {
+      stored = gunzipSync(await buffer(content));
+      return { bytes: 4, sha256 };
+    },
+  });
+  const log = readFileSync(file).fill(0, 80, 120);
+  writeFileSync(file, log);
+  expect([await store(isLast, true), stored.includes(log)]).toEqual(['stored', true]);
+  expect(audit).toHaveBeenCalledWith(expect.objectContaining({ why: expect.stringContaining('is damaged') }));
 });
 
 test('etcd runs again if members are wanted after the upload', async () => {

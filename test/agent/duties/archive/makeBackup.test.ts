@@ -45,7 +45,7 @@ async function follower({ status = {}, member = {}, record = {}, differs = false
   const members = ['a', 'b', 'c'].map((id) => ({ id, isLearner: false }));
   const context = contextWith({
     identity: { instanceId: 'i-1', cluster: 'orders', address },
-    layout: { dataDir: newFolder() },
+    layout: { dataDir: newFolder(), state: newFolder() },
     uploadData: upload,
     record: {
       audit,
@@ -168,6 +168,27 @@ test.each([
   expect(backups).toMatchObject({ lastAt: ago(25), archive: 'log', restoreTestedAt });
   expect(context.reports.all().map(({ heading }) => heading)).toEqual(headings);
   expect(JSON.stringify(context.reports.all()).includes(ago(37))).toBe(isLeader);
+});
+
+test('the leader makes a backup that no follower makes, also if they keep claiming it', async () => {
+  const { backups, upload, world } = await follower({ member: { isLeader: true } });
+  await backups.round();
+  world.backup = { ...world.backup, busyUntilMs: world.nowMs + 60_000 };
+  world.nowMs += 50_000;
+  await backups.round();
+  expect(upload).not.toHaveBeenCalled();
+  world.nowMs += 10_000;
+  await backups.round();
+  expect(world.backup.last).toMatchObject({ member: 'i-1' });
+});
+
+test('the leader leaves the backup to the followers after an operation has paused it', async () => {
+  const readLock = jest.fn().mockImplementationOnce(locked.readLock).mockResolvedValue(null);
+  const { backups, upload, world } = await follower({ member: { isLeader: true }, record: { readLock } });
+  await backups.round();
+  world.nowMs += 600_000;
+  await backups.round();
+  expect(upload).not.toHaveBeenCalled();
 });
 
 test('a requested backup is made once, also while an operation has the lock', async () => {

@@ -39,7 +39,7 @@ const lastBefore = (hours: number, busyUntilMs = 0): BackupRecord => ({
   },
 });
 const copied = { ...lastBefore(1), last: partly<LastBackup>({ ...lastBefore(1).last, copyRegion: 'eu-central-1' }) };
-const follower = { healthy: true, isLeader: false, isLearner: false, differs: false };
+const follower = { healthy: true, isLeader: false, isLearner: false, differs: false, hasDamagedLog: false };
 const due = (more: Partial<BackupFacts>) =>
   isBackupDue({
     record: lastBefore(24),
@@ -47,6 +47,7 @@ const due = (more: Partial<BackupFacts>) =>
     createdAtMs: 0,
     member: follower,
     voters: 3,
+    neededForMs: 0,
     archive: { id: 'a', bytes: 5 },
     clusterVersion: '3.6.0',
     copyRegion: 'none',
@@ -128,7 +129,7 @@ test('a cluster without a restore test is reported 36 hours after its creation',
 });
 
 describe('before a deleted cluster stops', () => {
-  const current = { isCurrent: true, isLearner: false, differs: false, revision: 9 };
+  const current = { isCurrent: true, isLearner: false, differs: false, hasDamagedLog: false, revision: 9 };
   const cutOff = { ...current, isCurrent: false };
   const second = 1_000;
   const lastWith = (revision: number, hours = 20) => {

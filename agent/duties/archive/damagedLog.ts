@@ -1,0 +1,53 @@
+/** Remembers and reports that a backup has found this member's log damaged, until the member or the damage is gone. */
+import { findLogDamage } from '../../host/dataArchive.ts';
+import type { LogDamage } from '../../host/logDamage.ts';
+import { markersOnRoot, removeMarkers } from '../../host/markers.ts';
+import type { AgentBasics } from '../basics.ts';
+import type { AgentContext } from '../context.ts';
+
+/** The damage ends when etcd has a raft snapshot in a later file of its log. */
+const checkAgainMs = 600_000;
+
+/** Notes the damage on the root volume, where the next agent finds it too. */
+export async function noteLogDamage(
+  { layout, observe, log }: Pick<AgentContext, 'layout' | 'observe' | 'log'>,
+  { message: reason }: LogDamage,
+): Promise<void> {
+  log('log damaged', { reason }, 'error');
+  const { member } = await observe();
+  markersOnRoot(layout.state).damagedLog.write({ memberId: member?.id ?? null, reason });
+}
+
+/** Returns a function that updates the report, and returns whether the log of the member with this id is damaged. */
+export function createDamageWatch(basics: AgentBasics): (memberId: string | null) => Promise<boolean> {
+  const { identity, layout, reports, clock } = basics;
+  let checkedAtMs: number | null = null;
+
+  async function hasEnded(): Promise<boolean> {
+    checkedAtMs ??= clock.monotonicMs();
+    if (clock.monotonicMs() - checkedAtMs < checkAgainMs) return false;
+    checkedAtMs = clock.monotonicMs();
+    return (await findLogDamage(layout.dataDir)) === null;
+  }
+
+  /** Returns where the log is damaged; null if no damage is known. */
+  async function readDamage(memberId: string | null): Promise<string | null> {
+    const marker = markersOnRoot(layout.state).damagedLog;
+    const noted = marker.read();
+    if (noted === null) return null;
+    // While etcd does not answer, the data may be away.
+    if (memberId === null) return noted.reason;
+    const isReplaced = noted.memberId !== null && noted.memberId !== memberId;
+    if (!isReplaced && !(await hasEnded())) return noted.reason;
+    removeMarkers(marker);
+    checkedAtMs = null;
+    return null;
+  }
+
+  return async (memberId) => {
+    const reason = await readDamage(memberId);
+    const text = `the log of ${identity.instanceId} is damaged: ${reason}. It makes no backups, and its etcd may not start again: replace the instance`;
+    reports.set('damaged log', reason === null ? [] : [{ text, heading: 'log-damaged' }]);
+    return reason !== null;
+  };
+}
