@@ -28,7 +28,7 @@ import { poll } from './poll.ts';
  */
 export async function backUp(input: BackUpInput, context: CommandContext): Promise<BackedUp> {
   const state = await awaitClusterState(context);
-  const { result } = await compareData(state, context.clock);
+  const { result } = await compareData(state, context);
   const differing = listDiffering(result);
   if (differing.length === 0) return awaitBackup(context, makeAndRecordBackup(context, input.timeoutMs));
   const names = state.members.filter(({ id }) => differing.includes(id)).map(nameMember);

@@ -44,12 +44,14 @@ export interface CommandContext
     | 'readBackup'
     | 'readBootstrap'
     | 'readDormant'
+    | 'readHash'
     | 'readLock'
     | 'readPresence'
     | 'readSettings'
     | 'replaceBackup'
     | 'requestBackup'
     | 'writeCopy'
+    | 'writeHashRequest'
   >;
   readonly describe: () => Promise<Description>;
   /**

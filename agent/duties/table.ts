@@ -25,6 +25,7 @@ import { createTakeover } from './takeover/index.ts';
 import { withDataComparison } from './upkeep/compareData.ts';
 import { createOwnDefragmentation } from './upkeep/defragmentOwn.ts';
 import { createDiskWatch } from './upkeep/diskWatch.ts';
+import { createHashAnswering } from './upkeep/fileHash/answerRequests.ts';
 import { createHistoryWatch } from './upkeep/history.ts';
 import { createLeadership } from './upkeep/leadership.ts';
 import { createMetrics, keepPublishing } from './upkeep/metrics.ts';
@@ -139,6 +140,7 @@ export function startDuties(context: AgentContext): () => DutyState {
         if (!leaving) await replaceOwn(member?.id ?? null);
       },
     },
+    { name: 'hash requests', everyMs: 5_000, whileLeaving: true, run: createHashAnswering(context) },
     {
       name: 'transport',
       everyMs: 5_000,

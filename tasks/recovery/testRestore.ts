@@ -2,7 +2,6 @@ import type { ArchiveRecord, Checkpoint } from '#model/formats/archive.ts';
 import { isDormant } from '#model/record/dormant.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
-import { readHash } from '../../agent/clients/etcd/etcdHash.ts';
 import { environment } from '../aws/environment.ts';
 import { listKeys } from '../aws/objects.ts';
 import { putRestoreTest, readArchive, readBackupRequest, readDormant } from '../aws/record.ts';
@@ -12,6 +11,7 @@ import { findReplayDifference } from './compareReplay.ts';
 import { findNewestBackup, followLog } from './decide/archivedState.ts';
 import { describeDifference } from './decide/replay.ts';
 import { type RestoredEtcd, withRestoredEtcd } from './restored.ts';
+import { readRestoredHash } from './restoredHash.ts';
 import { findStateAt } from './restorePoints.ts';
 import { readFlaw } from './trustedState.ts';
 
@@ -103,13 +103,18 @@ const callMs = 120_000;
  * Compares the revision and the hash of the restored data with those of the members.
  * @throws Error if they differ
  */
-async function compareWithMembers({ address, version, description }: RestoredEtcd, checkpoint: Checkpoint | null) {
+async function compareWithMembers(
+  { address, version, folder, description }: RestoredEtcd,
+  checkpoint: Checkpoint | null,
+) {
   const revision = await createEtcdClient({ address, version, timeoutMs: callMs }).revision();
   const leastRevision = checkpoint?.revision ?? description.revision;
   if (revision !== null && leastRevision !== null && revision < leastRevision)
     throw new Error(`its revision is ${revision}, but the members had ${leastRevision}`);
   if (checkpoint === null) return { revision, hashIsEqual: false };
-  const { hash, compactRevision } = await readHash({ address, version }, checkpoint.revision, callMs);
+  const restored = await readRestoredHash({ address, version, folder }, checkpoint.revision, callMs);
+  if (restored === null) return { revision, hashIsEqual: false };
+  const { hash, compactRevision } = restored;
   if (compactRevision < checkpoint.compactRevision)
     throw new Error(`it was compacted at ${compactRevision}, but the members at ${checkpoint.compactRevision}`);
   // Hashes differ if the members were compacted right after the comparison.

@@ -54,8 +54,8 @@ export function createEtcdApi({ etcd }: EtcdWorld, requests: EtcdRequests, store
     };
 
   const methods: Readonly<Record<string, Method>> = {
-    '/kv/range': async ({ node }, { key, range_end, limit }) => {
-      await quorum(node);
+    '/kv/range': async ({ node }, { key, range_end, limit, serializable }) => {
+      if (!serializable) await quorum(node);
       return store.range(String(key), range_end as string | undefined, Number(limit ?? 0));
     },
     '/kv/put': (disk, { key, value }) => write(disk, v3Requests.put(key, value)),

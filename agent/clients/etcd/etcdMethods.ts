@@ -60,7 +60,7 @@ export const snapshotResponse = { header, remaining_bytes: integer(2), blob: byt
 const table: Readonly<Record<string, EtcdMethod>> = {
   '/kv/range': reading(
     'KV/Range',
-    { ...keyRange, limit: integer(3), revision: integer(4) },
+    { ...keyRange, limit: integer(3), revision: integer(4), serializable: bool(7) },
     { header, kvs: many(2, keyValue), more: bool(3) },
   ),
   '/kv/put': method('KV/Put', { key: bytes(1), value: bytes(2) }, { header }),

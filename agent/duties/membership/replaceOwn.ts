@@ -30,7 +30,7 @@ export function createReplacement(
     const { memberId } = finding;
     const state = await readStateIfRemovable(context, finding);
     if (typeof state === 'string') return state;
-    const { result } = await compare(state, context.clock);
+    const { result } = await compare(state, context);
     if (result.verdict !== 'majority' || !result.odd.includes(memberId))
       return 'another comparison before the replacement did not confirm it';
     if (!(await record.claimDataReplacement(memberId)))

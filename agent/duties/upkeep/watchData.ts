@@ -1,6 +1,6 @@
 /**
  * Compares the members' data regularly, records which members differ, and reports them. The leader's agent
- * does that. The others hash their database files for it.
+ * does that.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -20,8 +20,8 @@ import { logChanges } from '../../host/log.ts';
 import type { DifferingData } from '../../protocol.ts';
 import type { AgentContext } from '../context.ts';
 import type { ClusterState } from '../view/clusterView.ts';
-import { type CompareData, compareData, type DataComparison } from './compareData.ts';
-import { createHashAnswering } from './fileHash/answerRequests.ts';
+import { type CompareData, compareData } from './compareData.ts';
+import type { DataComparison } from './comparisonPlan.ts';
 import { type CompareFiles, compareFiles } from './fileHash/compareFiles.ts';
 
 export interface DataWatch {
@@ -66,7 +66,6 @@ export function createDataWatch(
    * within an interval of its beginning.
    */
   let filesMs = 0;
-  const answerHashRequest = createHashAnswering(context);
   const logChange = logChanges(log);
 
   function stop(): void {
@@ -101,12 +100,12 @@ export function createDataWatch(
     report(found, null, members, nowMs);
   }
 
-  /** Compares, and schedules the next comparison. etcd itself confirms a known difference, or its end. */
+  /** Compares, and schedules the next comparison. `compareData` confirms a known difference, or its end. */
   async function compareNow(state: ClusterState, databaseBytes: number): Promise<DataComparison> {
     const byFiles = databaseBytes >= hashFileFromBytes && differing?.odd.length === 0 && differing.split.length === 0;
     const everyMs = state.settings.compareDataSeconds * 1000;
     const beganMs = clock.monotonicMs();
-    const comparison = await (byFiles ? compareByFiles(context, state, databaseBytes) : compare(state, clock));
+    const comparison = await (byFiles ? compareByFiles(context, state, databaseBytes) : compare(state, context));
     const { slowestMs, result } = comparison;
     filesMs = byFiles && result.verdict === 'majority' && result.odd.length === 0 ? clock.monotonicMs() - beganMs : 0;
     const afterHashMs = slowestMs < noticedMs ? 0 : pausePerHash * slowestMs;
@@ -155,11 +154,7 @@ export function createDataWatch(
   }
 
   return {
-    round(leads, databaseBytes = 0) {
-      if (leads) return round(databaseBytes);
-      stop();
-      return answerHashRequest(databaseBytes);
-    },
+    round: async (leads, databaseBytes = 0) => (leads ? round(databaseBytes) : stop()),
     get state() {
       return differing;
     },

@@ -1,6 +1,6 @@
 /**
- * How the leader's agent gets the hashes of a routine comparison without `HashKV`, during which a member serves no
- * requests: each agent computes the same hash from its member's file. Pure.
+ * How an agent gets the members' hashes without `HashKV`, during which a member serves no requests, and which reads
+ * nothing at a compacted revision: each agent computes the same hash from its member's file. Pure.
  */
 import type { DataHash } from './memberData.ts';
 import { mebibyte } from './volumeSpace.ts';
@@ -12,7 +12,7 @@ export interface HashRequest {
   /** ISO 8601, by AWS's clock. It also identifies the request. */
   readonly at: string;
   readonly revision: number;
-  /** After this time, the leader's agent no longer waits for the hashes. */
+  /** After this time, the requesting agent no longer waits for the hashes. */
   readonly timeoutMs: number;
 }
 
@@ -36,8 +36,6 @@ export interface HashAnswer {
 
 /** Below this size, `HashKV` takes a few milliseconds, and less CPU time than the start of a process. */
 export const hashFileFromBytes = 8 * mebibyte;
-/** The sizes of the members' databases differ a little. */
-export const answerFromBytes = hashFileFromBytes / 2;
 /** An agent that is idle for two of its rounds of 5 s is of an earlier release, or does not run. */
 const begunWithinMs = 12_000;
 
@@ -49,18 +47,22 @@ export function hashTimeoutMs(databaseBytes: number): number {
   return Math.round(120_000 + (200 * databaseBytes) / mebibyte);
 }
 
-/** Returns how far this member is with this request; null if its agent has not begun. */
+/**
+ * Returns how far this member is with this request; null if its agent has not begun. Another agent can replace the
+ * request, and the answer to a later one is as fresh.
+ */
 export function findOutcome(
   { at, revision }: Pick<HashRequest, 'at' | 'revision'>,
   memberId: string,
   answer: HashAnswer | null,
 ): HashOutcome | null {
-  const isAnswer = answer?.requestedAt === at && answer.revision === revision && answer.memberId === memberId;
+  const isAnswer =
+    answer !== null && answer.requestedAt >= at && answer.revision === revision && answer.memberId === memberId;
   return isAnswer ? answer.outcome : null;
 }
 
 /**
- * Returns whether the leader's agent waits longer for a member.
+ * Returns whether the requesting agent waits longer for a member.
  * @param idleMs since the request, or since its agent was last seen reading. It may first finish the request of an
  * earlier leader
  */

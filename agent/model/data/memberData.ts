@@ -25,6 +25,11 @@ export interface DataHash {
   readonly compactRevision: number;
 }
 
+/** A compaction has removed revisions that a hash needs. */
+export class Compacted extends Error {
+  override readonly name = 'Compacted';
+}
+
 export type DataVerdict =
   /** There is no evidence against any member. */
   | { readonly verdict: 'unknown'; readonly reason: string }

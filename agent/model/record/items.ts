@@ -90,7 +90,7 @@ export interface Items {
   agentRelease: AgentReleaseRecord;
   /** The members whose data differs from the majority. Written by the leader's agent. */
   data: DataRecord;
-  /** The revision at which the agents hash their database files for a comparison. Written by the leader's agent. */
+  /** The revision at which the agents hash their database files for a comparison. Written by the agent that compares. */
   'hash-request': HashRequest;
   /** The last member that was replaced because of its data. Written by that member's agent. */
   'data-replacement': DataReplacement;

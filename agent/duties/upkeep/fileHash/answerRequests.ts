@@ -1,18 +1,15 @@
-/** Hashes the database file of this member when the leader's agent requests it. */
-import { answerFromBytes, type HashOutcome, type HashRequest } from '#model/data/hashRequests.ts';
+/** Hashes the database file of this member when an agent requests that. */
+import type { HashOutcome, HashRequest } from '#model/data/hashRequests.ts';
 import type { Fields } from '#model/record/items.ts';
 import { getDatabasePath } from '../../../restore/database.ts';
 import type { AgentContext } from '../../context.ts';
 import { type HashFile, hashByChild } from './hashProcess.ts';
 
-/** Returns one round of a follower's agent, to be called every few seconds. */
-export function createHashAnswering(
-  context: AgentContext,
-  hashFile: HashFile = hashByChild,
-): (databaseBytes: number) => Promise<void> {
+/** Returns one round, to be called every few seconds. */
+export function createHashAnswering(context: AgentContext, hashFile: HashFile = hashByChild): () => Promise<void> {
   let answeredAt: string | null = null;
-  return async (databaseBytes) => {
-    const request = databaseBytes < answerFromBytes ? null : await context.record.readHashRequest();
+  return async () => {
+    const request = await context.record.readHashRequest();
     if (request === null || request.at === answeredAt) return;
     await answerRequest(context, request, hashFile);
     answeredAt = request.at;
@@ -20,7 +17,7 @@ export function createHashAnswering(
 }
 
 /** Notes in the record that this agent has begun, and then the outcome. */
-export async function answerRequest(
+async function answerRequest(
   { record, observe, layout, clock, log }: AgentContext,
   { at: requestedAt, revision, timeoutMs }: Fields<HashRequest>,
   hashFile: HashFile,

@@ -70,8 +70,15 @@ test.each([
   [[null, 5, 2n ** 64n - 1n], { hash: 5, compactRevision: -1 }],
   [[], { hash: 0, compactRevision: 0 }],
 ])('a hash is read with its compact revision, which is signed (%#)', async (fields, hash) => {
-  const [{ calls }, { requestedMs }] = [grpcReplies(message(fields), [11, 'future revision']), deadlines()];
-  expect([await readHash(target, 8, 700), calls[0]?.body, requestedMs()]).toEqual([hash, frame(message([8])), [700]]);
+  const [{ calls }, { requestedMs }] = [
+    grpcReplies(message(fields), message([]), [11, 'future revision']),
+    deadlines(),
+  ];
+  expect([await readHash(target, 8, 700), calls[0]?.body, requestedMs()]).toEqual([
+    hash,
+    frame(message([8])),
+    [700, 700],
+  ]);
   await expect(readHash(target, 9, 700)).rejects.toThrow(/^\/maintenance\/hashkv: 400 .*future revision/);
 });
 

@@ -1,6 +1,5 @@
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { compareData, withDataComparison } from '../../../../agent/duties/upkeep/compareData.ts';
-import { systemClock } from '../../../../agent/host/clock.ts';
 import { fakeOnly } from '../../../jest/time.ts';
 import { partly } from '../../../partly.ts';
 import { startEtcdStub } from '../../etcdStub.ts';
@@ -22,6 +21,7 @@ async function compared(given: readonly Given[], agreedVoters: string[] = []) {
       const address = await startEtcdStub(n, (path, { revision }) => {
         if (path === `/maintenance/${fails}`) throw new Error('unavailable');
         if (path === '/maintenance/status') return { header: { revision: 50 + n }, raftAppliedIndex: 90 + n };
+        if (path === '/kv/range') return {};
         hashed.push(`${n} at ${revision}`);
         jest.advanceTimersByTime(n * 1_000);
         return { hash, compact_revision: 5 };
@@ -31,7 +31,7 @@ async function compared(given: readonly Given[], agreedVoters: string[] = []) {
     }),
   );
   const state = { members: all.map(({ member }) => member), peers: all.flatMap(({ peer }) => peer), agreedVoters };
-  return { ...(await compareData(partly(state), systemClock)), hashed };
+  return { ...(await compareData(partly(state), contextWith({}))), hashed };
 }
 
 test('all voters are hashed at the lowest revision, and the agreed data is that of the majority', async () => {

@@ -6,6 +6,7 @@ import { startEtcdStub } from '../../etcdStub.ts';
 import { knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';
 
+const earlier = new Date(-1).toISOString();
 const hashed = (hash: number): HashOutcome => ({ state: 'hashed', hash, compactRevision: 5 });
 
 /**
@@ -23,6 +24,7 @@ async function compared(
       version: '3.5.36',
       address: await startEtcdStub(n, (path) => {
         if (path === '/maintenance/status') return { header: { revision: 50 }, raftAppliedIndex: 90 };
+        if (path === '/kv/range') return {};
         queried.push(n);
         return { hash: n === 3 ? (third.hash ?? 7) : 7, compact_revision: 5 };
       }),
@@ -34,19 +36,16 @@ async function compared(
   const state = { members, peers, leaderId: '1' };
   let [nowMs, attempt, requestedAt] = [0, -1, ''];
   const context = contextWith({
-    layout: { dataDir: '/data' },
     clock: { monotonicMs: () => nowMs, awsMs: () => nowMs, sleep: async (ms: number) => (nowMs += ms) },
-    observe: async () => partly({ member: { id: '1' }, status: { learner: false } }),
     readClusterView: async () => partly({ state: { ...state, leaderId: laterLeader } }),
     record: {
       async writeHashRequest({ at }: { at: string }) {
         [attempt, requestedAt] = [attempt + 1, at];
       },
-      async writeHash() {},
       async readHash(name: string) {
         if (name === 'i-3' && nowMs < (third.busyUntilMs ?? 0))
           return partly({
-            requestedAt: 'earlier',
+            requestedAt: earlier,
             outcome: nowMs < (third.busyUntilMs ?? 0) - 5_000 ? { state: 'reading' } : hashed(9),
           });
         const [outcome, other] = name === 'i-3' ? [third.notes[attempt], third.answer] : [hashed(7), {}];
@@ -54,7 +53,7 @@ async function compared(
       },
     },
   });
-  return { ...(await compareFiles(context, partly(state), 1e9, async () => hashed(7))), queried };
+  return { ...(await compareFiles(context, partly(state), 1e9)), queried };
 }
 
 const allAgree = { verdict: 'majority', agreeing: ['1', '2', '3'], odd: [] };
@@ -78,7 +77,7 @@ test.each<[string, HashOutcome | null, object]>([
   ['is of an earlier release', null, {}],
   ['cannot read the file', { state: 'failed', reason: 'damaged' }, {}],
   ['hangs', { state: 'reading' }, {}],
-  ['has answered an earlier request', hashed(7), { requestedAt: 'earlier' }],
+  ['has answered an earlier request', hashed(7), { requestedAt: earlier }],
   ['has answered for another member', hashed(7), { memberId: '9' }],
 ])('a member whose agent %s computes its hash itself', async (_, note, answer) => {
   expect(await compared({ notes: [note], answer })).toMatchObject({ result: allAgree, queried: [3] });
@@ -101,6 +100,6 @@ test('an agent whose member no longer leads has no verdict', async () => {
 
 test('a cluster with one member computes no hash', async () => {
   const state = { members: [knownMember('i-1', { id: '1' })], peers: [] };
-  const comparison = await compareFiles(contextWith({}), partly(state), 1e9, () => Promise.reject(new Error('hashed')));
+  const comparison = await compareFiles(contextWith({}), partly(state), 1e9);
   expect(comparison.result).toMatchObject({ verdict: 'majority', agreeing: ['1'] });
 });

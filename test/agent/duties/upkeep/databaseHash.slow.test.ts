@@ -2,11 +2,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { Compacted } from '#model/data/memberData.ts';
 import { requireSuccess } from '../../../../agent/clients/etcd/etcdAnswers.ts';
 import { callEtcd } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { readHash } from '../../../../agent/clients/etcd/etcdHash.ts';
-import { Compacted, hashOfDatabase } from '../../../../agent/duties/upkeep/fileHash/databaseHash.ts';
 import { getDatabasePath, iterateBucketValues } from '../../../../agent/restore/database.ts';
+import { hashOfDatabase } from '../../../../agent/restore/databaseHash.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';
 import { started } from '../../../etcdVersions.ts';
 import { newFolder } from '../../../folders.ts';

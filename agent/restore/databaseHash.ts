@@ -4,16 +4,11 @@
  * revisions since the last compaction, and of the older ones that are still the value of their key.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { DataHash } from '#model/data/memberData.ts';
+import { Compacted, type DataHash } from '#model/data/memberData.ts';
 import { NewestRevisions, type Revision } from '#model/data/newestRevisions.ts';
 import { crc32c } from '#model/formats/crc32c.ts';
 import { bytesIn, fieldsOf } from '#model/formats/protobuf.ts';
-import { type BucketValue, iterateBucketValues, readBucketValues } from '../../../restore/database.ts';
-
-/** A compaction has removed revisions that the hash needs. */
-export class Compacted extends Error {
-  override readonly name = 'Compacted';
-}
+import { type BucketValue, iterateBucketValues, readBucketValues } from './database.ts';
 
 const bucket = 'key';
 /** Field numbers of mvccpb.KeyValue. */
@@ -23,18 +18,23 @@ const written = { everyMs: 100, attempts: 100 };
 /** Works a third of the time. A low priority would not keep it from the disk, or from the other thread of a core. */
 const pace = { workMs: 2, pauseMs: 4, checkEveryBytes: 64 * 1024 };
 
-/** @throws Compacted; Error if the file is damaged, or lacks the revision */
-export async function hashOfDatabase(database: string, revision: number): Promise<DataHash> {
+/**
+ * @param revision may be that of the last compaction, unlike with `readHash`
+ * @param isPaced whether it leaves most of the time to etcd
+ * @throws Compacted; Error if the file is damaged, or lacks the revision
+ */
+export async function hashOfDatabase(database: string, revision: number, isPaced = true): Promise<DataHash> {
   const compactRevision = await untilWritten(database, revision);
   const newest = new NewestRevisions();
   const userKeyOf = ({ value }: BucketValue) => bytesIn(fieldsOf(value), ofKeyValue.key);
   const read = async (visit: Visit) => {
-    await visitRevisions(database, revision, visit);
+    await visitRevisions(database, revision, isPaced, visit);
     if (compactRevisionIn(database) !== compactRevision) throw new Compacted('the database was compacted meanwhile');
   };
   if (compactRevision >= 0) await read((stored, at) => newest.add(userKeyOf(stored), at));
-  // etcd then hashes what its compaction has not deleted yet.
-  if (compactRevision >= 0 && newest.existingKeys === 0) throw new Error('the database has no keys');
+  // etcd then hashes what its compaction has not deleted yet. At the compacted revision, only files are compared.
+  if (compactRevision >= 0 && compactRevision < revision && newest.existingKeys === 0)
+    throw new Error('the database has no keys');
   let hash = crc32c(0, Buffer.from(bucket));
   await read((stored, at) => {
     if (at.main > compactRevision || newest.isCurrent(userKeyOf(stored), at))
@@ -49,7 +49,9 @@ async function untilWritten(database: string, revision: number): Promise<number>
   before.writeBigUInt64BE(BigInt(revision));
   for (let attempt = 0; attempt < written.attempts; attempt++) {
     const compactRevision = compactRevisionIn(database);
-    if (compactRevision >= revision) throw new Compacted(`revision ${revision} is compacted`);
+    if (compactRevision > revision) throw new Compacted(`revision ${revision} is compacted`);
+    // The compaction can have removed this revision itself, if it was a deletion.
+    if (compactRevision === revision) return compactRevision;
     for (const _ of iterateBucketValues(database, bucket, before)) return compactRevision;
     await sleep(written.everyMs);
   }
@@ -66,14 +68,14 @@ function compactRevisionIn(database: string): number {
 
 type Visit = (stored: BucketValue, revision: Revision) => void;
 
-async function visitRevisions(database: string, upTo: number, visit: Visit): Promise<void> {
+async function visitRevisions(database: string, upTo: number, isPaced: boolean, visit: Visit): Promise<void> {
   let [bytes, beganMs] = [0, performance.now()];
   for (const stored of iterateBucketValues(database, bucket)) {
     const revision = revisionIn(stored.key);
     if (revision.main > upTo) return;
     visit(stored, revision);
     bytes += stored.value.length;
-    if (bytes < pace.checkEveryBytes) continue;
+    if (!isPaced || bytes < pace.checkEveryBytes) continue;
     bytes = 0;
     if (performance.now() - beganMs < pace.workMs) continue;
     await sleep(pace.pauseMs);
