@@ -1,14 +1,14 @@
 /** Backs up this member to the cluster's bucket, so that the cluster can be restored as it was before an operation. */
 
 import type { BackupFile } from '#model/data/backups.ts';
-import type { DataVerdict } from '#model/data/memberData.ts';
+import { listDiffering } from '#model/data/memberData.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { nameMember } from '#model/rules/knownMembers.ts';
+import { backUpAndMark, noteComparison } from '../duties/archive/doubts.ts';
 import {
   type BackupAccess,
   buildCopyKey,
   copyTimeoutMs,
-  makeArchivedBackup,
   uploadArchive,
   uploadCopy,
 } from '../duties/archive/makeBackup.ts';
@@ -28,7 +28,7 @@ import { poll } from './poll.ts';
  */
 export async function backUp(input: BackUpInput, context: CommandContext): Promise<BackedUp> {
   const state = await awaitClusterState(context);
-  const { result } = await compareData(state, context);
+  const { result } = await noteComparison(context, state.members, () => compareData(state, context));
   const differing = listDiffering(result);
   if (differing.length === 0) return awaitBackup(context, makeAndRecordBackup(context, input.timeoutMs));
   const names = state.members.filter(({ id }) => differing.includes(id)).map(nameMember);
@@ -38,16 +38,11 @@ export async function backUp(input: BackUpInput, context: CommandContext): Promi
   );
 }
 
-function listDiffering(result: DataVerdict): readonly string[] {
-  if (result.verdict === 'unknown') return [];
-  return 'odd' in result ? result.odd : result.between;
-}
-
 /** Makes a backup and records it as the last backup, unless another member makes one at the same time. */
 async function makeAndRecordBackup(context: CommandContext, timeoutMs: number): Promise<BackupFile> {
   const { record, clock, log } = context;
   const known = await record.readBackup();
-  const last = await makeArchivedBackup(context, timeoutMs, clock.preciseMs).catch(async (error: Error) => {
+  const last = await backUpAndMark(context, timeoutMs).catch(async (error: Error) => {
     if (!(error instanceof LogDamage)) throw error;
     await record.requestBackup(clock.preciseMs());
     throw new Error(`${error.message}. Replace the instance (docs/runbook.md#log-damaged)`);

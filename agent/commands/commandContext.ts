@@ -18,6 +18,7 @@ export interface CommandContext
       | 'identity'
       | 'clock'
       | 'etcd'
+      | 'upload'
       | 'uploadData'
       | 'layout'
       | 'supervisor'
@@ -40,6 +41,7 @@ export interface CommandContext
   readonly record: Pick<
     ClusterRecord,
     | 'audit'
+    | 'readAgreements'
     | 'readArchive'
     | 'readBackup'
     | 'readBootstrap'
@@ -48,6 +50,7 @@ export interface CommandContext
     | 'readLock'
     | 'readPresence'
     | 'readSettings'
+    | 'replaceAgreements'
     | 'replaceBackup'
     | 'requestBackup'
     | 'writeCopy'

@@ -6,6 +6,7 @@ import { answersReads } from '#model/rules/health.ts';
 import { logChanges } from '../host/log.ts';
 import type { Description } from '../protocol.ts';
 import { createArchiving } from './archive/archiving.ts';
+import { markDoubts } from './archive/doubts.ts';
 import { endResumption } from './archive/resume.ts';
 import type { AgentContext } from './context.ts';
 import { createDraining } from './dns/drain.ts';
@@ -222,6 +223,7 @@ export function startDuties(context: AgentContext): () => DutyState {
       whileLeaving: false,
       run: () => backups.round(leader.results.foreignMembers.map(({ id }) => id)),
     },
+    { name: 'doubts', everyMs: 10_000, whileLeaving: true, run: () => markDoubts(context) },
     // Certificates live for at least a day.
     { name: 'certificates', everyMs: 60_000, whileLeaving: true, run: () => transport.renew() },
   ];

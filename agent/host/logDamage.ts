@@ -20,6 +20,8 @@ export interface LogPosition {
 /** Read at a time. The agent's other duties run between two reads. */
 export const chunkBytes = 256 * 1024;
 
+export const zeros = Buffer.alloc(chunkBytes);
+
 export function toLogDamage({ name, at }: LogPosition): LogDamage {
   return new LogDamage(`the record at byte ${at} of member/wal/${name} is damaged`);
 }
@@ -57,7 +59,6 @@ async function readEndOfBrokenRecord(file: FileHandle, { at, checksum }: LogPosi
 /** Returns the byte after the last one that is not 0. */
 async function readEndOfWritten(file: FileHandle, from: number): Promise<number> {
   const chunk = Buffer.allocUnsafe(chunkBytes);
-  const zeros = Buffer.alloc(chunkBytes);
   let end = from;
   for (let position = from; ; ) {
     const { bytesRead } = await file.read(chunk, 0, chunkBytes, position);

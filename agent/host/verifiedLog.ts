@@ -7,7 +7,7 @@ import { crc32c } from '#model/formats/crc32c.ts';
 import { parseSnapshotHeader } from '#model/formats/raftSnapshot.ts';
 import { lengthBytes, recordKinds } from '#model/formats/wal.ts';
 import { LogCoverage, parseCheckedRecord } from '#model/formats/walChecks.ts';
-import { chunkBytes, examineStop, LogDamage, type LogPosition, readBytes, toLogDamage } from './logDamage.ts';
+import { chunkBytes, examineStop, LogDamage, type LogPosition, readBytes, toLogDamage, zeros } from './logDamage.ts';
 
 export interface VerifiedLog {
   /**
@@ -85,7 +85,6 @@ function continuesChecksum(carried: number, before: number): boolean {
 }
 
 function* generateZeros(bytes: number): Generator<Buffer> {
-  const zeros = Buffer.alloc(Math.min(bytes, chunkBytes));
   for (let left = bytes; left > 0; left -= chunkBytes) yield zeros.subarray(0, left);
 }
 

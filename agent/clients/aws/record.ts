@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
+import type { Agreements, AgreementsRecord } from '#model/data/agreements.ts';
 import type { BackupRecord } from '#model/data/backups.ts';
 import type { HashAnswer, HashRequest } from '#model/data/hashRequests.ts';
 import type { RecordedData } from '#model/data/memberData.ts';
@@ -93,7 +94,7 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
   }
 
   /** Replaces the item if it is unchanged, with the next token. Returns false if another agent was faster. */
-  function replace<Name extends 'flags' | 'dormant' | 'backup' | 'agentRelease' | 'auth'>(
+  function replace<Name extends 'flags' | 'dormant' | 'backup' | 'agreements' | 'agentRelease' | 'auth'>(
     item: Name,
     before: Items[Name] | null,
     after: Content<Items[Name]>,
@@ -224,6 +225,8 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
     async writeData(data: RecordedData): Promise<void> {
       await put('data', data);
     },
+    readAgreements: () => get('agreements'),
+    replaceAgreements: (before: AgreementsRecord | null, after: Agreements) => replace('agreements', before, after),
     readHashRequest: () => get('hash-request'),
     async writeHashRequest(request: Fields<HashRequest>): Promise<void> {
       await put('hash-request', request);

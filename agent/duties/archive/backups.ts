@@ -19,7 +19,8 @@ import type { AgentBasics } from '../basics.ts';
 import type { Observation } from '../view/observe.ts';
 import { readPauseReason } from '../view/operationLock.ts';
 import { createDamageWatch } from './damagedLog.ts';
-import { makeArchivedBackup, uploadCopy } from './makeBackup.ts';
+import { backUpAndMark, readOwnDoubt } from './doubts.ts';
+import { uploadCopy } from './makeBackup.ts';
 import { paceBackup } from './paceBackup.ts';
 
 export interface Backups {
@@ -79,6 +80,11 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
   async function differsFromMajority(): Promise<boolean> {
     const [data, { member }] = await Promise.all([record.readData(), observe()]);
     return data?.findings.some(({ memberId }) => memberId === member?.id) === true;
+  }
+
+  /** After a split no member is known to be right, and the last backup may be. */
+  async function isInDoubt(): Promise<boolean> {
+    return (await record.readData())?.split !== undefined || (await readOwnDoubt(parts)) !== null;
   }
 
   /** Only the leader reports on backups and restore tests. */
@@ -145,8 +151,7 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
       healthy: answersReads(status) && !status.alarms.includes('CORRUPT'),
       isLeader: member?.isLeader === true,
       isLearner: status.learner,
-      // After a split no member is known to be right, and the last backup may be.
-      differs: (await differsFromMajority()) || (await record.readData())?.split !== undefined,
+      differs: (await differsFromMajority()) || (await isInDoubt()),
       hasDamagedLog,
     };
     const voters = member?.members.filter(({ id, isLearner }) => !isLearner && !foreign.includes(id)).length ?? 0;
@@ -195,7 +200,7 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
     if (!(await claim(expectedMs))) return false;
     isRunning = true;
     try {
-      const made = await makeArchivedBackup({ ...parts, uploadData }, expectedMs + extraMs, nowMs);
+      const made = await backUpAndMark({ ...parts, uploadData }, expectedMs + extraMs);
       const isRecorded = await record.replaceBackup(ownClaim, { last: made, busyUntilMs: 0 });
       if (isRecorded) {
         lastAt = made.at;
@@ -215,7 +220,8 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
   /** @returns whether this member may leave */
   async function takeLastBackupStep(sinceMs: number): Promise<boolean> {
     const [recorded, { member: own, status }] = await Promise.all([record.readBackup(), observe()]);
-    const isCurrent = answersReads(status);
+    // A member in doubt leaves the backup to the others first, as one without a quorum does.
+    const isCurrent = answersReads(status) && !(await isInDoubt());
     const member = {
       isCurrent,
       isLearner: status.learner,

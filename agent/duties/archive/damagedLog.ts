@@ -3,19 +3,18 @@ import { findLogDamage } from '../../host/dataArchive.ts';
 import type { LogDamage } from '../../host/logDamage.ts';
 import { markersOnRoot, removeMarkers } from '../../host/markers.ts';
 import type { AgentBasics } from '../basics.ts';
-import type { AgentContext } from '../context.ts';
 
 /** The damage ends when etcd has a raft snapshot in a later file of its log. */
 const checkAgainMs = 600_000;
 
 /** Notes the damage on the root volume, where the next agent finds it too. */
-export async function noteLogDamage(
-  { layout, observe, log }: Pick<AgentContext, 'layout' | 'observe' | 'log'>,
+export function noteLogDamage(
+  { layout, log }: Pick<AgentBasics, 'layout' | 'log'>,
+  memberId: string | null,
   { message: reason }: LogDamage,
-): Promise<void> {
+): void {
   log('log damaged', { reason }, 'error');
-  const { member } = await observe();
-  markersOnRoot(layout.state).damagedLog.write({ memberId: member?.id ?? null, reason });
+  markersOnRoot(layout.state).damagedLog.write({ memberId, reason });
 }
 
 /** Returns a function that updates the report, and returns whether the log of the member with this id is damaged. */

@@ -18,12 +18,12 @@ import { LogDamage } from '../../host/logDamage.ts';
 import { spooling } from '../../host/spool.ts';
 import { bucketKeys } from '../../protocol.ts';
 import type { AgentBasics } from '../basics.ts';
-import type { AgentContext } from '../context.ts';
+import type { Observation } from '../view/observe.ts';
 import { noteLogDamage } from './damagedLog.ts';
 
 /** What a backup needs. Both the duties and the commands have it. */
-export interface BackupAccess
-  extends Pick<AgentContext, 'identity' | 'layout' | 'uploadData' | 'observe' | 'clock' | 'log'> {
+export interface BackupAccess extends Pick<AgentBasics, 'identity' | 'layout' | 'uploadData' | 'clock' | 'log'> {
+  readonly observe: () => Promise<Observation>;
   readonly record: Pick<ClusterRecord, 'readBootstrap' | 'readArchive' | 'readSettings'>;
 }
 
@@ -76,7 +76,7 @@ export async function makeArchivedBackup(
     timeoutMs,
     'needed',
   ).catch(async (error: Error) => {
-    if (error instanceof LogDamage) await noteLogDamage(access, error);
+    if (error instanceof LogDamage) noteLogDamage(access, (await access.observe()).member?.id ?? null, error);
     throw error;
   });
   const { client } = await connectToRunningEtcd(address, lastCallTimeoutMs);

@@ -7,6 +7,7 @@
 import { confirmations, type DataFinding, decideReplacement } from '#model/data/memberData.ts';
 import type { Need } from '#model/rules/regionReads.ts';
 import { logChanges } from '../../host/log.ts';
+import { noteComparison } from '../archive/doubts.ts';
 import type { AgentContext } from '../context.ts';
 import { type CompareData, compareData } from '../upkeep/compareData.ts';
 import type { ClusterState } from '../view/clusterView.ts';
@@ -30,7 +31,7 @@ export function createReplacement(
     const { memberId } = finding;
     const state = await readStateIfRemovable(context, finding);
     if (typeof state === 'string') return state;
-    const { result } = await compare(state, context);
+    const { result } = await noteComparison(context, state.members, () => compare(state, context));
     if (result.verdict !== 'majority' || !result.odd.includes(memberId))
       return 'another comparison before the replacement did not confirm it';
     if (!(await record.claimDataReplacement(memberId)))

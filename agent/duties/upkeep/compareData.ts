@@ -1,5 +1,6 @@
 /** Compares the data of all voters at one revision. */
 
+import { noteComparison } from '../archive/doubts.ts';
 import type { AgentContext } from '../context.ts';
 import type { ClusterState, ReadClusterView } from '../view/clusterView.ts';
 import { compareAsPlanned, type DataComparison, planComparison } from './comparisonPlan.ts';
@@ -37,7 +38,7 @@ export function withDataComparison(context: AgentContext, compare: CompareData =
   let failure: Error | null = null;
 
   async function compareNow(state: ClusterState): Promise<void> {
-    const { result } = await compare(state, context);
+    const { result } = await noteComparison(context, state.members, () => compare(state, context));
     odd = result.verdict === 'majority' ? result.odd : [];
     failure = result.verdict === 'split' && !isSaved ? await catchFailure(uploadReplaced) : null;
     isSaved ||= result.verdict === 'split' && failure === null;

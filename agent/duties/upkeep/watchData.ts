@@ -18,6 +18,7 @@ import type { Problem } from '#model/reports/problems.ts';
 import { type KnownMember, nameMember } from '#model/rules/knownMembers.ts';
 import { logChanges } from '../../host/log.ts';
 import type { DifferingData } from '../../protocol.ts';
+import { noteComparison } from '../archive/doubts.ts';
 import type { AgentContext } from '../context.ts';
 import type { ClusterState } from '../view/clusterView.ts';
 import { type CompareData, compareData } from './compareData.ts';
@@ -115,7 +116,8 @@ export function createDataWatch(
 
   async function compareAndRecord(state: ClusterState, databaseBytes: number, nowMs: number): Promise<void> {
     const { members, version } = state;
-    const { result, slowestMs, agreed: found } = await compareNow(state, databaseBytes);
+    const comparison = await noteComparison(context, members, () => compareNow(state, databaseBytes));
+    const { result, slowestMs, agreed: found } = comparison;
     agreed = found;
     // A planned pause is no time without a result.
     if (nowMs - comparedAtMs >= blindAfterMs && settingsWhileCalm !== null) comparedAtMs = nowMs;

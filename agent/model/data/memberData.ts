@@ -74,6 +74,12 @@ export function judgeData(
   return unknown(`${answers.length} of ${voters.length} voters returned a hash`);
 }
 
+/** Returns the ids of the members that may hold wrong data: the odd ones, or all of a split. */
+export function listDiffering(verdict: DataVerdict): readonly string[] {
+  if (verdict.verdict === 'unknown') return [];
+  return verdict.verdict === 'majority' ? verdict.odd : verdict.between;
+}
+
 /** Returns which releases the members run; null if all run the same. */
 export function describeDifferentReleases(versions: readonly string[]): string | null {
   const releases = [...new Set(versions)].sort();

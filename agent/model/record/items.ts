@@ -3,6 +3,7 @@
  * comments, which have the form "CONTENT. Written by WRITERS."
  */
 
+import type { AgreementsRecord } from '../data/agreements.ts';
 import type { BackupRecord, BackupRequestRecord, RestoreTestItem } from '../data/backups.ts';
 import type { HashAnswer, HashRequest } from '../data/hashRequests.ts';
 import type { DataRecord, DataReplacement } from '../data/memberData.ts';
@@ -90,6 +91,8 @@ export interface Items {
   agentRelease: AgentReleaseRecord;
   /** The members whose data differs from the majority. Written by the leader's agent. */
   data: DataRecord;
+  /** When each member's data last agreed with the majority, and whose backups are doubtful. Written by agents. */
+  agreements: AgreementsRecord;
   /** The revision at which the agents hash their database files for a comparison. Written by the agent that compares. */
   'hash-request': HashRequest;
   /** The last member that was replaced because of its data. Written by that member's agent. */

@@ -4,6 +4,7 @@ import { awaitClusterState, backUp, storeStopped, uploadReplaced } from '../../.
 import { systemClock } from '../../../agent/host/clock.ts';
 import { mockFunctionsOf } from '../../jest/mocks.ts';
 import { type Partly, partly } from '../../partly.ts';
+import { forgetfulAgreements } from '../duties/forgetfulAgreements.ts';
 import { fakeEtcd } from '../etcdStub.ts';
 import { knownMember } from '../model/members.ts';
 import { contextWith, failing, type Parts, versionOf } from './fakeMember.ts';
@@ -27,7 +28,7 @@ async function member({ record = {}, ...parts }: Parts = {}) {
     record: {
       readArchive: nothing,
       readSettings: nothing,
-      readBackup: nothing,
+      ...forgetfulAgreements,
       readBootstrap: async () => ({ clusterToken: 'c' }),
       replaceBackup: async (...both) => recorded.push(...both) > 0,
       ...record,
@@ -75,16 +76,19 @@ test.each([
 });
 
 test.each<[Partly<DataVerdict>, string]>([
-  [{ verdict: 'majority', odd: ['id-i-3'] }, 'i-3'],
+  [{ verdict: 'majority', agreeing: [], odd: ['id-i-3'] }, 'i-3'],
   [{ verdict: 'split', between: ['id-i-1', 'id-i-2'] }, 'i-1 and i-2'],
 ])('nothing is backed up while members hold different data: %j', async (result, names) => {
   jest.mocked(compareData).mockResolvedValue(partly({ result }));
-  const { context, uploads } = await member();
+  const replaceAgreements = jest.fn().mockResolvedValue(true);
+  const { context, uploads } = await member({ record: { replaceAgreements } });
   const outcome = await inFakeTime(() =>
     withMockedComparison.backUp({ operation: 'upgrade', timeoutMs: 1_000 }, context),
   );
   expect(outcome).toMatchObject(fault('BackupFailed', `not backed up: ${names} hold different data`));
   expect(uploads).toEqual([]);
+  const unmarked = names.split(' and ').map((member) => ({ member }));
+  expect(replaceAgreements.mock.calls).toMatchObject([[null, { unmarked }]]);
 });
 
 test('a member that is replaced has an hour to upload its data', async () => {

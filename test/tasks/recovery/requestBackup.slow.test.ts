@@ -18,8 +18,17 @@ beforeAll(async () => {
 /** Returns whether a healthy follower replaces a backup of an hour ago. */
 async function isDue(): Promise<boolean> {
   const requestedAt = (await item('backup-request'))?.at;
-  const member = { healthy: true, isLeader: false, isLearner: false, differs: false };
-  const facts = { nowMs: ms(3_600), createdAtMs: 0, member, voters: 3, archive: null, copyRegion: 'none', requestedAt };
+  const member = { healthy: true, isLeader: false, isLearner: false, differs: false, hasDamagedLog: false };
+  const facts = {
+    nowMs: ms(3_600),
+    createdAtMs: 0,
+    member,
+    neededForMs: 0,
+    voters: 3,
+    archive: null,
+    copyRegion: 'none',
+    requestedAt,
+  };
   return isBackupDue({
     ...facts,
     clusterVersion: null,

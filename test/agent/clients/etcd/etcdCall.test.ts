@@ -74,11 +74,7 @@ test.each([
     grpcReplies(message(fields), message([]), [11, 'future revision']),
     deadlines(),
   ];
-  expect([await readHash(target, 8, 700), calls[0]?.body, requestedMs()]).toEqual([
-    hash,
-    frame(message([8])),
-    [700, 700],
-  ]);
+  expect([await readHash(target, 8, 700), calls[0]?.body, requestedMs()]).toEqual([hash, frame(message([8])), [700]]);
   await expect(readHash(target, 9, 700)).rejects.toThrow(/^\/maintenance\/hashkv: 400 .*future revision/);
 });
 

@@ -43,6 +43,7 @@ async function deletion(
     readBackupRequest: async () => null,
     readArchive: async () => null,
     readSettings: async () => null,
+    readAgreements: async () => null,
     readData: async () => null,
     readLock: async () => null,
     readBootstrap: async () => ({ clusterToken: 'token', ...bootstrap }),

@@ -21,6 +21,7 @@ async function begins(isLeader: boolean, foreign: readonly string[], split?: Rec
       readSettings: async () => null,
       readBootstrap: async () => ({ createdAt: '1970-01-01T00:00:00Z' }),
       readLock: async () => null,
+      readAgreements: async () => null,
       readData: async () => ({ findings: [], agreedVoters: [], ...(split && { split }) }),
       async replaceBackup() {
         begun = true;

@@ -11,7 +11,7 @@ import { createReports } from '../../../../agent/duties/reports.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { write } from '../../../../infra/local/rehearse/kv.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';
-import { started } from '../../../etcdVersions.ts';
+import { newest, started } from '../../../etcdVersions.ts';
 import { newFolder } from '../../../folders.ts';
 import { isAll } from '../../../inAll.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
@@ -47,6 +47,7 @@ async function startMember(voters: number, version = '3.5.36') {
       audit: async () => {},
       readArchive: nothing,
       readBackupRequest: nothing,
+      readAgreements: nothing,
       readData: nothing,
       readLock: nothing,
       readSettings: nothing,
@@ -81,8 +82,8 @@ async function startMember(voters: number, version = '3.5.36') {
   return { address, world, context, startAgent, damage, repair };
 }
 
-const others = ['2.0.5', '3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.36', '3.7.4'];
-test.each(started('2.3.8', '3.6.17', ...(isAll ? others : [])))(
+const others = ['2.0.5', '3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.36', '3.6.17'];
+test.each(started('2.3.8', newest, ...(isAll ? others : [])))(
   'etcd %s is backed up while clients write, but not with a wrong byte',
   async (version) => {
     const { address, world, context, damage } = await startMember(3, version);

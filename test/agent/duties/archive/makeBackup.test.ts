@@ -4,6 +4,8 @@ import { fail } from 'node:assert';
 import { buffer } from 'node:stream/consumers';
 import { afterEach, expect, jest, test } from '@jest/globals';
 import type { BackupRecord } from '#model/data/backups.ts';
+import { parseBackupKey } from '#model/formats/archive.ts';
+import { isDuringDoubt, parseDoubtKey } from '#model/formats/doubts.ts';
 import { GrpcError } from '../../../../agent/clients/etcd/grpc.ts';
 import { createBackups } from '../../../../agent/duties/archive/backups.ts';
 import { makeArchivedBackup, makeBackup } from '../../../../agent/duties/archive/makeBackup.ts';
@@ -46,6 +48,7 @@ async function follower({ status = {}, member = {}, record = {}, differs = false
   const context = contextWith({
     identity: { instanceId: 'i-1', cluster: 'orders', address },
     layout: { dataDir: newFolder(), state: newFolder() },
+    upload,
     uploadData: upload,
     record: {
       audit,
@@ -55,6 +58,7 @@ async function follower({ status = {}, member = {}, record = {}, differs = false
       readBackupRequest: async () => null,
       readRestoreTest: async () => ({ state: ago(37) }),
       readSettings: async () => null,
+      readAgreements: async () => null,
       readData: async () => (differs ? { findings: [{ memberId: 'a' }] } : null),
       readLock: async () => null,
       async replaceBackup(before, next) {
@@ -139,6 +143,10 @@ test('a backup of 2.x requests no snapshot', async () => {
 
 const locked = { readLock: async () => ({ holder: 'arn:up' }) };
 const renewed = { ...locked, readArchive: async () => ({ ...archive, id: 'new' }) };
+const doubted = {
+  readAgreements: async () => ({ agreedAtMs: { a: 5 }, doubtedAtMs: { a: 9 } }),
+  requestBackup: async () => {},
+};
 const alone = [{ id: 'a' }, { id: 'b', isLearner: true }];
 test.each([
   ['has a full database', { status: { alarms: ['NOSPACE'] } }, true],
@@ -151,6 +159,7 @@ test.each([
   ['has no leader', { status: { leaderId: null } }, false],
   ['is a learner', { status: { learner: true } }, false],
   ['has other data than the majority', { differs: true }, false],
+  ['was found to differ by an operation', { record: doubted }, false],
   ['belongs to a cluster that is not created yet', { record: { readBootstrap: async () => ({}) } }, false],
   ['loses the claim to another member', { record: { replaceBackup: async () => false } }, false],
 ])('the daily backup of a member that %s', async (_, given, made) => {
@@ -251,6 +260,15 @@ test('the first backup of a cluster is recorded with the token of its claim', as
   const replaceBackup = jest.fn().mockResolvedValue(true);
   await (await follower({ record: { readBackup: async () => null, replaceBackup } })).backups.round();
   expect(replaceBackup.mock.calls.map(([before]) => before?.token ?? before)).toEqual([null, 1]);
+});
+
+test('the last backup of a member in doubt is marked before it exists', async () => {
+  const { backups, upload } = await follower({ record: doubted });
+  await backups.makeLastBackup();
+  const [mark = '', , description = ''] = upload.mock.calls.map(([key]) => key);
+  const [doubt, backup] = [parseDoubtKey(mark), parseBackupKey(description)];
+  expect(doubt).toMatchObject({ member: 'i-1', sinceMs: 5 });
+  expect(doubt && backup && isDuringDoubt(backup, doubt)).toBe(true);
 });
 
 const leaderless = { leaderId: null };

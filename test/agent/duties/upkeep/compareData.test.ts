@@ -6,6 +6,7 @@ import { startEtcdStub } from '../../etcdStub.ts';
 import { deadlines } from '../../host/builtins.ts';
 import { knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';
+import { forgetfulAgreements } from '../forgetfulAgreements.ts';
 
 beforeEach(() => void fakeOnly(['performance']));
 afterEach(() => void jest.useRealTimers());
@@ -78,11 +79,14 @@ test.each<[string, Given[], string[], string]>([
 });
 
 test('a member that leaves marks the members that differ, compares once a minute, and stores nothing', async () => {
-  const compare = jest.fn().mockResolvedValue({ result: { verdict: 'majority', odd: ['id-b'] } });
+  const compare = jest.fn().mockResolvedValue({ result: { verdict: 'majority', agreeing: ['id-a'], odd: ['id-b'] } });
   const state = { members: [knownMember('a'), knownMember('b')] };
   const view = jest.fn().mockResolvedValueOnce({ state: null, reason: 'no quorum' }).mockResolvedValue({ state });
   const save = jest.fn(async () => {});
-  const read = withDataComparison(contextWith({ readClusterView: view, uploadReplaced: save }), compare);
+  const read = withDataComparison(
+    contextWith({ record: forgetfulAgreements, readClusterView: view, uploadReplaced: save }),
+    compare,
+  );
   const marks = async () => (await read()).state?.members.map(({ differs }) => differs);
   expect(await read()).toEqual({ state: null, reason: 'no quorum' });
   expect(await marks()).toEqual([undefined, true]);
@@ -91,8 +95,18 @@ test('a member that leaves marks the members that differ, compares once a minute
   expect(await marks()).toEqual([undefined, true]);
   jest.advanceTimersByTime(1);
   expect([await marks(), save.mock.calls]).toEqual([[undefined, undefined], []]);
-  compare.mockResolvedValue({ result: { verdict: 'split' } });
+  compare.mockResolvedValue({ result: { verdict: 'split', between: ['id-a', 'id-b'] } });
   jest.advanceTimersByTime(60_000);
   await read();
   expect(save).toHaveBeenCalledTimes(1);
+});
+
+test('a member that leaves sees a member that has failed during the comparison', async () => {
+  let healthy = true;
+  const readClusterView = async () => ({ state: { members: [knownMember('a', { healthy })] } });
+  const read = withDataComparison(contextWith({ readClusterView }), async () => {
+    healthy = false;
+    return partly({ result: { verdict: 'unknown' } });
+  });
+  expect((await read('fresh')).state?.members).toMatchObject([{ healthy: false }]);
 });

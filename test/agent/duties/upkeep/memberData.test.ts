@@ -10,6 +10,7 @@ import type { ClusterState, ClusterView } from '../../../../agent/duties/view/cl
 import { partly } from '../../../partly.ts';
 import { knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';
+import { forgetfulAgreements } from '../forgetfulAgreements.ts';
 import { freeTurns } from '../freeTurns.ts';
 
 const ids = ['a', 'b', 'c'];
@@ -78,6 +79,7 @@ const readClusterView = async (): Promise<ClusterView> => {
 };
 
 const record = {
+  ...forgetfulAgreements,
   readData: async () => ({
     cluster: '',
     item: 'data' as const,
@@ -207,7 +209,7 @@ test('a member that leaves stores its data first if no majority shows whose data
     world.done.push('saved');
   };
   const clock = { monotonicMs: () => world.nowMs };
-  const read = withDataComparison(contextWith({ readClusterView, uploadReplaced: save, clock }), compare);
+  const read = withDataComparison(contextWith({ record, readClusterView, uploadReplaced: save, clock }), compare);
   world.result = { verdict: 'split', revision: 50, between: ['a', 'c'] };
   await expect(read()).rejects.toThrow('S3 does not answer');
   failing = false;
