@@ -8,7 +8,7 @@ import type { Member } from '../support/group.ts';
 import { layoutOf } from '../support/instanceFiles.ts';
 
 export const right = 'balance=100';
-const wrong = 'balance=900';
+export const wrong = 'balance=900';
 
 /** Changes a value in a member's database while the agent is stopped. bbolt has no checksum for such pages. */
 export async function damage(
