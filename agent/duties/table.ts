@@ -6,6 +6,7 @@ import { answersReads } from '#model/rules/health.ts';
 import { logChanges } from '../host/log.ts';
 import type { Description } from '../protocol.ts';
 import { createArchiving } from './archive/archiving.ts';
+import { createLeaderLogCheck } from './archive/damagedLeader.ts';
 import { markDoubts } from './archive/doubts.ts';
 import { endResumption } from './archive/resume.ts';
 import type { AgentContext } from './context.ts';
@@ -222,6 +223,13 @@ export function startDuties(context: AgentContext): () => DutyState {
       everyMs: 10_000,
       whileLeaving: false,
       run: () => backups.round(leader.results.foreignMembers.map(({ id }) => id)),
+    },
+    {
+      name: 'log of the leader',
+      everyMs: 5_000,
+      whileLeaving: false,
+      readsVolume: true,
+      onLeader: createLeaderLogCheck(context, archiving.behindMs),
     },
     { name: 'doubts', everyMs: 10_000, whileLeaving: true, run: () => markDoubts(context) },
     // Certificates live for at least a day.

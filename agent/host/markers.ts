@@ -47,7 +47,7 @@ export function markersOnRoot(folder: string) {
     /** Names of the voters when the member was last healthy. */
     voters: json<readonly string[]>(folder, 'voters.json'),
     replaced: json<Replaced>(folder, 'replaced.json'),
-    /** A backup has found the member's log damaged. The id is null if etcd did not report it. */
+    /** The member's log is damaged. The id is null if etcd did not report it. */
     damagedLog: json<{ readonly memberId: string | null; readonly reason: string }>(folder, 'damaged-log.json'),
     /** The restart with which a member that is cut off has shed its clients; null once it has caught up. */
     shedding: json<Shedding | null>(folder, 'shedding.json'),

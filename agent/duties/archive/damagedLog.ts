@@ -1,4 +1,4 @@
-/** Remembers and reports that a backup has found this member's log damaged, until the member or the damage is gone. */
+/** Remembers and reports that this member's log is damaged, until the member or the damage is gone. */
 import { findLogDamage } from '../../host/dataArchive.ts';
 import type { LogDamage } from '../../host/logDamage.ts';
 import { markersOnRoot, removeMarkers } from '../../host/markers.ts';

@@ -107,7 +107,7 @@ export interface Items {
   archive: ArchiveRecord;
   /** The last backup, and whether one is in progress. Written by the agent that makes it, and RecoverCluster. */
   backup: BackupRecord;
-  /** When a backup was last requested. Written by TestRestore, and by an agent that finds wrong or damaged data. */
+  /** When a backup was last requested. Written by TestRestore and agents. */
   'backup-request': BackupRequestRecord;
   /** The last successful restore test, and a later failure. Written by TestRestore. */
   'restore-test': RestoreTestItem;

@@ -15,6 +15,7 @@ import { answerRequests } from '../host/builtins.ts';
 import { healthyMember, knownMember } from '../model/members.ts';
 import { useTimersWithSleep } from '../timersWithSleep.ts';
 import { awsAnswering, contextWith } from './context.ts';
+import { forgetfulAgreements } from './forgetfulAgreements.ts';
 import { volumeWithSpace } from './volumeWithSpace.ts';
 
 const endpoint = {
@@ -89,7 +90,8 @@ export function runningDuties(more: object = {}) {
     readSettings: noted('readSettings', none),
     readRotation: noted('readRotation', none),
     readArchive: noted('readArchive', none),
-    readBackup: async () => null,
+    ...forgetfulAgreements,
+    readHashRequest: async () => null,
     noteDuties: noted('noteDuties'),
     readLeadership: async () => null,
     readPresence: noted('readPresence', none),

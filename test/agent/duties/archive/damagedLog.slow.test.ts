@@ -2,10 +2,11 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import type { BackupRecord } from '#model/data/backups.ts';
 import { backUp } from '../../../../agent/commands/backUp.ts';
 import { createBackups } from '../../../../agent/duties/archive/backups.ts';
+import { createLeaderLogCheck } from '../../../../agent/duties/archive/damagedLeader.ts';
 import { makeArchivedBackup } from '../../../../agent/duties/archive/makeBackup.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
@@ -143,6 +144,18 @@ test.each([
   world.skippedMs += 20_000;
   await ending;
   expect(world.stored).toEqual(stored);
+});
+
+test('a leader whose archive is behind is relieved only if its log is damaged', async () => {
+  const { world, context, damage } = await startMember(3);
+  const relieve = jest.fn(async () => {});
+  const check = createLeaderLogCheck({ ...context, record: partly({ relieve }) }, () => 60_000);
+  await check(await context.observe());
+  expect(relieve).not.toHaveBeenCalled();
+  damage();
+  world.skippedMs += 3_600_000;
+  await check(await context.observe());
+  expect(relieve).toHaveBeenCalledWith('i-1');
 });
 
 test('an upgrade does not begin with a damaged member, and another member has to make a backup', async () => {
