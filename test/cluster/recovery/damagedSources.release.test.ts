@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { LastBackup } from '#model/data/backups.ts';
 import { parseDoubtKey } from '#model/formats/doubts.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
+import { findLogDamage } from '../../../agent/host/dataArchive.ts';
 import { markersOnRoot, removeMarkers } from '../../../agent/host/markers.ts';
 import { getDatabasePath } from '../../../agent/restore/database.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
@@ -85,4 +86,7 @@ test('a wrong member of an idle cluster is replaced, and a recovery does not use
   await recovered(cluster);
   for (const { address } of await settled(cluster, 3, 300_000))
     expect(await read(address, etcd, 'account')).toBe(right);
+  // The rewritten log of the first member passes the verification too.
+  for (const { instanceId } of await cluster.members())
+    expect(await findLogDamage(layoutOf(cluster, instanceId).dataDir)).toBeNull();
 }, 600_000);
