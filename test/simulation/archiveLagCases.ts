@@ -9,7 +9,7 @@ import { createdCluster, eventually, type TestCluster } from '../cluster/support
 import { leaderFirst, type Member, settled } from '../cluster/support/group.ts';
 import { backedUp } from '../cluster/support/maintenance.ts';
 import { cutFromAws } from '../cluster/support/partitions.ts';
-import { auditTrail, itemOf, setInRecord } from '../cluster/support/record.ts';
+import { auditTrail, causeArchiveGap } from '../cluster/support/record.ts';
 
 const etcd = '3.5.36';
 /** The probe of S3 is not among the parts, so it succeeds. */
@@ -171,10 +171,7 @@ test('after a gap, the lag grows until the slow first backup is complete, and no
   startWrites();
   await sleep(10_000);
   const slowBackups = members.map((member) => disturb(member, 'backups', 'hang'));
-  const before = await itemOf(cluster, 'archive');
-  // No member's log has this entry, so the leader begins another archive.
-  await setInRecord(cluster, 'archive', 'last.index', 1_000_000);
-  await eventually('another archive', async () => (await itemOf(cluster, 'archive'))?.id !== before?.id);
+  await causeArchiveGap(cluster);
   const gapMs = Date.now();
   await expectLagSince(gapMs, 40);
   await moveLeadership(members[1]);

@@ -22,7 +22,7 @@ import { leaderFirst, type Member, settled, withGroup } from '../cluster/support
 import { cutPower, hangAgent, pause } from '../cluster/support/instanceFaults.ts';
 import { backedUp } from '../cluster/support/maintenance.ts';
 import { cutFromPeers } from '../cluster/support/partitions.ts';
-import { itemOf, lockOf, setInRecord } from '../cluster/support/record.ts';
+import { causeArchiveGap, itemOf, lockOf, setInRecord } from '../cluster/support/record.ts';
 
 let cluster: TestCluster;
 let leader: Member;
@@ -156,9 +156,7 @@ describe('a drill fails', () => {
 
   test('if the parts go to a new archive that gets no backup', async () => {
     const broken = { service: 's3', operation: /^(PUT|POST) .*\/base\//, kind: 'delay', delayMs: 60_000 } as const;
-    // No member's log has this entry, so the next leader begins another archive.
-    const causeGap = () => setInRecord(cluster, 'archive', 'last.index', 1_000_000);
-    const { error, report } = await drillWith(broken, 'crash', causeGap);
+    const { error, report } = await drillWith(broken, 'crash', () => causeArchiveGap(cluster));
     expect([error, missedIn(report)]).toEqual(['GuaranteeMissed', ['archiveLag']]);
   });
 });

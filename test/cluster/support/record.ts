@@ -94,3 +94,10 @@ export async function clearLock(cluster: TestCluster): Promise<void> {
 export async function missingForTiming(cluster: TestCluster): Promise<0 | 1> {
   return ((await timingOf(cluster))?.heartbeatIntervalMs ?? 100) > 100 ? 1 : 0;
 }
+
+/** Makes the leader begin another archive with its next part: no member's log has the entry that the record then names. */
+export async function causeArchiveGap(cluster: TestCluster): Promise<void> {
+  const before = await itemOf(cluster, 'archive');
+  await setInRecord(cluster, 'archive', 'last.index', 1_000_000);
+  await eventually('another archive', async () => (await itemOf(cluster, 'archive'))?.id !== before?.id);
+}
