@@ -17,9 +17,9 @@ export interface ArchivedData {
   /** X.Y.Z that will run with the data. */
   readonly version: string;
   /** Committed entries since, in order. They may begin earlier than the backup ends. */
-  readonly entries: AsyncIterable<readonly LogRecord[]>;
-  /** Index of the last entry to restore, not before the backup ends; default: the last one. */
-  readonly until?: number;
+  readonly entries: AsyncIterable<readonly LogRecord[]> | undefined;
+  /** Index of the last entry to restore; default: the last one. */
+  readonly until?: number | undefined;
   /** Size at which another file begins. Default: that of etcd. */
   readonly fileBytes?: number;
 }
@@ -30,15 +30,16 @@ const segmentBytes = 64 * 1024 * 1024;
 /**
  * Replaces the log of a backup by one that continues with the archived entries.
  * @returns the index of the last entry
- * @throws Error if an entry is missing
+ * @throws Error if an entry is missing, or the backup begins after `until`
  */
 export async function addArchivedLog(archived: ArchivedData): Promise<number> {
-  const { dataDir, version, entries, until = Number.POSITIVE_INFINITY, fileBytes = segmentBytes } = archived;
+  const { dataDir, version, entries = [], until = Number.POSITIVE_INFINITY, fileBytes = segmentBytes } = archived;
   const folder = join(dataDir, 'member', 'wal');
   const newFolder = join(dataDir, 'member', 'wal.new');
   const names = listLogFiles(folder);
   const log = await surveyLog(folder, names);
   const snapshot = await findNewestSnapshot(dataDir, log);
+  if (until < snapshot.index) throw new Error(`the backup begins at the entry ${snapshot.index}, after ${until}`);
 
   let last: EntryPlace = snapshot;
   /** First entry of each term. */

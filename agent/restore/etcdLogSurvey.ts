@@ -7,7 +7,12 @@ import {
   parseConfiguration,
   parseSnapshotFile,
 } from '#model/formats/raftSnapshot.ts';
-import { type Configuration, type LoggedChange, parseMembershipChange } from '#model/formats/soleMember.ts';
+import {
+  type Configuration,
+  type LoggedChange,
+  parseMembershipChange,
+  parseStartedMember,
+} from '#model/formats/soleMember.ts';
 import {
   type EntryPlace,
   type LogRecord,
@@ -27,6 +32,8 @@ export interface LogSurvey {
   readonly commit: number;
   readonly snapshots: readonly (EntryPlace & { readonly record: Buffer })[];
   readonly changes: readonly LoggedChange[];
+  /** Ids of the members that have published their URLs in this log. */
+  readonly started: ReadonlySet<bigint>;
   /** Number of the first record whose entries count. Earlier ones were replaced by the leader's snapshot. */
   readonly from: number;
 }
@@ -37,6 +44,7 @@ export async function surveyLog(folder: string, names: readonly string[]): Promi
   let hardState = { term: 0, commit: 0 };
   const snapshots: (EntryPlace & { record: Buffer })[] = [];
   let changes: LoggedChange[] = [];
+  const started = new Set<bigint>();
   /** First entry of each term. An entry that replaces others removes their terms. */
   let terms: EntryPlace[] = [];
   let lastIndex = 0;
@@ -52,6 +60,8 @@ export async function surveyLog(folder: string, names: readonly string[]): Promi
     if (terms.at(-1)?.term !== place.term) terms.push(place);
     const change = parseMembershipChange(record);
     if (change !== null) changes.push(change);
+    const member = change === null ? parseStartedMember(record) : null;
+    if (member !== null) started.add(member);
     lastIndex = place.index;
   }
 
@@ -74,7 +84,7 @@ export async function surveyLog(folder: string, names: readonly string[]): Promi
     if (record.kind === recordKinds.entry) addEntry(record);
     if (record.kind === recordKinds.snapshot) addSnapshot(record);
   }
-  return { memberId, ...hardState, snapshots, changes, from };
+  return { memberId, ...hardState, snapshots, changes, started, from };
 }
 
 export interface RaftSnapshot extends EntryPlace {

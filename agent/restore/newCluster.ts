@@ -18,6 +18,7 @@ import {
   buildDisableAuthEntry,
   buildRevokeLeaseEntry,
   buildSoleMemberEntries,
+  type Configuration,
 } from '#model/formats/soleMember.ts';
 import {
   type EntryPlace,
@@ -35,7 +36,7 @@ import { parseSnapshotIndex, snapshotFiles } from '../host/etcdFiles.ts';
 import { type LogState, listLogFiles, readLogState } from '../host/etcdLog.ts';
 import { sync } from '../host/files.ts';
 import { planAlarmChanges, readStoredAlarms } from './alarms.ts';
-import { getDatabasePath, readLeases } from './database.ts';
+import { getDatabasePath, readAppliedIndex, readLeases } from './database.ts';
 import { findNewestSnapshot, type LogSurvey, type RaftSnapshot, readEntriesAfter, surveyLog } from './etcdLogSurvey.ts';
 import { raiseEntry, raiseSnapshot } from './raiseIndex.ts';
 
@@ -120,7 +121,7 @@ async function* buildNewRecords(
   const configuration = applyMembershipChanges(snapshot.configuration, membershipChanges);
   if (log.memberId === null) throw new Error('the log names no member');
   // Data from the archive belongs to no member in particular.
-  const member = BigInt(`0x${log.memberId}`) || ([...configuration.voters][0] ?? 0n);
+  const member = BigInt(`0x${log.memberId}`) || chooseVoter(configuration, snapshot, log);
   yield [buildMetadataRecord(member, BigInt(`0x${clusterId}`)), { kind: recordKinds.snapshot, data: raised.record }];
   const raisedBy = raised.index - snapshot.index;
   let { index, term } = snapshot;
@@ -133,10 +134,36 @@ async function* buildNewRecords(
     yield batch.map((record) => raiseEntry(record, raisedBy));
   }
   index += raisedBy;
+  requireLogReachesDatabase(cluster.dataDir, index);
   term = Math.max(log.term, term);
   const changes = buildSoleMemberEntries(configuration, { member, peerUrl, term, lastIndex: index });
   for (const entryAt of planDataChanges(cluster)) changes.push(entryAt({ term, index: index + changes.length + 1 }));
   yield [...changes, buildHardStateRecord(term, index + changes.length)];
+}
+
+/**
+ * Returns a voter that certainly exists. The log also has the additions that etcd has refused, such as that of a peer
+ * URL in use. Such a member is in no raft snapshot, and has never started.
+ */
+function chooseVoter({ voters }: Configuration, { configuration }: RaftSnapshot, { started }: LogSurvey): bigint {
+  const exists = (id: bigint) => configuration.voters.has(id) || configuration.learners.has(id) || started.has(id);
+  return [...voters].find(exists) ?? [...voters][0] ?? 0n;
+}
+
+/**
+ * etcd skips the entries that its database has applied. After a log that ends earlier, it would skip the removal of the
+ * other members, and wait for their votes.
+ */
+function requireLogReachesDatabase(dataDir: string, lastIndex: number): void {
+  let applied: number;
+  try {
+    applied = readAppliedIndex(getDatabasePath(dataDir));
+  } catch {
+    // The v2 API has no database, and etcd itself judges one that cannot be read.
+    return;
+  }
+  if (applied > lastIndex)
+    throw new Error(`the log ends at the entry ${lastIndex}, but the database has applied ${applied}`);
 }
 
 /** Returns the entries that change auth, alarms and leases, each as a function of its place in the log. */

@@ -2,8 +2,8 @@
 import type { StoredData } from '#model/record/dormant.ts';
 import { accessOfChild, ChildFailed, inputOfChild, runChild } from '../host/childProcess.ts';
 import type { AgentEnvironment } from '../host/layout.ts';
+import { NotLoaded, rethrowDamage } from './loadFailures.ts';
 import { type NewCluster, prepareNewCluster } from './newCluster.ts';
-import { NotLoaded } from './runAlone.ts';
 import { openStored, restoreStored } from './storedData.ts';
 
 interface Restore {
@@ -34,19 +34,10 @@ export async function restoreForAgent(environment: AgentEnvironment): Promise<vo
   const { stored, member } = JSON.parse(await inputOfChild()) as Restore;
   const content = stored && (await openStored(stored, (await accessOfChild(environment)).download));
   try {
-    await (content === null ? prepareNewCluster(member) : restoreStored(content, member));
+    await (content === null ? prepareNewCluster(member).catch(rethrowDamage) : restoreStored(content, member));
   } catch (error) {
-    if (!isDamagedData(error as Error)) throw error;
-    process.stderr.write((error as Error).message);
+    if (!(error instanceof NotLoaded)) throw error;
+    process.stderr.write(error.message);
     process.exit(damagedExit);
   }
-}
-
-/**
- * Returns whether an error shows damaged data. Errors of AWS, the network and the disk have a code. Those of zlib are
- * about the data.
- */
-function isDamagedData(error: Error): boolean {
-  const { code } = { ...(error.cause as object), ...error } as NodeJS.ErrnoException;
-  return code === undefined || code.startsWith('Z_');
 }

@@ -5,10 +5,14 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clientPort } from '#model/dns/addresses.ts';
 import { buildEtcdArguments, type TlsFiles } from '#model/process/arguments.ts';
+import { findExitReason } from '#model/process/exits.ts';
+import { buildMetricsArguments } from '#model/process/monitoring.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { authRefusal, callEtcd } from '../clients/etcd/etcdCall.ts';
 import { exchange, type TlsIdentity } from '../clients/http.ts';
 import { etcdVariables } from '../host/etcdProcess.ts';
+import { createElectionWatch, parseLastIndex } from './electionWatch.ts';
+import { explainExit, NotLoaded } from './loadFailures.ts';
 
 export interface StoppedMember {
   readonly name: string;
@@ -21,15 +25,13 @@ export interface StoppedMember {
   readonly secure?: { readonly files: TlsFiles; readonly identity: TlsIdentity };
 }
 
-/** The data is damaged, or etcd cannot start with it. */
-export class NotLoaded extends Error {
-  override readonly name = 'NotLoaded';
-}
-
 const quotaBytes = 16 * 1024 ** 3;
 const callTimeoutMs = 5_000;
 const pollMs = 200;
+const exitKnownWithinMs = 500;
 const stopMs = 60_000;
+/** The reason of a crash stands before the stacks of all goroutines. */
+const keptLogCharacters = 256 * 1024;
 
 /**
  * Runs etcd on a random loopback address until it has applied all entries of its log and `use` has ended. This also
@@ -37,7 +39,8 @@ const stopMs = 60_000;
  * @param binary of this version
  * @param timeoutMs for the start and `use` together
  * @param use gets the address
- * @throws NotLoaded with the end of etcd's log if it exits; Error if it does not answer within `timeoutMs`
+ * @throws NotLoaded if etcd rejects the data, crashes with it or elects no leader; MachineUnfit as `explainExit`; Error
+ * if it is killed, or does not answer within `timeoutMs`
  */
 export async function runAlone<Result>(
   binary: string,
@@ -49,6 +52,7 @@ export async function runAlone<Result>(
   const address = `127.255.${randomInt(1, 255)}.${randomInt(1, 255)}`;
   const alone = { address, members: [], clusterToken: '', clusterState: 'existing' } as const;
   const args = buildEtcdArguments({ ...member, ...alone, ...(secure && { tls: secure.files }) });
+  args.push(...buildMetricsArguments(version, address));
   // The database may be larger than etcd's default allows.
   if (getMinorFacts(version).dataApi === 'v3') args.push(`--quota-backend-bytes=${quotaBytes}`);
   // Ends etcd if this process is killed.
@@ -58,21 +62,42 @@ export async function runAlone<Result>(
     env: { ...process.env, ...etcdVariables(binary) },
   });
   let logEnd = '';
+  let lastIndex: number | null = null;
   etcd.stderr.on('data', (chunk: Buffer) => {
-    logEnd = `${logEnd}${chunk}`.slice(-2_000);
+    logEnd = `${logEnd}${chunk}`.slice(-keptLogCharacters);
+    lastIndex ??= parseLastIndex(logEnd);
   });
-  const ended = once(etcd, 'exit');
+  const ended = once(etcd, 'close');
+  const getLastMessage = () => findExitReason(logEnd) ?? 'it has logged nothing';
+
+  async function requireRunning(): Promise<void> {
+    // A signal can mean a lack of memory, so it does not show that the data is damaged.
+    if (etcd.signalCode) throw new Error(`etcd ${version} was ended by ${etcd.signalCode}: ${getLastMessage()}`);
+    if (etcd.exitCode === null) return;
+    // The end of the log can arrive after the exit.
+    await ended;
+    throw explainExit(version, etcd.exitCode, logEnd);
+  }
+
   const deadlineMs = performance.now() + timeoutMs;
+  const electsNoLeader = createElectionWatch(address);
   try {
     while (!(await answersReads(address, member))) {
-      if (etcd.exitCode !== null) throw new NotLoaded(`etcd ${version} did not load the restored data: ${logEnd}`);
-      // A signal can mean a lack of memory, so it does not show that the data is damaged.
-      if (etcd.signalCode) throw new Error(`etcd ${version} was ended by ${etcd.signalCode}: ${logEnd}`);
+      await requireRunning();
+      if (lastIndex !== null && (await electsNoLeader(lastIndex)))
+        throw new NotLoaded(`etcd ${version} has applied the restored log, but elects no leader: ${getLastMessage()}`);
       if (performance.now() > deadlineMs)
-        throw new Error(`etcd ${version} did not apply the restored log within ${timeoutMs / 1000} s: ${logEnd}`);
+        throw new Error(
+          `etcd ${version} did not apply the restored log within ${timeoutMs / 1000} s: ${getLastMessage()}`,
+        );
       await sleep(pollMs);
     }
-    return await use(address);
+    return await use(address).catch(async (error: Error) => {
+      // A damaged page crashes etcd when it is read. The call fails shortly before the exit is known.
+      if (!(await answersReads(address, member))) await Promise.race([ended, sleep(exitKnownWithinMs)]);
+      await requireRunning();
+      throw error;
+    });
   } finally {
     etcd.kill();
     await ended;

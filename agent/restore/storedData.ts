@@ -8,6 +8,7 @@ import type { StoredData } from '#model/record/dormant.ts';
 import type { Download } from '../host/bucket.ts';
 import { unpackMember } from '../host/dataArchive.ts';
 import { addArchivedLog } from './archivedData.ts';
+import { rethrowDamage } from './loadFailures.ts';
 import { type NewCluster, prepareNewCluster } from './newCluster.ts';
 
 export interface StoredContent {
@@ -17,19 +18,26 @@ export interface StoredContent {
   readonly sha256: string;
   /** Committed entries since, in order; absent: none. */
   readonly entries?: AsyncIterable<readonly LogRecord[]>;
-  /** Index of the last entry to restore, not before the backup ends; absent: the last one. */
+  /** Index of the last entry to restore; absent: the last one. */
   readonly until?: number;
 }
 
 /**
  * Writes the data directory of the only member of a new cluster.
- * @throws Error if the backup is damaged, or an entry of the log is missing
+ * @returns the index of the last restored entry; null if the backup is restored as it is
+ * @throws NotLoaded if the backup is damaged, or an entry of the log is missing; Error for other reasons
  */
-export async function restoreStored(content: StoredContent, member: NewCluster): Promise<void> {
+export async function restoreStored(content: StoredContent, member: NewCluster): Promise<number | null> {
   const { data, sha256, entries, until } = content;
-  await unpackMember(data, member.dataDir, sha256);
-  if (entries !== undefined) await addArchivedLog({ ...member, entries, ...(until !== undefined && { until }) });
-  await prepareNewCluster(member);
+  try {
+    await unpackMember(data, member.dataDir, sha256);
+    const changesLog = entries !== undefined || until !== undefined;
+    const lastIndex = changesLog ? await addArchivedLog({ ...member, entries, until }) : null;
+    await prepareNewCluster(member);
+    return lastIndex;
+  } catch (error) {
+    rethrowDamage(error as Error);
+  }
 }
 
 const downloadTimeoutMs = 3_600_000;

@@ -9,6 +9,7 @@ import { getMinorFacts, servesV2Api } from '#model/versions/minors.ts';
 import { stepTimeoutMs } from '#model/versions/upgradeStep.ts';
 import { dataSize, logSize } from '../../host/etcdFiles.ts';
 import { findInstalled } from '../../host/releases.ts';
+import { MachineUnfit, NotLoaded } from '../../restore/loadFailures.ts';
 import type { NewCluster } from '../../restore/newCluster.ts';
 import { chooseIndexAboveAll } from '../../restore/raiseIndex.ts';
 import {
@@ -19,7 +20,7 @@ import {
   raiseRevisions,
   writeProbeKey,
 } from '../../restore/raiseRevisions.ts';
-import { NotLoaded, runAlone, type StoppedMember } from '../../restore/runAlone.ts';
+import { runAlone, type StoppedMember } from '../../restore/runAlone.ts';
 import type { AgentBasics } from '../basics.ts';
 
 export interface RestoreTarget extends Omit<RestoredMember, 'clusterToken'>, Pick<StoppedMember, 'secure'> {
@@ -68,7 +69,7 @@ export async function restoreData(
   const hasV3 = getMinorFacts(version).dataApi === 'v3';
   const revokes = hasV3 && revokesLeases !== undefined;
   await endOldWatches(basics, data, target, binary).catch(async (error: Error) => {
-    if (error instanceof NotLoaded) throw error;
+    if (error instanceof NotLoaded || error instanceof MachineUnfit) throw error;
     const problem =
       'the revisions are not higher than before the recovery, so clients that continue a watch can miss events';
     await restoreAgain(problem, error);

@@ -13,17 +13,16 @@ import {
   toBesidePortFields,
   toTransportFields,
 } from '#model/process/arguments.ts';
-import { classifyExit } from '#model/process/exits.ts';
 import { type DormantClaim, type DormantRecord, decideResume, isDormant } from '#model/record/dormant.ts';
 import type { TransportMode } from '#model/record/start.ts';
 import type { Problem } from '#model/reports/problems.ts';
-import { isReplaced } from '#model/rules/recovery.ts';
+import { isRejectedClone, isReplaced } from '#model/rules/recovery.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
 import { corruptText, describeShortfalls, noSpaceText } from '#model/rules/restoredCluster.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import { syncTree } from '../../host/files.ts';
-import { NotLoaded } from '../../restore/runAlone.ts';
+import { NotLoaded } from '../../restore/loadFailures.ts';
 import type { AgentContext } from '../context.ts';
 import { createConfirmations } from '../view/confirmations.ts';
 import { getWantedCapacity, readGroupIfExists } from '../view/regionViews.ts';
@@ -93,8 +92,7 @@ export function createResumption(context: AgentContext): Resumption {
     const reason = `${identity.instanceId} could not load ${dormant.data.key}, and another instance may claim it: ${error.message}`;
     log('claim of the stored data released', { error: error.message }, 'error');
     lastFailure = { atMs: clock.monotonicMs(), reason };
-    const isUnusable = error instanceof NotLoaded && classifyExit(error.message) !== 'diskFull';
-    const notLoaded = (dormant.notLoaded ?? 0) + Number(isUnusable);
+    const notLoaded = (dormant.notLoaded ?? 0) + Number(error instanceof NotLoaded);
     await record.replaceDormant(dormant, { data: dormant.data, notLoaded });
     return reason;
   }
@@ -103,8 +101,10 @@ export function createResumption(context: AgentContext): Resumption {
     async step(first) {
       const dormant = await record.readDormant();
       if (!isDormant(dormant)) return null;
-      if (await isReplacedByRecovery(record, dormant))
-        return { spec: null, reason: 'RecoverCluster chooses other data' };
+      if (await isReplacedByRecovery(record, dormant)) {
+        const machine = isRejectedClone(dormant) ? 'ClusterBootstrap' : 'RecoverCluster';
+        return { spec: null, reason: `${machine} chooses other data` };
+      }
       const { claim } = dormant;
       const { instanceId, region, homeRegion } = identity;
       const { action, reason } = decideResume({

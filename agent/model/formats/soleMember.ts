@@ -2,6 +2,7 @@
  * Creates the log entries that reduce a lost cluster to one member, as `--force-new-cluster` does (etcd:
  * server/etcdserver/raft.go, createConfigChangeEnts), and set its peer URL.
  */
+import { v2RequestIn } from './archive.ts';
 import { bytesIn, fieldsOf, idIn, messageOf, numberIn } from './protobuf.ts';
 import { type EntryPlace, type LogRecord, ofEntry, recordKinds } from './wal.ts';
 
@@ -15,9 +16,12 @@ export interface Configuration {
  * Field numbers of raftpb.ConfChange, and of etcdserverpb.InternalRaftRequest, RequestHeader and LeaseRevokeRequest.
  */
 const ofChange = { id: 1, type: 2, member: 3, context: 4 } as const;
-const ofRequest = { leaseRevoke: 9, alarm: 10, header: 100, authDisable: 1011 } as const;
+const ofRequest = { leaseRevoke: 9, alarm: 10, header: 100, authDisable: 1011, memberAttributes: 1301 } as const;
 const ofHeader = { user: 2, authRevision: 3 } as const;
 const ofRevocation = { id: 1 } as const;
+/** Field numbers of membershippb.ClusterMemberAttrSetRequest and etcdserverpb.Request. */
+const ofAttributes = { member: 1 } as const;
+const ofV2 = { path: 3 } as const;
 
 /** A membership change in the log. */
 export interface LoggedChange {
@@ -43,7 +47,27 @@ export function parseMembershipChange({ data }: LogRecord): LoggedChange | null 
   };
 }
 
-/** Returns the configuration after these changes. */
+/**
+ * Returns the member that publishes its name and client URLs with this entry, as each does at its start; null for any
+ * other request. Up to 3.5, that is a request of the v2 API (etcd: etcdserver/server.go, publish and publishV3).
+ */
+export function parseStartedMember({ data }: LogRecord): bigint | null {
+  // Saves parsing most entries of a long log.
+  if (!data.includes('://')) return null;
+  try {
+    const request = fieldsOf(bytesIn(fieldsOf(data), ofEntry.data));
+    if (request[ofRequest.memberAttributes] !== undefined)
+      return idIn(fieldsOf(bytesIn(request, ofRequest.memberAttributes)), ofAttributes.member);
+    const [, id] =
+      /^\/0\/members\/([\da-f]+)\/attributes$/.exec(String(bytesIn(v2RequestIn(request), ofV2.path))) ?? [];
+    return id === undefined ? null : BigInt(`0x${id}`);
+  } catch {
+    // The request has another form.
+    return null;
+  }
+}
+
+/** Returns the configuration after these changes, as if etcd had refused none of them. */
 export function applyMembershipChanges(before: Configuration, changes: readonly LoggedChange[]): Configuration {
   const voters = new Set(before.voters);
   const learners = new Set(before.learners);

@@ -23,11 +23,16 @@ export const monitoringFlag = /^--(listen-metrics-urls=|(experimental-)?(enable-
 /** Earlier 3.5 releases may lack the flag for the sampling rate, and etcd exits on an unknown flag. */
 const tracesFrom = '3.5.31';
 
-/** Returns the flags that this release has. The metrics port exists from 3.3 on (CHANGELOG-3.3). */
+/** Returns the flag for the metrics port, which exists from 3.3 on (CHANGELOG-3.3). */
+export function buildMetricsArguments(version: string, address: string): string[] {
+  return compareVersions(version, '3.3.0') >= 0 ? [`--listen-metrics-urls=http://${address}:${metricsPort}`] : [];
+}
+
+/** Returns the flags that this release has. */
 export function monitoringArguments(version: string, member: MemberMonitoring): string[] {
   const { metrics, tracing, address, cluster, instanceId } = member;
   const from = (first: string) => compareVersions(version, first) >= 0;
-  const flags = metrics && from('3.3.0') ? [`--listen-metrics-urls=http://${address}:${metricsPort}`] : [];
+  const flags = metrics ? buildMetricsArguments(version, address) : [];
   if (tracing === undefined || !from(tracesFrom)) return flags;
   const prefix = from('3.6.0') ? '--' : '--experimental-';
   return [

@@ -41,6 +41,10 @@ export interface StoredData {
   readonly raftIndex: number | null;
   /** ISO 8601 */
   readonly storedAt: string;
+  /** Key of the backup in the archive of which this is a copy. If etcd rejects it, an earlier one can replace it. */
+  readonly base?: string;
+  /** Which newer backups were skipped, and whether this one is doubtful. */
+  readonly warnings?: readonly string[];
   /** Keys of the archived log since a backup, in order. */
   readonly log?: readonly string[];
   /** Raft index of the last entry of that log to restore; absent: all entries. */

@@ -48,6 +48,13 @@ export interface CopyRecord {
 /** A state of the archive: that of a time (ISO 8601), or of a revision of the v3 store. */
 export type RestorePoint = string | { readonly revision: number };
 
+/** An object of the archive that a restore cannot use. */
+export interface Damage {
+  /** Of a part of the log, or of a backup's description. */
+  readonly key: string;
+  readonly reason: string;
+}
+
 /** The writes that a recovery has left out. */
 export interface LeftOut {
   readonly laterWrites: number;
@@ -93,7 +100,13 @@ export interface RecoveringRecord {
   readonly startedWith?: StoredData | undefined;
   /** Names of old members whose data differed from that of the majority. It is used only if there is no other. */
   readonly differing: readonly string[];
-  /** Sources that etcd could not load: names of members, or `archive`. */
+  /** Objects of the archive that the plan has found damaged. */
+  readonly damaged?: readonly Damage[] | undefined;
+  /** The request has confirmed that the newest state may lack writes. */
+  readonly acceptsLoss?: true | undefined;
+  /** For a clone: ARN of the execution that has chosen its data. */
+  readonly clonedBy?: string;
+  /** Sources that etcd could not load: names of members, keys of backups, or `archive` for all of these. */
   readonly notLoaded?: readonly string[] | undefined;
   /** ISO 8601: when the data of the new cluster was chosen. From then on, no other data replaces it. */
   readonly chosenAt?: string;

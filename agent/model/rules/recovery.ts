@@ -2,7 +2,7 @@
  * Decides whether a quorum is permanently lost. Only EC2 can prove that an instance no longer exists. A missing
  * response proves nothing.
  */
-import type { DormantRecord } from '../record/dormant.ts';
+import type { DormantRecord, StoredData } from '../record/dormant.ts';
 import type { LockRecord } from '../record/record.ts';
 import type { LogEnd, RecoveringRecord } from '../record/recoveryRecord.ts';
 import type { Problem } from '../reports/problems.ts';
@@ -59,12 +59,26 @@ export function findRecoveryUnderLock(
 /** After this many failed starts, RecoverCluster chooses other data. A single failure can have another cause. */
 export const loadAttempts = 2;
 
-/** Returns whether RecoverCluster replaces the stored data: no instance may start the cluster with it any more. */
+/** Returns the name under which the item `recovering` lists data that etcd could not load. */
+export function getSourceName({ base, member }: Pick<StoredData, 'base' | 'member'>): string {
+  return base ?? member;
+}
+
+/** The folders of clones in the bucket begin with this. */
+export const clonesPrefix = 'data/restored/';
+
+/** Returns whether etcd has rejected the backup of a clone. ClusterBootstrap then chooses an earlier one. */
+export function isRejectedClone({ data, notLoaded = 0 }: Pick<DormantRecord, 'data' | 'notLoaded'>): boolean {
+  return notLoaded >= loadAttempts && data.base !== undefined && data.key.startsWith(clonesPrefix);
+}
+
+/** Returns whether a state machine replaces the stored data: no instance may start the cluster with it. */
 export function isReplaced(
   { data, notLoaded = 0 }: Pick<DormantRecord, 'data' | 'notLoaded'>,
   recovering: RecoveringRecord | null,
   lock: LockRecord | null,
 ): boolean {
+  if (isRejectedClone({ data, notLoaded })) return true;
   const recovery = findRecoveryUnderLock(recovering, lock);
   if (recovery === null || recovery.endedAt !== undefined) return false;
   return notLoaded >= loadAttempts || !hasChosen(recovery, { data });
@@ -76,8 +90,8 @@ export type RecoveryChoice = Pick<RecoveringRecord, 'chosenAt' | 'folder' | 'not
 /** Returns whether a recovery has chosen its data. The new cluster can have stored later data since. */
 export function hasChosen(
   { chosenAt, folder, notLoaded = [] }: RecoveryChoice,
-  dormant: { readonly data: Pick<DormantRecord['data'], 'key' | 'member'> } | null,
+  dormant: { readonly data: Pick<StoredData, 'key' | 'base' | 'member'> } | null,
 ): boolean {
   if (chosenAt !== undefined) return true;
-  return dormant?.data.key.startsWith(folder) === true && !notLoaded.includes(dormant.data.member);
+  return dormant?.data.key.startsWith(folder) === true && !notLoaded.includes(getSourceName(dormant.data));
 }

@@ -15,7 +15,7 @@ function logOf(...records: LogRecord[]) {
 }
 
 test('term and commit index are those of the last hard state, and 0 without one', async () => {
-  const empty = { memberId: 'a1', term: 0, commit: 0, snapshots: [], changes: [], from: 0 };
+  const empty = { memberId: 'a1', term: 0, commit: 0, snapshots: [], changes: [], started: new Set(), from: 0 };
   expect(await logOf(metadata, entry(1, 1)).survey()).toEqual(empty);
   const { survey } = logOf(metadata, hardState(1, 1), hardState(3, 2), entry(4, 5));
   expect(await survey()).toEqual({ ...empty, term: 3, commit: 2 });

@@ -2,7 +2,8 @@
 import childProcess from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import { expect, jest, test } from '@jest/globals';
-import { NotLoaded, runAlone } from '../../../agent/restore/runAlone.ts';
+import { NotLoaded } from '../../../agent/restore/loadFailures.ts';
+import { runAlone } from '../../../agent/restore/runAlone.ts';
 import { type Answer, answerRequests, finished, replace } from '../host/builtins.ts';
 import { useTimersWithSleep } from '../timersWithSleep.ts';
 
@@ -17,7 +18,7 @@ function setUp(...answers: Answer[]) {
   });
   function exit(code: number): void {
     etcd.exitCode ??= code;
-    etcd.emit('exit');
+    etcd.emit('close');
   }
   const spawn = jest.fn((_program: string, _args: string[]) => etcd);
   replace(childProcess, 'spawn', spawn);
@@ -44,24 +45,65 @@ test('a refusal by auth counts as a read, and etcd is stopped if its use fails',
   expect(etcd.exitCode).toBe(0);
 });
 
-test('an exit means that the data is not loaded, and the error has the last 2,000 characters of the log', async () => {
+test('an exit means that the data is not loaded, and the error has the reason from before the stacks', async () => {
   const { run, etcd, exit } = setUp();
   const failed = run().catch((error) => error);
-  for (const text of ['x'.repeat(3_000), 'panic']) etcd.stderr.emit('data', text);
+  const stacks = 'goroutine 1 [running]:\n\t/src/main.go:1\n'.repeat(1_000);
+  for (const text of ['panic: invalid page type\n', stacks]) etcd.stderr.emit('data', text);
   exit(2);
-  const message = `etcd 3.5.36 did not load the restored data: ${'x'.repeat(1_995)}panic`;
+  const message = 'etcd 3.5.36 did not load the restored data: panic: invalid page type';
   expect(await failed).toStrictEqual(new NotLoaded(message));
+});
+
+test.each([
+  [2, 'fatal error: runtime: out of memory'],
+  [1, 'write db: no space left on device'],
+  [1, 'bind: address already in use'],
+  [126, 'Exec format error'],
+  [137, 'applying entries'],
+])('the exit code %i after "%s" does not mean that the data is damaged', async (code, text) => {
+  const { run, etcd, exit } = setUp();
+  const failed = run().catch((error) => error);
+  etcd.stderr.emit('data', text);
+  exit(code);
+  expect(await failed).toMatchObject({ name: 'MachineUnfit', message: expect.stringContaining(text) });
+});
+
+test('a crash while the data is read means that it is not loaded', async () => {
+  const { run, exit } = setUp([200]);
+  const crash = () => {
+    setTimeout(() => exit(2), 10);
+    return Promise.reject(new Error('socket hang up'));
+  };
+  await expect(run('3.5.36', crash)).rejects.toBeInstanceOf(NotLoaded);
+});
+
+test.each([
+  ['has applied its log, and has no leader', 9, 0, 'elects no leader'],
+  ['still applies its log', 8, 0, 'did not apply the restored log'],
+  ['has a leader', 9, 1, 'did not apply the restored log'],
+])('an etcd that does not answer, and %s', async (_what, applied, hasLeader, text) => {
+  const { etcd } = setUp();
+  const metrics = `etcd_server_proposals_applied_total ${applied}\netcd_server_has_leader ${hasLeader}\n`;
+  answerRequests((url) => (url.endsWith('/metrics') ? [200, metrics] : new Error('refused')));
+  const running = finished(
+    runAlone('/etcd', { name: 'i-1', version: '3.5.36', dataDir: '/d' }, 30_000, async () => {}),
+  );
+  etcd.stderr.emit('data', 'newRaft a1 [peers: [], term: 2, commit: 9, applied: 0, lastindex: 9, lastterm: 2]');
+  await expect(running).rejects.toThrow(text);
 });
 
 test('a signal ends the wait, and does not mean that the data is damaged', async () => {
   const { run, etcd } = setUp();
   Object.assign(etcd, { signalCode: 'SIGKILL' });
-  await expect(run()).rejects.toStrictEqual(new Error('etcd 3.5.36 was ended by SIGKILL: '));
+  await expect(run()).rejects.toStrictEqual(new Error('etcd 3.5.36 was ended by SIGKILL: it has logged nothing'));
 });
 
 test('a timeout does not mean that the data is damaged', async () => {
   const { run, etcd } = setUp();
   const error = await run().catch((thrown) => thrown);
-  expect(error).toStrictEqual(new Error('etcd 3.5.36 did not apply the restored log within 3 s: '));
+  expect(error).toStrictEqual(
+    new Error('etcd 3.5.36 did not apply the restored log within 3 s: it has logged nothing'),
+  );
   expect([Math.floor(Date.now() / 1_000), etcd.exitCode]).toEqual([3, 0]);
 });

@@ -18,7 +18,7 @@ import { createResumption, endResumption } from '../../../../agent/duties/archiv
 import { createDisk } from '../../../../agent/duties/process/disk.ts';
 import { createReports } from '../../../../agent/duties/reports.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
-import { NotLoaded } from '../../../../agent/restore/runAlone.ts';
+import { explainExit, NotLoaded } from '../../../../agent/restore/loadFailures.ts';
 import { newFolder } from '../../../folders.ts';
 import { fakeOnly } from '../../../jest/time.ts';
 import { partly } from '../../../partly.ts';
@@ -155,7 +155,7 @@ test.each<[string, (one: Instance) => unknown]>([
 
 test.each([
   [new NotLoaded('wal: crc mismatch'), 2],
-  [new NotLoaded('no space left on device'), 1],
+  [explainExit('3.5.36', 1, 'no space left on device'), 1],
   [new Error('SlowDown'), 1],
 ])('only an exit of etcd with enough space counts against the data: %s', async (error, notLoaded) => {
   const { step, restore, world } = instance({ dormant: { notLoaded: 1 } });
@@ -194,7 +194,7 @@ test.each([
   const { step, restore, reports, world } = instance({ data: { passesRevisions: 1, ...data } });
   replace(childProcess, 'spawn', () => {
     const etcd = new EventEmitter();
-    return Object.assign(etcd, { stderr: etcd, kill: () => etcd.emit('exit') });
+    return Object.assign(etcd, { stderr: etcd, exitCode: null, kill: () => etcd.emit('close') });
   });
   answerRequests(() => [200, '{}']);
   const unpack = restore.getMockImplementation();
@@ -289,7 +289,7 @@ async function raised(data: object, { v2Keys = [] as object[], written = 40, has
     if (program !== 'timeout') return spawn(program, args, options);
     done.push(`etcd for ${args[1]} s${args.includes('--enable-v2=true') ? ' with v2' : ''}`);
     const etcd = new EventEmitter();
-    return Object.assign(etcd, { stderr: etcd, kill: () => etcd.emit('exit') });
+    return Object.assign(etcd, { stderr: etcd, exitCode: null, kill: () => etcd.emit('close') });
   });
   answerRequests((url) => {
     if (url.endsWith('/range')) return [200];
