@@ -37,8 +37,6 @@ export interface Backups {
   readonly isRunning: boolean;
   /** Time of the last backup in the record, ISO 8601; null if there is none, or it is unknown. */
   readonly lastAt: string | null;
-  /** Archive whose log continues the last backup in the record; null if there is none, or it is unknown. */
-  readonly archive: string | null;
   /**
    * Time of the newest state that a restore test has restored, ISO 8601; null if there is none, or this member does not
    * lead.
@@ -268,9 +266,6 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
     },
     get lastAt() {
       return lastAt;
-    },
-    get archive() {
-      return archiveOfLast;
     },
     get restoreTestedAt() {
       return restoreTestedAt;
