@@ -3,6 +3,7 @@
  * command`, which passes it to the resident agent and returns at once. The outcome returns through the Step Functions
  * task token.
  */
+import { formatBackupDataKey, formatKeyTime } from '#model/formats/archive.ts';
 import type { FaultName } from '#model/reports/faults.ts';
 import type { AdoptionCommands } from './protocol/adoption.ts';
 import type { Description, LedgerEntry } from './protocol/description.ts';
@@ -157,26 +158,14 @@ export const bucketKeys = {
   agent: (sha256: string) => `agent/etcd-agent-${sha256.slice(0, 16)}.cjs`,
   /** Sorted by time below each cluster's token. */
   backup: ({ clusterToken, atMs, operation, member }: Backup) =>
-    `backups/${clusterToken}/${keyTime(atMs)}-${operation}-${member}.tar.gz`,
-  /** Data of a backup in the archive, with the name of the archive. */
-  archivedBackupData: ({
-    clusterToken,
-    archive,
-    atMs,
-    member,
-  }: Omit<Backup, 'operation'> & { readonly archive: string }) =>
-    `base/${clusterToken}/${archive}/${keyTime(atMs)}-${member}.tar.gz`,
+    `backups/${clusterToken}/${formatKeyTime(atMs)}-${operation}-${member}.tar.gz`,
+  archivedBackupData: formatBackupDataKey,
   /** Files that expire after a day, such as the keys that RestoreKeys has read. */
   passing: (name: string) => `data/keys/${name}`,
   /** The data of a cluster without members, which instances may read. The two keys are used alternately. */
   dormant: (clusterToken: string) =>
     [`data/${clusterToken}/member-1.tar.gz`, `data/${clusterToken}/member-2.tar.gz`] as const,
 } as const;
-
-/** Colons are omitted, since some file systems do not allow them. */
-function keyTime(atMs: number): string {
-  return new Date(atMs).toISOString().replace(/:|\.\d+/g, '');
-}
 
 /** Identifies a backup: an archive of a data directory. The object's metadata describes its content. */
 export interface Backup {

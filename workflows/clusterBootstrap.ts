@@ -6,6 +6,8 @@
  *            -> (in two regions: Choose the measuring instances -> Measure the round trips -> Record the timing)
  *            -> (with the setting restoreFrom: Restore the archived data -> Store the restored release)
  *            -> Write the bootstrap record
+ *            -> (with restoreFrom: Check the first member -> Data loaded? -> (wait and repeat; if etcd cannot load the
+ *               backup: Restore the archived data))
  *     yes -> (continue below)
  *   -> for every member: Wait until the member is healthy (after a lost callback: Read the command status)
  *   -> Confirm the membership -> Mark the cluster created -> Cluster created
@@ -30,6 +32,7 @@ import {
 } from 'aws-cdk-lib/aws-stepfunctions';
 import type { LambdaInvoke } from 'aws-cdk-lib/aws-stepfunctions-tasks';
 import type { FaultName } from '#model/reports/faults.ts';
+import { loadAttempts } from '#model/rules/recovery.ts';
 import { otherwiseMeans, yes } from './choices.ts';
 import { caught, explainFailure, failExplained } from './failures.ts';
 import { longestMeasuringSeconds, measureRoundTrips } from './measureRoundTrips.ts';
@@ -73,7 +76,7 @@ export function longestSeconds(props: ClusterBootstrapProps, instancesSeconds: n
   return (
     instancesSeconds +
     (severalRegions ? longestMeasuringSeconds(props) : 0) +
-    (restorer === undefined ? 0 : longestTransferStepSeconds) +
+    (restorer === undefined ? 0 : longestTransferStepSeconds + (loadAttempts + 1) * memberSeconds) +
     members +
     longestStoringSeconds +
     otherTasksSeconds
@@ -179,7 +182,12 @@ export function clusterBootstrap(machine: MachineScope, props: ClusterBootstrapP
   find.next(enough);
   enough.when(Condition.stringEquals('$.found.verdict', 'ready'), measured, yes).otherwise(wait);
   wait.next(find);
-  write.next(everyMember).next(confirm).next(markCreated).next(storeLater).next(created);
+  write.next(
+    props.restorer === undefined
+      ? everyMember
+      : awaitLoading({ ...machine, lambda: props.restorer }, { restore: restored, next: everyMember, explain }),
+  );
+  everyMember.next(confirm).next(markCreated).next(storeLater).next(created);
   return receive;
 }
 
@@ -212,6 +220,22 @@ function prependRestore(
   store.addCatch(write, { resultPath: JsonPath.DISCARD });
   restore.next(store).next(write);
   return restore;
+}
+
+/** Returns the first state of the wait for the member that loads the data. Only it can test a large backup. */
+function awaitLoading(
+  machine: MachineScope,
+  { restore, next, explain }: Readonly<Record<'restore' | 'next' | 'explain', IChainable>>,
+): LambdaInvoke {
+  const { scope } = machine;
+  const check = step(machine, 'Check the first member', 'checkClone', {}, '$.first');
+  const wait = new Wait(scope, 'Wait for the first member', { time: WaitTime.duration(Duration.seconds(10)) });
+  const loaded = new Choice(scope, 'Data loaded?', otherwiseMeans('yes, or too late'))
+    .when(Condition.booleanEquals('$.first.isUnusable', true), restore, { comment: 'etcd cannot load the backup' })
+    .when(Condition.booleanEquals('$.first.isLoading', true), wait.next(check), { comment: 'not yet' })
+    .otherwise(next);
+  check.addCatch(explain, caught).next(loaded);
+  return check;
 }
 
 /** Returns the first state of the measurement. The record must contain the timing before the first member reads it. */

@@ -1,6 +1,5 @@
 /** Reads the archive in the cluster's bucket. */
 
-import { createHash } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
 import type { LastBackup } from '#model/data/backups.ts';
 import { buildTimeline, type Timeline } from '#model/data/timeline.ts';
@@ -13,12 +12,15 @@ import {
   logPrefix,
   parsePartKey,
 } from '#model/formats/archive.ts';
+import { parseEntryPlace } from '#model/formats/wal.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
 import { healthKeys } from '../../agent/clients/etcd/etcdClient.ts';
+import { hashStream } from '../../agent/host/checksums.ts';
 import { environment, functionMemoryBytes } from '../aws/environment.ts';
 import { getObject, listKeys, openObject, putObject } from '../aws/objects.ts';
 import { readBootstrap } from '../aws/record.ts';
 import { inParallel } from '../shared/parallel.ts';
+import { DamagedObject } from './damage.ts';
 import { type ArchivedState, parsePartKeys } from './decide/archivedState.ts';
 
 export async function readClusterToken(): Promise<string> {
@@ -26,27 +28,30 @@ export async function readClusterToken(): Promise<string> {
 }
 
 /**
- * Returns whether the bucket has the description of a backup, and the object that it names.
- * @throws Error if S3 does not answer
+ * Checks that the bucket has the description of a backup, and the object that it names.
+ * @throws DamagedObject; Error if S3 does not answer
  */
-export async function hasData(backup: ArchivedBackupKey, bucket?: string): Promise<boolean> {
-  const { key } = await readDescription(backup.key, bucket).catch((error: Error) => {
-    if (error.name === 'NoSuchKey' || error instanceof SyntaxError) return { key: null };
-    throw error;
-  });
-  return key !== null && (await listKeys(key, { bucket })).includes(key);
+export async function requireData(backup: ArchivedBackupKey, bucket?: string): Promise<void> {
+  const { key } = await readDescription(backup.key, bucket);
+  if (!(await listKeys(key, { bucket })).includes(key))
+    throw new DamagedObject(backup.key, new Error('its data is missing in the bucket'));
 }
 
 /**
- * Returns whether the bucket has the data of a backup with its SHA-256. Reads all of it.
- * @throws Error if S3 does not answer
+ * Reads all data of a backup, and checks its SHA-256.
+ * @throws as requireData
  */
-export async function isIntact(backup: ArchivedBackupKey): Promise<boolean> {
-  if (!(await hasData(backup))) return false;
-  const { key, sha256 } = await readDescription(backup.key);
-  const hash = createHash('sha256');
-  for await (const chunk of await openObject(key)) hash.update(chunk);
-  return hash.digest('hex') === sha256;
+export async function verifyBackup(backup: ArchivedBackupKey, bucket?: string): Promise<void> {
+  const { key, sha256 } = await readDescription(backup.key, bucket);
+  const actual = await hashStream(await openObject(key, bucket).catch(rethrowMissing(backup.key)));
+  if (actual !== sha256) throw new DamagedObject(backup.key, new Error(`its SHA-256 is ${actual}, expected ${sha256}`));
+}
+
+/** Returns a handler that throws an error of S3 again, as the damage of this backup or part if an object is missing. */
+export function rethrowMissing(key: string): (error: Error) => never {
+  return (error) => {
+    throw error.name === 'NoSuchKey' ? new DamagedObject(key, error) : error;
+  };
 }
 
 /**
@@ -78,14 +83,25 @@ export async function findNewestPart(backup: ArchivedBackupKey, bucket?: string)
   return parsePartKeys(await listKeys(`log/${clusterToken}/`, { after, bucket })).at(-1) ?? null;
 }
 
-/** Returns the description of a backup. */
+/**
+ * Returns the description of a backup.
+ * @throws as requireData
+ */
 export async function readDescription(key: string, bucket?: string): Promise<LastBackup> {
-  return JSON.parse(String(await getObject(key, bucket))) as LastBackup;
+  const content = await getObject(key, bucket).catch(rethrowMissing(key));
+  try {
+    const description = JSON.parse(String(content)) as LastBackup;
+    const { key: data, bytes, etcdVersion } = description;
+    if (data.endsWith('.tar.gz') && bytes >= 0 && /^\d+\.\d+\.\d+/.test(etcdVersion)) return description;
+  } catch {
+    // Reported below, as for any other content that is no description.
+  }
+  throw new DamagedObject(key, new Error('its description is damaged'));
 }
 
 /**
  * Returns a part of the log.
- * @throws DamagedLog; Error if S3 does not answer
+ * @throws DamagedObject; Error if S3 does not answer
  */
 export async function readPart(part: LogPartKey, bucket?: string): Promise<LogPart> {
   return (await readCheckedPart(part, bucket)).decoded;
@@ -101,10 +117,10 @@ export async function readTimeline(part: LogPartKey, bucket?: string): Promise<T
 
 /**
  * Downloads and decodes these parts of the log, to find a damaged one.
- * @throws DamagedLog for the first part that is damaged; Error if S3 does not answer
+ * @throws DamagedObject for the first part that is damaged; Error if S3 does not answer
  */
-export async function verifyParts(parts: readonly LogPartKey[]): Promise<void> {
-  for await (const _ of inParallel(parts, limitPartsInMemory(32), (part) => readPart(part)));
+export async function verifyParts(parts: readonly LogPartKey[], bucket?: string): Promise<void> {
+  for await (const _ of inParallel(parts, limitPartsInMemory(32), (part) => readPart(part, bucket)));
 }
 
 /**
@@ -137,17 +153,6 @@ export function limitPartsInMemory(most: number): number {
 /** Size of the merged objects, which an instance reads as a whole. */
 const mergedBytes = 8 * 1024 ** 2;
 
-/** A part of the archived log is missing or damaged. */
-export class DamagedLog extends Error {
-  override readonly name = 'DamagedLog';
-  readonly part: LogPartKey;
-
-  constructor(part: LogPartKey, cause: unknown) {
-    super(`${part.key}: ${(cause as Error).message}`, { cause });
-    this.part = part;
-  }
-}
-
 interface CheckedPart {
   /** As in the bucket. */
   readonly content: Buffer;
@@ -155,15 +160,16 @@ interface CheckedPart {
 }
 
 async function readCheckedPart(part: LogPartKey, bucket?: string): Promise<CheckedPart> {
-  const content = await getObject(part.key, bucket).catch((error: Error) => {
-    throw error.name === 'NoSuchKey' ? new DamagedLog(part, error) : error;
-  });
+  const content = await getObject(part.key, bucket).catch(rethrowMissing(part.key));
   try {
     const [decoded] = decodeParts(gunzipSync(content));
     if (decoded === undefined) throw new Error('it is empty');
+    const lastEntry = decoded.entries.at(-1);
+    if (lastEntry !== undefined && parseEntryPlace(lastEntry).index !== part.last)
+      throw new Error('it has other entries than its key says');
     return { content, decoded };
   } catch (error) {
-    throw new DamagedLog(part, error);
+    throw new DamagedObject(part.key, error as Error);
   }
 }
 

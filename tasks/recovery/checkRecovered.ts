@@ -1,7 +1,7 @@
 /** Waits for the new cluster of a recovery, and reports what it has become. */
 import { type DormantRecord, isDormant } from '#model/record/dormant.ts';
 import { Fault } from '#model/reports/faults.ts';
-import { loadAttempts } from '#model/rules/recovery.ts';
+import { getSourceName, loadAttempts } from '#model/rules/recovery.ts';
 import { corruptText, describeShortfalls, noSpaceText } from '#model/rules/restoredCluster.ts';
 import { clusterInstances } from '../aws/instances.ts';
 import { readDormant } from '../aws/record.ts';
@@ -27,7 +27,7 @@ export const handler: Handler<'checkRecovered'> = async (input) => {
       const { chosenAt: _, ...withoutChoice } = record;
       await writeOwnRecord({
         ...withoutChoice,
-        notLoaded: [...new Set([...(record.notLoaded ?? []), dormant.data.member])],
+        notLoaded: [...new Set([...(record.notLoaded ?? []), getSourceName(dormant.data)])],
       });
     }
     return { serves: false, isUnusable };

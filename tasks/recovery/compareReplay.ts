@@ -6,6 +6,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { readArchive } from '../aws/record.ts';
 import { inParallel } from '../shared/parallel.ts';
 import { limitPartsInMemory, listPartsSince, readDescription, readTimeline } from './archive.ts';
+import { ignoreDamage } from './damage.ts';
 import { followLog, getLastArchivedIndex } from './decide/archivedState.ts';
 import { describeReplayWarning, findDifference, findPauses, type ReplayDifference } from './decide/replay.ts';
 import { readRestoredRevision, type StateToRestore, withRestoredEtcd } from './restored.ts';
@@ -47,8 +48,10 @@ export async function findReplayDifference(
   if (newestPause === undefined) return null;
   const restoredRevision = revision ?? (await replayUntil(lastIndex));
   if (newestPause.isRestored && newestPause.revision === restoredRevision) return null;
-  const timelineAfter = await readTimelineAfter(state, searchedParts.at(-1) ?? oldestPart);
-  const pauses = findPauses(joinTimelines([timelineBefore, timelineAfter]), firstIndex, lastIndex);
+  // Damage after the state is no reason against it.
+  const timelineAfter = await readTimelineAfter(state, searchedParts.at(-1) ?? oldestPart).catch(ignoreDamage);
+  const timeline = timelineAfter === null ? timelineBefore : joinTimelines([timelineBefore, timelineAfter]);
+  const pauses = findPauses(timeline, firstIndex, lastIndex);
   return findDifference(pauses, async ({ isRestored, index }) => (isRestored ? restoredRevision : replayUntil(index)));
 }
 

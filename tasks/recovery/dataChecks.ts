@@ -6,6 +6,7 @@ import { functionMemoryBytes, recoveryLimits } from '../aws/environment.ts';
 import { readDescription } from './archive.ts';
 import { readLeastSize } from './backupSize.ts';
 import { findReplayDifference, judgeReplay, replaysQuickly } from './compareReplay.ts';
+import { DamagedObject } from './damage.ts';
 import { describeAlarmSteps, findAlarmRefusal, listReportedAlarms } from './decide/alarmPlan.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import type { Outlook } from './decide/clientEffects.ts';
@@ -45,7 +46,7 @@ export function planAlarms(
 /**
  * Compares the replay of the archived state with the revisions that the members had. Returns warnings for the plan.
  * @param origin null if the data is chosen already
- * @throws Fault as judgeReplay
+ * @throws DamagedObject; Fault as judgeReplay
  */
 export async function checkPlannedReplay(
   { request, archived, isContinued }: RecoveryFacts,
@@ -61,7 +62,10 @@ export async function checkPlannedReplay(
       ? findReplayDifference({ ...state, isOptional: to === null }, tested.until, revision)
       : 'only a dry run replays so much data';
   }
-  const result = await compare(archived).catch((error: Error) => error.message);
+  const result = await compare(archived).catch((error: Error) => {
+    if (error instanceof DamagedObject) throw error;
+    return error.message;
+  });
   if (typeof result === 'string') return [`the archived state was not compared with the members' revisions: ${result}`];
   // The members of a recovery that is continued are stopped already.
   return judgeReplay(result, archived, dryRun || isContinued || ignore.includes('replay'));

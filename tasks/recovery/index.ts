@@ -5,6 +5,7 @@ import { handler as restoreGroup } from '../rotation/restoreGroup.ts';
 import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
 import * as underLock from '../shared/underLock.ts';
 import { warnOfClients } from '../shared/warnOfClients.ts';
+import { handler as checkClone } from './checkClone.ts';
 import { handler as checkRecovered } from './checkRecovered.ts';
 import { keysInput } from './decide/keysRequest.ts';
 import { recoveryInput } from './decide/recoveryRequest.ts';
@@ -29,6 +30,7 @@ const tasks: HandlersOf<'recovery'> = {
   checkKeys: async ({ request }) => keysInput.read(request, Date.now()),
   ...keys,
   restoreClone,
+  checkClone,
   testRestore,
   ...backups,
   removeExpired,

@@ -13,12 +13,14 @@ import { clusterInstances } from '../aws/instances.ts';
 import { startCommand } from '../aws/runCommand.ts';
 import type { Handler } from '../operations.ts';
 import { describeRunning } from '../shared/queryAgents.ts';
+import { type ChosenState, findLastEntry } from './chooseState.ts';
 import { findReplayDifference, judgeReplay } from './compareReplay.ts';
+import { avoidDamage } from './damage.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import { describeMissingState, holdsData } from './decide/recoveryPlan.ts';
 import { hasStarted } from './findInstances.ts';
 import { locateData, type RestoredEtcd, readRestoredRevision, withRestoredData, withRestoredEtcd } from './restored.ts';
-import { findLastEntry } from './restorePoints.ts';
+import type { CheckedKeys, ExportedSnapshot, RestoredKeys } from './tasks.ts';
 import { findTrustedState } from './trustedState.ts';
 import { largestUploadBytes, uploadFile } from './workspace.ts';
 
@@ -32,14 +34,25 @@ export const readKeys: Handler<'readKeys'> = async ({ execution, request }) => {
   const { to, put, dryRun } = request;
   // A late archive is no obstacle for a plain read of keys: it reports the time of its state, and changes nothing.
   const behindMs = to === null && (put || dryRun || 'snapshot' in request) ? await readBehindMs(execution) : undefined;
-  const state = await findTrustedState(to, { behindMs });
-  if (state === null) throw new Fault('PreflightFailed', describeMissingState(to));
+  return avoidDamage(async (damaged) => {
+    const state = await findTrustedState(to, { behindMs, damaged });
+    if (state === null) throw new Fault('PreflightFailed', describeMissingState(to));
+    return exportState(state, request, execution.split(':').at(-1) ?? '');
+  });
+};
+
+async function exportState(
+  state: ChosenState,
+  request: CheckedKeys,
+  executionName: string,
+): Promise<RestoredKeys | ExportedSnapshot> {
+  const { put, dryRun } = request;
   const until = await findLastEntry(state);
-  const executionName = execution.split(':').at(-1) ?? '';
   const at = new Date(state.atMs).toISOString();
   const compareReplay = async (revision?: number | null) => {
     const mayDiffer = !put || dryRun === true || request.ignore?.includes('replay') === true;
-    const warnings = judgeReplay(await findReplayDifference(state, until, revision), state, mayDiffer);
+    const difference = await findReplayDifference(state, until, revision);
+    const warnings = [...state.warnings, ...judgeReplay(difference, state, mayDiffer)];
     return warnings.length > 0 && { warnings };
   };
   if ('snapshot' in request) {
@@ -73,7 +86,7 @@ export const readKeys: Handler<'readKeys'> = async ({ execution, request }) => {
     return restored;
   });
   return { object, keys, at, ...(await compareReplay(revision)) };
-};
+}
 
 /** Returns how long writes have waited for their upload according to the leader's agent. */
 async function readBehindMs(execution: string): Promise<number | 'unknown'> {

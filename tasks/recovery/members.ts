@@ -10,6 +10,7 @@ import type { ClusterInstance } from '../shared/decide/group.ts';
 import { renewLease, startUnderLock } from '../shared/lease.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { readClusterToken } from './archive.ts';
+import { findState } from './chooseState.ts';
 import { keepCopy, readCopies } from './copies.ts';
 import { findLastStart } from './decide/recoveryPhase.ts';
 import {
@@ -21,7 +22,6 @@ import {
 } from './decide/recoveryPlan.ts';
 import { findInstances, hasStarted } from './findInstances.ts';
 import { readServing } from './readCluster.ts';
-import { findState } from './restorePoints.ts';
 import type { RecoveryPlan } from './tasks.ts';
 
 /** Longest upload of a member's data. */
@@ -56,14 +56,16 @@ export const beginRecovery: Handler<'beginRecovery'> = async (input) => {
     throw new Fault(mayReleaseLock ? 'PreflightFailed' : 'InstanceNotReachable', problems.join('; '));
   }
 
-  const { cluster, to, until, number, writes, laterWrites, newestUntil, from, leases, acceptCorrupt } = plan;
+  const { cluster, to, until, number, writes, laterWrites, newestUntil, from } = plan;
+  const { leases, acceptCorrupt, acceptsLoss, damaged } = plan;
   const folder = plan.folder ?? `data/${await readClusterToken()}/recovered-${token}/`;
   // Data that etcd could not load is tried again, because the operator can have removed the cause.
   const continued = lastRecovery?.folder === folder ? { ...lastRecovery, notLoaded: undefined } : null;
   const { members = [], differing = [], dormantToken = 0, resumedAt, startedWith } = lastRecovery ?? {};
   const fromPlan = { cluster, to, until, number, writes, laterWrites, newestUntil, from, token, folder } as const;
   const fromLastRecovery = { members, differing, dormantToken, resumedAt, startedWith };
-  const record = { ...continued, ...fromPlan, ...fromLastRecovery, leases, acceptCorrupt, item: 'recovering' } as const;
+  const choices = { leases, acceptCorrupt, acceptsLoss, damaged };
+  const record = { ...continued, ...fromPlan, ...fromLastRecovery, ...choices, item: 'recovering' } as const;
   // After this write, no instance starts the cluster with other stored data (agent/duties/archive/resume.ts).
   await writeOwnRecord(record);
 
@@ -100,10 +102,10 @@ export const beginRecovery: Handler<'beginRecovery'> = async (input) => {
  * Returns a problem if the archive no longer has the requested state. Its backup can have expired before this execution
  * took the lock, which stops the deletion (removeExpired.ts).
  */
-async function checkStateStillExists({ to, from }: RecoveryPlan): Promise<readonly string[]> {
+async function checkStateStillExists({ to, from, damaged }: RecoveryPlan): Promise<readonly string[]> {
   if (to === null || from !== null) return [];
   try {
-    return (await findState(to, true)) === null
+    return (await findState(to, { damaged, isOptional: true })) === null
       ? [`the archive no longer has the state of ${describeRestorePoint(to)}`]
       : [];
   } catch (error) {

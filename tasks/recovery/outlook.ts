@@ -3,12 +3,15 @@
  */
 
 import { chooseRevokedLeases, type RevokedLeases } from '#model/data/leases.ts';
-import type { StoredDataKeys } from '../../agent/restore/storedData.ts';
-import { DamagedLog, readStateRelease } from './archive.ts';
+import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
+import { Fault } from '#model/reports/faults.ts';
+import { NotLoaded } from '../../agent/restore/loadFailures.ts';
+import { readStateRelease } from './archive.ts';
+import { DamagedObject } from './damage.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import { getArchiveLeaseRule, getCopyLeaseRule, getStartLeaseRule, type Outlook } from './decide/clientEffects.ts';
-import { findLastStart } from './decide/recoveryPhase.ts';
-import { chooseBestCopy, holdsData, isOlderThanLastStart, type RecoveryFacts } from './decide/recoveryPlan.ts';
+import { findLastStart, findWaitingData } from './decide/recoveryPhase.ts';
+import { holdsData, isOlderThanLastStart, type RecoveryFacts, rankCopies } from './decide/recoveryPlan.ts';
 import type { ClusterFacts } from './readCluster.ts';
 import { type Contents, testState, testStoredData } from './restored.ts';
 
@@ -29,19 +32,23 @@ export interface Origin extends Pick<Contents, 'revision'> {
   readonly isOfArchive: boolean;
 }
 
+/** Restores data, and returns what it holds. */
+type DataTest = () => Promise<Contents>;
+
 interface Source {
   readonly versions: readonly (string | null | undefined)[];
   /** The leases to revoke by default. Absent: none, because the data is a member's own log. */
   readonly revokedLeases?: RevokedLeases | undefined;
   readonly mayBeArchive?: boolean;
   readonly isOfArchive?: true;
-  /** Restores the data. Absent: it is not in the bucket yet. */
-  readonly readContents?: () => Promise<Contents>;
+  /** One for each data that the recovery can use, in its order. None if members have data that is not in the bucket. */
+  readonly tests: readonly DataTest[];
 }
 
 /**
  * Returns what is known about the data. Only a dry run restores untested data to read its leases, users and alarms: a
  * cluster that is down must not wait for that.
+ * @throws as testInOrder
  */
 export async function readOutlook(
   facts: RecoveryFacts,
@@ -54,11 +61,10 @@ export async function readOutlook(
     revokedLeases,
     mayBeArchive = false,
     isOfArchive = false,
-    readContents,
+    tests,
   } = await predictSource(facts, clusterFacts, tested.until);
   const listDistinct = (all: Source['versions']) => [...new Set(all.filter((version) => version != null))];
-  const read = async () => (dryRun ? await readContents?.().catch((error: Error) => error.message) : null);
-  const contents = tested.contents ?? (await read()) ?? null;
+  const contents = tested.contents ?? (dryRun && tests.length > 0 ? await testInOrder(tests) : null);
   return {
     etcdVersions: listDistinct(versions),
     running: listDistinct(facts.reports.filter(holdsData).map(({ description }) => description?.etcd.version)),
@@ -69,37 +75,79 @@ export async function readOutlook(
   };
 }
 
+/**
+ * Returns the contents of the first data that etcd loads, or why this function cannot test it.
+ * @throws DamagedObject; Fault `PreflightFailed` if etcd rejects all
+ */
+async function testInOrder(tests: readonly DataTest[]): Promise<Contents | string> {
+  const rejections: string[] = [];
+  for (const test of tests)
+    try {
+      return await test();
+    } catch (error) {
+      if (error instanceof DamagedObject) throw error;
+      if (!(error instanceof NotLoaded)) return (error as Error).message;
+      rejections.push(error.message);
+    }
+  throw new Fault(
+    'PreflightFailed',
+    `etcd rejects all data that the recovery could use: ${rejections.join('; ')}. To restore an earlier state instead, add "to" and "confirm"`,
+  );
+}
+
 async function predictSource(facts: RecoveryFacts, clusterFacts: ClusterFacts, until: number | null): Promise<Source> {
-  const { request, from, copies, reports, archived } = facts;
+  const { request, from, archived } = facts;
   if (from !== null) {
-    const copy = chooseBestCopy(null, from, null);
-    if (copy?.etcdVersion == null) return { versions: [], revokedLeases: { stateAt: null } };
-    const { key, sha256, etcdVersion, v2Api } = copy;
-    return buildStoredSource({ key, sha256, etcdVersion, v2Api }, getCopyLeaseRule(copy));
+    const [copy] = rankCopies(from);
+    if (copy === undefined) return { versions: [], revokedLeases: { stateAt: null }, tests: [] };
+    return { versions: [copy.etcdVersion], revokedLeases: getCopyLeaseRule(copy), tests: listCopyTests(from) };
   }
-  if (request.to === null) {
-    const memberVersions = [
-      ...reports.filter(holdsData).map(({ description }) => description?.etcd.version),
-      ...copies.map(({ etcdVersion }) => etcdVersion),
-    ];
-    if (memberVersions.length > 0) return { versions: memberVersions, mayBeArchive: archived !== null };
-    const dormantData = facts.dormant && clusterFacts.dormant?.data;
-    if (dormantData) return buildStoredSource(dormantData, dormantData.revokesLeases);
-    const start = findLastStart(clusterFacts.recovering, clusterFacts.dormant);
-    if (start.startedWith !== undefined && isOlderThanLastStart(archived, start))
-      return buildStoredSource(start.startedWith, getStartLeaseRule(start.startedWith));
-  }
-  if (archived === null) return { versions: [] };
+  const archiveTests = archived === null ? [] : [() => testState({ ...archived, isOptional: true }, until)];
+  const newerSource = request.to === null ? predictNewerSource(facts, clusterFacts, archiveTests) : null;
+  if (newerSource !== null) return newerSource;
+  if (archived === null) return { versions: [], tests: [] };
   return {
     versions: [await readReleaseDespiteDamage(archived)],
     isOfArchive: true,
     revokedLeases: getArchiveLeaseRule(archived, request.to),
-    readContents: () => testState({ ...archived, isOptional: true }, until),
+    tests: archiveTests,
   };
 }
 
-function buildStoredSource(data: StoredDataKeys, revokedLeases?: RevokedLeases): Source {
-  return { versions: [data.etcdVersion], revokedLeases, readContents: () => testStoredData(data) };
+/** Returns the data that a recovery of the newest state prefers to the archive; null if there is none. */
+function predictNewerSource(
+  { copies, reports, archived }: RecoveryFacts,
+  { recovering, dormant }: ClusterFacts,
+  archiveTests: readonly DataTest[],
+): Source | null {
+  const start = findLastStart(recovering, dormant);
+  const startData = isOlderThanLastStart(archived, start) ? start.startedWith : undefined;
+  const lastTests = startData === undefined ? archiveTests : [() => testStoredData(startData)];
+  const members = reports.filter(holdsData);
+  if (members.length + copies.length > 0)
+    return {
+      versions: [
+        ...members.map(({ description }) => description?.etcd.version),
+        ...copies.map(({ etcdVersion }) => etcdVersion),
+      ],
+      mayBeArchive: archived !== null,
+      tests: members.length > 0 ? [] : [...listCopyTests(copies), ...lastTests],
+    };
+  const waiting = findWaitingData(dormant)?.data;
+  if (waiting !== undefined) {
+    const tests = [() => testStoredData(waiting), ...lastTests];
+    return { versions: [waiting.etcdVersion], revokedLeases: waiting.revokesLeases, tests };
+  }
+  if (startData === undefined) return null;
+  return { versions: [startData.etcdVersion], revokedLeases: getStartLeaseRule(startData), tests: lastTests };
+}
+
+function listCopyTests(copies: readonly StoredMemberData[]): readonly DataTest[] {
+  return rankCopies(copies).map(
+    ({ key, sha256, etcdVersion, v2Api }) =>
+      () =>
+        testStoredData({ key, sha256, etcdVersion, v2Api }),
+  );
 }
 
 /**
@@ -107,7 +155,7 @@ function buildStoredSource(data: StoredDataKeys, revokedLeases?: RevokedLeases):
  */
 export function readReleaseDespiteDamage(state: ArchivedState): Promise<string> {
   return readStateRelease(state).catch((error: Error) => {
-    if (!(error instanceof DamagedLog)) throw error;
+    if (!(error instanceof DamagedObject)) throw error;
     return readStateRelease({ backup: state.backup, parts: [] });
   });
 }

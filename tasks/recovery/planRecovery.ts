@@ -1,13 +1,16 @@
 /** The task that plans a recovery. It stops no member, and its result is the output of a dry run. */
-import { isDormant } from '#model/record/dormant.ts';
+import type { Damage } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { chooseRaisingRelease } from '../../agent/restore/raiseRevisions.ts';
 import type { Handler } from '../operations.ts';
 import { handler as storeRelease } from '../shared/storeRelease.ts';
+import { findState } from './chooseState.ts';
+import { avoidDamage } from './damage.ts';
 import { checkPlannedReplay, planAlarms, planSpace } from './dataChecks.ts';
 import { planAuth } from './decide/authPlan.ts';
 import { countLeases, describeClientEffects } from './decide/clientEffects.ts';
 import {
+  findWaitingData,
   listLeaseRefusals,
   listRelativeTimeRefusals,
   type ResolvedRequest,
@@ -33,7 +36,6 @@ import {
 import { readOutlook, readReleaseDespiteDamage } from './outlook.ts';
 import { type ClusterFacts, readAuthFacts, readCluster } from './readCluster.ts';
 import { chooseRecoveryNumber } from './recoveredData.ts';
-import { findIntactState, findState } from './restorePoints.ts';
 import type { CheckedRecovery, RecoveryPlan } from './tasks.ts';
 import { importRequestedSnapshot, testRequestedState } from './testedState.ts';
 import { readFlaw } from './trustedState.ts';
@@ -44,17 +46,27 @@ import { readFlaw } from './trustedState.ts';
  */
 export const handler: Handler<'planRecovery'> = async ({ execution, request: typedRequest }) => {
   const clusterFacts = await readCluster(execution);
+  const resolved = await resolveRecovery(typedRequest, clusterFacts);
+  return avoidDamage((damaged) => buildPlan(typedRequest, clusterFacts, resolved, damaged));
+};
+
+/** @throws DamagedObject if a test finds another one */
+async function buildPlan(
+  typedRequest: CheckedRecovery,
+  clusterFacts: ClusterFacts,
+  { recovery, snapshot }: ResolvedRecovery,
+  damaged: readonly Damage[],
+): Promise<RecoveryPlan> {
   const { cluster, reports, serving, dormant } = clusterFacts;
-  const { recovery, snapshot } = await resolveRecovery(typedRequest, clusterFacts);
   const { request, continued, isChosen, from } = recovery;
-  const archiveFacts = await readArchiveFacts(recovery, clusterFacts);
+  const archiveFacts = await readArchiveFacts(recovery, clusterFacts, damaged);
   const { archived } = archiveFacts;
   const facts: RecoveryFacts = {
     ...clusterFacts,
     ...recovery,
     ...archiveFacts,
     isContinued: continued !== null,
-    dormant: isDormant(dormant) ? dormant : null,
+    dormant: findWaitingData(dormant),
     hasStart: dormant !== null,
   };
 
@@ -85,6 +97,7 @@ export const handler: Handler<'planRecovery'> = async ({ execution, request: typ
     ...(typedRequest.isRelative
       ? [`the same input means a later time when it is started again. For this state, use "to": "${to}"`]
       : []),
+    ...((from === null && archived?.warnings) || []),
     ...(tested.warnings ?? []),
     ...replayWarnings,
     ...(auth?.warnings ?? []),
@@ -100,6 +113,7 @@ export const handler: Handler<'planRecovery'> = async ({ execution, request: typ
     from,
     ...chooseRecordedValues(recovery, clusterFacts, facts, snapshot),
     ...(await countRecordedWrites(recovery, clusterFacts, facts, tested.until)),
+    ...chooseFallbackValues(typedRequest, recovery, facts, archived?.damaged),
     ...(leases !== undefined && { leases }),
     ...alarmFields,
     ...(leaseCounts !== null && { leaseCounts }),
@@ -113,16 +127,18 @@ export const handler: Handler<'planRecovery'> = async ({ execution, request: typ
     ],
     ...(warnings.length > 0 && { warnings }),
   };
-};
+}
+
+interface ResolvedRecovery {
+  readonly recovery: ResolvedRequest;
+  readonly snapshot: ImportedSnapshot | null;
+}
 
 /**
  * Returns whether the request continues the halted recovery or begins a new one, and the snapshot file that a new one
  * restores.
  */
-async function resolveRecovery(
-  typedRequest: CheckedRecovery,
-  clusterFacts: ClusterFacts,
-): Promise<{ readonly recovery: ResolvedRequest; readonly snapshot: ImportedSnapshot | null }> {
+async function resolveRecovery(typedRequest: CheckedRecovery, clusterFacts: ClusterFacts): Promise<ResolvedRecovery> {
   const snapshot = await importRequestedSnapshot(typedRequest, clusterFacts);
   const recovery = resolveRequest(typedRequest, clusterFacts, snapshot?.checksum);
   // A halted recovery has stored its own copy of the same file.
@@ -143,6 +159,22 @@ function chooseRecordedValues(
     newestUntil: continued?.newestUntil ?? new Date(findNewestUntilMs(request, facts.archived, undone)).toISOString(),
     folder: continued?.folder ?? null,
   };
+}
+
+/**
+ * Returns what the choice of the data needs if a backup is damaged. A halted recovery continues without a confirmation,
+ * so only a typed one accepts a loss, and only one that this plan or the halt has named.
+ */
+function chooseFallbackValues(
+  typedRequest: CheckedRecovery,
+  { request, continued, from }: ResolvedRequest,
+  { cluster, flaw }: RecoveryFacts,
+  damaged: readonly Damage[] = [],
+): Pick<RecoveryPlan, 'damaged' | 'acceptsLoss'> {
+  const isNewest = request.to === null && from === null;
+  const isConfirmed = typedRequest.confirm === cluster && (flaw !== null || continued !== null);
+  const acceptsLoss = isNewest && (isConfirmed || continued?.acceptsLoss === true);
+  return { ...(damaged.length > 0 && { damaged }), ...(acceptsLoss && { acceptsLoss }) };
 }
 
 /**
@@ -167,15 +199,15 @@ async function countRecordedWrites(
 async function readArchiveFacts(
   { request: { to }, from, copies, isChosen }: ResolvedRequest,
   { reports, recovering, dormant, archive: archiveRecord }: ClusterFacts,
+  damaged: readonly Damage[],
 ) {
   const hasMemberData = from !== null || copies.length > 0 || reports.some(holdsData);
-  const listedState = await findState(to, to === null && hasMemberData);
-  const isOnlySource = to === null && !hasMemberData && !isChosen && !isDormant(dormant);
+  const listedState = await findState(to, { damaged, isOptional: to === null && hasMemberData });
+  const isOnlySource = to === null && !hasMemberData && !isChosen && findWaitingData(dormant) === null;
   const isSinceLastStart = !isOlderThanLastStart(listedState, { resumedAt: dormant?.resumedAt });
   // If the archive is the only source, all of its objects are read: the state ends before a damaged one.
-  const { state: archived, damagedObject } =
-    isOnlySource && isSinceLastStart ? await findIntactState(listedState) : { state: listedState };
-  const flaw = to === null && archived !== null ? await readFlaw(archived, archiveRecord, { damagedObject }) : null;
+  const archived = isOnlySource && isSinceLastStart ? await findState(null, { damaged, verifies: true }) : listedState;
+  const flaw = to === null && archived !== null ? await readFlaw(archived, archiveRecord) : null;
   // A snapshot file has no place in the archive's log.
   const earlierState = findSnapshotUrl(from) === null ? findEarlierState(from, archived, recovering, to) : null;
   return {

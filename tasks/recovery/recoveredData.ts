@@ -3,6 +3,7 @@
 import { chooseRevokedLeases, type LeaseChoice } from '#model/data/leases.ts';
 import { type DormantRecord, mostLostWrites, type StoredData } from '#model/record/dormant.ts';
 import type { RecoveringRecord, StoredMemberData } from '#model/record/recoveryRecord.ts';
+import { getSourceName } from '#model/rules/recovery.ts';
 import { getMinorFacts, needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
 import { chooseRaisingRelease } from '../../agent/restore/raiseRevisions.ts';
 import { environment } from '../aws/environment.ts';
@@ -10,7 +11,7 @@ import { copyFrom } from '../aws/objects.ts';
 import { audit, readDormant, replaceDormant } from '../aws/record.ts';
 import { handler as storeRelease } from '../shared/storeRelease.ts';
 import { mergeLog, readDescription, readStateRelease } from './archive.ts';
-import type { ArchivedState } from './decide/archivedState.ts';
+import type { ChosenState } from './chooseState.ts';
 
 /** Each recovery skips this many revisions: more than clients can see in 30 years with 1,000 writes a second. */
 const revisionsPerRecovery = 1_000_000_000_000;
@@ -63,7 +64,7 @@ export async function storeRecovered(toStore: DataToStore): Promise<StoredData> 
   // An earlier write can have succeeded although its response was lost.
   if (!(await replaceDormant(before, stored))) {
     const recorded = (await readDormant())?.data;
-    if (recorded?.key !== key || recorded.member !== data.member)
+    if (recorded?.key !== key || getSourceName(recorded) !== getSourceName(data))
       throw new Error('the item `dormant` was changed concurrently');
   }
   const at = new Date().toISOString();
@@ -98,13 +99,12 @@ async function planNewRevisions(
 /**
  * Merges the log of a state below `folder`.
  * @param until raft index of the last entry to restore; null: all entries
- * @param bucket as in `findStateAt`
+ * @throws DamagedObject
  */
 export async function prepareArchivedData(
-  { parts, atMs, backup }: ArchivedState,
+  { parts, atMs, backup, bucket, warnings, damagedObject }: ChosenState,
   until: number | null,
   folder: string,
-  bucket?: string,
 ): Promise<StoredData> {
   const { key, bytes, sha256, v2Api } = await readDescription(backup.key, bucket);
   const etcdVersion = await readStateRelease({ backup, parts }, bucket);
@@ -114,6 +114,7 @@ export async function prepareArchivedData(
     sha256,
     etcdVersion,
     member: 'archive',
+    base: backup.key,
     clusterId: null,
     raftIndex: null,
     // The log can be that of a later minor.
@@ -121,6 +122,8 @@ export async function prepareArchivedData(
     storedAt: new Date(atMs).toISOString(),
     log: await mergeLog(parts, `${folder}log-`, bucket),
     ...(until !== null && { until }),
+    ...(warnings.length > 0 && { warnings }),
+    ...(damagedObject !== undefined && { damagedObject }),
   };
 }
 

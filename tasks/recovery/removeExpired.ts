@@ -1,16 +1,22 @@
+import { clonesPrefix } from '#model/rules/recovery.ts';
 import { environment } from '../aws/environment.ts';
 import { deleteObjects, listKeys } from '../aws/objects.ts';
 import { readDormant, readLock, readRecovering } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
 import { readClusterToken, readDescription } from './archive.ts';
+import { ignoreDamage } from './damage.ts';
+import { getDataPrefix } from './decide/backupChoice.ts';
 import {
   dayMs,
   findFirstNeededBackup,
   isPartExpired,
   listExpiredBackups,
+  listExpiredDoubts,
   parseCopyTime,
   type Retention,
 } from './decide/expiredBackups.ts';
+import { findUsableBackup } from './decide/restorePlan.ts';
+import { openUsableArchive } from './usableArchive.ts';
 
 /**
  * Deletes expired backups and log. Runs only after a successful restore test.
@@ -25,18 +31,23 @@ export const handler: Handler<'removeExpired'> = async () => {
     backupDays: Number(environment('BACKUP_DAYS')),
   };
   await removeReplaced(clusterToken, nowMs, retention);
-  const keys = await listKeys(`base/${clusterToken}/`);
-  const firstNeeded = findFirstNeededBackup(keys, nowMs, retention);
-  if (firstNeeded === null) return { backups: 0, parts: 0 };
+  const archive = await openUsableArchive({}, { usesDoubtful: false });
+  const keys = await archive.listBackupKeys();
+  const ofEarliestSecond = findFirstNeededBackup(keys, nowMs, retention);
+  if (ofEarliestSecond === null) return { backups: 0, parts: 0 };
+  // A restore that skips this backup needs the one before, and the log between them.
+  const firstNeeded = (await findUsableBackup(ofEarliestSecond, keys, archive)) ?? ofEarliestSecond;
   let backups = 0;
-  for (const { key } of listExpiredBackups(keys, firstNeeded, nowMs, retention)) {
+  for (const backup of listExpiredBackups(keys, firstNeeded, nowMs, retention)) {
     if (await isRecovering()) break;
-    const { key: data } = await readDescription(key);
+    const description = await readDescription(backup.key).catch(ignoreDamage);
+    const data = description === null ? keys.filter((key) => key.startsWith(getDataPrefix(backup))) : [description.key];
     // The description goes last, since it names the data.
-    await deleteObjects([data]);
-    await deleteObjects([key]);
+    await deleteObjects(data);
+    await deleteObjects([backup.key]);
     backups++;
   }
+  await deleteObjects(listExpiredDoubts(keys));
   // Archives and their parts are listed in the order of time.
   const parts = (await isRecovering())
     ? []
@@ -57,7 +68,7 @@ async function removeReplaced(clusterToken: string, nowMs: number, { backupDays 
   const [copies, recovered, cloned, dormant, recovering] = await Promise.all([
     listKeys(`backups/${clusterToken}/`),
     listKeys(`data/${clusterToken}/recovered-`),
-    listKeys('data/restored/'),
+    listKeys(clonesPrefix),
     readDormant(),
     readRecovering(),
   ]);

@@ -1,7 +1,9 @@
 import type { LeaseChoice } from '#model/data/leases.ts';
 import { type DataSize, whyVolumeIsTooSmall } from '#model/data/volumeSpace.ts';
-import { isDormant, type StoredData } from '#model/record/dormant.ts';
+import { type DormantRecord, isDormant, type StoredData } from '#model/record/dormant.ts';
+import type { Damage } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { clonesPrefix, getSourceName, isRejectedClone } from '#model/rules/recovery.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
 import { environment, recoveryLimits } from '../aws/environment.ts';
 import { isDeleted, readBootstrap, readDormant, readLock, readMembershipTurn, readRecovering } from '../aws/record.ts';
@@ -10,14 +12,15 @@ import { writeOwnRecord } from '../shared/operationRecord.ts';
 import { handler as storeRelease } from '../shared/storeRelease.ts';
 import { readDescription, readStateRelease } from './archive.ts';
 import { readLeastSize } from './backupSize.ts';
+import { findLastEntry } from './chooseState.ts';
 import { findReplayDifference, replaysQuickly } from './compareReplay.ts';
+import { avoidDamage, DamagedObject, describeRejectedBackup } from './damage.ts';
 import { findAlarmRefusal } from './decide/alarmPlan.ts';
 import { getArchiveLeaseRule } from './decide/clientEffects.ts';
 import { describeDoubt, type ReplayDifference } from './decide/replay.ts';
 import { importSnapshot } from './importSnapshot.ts';
 import { chooseRecoveryNumber, convertCopyToStoredData, prepareArchivedData, storeRecovered } from './recoveredData.ts';
 import { type Contents, type StateToRestore, testState } from './restored.ts';
-import { findLastEntry } from './restorePoints.ts';
 import { findTrustedState } from './trustedState.ts';
 
 /** The setting `restoreFrom`. */
@@ -35,7 +38,8 @@ export interface CloneSource {
 
 /**
  * Stores archived data for the new instances, which then start the cluster with it: that of another cluster for a new
- * one, or its own data after the stack was deleted. Can be repeated. Changes nothing while the cluster exists.
+ * one, or its own data after the stack was deleted. Can be repeated, and then replaces a backup that the new members
+ * have rejected. Changes nothing while the cluster exists.
  * @returns the etcd release of the data, and whether the instances start with stored data
  * @throws Fault `PreflightFailed` if the archive does not have the state, or the cluster cannot start with it
  */
@@ -46,6 +50,16 @@ export const handler: Handler<'restoreClone'> = async ({ execution }) => {
     isDeleted(),
     readMembershipTurn(),
   ]);
+  const store = (known: readonly Damage[]) => avoidDamage((damaged) => storeSource(execution, dormant, damaged), known);
+  if (isDormant(dormant) && isRejectedClone(dormant)) {
+    const { clonedBy, damaged = [] } = (await readRecovering()) ?? {};
+    const rejected = describeRejectedBackup(getSourceName(dormant.data));
+    return store([...damaged, rejected]).catch((error: Error) => {
+      if (!(error instanceof Fault) || clonedBy === execution) throw error;
+      // Another execution tries the rejected backups again, because the operator can have removed the cause.
+      return store([]);
+    });
+  }
   // An earlier attempt has stored the data, or the cluster had no members when its stack was deleted.
   if (isDormant(dormant)) {
     if (wasDeleted || bootstrap === null) await refuseOtherState(dormant.data);
@@ -55,14 +69,23 @@ export const handler: Handler<'restoreClone'> = async ({ execution }) => {
   const hasForeignMembers = membershipTurn?.outside !== undefined;
   if (bootstrap !== null && (!wasDeleted || hasForeignMembers))
     return { etcdVersion: bootstrap.etcdVersion, isRestored: false };
+  return store([]);
+};
+
+/** @throws DamagedObject if it finds another one */
+async function storeSource(
+  execution: string,
+  dormant: DormantRecord | null,
+  damaged: readonly Damage[],
+): ReturnType<Handler<'restoreClone'>> {
   const source = readCloneSource();
   const { bucket, to = null, leases, acceptCorrupt } = source;
   const { until, revision, prepareData } = await (source.snapshot === undefined
-    ? prepareFromArchive(source)
+    ? prepareFromArchive(source, damaged)
     : prepareFromSnapshot(source.snapshot, source, execution));
   const [lock, lastRecovery] = await Promise.all([readLock(), readRecovering()]);
   const number = chooseRecoveryNumber(lastRecovery, revision);
-  const folder = `data/restored/${number}/`;
+  const folder = `${clonesPrefix}${number}/`;
   const data = await prepareData(folder);
   const why = 'ClusterBootstrap';
   const now = new Date().toISOString();
@@ -83,6 +106,8 @@ export const handler: Handler<'restoreClone'> = async ({ execution }) => {
     differing: [],
     dormantToken: dormant?.token ?? 0,
     endedAt: now,
+    clonedBy: execution,
+    ...(damaged.length > 0 && { damaged }),
   });
   const { etcdVersion } = await storeRecovered({
     data,
@@ -99,7 +124,7 @@ export const handler: Handler<'restoreClone'> = async ({ execution }) => {
     bucket,
   });
   return { etcdVersion, isRestored: true };
-};
+}
 
 const readCloneSource = (): CloneSource => JSON.parse(environment('RESTORE_FROM'));
 
@@ -136,10 +161,13 @@ function findVolumeRefusal(size: DataSize): string | null {
   return limits && whyVolumeIsTooSmall(size, limits.dataVolumeGiB);
 }
 
-async function prepareFromArchive({ bucket, to: given, acceptCorrupt }: CloneSource): Promise<PreparedSource> {
+async function prepareFromArchive(
+  { bucket, to: given, acceptCorrupt }: CloneSource,
+  damaged: readonly Damage[],
+): Promise<PreparedSource> {
   const to = given ?? null;
   const source = `the bucket ${bucket ?? environment('BUCKET')} in the setting restoreFrom`;
-  const state = await findTrustedState(to, { bucket }).catch((error: Error) => {
+  const state = await findTrustedState(to, { bucket, damaged }).catch((error: Error) => {
     if (error instanceof Fault) throw error;
     const help =
       error.name === 'AccessDenied'
@@ -153,7 +181,7 @@ async function prepareFromArchive({ bucket, to: given, acceptCorrupt }: CloneSou
   }
   const until = await findLastEntry(state);
   const { revision, ...backup } = await readDescription(state.backup.key, bucket);
-  const { contents, difference } = (await testClone({ ...state, bucket }, until)) ?? {};
+  const { contents, difference } = (await testClone(state, until)) ?? {};
   const refusal =
     findVolumeRefusal(contents?.size ?? (await readLeastSize(backup, bucket))) ??
     findAlarmRefusal(contents?.alarms ?? [], acceptCorrupt);
@@ -164,7 +192,7 @@ async function prepareFromArchive({ bucket, to: given, acceptCorrupt }: CloneSou
     ...(difference && { doubt: describeDoubt(difference) }),
   };
   const prepareData = async (folder: string) => ({
-    ...(await prepareArchivedData(state, until, folder, bucket)),
+    ...(await prepareArchivedData(state, until, folder)),
     ...leasesAndDoubt,
   });
   return { until, revision, prepareData };
@@ -193,9 +221,10 @@ interface TestedClone {
 
 /**
  * Restores the archived state in this function, before any instance starts with it. A clone can replace a cluster in a
- * lost region, so a long test is skipped, and a failed one is only logged.
+ * lost region, so a long test is skipped, and one that this function cannot run is only logged.
  * @param until raft index of the last entry; null: all entries
  * @returns null if the state was not tested
+ * @throws DamagedObject
  */
 async function testClone(archived: StateToRestore, until: number | null): Promise<TestedClone | null> {
   const state = { ...archived, isOptional: true };
@@ -205,6 +234,7 @@ async function testClone(archived: StateToRestore, until: number | null): Promis
     const contents = await testState(state, until);
     return { contents, difference: await findReplayDifference(state, until, contents.revision) };
   } catch (error) {
+    if (error instanceof DamagedObject) throw error;
     console.warn(`the archived state was not tested: ${(error as Error).message}`);
     return null;
   }

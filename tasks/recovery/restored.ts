@@ -12,12 +12,14 @@ import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
 import { dataSize, logSize } from '../../agent/host/etcdFiles.ts';
 import { readStoredAlarms } from '../../agent/restore/alarms.ts';
 import { getDatabasePath, readDeclaredBytes, readLeases, readUsers } from '../../agent/restore/database.ts';
+import { NotLoaded } from '../../agent/restore/loadFailures.ts';
 import { runAlone } from '../../agent/restore/runAlone.ts';
 import { openStored, restoreStored, type StoredContent, type StoredDataKeys } from '../../agent/restore/storedData.ts';
 import { functionMemoryBytes } from '../aws/environment.ts';
 import { openObject } from '../aws/objects.ts';
 import { inParallel } from '../shared/parallel.ts';
-import { limitPartsInMemory, readDescription, readPart, readStateRelease } from './archive.ts';
+import { limitPartsInMemory, readDescription, readPart, readStateRelease, rethrowMissing } from './archive.ts';
+import { DamagedObject } from './damage.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import { storageRemedy } from './decide/dataFit.ts';
 import { describeMemoryShortage } from './decide/functionMemory.ts';
@@ -31,7 +33,7 @@ export interface StateToRestore extends Pick<ArchivedState, 'backup' | 'parts'> 
   readonly isOptional?: boolean | undefined;
 }
 
-export interface RestoredEtcd {
+export interface RestoredEtcd extends Pick<RestoredData, 'lastIndex'> {
   /** Serves plain HTTP, without auth. */
   readonly address: string;
   /** X.Y.Z */
@@ -44,8 +46,8 @@ export interface RestoredEtcd {
 
 /**
  * Restores a state with the release that wrote it, and deletes it once `use` has ended.
- * @param until raft index of the last entry, not before the backup ends; null: all entries
- * @throws Error if an object is missing or damaged, or etcd does not load the data
+ * @param until raft index of the last entry; null: all entries
+ * @throws as withRestoredData
  */
 export async function withRestoredEtcd<Result>(
   state: StateToRestore,
@@ -54,7 +56,9 @@ export async function withRestoredEtcd<Result>(
 ): Promise<Result> {
   const { description, data } = await locateData(state, until);
   const { version } = data;
-  return withRestoredData(data, ({ run, folder }) => run((address) => use({ address, version, folder, description })));
+  return withRestoredData(data, ({ run, folder, lastIndex }) =>
+    run((address) => use({ address, version, folder, lastIndex, description })),
+  );
 }
 
 const callMs = 60_000;
@@ -125,6 +129,8 @@ interface RestorableData extends Pick<StateToRestore, 'isOptional'> {
   readonly keepsAuth?: true;
   /** What the data takes at least. Absent: unknown. */
   readonly leastSize?: DataSize;
+  /** Key of the archive's backup. Absent: the data is not that of the archive. */
+  readonly base?: string;
   readonly open: () => Promise<StoredContent>;
 }
 
@@ -134,31 +140,34 @@ export async function locateData(
   until: number | null,
 ): Promise<{ readonly description: LastBackup; readonly data: RestorableData }> {
   const { parts, bucket, isOptional } = state;
-  const description = await readDescription(state.backup.key, bucket);
+  const base = state.backup.key;
+  const description = await readDescription(base, bucket);
   const version = await readStateRelease(state, bucket);
   const open = async () => ({
-    data: await openObject(description.key, bucket),
+    data: await openObject(description.key, bucket).catch(rethrowMissing(base)),
     sha256: description.sha256,
     ...(parts.length > 0 && { entries: readEntries(parts, bucket) }),
     ...(until !== null && { until }),
   });
   const v2Api = description.v2Api && needsV2Flag(version);
-  return { description, data: { version, v2Api, leastSize: sizeOfBackup(description), isOptional, open } };
+  return { description, data: { version, v2Api, leastSize: sizeOfBackup(description), isOptional, base, open } };
 }
 
 interface RestoredData {
   readonly folder: string;
   readonly dataDir: string;
+  /** Raft index of the last restored entry; null if the backup was restored as it is. */
+  readonly lastIndex: number | null;
   /** Runs etcd with the data until `use` has ended. */
   readonly run: <Result>(use: (address: string) => Promise<Result>) => Promise<Result>;
 }
 
 /**
  * Restores data in a temporary folder, and deletes it once `use` has ended.
- * @throws FunctionTooSmall
+ * @throws DamagedObject for damaged data of the archive, and NotLoaded for other damaged data; FunctionTooSmall
  */
 export function withRestoredData<Result>(
-  { version, v2Api, keepsAuth, leastSize, isOptional, open }: RestorableData,
+  { version, v2Api, keepsAuth, leastSize, isOptional, base, open }: RestorableData,
   use: (restored: RestoredData) => Promise<Result>,
 ): Promise<Result> {
   return withWorkspace(async ({ folder, install, freeBytes }) => {
@@ -171,17 +180,26 @@ export function withRestoredData<Result>(
     const dataDir = join(folder, 'data');
     const isV3 = getMinorFacts(version).dataApi === 'v3';
     const member = { version, dataDir, peerUrl: peerUrl('127.0.0.1'), withoutAuth: isV3 && !keepsAuth };
-    await restoreStored(await open(), { ...member, clusterId: createClusterId() });
+    const lastIndex = await restoreStored(await open(), { ...member, clusterId: createClusterId() });
     const started = { name: 'restored', ...member, v2Api };
     const size = { databaseBytes: dataSize(dataDir), logBytes: logSize(dataDir) };
     const shortage = describeMemoryShortage(size, functionMemoryBytes());
     // A function that runs out of memory can end with its whole task, which no handler catches.
     if (shortage !== null && isOptional) throw new FunctionTooSmall(shortage);
     function addShortage(error: Error): never {
-      if (shortage === null || error instanceof Fault) throw error;
+      if (shortage === null || error instanceof Fault || error instanceof NotLoaded) throw error;
       throw new Error(`${shortage}. ${error.message}`, { cause: error });
     }
-    return use({ folder, dataDir, run: (useEtcd) => runAlone(binary, started, runMs, useEtcd).catch(addShortage) });
+    return use({
+      folder,
+      dataDir,
+      lastIndex,
+      run: (useEtcd) => runAlone(binary, started, runMs, useEtcd).catch(addShortage),
+    });
+  }).catch((error: Error) => {
+    if (!(error instanceof NotLoaded) || base === undefined) throw error;
+    // Parts have checksums of their own, so any other damage is in the backup.
+    throw error.cause instanceof DamagedObject ? error.cause : new DamagedObject(base, error);
   });
 }
 

@@ -22,13 +22,15 @@ export interface RecoveryTasks {
     output: { serves: boolean; isUnusable: boolean; report?: RecoveryReport };
   };
   restoreClone: { input: { execution: string }; output: { etcdVersion: string; isRestored: boolean } };
+  /** `isUnusable`: etcd has rejected the backup, and `restoreClone` has to choose another one. */
+  checkClone: { input: Record<never, never>; output: { isLoading: boolean; isUnusable: boolean } };
   checkKeys: { input: { request: unknown }; output: CheckedKeys };
   readKeys: { input: { execution: string; request: CheckedKeys }; output: RestoredKeys | ExportedSnapshot };
   putKeys: {
     input: { execution: string; object: string; request?: Partial<CheckedKeys>; taskToken: string };
     output: { commandId: string };
   };
-  testRestore: { input: Record<never, never>; output: RestoreTestRecord };
+  testRestore: { input: Record<never, never>; output: RestoreTestRecord & Pick<RestoredKeys, 'warnings'> };
   recordFailedTest: { input: { failure: Caught }; output: { at: string } };
   requestBackup: { input: { request: unknown }; output: RequestedBackup };
   checkBackup: { input: { backup: RequestedBackup }; output: RequestedBackup };
@@ -102,7 +104,8 @@ export interface ExportedSnapshot extends Omit<RestoredKeys, 'keys'> {
 }
 
 /** The plan, which is the output of a dry run. */
-export interface RecoveryPlan extends Pick<RecoveringRecord, 'number' | 'writes' | 'laterWrites' | 'newestUntil'> {
+export interface RecoveryPlan
+  extends Pick<RecoveringRecord, 'number' | 'writes' | 'laterWrites' | 'newestUntil' | 'damaged' | 'acceptsLoss'> {
   readonly cluster: string;
   /** As requested, or by the halted recovery that this one continues. */
   readonly to: RestorePoint | null;
@@ -182,6 +185,7 @@ export const recoveryTasks: Permissions<RecoveryTasks> = {
   storeRecoveredData: [...lockAccess, 'readArchive', 'storeData', 'listReleases', 'storeReleases'],
   checkRecovered: [...lockAccess, 'describeInstances', 'sendCommand'],
   restoreClone: ['readRecord', 'writeRecord', 'readArchive', 'readSource', 'readSnapshots', 'storeData'],
+  checkClone: ['readRecord'],
   checkKeys: [],
   readKeys: ['readRecord', 'describeInstances', 'sendCommand', 'readArchive', 'storeData'],
   putKeys: ['describeInstances', 'sendCommand'],

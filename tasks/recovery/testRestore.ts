@@ -1,18 +1,22 @@
-import type { ArchiveRecord, Checkpoint } from '#model/formats/archive.ts';
+import type { RestoreTestRecord } from '#model/data/backups.ts';
+import { type ArchiveRecord, type Checkpoint, parseBackupKey } from '#model/formats/archive.ts';
 import { isDormant } from '#model/record/dormant.ts';
+import type { Damage } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
 import { environment } from '../aws/environment.ts';
 import { listKeys } from '../aws/objects.ts';
 import { putRestoreTest, readArchive, readBackupRequest, readDormant } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
-import { DamagedLog, hasData, listPartsSince, readClusterToken, verifyParts } from './archive.ts';
-import { findReplayDifference } from './compareReplay.ts';
+import { listPartsSince, readClusterToken, verifyBackup, verifyParts } from './archive.ts';
+import { type ChosenState, findState } from './chooseState.ts';
+import { findReplayDifference, replaysQuickly } from './compareReplay.ts';
+import { avoidDamage, DamagedObject } from './damage.ts';
 import { findNewestBackup, followLog } from './decide/archivedState.ts';
+import { describeDamage } from './decide/backupChoice.ts';
 import { describeDifference } from './decide/replay.ts';
-import { type RestoredEtcd, withRestoredEtcd } from './restored.ts';
+import { type RestoredEtcd, readRestoredRevision, withRestoredEtcd } from './restored.ts';
 import { readRestoredHash } from './restoredHash.ts';
-import { findStateAt } from './restorePoints.ts';
 import { readFlaw } from './trustedState.ts';
 
 /**
@@ -32,40 +36,79 @@ export const handler: Handler<'testRestore'> = async () => {
     throw new Fault('RestoreTestFailed', `the archive of cluster ${cluster} has no writes since ${archiveRecord.at}`);
   const backups = await listKeys(`base/${await readClusterToken()}/`);
   const checkpoint = archiveRecord === null ? null : findUsableCheckpoint(archiveRecord, backups, backupRequest?.at);
-  const archived = await findStateAt(checkpoint?.at ?? null).catch((error: Error) => {
-    throw error instanceof DamagedLog || error instanceof Fault ? new Fault('RestoreTestFailed', error.message) : error;
+  const { archived, comparison } = await avoidDamage((damaged) =>
+    testArchive(archiveRecord, checkpoint, damaged),
+  ).catch((error: Error) => {
+    throw error instanceof Fault ? new Fault('RestoreTestFailed', error.message) : error;
   });
-  const newestBackup = findNewestBackup(backups, null);
-  // A recovery would fall back to an older backup. The test fails, so that the log of that one is not deleted.
-  if (newestBackup !== null && !(await hasData(newestBackup)))
-    throw new Fault('RestoreTestFailed', `the data of the backup ${newestBackup.key} is missing in the bucket`);
-  if (archived === null) throw new Fault('RestoreTestFailed', `the archive of cluster ${cluster} has no backup yet`);
-  const { key, upTo } = archived.backup;
-  const newestState = followLog(archived.backup, await listPartsSince(archived.backup, null), null);
-  const flaw = await readFlaw(newestState, archiveRecord);
-  // The archive from before a recovery is tested until the new cluster has a backup.
-  if (flaw?.kind === 'incomplete') throw new Fault('RestoreTestFailed', `after the backup ${key}, ${flaw.problem}`);
-  const until = checkpoint && Math.max(checkpoint.index, upTo);
-  const failTest = (error: Error) => {
-    const at = new Date(newestState.atMs).toISOString();
-    const text = `restoring the backup ${key} with the log until ${at} failed: ${error.message}`;
-    throw new Fault('RestoreTestFailed', text);
-  };
-  const comparison = await withRestoredEtcd(archived, until, (etcd) => compareWithMembers(etcd, checkpoint)).catch(
-    failTest,
-  );
-  if (!comparison.hashIsEqual) {
-    const difference = await findReplayDifference(archived, until, comparison.revision).catch(failTest);
-    if (difference !== null) failTest(new Error(describeDifference(difference)));
-  }
-  // The log after the compared state is only checked for damage.
-  await verifyParts(newestState.parts.slice(archived.parts.length)).catch(failTest);
   const test = { cluster, item: 'restore-test', at: new Date().toISOString() } as const;
   const state = new Date(isDormant(dormant) ? beganMs : archived.atMs).toISOString();
-  const record = { ...test, state, base: key, ...comparison };
+  const record = { ...test, state, base: archived.backup.key, ...comparison };
   await putRestoreTest(record);
-  return record;
+  const { warnings } = archived;
+  return { ...record, ...(warnings.length > 0 && { warnings }) };
 };
+
+interface TestedArchive {
+  readonly archived: ChosenState;
+  readonly comparison: Pick<RestoreTestRecord, 'revision' | 'hashIsEqual'>;
+}
+
+/**
+ * Restores the compared state, and checks the later objects for damage.
+ * @throws DamagedObject for a further damaged backup; Fault if the test fails
+ */
+async function testArchive(
+  archiveRecord: ArchiveRecord | null,
+  checkpoint: Checkpoint | null,
+  damaged: readonly Damage[],
+): Promise<TestedArchive> {
+  const archived = await findState(checkpoint?.at ?? null, { damaged });
+  const newest = checkpoint === null ? archived : await findState(null, { damaged });
+  if (archived === null || newest === null)
+    throw new Fault('RestoreTestFailed', `the archive of cluster ${environment('CLUSTER')} has no backup yet`);
+  const damagedBackups = [...newest.skipped, ...archived.skipped].filter(({ isDamaged }) => isDamaged);
+  const distinct = [...new Map(damagedBackups.map((backup) => [backup.key, backup])).values()];
+  const damage = distinct.length === 0 ? [] : [`the archive has a damaged backup: ${describeDamage(distinct)}`];
+  const createFailure = (text: string) => new Fault('RestoreTestFailed', [...damage, text].join('; '));
+
+  const { key, upTo } = archived.backup;
+  const withWholeLog = followLog(archived.backup, await listPartsSince(archived.backup, null), null);
+  const flaw = await readFlaw(withWholeLog, archiveRecord);
+  // The archive from before a recovery is tested until the new cluster has a backup.
+  if (flaw?.kind === 'incomplete') throw createFailure(`after the backup ${key}, ${flaw.problem}`);
+  let comparison: TestedArchive['comparison'];
+  try {
+    comparison = await restoreAndCompare(archived, checkpoint && Math.max(checkpoint.index, upTo), checkpoint);
+    const restoredParts = new Set(archived.parts.map((part) => part.key));
+    await verifyParts(withWholeLog.parts.filter((part) => !restoredParts.has(part.key)));
+    if (newest.backup.key !== key) await checkLaterBackup(newest);
+  } catch (error) {
+    if (error instanceof DamagedObject && parseBackupKey(error.damage.key) !== null) throw error;
+    const at = new Date(withWholeLog.atMs).toISOString();
+    throw createFailure(`restoring the backup ${key} with the log until ${at} failed: ${(error as Error).message}`);
+  }
+  // The test fails, so that a new backup is due, and the log of the earlier one is not deleted.
+  if (damage.length > 0) throw createFailure(`the earlier backup ${key} has passed the test with a longer log`);
+  return { archived, comparison };
+}
+
+async function restoreAndCompare(
+  state: ChosenState,
+  until: number | null,
+  checkpoint: Checkpoint | null,
+): Promise<TestedArchive['comparison']> {
+  const comparison = await withRestoredEtcd(state, until, (etcd) => compareWithMembers(etcd, checkpoint));
+  const difference = comparison.hashIsEqual ? null : await findReplayDifference(state, until, comparison.revision);
+  if (difference !== null) throw new Error(describeDifference(difference));
+  return comparison;
+}
+
+/** Checks the backup that a recovery would use now. The function has no time to load a second large one. */
+async function checkLaterBackup(newest: ChosenState): Promise<void> {
+  if (await replaysQuickly(newest)) await withRestoredEtcd(newest, null, readRestoredRevision);
+  else await verifyBackup(newest.backup);
+}
 
 /** An archive that is this old has stopped: the agents archive their own health checks every ten minutes. */
 const stoppedAfterMs = 3_600_000;

@@ -5,28 +5,30 @@ import { Fault } from '#model/reports/faults.ts';
 import { clusterTransport } from '#model/security/transport.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
+import { MachineUnfit } from '../../agent/restore/loadFailures.ts';
 import { recoveryLimits } from '../aws/environment.ts';
 import { readBackup, readBootstrap, readTransport } from '../aws/record.ts';
 import { readClusterToken } from './archive.ts';
+import { type ChosenState, findLastEntry } from './chooseState.ts';
+import { DamagedObject } from './damage.ts';
 import { findFitRefusal, ignoreHint } from './decide/dataFit.ts';
 import type { ResolvedRequest } from './decide/recoveryPhase.ts';
-import { chooseBestCopy, describeRestorePoint, holdsData, type RecoveryFacts } from './decide/recoveryPlan.ts';
+import { describeRestorePoint, holdsData, type RecoveryFacts, rankCopies } from './decide/recoveryPlan.ts';
 import { type ImportedSnapshot, importSnapshot } from './importSnapshot.ts';
 import type { TestedState } from './outlook.ts';
 import type { ClusterFacts } from './readCluster.ts';
 import { type Contents, testState, testStoredData } from './restored.ts';
-import { findLastEntry, type RequestedState } from './restorePoints.ts';
 import type { CheckedRecovery } from './tasks.ts';
 import { FunctionTooSmall } from './workspace.ts';
 
 /**
  * Tests the data of an earlier state, and returns its last entry. The newest state is not tested: the cluster is down,
  * and the members' data is not in the bucket yet.
- * @throws Fault `PreflightFailed`
+ * @throws DamagedObject; Fault `PreflightFailed`
  */
 export async function testRequestedState(
   { request: { to }, continued, from }: ResolvedRequest,
-  state: RequestedState | null,
+  state: ChosenState | null,
   reports: RecoveryFacts['reports'],
   snapshot: ImportedSnapshot | null,
 ): Promise<TestedState> {
@@ -40,6 +42,7 @@ export async function testRequestedState(
   }
   const until = await findLastEntry(state);
   const contents = await testState(state, until).catch((error: Error) => {
+    if (error instanceof DamagedObject) throw error;
     throw new Fault(
       'PreflightFailed',
       `the archived state of ${describeRestorePoint(to)} cannot be restored from the backup ${state.backup.key}: ${error.message}`,
@@ -55,19 +58,12 @@ export async function testRequestedState(
  */
 async function testBestCopy(copies: readonly StoredMemberData[]): Promise<Contents | string | null> {
   const failures: string[] = [];
-  let untested = copies;
-  for (
-    let copy = chooseBestCopy(null, untested, null);
-    copy?.etcdVersion != null;
-    copy = chooseBestCopy(null, untested, null)
-  ) {
-    const { member, key, sha256, etcdVersion, v2Api } = copy;
+  for (const { member, key, sha256, etcdVersion, v2Api } of rankCopies(copies)) {
     try {
       return await testStoredData({ key, sha256, etcdVersion, v2Api });
     } catch (error) {
       if (isFunctionTooSmall(error as Error)) return (error as Error).message.slice(0, 300);
       failures.push(`${member}: ${(error as Error).message}`);
-      untested = untested.filter((other) => other.member !== member);
     }
   }
   if (failures.length === 0) return null;
@@ -80,7 +76,7 @@ async function testBestCopy(copies: readonly StoredMemberData[]): Promise<Conten
 /** Returns whether an error shows a lack of storage, of memory or of time (agent/restore/runAlone.ts). */
 function isFunctionTooSmall(error: Error): boolean {
   const signs = /ENOSPC|was ended by SIG|did not apply the restored log within/i;
-  return error instanceof FunctionTooSmall || signs.test(error.message);
+  return error instanceof FunctionTooSmall || error instanceof MachineUnfit || signs.test(error.message);
 }
 
 /**

@@ -4,14 +4,11 @@ import type { RestorePoint } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { readArchive } from '../aws/record.ts';
 import { findNewestPart, readDescription, readPart } from './archive.ts';
+import { type ChosenState, findState } from './chooseState.ts';
+import { ignoreDamage } from './damage.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import { type ArchiveEnd, describeFlaw, type Evidence, type Flaw, findFlaw } from './decide/trust.ts';
-import { findState, findStateAt, type RequestedState } from './restorePoints.ts';
-
-interface TrustOptions extends Pick<Evidence, 'behindMs' | 'damagedObject'> {
-  /** The bucket with the archive of another cluster. Default: the cluster's own archive. */
-  readonly bucket?: string | undefined;
-}
+import type { ArchiveSource } from './usableArchive.ts';
 
 /**
  * Returns the state of a time or a revision, or the newest one; null if there is no backup from then or before.
@@ -19,13 +16,12 @@ interface TrustOptions extends Pick<Evidence, 'behindMs' | 'damagedObject'> {
  */
 export async function findTrustedState(
   to: RestorePoint | null,
-  source: TrustOptions = {},
-): Promise<RequestedState | null> {
-  const { bucket } = source;
-  if (to !== null) return typeof to === 'string' ? findStateAt(to, bucket) : findState(to);
-  const archiveRecord = bucket === undefined ? await readArchive() : null;
-  const state = await findStateAt(null, bucket);
-  const flaw = state && (await readFlaw(state, archiveRecord, source));
+  { behindMs, ...source }: ArchiveSource & Pick<Evidence, 'behindMs'> = {},
+): Promise<ChosenState | null> {
+  if (to !== null) return findState(to, source);
+  const archiveRecord = source.bucket === undefined ? await readArchive() : null;
+  const state = await findState(null, source);
+  const flaw = state && (await readFlaw(state, archiveRecord, behindMs));
   if (flaw !== null) throw new Fault('PreflightFailed', describeFlaw(flaw));
   return state;
 }
@@ -37,13 +33,14 @@ export async function findTrustedState(
  * @param archiveRecord the item `archive`, read before the state; null for another cluster's archive
  */
 export async function readFlaw(
-  state: ArchivedState,
+  state: ArchivedState & Pick<ChosenState, 'bucket' | 'damagedObject'>,
   archiveRecord: ArchiveRecord | null,
-  { bucket, ...evidence }: TrustOptions = {},
+  behindMs?: Evidence['behindMs'],
 ): Promise<Flaw | null> {
+  const { bucket, damagedObject } = state;
   const end = await readArchiveEnd(state, archiveRecord, bucket);
   // infra/cdk/names.ts names the bucket of the setting `copyRegion`.
-  return findFlaw(state, { ...evidence, end, isCopy: bucket?.startsWith('copy-') === true }, Date.now());
+  return findFlaw(state, { behindMs, damagedObject, end, isCopy: bucket?.startsWith('copy-') === true }, Date.now());
 }
 
 /**
@@ -67,5 +64,6 @@ async function readArchiveEnd(
   const end = { archive: part.archive, index: part.last, atMs: part.atMs };
   // This list is newer than the state, so a further part of the same log proves nothing.
   if (part.archive === backup.archive) return endsAtGap ? { ...end, isOfSuccessor: false } : null;
-  return { ...end, isOfSuccessor: await isOfSuccessor((await readPart(part, bucket)).clusterId) };
+  const content = await readPart(part, bucket).catch(ignoreDamage);
+  return { ...end, isOfSuccessor: content !== null && (await isOfSuccessor(content.clusterId)) };
 }

@@ -48,7 +48,7 @@ export function useLocalCluster(environment: Readonly<Record<string, string>> = 
     sent = { commands: [], terminated: [] };
     agents.clear();
     localAws.context.database.exec('DELETE FROM ec2_instances; DELETE FROM autoscaling_instances');
-    await write((await items()).map(({ cluster, item }) => ({ DeleteRequest: { Key: marshall({ cluster, item }) } })));
+    await clearRecord();
   });
   afterEach(() => {
     localAws.services.disturbances.removeAll();
@@ -116,6 +116,10 @@ export function inGroup(...instanceIds: readonly string[]): void {
 export function record(named: Readonly<Record<string, object>>): Promise<void> {
   const all = Object.entries(named).map(([item, more]) => ({ cluster: 'etcd', item, ...more }));
   return write(all.map((item) => ({ PutRequest: { Item: marshall(item, { removeUndefinedValues: true }) } })));
+}
+
+export async function clearRecord(): Promise<void> {
+  await write((await items()).map(({ cluster, item }) => ({ DeleteRequest: { Key: marshall({ cluster, item }) } })));
 }
 
 async function write(requests: WriteRequest[]): Promise<void> {

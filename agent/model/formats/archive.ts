@@ -153,6 +153,24 @@ export function archivedBackupKey(clusterToken: string, backup: Omit<ArchivedBac
   return `base/${clusterToken}/${archive}/${digits(from)}-${digits(upTo)}-${Math.floor(beganMs)}-${Math.ceil(atMs)}.json`;
 }
 
+/** Colons are omitted, since some file systems do not allow them. */
+export function formatKeyTime(atMs: number): string {
+  return new Date(atMs).toISOString().replace(/:|\.\d+/g, '');
+}
+
+interface BackupOrigin {
+  readonly clusterToken: string;
+  readonly archive: string;
+  /** When the backup began: epoch milliseconds. */
+  readonly atMs: number;
+  readonly member: string;
+}
+
+/** Returns the key of a backup's data. */
+export function formatBackupDataKey({ clusterToken, archive, atMs, member }: BackupOrigin): string {
+  return `base/${clusterToken}/${archive}/${formatKeyTime(atMs)}-${member}.tar.gz`;
+}
+
 /** Returns what the key of a part of the log says; null for a key of another kind of object. */
 export function parsePartKey(key: string): LogPartKey | null {
   const [, archive = '', ...numbers] = /^log\/[^/]+\/([^/]+)\/(\d+)-(\d+)-(\d+)-(\d+)\.gz$/.exec(key) ?? [];

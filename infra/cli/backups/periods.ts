@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib';
 import { buildTimeline, joinTimelines, type UntimedStretch } from '#model/data/timeline.ts';
 import { decodeParts, type LogPartKey, parseBackupKey } from '#model/formats/archive.ts';
 import { healthKeys } from '../../../agent/clients/etcd/etcdClient.ts';
-import { bucketKeys } from '../../../agent/protocol.ts';
+import { getDataPrefix } from '../../../tasks/recovery/decide/backupChoice.ts';
 import {
   listUnbrokenPeriods,
   listUncertainParts,
@@ -54,9 +54,6 @@ export async function findRestorablePeriods(
 function lacksData(key: string, data: readonly string[]): boolean {
   const backup = parseBackupKey(key);
   if (backup === null) return false;
-  const [, clusterToken = ''] = key.split('/');
-  const prefix = bucketKeys
-    .archivedBackupData({ ...backup, clusterToken, atMs: backup.beganMs, member: '' })
-    .replace('.tar.gz', '');
+  const prefix = getDataPrefix(backup);
   return !data.some((one) => one.startsWith(prefix));
 }

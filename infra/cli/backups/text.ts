@@ -1,5 +1,6 @@
 /** Formats what can be restored from the archive. Pure. */
 
+import { findDoubtfulBackups } from '../../../tasks/recovery/decide/backupChoice.ts';
 import { outcomeText } from '../shared/form.ts';
 import { jsonText } from '../shared/invocation.ts';
 import { bytesText, countText, table } from '../shared/text.ts';
@@ -20,7 +21,9 @@ function summarize(objects: readonly StoredObject[], restorable?: Restorable) {
     // A daily backup without its log has only one time.
     return { from: time(from), to: time(Math.max(from, Math.floor(toMs / 1_000))), backups };
   });
-  return { periods: inSeconds, untimed, unread, backupBytes: size('base/'), logBytes: size('log/') };
+  const doubtful = [...findDoubtfulBackups(objects.map(({ key }) => key))];
+  const sizes = { backupBytes: size('base/'), logBytes: size('log/') };
+  return { periods: inSeconds, untimed, unread, ...sizes, ...(doubtful.length > 0 && { doubtful }) };
 }
 
 export function backupsJson(objects: readonly StoredObject[], restorable?: Restorable): string {
@@ -28,7 +31,7 @@ export function backupsJson(objects: readonly StoredObject[], restorable?: Resto
 }
 
 export function backupsText(objects: readonly StoredObject[], restorable?: Restorable): string {
-  const { periods, untimed, unread, backupBytes, logBytes } = summarize(objects, restorable);
+  const { periods, untimed, unread, backupBytes, logBytes, doubtful } = summarize(objects, restorable);
   if (periods.length === 0)
     return 'The bucket has no backup yet. A cluster gets the first one within a minute after its creation.\n';
   const rows = periods.map(({ from, to, backups }) => [from, to, String(backups)]);
@@ -37,6 +40,8 @@ export function backupsText(objects: readonly StoredObject[], restorable?: Resto
       `Stretches in which clients wrote while no agent noted the time: ${untimed}. Restore to a revision there.`,
     unread.length > 0 &&
       `Parts of the log that could not be read, and are left out: ${unread.length}, such as ${unread[0]}`,
+    doubtful &&
+      `Backups of a member whose data differed, which a restore uses last: ${doubtful.length}, such as ${doubtful[0]}`,
   ].flatMap((note) => (note ? [`${note}\n`] : []));
   return `Every second of these periods can be restored:
 

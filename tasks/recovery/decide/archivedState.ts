@@ -43,12 +43,6 @@ export function followLog(backup: ArchivedBackupKey, log: readonly LogPartKey[],
   return { backup, parts, atMs: toMs === null ? reachedMs : Math.min(reachedMs, toMs), endsAtGap };
 }
 
-/** Returns the state without a part of the log and those after it. */
-export function cutStateBefore(state: ArchivedState, part: LogPartKey): ArchivedState {
-  const parts = state.parts.slice(0, state.parts.indexOf(part));
-  return { ...state, parts, atMs: Math.max(state.backup.beganMs, ...parts.map(({ atMs }) => atMs)) };
-}
-
 /** Returns the raft index of the last entry of an archived state. */
 export function getLastArchivedIndex({ backup, parts }: Pick<ArchivedState, 'backup' | 'parts'>): number {
   return parts.at(-1)?.last ?? backup.from;

@@ -1,6 +1,8 @@
 /** Finds the backups and parts of the log that have expired. Pure. */
 import { type ArchivedBackupKey, parsePartKey } from '#model/formats/archive.ts';
+import { parseDoubtKey } from '#model/formats/doubts.ts';
 import { findNewestBackup, parseBackupKeys } from './archivedState.ts';
+import { findDoubtfulBackups } from './backupChoice.ts';
 
 export interface Retention {
   /** Days of which every second can be restored. */
@@ -12,7 +14,7 @@ export interface Retention {
 export const dayMs = 86_400_000;
 
 /**
- * Returns the backup that the earliest second needs, with the log since; null if no backup is old enough, so that
+ * Returns the newest backup before the earliest second that can be restored; null if no backup is old enough, so that
  * nothing has expired.
  * @param keys of all backups
  */
@@ -24,20 +26,36 @@ export function findFirstNeededBackup(
   return findNewestBackup(keys, nowMs - restoreDays * dayMs);
 }
 
-/** Returns the expired backups before the first needed one: one of each day is kept for longer. */
+/**
+ * Returns the expired backups before the first needed one. The first backup of each day is kept for longer. If that is
+ * doubtful, the day's first sound one is kept too.
+ */
 export function listExpiredBackups(
   keys: readonly string[],
   first: ArchivedBackupKey,
   nowMs: number,
   { backupDays }: Retention,
 ): readonly ArchivedBackupKey[] {
+  const doubtful = findDoubtfulBackups(keys);
   const days = new Set<number>();
-  return parseBackupKeys(keys).filter(({ atMs }) => {
+  const daysWithSoundBackup = new Set<number>();
+  return parseBackupKeys(keys).filter(({ key, atMs }) => {
     if (atMs >= first.atMs) return false;
     const day = Math.floor(atMs / dayMs);
-    const isKept = !days.has(day) && atMs >= nowMs - backupDays * dayMs;
+    const isFirst = doubtful.has(key) ? !days.has(day) : !daysWithSoundBackup.has(day);
+    const isKept = isFirst && atMs >= nowMs - backupDays * dayMs;
     days.add(day);
+    if (!doubtful.has(key)) daysWithSoundBackup.add(day);
     return !isKept;
+  });
+}
+
+/** Returns the keys of the marks of doubt that are older than all backups. */
+export function listExpiredDoubts(keys: readonly string[]): readonly string[] {
+  const backups = parseBackupKeys(keys);
+  return keys.filter((key) => {
+    const doubt = parseDoubtKey(key);
+    return doubt !== null && backups.every(({ beganMs }) => beganMs > doubt.untilMs);
   });
 }
 

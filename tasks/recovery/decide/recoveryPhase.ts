@@ -9,7 +9,7 @@ import type { ArchiveRecord } from '#model/formats/archive.ts';
 import { type DormantRecord, isDormant } from '#model/record/dormant.ts';
 import type { LockRecord } from '#model/record/record.ts';
 import type { RecoveringRecord, StoredMemberData } from '#model/record/recoveryRecord.ts';
-import { findRecoveryUnderLock, hasChosen, type RecoveryChoice } from '#model/rules/recovery.ts';
+import { findRecoveryUnderLock, hasChosen, loadAttempts, type RecoveryChoice } from '#model/rules/recovery.ts';
 import type { MemberReport } from '../../shared/decide/memberReports.ts';
 import type { CheckedRecovery } from '../tasks.ts';
 import { describeRestorePoint } from './recoveryPlan.ts';
@@ -153,6 +153,18 @@ function listReplacedData({ recovering, copies, dormant, serving }: PhaseFacts):
   return sound.length > 0 ? sound : copies;
 }
 
+const isOfRecovery = ({ data }: DormantRecord): boolean => data.key.includes('/recovered-');
+
+/**
+ * Returns the item `dormant` while the cluster waits for an instance that starts it; otherwise null. A state of the
+ * archive that etcd has rejected does not count: the archive can give the same state from another backup.
+ */
+export function findWaitingData(dormant: DormantRecord | null): DormantRecord | null {
+  if (!isDormant(dormant)) return null;
+  const isRejected = dormant.data.member === 'archive' && (dormant.notLoaded ?? 0) >= loadAttempts;
+  return isRejected && isOfRecovery(dormant) ? null : dormant;
+}
+
 /**
  * Returns when the old cluster had last started from stored data, as in the item `recovering`. What members stored
  * before that is older, and its log cannot be compared.
@@ -163,7 +175,7 @@ export function findLastStart(
 ): Pick<RecoveringRecord, 'dormantToken' | 'resumedAt' | 'startedWith'> {
   const { token: dormantToken = 0, resumedAt, data } = dormant ?? {};
   // The cluster has not started with the data that a recovery has chosen.
-  const isWaiting = isDormant(dormant) && dormant.data.key.includes('/recovered-');
+  const isWaiting = isDormant(dormant) && isOfRecovery(dormant);
   if (!isWaiting || lastRecovery === null)
     return { dormantToken, resumedAt, startedWith: resumedAt === undefined ? undefined : data };
   return {

@@ -142,7 +142,8 @@ export function listAdoptionObstacles(adoption: Pick<AdoptionRecord, 'phase'> | 
     : [`only the old cluster has members (the adoption is in the phase ${adoption.phase})`];
 }
 
-function describeGap({ problem, until }: Flaw, cluster: string): string {
+/** Returns the refusal of a newest state that lacks writes, which a confirmation overrides. */
+export function describeGap({ problem, until }: Pick<Flaw, 'problem' | 'until'>, cluster: string): string {
   return `${problem}, so the writes until ${until} would be lost: no member is known to have them. If an object was deleted or replaced, restore it: the bucket keeps it for 7 days (docs/runbook.md#archive-damaged). To recover without these writes, add "confirm": "${cluster}"`;
 }
 
@@ -236,6 +237,15 @@ export function chooseBestCopy(
   const sound = copies.filter(({ member }) => !differing.includes(member));
   const best = findLongestCopy(sound, archived, archive);
   return best === null && archived === null ? findLongestCopy(copies, null, archive) : best;
+}
+
+/** Returns copies in the order in which a recovery tries them, up to one whose release is unknown. */
+export function rankCopies(
+  copies: readonly StoredMemberData[],
+): readonly (StoredMemberData & { readonly etcdVersion: string })[] {
+  const best = chooseBestCopy(null, copies, null);
+  if (best?.etcdVersion == null) return [];
+  return [{ ...best, etcdVersion: best.etcdVersion }, ...rankCopies(copies.filter((copy) => copy !== best))];
 }
 
 /** Returns the copy whose log reaches as far as the archive, and furthest; null if none does. */

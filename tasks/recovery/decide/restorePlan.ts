@@ -1,6 +1,6 @@
 /**
- * Decides which backup, which parts of the log and which last entry restore the state of a time. RecoverCluster,
- * RestoreKeys, TestRestore and clones all use `planRestore`. Pure: the caller passes the functions that read.
+ * Decides which backup, which parts of the log and which last entry restore the state of a time. Pure: the caller
+ * passes the functions that read.
  *
  * etcd's log has no times. The agents add marks to it, each of which says that an entry was committed by a certain
  * time. All times here are epoch milliseconds.
@@ -20,7 +20,7 @@ export interface ArchiveReader {
   readonly readRecord: () => Promise<ArchiveRecord | null>;
   /** Returns the keys in the bucket of all backups. */
   readonly listBackupKeys: () => Promise<readonly string[]>;
-  /** Returns whether the bucket has the data of a backup. */
+  /** Returns whether a restore may begin with this backup. */
   readonly isUsable: (backup: ArchivedBackupKey) => Promise<boolean>;
   /** Returns the parts of the log after a backup in the order of their keys, at least those that reach the time. */
   readonly listPartsSince: (backup: ArchivedBackupKey, toMs: number | null) => Promise<readonly LogPartKey[]>;
@@ -51,7 +51,8 @@ export type RestorePlan =
   | { readonly kind: 'noBackup' }
   /** The newest backup of that time is not usable, and no earlier one can replace it. */
   | { readonly kind: 'damagedBackup'; readonly backup: ArchivedBackupKey }
-  | RefusedTime;
+  /** `reached` is the backup with as much of the log as there is. */
+  | (RefusedTime & { readonly reached: ArchivedState });
 
 /**
  * Returns what a restore to a time consists of, or why there is none.
@@ -80,7 +81,7 @@ export async function planRestore(toMs: number | null, archive: ArchiveReader): 
   // The time of the next backup can be restored without any log.
   const nextBackup = parseBackupKeys(backupKeys).find(({ atMs }) => atMs > toMs);
   const laterMs = Math.min(end.laterMs ?? Infinity, nextBackup?.atMs ?? Infinity);
-  return { ...end, laterMs: laterMs === Infinity ? null : laterMs };
+  return { ...end, laterMs: laterMs === Infinity ? null : laterMs, reached: state };
 }
 
 interface LastEntry {
@@ -155,16 +156,15 @@ function chooseLastEntry(
  * Returns the newest usable backup. An earlier one restores the same state with a longer log, unless the archive has
  * begun again since.
  */
-async function findUsableBackup(
+export async function findUsableBackup(
   newest: ArchivedBackupKey,
   backupKeys: readonly string[],
   { isUsable }: ArchiveReader,
 ): Promise<ArchivedBackupKey | null> {
-  let backup: ArchivedBackupKey | null = newest;
-  while (backup !== null && backup.archive === newest.archive) {
-    if (await isUsable(backup)) return backup;
-    backup = findNewestBackup(backupKeys, backup.atMs - 1);
-  }
+  const candidates = parseBackupKeys(backupKeys).filter(
+    ({ archive, atMs }) => archive === newest.archive && atMs <= newest.atMs,
+  );
+  for (const backup of candidates.toReversed()) if (await isUsable(backup)) return backup;
   return null;
 }
 
@@ -185,7 +185,7 @@ export async function readTimelineBack(
 }
 
 /** Returns until when no client has written after the last entry of a state; 0 if the record does not prove that. */
-function getQuietUntilMs(record: ArchiveRecord | null, state: ArchivedState): number {
+export function getQuietUntilMs(record: ArchiveRecord | null, state: ArchivedState): number {
   if (record?.quietUntil === undefined) return 0;
   const hasAllEntries = record.id === state.backup.archive && record.last.index <= getLastArchivedIndex(state);
   return hasAllEntries ? Date.parse(record.quietUntil) : 0;

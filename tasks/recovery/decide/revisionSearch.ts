@@ -3,7 +3,8 @@
 /**
  * Returns the index of an entry after which the store has this revision; null if there is none. Restores as few states
  * as possible: each entry raises the revision by at most one, and most entries do.
- * @param begin an entry before it. Its revision may be too high by a few
+ * @param begin an entry that is probably before it, with an estimate of its revision. A restore ends at it or earlier only
+ * if later entries prove to have higher revisions, and then not before the last entry with this revision
  * @param last index of the last entry
  * @param restoreRevision restores the state after an entry, and returns its revision
  */
@@ -22,7 +23,13 @@ export async function searchIndexOfRevision(
     const restored = await restoreRevision(index);
     if (restored === revision) return index;
     if (restored < revision) low = { index, revision: restored };
-    else high = index - 1;
+    else high = index - (restored - revision);
+  }
+  // No restore has confirmed the beginning: its revision has lagged behind its index.
+  while (low === begin && high > 0) {
+    const restored = await restoreRevision(high);
+    if (restored <= revision) return restored === revision ? high : null;
+    high -= restored - revision;
   }
   return null;
 }

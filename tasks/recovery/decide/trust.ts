@@ -3,6 +3,7 @@
  * clones and TestRestore. The state of a time is only found if the log reaches that time (restorePlan.ts), and that of
  * a revision is verified by its restore. Pure.
  */
+import { parseBackupKey, parsePartKey } from '#model/formats/archive.ts';
 import { type ArchivedState, getLastArchivedIndex } from './archivedState.ts';
 
 /** How far the cluster has archived its log, whatever is left of it in the bucket. */
@@ -56,13 +57,17 @@ export function findFlaw(state: ArchivedState, evidence: Evidence, nowMs: number
   const buildFlaw = (kind: Flaw['kind'], problem: string, untilMs = end?.atMs ?? nowMs): Flaw => {
     return { kind, problem, reached: formatTime(reachedMs), until: formatTime(untilMs) };
   };
-  if (damagedObject !== undefined)
-    return buildFlaw('incomplete', `the object ${damagedObject} in the bucket is damaged`);
+  const damagedMs =
+    damagedObject === undefined ? 0 : (parseBackupKey(damagedObject) ?? parsePartKey(damagedObject))?.atMs;
+  const knownUntilMs = Math.max(end?.atMs ?? 0, damagedMs ?? 0);
+  const isBeingCopied = isCopy && knownUntilMs - reachedMs <= copiedWithinMs;
+  if (damagedObject !== undefined && !isBeingCopied)
+    return buildFlaw('incomplete', `the object ${damagedObject} in the bucket is damaged`, knownUntilMs || nowMs);
   if (behindMs === 'unknown')
     return buildFlaw('late', 'no agent reports whether newer writes wait for the archive', nowMs);
   if (behindMs > lateMs)
     return buildFlaw('late', `the archive lacks the writes since ${formatTime(nowMs - behindMs)}`, nowMs);
-  if (isCopy && (end?.atMs ?? 0) - reachedMs <= copiedWithinMs) return null;
+  if (isBeingCopied) return null;
   const { archive } = state.backup;
   if (state.endsAtGap || (end?.archive === archive && end.index > getLastArchivedIndex(state)))
     return buildFlaw('incomplete', `the archived log lacks the entry ${getLastArchivedIndex(state) + 1}`);

@@ -174,15 +174,15 @@ function newBackup(): Promise<unknown> {
 }
 
 testInAll.each([
-  ['a flipped byte in the log since the last comparison', 'log', flipByte],
-  ['a flipped byte in the backup', 'base', flipByte],
-] as const)('a restore test finds %s', async (_what, where, damage) => {
+  ['a flipped byte in the log since the last comparison', 'log', /with the log until|cannot use log/],
+  ['a flipped byte in the backup', 'base', /has a damaged backup|is missing or damaged/],
+] as const)('a restore test finds %s', async (_what, where, text) => {
   await compared();
   await archived(cluster);
-  const repair = damaged(cluster, where, damage);
+  const repair = damaged(cluster, where, flipByte);
   const { status, cause } = await testRestore(cluster, {});
   repair();
-  expect([status, cause]).toEqual(['FAILED', expect.stringContaining('with the log until')]);
+  expect([status, cause]).toEqual(['FAILED', expect.stringMatching(text)]);
   await newBackup();
 });
 
@@ -261,10 +261,13 @@ testInAll('a deleted folder comes back with the state of an earlier time', async
   await writeAll(cluster, 'later', 10);
   await archived(cluster);
   expect((await recover(cluster, { to })).cause).toContain('"confirm": "etcd"');
-  const repair = damaged(cluster, 'base', flipByte);
+  const { store } = cluster.localAws.services.s3;
+  const backups = archiveKeys(cluster).filter((key) => key.endsWith('.tar.gz'));
+  const files = backups.map((key) => store.get(cluster.outputs.BucketName ?? '', key)?.file ?? '');
+  files.forEach(flipByte);
   const refused = await recover(cluster, { to, confirm: 'etcd' });
-  repair();
-  expect([refused.status, refused.cause]).toEqual(['FAILED', expect.stringContaining('cannot be restored')]);
+  files.forEach(flipByte);
+  expect([refused.status, refused.cause]).toEqual(['FAILED', expect.stringContaining('is missing or damaged')]);
   expect(await countAt(cluster, 'later')).toEqual([10, 10, 10]);
   await leavesOut({ to }, 10);
   const { stored } = await recovered(cluster, { to, confirm: 'etcd' });

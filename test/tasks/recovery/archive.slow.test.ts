@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { recordKinds } from '#model/formats/wal.ts';
-import type { PlannedState } from '../../../tasks/recovery/decide/restorePlan.ts';
+import type { ChosenState } from '../../../tasks/recovery/chooseState.ts';
 import { deadlines, replace } from '../../agent/host/builtins.ts';
 import { message } from '../../protobuf.ts';
 import { at, deny, execution, fault, localAws, ms, record } from '../localCluster.ts';
@@ -13,19 +13,20 @@ import { backup, bucket, exists, part, put, remove, shortArchive, useLocalArchiv
 
 useLocalArchive();
 let archive: typeof import('../../../tasks/recovery/archive.ts');
-let points: typeof import('../../../tasks/recovery/restorePoints.ts');
+let points: typeof import('../../../tasks/recovery/chooseState.ts');
 let leftOut: typeof import('../../../tasks/recovery/leftOut.ts');
 let keys: typeof import('../../../tasks/recovery/keys.ts');
 let getObject: typeof import('../../../tasks/aws/objects.ts').getObject;
 beforeAll(async () => {
   ({ getObject } = await import('../../../tasks/aws/objects.ts'));
   archive = await import('../../../tasks/recovery/archive.ts');
-  points = await import('../../../tasks/recovery/restorePoints.ts');
+  points = await import('../../../tasks/recovery/chooseState.ts');
   leftOut = await import('../../../tasks/recovery/leftOut.ts');
   keys = await import('../../../tasks/recovery/keys.ts');
 });
 
-const stateAt = (to: string | null) => points.findStateAt(to, bucket) as Promise<PlannedState>;
+const stateAt = (to: string | null) => points.findState(to, { bucket }) as Promise<ChosenState>;
+const findIntact = (isOptional = false) => points.findState(null, { verifies: true, isOptional });
 const day = 86_400;
 const entry = (index: number, data: Buffer) => ({ kind: recordKinds.entry, data: message([1, 2, index, data]) });
 
@@ -88,26 +89,26 @@ test('an earlier backup replaces a damaged one, but only within the same archive
   expect(await stateAt(null)).toMatchObject({ backup: { from: 10 }, atMs: ms(20) });
   remove(data);
   await expect(points.findState(null)).rejects.toMatchObject(fault('PreflightFailed', 'is missing or damaged'));
-  expect(await points.findState(null, true)).toBeNull();
+  expect(await points.findState(null, { isOptional: true })).toBeNull();
 });
 
-test('a backup with another SHA-256 is reported only if the state ends earlier without it', async () => {
+test('a backup with another SHA-256 counts as a loss only if the state ends earlier without it', async () => {
   const { data, last } = await shortArchive();
   const newest = await backup(30, 21);
   await put(newest.data, 'DATA');
-  const state = await stateAt(null);
-  expect(await points.findIntactState(state)).toEqual({ state: expect.objectContaining({ atMs: ms(20) }) });
+  expect(await findIntact()).toMatchObject({ atMs: ms(20), warnings: [expect.stringContaining(newest.key)] });
+  expect(await findIntact()).not.toHaveProperty('damagedObject');
   remove(last);
-  expect(await points.findIntactState(state)).toMatchObject({ state: { atMs: ms(10) }, damagedObject: newest.key });
+  expect(await findIntact()).toMatchObject({ atMs: ms(10), damagedObject: newest.key });
   await put(data, 'DATA');
-  expect(await points.findIntactState(state, true)).toEqual({ state: null, damagedObject: newest.key });
-  await expect(points.findIntactState(state)).rejects.toMatchObject(fault('PreflightFailed', newest.key));
+  expect(await findIntact(true)).toBeNull();
+  await expect(findIntact()).rejects.toMatchObject(fault('PreflightFailed', newest.key));
 });
 
 test.each([/\.json$/, /\d\.gz$/])('an error of S3 for %s does not count as damage', async (objects) => {
   await shortArchive();
   deny('s3', objects);
-  await expect(points.findIntactState(null, true)).rejects.toMatchObject({ name: 'AccessDenied' });
+  await expect(findIntact(true)).rejects.toMatchObject({ name: 'AccessDenied' });
 });
 
 test('a part that is empty, or deleted after the listing, is not merged', async () => {
@@ -117,7 +118,10 @@ test('a part that is empty, or deleted after the listing, is not merged', async 
   await put(first, gzipSync(''));
   await expect(archive.mergeLog(parts, 'log-')).rejects.toThrow(`${first}: it is empty`);
   remove(first);
-  await expect(archive.mergeLog(parts, 'log-')).rejects.toMatchObject({ name: 'DamagedLog', part: { key: first } });
+  await expect(archive.mergeLog(parts, 'log-')).rejects.toMatchObject({
+    name: 'DamagedObject',
+    damage: { key: first },
+  });
 });
 
 test('the state of a revision has the last backup before it, and one part more than the revision needs', async () => {
@@ -132,16 +136,16 @@ test('the state of a revision has the last backup before it, and one part more t
     null,
     [10, [20, 30], ms(10)],
     [10, [20, 30, 40], ms(15)],
-    [30, [40], ms(25)],
+    [30, [40], ms(20)],
     null,
   ]);
-  await part(31, 40, 30, { marks: [{ index: 40, atMs: ms(30) }] });
+  await part(31, 40, 30, { marks: [{ index: 40, atMs: ms(30) }], etcdVersion: '3.3.27' });
   expect(await found(35)).toBeNull();
 });
 
 test('the writes that a restore omits are those of clients after the last restored mark', async () => {
   await shortArchive();
-  const entries = [...[20, 21, 25, 26].map((index) => entry(index, Buffer.from('a'))), entry(27, Buffer.alloc(0))];
+  const entries = [...[20, 21, 25, 26].map((index) => entry(index, Buffer.from('a'))), entry(30, Buffer.alloc(0))];
   await part(21, 30, 20, { entries });
   const state = await stateAt(at(15));
   const ends = [at(14), at(15), { revision: 24 }, { revision: 25 }];
@@ -162,7 +166,7 @@ test('a backup whose data or description is deleted is not intact', async () => 
   const { backup: newest } = await stateAt(null);
   for (const object of [data, key]) {
     remove(object);
-    expect(await archive.isIntact(newest)).toBe(false);
+    await expect(archive.verifyBackup(newest)).rejects.toMatchObject({ damage: { key } });
   }
 });
 
@@ -210,7 +214,7 @@ test('the entry of a revision is estimated from the backup or the marks, and con
   const { starts } = fakeEtcd();
   const { allMs } = deadlines();
   const state = await stateAt(null);
-  const findEntry = (revision: number) => points.findLastEntry({ ...state, revision });
+  const findEntry = (revision: number) => points.findLastEntry({ ...state, revision, isReached: true, causes: [] });
   expect(await findEntry(13)).toBe(13);
   expect(await findEntry(26)).toBe(26);
   expect(starts.map(({ revision }) => revision)).toEqual([13, 26]);

@@ -6,33 +6,18 @@ import { readdirSync, readFileSync } from 'node:fs';
 import http from 'node:http';
 import http2 from 'node:http2';
 import { join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
-import { archiveMember } from '../../../agent/host/dataArchive.ts';
 import { readLogState } from '../../../agent/host/etcdLog.ts';
 import { connectingTo } from '../../agent/clients/etcd/grpcAsJson.ts';
 import { answerRequests, replace } from '../../agent/host/builtins.ts';
-import { entry, hardState, logName, metadata, snapshot, writeIn, writeSnapshot } from '../../agent/host/logRecords.ts';
-import { logFile } from '../../agent/logFile.ts';
-import { newFolder } from '../../folders.ts';
-import { databaseOf } from '../../simulation/etcdDatabase.ts';
-import { noKeys } from '../../simulation/etcdV3Store.ts';
 import { backup, part, put } from './localArchive.ts';
-
-const write = 'a write of a client';
-const writes = (first: number, count: number) =>
-  Array.from({ length: count }, (_, index) => entry(2, first + index, Buffer.from(write)));
+import { packMember, write, writes } from './packedMember.ts';
 
 /** As `shortArchive`, with a real log. The revision after each entry is its index. */
 export async function restorableArchive(
   { etcdVersion = '3.5.36', ...more }: Record<string, unknown> = {},
   into?: string,
 ) {
-  const dataDir = newFolder();
-  const log = [metadata, snapshot(2, 10), ...writes(11, 2), hardState(2, 12)];
-  writeIn(dataDir, `wal/${logName(0)}`, logFile(log, etcdVersion !== '2.3.8'));
-  writeSnapshot(dataDir, 2, 10);
-  writeIn(dataDir, 'snap/db', databaseOf(noKeys, 10));
-  const content = await buffer(archiveMember(dataDir));
+  const content = await packMember(etcdVersion !== '2.3.8');
   const made = await backup(10, 1, { sha256: hash('sha256', content), etcdVersion, ...(into && { into }), ...more });
   await put(made.data, content, into);
   const from = (first: number) => ({
@@ -74,7 +59,7 @@ export function fakeEtcd({
       stderr: new EventEmitter(),
       exitCode: null,
       signalCode,
-      kill: () => etcd.emit('exit'),
+      kill: () => etcd.emit('close'),
     });
   });
   const real = http.request;

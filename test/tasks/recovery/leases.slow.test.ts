@@ -60,6 +60,12 @@ const stoppedAt = (seconds: number, more: object = {}) => {
 };
 const fromStart = (startedWith: object) => ({ members: [], resumedAt: at(40), startedWith });
 
+/** Real etcd would reject this backup, but the function is too small to try. */
+function untestedArchive(place = {}) {
+  stubVariable('AWS_LAMBDA_FUNCTION_MEMORY_SIZE', '128');
+  return shortArchive(place);
+}
+
 test.each<[string, object, unknown]>([
   ["a member's own log", {}, undefined],
   ['its own log, with "revoke"', { leases: 'revoke' }, 'all'],
@@ -88,7 +94,7 @@ test.each([
   [{ leases: 'keep' }, undefined],
   [{ leases: 'revoke' }, 'all'],
 ])('the leases that a clone with %j revokes', async (more, expected) => {
-  await shortArchive({ into: 'other' });
+  await untestedArchive({ into: 'other' });
   stubVariable('RESTORE_FROM', JSON.stringify({ bucket: 'other', ...more }));
   await restoreClone(held);
   expect(await revoked()).toEqual(expected);
@@ -124,13 +130,13 @@ test('the dry run of an undo counts the leases, and names the release that comes
 });
 
 test('a dry run that cannot restore the data says that the leases are unknown', async () => {
-  await shortArchive();
+  await untestedArchive();
   const { leaseCounts, steps } = await plan({ dryRun: true });
   expect([leaseCounts, steps.join()]).toEqual([undefined, expect.stringContaining('could not be counted')]);
 });
 
 test('a halted recovery keeps its choice, which cannot change once the data is chosen', async () => {
-  await shortArchive();
+  await untestedArchive();
   const halted = { ...recovering, leases: 'keep' };
   await record({ lock: { ...lock, holder: execution.replace('second', 'first') }, recovering: halted });
   expect([await plan({ dryRun: true }), await plan({ dryRun: true, leases: 'revoke' })]).toMatchObject([

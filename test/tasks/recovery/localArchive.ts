@@ -8,6 +8,7 @@ import { beforeEach, jest } from '@jest/globals';
 import { archivedBackupKey, encodePart, type LogPart, logPartKey } from '#model/formats/archive.ts';
 import { newFolder } from '../../folders.ts';
 import { at, localAws, ms, now, record, useLocalCluster } from '../localCluster.ts';
+import { packMember } from './packedMember.ts';
 
 export const bucket = 'etcd-test';
 export const archive = '20261217T100000Z-i-1';
@@ -19,7 +20,7 @@ const store = () => localAws.services.s3.store;
  */
 export function useLocalArchive(environment: Readonly<Record<string, string>> = {}): string {
   const TMPDIR = newFolder();
-  // A restore finds these releases installed. It starts etcd only with the backup of fakeEtcd.ts.
+  // A restore finds these releases installed. They cannot be executed, which says nothing about the data.
   for (const version of ['2.3.8', '3.5.36']) {
     mkdirSync(join(TMPDIR, 'etcd-releases', version), { recursive: true });
     writeFileSync(join(TMPDIR, 'etcd-releases', version, 'etcd'), '#!/bin/sh\n');
@@ -36,26 +37,29 @@ export function useLocalArchive(environment: Readonly<Record<string, string>> = 
   return TMPDIR;
 }
 
-/** Makes this release the only one in the bucket. */
-export function offerRelease(version: string): void {
-  const release = `releases/etcd-v${version}-linux-amd64.tar.gz`;
-  store().offer(bucket, { keys: () => [release, `${release}.sha256`], produce: async () => {} });
+/** Makes these releases the only ones in the bucket. */
+export function offerRelease(...versions: readonly string[]): void {
+  const releases = [...new Set(versions)].map((version) => `releases/etcd-v${version}-linux-amd64.tar.gz`);
+  store().offer(bucket, { keys: () => releases.flatMap((key) => [key, `${key}.sha256`]), produce: async () => {} });
 }
 
-export async function put(key: string, content: Buffer | string = 'data', into = bucket): Promise<string> {
+const packed = await packMember();
+
+/** @param content default: the data of a member, which is a damaged content for any other object */
+export async function put(key: string, content: Buffer | string = packed, into = bucket): Promise<string> {
   await store().put(into, key, Readable.from([Buffer.from(content)]));
   return key;
 }
 export const remove = (key: string) => store().delete(bucket, key);
 export const exists = (key: string) => store().get(bucket, key) !== null;
 
-const file = { bytes: 4, sha256: hash('sha256', 'data'), etcdVersion: '3.5.36', v2Api: false };
+const file = { bytes: 4, sha256: hash('sha256', packed), etcdVersion: '3.5.36', v2Api: false };
 type Place = { readonly archive?: string; readonly into?: string };
 
 /** Stores a backup that began a second before it was complete. It can contain two entries after `from`. */
 export async function backup(from: number, seconds: number, { into, ...more }: Place & Record<string, unknown> = {}) {
   const place = { archive: more.archive ?? archive, from, upTo: from + 2, beganMs: ms(seconds - 1), atMs: ms(seconds) };
-  const data = await put(`base/etcd/${place.archive}/${from}.tar.gz`, 'data', into);
+  const data = await put(`base/etcd/${place.archive}/${from}.tar.gz`, packed, into);
   const about = { ...file, key: data, clusterId: 'c', writes: 50, revision: from, lastRevision: from, ...more };
   return { key: await put(archivedBackupKey('etcd', place), JSON.stringify(about), into), data };
 }

@@ -230,6 +230,7 @@ test("a clone gets the state of its time, the log's release, and revisions above
     number: 4,
     token: 0,
     endedAt: now,
+    clonedBy: held.execution,
   });
 });
 

@@ -1,4 +1,6 @@
 /** Data that is too large for the cluster or the function is refused before anything is changed. */
+
+import { hash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
@@ -6,7 +8,6 @@ import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { mebibyte } from '#model/data/volumeSpace.ts';
 import { archiveMember } from '../../../agent/host/dataArchive.ts';
-import { writeSnapshot } from '../../agent/host/logRecords.ts';
 import { stubVariable } from '../../environment.ts';
 import { newFolder } from '../../folders.ts';
 import { databaseOf } from '../../simulation/etcdDatabase.ts';
@@ -14,6 +15,7 @@ import { noKeys } from '../../simulation/etcdV3Store.ts';
 import { at, execution, member, one, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import { archived, backup, bucket, put, shortArchive, useLocalArchive } from './localArchive.ts';
+import { writeLog } from './packedMember.ts';
 
 const development = { quotaMiB: 512, dataVolumeGiB: 6, recoveryStorageMiB: 10_240 };
 const temporary = useLocalArchive({ TLS: 'true' });
@@ -151,10 +153,11 @@ describe('an archived state', () => {
 
   test('of an earlier release is compared by its unpacked size', async () => {
     const dataDir = newFolder();
-    writeSnapshot(dataDir, 2, 10);
+    writeLog(dataDir);
     const content = archiveMember(dataDir, async () => ({ bytes: 80 * mebibyte, content: Readable.from(zeros(80)) }));
-    const { data } = await shortArchive({ into: 'other' });
-    await put(data, await buffer(content), 'other');
+    const packed = await buffer(content);
+    const { data } = await backup(10, 1, { into: 'other', sha256: hash('sha256', packed) });
+    await put(data, packed, 'other');
     stubVariable('RESTORE_FROM', JSON.stringify({ bucket: 'other' }));
     // Enough for an empty database.
     limit({ dataVolumeGiB: 0.3 });

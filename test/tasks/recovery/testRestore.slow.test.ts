@@ -47,7 +47,7 @@ test.each<[string, object, string, ((objects: Awaited<ReturnType<typeof shortArc
   ['a gap in the log', archived, 'lacks the entry 21', ({ last }) => remove(last)],
   ['a log that has begun again', { ...archived, id: 'later', last: { index: 99 } }, 'has begun again'],
   ['no backup since a recovery', { ...archived, id: 'later', clusterId: 'd', last: { index: 99 } }, restores],
-  ['a damaged log at the comparison', compared(15), '.gz: incorrect header check', ({ last }) => put(last)],
+  ['a damaged log at the comparison', compared(15), '.gz (incorrect header check)', ({ last }) => put(last, 'data')],
   ['a comparison before the first backup', compared(0), restores],
   ['a comparison before the first backup of this log', compared(0), restores, () => backup(5, -1, { archive: '1' })],
   ['a comparison that is almost eight hours old', compared(21 - 8 * 3_600), 'lacks the entry 6', early(21)],

@@ -10,10 +10,10 @@ import { withPauses } from '../pauses.ts';
 import * as local from './localArchive.ts';
 
 local.useLocalArchive();
-let points: typeof import('../../../tasks/recovery/restorePoints.ts');
+let points: typeof import('../../../tasks/recovery/chooseState.ts');
 let getObject: typeof import('../../../tasks/aws/objects.ts').getObject;
 beforeAll(async () => {
-  points = await import('../../../tasks/recovery/restorePoints.ts');
+  points = await import('../../../tasks/recovery/chooseState.ts');
   ({ getObject } = await import('../../../tasks/aws/objects.ts'));
 });
 const place = { clusterToken: 'etcd', archive: local.archive, atMs: ms(0), member: 'i-1' };
@@ -42,7 +42,8 @@ function part(first: number, marks: readonly (readonly [number, number])[], cont
 const begin = () => part(9, [[18, 2]]);
 
 async function lastEntryAt(second: number) {
-  return (await points.findStateAt(at(second)))?.until;
+  const state = await points.findState(at(second));
+  return state === null ? undefined : points.findLastEntry(state);
 }
 
 async function listed(get = (key: string) => getObject(key)) {

@@ -22,7 +22,7 @@ export const backupView: View<never, Tested> = {
     const compared = tested.hashIsEqual ? "The restored data has the same hash as the members' data." : notCompared;
     return {
       details: labelledLines([
-        ['Warning', (backup?.warnings ?? []).map(sentence)],
+        ['Warning', [...(backup?.warnings ?? []), ...(tested.warnings ?? [])].map(sentence)],
         ['Backup', [backup?.key ?? tested.base]],
         ['Tested', [`A function has restored the state of ${tested.state}${revision}.`, compared]],
         ['Removed', removed?.backups ? [`${countText(removed.backups, 'expired backup')}.`] : []],

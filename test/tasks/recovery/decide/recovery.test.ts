@@ -1,18 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
 import type { DataRecord } from '#model/data/memberData.ts';
-import { type ArchiveRecord, archivedBackupKey, type LogPartKey, logPartKey } from '#model/formats/archive.ts';
+import { type ArchiveRecord, archivedBackupKey, logPartKey } from '#model/formats/archive.ts';
 import type { DormantRecord, StoredData } from '#model/record/dormant.ts';
 import type { LockRecord } from '#model/record/record.ts';
 import type { RecoveringRecord, StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { findRecoveryUnderLock, isReplaced } from '#model/rules/recovery.ts';
 import { bucketKeys } from '../../../../agent/protocol.ts';
-import {
-  type ArchivedState,
-  cutStateBefore,
-  findNewestBackup,
-  followLog,
-  parsePartKeys,
-} from '../../../../tasks/recovery/decide/archivedState.ts';
+import { findNewestBackup, followLog, parsePartKeys } from '../../../../tasks/recovery/decide/archivedState.ts';
 import {
   findFirstNeededBackup,
   isPartExpired,
@@ -81,16 +75,6 @@ test('a state ends at a gap only if no later part closes it', () => {
 
 test('a state has no parts of another archive, also if their entries would fit', () =>
   expect(archivedState([backup('a', 10, 1_000), part('b', 11, 20, 1_100)], null)?.parts).toEqual([]));
-
-test('a damaged part ends a state at the part before it', () => {
-  const state = archivedState(keys.slice(0, 4), null) as ArchivedState;
-  expect(state.atMs).toBe(1_300);
-  expect(cutStateBefore(state, state.parts[2] as LogPartKey)).toMatchObject({
-    atMs: 1_200,
-    parts: state.parts.slice(0, 2),
-  });
-  expect(cutStateBefore(state, state.parts[0] as LogPartKey)).toMatchObject({ atMs: 990, parts: [] });
-});
 
 test('a backup alone has the writes until it was begun, not until it was stored', () =>
   expect(archivedState([backup('a', 10, 1_000)], null)?.atMs).toBe(990));

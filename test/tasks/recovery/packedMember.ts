@@ -1,0 +1,26 @@
+/** The data of a member, as a backup has it. */
+import { buffer } from 'node:stream/consumers';
+import { archiveMember } from '../../../agent/host/dataArchive.ts';
+import { entry, hardState, logName, metadata, snapshot, writeIn, writeSnapshot } from '../../agent/host/logRecords.ts';
+import { logFile } from '../../agent/logFile.ts';
+import { newFolder } from '../../folders.ts';
+import { databaseOf } from '../../simulation/etcdDatabase.ts';
+import { noKeys } from '../../simulation/etcdV3Store.ts';
+
+export const write = 'a write of a client';
+export const writes = (first: number, count: number) =>
+  Array.from({ length: count }, (_, index) => entry(2, first + index, Buffer.from(write)));
+
+/** Writes a raft snapshot, and a log with the entries 11 and 12. */
+export function writeLog(dataDir: string, isPadded = true): void {
+  const records = [metadata, snapshot(2, 10), ...writes(11, 2), hardState(2, 12)];
+  writeIn(dataDir, `wal/${logName(0)}`, logFile(records, isPadded));
+  writeSnapshot(dataDir, 2, 10);
+}
+
+export function packMember(isPadded = true, appliedIndex = 10): Promise<Buffer> {
+  const dataDir = newFolder();
+  writeLog(dataDir, isPadded);
+  writeIn(dataDir, 'snap/db', databaseOf(noKeys, appliedIndex));
+  return buffer(archiveMember(dataDir));
+}
