@@ -34,7 +34,10 @@ export const archiveKeys = (cluster: TestCluster) =>
  * Waits until the bucket has everything that was written before. Returns a time to which it can be restored.
  * @param writeMarker by default through the JSON gateway, which rejects this process while auth is on
  */
-export async function archived(cluster: TestCluster, writeMarker = () => writeAll(cluster, 'marker', 1)): Promise<string> {
+export async function archived(
+  cluster: TestCluster,
+  writeMarker = () => writeAll(cluster, 'marker', 1),
+): Promise<string> {
   const since = Date.now();
   const atMs = await eventually('the archive', async () => {
     // A part is stored once clients write.
@@ -60,6 +63,10 @@ export async function restoredKeys(cluster: TestCluster, request: object): Promi
   return new Map(kvs.map(({ key, value }) => [plain(key), plain(value)]));
 }
 
+export async function putObject({ localAws, outputs }: TestCluster, key: string, content: Buffer): Promise<void> {
+  await localAws.services.s3.store.put(outputs.BucketName ?? '', key, Readable.from([content]));
+}
+
 export function flipByte(file: string): void {
   const content = readFileSync(file);
   const middle = Math.floor(content.length / 2);
@@ -74,7 +81,7 @@ export async function partDeleted(cluster: TestCluster): Promise<() => Promise<v
   const { key = '' } = store.list(bucket, 'log/', '', 10_000).at(-2) ?? {};
   const content = await buffer(store.read(store.get(bucket, key) as StoredObject));
   store.delete(bucket, key);
-  return async () => void (await store.put(bucket, key, Readable.from([content])));
+  return () => putObject(cluster, key, content);
 }
 
 /** Damages the newest backup, or the last part but one of the archived log. Returns the repair. */

@@ -2,20 +2,19 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
-import { sourcesOf } from '../../../cluster/support/olderSources.ts';
+import { lastOfFormatThree, sourcesOf } from '../../../cluster/support/olderSources.ts';
 import { table, useLocalTable } from '../../clients/aws/localTable.ts';
 import { agentUser, createAuthModel } from './authModel.ts';
 import { addTenants, nameTenant } from './tenants.ts';
 import { startUsersAgent } from './usersAgent.ts';
 import { createUsersWorld } from './usersWorld.ts';
 
-const lastWithoutParts = '38cbef28';
 const givenRole = `role-of-${nameTenant(0)}`;
 const { recordOf, connect } = useLocalTable();
 let sources: string;
 
 beforeAll(() => {
-  sources = sourcesOf(lastWithoutParts);
+  sources = sourcesOf(lastOfFormatThree);
 });
 
 /** Today's agent has noted the tenants, and a role that the operator gave to the declared user. */
