@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from '@jest/globals';
 import { crc32c } from '#model/formats/crc32c.ts';
-import { bytesIn, fieldsOf } from '#model/formats/protobuf.ts';
+import { bytesIn, field, fieldsOf } from '#model/formats/protobuf.ts';
 import { parseMembershipChange } from '#model/formats/soleMember.ts';
 import { type LogRecord, parseEntryPlace, parseHardState, parseRecords, recordKinds } from '#model/formats/wal.ts';
 import { prepareNewCluster } from '../../../agent/restore/newCluster.ts';
@@ -172,3 +172,16 @@ test('the new log ends with all entries committed', async () => {
   expect(last.kind).toBe(recordKinds.hardState);
   expect(parseHardState(last)).toEqual({ term: 7, commit: 4 });
 });
+
+const clientUrl = Buffer.from('http://10.0.0.2:2379');
+test.each([
+  ['v2', message([1, Buffer.from('PUT'), Buffer.from('/0/members/a2/attributes'), clientUrl])],
+  ['v3', field(1301, message([0xa2, clientUrl]))],
+])(
+  'archived data continues as a member that has published its URLs by %s, not as a refused one',
+  async (_, request) => {
+    const withoutMember = [record('metadata', 0, 0xc1), ...begin.slice(1)];
+    log(name(0, 0), ...withoutMember, record('entry', 0, 1, 3, request), hardState(1, 3));
+    expect(await prepare()).toMatchObject({ memberId: 'a2' });
+  },
+);
