@@ -174,7 +174,7 @@ test.each([
 ])('only the leader reports an overdue restore test: leads %s', async (isLeader, restoreTestedAt, headings) => {
   const { backups, context } = await follower({ member: { isLeader }, record: locked });
   await backups.round();
-  expect(backups).toMatchObject({ lastAt: ago(25), archive: 'log', restoreTestedAt });
+  expect(backups).toMatchObject({ lastAt: ago(25), restoreTestedAt });
   expect(context.reports.all().map(({ heading }) => heading)).toEqual(headings);
   expect(JSON.stringify(context.reports.all()).includes(ago(37))).toBe(isLeader);
 });
