@@ -5,7 +5,8 @@ import { createBackups } from '../../../../agent/duties/archive/backups.ts';
 import { paceBackup } from '../../../../agent/duties/archive/paceBackup.ts';
 import { newFolder } from '../../../folders.ts';
 import { startEtcdStub } from '../../etcdStub.ts';
-import { logName, writeIn } from '../../host/logRecords.ts';
+import { entry, hardState, logName, metadata, writeIn } from '../../host/logRecords.ts';
+import { logFile } from '../../logFile.ts';
 import { healthyMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';
 
@@ -64,7 +65,10 @@ test('the pauses end under heavy writes, but not at the first new file of the lo
   expect(await pausedMs({ afterBlock })).toBe(await pausedMs({ blocks: 200 }));
 });
 
-const incompressible = randomBytes(10 * mebibyte);
+const incompressible = logFile(
+  [metadata, ...Array.from({ length: 10 }, (_, at) => entry(1, at + 1, randomBytes(mebibyte))), hardState(1, 10)],
+  false,
+);
 
 /** A follower whose daily backup is due. */
 async function follower({ archiveOfLast = 'log', alarms = [] as string[], duringUpload = () => {} } = {}) {
@@ -77,7 +81,7 @@ async function follower({ archiveOfLast = 'log', alarms = [] as string[], during
   const backups = createBackups(
     contextWith({
       identity: { instanceId: 'i-1', cluster: 'orders', address },
-      layout: { dataDir },
+      layout: { dataDir, state: newFolder() },
       async uploadData(_key, content) {
         if (counts.uploads++ === 0) duringUpload();
         for await (const _ of content);
@@ -89,6 +93,7 @@ async function follower({ archiveOfLast = 'log', alarms = [] as string[], during
         readBootstrap: async () => ({ clusterToken: 'token', createdAt: last.at }),
         readBackupRequest: async () => null,
         readSettings: async () => null,
+        readAgreements: async () => null,
         readData: async () => null,
         readLock: async () => null,
         replaceBackup: async () => true,

@@ -41,6 +41,9 @@ function cluster() {
     readLock: jest.fn(),
     audit: jest.fn(),
     claimDataReplacement: async () => true,
+    readBackup: async () => null,
+    readAgreements: async () => null,
+    replaceAgreements: async () => true,
   };
   const remove = (through: string) => async (id: string) => void world.removed.push(`${id} through ${through}`);
   const context = contextWith({
@@ -97,7 +100,7 @@ test.each<[string, (one: Cluster) => unknown, string]>([
 
 test('nothing is removed if the last comparison finds no majority', async () => {
   const { compare, round, world, texts } = cluster();
-  compare.mockResolvedValue({ result: { verdict: 'split' } });
+  compare.mockResolvedValue({ result: { verdict: 'split', between: ['id-a', 'id-b'] } });
   await round('id-a');
   expect([world.removed, texts()]).toEqual([[], [expect.stringContaining('did not confirm it')]]);
 });
