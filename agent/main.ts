@@ -61,7 +61,7 @@ async function restore(): Promise<number> {
 }
 
 async function hash(): Promise<number> {
-  const { hashForAgent } = await import('./duties/upkeep/fileHash/hashProcess.ts');
+  const { hashForAgent } = await import('./duties/comparison/fileHash/hashProcess.ts');
   // Writes to a pipe are synchronous on Linux.
   print(`${JSON.stringify(await hashForAgent())}\n`);
   // The standard input is still open.

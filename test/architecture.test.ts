@@ -88,7 +88,27 @@ const infraRooms = [
   /^infra\/cdk\/names\./,
   /^infra\/package\/(install|packaged|smallFile)\./,
 ];
-const floorOf = (file: string) => infraRooms.findIndex((room) => room.test(file));
+/** The same for `agent/duties/`. Its own files are the top, and `ground` has what all subjects use. */
+const dutyRooms = [
+  /^agent\/duties\/\w+\.ts$/,
+  ...[
+    'boot',
+    'metrics',
+    'releases',
+    'settings',
+    'space',
+    'membership',
+    'stopping',
+    'leadership',
+    'health',
+    'comparison',
+    'archive',
+    'users',
+    'certificates',
+    'dns',
+    'ground',
+  ].map((subject) => within(`agent/duties/${subject}/`)),
+];
 /** Allowed sources of type-only imports: decisions use the types of the tasks. */
 const typesOnly: readonly (readonly [who: RegExp, from: RegExp])[] = [
   [decisions, /^(tasks\/(\w+\/)?(tasks|operations)\.ts|agent\/protocol)/],
@@ -130,10 +150,14 @@ describe('imports', () => {
     expect(wrong.map(({ file, from }) => `${file} imports ${from}`)).toEqual([]);
   });
 
-  test('inside infra never run back up', () => {
-    expect(code.filter((file) => file.startsWith('infra/') && floorOf(file) < 0)).toEqual([]);
+  test.each([
+    ['infra/', infraRooms],
+    ['agent/duties/', dutyRooms],
+  ])('inside %s never run back up', (folder, rooms) => {
+    const floorOf = (file: string) => rooms.findIndex((room) => room.test(file));
+    expect(code.filter((file) => file.startsWith(folder) && floorOf(file) < 0)).toEqual([]);
     const upward = imports.filter(
-      ({ file, from }) => file.startsWith('infra/') && from.startsWith('infra/') && floorOf(from) < floorOf(file),
+      ({ file, from }) => file.startsWith(folder) && from.startsWith(folder) && floorOf(from) < floorOf(file),
     );
     expect(upward.map(({ file, from }) => `${file} imports ${from}`)).toEqual([]);
   });

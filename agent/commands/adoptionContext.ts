@@ -4,10 +4,10 @@ import type { AdoptionRecord } from '#model/record/adoption.ts';
 import { Fault } from '#model/reports/faults.ts';
 import type { Aws } from '../clients/aws/aws.ts';
 import type { ClusterRecord } from '../clients/aws/record.ts';
-import type { DnsWithOldNames } from '../duties/dns/oldNames.ts';
-import type { OldAccess } from '../duties/process/oldAccess.ts';
-import type { Transport } from '../duties/process/transport.ts';
-import type { ClusterState } from '../duties/view/clusterView.ts';
+import type { OldAccess } from '../duties/certificates/oldAccess.ts';
+import type { DnsWithOldNames } from '../duties/ground/services/dns.ts';
+import type { Transport } from '../duties/ground/services/transport.ts';
+import type { ClusterState } from '../duties/ground/view/clusterView.ts';
 import { abandonedReason, type CommandContext, requireLock } from './commandContext.ts';
 import { poll } from './poll.ts';
 

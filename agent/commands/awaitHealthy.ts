@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Fault } from '#model/reports/faults.ts';
 import { type AgentPhase, phaseText } from '#model/reports/phase.ts';
 import { corruptText } from '#model/rules/restoredCluster.ts';
-import { judge, type Observation } from '../duties/view/observe.ts';
+import { judge, type Observation } from '../duties/ground/view/observe.ts';
 import type { AwaitHealthyInput, HealthyMember } from '../protocol.ts';
 
 export interface AwaitHealthyContext {

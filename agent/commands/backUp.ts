@@ -12,8 +12,8 @@ import {
   uploadArchive,
   uploadCopy,
 } from '../duties/archive/makeBackup.ts';
-import { compareData } from '../duties/upkeep/compareData.ts';
-import type { ClusterState } from '../duties/view/clusterView.ts';
+import { compareData } from '../duties/comparison/compareData.ts';
+import type { ClusterState } from '../duties/ground/view/clusterView.ts';
 import { archiveMember } from '../host/dataArchive.ts';
 import { LogDamage } from '../host/logDamage.ts';
 import type { BackedUp, BackUpInput } from '../protocol.ts';

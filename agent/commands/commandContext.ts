@@ -4,10 +4,10 @@ import { Fault } from '#model/reports/faults.ts';
 import { holdsLock } from '#model/rules/lockRules.ts';
 import type { ClusterRecord } from '../clients/aws/record.ts';
 import type { EtcdMembership, EtcdMembershipOptions } from '../clients/etcd/etcdMembership.ts';
-import type { AgentContext } from '../duties/context.ts';
 import type { Draining } from '../duties/dns/drain.ts';
-import type { Disk } from '../duties/process/disk.ts';
-import type { Transport } from '../duties/process/transport.ts';
+import type { AgentContext } from '../duties/ground/context.ts';
+import type { Disk } from '../duties/ground/disk.ts';
+import type { Transport } from '../duties/ground/services/transport.ts';
 import type { Download } from '../host/bucket.ts';
 import type { Description } from '../protocol.ts';
 

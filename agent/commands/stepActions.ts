@@ -4,9 +4,9 @@ import { type MemberSpec, toStart, withStart } from '#model/process/arguments.ts
 import type { Start } from '#model/record/start.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { describeMissingHttp2 } from '#model/rules/health.ts';
-import type { RestartProgress } from '../duties/process/restartMember.ts';
-import type { ClusterView } from '../duties/view/clusterView.ts';
-import { judge, type Observation } from '../duties/view/observe.ts';
+import type { ClusterView } from '../duties/ground/view/clusterView.ts';
+import { judge, type Observation } from '../duties/ground/view/observe.ts';
+import type { RestartProgress } from '../duties/stopping/restartMember.ts';
 import type { CommandContext } from './commandContext.ts';
 import { swapEtcd } from './swapEtcd.ts';
 

@@ -2,16 +2,16 @@
 import { isMixed } from '#model/record/adoption.ts';
 import { listForeignAndOddMembers } from '#model/rules/memberViews.ts';
 import type { Description, HousekeepingRound } from '../protocol.ts';
-import type { AgentContext } from './context.ts';
 import { reconcileDns } from './dns/clusterDns.ts';
 import { type Draining, drainMember } from './dns/drain.ts';
+import type { AgentContext } from './ground/context.ts';
+import type { ClusterState } from './ground/view/clusterView.ts';
+import type { Observation } from './ground/view/observe.ts';
+import { readPauseReason } from './ground/view/operationLock.ts';
 import { createAdoptionWatch } from './membership/adoption.ts';
 import { createHousekeeping, type HousekeepingOutcome } from './membership/housekeeping.ts';
-import { createDatabaseSpace } from './upkeep/databaseSpace.ts';
-import { resumeLeftovers } from './upkeep/rotationLeftovers.ts';
-import type { ClusterState } from './view/clusterView.ts';
-import type { Observation } from './view/observe.ts';
-import { readPauseReason } from './view/operationLock.ts';
+import { resumeLeftovers } from './membership/rotationLeftovers.ts';
+import { createDatabaseSpace } from './space/databaseSpace.ts';
 
 /** The results of the last round. They are null or empty if this member does not lead. */
 export interface LeaderResults {

@@ -3,14 +3,14 @@
  *
  * | phase | begins when | entered by |
  * | --- | --- | --- |
- * | `starting` | the agent starts, or cannot read its data volume, or cannot decide about a disk that may have a member | this file, process/boot.ts |
- * | `awaitingBootstrap` | the disk is empty, and the record has no cluster or cannot be read | process/boot.ts |
- * | `awaitingAdoption` | AdoptCluster does not let instances join yet | process/boot.ts |
- * | `awaitingJoin` | the disk is empty, and this instance must not form the cluster | process/boot.ts |
- * | `joining` | the disk is empty, and the cluster exists or has stored data | process/boot.ts, membership/join.ts |
- * | `installingRelease` | the member's release of etcd is missing | process/boot.ts |
- * | `running` | the supervisor has the command of etcd | process/member.ts |
- * | `leaving` | the instance is being terminated, in any phase; or after a boot, its data is stored in the bucket already | membership/leave.ts, membership/lastMember.ts, process/boot.ts |
+ * | `starting` | the agent starts, or cannot read its data volume, or cannot decide about a disk that may have a member | this file, boot/boot.ts |
+ * | `awaitingBootstrap` | the disk is empty, and the record has no cluster or cannot be read | boot/boot.ts |
+ * | `awaitingAdoption` | AdoptCluster does not let instances join yet | boot/boot.ts |
+ * | `awaitingJoin` | the disk is empty, and this instance must not form the cluster | boot/boot.ts |
+ * | `joining` | the disk is empty, and the cluster exists or has stored data | boot/boot.ts, membership/join.ts |
+ * | `installingRelease` | the member's release of etcd is missing | boot/boot.ts |
+ * | `running` | the supervisor has the command of etcd | boot/member.ts |
+ * | `leaving` | the instance is being terminated, in any phase; or after a boot, its data is stored in the bucket already | membership/leave.ts, membership/lastMember.ts, boot/boot.ts |
  * | `left` | the member is gone, or its data is stored | membership/leave.ts |
  *
  * `decideBoot` (model/rules/bootstrap.ts) chooses among the phases before `running`, and does so again after the data
@@ -18,9 +18,9 @@
  */
 import type { AgentPhase } from '#model/reports/phase.ts';
 import type { PhaseReport } from '../protocol.ts';
-import type { AgentBasics } from './basics.ts';
-import type { StartGuard } from './process/startGuard.ts';
-import type { Supervisor } from './process/supervise.ts';
+import type { StartGuard } from './boot/startGuard.ts';
+import type { AgentBasics } from './ground/basics.ts';
+import type { Supervisor } from './ground/supervise.ts';
 
 export interface Phases {
   readonly enter: AgentBasics['enter'];

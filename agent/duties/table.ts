@@ -1,6 +1,6 @@
 /**
- * All that an agent does by itself, one row for each duty. runner.ts explains the columns, and model/rules/lockRules.ts
- * says which duties pause while an operation holds the lock.
+ * All that an agent does by itself, one row for each duty. ground/runner.ts explains the columns, and
+ * model/rules/lockRules.ts says which duties pause while an operation holds the lock.
  */
 import { answersReads } from '#model/rules/health.ts';
 import { logChanges } from '../host/log.ts';
@@ -9,33 +9,33 @@ import { createArchiving } from './archive/archiving.ts';
 import { createLeaderLogCheck } from './archive/damagedLeader.ts';
 import { markDoubts } from './archive/doubts.ts';
 import { endResumption } from './archive/resume.ts';
-import type { AgentContext } from './context.ts';
+import { withDataComparison } from './comparison/compareData.ts';
+import { createHashAnswering } from './comparison/fileHash/answerRequests.ts';
+import { createDataWatch } from './comparison/watchData.ts';
 import { createDraining } from './dns/drain.ts';
+import type { AgentContext } from './ground/context.ts';
+import { noteProgressEveryMs } from './ground/progress.ts';
+import { type Duty, keepRunning } from './ground/runner.ts';
+import { freshMs } from './ground/view/shareObservations.ts';
+import { createWakeUp } from './ground/wakeUp.ts';
+import { createDiskWatch } from './health/diskWatch.ts';
+import { createVolumeWatch, watchRootVolume, watchVolumeEveryMs } from './health/volumeWatch.ts';
+import { createLeadership } from './leadership/leadership.ts';
+import { createTakeover } from './leadership/takeoverDuties.ts';
 import { createLeaderWork } from './leaderWork.ts';
 import { leaveWhenTerminated } from './membership/leave.ts';
 import { createPeerUrlWatch, peerUrlFits } from './membership/ownPeerUrl.ts';
 import { createPromotion } from './membership/promote.ts';
 import { createQuorumLost } from './membership/quorumLost.ts';
 import { createReplacement } from './membership/replaceOwn.ts';
-import { keepReleaseInstalled } from './process/ownRelease.ts';
-import { noteProgressEveryMs } from './process/progress.ts';
-import { restartForSettings } from './process/restartForSettings.ts';
-import { createShedding } from './process/shedClients.ts';
-import { createVolumeWatch, watchRootVolume, watchVolumeEveryMs } from './process/volumeWatch.ts';
-import { type Duty, keepRunning } from './runner.ts';
-import { createTakeover } from './takeover/index.ts';
-import { withDataComparison } from './upkeep/compareData.ts';
-import { createOwnDefragmentation } from './upkeep/defragmentOwn.ts';
-import { createDiskWatch } from './upkeep/diskWatch.ts';
-import { createHashAnswering } from './upkeep/fileHash/answerRequests.ts';
-import { createHistoryWatch } from './upkeep/history.ts';
-import { createLeadership } from './upkeep/leadership.ts';
-import { createMetrics, keepPublishing } from './upkeep/metrics.ts';
-import { createUserKeeping } from './upkeep/users.ts';
-import { createVolumeSpace } from './upkeep/volumeSpace.ts';
-import { createDataWatch } from './upkeep/watchData.ts';
-import { freshMs } from './view/shareObservations.ts';
-import { createWakeUp } from './wakeUp.ts';
+import { createVolumeSpace } from './membership/volumeSpace.ts';
+import { createMetrics, keepPublishing } from './metrics/metrics.ts';
+import { keepReleaseInstalled } from './releases/ownRelease.ts';
+import { restartForSettings } from './settings/restartForSettings.ts';
+import { createOwnDefragmentation } from './space/defragmentOwn.ts';
+import { createHistoryWatch } from './space/history.ts';
+import { createShedding } from './stopping/shedClients.ts';
+import { createUserKeeping } from './users/users.ts';
 
 /** What the duties add to the description of the agent. */
 export type DutyState = Pick<

@@ -1,19 +1,19 @@
 /** One instance from boot to end: its disk, its etcd, and the real agent's duties, which crash and restart. */
 
 import type { Identity } from '../../agent/clients/aws/identity.ts';
+import { getCommandVersion } from '../../agent/duties/boot/boot.ts';
+import { keepMember } from '../../agent/duties/boot/member.ts';
+import { createStartGuard } from '../../agent/duties/boot/startGuard.ts';
+import { withRememberedRun } from '../../agent/duties/ground/disk.ts';
+import { createMembershipTurns } from '../../agent/duties/ground/membershipTurns.ts';
+import { createProgressNoting, noteProgressEveryMs } from '../../agent/duties/ground/progress.ts';
+import { createSupervisor } from '../../agent/duties/ground/supervise.ts';
+import { withBackOff } from '../../agent/duties/ground/view/backOff.ts';
+import { createClusterView } from '../../agent/duties/ground/view/clusterView.ts';
+import { shareRegions } from '../../agent/duties/ground/view/shareRegions.ts';
 import { createHousekeeping } from '../../agent/duties/membership/housekeeping.ts';
 import { leaveWhenTerminated } from '../../agent/duties/membership/leave.ts';
-import { createMembershipTurns } from '../../agent/duties/membership/membershipTurns.ts';
 import { createPromotion } from '../../agent/duties/membership/promote.ts';
-import { getCommandVersion } from '../../agent/duties/process/boot.ts';
-import { withRememberedRun } from '../../agent/duties/process/disk.ts';
-import { keepMember } from '../../agent/duties/process/member.ts';
-import { createProgressNoting, noteProgressEveryMs } from '../../agent/duties/process/progress.ts';
-import { createStartGuard } from '../../agent/duties/process/startGuard.ts';
-import { createSupervisor } from '../../agent/duties/process/supervise.ts';
-import { withBackOff } from '../../agent/duties/view/backOff.ts';
-import { createClusterView } from '../../agent/duties/view/clusterView.ts';
-import { shareRegions } from '../../agent/duties/view/shareRegions.ts';
 import type { Clock } from '../../agent/host/clock.ts';
 import { layoutBelow } from '../../agent/host/layout.ts';
 import { contextWith } from '../agent/duties/context.ts';

@@ -3,8 +3,8 @@ import { Fault } from '#model/reports/faults.ts';
 import { whyNoFailure } from '#model/rules/drill.ts';
 import { holdsLock, isLapsedDrill } from '#model/rules/lockRules.ts';
 import { isTerminating } from '../../clients/aws/group.ts';
-import type { ClusterState } from '../../duties/view/clusterView.ts';
-import { findPeer } from '../../duties/view/peers.ts';
+import type { ClusterState } from '../../duties/ground/view/clusterView.ts';
+import { findPeer } from '../../duties/ground/view/peers.ts';
 import type { CommandContext } from '../commandContext.ts';
 import { poll } from '../poll.ts';
 

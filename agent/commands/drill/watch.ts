@@ -12,7 +12,7 @@ import type { Aws } from '../../clients/aws/aws.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
 import { createEtcdClient, readEtcdVersion } from '../../clients/etcd/etcdClient.ts';
 import { writeNothing } from '../../clients/etcd/etcdProbeWrite.ts';
-import { findPeer } from '../../duties/view/peers.ts';
+import { findPeer } from '../../duties/ground/view/peers.ts';
 import type { WatchDrillInput, WatchedDrill } from '../../protocol.ts';
 import type { CommandContext } from '../commandContext.ts';
 import { poll } from '../poll.ts';

@@ -11,7 +11,7 @@ import { healthKeys } from '../../clients/etcd/etcdClient.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { createLogTail, type LogTail } from '../../host/logTail.ts';
 import { markersOnRoot } from '../../host/markers.ts';
-import type { AgentContext } from '../context.ts';
+import type { AgentContext } from '../ground/context.ts';
 import type { Archiver } from './archiver.ts';
 import type { LeaderProgress } from './openArchive.ts';
 

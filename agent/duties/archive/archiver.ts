@@ -14,7 +14,7 @@ import type { AgreedData, ArchiveRecord } from '#model/formats/archive.ts';
 import { type LogRecord, parseEntryPlace } from '#model/formats/wal.ts';
 import { logChanges } from '../../host/log.ts';
 import { LogGap } from '../../host/logTail.ts';
-import type { AgentContext } from '../context.ts';
+import type { AgentContext } from '../ground/context.ts';
 import { createLockingUpload } from './makeBackup.ts';
 import { type ArchivePosition, createArchiveOpening, type LeaderProgress } from './openArchive.ts';
 import { createPartUploads, type PartUploads } from './partUploads.ts';

@@ -1,13 +1,13 @@
 /**
  * Connects the duties that share the samples of this member's raft index: the note of its progress on the disk
- * (process/progress.ts), the marks that say which index was committed when (marking.ts), the archive (archiver.ts)
+ * (ground/progress.ts), the marks that say which index was committed when (marking.ts), the archive (archiver.ts)
  * and its lag (archiveLag.ts).
  */
 import { createMarkBook } from '#model/data/markBook.ts';
 import type { AgreedData } from '#model/formats/archive.ts';
 import { createProgressOfMember, readProgress } from '../../clients/etcd/etcdProgress.ts';
-import type { AgentContext } from '../context.ts';
-import { createProgressNoting } from '../process/progress.ts';
+import type { AgentContext } from '../ground/context.ts';
+import { createProgressNoting } from '../ground/progress.ts';
 import { type ArchiveLag, createArchiveLag } from './archiveLag.ts';
 import { type Archiver, createArchiver } from './archiver.ts';
 import { createMarking, type Marking } from './marking.ts';

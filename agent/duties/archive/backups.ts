@@ -15,34 +15,14 @@ import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import type { Upload } from '../../host/bucket.ts';
 import { dataSize } from '../../host/etcdFiles.ts';
 import { LogDamage } from '../../host/logDamage.ts';
-import type { AgentBasics } from '../basics.ts';
-import type { Observation } from '../view/observe.ts';
-import { readPauseReason } from '../view/operationLock.ts';
+import type { AgentBasics } from '../ground/basics.ts';
+import type { Backups } from '../ground/services/backups.ts';
+import type { Observation } from '../ground/view/observe.ts';
+import { readPauseReason } from '../ground/view/operationLock.ts';
 import { createDamageWatch } from './damagedLog.ts';
 import { backUpAndMark, readOwnDoubt } from './doubts.ts';
 import { uploadCopy } from './makeBackup.ts';
 import { paceBackup } from './paceBackup.ts';
-
-export interface Backups {
-  /**
-   * Makes a backup if one is due and this member is responsible.
-   * @param foreign ids of the members that this cluster did not start, if this member leads
-   */
-  round(foreign?: readonly string[]): Promise<void>;
-  /**
-   * Makes the last backup before the cluster's members leave, or waits for the member that makes it. Reports a failure.
-   */
-  makeLastBackup(): Promise<void>;
-  /** Whether this member is making one. */
-  readonly isRunning: boolean;
-  /** Time of the last backup in the record, ISO 8601; null if there is none, or it is unknown. */
-  readonly lastAt: string | null;
-  /**
-   * Time of the newest state that a restore test has restored, ISO 8601; null if there is none, or this member does not
-   * lead.
-   */
-  readonly restoreTestedAt: string | null;
-}
 
 /**
  * Duration of the claim for an empty database, and of each renewal. After that, another member may begin, also if the

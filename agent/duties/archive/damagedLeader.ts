@@ -3,8 +3,8 @@
  * the damage, and the next leader continues from its own log without a gap.
  */
 import { findLogDamage } from '../../host/dataArchive.ts';
-import type { AgentContext } from '../context.ts';
-import type { Observation } from '../view/observe.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { Observation } from '../ground/view/observe.ts';
 import { noteLogDamage } from './damagedLog.ts';
 
 /** A write is usually archived within half of this. */
@@ -29,7 +29,7 @@ export function createLeaderLogCheck(
     if (damage === null) return;
     // The backup of the only member reports the damage, and uploads a copy of the data.
     if (member?.members.length === 1) return record.requestBackup(clock.preciseMs());
-    // upkeep/leadership.ts then hands over.
+    // leadership/leadership.ts then hands over.
     await record.relieve(identity.instanceId);
     noteLogDamage(context, member?.id ?? null, damage);
   };

@@ -10,7 +10,7 @@ import { type DataVerdict, listDiffering } from '#model/data/memberData.ts';
 import { type Doubt, formatDoubtKey } from '#model/formats/doubts.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import type { Upload } from '../../host/bucket.ts';
-import type { AgentBasics } from '../basics.ts';
+import type { AgentBasics } from '../ground/basics.ts';
 import { type BackupAccess, createLockingUpload, makeArchivedBackup, readClusterToken } from './makeBackup.ts';
 
 export interface DoubtAccess extends BackupAccess, Pick<AgentBasics, 'upload'> {

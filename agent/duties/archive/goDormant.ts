@@ -12,23 +12,11 @@ import { archiveMember, findLogDamage } from '../../host/dataArchive.ts';
 import { readLogState } from '../../host/etcdLog.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import { bucketKeys } from '../../protocol.ts';
-import type { AgentBasics } from '../basics.ts';
-import type { Disk } from '../process/disk.ts';
-import type { Supervisor } from '../process/supervise.ts';
+import type { AgentBasics } from '../ground/basics.ts';
+import type { Disk } from '../ground/disk.ts';
+import type { Dormancy } from '../ground/services/backups.ts';
+import type { Supervisor } from '../ground/supervise.ts';
 import { readClusterToken } from './makeBackup.ts';
-
-export interface Dormancy {
-  /** Whether the data is stored for a later start. etcd must not run again then. */
-  isStored(): boolean;
-  /**
-   * Stops etcd, stores its data, and writes the record. Resumes after a failure.
-   * @param isLast whether this is still the last member; called before the record is written
-   * @param hasQuorum whether this member has all writes that clients have seen
-   * @returns `wanted` if it is not, and `behind` if the archive has newer writes: etcd runs again
-   * @throws Error with the reason why the data is not stored; etcd runs again unless `isStored`
-   */
-  store(isLast: () => Promise<boolean>, hasQuorum: boolean): Promise<'stored' | 'wanted' | 'behind'>;
-}
 
 type Parts = AgentBasics & { readonly disk: Disk; readonly supervisor: Supervisor };
 

@@ -17,8 +17,8 @@ import { freeBytes } from '../../host/files.ts';
 import { LogDamage } from '../../host/logDamage.ts';
 import { spooling } from '../../host/spool.ts';
 import { bucketKeys } from '../../protocol.ts';
-import type { AgentBasics } from '../basics.ts';
-import type { Observation } from '../view/observe.ts';
+import type { AgentBasics } from '../ground/basics.ts';
+import type { Observation } from '../ground/view/observe.ts';
 import { noteLogDamage } from './damagedLog.ts';
 
 /** What a backup needs. Both the duties and the commands have it. */

@@ -5,7 +5,7 @@ import { type ArchiveRecord, archiveTime, type Mark } from '#model/formats/archi
 import { parseEntryPlace } from '#model/formats/wal.ts';
 import type { Coverage } from '#model/record/presence.ts';
 import { createLogTail, LogGap, type LogTail } from '../../host/logTail.ts';
-import type { AgentContext } from '../context.ts';
+import type { AgentContext } from '../ground/context.ts';
 
 /** What the leader's etcd reported, and when. */
 export interface LeaderProgress extends RaftProgress {

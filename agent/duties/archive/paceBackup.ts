@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { parseLogName } from '#model/formats/wal.ts';
 import { listLogFiles } from '../../host/etcdLog.ts';
-import type { AgentBasics } from '../basics.ts';
+import type { AgentBasics } from '../ground/basics.ts';
 
 /** A small backup ends before clients notice it. */
 const unpacedBytes = 8 * 1024 ** 2;

@@ -23,9 +23,9 @@ import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import { syncTree } from '../../host/files.ts';
 import { NotLoaded } from '../../restore/loadFailures.ts';
-import type { AgentContext } from '../context.ts';
-import { createConfirmations } from '../view/confirmations.ts';
-import { getWantedCapacity, readGroupIfExists } from '../view/regionViews.ts';
+import type { AgentContext } from '../ground/context.ts';
+import { createConfirmations } from '../ground/view/confirmations.ts';
+import { getWantedCapacity, readGroupIfExists } from '../ground/view/regionViews.ts';
 import { restoreData } from './restoreData.ts';
 import { secureData } from './secureData.ts';
 

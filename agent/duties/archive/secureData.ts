@@ -10,8 +10,8 @@ import { createEtcdAuth } from '../../clients/etcd/etcdAuth.ts';
 import { authRefusal } from '../../clients/etcd/etcdCall.ts';
 import { createEtcdClient, type EtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { presentedToEtcd } from '../../clients/etcd/etcdHttp.ts';
-import type { AgentBasics } from '../basics.ts';
-import { secureRestoredUsers } from '../upkeep/users/secureUsers.ts';
+import type { AgentBasics } from '../ground/basics.ts';
+import { secureRestoredUsers } from '../users/secureUsers.ts';
 import { describeNewCluster, type RestoreTarget, runEtcdAlone } from './restoreData.ts';
 
 /** etcd's own limit for a request is 7 s. */

@@ -1,6 +1,7 @@
 /** A new cluster with the setting `auth` gets no names and no targets of the load balancer until auth is on. */
-import type { AgentBasics } from '../basics.ts';
-import { type Dns, nothingWritten } from './dns.ts';
+import type { AgentBasics } from '../ground/basics.ts';
+import type { Dns } from '../ground/services/dns.ts';
+import { nothingWritten } from './dns.ts';
 
 const awaitingAuth = 'the names of this new cluster are published once auth is on';
 

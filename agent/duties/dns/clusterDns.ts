@@ -7,7 +7,7 @@
  * | --- | --- | --- |
  * | the leader's agent, also while it leaves (leaderWork.ts) | every 5 s, if the records differ | only the clients' records, unless the lock has `allowsJoining` |
  * | a member that leaves (leaderWork.ts) | to drain itself (drain.ts) | the same |
- * | a member that restarts, for settings or for a command (process/restartMember.ts) | to drain itself in its turn, and to undrain itself afterwards | all records: the lock decides only whether the restart begins |
+ * | a member that restarts, for settings or for a command (stopping/restartMember.ts) | to drain itself in its turn, and to undrain itself afterwards | all records: the lock decides only whether the restart begins |
  * | the first healthy new voter of an adoption (membership/adoption.ts) | every 5 s while an old member leads, which has no agent | as the leader's agent |
  * | AdoptCluster, through an agent (commands/adoption.ts) | to switch the old names, and to restore them in a rollback | only the old names |
  * | a deployment (tasks/deploy/removeRecords.ts) | deletes the records with the stack, or when the zone or the cluster's name changes | the same as without the lock |
@@ -21,8 +21,8 @@ import { writesOldNames } from '#model/record/adoption.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { securePort } from '#model/security/transport.ts';
 import { isTerminating } from '../../clients/aws/group.ts';
-import type { ClusterState } from '../view/clusterView.ts';
-import type { Dns, DnsState, ReconcileFacts } from './dns.ts';
+import type { Dns, DnsState, ReconcileFacts } from '../ground/services/dns.ts';
+import type { ClusterState } from '../ground/view/clusterView.ts';
 
 export interface Exceptions {
   /** Instance id of a member that leaves. Clients no longer get it, also if its group still reports it as in service. */

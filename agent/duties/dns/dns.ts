@@ -7,67 +7,21 @@ import { type Batch, hasSeveralValuesByLatency } from '#model/dns/dnsBatches.ts'
 import { type DnsDecision, decideDnsChanges } from '#model/dns/dnsChanges.ts';
 import {
   clusterDomain,
-  type DnsFacts,
   formatSetTitle,
   isMadeByCluster,
   listMemberProblems,
   type RecordSet,
   whyUnusable,
 } from '#model/dns/dnsRecords.ts';
-import type { AdoptionRecord, LegacyNames } from '#model/record/adoption.ts';
 import { AwsCallError } from '../../clients/aws/awsErrors.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
 import { logChanges } from '../../host/log.ts';
-import type { AgentBasics } from '../basics.ts';
+import type { AgentBasics } from '../ground/basics.ts';
+import type { Dns, DnsState, ReconcileFacts, WrittenSets } from '../ground/services/dns.ts';
 import { requireCurrentView } from './currentView.ts';
 import { createServedNames } from './servedNames.ts';
 
-export type ReconcileFacts = Omit<DnsFacts, 'cluster'> & {
-  /** Id of the hosted zone, which distinguishes private and public zones with the same name. */
-  readonly zoneId: string;
-  /** Of the view that these facts come from. */
-  readonly ageMs?: () => number;
-  /** The caller has pauses of its own, and needs the current state of the zone. */
-  readonly urgent?: boolean;
-  /** Absent: the cluster has no load balancer (targets.ts). */
-  readonly targetGroupArn?: string;
-  /** Absent: the agents do not change the names of an adopted cluster (oldNames.ts). */
-  readonly oldNames?: LegacyNames & {
-    readonly adoption: AdoptionRecord;
-    /** Names of all members, also the old ones. */
-    readonly listed: readonly string[];
-  };
-};
-
-export interface WrittenSets {
-  readonly desired: readonly RecordSet[];
-  /** The records before the change; empty if they could not be read. */
-  readonly actual: readonly RecordSet[];
-  /** Ids for GetChange; empty if nothing was submitted. */
-  readonly changeIds: readonly string[];
-}
-
 export const nothingWritten: WrittenSets = { desired: [], actual: [], changeIds: [] };
-
-export interface DnsState extends WrittenSets {
-  /** `changed`: Route 53 accepted all changes. `unknown`: the state could not be read, or not all changes were made. */
-  readonly verdict: 'inSync' | 'changed' | 'unknown' | 'notOurs';
-  /** One sentence; empty if the records are in sync and there is no remark. */
-  readonly reason: string;
-  /** The cluster has no names yet, on purpose (afterAuth.ts). */
-  readonly isUnpublished?: boolean;
-}
-
-export interface Dns {
-  /** Lists the records, decides, and submits one batch, or two if the second may be rejected. Never throws. */
-  reconcile(facts: ReconcileFacts): Promise<DnsState>;
-  /**
-   * Takes the next step to deregister this instance from the load balancer.
-   * @returns whether its target is unused
-   * @throws Error if Elastic Load Balancing does not answer
-   */
-  drainTarget?(targetGroupArn: string): Promise<boolean>;
-}
 
 /**
  * A zone without changes is read again after this time. Route 53 allows an account 10 requests per second, with bursts

@@ -4,10 +4,11 @@ import { leadsTo, selectClientSets } from '#model/dns/clientSets.ts';
 import { clusterDomain, isMarked } from '#model/dns/dnsRecords.ts';
 import { longestPropagationMs } from '#model/dns/propagation.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
-import type { AgentContext } from '../context.ts';
-import type { ClusterState } from '../view/clusterView.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { ReconcileFacts, WrittenSets } from '../ground/services/dns.ts';
+import type { ClusterState } from '../ground/view/clusterView.ts';
 import { buildDnsFacts, type Exceptions, reconcileDns } from './clusterDns.ts';
-import { nothingWritten, type ReconcileFacts, type WrittenSets } from './dns.ts';
+import { nothingWritten } from './dns.ts';
 import { awaitWithdrawn, type WaitLimits, type Withdrawal } from './withdrawal.ts';
 
 export interface DrainLimits extends Pick<WaitLimits, 'wait'> {

@@ -6,17 +6,10 @@ import { formatSetTitle } from '#model/dns/dnsRecords.ts';
 import { buildOldSets, buildRollbackSets, listForeignValues, selectOldSets } from '#model/dns/oldNames.ts';
 import { hasReached } from '#model/record/adoption.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
-import type { AgentBasics } from '../basics.ts';
+import type { AgentBasics } from '../ground/basics.ts';
+import type { Dns, DnsWithOldNames, ReconcileFacts, WrittenSets } from '../ground/services/dns.ts';
 import { requireCurrentView } from './currentView.ts';
-import { type Dns, lookAgainMs, nothingWritten, type ReconcileFacts, type WrittenSets } from './dns.ts';
-
-export interface DnsWithOldNames extends Dns {
-  /**
-   * Changes only the old names.
-   * @throws Error if Route 53 does not answer, or no member serves
-   */
-  reconcileOldNames(facts: ReconcileFacts): Promise<WrittenSets>;
-}
+import { lookAgainMs, nothingWritten } from './dns.ts';
 
 const reportedMs = 3_600_000;
 

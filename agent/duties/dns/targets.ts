@@ -2,8 +2,9 @@
 
 import { decideDrainStep, planTargetChanges } from '#model/dns/targets.ts';
 import { createTargetGroup } from '../../clients/aws/targetGroup.ts';
-import type { AgentBasics } from '../basics.ts';
-import { type Dns, lookAgainMs, type ReconcileFacts } from './dns.ts';
+import type { AgentBasics } from '../ground/basics.ts';
+import type { Dns, ReconcileFacts } from '../ground/services/dns.ts';
+import { lookAgainMs } from './dns.ts';
 
 /**
  * A deregistration resets the connections of the member's clients, so one missed probe must not cause it. A member that

@@ -11,7 +11,7 @@ import type { RecordSet } from '#model/dns/dnsRecords.ts';
 import { longestPropagationMs, usualPropagationMs } from '#model/dns/propagation.ts';
 import type { HostedZone } from '../../clients/aws/hostedZone.ts';
 import type { Clock } from '../../host/clock.ts';
-import type { WrittenSets } from './dns.ts';
+import type { WrittenSets } from '../ground/services/dns.ts';
 
 export interface Withdrawal {
   readonly zoneId: string;

@@ -7,13 +7,13 @@ import { findOldInstance, hasReached, isMixed, parseEndpointAddress } from '#mod
 import { selectHealthyVoters, selectSide, whyRemovalIsUnsafe } from '#model/rules/adoptionSteps.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { findFirstAnswering } from '../../clients/etcd/currentClient.ts';
-import type { AgentContext } from '../context.ts';
 import { reconcileDns } from '../dns/clusterDns.ts';
-import type { ClusterState } from '../view/clusterView.ts';
-import { readPauseReason } from '../view/operationLock.ts';
-import { choosePeerForChanges, findPeer } from '../view/peers.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { TurnInHand } from '../ground/membershipTurns.ts';
+import type { ClusterState } from '../ground/view/clusterView.ts';
+import { readPauseReason } from '../ground/view/operationLock.ts';
+import { choosePeerForChanges, findPeer } from '../ground/view/peers.ts';
 import { noteForeignVoters } from './foreignVoters.ts';
-import type { TurnInHand } from './membershipTurns.ts';
 import { holdLockKeys } from './oldLockKeys.ts';
 import { removeMember } from './removeMember.ts';
 

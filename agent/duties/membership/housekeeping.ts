@@ -7,14 +7,14 @@ import { sumWanted } from '#model/rules/regions.ts';
 import { mayBeDowngrading } from '#model/versions/hops.ts';
 import { logChanges } from '../../host/log.ts';
 import type { HousekeepingRound as Round } from '../../protocol.ts';
-import type { AgentContext } from '../context.ts';
-import { endDowngrade } from '../upkeep/endDowngrade.ts';
-import { releaseEnded } from '../upkeep/endedInstances.ts';
-import type { ClusterState } from '../view/clusterView.ts';
-import { readPauseReason } from '../view/operationLock.ts';
-import { choosePeerForChanges } from '../view/peers.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { TurnInHand } from '../ground/membershipTurns.ts';
+import type { ClusterState } from '../ground/view/clusterView.ts';
+import { readPauseReason } from '../ground/view/operationLock.ts';
+import { choosePeerForChanges } from '../ground/view/peers.ts';
+import { endDowngrade } from './endDowngrade.ts';
+import { releaseEnded } from './endedInstances.ts';
 import { noteForeignVoters } from './foreignVoters.ts';
-import type { TurnInHand } from './membershipTurns.ts';
 import { removeMember } from './removeMember.ts';
 
 export interface Housekeeping {
@@ -30,7 +30,7 @@ export interface HousekeepingOutcome {
   readonly locked?: ClusterState | null;
 }
 
-/** Without this note, another member takes over the leadership (takeover/idleLeader.ts). */
+/** Without this note, another member takes over the leadership (leadership/idleLeader.ts). */
 const noteEveryMs = 60_000;
 
 export function createHousekeeping(context: AgentContext): Housekeeping {

@@ -18,15 +18,15 @@ import { changeTimeoutMs } from '../../clients/etcd/etcdMembership.ts';
 import { createCopies } from '../../host/copies.ts';
 import { freeBytes } from '../../host/files.ts';
 import { logChanges } from '../../host/log.ts';
-import type { AgentContext } from '../context.ts';
-import { endDowngrade } from '../upkeep/endDowngrade.ts';
-import { describeKeptCopy, readLargestDatabaseBytes } from '../upkeep/volumeSpace.ts';
-import type { ClusterState } from '../view/clusterView.ts';
-import { choosePeerForChanges } from '../view/peers.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { TurnInHand } from '../ground/membershipTurns.ts';
+import type { ClusterState } from '../ground/view/clusterView.ts';
+import { choosePeerForChanges } from '../ground/view/peers.ts';
+import { endDowngrade } from './endDowngrade.ts';
 import { createSecondMember, type FindSecondMember, type SecondMember } from './joinSecond.ts';
-import type { TurnInHand } from './membershipTurns.ts';
 import { whyOldLeaderMayRemove } from './oldLockKeys.ts';
 import { removeMember } from './removeMember.ts';
+import { describeKeptCopy, readLargestDatabaseBytes } from './volumeSpace.ts';
 
 interface Joiner extends AgentContext {
   /** The transport of the new member. */

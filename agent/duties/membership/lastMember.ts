@@ -4,8 +4,8 @@ import type { ReasonCode } from '#model/reports/reasons.ts';
 import { answersReads } from '#model/rules/health.ts';
 import { areAllOthersGone, type LeaveStep } from '#model/rules/leaveStep.ts';
 import { getGroupName, terminationHook } from '../../protocol.ts';
-import type { AgentContext } from '../context.ts';
-import { mayHoldMember } from '../process/disk.ts';
+import type { AgentContext } from '../ground/context.ts';
+import { mayHoldMember } from '../ground/disk.ts';
 
 export type StepOutcome = Pick<LeaveStep, 'action' | 'reason'> & { readonly code?: ReasonCode };
 

@@ -8,15 +8,15 @@ import { decideLeaveStep, type LeaveProgress, type LeaveStep } from '#model/rule
 import type { Need } from '#model/rules/regionReads.ts';
 import { logChanges } from '../../host/log.ts';
 import { getGroupName, terminationHook } from '../../protocol.ts';
-import type { AgentContext } from '../context.ts';
 import type { Draining } from '../dns/drain.ts';
-import { releaseEndedHere } from '../upkeep/endedInstances.ts';
-import { handOver } from '../upkeep/handOver.ts';
-import type { ClusterState } from '../view/clusterView.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { Done, TurnInHand } from '../ground/membershipTurns.ts';
+import type { ClusterState } from '../ground/view/clusterView.ts';
+import { handOver } from '../leadership/handOver.ts';
+import { releaseEndedHere } from './endedInstances.ts';
 import { findForeignVoters } from './foreignVoters.ts';
 import { holdInstance, leaveToBetterMember, type StepOutcome, storeLastMember, storeSurvivor } from './lastMember.ts';
 import { readClusterFacts, readInstanceFacts } from './leaveFacts.ts';
-import type { Done, TurnInHand } from './membershipTurns.ts';
 import { removeOwn } from './removeOwn.ts';
 
 /** How often instance metadata is polled for the target lifecycle state. */

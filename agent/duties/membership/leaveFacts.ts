@@ -10,10 +10,10 @@ import type {
   WithQuorum,
 } from '#model/rules/leaveStep.ts';
 import { countMembersIn, sumWanted, sumWantedOrCurrent } from '#model/rules/regions.ts';
-import type { AgentContext } from '../context.ts';
-import { mayHoldMember } from '../process/disk.ts';
-import { whyStoppedByRecovery } from '../process/diskState.ts';
-import type { ClusterState, ClusterView } from '../view/clusterView.ts';
+import type { AgentContext } from '../ground/context.ts';
+import { mayHoldMember } from '../ground/disk.ts';
+import { whyStoppedByRecovery } from '../ground/diskState.ts';
+import type { ClusterState, ClusterView } from '../ground/view/clusterView.ts';
 
 /** @throws Error if the record does not answer */
 export async function readInstanceFacts(context: AgentContext, done: LeaveProgress): Promise<LeavingInstance> {

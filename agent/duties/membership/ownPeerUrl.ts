@@ -8,9 +8,9 @@ import { isAt } from '#model/dns/addresses.ts';
 import { getPeerUrl } from '#model/process/arguments.ts';
 import { answersReads } from '#model/rules/health.ts';
 import { changeTimeoutMs } from '../../clients/etcd/etcdMembership.ts';
-import type { AgentContext } from '../context.ts';
-import { readPauseReason } from '../view/operationLock.ts';
-import { choosePeerForChanges } from '../view/peers.ts';
+import type { AgentContext } from '../ground/context.ts';
+import { readPauseReason } from '../ground/view/operationLock.ts';
+import { choosePeerForChanges } from '../ground/view/peers.ts';
 
 /** A wrong URL is reported from this round on. During a change of the transport it is wrong for a moment. */
 const reportedFromRound = 3;

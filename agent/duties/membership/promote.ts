@@ -2,10 +2,10 @@
 import { type KnownMember, toMemberStates } from '#model/rules/knownMembers.ts';
 import { judgeSafety } from '#model/rules/membership.ts';
 import { changeTimeoutMs, EtcdRefusal } from '../../clients/etcd/etcdMembership.ts';
-import type { AgentContext } from '../context.ts';
-import { hasSpaceToRun } from '../upkeep/volumeSpace.ts';
-import { choosePeerForChanges } from '../view/peers.ts';
-import type { Done } from './membershipTurns.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { Done } from '../ground/membershipTurns.ts';
+import { choosePeerForChanges } from '../ground/view/peers.ts';
+import { hasSpaceToRun } from './volumeSpace.ts';
 
 /** How long the etcd of a second voter must have followed the leader: from then on, both are needed for each write. */
 const secondVoterMs = 15_000;

@@ -6,8 +6,8 @@
 import type { LogEndRecord } from '#model/record/recoveryRecord.ts';
 import { findPermanentQuorumLoss } from '#model/rules/recovery.ts';
 import { readLogState } from '../../host/etcdLog.ts';
-import type { AgentContext } from '../context.ts';
-import type { Observation } from '../view/observe.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { Observation } from '../ground/view/observe.ts';
 
 /** The returned function is called with each observation of this member. An election ends before the second one. */
 export function createQuorumLost(context: AgentContext): (observation: Observation) => Promise<void> {

@@ -5,7 +5,7 @@
  * | --- | --- |
  * | removeOwn.ts | the agent's own member, when its instance is terminated |
  * | replaceOwn.ts | the agent's own member, when its data differs from that of the majority |
- * | upkeep/volumeSpace.ts | the agent's own learner, when its volume has no space for the database |
+ * | membership/volumeSpace.ts | the agent's own learner, when its volume has no space for the database |
  * | housekeeping.ts | a member whose instance is gone |
  * | join.ts | a member whose instance is gone, or this instance's member whose data is gone, before the instance joins |
  * | adoption.ts | the old members of an adoption, or the new ones in a rollback |
@@ -13,9 +13,9 @@
 import { describeRemoval, type KnownMember } from '#model/rules/knownMembers.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { changeTimeoutMs } from '../../clients/etcd/etcdMembership.ts';
-import type { AgentBasics } from '../basics.ts';
-import type { Peer } from '../view/peers.ts';
-import type { TurnInHand } from './membershipTurns.ts';
+import type { AgentBasics } from '../ground/basics.ts';
+import type { TurnInHand } from '../ground/membershipTurns.ts';
+import type { Peer } from '../ground/view/peers.ts';
 
 type Parts = Pick<AgentBasics, 'log' | 'etcd'> & { readonly record: Pick<ClusterRecord, 'audit'> };
 

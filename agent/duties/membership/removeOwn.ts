@@ -2,10 +2,10 @@
 
 import { canPause } from '#model/rules/knownMembers.ts';
 import type { LeaveStep } from '#model/rules/leaveStep.ts';
-import type { AgentContext } from '../context.ts';
-import type { ClusterState } from '../view/clusterView.ts';
-import { choosePeerForChanges, findPeer, type Peer } from '../view/peers.ts';
-import type { TurnInHand } from './membershipTurns.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { TurnInHand } from '../ground/membershipTurns.ts';
+import type { ClusterState } from '../ground/view/clusterView.ts';
+import { choosePeerForChanges, findPeer, type Peer } from '../ground/view/peers.ts';
 import { recordRemoval, requestRemoval } from './removeMember.ts';
 
 /**

@@ -8,12 +8,12 @@ import { confirmations, type DataFinding, decideReplacement } from '#model/data/
 import type { Need } from '#model/rules/regionReads.ts';
 import { logChanges } from '../../host/log.ts';
 import { noteComparison } from '../archive/doubts.ts';
-import type { AgentContext } from '../context.ts';
-import { type CompareData, compareData } from '../upkeep/compareData.ts';
-import type { ClusterState } from '../view/clusterView.ts';
-import { readPauseReason } from '../view/operationLock.ts';
-import { choosePeerForChanges, findPeer } from '../view/peers.ts';
-import type { TurnInHand } from './membershipTurns.ts';
+import { type CompareData, compareData } from '../comparison/compareData.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { TurnInHand } from '../ground/membershipTurns.ts';
+import type { ClusterState } from '../ground/view/clusterView.ts';
+import { readPauseReason } from '../ground/view/operationLock.ts';
+import { choosePeerForChanges, findPeer } from '../ground/view/peers.ts';
 import { removeMember } from './removeMember.ts';
 
 /** Returns one round, to be called every few seconds with the id of this member. */

@@ -1,6 +1,6 @@
 /**
  * Decides whether a database needs a defragmentation. Pure. The member's own agent then restarts it when that is safe
- * (duties/upkeep/defragmentOwn.ts). Under the alarm NOSPACE, the leader's agent follows databaseSpace.ts instead.
+ * (duties/space/defragmentOwn.ts). Under the alarm NOSPACE, the leader's agent follows databaseSpace.ts instead.
  */
 import type { AgentSettings } from '../record/clusterSettings.ts';
 import type { DatabaseSize } from '../reports/metrics.ts';

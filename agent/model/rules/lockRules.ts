@@ -6,16 +6,16 @@
  * | --- | --- | --- | --- |
  * | `join` | runs with `allowsJoining` | A new member changes the quorum. | membership/join.ts |
  * | `dns` | runs with `allowsJoining` | The leader's agent must update the records while instances are replaced. The clients' records always follow the members. | leaderWork.ts, membership/adoption.ts, membership/housekeeping.ts |
- * | `restart` | runs with `allowsRestarts` | The operation restarts members itself, one at a time. | process/restartForSettings.ts |
- * | `serveRenewed` | as `restart`, and after the lease | A halted operation can hold the lock until the certificates that etcd has loaded expire. | process/restartForSettings.ts |
+ * | `restart` | runs with `allowsRestarts` | The operation restarts members itself, one at a time. | settings/restartForSettings.ts |
+ * | `serveRenewed` | as `restart`, and after the lease | A halted operation can hold the lock until the certificates that etcd has loaded expire. | settings/restartForSettings.ts |
  * | `changeMembers` | pauses | The operation planned with the current members and peer URLs. | membership/housekeeping.ts, membership/ownPeerUrl.ts, membership/replaceOwn.ts |
- * | `replaceDamagedData` | runs with `allowsJoining` | The member joins again. | process/failingData.ts, process/volumeWatch.ts |
- * | `replaceData` | pauses | The operation may be the cause, and then restores the old release. | process/failingData.ts |
+ * | `replaceDamagedData` | runs with `allowsJoining` | The member joins again. | boot/failingData.ts, health/volumeWatch.ts |
+ * | `replaceData` | pauses | The operation may be the cause, and then restores the old release. | boot/failingData.ts |
  * | `backUp` | pauses, unless the archive needs another backup | It loads the disk, and operations make their own backups. | archive/backups.ts |
- * | `takeAgentRelease` | pauses | The operation may wait for a command of this agent. | process/takeRelease.ts |
- * | `switchAuth` | pauses the first time that auth goes on | The operation checked whether auth is on, and may need it off. Later times follow users/authRequired.ts. | upkeep/users/applySettings.ts |
- * | `defragment` | pauses | It takes a member away from the quorum. | upkeep/defragmentOwn.ts |
- * | `freeSpace` | runs after the lease | A halted operation can keep the lock for days, and may wait for writes. | upkeep/databaseSpace.ts |
+ * | `takeAgentRelease` | pauses | The operation may wait for a command of this agent. | releases/takeRelease.ts |
+ * | `switchAuth` | pauses the first time that auth goes on | The operation checked whether auth is on, and may need it off. Later times follow users/authRequired.ts. | users/applySettings.ts |
+ * | `defragment` | pauses | It takes a member away from the quorum. | space/defragmentOwn.ts |
+ * | `freeSpace` | runs after the lease | A halted operation can keep the lock for days, and may wait for writes. | space/databaseSpace.ts |
  *
  * All other duties run: leaving on termination, promotion, moves of the leadership, comparison of data, renewal of
  * certificates, changes of users, early compaction. test/agent/duties/underLock.test.ts compares the last column with

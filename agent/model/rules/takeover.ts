@@ -1,6 +1,6 @@
 /**
  * Decides when a follower takes the leadership from a member whose agent does not run the leader's duties: that agent
- * is silent, does not store its parts of the log, or alone cannot reach Route 53. duties/takeover/idleLeader.ts adds the
+ * is silent, does not store its parts of the log, or alone cannot reach Route 53. duties/leadership/idleLeader.ts adds the
  * agent that runs but does no duties, after `idleAllowedMs`. All durations are those of the follower's own clock, during
  * which it has reached DynamoDB without a failure. Pure.
  */

@@ -1,6 +1,6 @@
 /**
  * Auth must be on if it is binding and has no reason to stay off, even if that locks clients out. The agents then turn it
- * on in `applyAndEnable` (duties/upkeep/users/applySettings.ts). Pure.
+ * on in `applyAndEnable` (duties/users/applySettings.ts). Pure.
  */
 import type { ClusterSettings } from '../record/clusterSettings.ts';
 import type { BootstrapRecord, LockRecord, TransportRecord, UpgradeRecord } from '../record/record.ts';

@@ -11,8 +11,8 @@ import { contextWith, failing, type Parts, versionOf } from './fakeMember.ts';
 import { elapsedMs, inFakeTime } from './fakeTime.ts';
 import { fault } from './upgradeWorld.ts';
 
-await mockFunctionsOf(import.meta.resolve('../../../agent/duties/upkeep/compareData.ts'));
-const { compareData } = await import('../../../agent/duties/upkeep/compareData.ts');
+await mockFunctionsOf(import.meta.resolve('../../../agent/duties/comparison/compareData.ts'));
+const { compareData } = await import('../../../agent/duties/comparison/compareData.ts');
 const withMockedComparison = await import('../../../agent/commands/backUp.ts');
 
 const state = { members: ['i-1', 'i-2', 'i-3'].map((name) => knownMember(name)), peers: [] };

@@ -2,10 +2,10 @@
 
 import { mkdirSync } from 'node:fs';
 import { jest } from '@jest/globals';
-import type { AgentContext } from '../../../agent/duties/context.ts';
-import type { ReconcileFacts } from '../../../agent/duties/dns/dns.ts';
-import { createDisk } from '../../../agent/duties/process/disk.ts';
-import { createReports } from '../../../agent/duties/reports.ts';
+import type { AgentContext } from '../../../agent/duties/ground/context.ts';
+import { createDisk } from '../../../agent/duties/ground/disk.ts';
+import { createReports } from '../../../agent/duties/ground/reports.ts';
+import type { ReconcileFacts } from '../../../agent/duties/ground/services/dns.ts';
 import { startDuties } from '../../../agent/duties/table.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';

@@ -1,14 +1,14 @@
 /** Without its data volume, a member is neither started nor taken for wiped, and it continues when the volume returns. */
 import { readdirSync } from 'node:fs';
 import { expect, jest, test } from '@jest/globals';
+import { createStartGuard } from '../../../agent/duties/boot/startGuard.ts';
+import { createDisk, mayHoldMember } from '../../../agent/duties/ground/disk.ts';
+import { createReports } from '../../../agent/duties/ground/reports.ts';
 import { readInstanceFacts } from '../../../agent/duties/membership/leaveFacts.ts';
-import { createDisk, mayHoldMember } from '../../../agent/duties/process/disk.ts';
-import { createStartGuard } from '../../../agent/duties/process/startGuard.ts';
-import { createReports } from '../../../agent/duties/reports.ts';
 import { partly } from '../../partly.ts';
 import { mountedVolume } from '../host/mountedVolume.ts';
+import { instance } from './boot/bootedInstance.ts';
 import { contextWith } from './context.ts';
-import { instance } from './process/bootedInstance.ts';
 
 type Host = ReturnType<typeof mountedVolume>;
 const faults: [string, (host: Host) => void, (host: Host) => void][] = [

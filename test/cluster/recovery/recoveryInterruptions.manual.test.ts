@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { mostLostWrites } from '#model/record/dormant.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
-import { createMemberNotes } from '../../../agent/duties/process/memberNotes.ts';
+import { createMemberNotes } from '../../../agent/duties/ground/memberNotes.ts';
 import { historyOf } from '../../../infra/cli/executions/follow.ts';
 import { read, readFolder, write } from '../../../infra/local/rehearse/kv.ts';
 import { calledTasks } from '../../workflows/definitions.ts';

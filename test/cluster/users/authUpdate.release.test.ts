@@ -8,7 +8,7 @@ import { callEtcd, type EtcdCredentials } from '../../../agent/clients/etcd/etcd
 import { authenticate } from '../../../agent/clients/etcd/etcdUsers.ts';
 import { createdResources } from '../../../infra/local/aws/cloudformation/resources.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
-import { agentUser, onPrefix } from '../../agent/duties/upkeep/authModel.ts';
+import { agentUser, onPrefix } from '../../agent/duties/users/authModel.ts';
 import { onTestFinished, testIf } from '../../jest/lifecycle.ts';
 import { etcd as version } from '../support/archive.ts';
 import { clientIdentity } from '../support/clientIdentity.ts';

@@ -7,7 +7,7 @@ import { createEtcdAuth, type EtcdAuth } from '../../../agent/clients/etcd/etcdA
 import { putKey } from '../../../agent/clients/etcd/etcdKeys.ts';
 import { createAuthReader } from '../../../agent/host/authParts.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
-import { addTenants, nameTenant } from '../../agent/duties/upkeep/tenants.ts';
+import { addTenants, nameTenant } from '../../agent/duties/users/tenants.ts';
 import { newFolder } from '../../folders.ts';
 import { archived, archiveKeys, terminateThroughEc2, etcd as version } from '../support/archive.ts';
 import { clientIdentity } from '../support/clientIdentity.ts';

@@ -9,7 +9,7 @@ import { getMinorFacts } from '#model/versions/minors.ts';
 import { readEtcdVersion } from '../../../agent/clients/etcd/etcdClient.ts';
 import { exchange } from '../../../agent/clients/http.ts';
 import { restoreData } from '../../../agent/duties/archive/restoreData.ts';
-import { createReports } from '../../../agent/duties/reports.ts';
+import { createReports } from '../../../agent/duties/ground/reports.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { prepareNewCluster } from '../../../agent/restore/newCluster.ts';
 import { chooseRaisingRelease } from '../../../agent/restore/raiseRevisions.ts';

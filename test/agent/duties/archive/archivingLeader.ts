@@ -14,7 +14,7 @@ import {
 } from '#model/formats/archive.ts';
 import { field } from '#model/formats/protobuf.ts';
 import { createLogWriter } from '#model/formats/walFile.ts';
-import { createReports } from '../../../../agent/duties/reports.ts';
+import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import { newFolder } from '../../../folders.ts';
 import { partly } from '../../../partly.ts';
 import { message } from '../../../protobuf.ts';

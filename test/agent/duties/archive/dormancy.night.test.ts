@@ -23,10 +23,10 @@ import { type DormantRecord, mostLostWrites, type StoredData } from '#model/reco
 import { connectToRunningEtcd } from '../../../../agent/clients/etcd/currentClient.ts';
 import { createDormancy } from '../../../../agent/duties/archive/goDormant.ts';
 import { createResumption, endResumption, type FirstMember } from '../../../../agent/duties/archive/resume.ts';
-import { getCommandVersion } from '../../../../agent/duties/process/boot.ts';
-import { createDisk } from '../../../../agent/duties/process/disk.ts';
-import { createMemberNotes } from '../../../../agent/duties/process/memberNotes.ts';
-import { createSupervisor } from '../../../../agent/duties/process/supervise.ts';
+import { getCommandVersion } from '../../../../agent/duties/boot/boot.ts';
+import { createDisk } from '../../../../agent/duties/ground/disk.ts';
+import { createMemberNotes } from '../../../../agent/duties/ground/memberNotes.ts';
+import { createSupervisor } from '../../../../agent/duties/ground/supervise.ts';
 import { hashFileContent } from '../../../../agent/host/checksums.ts';
 import { buildEtcdCommand, type EtcdCommand } from '../../../../agent/host/etcdProcess.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';

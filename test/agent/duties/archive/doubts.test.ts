@@ -5,7 +5,7 @@ import type { DataVerdict } from '#model/data/memberData.ts';
 import { parseBackupKey } from '#model/formats/archive.ts';
 import { parseDoubtKey } from '#model/formats/doubts.ts';
 import { markDoubts, noteComparison, readOwnDoubt } from '../../../../agent/duties/archive/doubts.ts';
-import { withDataComparison } from '../../../../agent/duties/upkeep/compareData.ts';
+import { withDataComparison } from '../../../../agent/duties/comparison/compareData.ts';
 import { partly } from '../../../partly.ts';
 import { knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';

@@ -7,7 +7,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect, jest, test } from '@jest/globals';
 import { recordKinds } from '#model/formats/wal.ts';
 import { createDormancy } from '../../../../agent/duties/archive/goDormant.ts';
-import type { AgentContext } from '../../../../agent/duties/context.ts';
+import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { newFolder } from '../../../folders.ts';
 import type { Partly } from '../../../partly.ts';
 import { message } from '../../../protobuf.ts';

@@ -9,7 +9,7 @@ import type { StoredData } from '#model/record/dormant.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { exchange } from '../../../../agent/clients/http.ts';
 import { restoreData } from '../../../../agent/duties/archive/restoreData.ts';
-import { createReports } from '../../../../agent/duties/reports.ts';
+import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import { hashFileContent } from '../../../../agent/host/checksums.ts';
 import { archiveMember } from '../../../../agent/host/dataArchive.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';

@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync } from 'node:fs';
 import { describe, expect, jest, test } from '@jest/globals';
 import type { TransportMode } from '#model/record/start.ts';
-import type { AgentContext } from '../../../../agent/duties/context.ts';
+import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { join } from '../../../../agent/duties/membership/join.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { newFolder } from '../../../folders.ts';

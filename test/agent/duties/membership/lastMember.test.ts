@@ -1,6 +1,6 @@
 /** An instance that may have the only copy of the data stays until another member or the bucket has it. */
 import { describe, expect, jest, test } from '@jest/globals';
-import type { AgentContext } from '../../../../agent/duties/context.ts';
+import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import {
   holdInstance,
   leaveToBetterMember,

@@ -1,7 +1,7 @@
 /** The order and the timing of the steps with which a member leaves. */
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
-import type { AgentContext } from '../../../../agent/duties/context.ts';
 import type { Draining } from '../../../../agent/duties/dns/drain.ts';
+import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { leaveWhenTerminated } from '../../../../agent/duties/membership/leave.ts';
 import type { Partly } from '../../../partly.ts';
 import { knownMember } from '../../model/members.ts';

@@ -12,8 +12,8 @@ import {
 } from '#model/rules/leadership.ts';
 import { quorum } from '#model/rules/membership.ts';
 import { decideUpgradeStep } from '#model/versions/upgradeStep.ts';
-import { decideRestartStep } from '../../../../agent/duties/process/restartForDuty.ts';
-import type { ClusterView } from '../../../../agent/duties/view/clusterView.ts';
+import type { ClusterView } from '../../../../agent/duties/ground/view/clusterView.ts';
+import { decideRestartStep } from '../../../../agent/duties/stopping/restartForDuty.ts';
 import { forAll } from '../../../forAll.ts';
 import { partly } from '../../../partly.ts';
 import { knownMember } from '../members.ts';

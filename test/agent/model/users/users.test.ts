@@ -1,4 +1,4 @@
-/** The cases that test/agent/duties/upkeep/users.slow.test.ts does not set up with real etcd. */
+/** The cases that test/agent/duties/users/users.slow.test.ts does not set up with real etcd. */
 import { expect, test } from '@jest/globals';
 import type { AdoptionRecord } from '#model/record/adoption.ts';
 import type { CertifiedClient } from '#model/security/clientCertificates.ts';
@@ -6,7 +6,7 @@ import { isOwnUser } from '#model/users/undoChanges.ts';
 import { planUserChanges, type UserFacts } from '#model/users/userChanges.ts';
 import { listObstaclesToAuth, listObstaclesToUsers, type RunningCluster } from '#model/users/userProblems.ts';
 import { partly } from '../../../partly.ts';
-import { certified } from '../../duties/upkeep/usersWorld.ts';
+import { certified } from '../../duties/users/usersWorld.ts';
 
 const fit: RunningCluster = { clusterVersion: '3.5.0', transport: { settled: 'tls', moving: false }, adoption: null };
 const deployedAt = '2026-12-02T00:00:00.000Z';

@@ -1,0 +1,150 @@
+/** Manages how etcd is reached: by TLS, by plain HTTP, or by both during a migration. */
+import { areSecure } from '#model/dns/addresses.ts';
+import { clusterDomain } from '#model/dns/dnsRecords.ts';
+import { lastingNames } from '#model/dns/endpointNames.ts';
+import { getTransport, type TlsFiles } from '#model/process/arguments.ts';
+import type { BootstrapRecord } from '#model/record/record.ts';
+import type { TransportMode } from '#model/record/start.ts';
+import {
+  type ClusterTransport,
+  certificatesFit,
+  clusterTransport,
+  identifyCertificatesAtStart,
+  newMemberTransport,
+  securePort,
+} from '#model/security/transport.ts';
+import { type Handshake, handshakeWith } from '../../clients/etcd/etcdHandshake.ts';
+import { presentToEtcd } from '../../clients/etcd/etcdHttp.ts';
+import { keptNote } from '../../host/keptNote.ts';
+import { markersOnRoot } from '../../host/markers.ts';
+import type { AgentBasics } from '../ground/basics.ts';
+import type { Disk } from '../ground/disk.ts';
+import type { Transport } from '../ground/services/transport.ts';
+import type { Certificates } from './certificates.ts';
+import type { OldAccess } from './oldAccess.ts';
+
+const connectTimeoutMs = 2_000;
+
+export function createTransport(
+  { identity, layout, record, log, disk }: AgentBasics & { readonly disk: Disk },
+  certificates: Certificates,
+  oldAccess: Pick<OldAccess, 'trust'>,
+): Transport {
+  const atStart = keptNote(markersOnRoot(layout.state).startedWithCertificates, null, log);
+  let cluster: ClusterTransport | null = null;
+  let born: BootstrapRecord | null = null;
+
+  const own = (): TransportMode | null => {
+    const spec = disk.member();
+    return spec === null ? null : getTransport(spec);
+  };
+
+  /** If this member serves only TLS, the agent does not use plain HTTP, unless a migration is in progress. */
+  function present(): void {
+    const settled = cluster?.settled ?? 'plain';
+    const serves = own() ?? settled;
+    const anyTls = serves !== 'plain' || settled !== 'plain' || cluster?.moving === true;
+    const strict = serves === 'tls' && (cluster === null || (settled === 'tls' && !cluster.moving));
+    if (!anyTls || certificates.onDisk() === null) presentToEtcd(null);
+    else presentToEtcd(certificates.identity(), !strict);
+  }
+
+  async function secure(): Promise<TlsFiles> {
+    await certificates.ensure();
+    present();
+    return certificates.files;
+  }
+
+  async function readClusterTransport(): Promise<ClusterTransport> {
+    const item = await record.readTransport();
+    // The record is written once, so it is not read again.
+    if (item === null) born ??= await record.readBootstrap();
+    // Before an adoption, the agents only connect to the old cluster.
+    const old = item === null && born === null ? (await record.readSettings())?.adopt : undefined;
+    cluster = old && areSecure(old.endpoints) ? { settled: 'tls', moving: false } : clusterTransport(born, item);
+    return cluster;
+  }
+
+  const startedWith = () => (own() === 'plain' ? null : atStart.value);
+
+  function read(version: string) {
+    const [started, onDisk] = [startedWith(), certificates.onDisk()];
+    return {
+      started: started && identifyCertificatesAtStart(version, started),
+      onDisk: onDisk && identifyCertificatesAtStart(version, onDisk),
+    };
+  }
+
+  async function handshake(): Promise<Handshake | null> {
+    const spec = disk.member();
+    if (spec === null) return null;
+    const port = securePort(spec.version, getTransport(spec));
+    return handshakeWith(identity.address, certificates.identity(), connectTimeoutMs, port);
+  }
+
+  return {
+    files: certificates.files,
+    secure,
+    async secureWithNewCertificates() {
+      if (!(await certificates.ensure(undefined, await oldAccess.trust())))
+        await certificates.renew().catch((error: Error) => {
+          log('new certificates not requested', { error: error.message }, 'warn');
+        });
+      present();
+      return certificates.files;
+    },
+    async trustOldCluster() {
+      if ((await readClusterTransport()).settled === 'tls')
+        await certificates.ensure(undefined, await oldAccess.trust());
+      present();
+    },
+    peerIdentity: () => certificates.identity('peer'),
+    own: () => own() ?? cluster?.settled ?? 'plain',
+    present,
+    async obtain(wanted) {
+      await certificates.ensure();
+      const fits = () => {
+        const there = certificates.onDisk();
+        return there !== null && certificatesFit(there, wanted);
+      };
+      if (!fits()) await certificates.renew();
+      present();
+      if (!fits()) throw new Error('the certificate signer returned certificates of another authority than requested');
+    },
+    state() {
+      const endsAtMs = disk.member()?.tls === undefined ? null : certificates.endsAtMs();
+      return endsAtMs === null ? null : { endsAt: new Date(endsAtMs).toISOString(), names: certificates.serverNames() };
+    },
+    problems: () => (disk.member()?.tls === undefined ? [] : certificates.problems()),
+    async renew() {
+      if (disk.member()?.tls === undefined) return;
+      const settings = await record.readSettings().catch(() => null);
+      const domain = settings && clusterDomain(settings.cluster, settings.hostedZone.name).replace(/\.$/, '');
+      const names = [domain ? lastingNames(domain) : [], settings?.loadBalancer?.dnsName ?? []].flat();
+      // If the secret cannot be read, the old CA stays trusted.
+      const old = await oldAccess.trust().catch(() => undefined);
+      if (await certificates.ensure(names, old)) present();
+    },
+    async refresh() {
+      const before = JSON.stringify(cluster);
+      const current = await readClusterTransport();
+      if (JSON.stringify(current) === before) return;
+      log('how the cluster is served', { ...current });
+      present();
+    },
+    ofNewMembers: async () => newMemberTransport(await readClusterTransport()),
+    ofClients: () => cluster?.settled ?? own() ?? 'plain',
+    noteStart: () => void atStart.set(own() === 'plain' ? null : certificates.onDisk()),
+    startedWith,
+    onDisk: certificates.onDisk,
+    read,
+    isStale() {
+      const spec = disk.member();
+      if (spec?.tls === undefined) return false;
+      const { started, onDisk } = read(spec.version);
+      return started !== null && onDisk !== null && started !== onDisk;
+    },
+    isShown: async () => (await handshake())?.serial === certificates.serverSerial(),
+    refusesTls: async () => own() === 'both' && (await handshake()) === null,
+  };
+}

@@ -1,0 +1,56 @@
+/**
+ * Runs a duty of table.ts in a loop. The runner does not check the operation lock, which can be taken during a round:
+ * a duty reads it right before its change (model/rules/lockRules.ts).
+ */
+import { VolumeFault } from '../../host/dataVolume.ts';
+import type { AgentContext } from './context.ts';
+import type { Observation } from './view/observe.ts';
+import type { WakeUp } from './wakeUp.ts';
+
+export interface Duty {
+  /** Its name in the log. */
+  readonly name: string;
+  readonly everyMs: number;
+  /** Whether it still runs after the termination of the instance has begun. */
+  readonly whileLeaving: boolean;
+  /** The duty pauses while the data volume has a fault: a read from a volume that hangs would block the agent. */
+  readonly readsVolume?: true;
+  /** Begins a round before its time. */
+  readonly wakeUp?: WakeUp;
+  /** Runs if this member leads. Otherwise `onFollower` runs, also if etcd does not answer. */
+  readonly onLeader?: (own: Observation) => unknown;
+  readonly onFollower?: (own: Observation) => unknown;
+  /** Runs on every member, after `onLeader` or `onFollower`. */
+  readonly run?: () => unknown;
+}
+
+/**
+ * Runs a round at each multiple of the interval, until the process ends. Duties with the same interval therefore share
+ * one observation of etcd, each of which costs a TLS handshake. Failures are logged, and the loop continues.
+ */
+export async function keepRunning(duty: Duty, context: AgentContext, isLeaving: () => boolean): Promise<never> {
+  const { clock, log, volume, observe } = context;
+  const { name, everyMs } = duty;
+
+  async function round(): Promise<void> {
+    if ((!duty.whileLeaving && isLeaving()) || (duty.readsVolume && volume.fault() !== null)) return;
+    if (duty.onLeader) {
+      const own = await observe();
+      await (own.member?.isLeader ? duty.onLeader(own) : duty.onFollower?.(own));
+    }
+    await duty.run?.();
+  }
+
+  for (;;) {
+    const nowMs = clock.monotonicMs();
+    // The next multiple of the interval that is at least half an interval away. A timer can fire a little early, and the
+    // nearest multiple would then be the one whose round has just run.
+    const nextRoundAtMs = Math.ceil(nowMs / everyMs + 0.5) * everyMs;
+    const pause = clock.sleep(nextRoundAtMs - nowMs);
+    await (duty.wakeUp?.during(pause) ?? pause);
+    await round().catch((error: Error) => {
+      // The duty `volumes` reports a fault of the data volume. The others would log it several times a second.
+      if (!(error instanceof VolumeFault)) log('duty failed', { duty: name, error: error.message }, 'warn');
+    });
+  }
+}

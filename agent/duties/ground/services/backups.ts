@@ -1,0 +1,35 @@
+/** The part of `AgentContext` that the folder archive provides to all duties. */
+
+export interface Backups {
+  /**
+   * Makes a backup if one is due and this member is responsible.
+   * @param foreign ids of the members that this cluster did not start, if this member leads
+   */
+  round(foreign?: readonly string[]): Promise<void>;
+  /**
+   * Makes the last backup before the cluster's members leave, or waits for the member that makes it. Reports a failure.
+   */
+  makeLastBackup(): Promise<void>;
+  /** Whether this member is making one. */
+  readonly isRunning: boolean;
+  /** Time of the last backup in the record, ISO 8601; null if there is none, or it is unknown. */
+  readonly lastAt: string | null;
+  /**
+   * Time of the newest state that a restore test has restored, ISO 8601; null if there is none, or this member does not
+   * lead.
+   */
+  readonly restoreTestedAt: string | null;
+}
+
+export interface Dormancy {
+  /** Whether the data is stored for a later start. etcd must not run again then. */
+  isStored(): boolean;
+  /**
+   * Stops etcd, stores its data, and writes the record. Resumes after a failure.
+   * @param isLast whether this is still the last member; called before the record is written
+   * @param hasQuorum whether this member has all writes that clients have seen
+   * @returns `wanted` if it is not, and `behind` if the archive has newer writes: etcd runs again
+   * @throws Error with the reason why the data is not stored; etcd runs again unless `isStored`
+   */
+  store(isLast: () => Promise<boolean>, hasQuorum: boolean): Promise<'stored' | 'wanted' | 'behind'>;
+}

@@ -1,0 +1,126 @@
+/**
+ * Moves the leadership to the preferred member. The leader's own agent decides, since only the leader can transfer it.
+ */
+
+import { isAt } from '#model/dns/addresses.ts';
+import { describeSlowDisk } from '#model/reports/latency.ts';
+import type { KnownMember } from '#model/rules/knownMembers.ts';
+import { decideLeadership, slowAllowedMs } from '#model/rules/leadership.ts';
+import { logChanges } from '../../host/log.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { ClusterState } from '../ground/view/clusterView.ts';
+import type { Observation } from '../ground/view/observe.ts';
+import type { DiskRound } from '../health/diskWatch.ts';
+import { handOver } from './handOver.ts';
+
+export interface LeadershipRound {
+  readonly observation: Observation;
+  readonly disk: DiskRound;
+  /** The state that another duty has just read; null: read it if necessary. */
+  readonly known: ClusterState | null;
+}
+
+export interface Leadership {
+  /** Runs in every agent, also while an operation holds the lock, since it changes no member. */
+  round(round: LeadershipRound): Promise<void>;
+}
+
+export function createLeadership(context: AgentContext): Leadership {
+  const { identity, record, readClusterView, log, reports, etcd, clock } = context;
+  let inRegions = 1;
+  let awaySinceMs: number | null = null;
+  let movedAtMs = Number.NEGATIVE_INFINITY;
+  const logChange = logChanges(log);
+  let refused = 0;
+  /** Set while the disk is slow. It keeps the first values, so that the reported text does not change. */
+  let slow: { readonly disk: DiskRound; movedTo: string | null } | null = null;
+
+  function report({ disk, observation }: LeadershipRound): void {
+    if (disk.slowForMs < slowAllowedMs) slow = null;
+    else slow ??= { disk, movedTo: null };
+    const leads = observation.member?.isLeader === true;
+    const { instanceId: name } = identity;
+    const problem = slow && describeSlowDisk({ name, ...pickLatencies(slow.disk), leads, movedTo: slow.movedTo });
+    reports.set('slow disk', problem === null ? [] : [problem]);
+  }
+
+  /**
+   * Returns the members. Through a slow leader the others may seem not to answer; then the leader's own list is used.
+   */
+  async function readMembers({ disk, known, observation }: LeadershipRound): Promise<Members | null> {
+    const mustKnow = disk.slowForMs >= slowAllowedMs;
+    const state = known ?? (mustKnow || inRegions > 1 ? (await readClusterView()).state : null);
+    inRegions = state?.regions.length ?? inRegions;
+    const version = observation.status.serverVersion;
+    if (version === null) return null;
+    if (state !== null) return { members: state.members, version };
+    const ownId = observation.member?.id ?? null;
+    return mustKnow && ownId !== null ? { members: listMembersWithFastDisks(ownId, disk), version } : null;
+  }
+
+  async function move(successors: readonly KnownMember[], reason: string, relieve: boolean, version: string) {
+    // Tries another member each time, since etcd may not reach the first one.
+    const successor = successors[refused % successors.length];
+    if (successor === undefined) return;
+    movedAtMs = clock.monotonicMs();
+    awaySinceMs = null;
+    // Recorded before the move: if this agent exits in between, the next one completes it.
+    if (relieve)
+      await record
+        .relieve(identity.instanceId)
+        .catch((error: Error) => log('relieved member not recorded', { error: error.message }, 'warn'));
+    const moved = await handOver(successor.id, {
+      address: identity.address,
+      version,
+      membership: etcd.membership,
+      log,
+    });
+    refused = moved ? 0 : refused + 1;
+    if (!moved) return;
+    if (slow !== null) slow.movedTo = successor.name;
+    await record.audit({ what: `leadership moved to ${successor.name}`, why: reason });
+  }
+
+  return {
+    async round(round) {
+      report(round);
+      const { observation, disk } = round;
+      const found = observation.member?.isLeader ? await readMembers(round) : null;
+      const own = found?.members.find(
+        ({ id, peerUrls }) => id === observation.member?.id || isAt(peerUrls, identity.address),
+      );
+      if (found === null || own === undefined) {
+        awaySinceMs = null;
+        return;
+      }
+      const nowMs = clock.monotonicMs();
+      const decision = decideLeadership({
+        ownId: own.id,
+        ...found,
+        slowForMs: disk.slowForMs,
+        fast: disk.fast.map(({ member }) => member.id),
+        awayForMs: awaySinceMs === null ? 0 : nowMs - awaySinceMs,
+        sinceMoveMs: nowMs - movedAtMs,
+      });
+      logChange(decision.reason, 'leadership', { action: decision.action, reason: decision.reason });
+      if (decision.action === 'stay') awaySinceMs = decision.away ? (awaySinceMs ?? nowMs) : null;
+      else await move(decision.to, decision.reason, decision.relieve, found.version);
+    },
+  };
+}
+
+interface Members {
+  readonly members: readonly KnownMember[];
+  readonly version: string;
+}
+
+function listMembersWithFastDisks(ownId: string, { fast }: DiskRound): readonly KnownMember[] {
+  const place = { instance: 'unknown', zone: null, region: null } as const;
+  const answering = fast.map(({ member: one }) => ({ ...one, ...place, healthy: true }));
+  const own = { id: ownId, name: '', peerUrls: [], isLearner: false, healthy: true };
+  return [{ ...own, ...place }, ...answering];
+}
+
+function pickLatencies({ fsyncMs, fast }: DiskRound) {
+  return { fsyncMs, othersMs: Math.max(...fast.map((one) => one.fsyncMs)) };
+}

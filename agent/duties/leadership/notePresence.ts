@@ -1,0 +1,68 @@
+/** Writes the note by which the other agents know that this one can run the leader's duties. */
+import type { Sample } from '#model/data/markBook.ts';
+import { type PresenceRecord, presenceEveryMs } from '#model/record/presence.ts';
+import { freeBytes } from '../../host/files.ts';
+import { logChanges } from '../../host/log.ts';
+import type { Archiving } from '../archive/archiving.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { AwsReach } from './awsReach.ts';
+
+export interface PresenceSources
+  extends Pick<AwsReach, 'unreachable'>,
+    Pick<Archiving, 'hasUnstoredPart' | 'coverage'> {
+  /** What this member has reported within the last seconds; null if it does not answer. */
+  readonly ownSample: () => Sample | null;
+  readonly isOnlyMember: () => boolean;
+}
+
+/** Rounds begin a little early or late, which must not delay a note by a whole round. */
+const toleranceMs = 500;
+
+/** Returns one round, to be called every second. A new role or a lost service is noted at once. */
+export function createPresenceNoting(context: AgentContext, sources: PresenceSources): () => Promise<void> {
+  const { record, supervisor, clock, log } = context;
+  const logChange = logChanges(log);
+  let noted: { readonly news: string; readonly atMs: number } | null = null;
+
+  function paceMs(leads: boolean): number {
+    if (!leads) return presenceEveryMs.follower;
+    return sources.isOnlyMember() ? presenceEveryMs.onlyMember : presenceEveryMs.leader;
+  }
+
+  return async () => {
+    // No agent looks for the note of an instance without a member.
+    if (supervisor.version === null) return;
+    const sample = sources.ownSample();
+    const leads = sample !== null && sample.leaderId === sample.memberId;
+    const unreachable = sources.unreachable();
+    const hasUnstoredPart = sources.hasUnstoredPart();
+    const news = `${leads} ${unreachable} ${hasUnstoredPart}`;
+    const atMs = clock.monotonicMs();
+    if (noted?.news === news && atMs - noted.atMs < paceMs(leads) - toleranceMs) return;
+    const progress = sample && { clusterId: sample.clusterId, term: sample.term, commit: sample.commit, leads };
+    const coverage = leads ? sources.coverage() : null;
+    try {
+      await record.writePresence({
+        ...(progress && { progress }),
+        unreachable,
+        hasUnstoredPart,
+        ...(coverage && { coverage }),
+        ...measureFreeSpace(context),
+      });
+      noted = { news, atMs };
+      logChange(null, 'presence noted');
+    } catch (error) {
+      logChange('failed', 'presence not noted', { error: (error as Error).message }, 'warn');
+    }
+  };
+}
+
+/** Returns nothing if the volume has a fault, which must not keep the agent from writing its note. */
+function measureFreeSpace({ volume, layout }: AgentContext): Pick<PresenceRecord, 'freeBytes'> {
+  try {
+    const free = volume.use(() => freeBytes(layout.dataVolume));
+    return free === null ? {} : { freeBytes: free };
+  } catch {
+    return {};
+  }
+}

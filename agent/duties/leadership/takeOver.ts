@@ -1,0 +1,49 @@
+/** Takes the leadership from a member whose agent does not run the leader's duties. Its etcd keeps running. */
+import type { LeadershipRecord } from '#model/record/record.ts';
+import type { KnownMember } from '#model/rules/knownMembers.ts';
+import { moveLeaderFrom } from '#model/rules/leadership.ts';
+import { rankForTakeover } from '#model/rules/takeover.ts';
+import { compareVersions } from '#model/versions/versions.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { ClusterState } from '../ground/view/clusterView.ts';
+import { findPeer, type Peer } from '../ground/view/peers.ts';
+import { handOver } from './handOver.ts';
+
+/** A move of the leadership to this member that etcd can make. */
+export interface PossibleTakeover {
+  readonly own: KnownMember;
+  readonly leader: KnownMember;
+  /** The leader's etcd, which gets the request. */
+  readonly peer: Peer;
+  readonly choice: 'first' | 'second';
+}
+
+/** Returns null if this member must not lead, is about to restart, or the leader cannot hand over. */
+export function findPossibleTakeover(state: ClusterState | null, instanceId: string): PossibleTakeover | null {
+  const leader = state?.members.find(({ id }) => id === state.leaderId);
+  const own = state?.members.find(({ name }) => name === instanceId);
+  if (state === null || leader === undefined || own === undefined || state.drained === instanceId) return null;
+  const choice = rankForTakeover(own.id, leader.id, state.members);
+  const peer = findPeer(state.peers, leader);
+  if (choice === null || peer === undefined || compareVersions(peer.version, moveLeaderFrom) < 0) return null;
+  return { own, leader, peer, choice };
+}
+
+/**
+ * Claims the takeover in the record, and moves the leadership.
+ * @param leadership the item as it was when this agent began to doubt. If another agent has claimed since, nothing moves
+ * @returns whether this member leads
+ */
+export async function takeOver(
+  { own, leader, peer }: PossibleTakeover,
+  { why, leadership }: { readonly why: string; readonly leadership: LeadershipRecord | null },
+  { record, etcd, log }: Pick<AgentContext, 'record' | 'etcd' | 'log'>,
+): Promise<boolean> {
+  if (!(await record.claimTakeover(leadership, leader.name))) return false;
+  log('taking over the leadership', { from: leader.name, why }, 'warn');
+  if (!(await handOver(own.id, { ...peer, membership: etcd.membership, log }))) return false;
+  await record
+    .audit({ what: `leadership moved to ${own.name}`, why })
+    .catch((error: Error) => log('takeover not in the audit trail', { reason: error.message }, 'error'));
+  return true;
+}

@@ -1,0 +1,220 @@
+/**
+ * Publishes metrics of this member once a minute to the log and to CloudWatch. The leader's agent also publishes those
+ * of the cluster.
+ */
+
+import { freemem, totalmem } from 'node:os';
+import { clientPort } from '#model/dns/addresses.ts';
+import {
+  archiveValues,
+  type ClusterMetric,
+  clientMetric,
+  clientRecords,
+  clusterValues,
+  type MemberMetric,
+  memberValues,
+  metricRecord,
+  untilNextRecordMs,
+  type Values,
+} from '#model/reports/metrics.ts';
+import { sumWantedOrCurrent } from '#model/rules/regions.ts';
+import type { CertifiedClient } from '#model/security/clientCertificates.ts';
+import { isAuthEnforced } from '#model/users/authEnforced.ts';
+import { putLogEvents } from '../../clients/aws/logEvents.ts';
+import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
+import { listConnectedAddresses } from '../../host/connections.ts';
+import { keptNote } from '../../host/keptNote.ts';
+import type { Log } from '../../host/log.ts';
+import { markersOnRoot } from '../../host/markers.ts';
+import type { Description } from '../../protocol.ts';
+import type { AgentContext } from '../ground/context.ts';
+import { readAuthState } from '../ground/view/authState.ts';
+import { createRequestRecords } from './requestRecords.ts';
+
+export interface Metrics {
+  /** Records the current leader and the connected hosts. Both are counted between two records. */
+  saw(leaderId: string | null): void;
+  /**
+   * Publishes the member's record and, on the leader, the cluster's.
+   * @throws Error if CloudWatch rejected it; the log contains it anyway
+   */
+  publish(): Promise<void>;
+}
+
+/** Short, so that a restart of the agent is visible soon. */
+const firstAfterMs = 5_000;
+const callTimeoutMs = 1_500;
+
+/** Publishes until the process ends. */
+export async function keepPublishing(metrics: Metrics, { clock, log }: AgentContext): Promise<never> {
+  for (let pauseMs = firstAfterMs; ; pauseMs = untilNextRecordMs(clock.epochMs())) {
+    await clock.sleep(pauseMs);
+    await metrics
+      .publish()
+      .catch((error: Error) => log('metrics not in CloudWatch', { reason: error.message }, 'warn'));
+  }
+}
+
+export function createMetrics(context: AgentContext): Metrics {
+  const { identity, layout, aws, record, readClusterView, log, describe, clock } = context;
+  const starts = countStart(layout.state, log);
+  const readRequestRecords = createRequestRecords(context);
+  let leader: string | null = null;
+  let leaderChanges = 0;
+  /** Hosts at the client port since the last record; null without the setting `legacyNames`. */
+  let connected: Set<string> | null = null;
+  const knownHosts = new Set<string>();
+  let clients: readonly CertifiedClient[] = [];
+
+  function saw(leaderId: string | null): void {
+    if (connected !== null)
+      for (const host of listConnectedAddresses({ address: identity.address, port: clientPort })) connected.add(host);
+    if (leaderId === null) return;
+    if (leader !== null && leaderId !== leader) leaderChanges++;
+    leader = leaderId;
+  }
+
+  /** Resets the counters, whether or not the record can be published. */
+  function ofMember(described: Description): Values<MemberMetric> {
+    const { phase, etcd, member, answersReads, database, tls, latency } = described;
+    saw(member?.leaderId ?? null);
+    const values = memberValues({
+      healthy: answersReads,
+      phase,
+      isLeader: member?.isLeader ?? false,
+      leaderId: member?.leaderId ?? null,
+      database,
+      leaderChanges,
+      agentRestarts: starts.restarts(),
+      etcdCrashes: starts.crashes(etcd.crashes),
+      certificateSecondsLeft: tls == null ? null : Math.round((Date.parse(tls.endsAt) - clock.awsMs()) / 1000),
+      latency,
+    });
+    leaderChanges = 0;
+    starts.markReported(etcd.crashes);
+    // `freemem` is MemAvailable of /proc/meminfo.
+    return { ...values, MemoryUsed: Math.round(100 * (1 - freemem() / totalmem())) };
+  }
+
+  /** While members serve both transports, DNS sends clients with TLS to another port (`securePort`). */
+  async function plainClients({ transport }: Description, isWanted: boolean): Promise<Values<MemberMetric>> {
+    const hosts = connected;
+    connected = isWanted ? new Set() : null;
+    if (hosts === null) return {};
+    if (transport === 'tls') return { PlainClients: 0 };
+    // On one machine, all agents connect from the loopback address.
+    hosts.delete('127.0.0.1');
+    // A host that is new may be a new instance.
+    const { state } = await readClusterView([...hosts].every((host) => knownHosts.has(host)) ? 'members' : 'fresh');
+    if (state === null) return {};
+    for (const host of hosts) knownHosts.add(host);
+    const clients = [...hosts].filter((host) => !state.instances.some(({ address }) => address === host));
+    if (clients.length > 0) log('clients without TLS', { clients });
+    return { PlainClients: clients.length };
+  }
+
+  async function ofCluster({
+    housekeeping,
+    dns,
+    data,
+    etcd,
+    member,
+    archiveBehindMs,
+    restoreTestedAt,
+  }: Description): Promise<Values<ClusterMetric>> {
+    const { state } = await readClusterView();
+    if (state === null || member === null) return archiveValues(archiveBehindMs);
+    const [alarms, bootstrap, testFailed, lock] = await Promise.all([
+      allAlarms(identity.address, etcd.version ?? state.version),
+      record.readBootstrap().catch(() => null),
+      record.readRestoreTest().then(
+        (test) => test?.failure !== undefined,
+        () => undefined,
+      ),
+      record.readLock().then(
+        (item) => item ?? ('never taken' as const),
+        () => null,
+      ),
+    ]);
+    return clusterValues({
+      members: state.members,
+      wanted: sumWantedOrCurrent(state.regions, state.members),
+      versions: state.peers.map(({ version }) => version),
+      findings: housekeeping?.paused === null ? housekeeping.findings : null,
+      alarms,
+      dns: dns?.verdict ?? null,
+      differing: data == null ? null : data.odd.length + data.split.length,
+      archiveBehindMs,
+      testedAt: restoreTestedAt ?? bootstrap?.createdAt ?? null,
+      testFailed,
+      lock,
+      nowMs: clock.awsMs(),
+    });
+  }
+
+  async function ofAuth(described: Description): Promise<Values<ClusterMetric> | null> {
+    const isEnforced = isAuthEnforced(described, (await readAuthState(context))?.enabled ?? null);
+    return isEnforced === null ? null : { AuthNotEnforced: Number(!isEnforced) };
+  }
+
+  /** After a failed read, it returns the previous result: without their metrics, the alarm would end. */
+  async function readClients(): Promise<readonly CertifiedClient[]> {
+    try {
+      clients = await record.readCertifiedClients();
+    } catch (error) {
+      log('client certificates not read', { reason: (error as Error).message }, 'warn');
+    }
+    return clients;
+  }
+
+  return {
+    saw,
+    async publish() {
+      const described = await describe();
+      if (described.phase === 'left') return;
+      const atMs = clock.awsMs();
+      const { cluster, instanceId } = identity;
+      const own = ofMember(described);
+      const settings = await record.readSettings().catch((error: Error) => error);
+      const known = settings instanceof Error ? null : settings;
+      const plain = settings instanceof Error ? {} : await plainClients(described, settings?.legacyNames !== undefined);
+      const only = known?.onlyMetrics;
+      const records = [metricRecord({ ...own, ...plain }, { cluster, member: instanceId, atMs }, only)];
+      const values = {
+        ...(described.member?.isLeader && (await ofCluster(described))),
+        ...(known?.auth === true && (await ofAuth(described))),
+      };
+      if (Object.keys(values).length > 0) records.push(metricRecord(values, { cluster, member: null, atMs }, only));
+      if (described.member?.isLeader && only?.includes(clientMetric) !== false)
+        records.push(...clientRecords(await readClients(), { cluster, atMs }));
+      records.push(...(await readRequestRecords(known, atMs)));
+      for (const one of records) log('metrics', one);
+      if (settings instanceof Error) throw settings;
+      const logGroup = settings?.logGroupName;
+      if (logGroup === undefined) return;
+      const events = records.map((one) => ({ atMs, message: JSON.stringify(one) }));
+      await putLogEvents(aws, logGroup, instanceId, events);
+    },
+  };
+}
+
+async function allAlarms(address: string, version: string): Promise<readonly string[] | null> {
+  try {
+    const alarms = await createEtcdClient({ address, version, timeoutMs: callTimeoutMs }).alarms();
+    return alarms.map(({ alarm }) => alarm);
+  } catch {
+    return null;
+  }
+}
+
+/** Persisted, so that the next agent can report it if this one exits first. */
+function countStart(state: string, log: Log) {
+  const kept = keptNote(markersOnRoot(state).starts, { starts: 0, startsReported: 1, crashesReported: 0 }, log);
+  const starts = kept.value.starts + 1;
+  kept.set({ ...kept.value, starts });
+  return {
+    restarts: () => starts - kept.value.startsReported,
+    crashes: (all: number) => Math.max(0, all - kept.value.crashesReported),
+    markReported: (crashes: number) => kept.set({ starts, startsReported: starts, crashesReported: crashes }),
+  };
+}

@@ -1,0 +1,57 @@
+/** Passes what an agent sees of its member to the release that follows it, whose trial needs as much. */
+import { statSync } from 'node:fs';
+import { type Sight, seesAsMuch } from '#model/rules/agentTrial.ts';
+import { logChanges } from '../../host/log.ts';
+import { markersOnRoot } from '../../host/markers.ts';
+import type { AgentBasics } from '../ground/basics.ts';
+
+export interface MemberSight {
+  /** @param sha256 of the next release */
+  handOver(sha256: string): Promise<void>;
+  /** Returns whether this release has once seen as much as the previous one. A later fault of etcd is not its own. */
+  isProven(): Promise<boolean>;
+}
+
+/** An agent notes the progress of a member that answers, and its health checks cause some every few seconds. */
+const progressWithinMs = 60_000;
+
+/**
+ * @param running SHA-256 of this release
+ * @param bundle its file while it is on trial
+ */
+export function createMemberSight(
+  { identity, layout, etcd, log }: AgentBasics,
+  running: string,
+  bundle: string,
+): MemberSight {
+  const { handOver, progress } = markersOnRoot(layout.state);
+  const logChange = logChanges(log);
+  let isProven = false;
+
+  async function readSight(): Promise<Sight> {
+    const [own] = await etcd.peers([identity.address]).catch(() => []);
+    if (own === undefined) return 'none';
+    return own.healthy ? 'healthy' : 'answers';
+  }
+
+  /** Earlier releases hand nothing over, but they have noted the progress until they downloaded this one. */
+  function readPreviousSight(): Sight {
+    const note = handOver.read();
+    if (note?.sha256 === running) return note.sight;
+    const [noted, downloaded] = [progress.path, bundle].map((path) => statSync(path, { throwIfNoEntry: false }));
+    return noted && downloaded && downloaded.mtimeMs - noted.mtimeMs < progressWithinMs ? 'answers' : 'none';
+  }
+
+  return {
+    handOver: async (sha256) => handOver.write({ sha256, sight: await readSight() }),
+    async isProven() {
+      if (isProven) return true;
+      const previous = readPreviousSight();
+      const sight = await readSight();
+      isProven = seesAsMuch(sight, previous);
+      if (!isProven)
+        logChange(sight, 'this agent release sees less of etcd than the previous one', { sight, previous }, 'error');
+      return isProven;
+    },
+  };
+}

@@ -1,0 +1,194 @@
+/**
+ * Installs the agent release of the last deployment without touching etcd: downloads the bundle and exits. The launcher
+ * (infra/cdk/members/launcher.ts) starts the new release, and returns to the previous one if it is not accepted.
+ */
+import { hash } from 'node:crypto';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { type AgentReleaseRecord, decideReleaseStep, provesItselfWithinMs } from '#model/record/agentRelease.ts';
+import { listBlockingSettings, listLackedFlags, type NeededFlag } from '#model/rules/agentTrial.ts';
+import { saveVerified } from '../../host/checksums.ts';
+import { makeFolder, removeDurably, renameDurably, sync } from '../../host/files.ts';
+import type { Log } from '../../host/log.ts';
+import { markersOnRoot } from '../../host/markers.ts';
+import { bucketKeys } from '../../protocol.ts';
+import type { AgentBasics } from '../ground/basics.ts';
+import { readPauseReason } from '../ground/view/operationLock.ts';
+import { createMemberSight } from './memberSight.ts';
+
+/**
+ * The trial of a new release: unless it is accepted in time, it exits, and the launcher returns to the previous
+ * release.
+ */
+export interface Trial {
+  /** Whether this release is still on trial. */
+  isOn(): boolean;
+  /** Accepts this release: the launcher starts it first from now on. */
+  prove(): void;
+  /** Starts the trial again, and does not count the attempts so far. */
+  excuse(): void;
+}
+
+/**
+ * Must be called before anything that can hang.
+ * @param folder where the launcher looks for downloaded bundles
+ */
+export function startTrial(folder: string, log: Log): Trial {
+  const next = join(folder, 'next.cjs');
+  if (process.argv[1] !== next) return { isOn: () => false, prove: () => undefined, excuse: () => undefined };
+  const expire = () => {
+    log('this agent release was not accepted in time', { provesItselfWithinMs }, 'error');
+    process.exit(1);
+  };
+  let timer: NodeJS.Timeout | null = setTimeout(expire, provesItselfWithinMs);
+  return {
+    isOn: () => timer !== null,
+    excuse() {
+      if (timer === null) return;
+      clearTimeout(timer);
+      timer = setTimeout(expire, provesItselfWithinMs);
+      rmSync(join(folder, 'tries'), { force: true });
+    },
+    prove() {
+      const current = join(folder, 'current.cjs');
+      rmSync(join(folder, 'tries'), { force: true });
+      renameDurably(next, current);
+      // Child processes of this program use this path (installProcess.ts).
+      process.argv[1] = current;
+      if (timer !== null) clearTimeout(timer);
+      timer = null;
+      log('this agent release is accepted', { program: current });
+    },
+  };
+}
+
+/** This process of the agent. */
+export interface AgentProcess {
+  readonly trial: Trial;
+  /** SHA-256 of the running bundle, hex. */
+  readonly running: string;
+  /** How long a release on trial must work before it is accepted. */
+  readonly acceptedAfterMs: number;
+  /** Whether this agent is ready: it knows the cluster, and supervises etcd if that runs. */
+  readonly works: () => boolean;
+  /** Ends this process, which is started again. */
+  readonly end: (exitCode: number) => void;
+}
+
+const downloadTimeoutMs = 60_000;
+
+const nameRelease = (sha256: string) => `the agent release ${sha256.slice(0, 12)} of the last deployment`;
+
+/** Returns one round. An instance that leaves installs no new release. */
+export function createReleaseTaking(
+  basics: AgentBasics,
+  { trial, running, works, end, acceptedAfterMs }: AgentProcess,
+): (isLeaving: boolean) => Promise<void> {
+  const { identity, layout, volume, record, download, reports, log, clock } = basics;
+  const folder = layout.agentReleases;
+  const sight = createMemberSight(basics, running, join(folder, 'next.cjs'));
+  const { instanceId } = identity;
+  const failed = join(folder, 'failed.cjs');
+  // The launcher gives up a release before it starts this process.
+  let givenUp = existsSync(failed) ? hash('sha256', readFileSync(failed)) : null;
+  let isFinished = false;
+  let worksSinceMs: number | null = null;
+  /** Of the last download, so that a release that has to wait is not downloaded in each round. */
+  let fetched: { readonly sha256: string; readonly lacks: readonly NeededFlag[] } | null = null;
+
+  async function fetchRelease(sha256: string): Promise<string> {
+    const bundle = await download(bucketKeys.agent(sha256), downloadTimeoutMs);
+    if (bundle === null) throw new Error(`${bucketKeys.agent(sha256)} is not in the cluster's bucket: deploy again`);
+    makeFolder(folder);
+    const part = join(folder, 'next.cjs.part');
+    await saveVerified(bundle, part, sha256);
+    sync(part);
+    fetched = { sha256, lacks: listLackedFlags(readFileSync(part)) };
+    return part;
+  }
+
+  /** Returns whether a downloaded release could not see etcd as it runs now, and reports that. */
+  function reportsLackedSetting(sha256: string): boolean {
+    if (fetched?.sha256 !== sha256) return false;
+    const settings = listBlockingSettings(
+      fetched.lacks,
+      markersOnRoot(layout.state).startedWith.read()?.arguments ?? [],
+    );
+    if (settings.length > 0)
+      report(
+        `${nameRelease(sha256)} lacks the setting ${settings.join(', ')}, with which etcd runs on ${instanceId}, so this agent stays. If that lasts, deploy the running release without the setting first`,
+      );
+    return settings.length > 0;
+  }
+
+  function start(part: string, sha256: string): void {
+    rmSync(join(folder, 'tries'), { force: true });
+    renameDurably(part, join(folder, 'next.cjs'));
+    log('new agent release downloaded; this agent exits, and the launcher starts the new one', { sha256 });
+    end(0);
+  }
+
+  function report(text: string | null): void {
+    reports.set('agentRelease', text === null ? [] : [{ text, heading: 'agent-release-failed' }]);
+  }
+
+  /** Accepts a release on trial once it has worked for long enough. Returns whether this release is accepted. */
+  async function endTrial(): Promise<boolean> {
+    if (!trial.isOn()) return true;
+    worksSinceMs = works() && (await sight.isProven()) ? (worksSinceMs ?? clock.monotonicMs()) : null;
+    if (worksSinceMs === null || clock.monotonicMs() - worksSinceMs < acceptedAfterMs) return false;
+    trial.prove();
+    return true;
+  }
+
+  /** Takes the next step towards the release with this SHA-256. */
+  async function moveTo(wanted: string): Promise<void> {
+    if (isFinished && running === wanted) return report(null);
+    const before = await record.readAgentRelease();
+    const step = decideReleaseStep({ instanceId, running, wanted, record: before, givenUp, nowMs: clock.awsMs() });
+    const release = nameRelease(wanted);
+    if (step.action === 'report')
+      return report(
+        `${release} did not start on ${step.failedOn}, or did not see etcd there. All agents keep the previous release. They try it again after a day: deploy a repaired release`,
+      );
+    const releases = { sha256: wanted, working: running };
+    if (step.action === 'finish') await record.replaceAgentRelease(before, releases);
+    if (step.action === 'giveUp') {
+      if (!(await record.replaceAgentRelease(before, { ...releases, failedOn: instanceId, takenAtMs: clock.awsMs() })))
+        return;
+      // Reported once: another agent may succeed with this release later.
+      removeDurably(failed);
+      givenUp = null;
+    }
+    isFinished = running === wanted && step.action !== 'wait';
+    if (step.action !== 'take') return report(null);
+    if ((await readPauseReason('takeAgentRelease', record, clock.awsMs())) !== null) return report(null);
+    await take(wanted, before);
+  }
+
+  async function take(wanted: string, before: AgentReleaseRecord | null): Promise<void> {
+    if (reportsLackedSetting(wanted)) return;
+    // Before its turn begins: an expired turn means that the release failed.
+    const part = await fetchRelease(wanted).catch((error: Error) => {
+      report(
+        `${nameRelease(wanted)} cannot be fetched by ${instanceId}, which keeps the previous release: ${error.message}`,
+      );
+      throw error;
+    });
+    if (reportsLackedSetting(wanted)) return;
+    await sight.handOver(wanted);
+    const taken = { sha256: wanted, working: running, taker: instanceId, takenAtMs: clock.awsMs() };
+    if (await record.replaceAgentRelease(before, taken)) start(part, wanted);
+  }
+
+  return async (isLeaving) => {
+    // No release can work without the data volume.
+    if (volume.fault() !== null) {
+      worksSinceMs = null;
+      return trial.excuse();
+    }
+    if (!(await endTrial())) return;
+    const settings = await record.readSettings();
+    if (settings !== null && !isLeaving) await moveTo(settings.agentSha256);
+  };
+}

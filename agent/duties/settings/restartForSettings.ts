@@ -1,0 +1,95 @@
+/** Restarts this member to apply settings or certificates that etcd reads only when it starts. */
+import { type MemberSpec, toStart, withStart } from '#model/process/arguments.ts';
+import { hasReached } from '#model/record/adoption.ts';
+import { answersReads } from '#model/rules/health.ts';
+import { etcdUptimeSeconds } from '../../clients/etcd/etcdMetrics.ts';
+import { buildEtcdCommand } from '../../host/etcdProcess.ts';
+import type { Draining } from '../dns/drain.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { ClusterView } from '../ground/view/clusterView.ts';
+import type { Observation } from '../ground/view/observe.ts';
+import { readPauseReason } from '../ground/view/operationLock.ts';
+import { decideRestartStep, restartAndUndrain, waitBecause } from '../stopping/restartForDuty.ts';
+import type { RestartStep } from '../stopping/restartMember.ts';
+
+/** Returns why a necessary restart was not done; null if it was done, or none is necessary. */
+export async function restartForSettings(
+  context: AgentContext,
+  draining: Draining,
+  uptimeSeconds = etcdUptimeSeconds,
+): Promise<string | null> {
+  const { record, readClusterView, observe, supervisor, identity, tuning, transport, clock, disk } = context;
+  /** Observes this member, and takes the next step with new flags. */
+  async function review(): Promise<Observation> {
+    const observation = await observe();
+    await tuning
+      .review(observation, () => supervisor.restart())
+      .catch((error: Error) => context.log('flags not reviewed', { error: error.message }, 'warn'));
+    return observation;
+  }
+
+  await tuning.refresh();
+  await review();
+  // A restart for certificates is possible under the lock of a halted upgrade, which still needs its snapshot count.
+  const isAdopted = disk.member()?.admitsOldPeers && hasReached(await record.readAdoption(), 'adopted');
+  const findUsualSpec = () =>
+    (isAdopted ? withoutOldPeers : withUsualSnapshots)(transport.isStale() ? null : disk.member());
+  function readWhy(): string | null {
+    if (tuning.isPending()) return 'a deployment changed its settings';
+    if (transport.isStale()) return 'its certificates were renewed, and it reads the change only when it starts';
+    if (findUsualSpec() === null) return null;
+    return isAdopted
+      ? 'it still accepts the certificates of the old members'
+      : 'an abandoned upgrade left it with a small --snapshot-count';
+  }
+  const why = readWhy();
+  if (why === null) return null;
+  const readPaused = () => readPauseReason(transport.isStale() ? 'serveRenewed' : 'restart', record, clock.awsMs());
+  const paused = await readPaused();
+  if (paused !== null) return paused;
+  const progress = { handedOver: false, drained: false };
+  let wasHealthy = false;
+  /**
+   * Whether the members may be unable to elect a leader because of what this restart changes: their election timeouts
+   * differ (`canShorten`), or their certificates have expired.
+   */
+  const mayElect = () => supervisor.pid !== null && (tuning.changesElections() || transport.isStale());
+
+  /** Checks the lock again: an operation may have started while the member was drained. */
+  async function next(): Promise<{ view: ClusterView; step: RestartStep }> {
+    wasHealthy = false;
+    const view = await readClusterView();
+    const pausedBy = await readPaused();
+    if (pausedBy !== null) return { view, step: waitBecause(pausedBy) };
+    if (view.state === null && view.leaderless && mayElect()) return { view, step: { action: 'restart' } };
+    const { status } = await observe();
+    wasHealthy = answersReads(status);
+    return { view, step: decideRestartStep(view, identity.instanceId, progress.handedOver, status.alarms) };
+  }
+
+  const restart = async () => {
+    const spec = findUsualSpec();
+    // Written first: if the disk is full, etcd keeps running.
+    if (spec !== null) disk.keepMember(spec);
+    const again = () =>
+      supervisor.restart((command) => (spec === null ? command : buildEtcdCommand(command.binary, spec)));
+    // A member that is not healthy before can neither prove nor disprove flags.
+    await (wasHealthy ? tuning.whileTrying(again) : again());
+    await record.audit({ what: `etcd on ${identity.instanceId} restarted`, why });
+  };
+
+  const plan = { purpose: 'restart', next, restart, observe: review };
+  return restartAndUndrain(plan, progress, { ...context, ...draining, uptimeSeconds });
+}
+
+/** Returns the member with etcd's default number of entries between two raft snapshots; null if it has that already. */
+function withUsualSnapshots(spec: MemberSpec | null): MemberSpec | null {
+  if (spec?.tuning?.snapshotCount === undefined) return null;
+  return withStart(spec, { ...toStart(spec), snapshotCount: 0 });
+}
+
+function withoutOldPeers(spec: MemberSpec | null): MemberSpec | null {
+  if (spec === null) return null;
+  const { admitsOldPeers: _, ...rest } = spec;
+  return rest;
+}

@@ -1,0 +1,196 @@
+/** Applies etcd's settings from the record to its command line. */
+
+import { totalmem } from 'node:os';
+import { isDeepStrictEqual } from 'node:util';
+import { hasSpace } from '#model/data/fragmentation.ts';
+import { mebibyte } from '#model/data/volumeSpace.ts';
+import { findAdvertisedName } from '#model/dns/advertisedName.ts';
+import { allowsCheckpoints } from '#model/process/flags.ts';
+import { memoryVariables, type Variables } from '#model/process/memory.ts';
+import { canShorten } from '#model/process/timing.ts';
+import { type EtcdTuning, isTunedAs, pickFlagSettings, withTuning } from '#model/process/tuning.ts';
+import { type ClusterSettings, resolveLaterSettings } from '#model/record/clusterSettings.ts';
+import { compareVersions } from '#model/versions/versions.ts';
+import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
+import { dataSize } from '../../host/etcdFiles.ts';
+import type { EtcdCommand } from '../../host/etcdProcess.ts';
+import { keptNote } from '../../host/keptNote.ts';
+import { type KnownTuning, markersOnRoot } from '../../host/markers.ts';
+import type { AgentBasics } from '../ground/basics.ts';
+import type { Transport } from '../ground/services/transport.ts';
+import type { Tuning } from '../ground/services/tuning.ts';
+import type { ReadClusterView } from '../ground/view/clusterView.ts';
+import type { Peer } from '../ground/view/peers.ts';
+import { createFlagTrial } from './flagTrial.ts';
+import { createOwnedNames } from './ownedNames.ts';
+
+/** Timeout of each call to etcd. */
+const timeoutMs = 1_500;
+
+/** @param versionOf returns the version X.Y.Z of a command */
+export function createTuning(
+  parts: AgentBasics & { readonly readClusterView: ReadClusterView; readonly transport: Transport },
+  versionOf: (command: EtcdCommand) => string,
+): Tuning {
+  const { layout, record, readClusterView, transport, reports, log } = parts;
+  const markers = markersOnRoot(layout.state);
+  const known = keptNote(markers.tuning, null, log);
+  const started = keptNote(markers.startedWith, null, log);
+  const clusterVersion = keptNote(markers.clusterVersion, null, log);
+  const trial = createFlagTrial(parts);
+  const readOwnedNames = createOwnedNames(parts);
+  let lastSettings: ClusterSettings | null = null;
+  let once: string[] = [];
+
+  function noteClusterVersion(reported: readonly (string | null)[]): void {
+    const [lowest] = reported.flatMap((one) => one ?? []).sort(compareVersions);
+    if (lowest !== undefined) clusterVersion.set(lowest);
+  }
+
+  async function read(): Promise<KnownTuning | null> {
+    const [settings, timing, flags] = await Promise.all([
+      record.readSettings(),
+      record.readTiming(),
+      record.readFlags(),
+    ]);
+    lastSettings = settings;
+    if (settings === null) return null;
+    trial.know(settings.flags ?? [], flags);
+    const twoRegions = settings.regions.length > 1;
+    const { cluster, instanceId, address } = parts.identity;
+    const { metrics, tracing } = settings.monitoring ?? {};
+    const ownedNames = (await readOwnedNames(settings)) ?? known.value?.ownedNames ?? [];
+    const fresh = {
+      ...pickFlagSettings(settings),
+      ...((metrics || tracing) && { monitoring: { ...settings.monitoring, cluster, instanceId, address } }),
+      quotaMiB: await chooseQuota(settings.quotaMiB),
+      twoRegions,
+      ...(resolveLaterSettings(settings).tuneMemory && { tuneMemory: true as const }),
+      ...(ownedNames.length > 0 && { ownedNames }),
+    };
+    if (timing === null) return fresh;
+    const { heartbeatIntervalMs, electionTimeoutMs } = timing;
+    return { ...fresh, timing: { heartbeatIntervalMs, electionTimeoutMs } };
+  }
+
+  /**
+   * Returns the configured quota, or a higher one until every database has space in the configured one: a single member
+   * with a full database stops all writes.
+   */
+  async function chooseQuota(wantedMiB: number): Promise<number> {
+    const running = started.value === null ? null : parseQuotaMiB(started.value.arguments);
+    const usable = running !== null && running <= wantedMiB ? wantedMiB : await chooseLowerQuota(wantedMiB, running);
+    const text = `the quota of the database stays at ${usable} MiB until every database has room in ${wantedMiB} MiB: delete keys and compact, or raise quotaMiB`;
+    reports.set('quota', usable === wantedMiB ? [] : [{ text, heading: 'database-near-quota' }]);
+    return usable;
+  }
+
+  /** @param running null: this instance has not started etcd yet. It can have the data of an earlier cluster */
+  async function chooseLowerQuota(wantedMiB: number, running: number | null): Promise<number> {
+    const { state } = await readClusterView('members');
+    const peers = state?.peers.filter(({ healthy }) => healthy) ?? [];
+    // A member that joins has no etcd of its own to report it.
+    if (running === null) noteClusterVersion(peers.map((peer) => peer.clusterVersion));
+    const sizes = await Promise.all(peers.map((peer) => readDatabaseBytes(peer).catch(() => null)));
+    // A running etcd reports its own size. Its file is up to 16 MiB larger (bbolt: DefaultOptions, AllocSize).
+    const stored = running === null ? dataSize(layout.dataDir) : 0;
+    const bytes = Math.max(stored, ...sizes.map((size) => size ?? 0));
+    const isComplete = state?.members.every(({ healthy }) => healthy) === true && !sizes.includes(null);
+    if (hasSpace({ bytes, quotaBytes: wantedMiB * mebibyte }) && (running === null || isComplete)) return wantedMiB;
+    return running ?? Math.ceil((2 * bytes) / mebibyte);
+  }
+
+  async function readDatabaseBytes(peer: Peer): Promise<number> {
+    return (await createEtcdClient({ ...peer, timeoutMs }).database())?.bytes ?? 0;
+  }
+
+  /** Without a second region, a release only needs the recorded timing if it cannot be shortened. */
+  function buildTuning(version: string, { twoRegions, timing, ownedNames, ...given }: KnownTuning): EtcdTuning {
+    const backend = { ...given, advertisedName: ownedNames?.find(isCertified) };
+    return timing === undefined || (!twoRegions && canShorten(version)) ? backend : { ...backend, timing };
+  }
+
+  const advertisedName = () => findAdvertisedName(started.value?.arguments ?? []);
+
+  /** A certificate that cannot be read changes nothing: etcd could not restart with it. */
+  function isCertified(name: string): boolean {
+    if (transport.own() === 'plain') return true;
+    return transport.state()?.names?.includes(name) ?? name === advertisedName();
+  }
+
+  /** Returns the arguments of the running etcd, and the settings that it should have; null: unknown. */
+  function getRunningAndWanted(): Parameters<typeof isTunedAs> | null {
+    if (started.value === null || known.value === null) return null;
+    const version = versionOf(started.value);
+    return [started.value.arguments, version, { ...buildTuning(version, known.value), flags: trial.due(version) }];
+  }
+
+  function buildVariables(command: EtcdCommand): Variables {
+    if (!known.value?.tuneMemory) return {};
+    return memoryVariables(versionOf(command), command.arguments, known.value.quotaMiB, totalmem());
+  }
+
+  return {
+    async refresh() {
+      const fresh = await read().catch(() => null);
+      if (fresh !== null && known.set(fresh)) log('settings of etcd', { ...fresh });
+    },
+    applied(command) {
+      const version = versionOf(command);
+      const bootstraps = command.arguments.includes('--initial-cluster-state=new');
+      // The first members of a cluster decide its version. A recovery can also return to an older release.
+      const founds = bootstraps || (started.value === null && hasNoPeers(command.arguments));
+      if (founds || !allowsCheckpoints(version)) clusterVersion.set(version);
+      // The clients of an old cluster reach this member at once, and may depend on a flag such as --max-request-bytes.
+      const joinsOldCluster = started.value === null && lastSettings?.adopt !== undefined;
+      const own = {
+        flags: trial.start(version, bootstraps || joinsOldCluster),
+        leaseCheckpoints: allowsCheckpoints(clusterVersion.value),
+      };
+      const tuning = known.value && { ...buildTuning(version, known.value), ...own };
+      const next =
+        tuning === null
+          ? command
+          : {
+              ...command,
+              arguments: withTuning(command.arguments, version, tuning),
+              variables: buildVariables(command),
+            };
+      started.set(next);
+      return { ...next, arguments: [...next.arguments, ...once.splice(0)] };
+    },
+    async onceWith(args, restart) {
+      once = [...args];
+      await restart().finally(() => once.splice(0));
+    },
+    advertisedName,
+    settings: () => lastSettings,
+    current: () => known.value,
+    isPending() {
+      const running = getRunningAndWanted();
+      if (running === null || started.value === null) return false;
+      return !isTunedAs(...running) || !isDeepStrictEqual(started.value.variables ?? {}, buildVariables(started.value));
+    },
+    changesElections() {
+      const running = getRunningAndWanted();
+      return running !== null && findElectionTimeout(running[0]) !== findElectionTimeout(withTuning(...running));
+    },
+    isTrying: trial.isTrying,
+    whileTrying: trial.whileTrying,
+    explainsExit: trial.explainsExit,
+    review(observation, restart) {
+      noteClusterVersion([observation.status.clusterVersion]);
+      return trial.review(observation, restart);
+    },
+  };
+}
+
+const hasNoPeers = (args: readonly string[]) => args.some((one) => /^--initial-cluster=[^,]+$/.test(one));
+
+const findElectionTimeout = (args: readonly string[]) => args.find((one) => one.startsWith('--election-timeout='));
+
+/** Returns the quota in MiB; 0 before 3.0. */
+function parseQuotaMiB(args: readonly string[]): number {
+  const flag = '--quota-backend-bytes=';
+  return Number(args.find((one) => one.startsWith(flag))?.slice(flag.length) ?? 0) / mebibyte;
+}

@@ -1,0 +1,91 @@
+/**
+ * Defragments running members, one at a time, while the alarm NOSPACE stops the writes. Runs in the leader's agent.
+ * Without the alarm, each agent does it without clients (defragmentOwn.ts).
+ */
+
+import { getDefragmentationTimeoutMs, type MemberDatabase } from '#model/data/fragmentation.ts';
+import { mebibyte } from '#model/data/volumeSpace.ts';
+import { canPause, type KnownMember } from '#model/rules/knownMembers.ts';
+import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
+import { etcdQuotaBytes } from '../../clients/etcd/etcdMetrics.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { ClusterState } from '../ground/view/clusterView.ts';
+import { readFreeSpace } from '../ground/view/freeSpace.ts';
+import { findPeer, type Peer } from '../ground/view/peers.ts';
+
+export interface Defragmentation {
+  /**
+   * Returns the databases of all members. Queries those before 3.6 for their quota, since a restart for changed settings
+   * may be pending.
+   */
+  stored(state: ClusterState): Promise<readonly MemberDatabase[]>;
+  /** Defragments one member, unless another one is being changed, or the quorum needs this one. */
+  run(member: MemberDatabase, reason: string): Promise<void>;
+}
+
+const callTimeoutMs = 1_500;
+/** How long the turn is held. The member then does not answer, which prevents all other changes. */
+const keepTurnMs = 10_000;
+
+export function createDefragmentation(context: AgentContext): Defragmentation {
+  const { record, turns, readClusterView, log, tuning, clock } = context;
+  const defragmentedAtMs = new Map<string, number>();
+
+  async function readDatabase(state: ClusterState, member: KnownMember) {
+    const { id: memberId, name, foreign } = member;
+    const peer = findPeer(state.peers, member);
+    const configured = (tuning.current() ?? state.settings).quotaMiB * mebibyte;
+    const quota = (peer && (await etcdQuotaBytes(peer.address, callTimeoutMs))) || configured;
+    const client = peer === undefined ? null : createEtcdClient({ ...peer, timeoutMs: callTimeoutMs });
+    const free = await readFreeSpace(context, name);
+    return {
+      memberId,
+      name,
+      healthy: peer?.healthy ?? false,
+      isLeader: memberId === state.leaderId,
+      database: (await client?.database(quota).catch(() => null)) ?? null,
+      sinceDefragmentedMs: clock.monotonicMs() - (defragmentedAtMs.get(memberId) ?? Number.NEGATIVE_INFINITY),
+      ...(foreign && { foreign }),
+      ...(free && { freeBytes: free.bytes }),
+    };
+  }
+
+  async function defragment(peer: Peer, { name, memberId, database: before }: MemberDatabase, why: string) {
+    defragmentedAtMs.set(memberId, clock.monotonicMs());
+    log('defragmentation begins', { member: name, reason: why });
+    await createEtcdClient({ ...peer, timeoutMs: getDefragmentationTimeoutMs(before) }).defragment();
+    const after = await createEtcdClient({ ...peer, timeoutMs: callTimeoutMs }).database(before?.quotaBytes);
+    log('defragmented', { member: name, before, after });
+    await record.audit({ what: `${name} defragmented`, why, before, after });
+  }
+
+  return {
+    stored: (state) => Promise.all(state.members.map((member) => readDatabase(state, member))),
+    async run(member, reason) {
+      let running: Promise<Error | null> = Promise.resolve(null);
+      const { busy } = await turns.take(`defragment ${member.name}`, async (turn) => {
+        const unchanged = { changed: false, result: null };
+        const { state } = await readClusterView();
+        if (state === null) return unchanged;
+        const listed = state.members.find(({ id }) => id === member.memberId);
+        const peer = listed && findPeer(state.peers, listed);
+        // Before 3.6.5, a defragmentation corrupts a database that is being replaced by a snapshot. Such a member does
+        // not answer reads.
+        if (!peer?.healthy) return unchanged;
+        // Another member may be down for long, while the alarm NOSPACE stops the writes.
+        if (!state.members.every(({ healthy }) => healthy) && !canPause(member.memberId, state.members))
+          return unchanged;
+        turn.check();
+        running = defragment(peer, member, reason).then(
+          () => null,
+          (error: Error) => error,
+        );
+        await Promise.race([running, clock.sleep(keepTurnMs)]);
+        return unchanged;
+      });
+      if (busy !== null) log('defragmentation postponed', { member: member.name, reason: busy });
+      const error = await running;
+      if (error !== null) throw error;
+    },
+  };
+}

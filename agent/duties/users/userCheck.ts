@@ -1,0 +1,258 @@
+/** One check of etcd's users: reads them, decides whether they are trusted, changes them, and notes the result. */
+
+import { listEntries } from '#model/users/authEntries.ts';
+import { findDeclaration } from '#model/users/declaredUsers.ts';
+import { withNote } from '#model/users/differences.ts';
+import {
+  type CurrentUsers,
+  chooseStrongerDistrust,
+  countDisablesBetween,
+  type DisableCount,
+  findDistrust,
+} from '#model/users/distrust.ts';
+import { hasName } from '#model/users/lookups.ts';
+import { planPasswordChanges, planUndoChanges } from '#model/users/undoChanges.ts';
+import {
+  administrators,
+  type EtcdUsers,
+  isMadeByAgents,
+  type PasswordState,
+  planForAdministrator,
+  planUserChanges,
+  type UserChange,
+  type UserFacts,
+} from '#model/users/userChanges.ts';
+import type { AuthStatus, Checkpoint, EtcdAuth } from '../../clients/etcd/etcdAuth.ts';
+import type { AuthWriter, UserSettings, UsersContext } from './authWriter.ts';
+
+interface Reading extends AuthStatus {
+  readonly facts: UserFacts;
+  readonly disables: DisableCount | null;
+}
+
+/** What an agent keeps between its checks, while it stays the leader's. */
+export interface UserMemory {
+  /** Valid while `key` is the same. Each read adds entries to etcd's log, and so to the archive. */
+  last?: { readonly key: string; readonly reading: Reading };
+  /** The reading that the record notes. */
+  noted?: Reading;
+}
+
+export interface CheckParts {
+  readonly context: UsersContext;
+  readonly etcd: EtcdAuth;
+  readonly writer: AuthWriter;
+  readonly settings: UserSettings;
+  /** By gateway user. */
+  readonly passwords: ReadonlyMap<string, string>;
+  /** See `identifyLastRestore`. */
+  readonly restore: string | undefined;
+  readonly memory: UserMemory;
+}
+
+export interface UserCheck {
+  /**
+   * Makes the users match the settings, and notes them if auth is on.
+   * @throws Error if they keep changing
+   */
+  match(): Promise<Reading>;
+  /**
+   * As `match`, and also replaces the passwords while auth is still off.
+   * @param untilMs monotonic; it throws after that
+   */
+  prepare(untilMs?: number): Promise<void>;
+  /** Gives the administrators their access. etcd needs `root` to enable auth, and the agents need theirs afterwards. */
+  ensureAdministrators(): Promise<void>;
+}
+
+/** Undoing, matching, and granting the noted roles of a user that was added again each take a pass and a read. */
+const mostPasses = 10;
+const watchAuthEveryMs = 1_000;
+
+export function createUserCheck({
+  context,
+  etcd,
+  writer,
+  settings,
+  passwords,
+  restore,
+  memory,
+}: CheckParts): UserCheck {
+  const { users: declared = {}, auth } = settings;
+  const { state, save } = writer;
+  /** The revision of the auth store if only this check has changed it since the last read. */
+  let expected: number | null = null;
+  const replaced = new Set<string>();
+  const keepsNotes = () => auth === true || state().noted !== undefined;
+
+  /** Thousands of users take seconds to read. If auth goes off meanwhile, the next round must turn it on in time. */
+  function createAuthWatch(checkTime: () => void): Checkpoint {
+    let watchedAtMs = context.clock.monotonicMs();
+    return async () => {
+      checkTime();
+      if (context.clock.monotonicMs() - watchedAtMs < watchAuthEveryMs) return;
+      if (!(await etcd.status()).enabled) throw new Error('a client turned auth off while the users were read');
+      watchedAtMs = context.clock.monotonicMs();
+    };
+  }
+
+  /** Returns null if the users changed meanwhile, so that the reading may mix two revisions. */
+  async function read(checkTime: () => void): Promise<Reading | null> {
+    const status = await etcd.status();
+    const key = JSON.stringify([status, declared, auth, keepsNotes(), restore, [...passwords]]);
+    if (memory.last?.key === key) return memory.last.reading;
+    const checkpoint = status.enabled && auth === true ? createAuthWatch(checkTime) : checkTime;
+    const users = await (keepsNotes() ? etcd.readAllUsers(checkpoint) : etcd.readUsers(declared));
+    const states = new Map<string, PasswordState>();
+    for (const [user, password] of passwords) states.set(user, await testPassword(etcd, status, user, password));
+    const mayBeNoted = status.enabled && keepsNotes();
+    const disables = mayBeNoted ? await etcd.countDisables() : null;
+    if (mayBeNoted && (await etcd.status()).revision !== status.revision) return null;
+    const facts = { declared, needsRoot: auth === true, etcd: users, passwords: states };
+    memory.last = { key, reading: { ...status, facts, disables } };
+    return memory.last.reading;
+  }
+
+  const toCurrentUsers = ({ revision, facts }: Reading): CurrentUsers => ({
+    revision,
+    entries: listEntries(facts.etcd),
+    restore,
+  });
+
+  /** Returns whether the record has all that this reading shows, so that a routine check compares no long lists. */
+  function isNoted(reading: Reading): boolean {
+    const { noted, distrust, accepted } = state();
+    return memory.noted === reading && noted?.revision === reading.revision && distrust === undefined && !accepted;
+  }
+
+  /** Records whether the changes that this check has not made are the operator's. */
+  async function judge(reading: Reading): Promise<void> {
+    if (isNoted(reading)) return;
+    const { noted, distrust, accepted } = state();
+    if (!reading.enabled) return save({ ...state(), distrust: 'wasOff', accepted: undefined });
+    if (noted === undefined) return judgeFirst(reading);
+    const counted = memory.noted?.revision === noted.revision ? memory.noted.disables : null;
+    const found = chooseStrongerDistrust(
+      distrust,
+      findDistrust(noted, toCurrentUsers(reading), countDisablesBetween(counted, reading.disables)),
+    );
+    if (found !== undefined) {
+      // Without the setting, the operator manages auth by hand, so the note no longer proves what was given.
+      return save({
+        ...state(),
+        distrust: auth !== true && found === 'wasOff' ? 'passwords' : found,
+        accepted: undefined,
+      });
+    }
+    if (accepted && reading.revision === noted.revision)
+      await save({ ...state(), noted: { ...noted, unaccepted: [], inherited: undefined }, accepted: undefined });
+    // At once, since the agents' own changes can fail for a long time.
+    if (reading.revision !== noted.revision) await note(reading, new Set());
+  }
+
+  /** Without an item, auth has been on since before any agent of this release has looked. */
+  function judgeFirst(reading: Reading): Promise<void> {
+    if (writer.token() > 0) return save({ ...state(), hasBeenOn: true, distrust: state().distrust ?? 'passwords' });
+    const { noted, ...first } = withNote(state(), toCurrentUsers(reading), new Set());
+    return save({ ...first, noted: noted && { ...noted, inherited: true }, distrust: 'rights' });
+  }
+
+  async function note(reading: Reading, verified: ReadonlySet<string>): Promise<void> {
+    if (isNoted(reading)) return;
+    const { accepted, noted } = state();
+    const isSame = noted?.revision === reading.revision;
+    await save({ ...withNote(state(), toCurrentUsers(reading), verified), accepted: isSame ? accepted : undefined });
+    memory.noted = reading;
+  }
+
+  function plan({ facts, enabled }: Reading, isAboutToEnable: boolean): readonly UserChange[] {
+    const { distrust } = state();
+    if (auth !== true) return settings.users === undefined ? [] : planUserChanges(facts);
+    if (distrust === undefined) return planUserChanges(facts);
+    const undoFacts = { ...facts, ...state(), distrust, replaced };
+    const undone = planUndoChanges(undoFacts);
+    const ofPasswords = enabled || isAboutToEnable ? planPasswordChanges(undoFacts) : [];
+    return [...(undone.length > 0 ? undone : planUserChanges(facts)), ...ofPasswords];
+  }
+
+  async function apply(changes: readonly UserChange[], checkTime = () => {}): Promise<void> {
+    for (const change of changes) {
+      checkTime();
+      await writer.change(change, passwords);
+      if (expected !== null) expected++;
+      if (['addUser', 'setPassword', 'discardPassword'].includes(change.verb) && 'user' in change)
+        replaced.add(change.user);
+    }
+    if (changes.length === 0) return;
+    const why = auth === true && state().distrust ? 'they may have been changed without auth' : 'the setting users';
+    await context.record.audit({ what: 'users of etcd changed', why });
+  }
+
+  async function converge(isAboutToEnable: boolean, checkTime = () => {}): Promise<Reading> {
+    for (let pass = 0; pass < mostPasses; pass++) {
+      const reading = await read(checkTime);
+      if (reading === null) continue;
+      if (Number(reading.revision) !== expected) {
+        replaced.clear();
+        if (keepsNotes()) await judge(reading);
+      }
+      expected = Number(reading.revision);
+      const changes = plan(reading, isAboutToEnable);
+      if (changes.length === 0) return reading;
+      await apply(changes, checkTime);
+    }
+    throw new Error("etcd's users still differ after the changes: a client may be changing them");
+  }
+
+  /** A gateway user of the agents whose secret is unread has its own problem, until its password can be tested. */
+  function listVerifiedUsers({ facts }: Reading): ReadonlySet<string> {
+    const isTested = (user: string) =>
+      facts.passwords.get(user) === 'fits' ||
+      (findDeclaration(declared, user)?.gateway && isMadeByAgents(facts.etcd, user));
+    return new Set([...replaced, ...facts.etcd.users.filter(isTested)]);
+  }
+
+  /** Without a note, the name of a deleted user is free for the operator. */
+  function forgetDeleted(users: EtcdUsers): Promise<void> {
+    const isOwn = (user: string) => administrators.includes(user) || isMadeByAgents(users, user);
+    return save({ ...state(), created: state().created.filter((user) => hasName(users.users, user) && isOwn(user)) });
+  }
+
+  return {
+    async match() {
+      const reading = await converge(false);
+      const mayNote = auth === true || (keepsNotes() && state().distrust === undefined);
+      if (reading.enabled && mayNote) await note(reading, listVerifiedUsers(reading));
+      else if (state().noted === undefined) await forgetDeleted(reading.facts.etcd);
+      return reading;
+    },
+    async prepare(untilMs = Number.POSITIVE_INFINITY) {
+      await converge(true, () => {
+        if (context.clock.monotonicMs() > untilMs) throw new Error('there is no time left');
+      });
+    },
+    async ensureAdministrators() {
+      for (const user of administrators) {
+        const roles = await etcd.rolesOf(user);
+        const rolesOf = new Map([[user, roles ?? []]]);
+        // etcd grants the role `root` also if no role has that name.
+        await apply(
+          planForAdministrator(
+            { users: roles ? [user] : [], roles: ['root'], rolesOf, permissionsOf: new Map() },
+            user,
+          ),
+        );
+      }
+    },
+  };
+}
+
+async function testPassword(
+  etcd: EtcdAuth,
+  status: AuthStatus,
+  user: string,
+  password: string,
+): Promise<PasswordState> {
+  if (!status.enabled) return 'untested';
+  return (await etcd.accepts(user, password)) ? 'fits' : 'differs';
+}

@@ -1,0 +1,140 @@
+/** When and how a member defragments itself. test/cluster/storage/neverFull.release.test.ts has the real clients. */
+import { expect, test } from '@jest/globals';
+import { createOwnDefragmentation } from '../../../../agent/duties/space/defragmentOwn.ts';
+import { startEtcdStub } from '../../etcdStub.ts';
+import { knownMember } from '../../model/members.ts';
+import { contextWith } from '../context.ts';
+import { freeTurns } from '../freeTurns.ts';
+import { volumeWithSpace } from '../volumeWithSpace.ts';
+
+const mebibyte = 1024 ** 2;
+const settings = { defragmentAbovePercent: 50, defragmentFromMiB: 100, quotaMiB: 2_048 };
+const usual = {
+  nowMs: 0,
+  version: '3.5.36',
+  leaderId: 'id-i-2',
+  size: 3,
+  down: '',
+  alarms: [] as string[],
+  lock: null as object | null,
+  isRunning: false,
+  triesFlags: false,
+  /** MiB of this member's file, of those of the others, in use, and of the file after a restart. */
+  own: 400,
+  others: 400,
+  inUse: 100,
+  restarted: 100,
+};
+type World = Partial<typeof usual>;
+
+/** Returns a function that runs a round of i-1 after these changes, and returns what it did. */
+async function member(given: World = {}, whileDrained: World = {}) {
+  const [world, done] = [{ ...usual, ...given }, [] as string[]];
+  const status = (file: number) => ({ dbSize: file * mebibyte, dbSizeInUse: world.inUse * mebibyte });
+  const address = await startEtcdStub(1, (path) => {
+    if (path.endsWith('defragment')) done.push('online');
+    return status(world.own);
+  });
+  const others = await Promise.all([2, 3].map((host) => startEtcdStub(host, () => status(world.others))));
+  const members = () =>
+    [1, 2, 3]
+      .slice(0, world.size)
+      .map((n) => knownMember(`i-${n}`, { peerUrls: [`http://127.0.0.${n}:2380`], healthy: world.down !== `i-${n}` }));
+  const peers = others.map((one) => ({ address: one, version: world.version }));
+  const context = contextWith({
+    identity: { instanceId: 'i-1', address },
+    clock: { monotonicMs: () => world.nowMs },
+    record: { readLock: async () => world.lock, audit: async () => {} },
+    layout: { dataVolume: '/volume' },
+    turns: freeTurns(),
+    backups: world,
+    readClusterView: async () => ({ state: { ...world, members: members(), peers, settings } }),
+    observe: async () => ({
+      database: { bytes: world.own * mebibyte, inUseBytes: world.inUse * mebibyte },
+      status: { alarms: world.alarms, serverVersion: world.version, readAndWrite: { ok: true } },
+    }),
+    etcd: { membership: () => ({ moveLeader: async () => void done.push('hand over') }) },
+    supervisor: { version: world.version, restart: async () => void Object.assign(world, { own: world.restarted }) },
+    tuning: {
+      settings: () => settings,
+      isTrying: () => world.triesFlags,
+      onceWith: (_, restart) => restart().then(() => void done.push('restart')),
+    },
+  });
+  const draining = {
+    async drain() {
+      Object.assign(world, whileDrained);
+      done.push('drain');
+    },
+    undrain: async () => void done.push('undrain'),
+  };
+  const round = createOwnDefragmentation(context, draining, async () => 60);
+  // One size alone does not show whether a compaction runs.
+  await round();
+  return async (changes: World = {}) => {
+    Object.assign(world, changes);
+    await round();
+    return done.splice(0).join(', ');
+  };
+}
+
+const restarts = 'drain, restart, undrain';
+const lock = { holder: 'arn:up' };
+
+test.each<[string, World, string]>([
+  ['a follower', {}, restarts],
+  ['a leader after its followers', { leaderId: 'id-i-1', others: 100 }, 'drain, hand over, restart, undrain'],
+  ['a member before 3.5', { version: '3.4.15' }, 'drain, online, undrain'],
+  ['the only member', { size: 1, leaderId: 'id-i-1' }, 'online'],
+  ['no member with little free space', { own: 150 }, ''],
+  ['no member while another one is down', { down: 'i-3' }, ''],
+  ['no member that is not healthy itself', { down: 'i-1' }, ''],
+  ['no member of two', { size: 2 }, ''],
+  ['no member under the lock', { lock }, ''],
+  ['no member during its backup', { isRunning: true }, ''],
+  ['no member during an alarm', { alarms: ['NOSPACE'] }, ''],
+])('%s is defragmented', async (_, world, expected) => {
+  expect(await (await member(world))()).toBe(expected);
+});
+
+test.each([{ down: 'i-3' }, { lock }])(
+  'after %j during the drain, the member returns to its clients',
+  async (change) => {
+    expect(await (await member({}, change))()).toBe('drain, undrain');
+  },
+);
+
+test('the leader waits for fragmented followers, but not for ever', async () => {
+  const round = await member({ leaderId: 'id-i-1' });
+  expect(await round({ nowMs: 300_000 })).toBe('');
+  expect(await round({ nowMs: 3_600_000 })).toContain('restart');
+});
+
+test('a member waits until its new flags are proven, because it would restart without them', async () => {
+  const round = await member({ triesFlags: true });
+  expect(await round()).toBe('');
+  expect(await round({ triesFlags: false })).toBe(restarts);
+});
+
+test('a member waits for the end of a compaction, and restarts at most once an hour', async () => {
+  const round = await member();
+  expect(await round({ inUse: 80 })).toBe('');
+  expect(await round()).toBe(restarts);
+  expect(await round({ own: 400, nowMs: 3_000_000 })).toBe('');
+  expect(await round({ nowMs: 3_600_000 })).toBe(restarts);
+});
+
+test('a member that got the fragmented database of its leader keeps running the next time', async () => {
+  const round = await member({ restarted: 400 });
+  expect(await round()).toBe(restarts);
+  expect(await round({ nowMs: 3_600_000 })).toBe('drain, online, undrain');
+});
+
+test('a member waits until its volume has space for a copy of the data in use', async () => {
+  let freeMiB = 99;
+  volumeWithSpace(() => freeMiB);
+  const round = await member();
+  expect(await round()).toBe('');
+  freeMiB = 100;
+  expect(await round()).toBe(restarts);
+});
