@@ -3,32 +3,34 @@
  * SHA-256, CRC32, and the hash in the signature (Amazon S3 user guide: Checking object integrity). Not checked: SHA-1,
  * CRC32C, CRC64NVME, Content-MD5.
  */
-import { createHash } from 'node:crypto';
+import { createHash, type Hash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import { crc32 } from 'node:zlib';
 import { AwsError } from '../wire/service.ts';
 import { unchunked } from './chunked.ts';
 
-/** Returns the body. The stream fails with an AwsError if a checksum differs, so that nothing is stored. */
-export function verified(request: IncomingMessage): Readable {
-  return Readable.from(checked(request));
+/**
+ * Returns the body. The stream fails with an AwsError if a checksum differs, so that nothing is stored.
+ * @param sha256 updated with all bytes
+ */
+export function verified(request: IncomingMessage, sha256: Hash = createHash('sha256')): Readable {
+  return Readable.from(checked(request, sha256));
 }
 
-async function* checked(request: IncomingMessage): AsyncGenerator<Buffer> {
+async function* checked(request: IncomingMessage, sha256: Hash): AsyncGenerator<Buffer> {
   const expected: Record<string, string> = {};
   for (const [name, value] of Object.entries(request.headers)) expected[name] = String(value);
   const signedHash = expected['x-amz-content-sha256'] ?? '';
   const chunked = signedHash.startsWith('STREAMING-');
   const body = chunked ? unchunked(request, (trailers) => Object.assign(expected, trailers)) : request;
-  const sha256 = createHash('sha256');
   let crc = 0;
   for await (const chunk of body) {
     sha256.update(chunk);
     crc = crc32(chunk, crc);
     yield chunk;
   }
-  const digest = sha256.digest();
+  const digest = sha256.copy().digest();
   const crcBytes = Buffer.alloc(4);
   crcBytes.writeUInt32BE(crc);
   requireSame(expected['x-amz-checksum-sha256'], digest.toString('base64'), 'SHA-256');

@@ -7,7 +7,7 @@ export interface Part {
   readonly size: number;
   /** Hex. */
   readonly md5: string;
-  /** Base64. */
+  /** Base64. Empty for a copied part of an upload without SHA-256. */
   readonly sha256: string;
 }
 

@@ -1,8 +1,17 @@
-/** Writes the bytes of objects and parts to files. */
+/** The files with the bytes of objects and parts. */
 import type { Hash } from 'node:crypto';
-import { renameSync, rmSync } from 'node:fs';
+import { createReadStream, renameSync, rmSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
+import { splitIntoParts } from '../../../../agent/host/parts.ts';
+
+/** Each read and each write is a round trip to a thread. */
+const chunkBytes = 1024 ** 2;
+
+export function read(path: string, range?: { start: number; end: number }): Readable {
+  const highWaterMark = Math.min(chunkBytes, statSync(path).size + 1);
+  return createReadStream(path, { ...range, highWaterMark });
+}
 
 /**
  * Writes to a temporary name first, so that an interrupted upload leaves no object.
@@ -13,9 +22,9 @@ export async function write(path: string, body: Readable, hashes: readonly Hash[
   let size = 0;
   const file = await open(`${path}.part`, 'w');
   try {
-    for await (const chunk of body) {
+    for await (const chunk of splitIntoParts(body, chunkBytes)) {
       for (const hash of hashes) hash.update(chunk);
-      size += (chunk as Buffer).length;
+      size += chunk.length;
       await file.writeFile(chunk);
     }
   } catch (error) {

@@ -1,6 +1,7 @@
 /**
  * The requests of multipart uploads, and the list of pending ones in a bucket. Not supported: ListParts.
  */
+import { createHash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { all, parseXml, textAt, type XmlValue } from '../wire/parseXml.ts';
 import { readBody } from '../wire/request.ts';
@@ -92,7 +93,8 @@ async function putPart(
       'InvalidRequest',
       'Checksum Type mismatch occurred, expected checksum Type: sha256, actual checksum Type: null',
     );
-  const { md5, sha256 } = await uploads.put(upload, number, verified(request));
+  const ofBody = createHash('sha256');
+  const { md5, sha256 } = await uploads.put(upload, number, verified(request, ofBody), ofBody);
   const ofChecksum = upload.about.withSha256 && { 'x-amz-checksum-sha256': sha256 };
   response.writeHead(200, { etag: `"${md5}"`, ...ofChecksum }).end();
 }

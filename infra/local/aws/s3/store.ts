@@ -3,13 +3,13 @@
  * store is open.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import { createReadStream, mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { BucketPolicy } from '../iam/bucketPolicy.ts';
 import { type Documents, documents } from '../wire/documents.ts';
 import { AwsError, type LocalContext } from '../wire/service.ts';
-import { write } from './files.ts';
+import { read, write } from './files.ts';
 
 /** The description of an object. Offered objects have no size and no entity tag yet. */
 export interface DescribedObject {
@@ -64,7 +64,7 @@ export interface ObjectStore {
   hasBucket(bucket: string): boolean;
   /** Returns the region of a bucket, or null if it does not exist. */
   regionOf(bucket: string): string | null;
-  /** @param partsEtag entity tag of an object from parts */
+  /** @param about `partsEtag` is the entity tag of an object from parts */
   put(
     bucket: string,
     key: string,
@@ -167,7 +167,7 @@ export function createObjectStore(context: LocalContext): ObjectStore {
       requireBucket(bucket);
       const file = randomUUID();
       const md5 = createHash('md5');
-      const size = await write(join(folder, file), body, [md5]);
+      const size = await write(join(folder, file), body, about.partsEtag === undefined ? [md5] : []);
       const before = get(bucket, key);
       database
         .prepare('INSERT OR REPLACE INTO s3_objects VALUES (?, ?, ?, ?, ?, ?, ?, ?)')
@@ -184,7 +184,7 @@ export function createObjectStore(context: LocalContext): ObjectStore {
       if (before !== null) rmSync(before.file, { force: true });
       store.setTags(bucket, key, {});
       const stored = get(bucket, key) as StoredObject;
-      for (const { to } of copiesOf(bucket, key)) await store.put(to, key, createReadStream(stored.file), about);
+      for (const { to } of copiesOf(bucket, key)) await store.put(to, key, read(stored.file), about);
       return stored;
     },
     delete(bucket, key) {
@@ -202,7 +202,7 @@ export function createObjectStore(context: LocalContext): ObjectStore {
       const missing = keys.filter((key) => one.get(bucket, key) === undefined).map(offered);
       return [...stored, ...missing].sort((a, b) => Buffer.compare(bytesOf(a), bytesOf(b))).slice(0, limit);
     },
-    read: (object, range) => createReadStream(object.file, range ?? {}),
+    read: (object, range) => read(object.file, range),
   };
   return store;
 }

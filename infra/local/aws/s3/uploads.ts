@@ -1,12 +1,12 @@
 /** Multipart uploads, one document each. The parts are files below DIR/s3 until the upload is completed or aborted. */
-import { createHash, randomUUID } from 'node:crypto';
-import { createReadStream, rmSync } from 'node:fs';
+import { createHash, type Hash, randomUUID } from 'node:crypto';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { documents } from '../wire/documents.ts';
 import { AwsError, type LocalContext } from '../wire/service.ts';
 import { type Completed, chosen, composed, type NamedPart, type Part } from './composition.ts';
-import { write } from './files.ts';
+import { read, write } from './files.ts';
 import { noSuchBucket, type ObjectStore } from './store.ts';
 
 export interface Upload {
@@ -37,9 +37,10 @@ export interface Uploads {
   list(bucket: string): readonly Upload[];
   /**
    * Stores a part, and replaces an earlier one with the same number.
+   * @param ofBody a SHA-256 that reading the body updates
    * @throws AwsError `NoSuchUpload`, or the error of the body
    */
-  put(upload: Upload, number: number, body: Readable): Promise<Part>;
+  put(upload: Upload, number: number, body: Readable, ofBody?: Hash): Promise<Part>;
   /**
    * Creates the object from the parts. A repeated call returns the same result. Throws AwsError as S3 does.
    * @param onAccepted called when the request is valid, before the parts are copied
@@ -79,11 +80,12 @@ export function createUploads({ folder, database }: LocalContext, store: ObjectS
       return upload;
     },
     list: (bucket) => table.all().filter((upload) => upload.bucket === bucket && upload.completed === null),
-    async put({ id, bucket, key }, number, body) {
+    async put({ id, bucket, key, about }, number, body, ofBody) {
       const file = join(folder, 's3', randomUUID());
-      const hashes = { md5: createHash('md5'), sha256: createHash('sha256') };
-      const size = await write(file, body, Object.values(hashes));
-      const part = { number, size, md5: hashes.md5.digest('hex'), sha256: hashes.sha256.digest('base64') };
+      const md5 = createHash('md5');
+      const ofCopy = ofBody === undefined && about.withSha256 ? createHash('sha256') : undefined;
+      const size = await write(file, body, ofCopy ? [md5, ofCopy] : [md5]);
+      const part = { number, size, md5: md5.digest('hex'), sha256: (ofBody ?? ofCopy)?.digest('base64') ?? '' };
       try {
         // Throws if the upload was completed or aborted in the meantime.
         const upload = find(id, bucket, key);
@@ -122,5 +124,5 @@ function noSuchUpload(): AwsError {
 }
 
 async function* joined(parts: Upload['parts']): AsyncGenerator<Buffer> {
-  for (const { file } of parts) yield* createReadStream(file);
+  for (const { file } of parts) yield* read(file);
 }
