@@ -6,6 +6,9 @@ import { finished, pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { unpackTar } from 'modern-tar/fs';
 
+/** Each chunk is a round trip to a thread, for zlib and again for the file. */
+const chunkBytes = 1024 ** 2;
+
 export async function hashStream(content: Readable): Promise<string> {
   const hash = createHash('sha256');
   await pipeline(content, hash);
@@ -27,10 +30,11 @@ export function saveVerified(content: Readable, file: string, sha256: string): P
  * @throws Error if the archive is damaged or its SHA-256 differs. The folder then has a part of its files
  */
 export async function unpackVerified(content: Readable, folder: string, sha256: string, strip = 0): Promise<void> {
+  const gunzip = createGunzip({ chunkSize: chunkBytes });
   const tar = unpackTar(folder, { strip, dmode: 0o700 });
   // The unpacker is ended also after an error. Destroyed, it would not wait for its calls, and could create the folder
   // again after the caller has deleted it.
-  const piped = pipeVerified(content, sha256, [createGunzip(), tar], { end: false }).finally(() => tar.end());
+  const piped = pipeVerified(content, sha256, [gunzip, tar], { end: false }).finally(() => tar.end());
   for (const result of await Promise.allSettled([piped, finished(tar)]))
     if (result.status === 'rejected') throw result.reason;
 }
@@ -43,6 +47,8 @@ async function pipeVerified(
 ): Promise<void> {
   const hash = createHash('sha256');
   const hashing = new Transform({
+    // The download and its hash continue while another thread unpacks.
+    highWaterMark: 4 * chunkBytes,
     transform(chunk: Buffer, _encoding, done) {
       hash.update(chunk);
       done(null, chunk);

@@ -33,6 +33,7 @@ export type LogExtent = 'whole' | 'needed';
  * snapshot that it sends. The archive can be unpacked as a data directory.
  * @param snapshot of the database; absent: the archive gets the database on the disk, if there is one
  * @param appliedIndex an entry that a verified log must have
+ * @param blocksAtOnce as in `compressStream`
  * @throws LogDamage before the archive is complete, if the extent is `needed`
  */
 export function archiveMember(
@@ -40,8 +41,9 @@ export function archiveMember(
   snapshot?: () => Promise<Database>,
   extent: LogExtent = 'whole',
   appliedIndex = 0,
+  blocksAtOnce?: number,
 ): AsyncGenerator<Buffer> {
-  return compressStream(packTar(readMemberFiles(dataDir, snapshot, extent, appliedIndex)));
+  return compressStream(packTar(readMemberFiles(dataDir, snapshot, extent, appliedIndex)), blocksAtOnce);
 }
 
 /** Verifies the files that a backup would have, without reading the database. Returns their damage, if any. */

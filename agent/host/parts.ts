@@ -1,9 +1,15 @@
 /**
- * Yields parts of this size; only the last one is smaller, and can be empty. Each part overwrites the one before,
- * since Node frees large buffers late.
+ * Yields parts of this size; only the last one is smaller, and can be empty. Later parts overwrite earlier ones, since
+ * Node frees large buffers late.
+ * @param buffers how many are filled in turn. With 2, a part stays intact while the next one is read
  */
-export async function* splitIntoParts(content: AsyncIterable<Uint8Array>, partBytes: number): AsyncGenerator<Buffer> {
-  let part = Buffer.alloc(0);
+export async function* splitIntoParts(
+  content: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  partBytes: number,
+  buffers = 1,
+): AsyncGenerator<Buffer> {
+  const yielded: Buffer[] = [];
+  let part: Buffer = Buffer.alloc(0);
   let filledBytes = 0;
   for await (const chunk of content)
     for (let at = 0; at < chunk.length; ) {
@@ -16,6 +22,8 @@ export async function* splitIntoParts(content: AsyncIterable<Uint8Array>, partBy
       filledBytes += copied;
       if (filledBytes < partBytes) continue;
       yield part;
+      yielded.push(part);
+      part = yielded.length < buffers ? Buffer.allocUnsafe(partBytes) : (yielded.shift() as Buffer);
       filledBytes = 0;
     }
   yield part.subarray(0, filledBytes);

@@ -77,5 +77,16 @@ function prepareClient(client: Client, clock: AwsClock): Client {
     },
     { step: 'deserialize', priority: 'low' },
   );
+  // The signature needs the SHA-256 of the body, which an upload already has. Without this header, the SDK hashes again.
+  client.middlewareStack.add(
+    (next) => (call) => {
+      const { headers } = call.request as { headers: Record<string, string> };
+      const { Body, ChecksumSHA256 } = call.input as { Body?: unknown; ChecksumSHA256?: string };
+      if (Body !== undefined && ChecksumSHA256 !== undefined)
+        headers['x-amz-content-sha256'] = Buffer.from(ChecksumSHA256, 'base64').toString('hex');
+      return next(call);
+    },
+    { step: 'build' },
+  );
   return client;
 }

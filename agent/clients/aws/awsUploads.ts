@@ -12,7 +12,7 @@ import { NoAnswer } from './awsErrors.ts';
 export interface UploadTarget {
   readonly place: Pick<PutObjectRequest, 'Bucket' | 'Key'>;
   readonly about: Pick<PutObjectRequest, 'Metadata' | 'ObjectLockMode' | 'ObjectLockRetainUntilDate'>;
-  /** Size of all parts but the last. One of them is in memory at a time. */
+  /** Size of all parts but the last. Two of them are in memory: one is sent while the next is read. */
   readonly partBytes: number;
   /** Milliseconds for the whole upload. */
   readonly timeoutMs: number;
@@ -52,13 +52,22 @@ export async function uploadContent(
       const { ETag } = await aws.call('s3', 'UploadPart', part, timeLeft());
       Parts.push({ PartNumber: part.PartNumber, ETag, ChecksumSHA256: part.ChecksumSHA256 });
     }
+    let sending = putPart(first);
     try {
-      await putPart(first);
-      for await (const part of rest) if (part.length > 0) await putPart(part);
+      // A failure is thrown once the next part is read.
+      sending.catch(() => {});
+      for await (const part of rest) {
+        await sending;
+        if (part.length > 0) sending = putPart(part);
+        sending.catch(() => {});
+      }
+      await sending;
       // Idempotent: S3 repeats its response if the first one was lost.
       const complete = { ...begun, MultipartUpload: { Parts } };
       requireStored(await aws.call('s3', 'CompleteMultipartUpload', complete, timeLeft()));
     } catch (error) {
+      // S3 can keep a part that arrives after the abort (API reference: AbortMultipartUpload).
+      await sending.catch(() => {});
       await aws.call('s3', 'AbortMultipartUpload', begun, { timeoutMs: abortTimeoutMs }).catch(() => {});
       throw error;
     }
@@ -72,7 +81,7 @@ export async function uploadContent(
   const whole = createHash('sha256');
   let bytes = 0;
   async function* hashed(): AsyncGenerator<Buffer> {
-    for await (const part of splitIntoParts(content, partBytes)) {
+    for await (const part of splitIntoParts(content, partBytes, 2)) {
       whole.update(part);
       bytes += part.length;
       yield part;

@@ -9,6 +9,18 @@ import { compressStream } from '../../../agent/host/gzip.ts';
 const mebibyte = 1024 ** 2;
 const text = Buffer.alloc(mebibyte, '{"kind":"Pod","apiVersion":"v1"}');
 
+const compress = (...content: Buffer[]) => buffer(compressStream(content));
+
+test('many different blocks keep their order and content, although their buffers are reused', async () => {
+  const content = Buffer.from(randomBytes(4 * mebibyte).toString('hex'));
+  expect(gunzipSync(await compress(content)).equals(content)).toBe(true);
+});
+
+test('random values in pages that are half empty are still compressed', async () => {
+  const pages = Array.from({ length: 256 }, () => Buffer.concat([randomBytes(2_048)], 4_096));
+  expect((await compress(...pages)).length).toBeLessThan(0.6 * mebibyte);
+});
+
 test.each([0, 5])(
   'text, random bytes and %i more are read whole, also in chunks that end with a block',
   async (more) => {
