@@ -3,7 +3,7 @@
  * command`, which passes it to the resident agent and returns at once. The outcome returns through the Step Functions
  * task token.
  */
-import { formatBackupDataKey, formatKeyTime } from '#model/formats/archive.ts';
+import { formatKeyTime } from '#model/formats/archive.ts';
 import type { FaultName } from '#model/reports/faults.ts';
 import type { AdoptionCommands } from './protocol/adoption.ts';
 import type { Description, LedgerEntry } from './protocol/description.ts';
@@ -159,7 +159,6 @@ export const bucketKeys = {
   /** Sorted by time below each cluster's token. */
   backup: ({ clusterToken, atMs, operation, member }: Backup) =>
     `backups/${clusterToken}/${formatKeyTime(atMs)}-${operation}-${member}.tar.gz`,
-  archivedBackupData: formatBackupDataKey,
   /** Files that expire after a day, such as the keys that RestoreKeys has read. */
   passing: (name: string) => `data/keys/${name}`,
   /** The data of a cluster without members, which instances may read. The two keys are used alternately. */

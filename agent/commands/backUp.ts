@@ -1,10 +1,11 @@
 /** Backs up this member to the cluster's bucket, so that the cluster can be restored as it was before an operation. */
 
-import type { BackupFile } from '#model/data/backups.ts';
+import { type BackupFile, isRequested, type LastBackup } from '#model/data/backups.ts';
 import { listDiffering } from '#model/data/memberData.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { nameMember } from '#model/rules/knownMembers.ts';
-import { backUpAndMark, noteComparison } from '../duties/archive/doubts.ts';
+import { type BackupClaim, createBackupClaim } from '../duties/archive/backupClaim.ts';
+import { noteComparison } from '../duties/archive/doubts.ts';
 import {
   type BackupAccess,
   buildCopyKey,
@@ -30,7 +31,7 @@ export async function backUp(input: BackUpInput, context: CommandContext): Promi
   const state = await awaitClusterState(context);
   const { result } = await noteComparison(context, state.members, () => compareData(state, context));
   const differing = listDiffering(result);
-  if (differing.length === 0) return awaitBackup(context, makeAndRecordBackup(context, input.timeoutMs));
+  if (differing.length === 0) return awaitBackup(context, makeOrShareBackup(context, input.timeoutMs));
   const names = state.members.filter(({ id }) => differing.includes(id)).map(nameMember);
   throw new Fault(
     'BackupFailed',
@@ -38,21 +39,46 @@ export async function backUp(input: BackUpInput, context: CommandContext): Promi
   );
 }
 
-/** Makes a backup and records it as the last backup, unless another member makes one at the same time. */
-async function makeAndRecordBackup(context: CommandContext, timeoutMs: number): Promise<BackupFile> {
+const claimPollMs = 1_000;
+
+/** Returns a backup that has begun after this call: its own, or that of a member that has claimed it first. */
+async function makeOrShareBackup(context: CommandContext, timeoutMs: number): Promise<LastBackup> {
+  const { record, clock } = context;
+  const requestedAtMs = clock.preciseMs();
+  const beganMs = clock.monotonicMs();
+  let hasRequested = false;
+  for (;;) {
+    // Undefined: unknown. The next round reads it again.
+    const recorded = await record.readBackup().catch((error) => (hasRequested ? undefined : Promise.reject(error)));
+    const { last, busyUntilMs = 0 } = recorded ?? {};
+    if (hasRequested && last && !isRequested(last, new Date(requestedAtMs).toISOString())) return last;
+    const claim = createBackupClaim(context);
+    const isFree = recorded !== undefined && busyUntilMs <= clock.awsMs();
+    // The claim only saves work, so the operation continues if it cannot be written.
+    const mayBegin = isFree && (await claim.take(recorded).catch(() => true));
+    const leftMs = Math.ceil(timeoutMs - (clock.monotonicMs() - beganMs));
+    if (mayBegin || leftMs <= timeoutMs / 2) return makeAndRecordBackup(context, claim, leftMs);
+    // A routine backup then gives way.
+    if (!hasRequested) await record.requestBackup(requestedAtMs);
+    hasRequested = true;
+    await clock.sleep(claimPollMs);
+  }
+}
+
+async function makeAndRecordBackup(
+  context: CommandContext,
+  claim: BackupClaim,
+  timeoutMs: number,
+): Promise<LastBackup> {
   const { record, clock, log } = context;
-  const known = await record.readBackup();
-  const last = await backUpAndMark(context, timeoutMs).catch(async (error: Error) => {
+  const made = await claim.backUp({ timeoutMs }).catch(async (error: Error) => {
     if (!(error instanceof LogDamage)) throw error;
     await record.requestBackup(clock.preciseMs());
     throw new Error(`${error.message}. Replace the instance (docs/runbook.md#log-damaged)`);
   });
-  if ((known?.busyUntilMs ?? 0) > clock.awsMs()) return last;
   // A recovery finds the backup in the bucket, so the operation can continue without the record.
-  await record
-    .replaceBackup(known, { last, busyUntilMs: 0 })
-    .catch((error: Error) => log('backup not recorded', { error: error.message }, 'warn'));
-  return last;
+  await claim.end(made).catch((error: Error) => log('backup not recorded', { error: error.message }, 'warn'));
+  return made;
 }
 
 /** The state can be unknown for a moment, for example while a member restarts. */
@@ -72,13 +98,15 @@ export async function uploadReplaced(context: BackupAccess): Promise<void> {
 }
 
 /** @throws Fault `BackupFailed` */
-async function awaitBackup({ identity }: BackupAccess, backup: Promise<BackupFile>): Promise<BackedUp> {
-  const member = identity.instanceId;
+async function awaitBackup(
+  { identity: { instanceId } }: BackupAccess,
+  backup: Promise<BackupFile & Partial<BackedUp>>,
+): Promise<BackedUp> {
   try {
-    const { key, bytes, sha256 } = await backup;
+    const { member = instanceId, key, bytes, sha256 } = await backup;
     return { member, key, bytes, sha256 };
   } catch (error) {
-    throw new Fault('BackupFailed', `${member} was not backed up: ${(error as Error).message}`, { cause: error });
+    throw new Fault('BackupFailed', `${instanceId} was not backed up: ${(error as Error).message}`, { cause: error });
   }
 }
 

@@ -2,9 +2,14 @@
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from '@jest/globals';
 import { buildTimeline, type Timeline } from '#model/data/timeline.ts';
-import { archivedBackupKey, decodeParts, type LogPart, type LogPartKey } from '#model/formats/archive.ts';
+import {
+  archivedBackupKey,
+  decodeParts,
+  formatBackupDataKey,
+  type LogPart,
+  type LogPartKey,
+} from '#model/formats/archive.ts';
 import { healthKeys } from '../../agent/clients/etcd/etcdClient.ts';
-import { bucketKeys } from '../../agent/protocol.ts';
 import { findRestorablePeriods } from '../../infra/cli/backups/periods.ts';
 import { parsePartKeys } from '../../tasks/recovery/decide/archivedState.ts';
 import { planRestore } from '../../tasks/recovery/decide/restorePlan.ts';
@@ -20,7 +25,7 @@ async function backedUp(random: Random) {
   const { nowMs: beginMs, bucket } = world;
   const place = { archive: world.archive?.id ?? '', from: raft.commit, upTo: raft.commit, atMs: beginMs };
   bucket.set(archivedBackupKey('orders', { ...place, beganMs: beginMs }), Buffer.from('{}'));
-  bucket.set(bucketKeys.archivedBackupData({ ...place, clusterToken: 'orders', member: 'b' }), Buffer.from('data'));
+  bucket.set(formatBackupDataKey({ ...place, clusterToken: 'orders', member: 'b' }), Buffer.from('data'));
   const keys = () => [...bucket.keys()].sort();
   const get = async (key: string) => bucket.get(key) as Buffer;
   const timelines = new Map<string, Timeline>();

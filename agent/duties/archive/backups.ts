@@ -1,4 +1,5 @@
 /** Backs up the cluster once a day, and before the members of a deleted cluster stop. */
+import { whyBackupIsUseless } from '#model/data/backupClaim.ts';
 import {
   type BackupNeed,
   type BackupRecord,
@@ -12,23 +13,20 @@ import {
 import { answersReads } from '#model/rules/health.ts';
 import { stepTimeoutMs } from '#model/versions/upgradeStep.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
-import type { Upload } from '../../host/bucket.ts';
 import { dataSize } from '../../host/etcdFiles.ts';
 import { LogDamage } from '../../host/logDamage.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 import type { Backups } from '../ground/services/backups.ts';
 import type { Observation } from '../ground/view/observe.ts';
 import { readPauseReason } from '../ground/view/operationLock.ts';
+import { BackupGaveWay, type ClaimedBackupOptions, createBackupClaim } from './backupClaim.ts';
 import { createDamageWatch } from './damagedLog.ts';
-import { backUpAndMark, readOwnDoubt } from './doubts.ts';
-import { uploadCopy } from './makeBackup.ts';
+import { readOwnDoubt } from './doubts.ts';
+import { type Packing, uploadCopy } from './makeBackup.ts';
 import { paceBackup } from './paceBackup.ts';
 
-/**
- * Duration of the claim for an empty database, and of each renewal. After that, another member may begin, also if the
- * first one is still working.
- */
-const claimMs = 30_000;
+/** The time for the backup of an empty database. */
+const emptyBackupMs = 30_000;
 /** Added to the expected time of a backup that makes progress. */
 const overtimeMs = 3_600_000;
 /** The pause doubles with each failure in a row. */
@@ -42,12 +40,14 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
   const { identity, layout, record, observe, reports, log, clock } = parts;
   const nowMs = clock.preciseMs;
   let lastAt: string | null = null;
-  let archiveOfLast: string | null = null;
   let restoreTestedAt: string | null = null;
   /** After a failed backup, this member waits until this time, so that another member can make the next one. */
   let retryAtMs = 0;
   let failures = 0;
   let isRunning = false;
+  let hasGivenWay = false;
+  /** Records a complete backup of this member; null if the record has them all. */
+  let recordBackup: (() => Promise<void>) | null = null;
   /** Whether the cluster is being deleted, so that its members wait for a backup. */
   let isLeaving = false;
   /** Since when the cluster needs the backup after the one of `lastAt`; null if it needs none now. */
@@ -79,31 +79,33 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
     );
   }
 
-  async function round(foreign: readonly string[] = []): Promise<void> {
-    const [recorded, request, archived, bootstrap, settings, observation] = await Promise.all([
+  async function readNeed({ member, status: { clusterVersion } }: Observation): Promise<BackupNeed> {
+    const [recorded, request, archived, bootstrap, settings] = await Promise.all([
       record.readBackup(),
       record.readBackupRequest(),
       record.readArchive(),
       record.readBootstrap(),
       record.readSettings(),
-      observe(),
     ]);
-    if (lastAt !== (recorded?.last?.at ?? null)) neededSinceMs = null;
-    lastAt = recorded?.last?.at ?? null;
-    archiveOfLast = recorded?.last?.archive ?? null;
-    const { member, status } = observation;
-    // After a recovery, the record has the archive of the earlier cluster until the new leader begins one.
-    const archive = archived?.clusterId === member?.clusterId ? archived : null;
-    const createdAtMs = bootstrap?.createdAt === undefined ? null : Date.parse(bootstrap.createdAt);
-    const facts = { record: recorded, nowMs: nowMs(), createdAtMs };
-    await reportOnBackups(member?.isLeader === true, facts);
-    const need = {
-      ...facts,
-      archive,
+    return {
+      record: recorded,
+      nowMs: nowMs(),
+      createdAtMs: bootstrap?.createdAt === undefined ? null : Date.parse(bootstrap.createdAt),
+      // After a recovery, the record has the archive of the earlier cluster until the new leader begins one.
+      archive: archived?.clusterId === member?.clusterId ? archived : null,
       requestedAt: request?.at,
-      clusterVersion: status.clusterVersion,
+      clusterVersion,
       copyRegion: settings?.copyRegion ?? 'none',
     };
+  }
+
+  async function round(foreign: readonly string[] = []): Promise<void> {
+    await recordBackup?.();
+    const observation = await observe();
+    const need = await readNeed(observation);
+    if (lastAt !== (need.record?.last?.at ?? null)) neededSinceMs = null;
+    lastAt = need.record?.last?.at ?? null;
+    await reportOnBackups(observation.member?.isLeader === true, need);
     await backUpIfDue(need, observation, foreign);
   }
 
@@ -115,11 +117,8 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
     return neededSinceMs === null ? null : need.nowMs - neededSinceMs;
   }
 
-  async function backUpIfDue(
-    need: BackupNeed,
-    { member, status }: Observation,
-    foreign: readonly string[],
-  ): Promise<void> {
+  async function backUpIfDue(need: BackupNeed, observation: Observation, foreign: readonly string[]): Promise<void> {
+    const { member, status } = observation;
     const memberId = member?.id ?? null;
     const hasDamagedLog = await watchDamage(memberId);
     const neededForMs = await measureNeed(need);
@@ -134,12 +133,28 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
     };
     const voters = member?.members.filter(({ id, isLearner }) => !isLearner && !foreign.includes(id)).length ?? 0;
     if (!isBackupDue({ ...need, neededForMs, member: own, voters })) return;
-    // An archive without a backup cannot be restored, and a full database is defragmented only after the backup.
-    const isPaced = archiveOfLast === need.archive?.id && !status.alarms.includes('NOSPACE');
-    await backUp(need.record, { extraMs: overtimeMs, isPaced }).catch(async (error: Error) => {
+    await backUp(need.record, planDueBackup(need, observation)).catch(async (error: Error) => {
       if (error instanceof LogDamage && (await watchDamage(memberId)) && voters === 1) await copyDamaged();
       throw error;
     });
+  }
+
+  const getExpectedMs = (): number => stepTimeoutMs(emptyBackupMs, dataSize(layout.dataDir));
+
+  /** A routine backup leaves most of the CPU and the disk to etcd. Any other runs at full speed. */
+  function planDueBackup(need: BackupNeed, observation: Observation): ClaimedBackupOptions {
+    const at = new Date(nowMs()).toISOString();
+    const isUrgent = need.archive === null || isBackupUrgent(need.record?.last, need.archive, need.requestedAt);
+    // A full database is defragmented only after the backup.
+    const isRoutine = !isUrgent && !observation.status.alarms.includes('NOSPACE');
+    async function readWhyUseless(): Promise<string | null> {
+      const current = await readNeed(observation);
+      const hasArchiveEnded = current.archive?.id !== need.archive?.id;
+      const isNeeded = isBackupNeeded(current);
+      return whyBackupIsUseless({ ...current, at, isRoutine, hasArchiveEnded, hasGivenWay, isNeeded });
+    }
+    const paced: Packing = { blocksAtOnce: 1, through: (blocks) => paceBackup(blocks, parts, () => isLeaving) };
+    return { timeoutMs: getExpectedMs() + overtimeMs, readWhyUseless, ...(isRoutine && paced) };
   }
 
   /** Saves the data of a member for which no other can make a backup. Its database does not depend on its log. */
@@ -151,52 +166,42 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
 
   /**
    * Claims the backup in the record, and makes it. Only the member whose claim succeeds does.
-   * @param extraMs how much longer than expected it may take
-   * @param isPaced whether it leaves most of the CPU and the disk to etcd
    * @returns whether this member has made the backup
    */
-  async function backUp(recorded: BackupRecord | null, { extraMs = 0, isPaced = false } = {}): Promise<boolean> {
-    const last = recorded?.last && { last: recorded.last };
-    const expectedMs = stepTimeoutMs(claimMs, dataSize(layout.dataDir));
-    let ownClaim = recorded;
-    async function claim(forMs: number): Promise<boolean> {
-      const busyUntilMs = nowMs() + forMs;
-      if (!(await record.replaceBackup(ownClaim, { ...last, busyUntilMs }))) return false;
-      ownClaim = { cluster: identity.cluster, item: 'backup', token: (ownClaim?.token ?? 0) + 1, busyUntilMs };
-      return true;
-    }
-    /** Renews the claim while the upload makes progress. The log grows meanwhile, so the upload can take longer. */
-    async function* renewClaimDuring(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-      for await (const chunk of content) {
-        const endsSoon = nowMs() > (ownClaim?.busyUntilMs ?? 0) - claimMs / 2;
-        if (endsSoon && !(await claim(claimMs))) throw new Error('this backup stalled, and another member makes one');
-        yield chunk;
-      }
-    }
-    const uploadData: Upload = (key, content, ...rest) =>
-      parts.uploadData(key, renewClaimDuring(isPaced ? paceBackup(content, parts, () => isLeaving) : content), ...rest);
-    if (!(await claim(expectedMs))) return false;
+  async function backUp(recorded: BackupRecord | null, options: ClaimedBackupOptions): Promise<boolean> {
+    const claim = createBackupClaim(parts);
+    if (!(await claim.take(recorded))) return false;
     isRunning = true;
-    try {
-      const made = await backUpAndMark({ ...parts, uploadData }, expectedMs + extraMs);
-      const isRecorded = await record.replaceBackup(ownClaim, { last: made, busyUntilMs: 0 });
-      if (isRecorded) {
-        lastAt = made.at;
-        archiveOfLast = made.archive;
-      }
-      failures = 0;
-      return true;
-    } catch (error) {
-      retryAtMs = nowMs() + Math.min(retryAfterMs.first * 2 ** failures++, retryAfterMs.longest);
-      await record.replaceBackup(ownClaim, { ...last, busyUntilMs: 0 }).catch(() => false);
-      throw error;
-    } finally {
-      isRunning = false;
+    const made = await claim
+      .backUp(options)
+      .catch(handleFailure)
+      .finally(() => {
+        isRunning = false;
+      });
+    hasGivenWay = made === null;
+    if (made === null) return false;
+    failures = 0;
+    lastAt = made.at;
+    recordBackup = async () => {
+      await claim.end(made);
+      recordBackup = null;
+    };
+    await recordBackup();
+    return true;
+  }
+
+  function handleFailure(error: Error): null {
+    if (error instanceof BackupGaveWay) {
+      log('backup stopped', { reason: error.message });
+      return null;
     }
+    retryAtMs = nowMs() + Math.min(retryAfterMs.first * 2 ** failures++, retryAfterMs.longest);
+    throw error;
   }
 
   /** @returns whether this member may leave */
   async function takeLastBackupStep(sinceMs: number): Promise<boolean> {
+    await recordBackup?.();
     const [recorded, { member: own, status }] = await Promise.all([record.readBackup(), observe()]);
     // A member in doubt leaves the backup to the others first, as one without a quorum does.
     const isCurrent = answersReads(status) && !(await isInDoubt());
@@ -212,7 +217,7 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
     };
     const step = decideLastBackupStep({ record: recorded, nowMs: nowMs(), sinceMs, member });
     if (step === 'copy') await copyDamaged();
-    return step === 'make' ? backUp(recorded) : step !== 'wait';
+    return step === 'make' ? backUp(recorded, { timeoutMs: getExpectedMs() }) : step !== 'wait';
   }
 
   return {

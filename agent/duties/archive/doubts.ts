@@ -11,7 +11,13 @@ import { type Doubt, formatDoubtKey } from '#model/formats/doubts.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import type { Upload } from '../../host/bucket.ts';
 import type { AgentBasics } from '../ground/basics.ts';
-import { type BackupAccess, createLockingUpload, makeArchivedBackup, readClusterToken } from './makeBackup.ts';
+import {
+  type BackupAccess,
+  createLockingUpload,
+  makeArchivedBackup,
+  type Packing,
+  readClusterToken,
+} from './makeBackup.ts';
 
 export interface DoubtAccess extends BackupAccess, Pick<AgentBasics, 'upload'> {
   readonly record: BackupAccess['record'] &
@@ -81,7 +87,7 @@ export async function readOwnDoubt({ record, observe }: DoubtAccess): Promise<nu
  * As `makeArchivedBackup`, and marks the backup first if this member is in doubt. It checks that after the backup has
  * begun: a doubt that is noted later gets a later mark, which covers the backup too.
  */
-export function backUpAndMark(access: DoubtAccess, timeoutMs: number): Promise<LastBackup> {
+export function backUpAndMark(access: DoubtAccess, timeoutMs: number, packing?: Packing): Promise<LastBackup> {
   let isChecked = false;
   const uploadData: Upload = async (...object) => {
     const sinceMs = isChecked ? null : await readOwnDoubt(access);
@@ -89,7 +95,7 @@ export function backUpAndMark(access: DoubtAccess, timeoutMs: number): Promise<L
     isChecked = true;
     return access.uploadData(...object);
   };
-  return makeArchivedBackup({ ...access, uploadData }, timeoutMs, access.clock.preciseMs);
+  return makeArchivedBackup({ ...access, uploadData }, timeoutMs, access.clock.preciseMs, packing);
 }
 
 /** Stores a mark, and requests a backup that it does not cover. */

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import type { BackupFile, LastBackup } from '#model/data/backups.ts';
 import { isSnapshotUrgent } from '#model/data/revisions.ts';
 import { spaceToRun } from '#model/data/volumeSpace.ts';
-import { archivedBackupKey } from '#model/formats/archive.ts';
+import { archivedBackupKey, formatBackupDataKey } from '#model/formats/archive.ts';
 import { getMinorFacts, needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
@@ -41,6 +41,14 @@ export interface MadeBackup extends BackupFile {
   readonly v2Api: boolean;
 }
 
+/** How the data is packed. Default: at full speed. */
+export interface Packing {
+  /** How many blocks are compressed at the same time. */
+  readonly blocksAtOnce?: number;
+  /** Passes the compressed blocks on to the upload. */
+  readonly through?: (blocks: AsyncIterable<Buffer>) => AsyncIterable<Buffer>;
+}
+
 const callTimeoutMs = 3_000;
 /** A member under full load can pause for seconds, which must not waste a finished upload. */
 const lastCallTimeoutMs = 30_000;
@@ -57,6 +65,7 @@ export async function makeArchivedBackup(
   access: BackupAccess,
   timeoutMs: number,
   nowMs: () => number,
+  packing: Packing = {},
 ): Promise<LastBackup> {
   const { identity, record, clock } = access;
   const upload = await createLockingUpload(record, access.uploadData, nowMs);
@@ -70,24 +79,32 @@ export async function makeArchivedBackup(
   // The log of a leader that this cluster did not start is not archived.
   const archive = archived?.id ?? 'without-log';
   await awaitAppliedIndex(archived?.last.index ?? 0, address, clock);
+  let positionAfterData: Promise<MemberPosition | null> = Promise.resolve(null);
+  async function* through(blocks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+    yield* packing.through?.(blocks) ?? blocks;
+    positionAfterData = readPosition(address).catch(() => null);
+  }
   const made = await makeBackup(
     { ...access, uploadData: upload },
-    bucketKeys.archivedBackupData({ clusterToken, archive, atMs: startedMs, member }),
+    formatBackupDataKey({ clusterToken, archive, atMs: startedMs, member }),
     timeoutMs,
     'needed',
+    { ...packing, through },
   ).catch(async (error: Error) => {
     if (error instanceof LogDamage) noteLogDamage(access, (await access.observe()).member?.id ?? null, error);
     throw error;
   });
-  const { client } = await connectToRunningEtcd(address, lastCallTimeoutMs);
-  const upTo = await client.raftIndex();
+  // etcd can stop while S3 completes the upload.
+  const { upTo, lastRevision } = await readPosition(address).catch(
+    async (error: Error) => (await positionAfterData) ?? Promise.reject(error),
+  );
   const about = {
     cluster: identity.cluster,
     clusterId: archived?.clusterId ?? null,
     archive,
     archivedBytes: archived?.bytes ?? 0,
     writes: archived?.writes ?? 0,
-    lastRevision: await client.revision(),
+    lastRevision,
     copyRegion: settings?.copyRegion ?? 'none',
   };
   const backup = { ...made, member, at: new Date(startedMs).toISOString(), ...about };
@@ -100,6 +117,16 @@ export async function makeArchivedBackup(
   });
   await upload(key, Readable.from([Buffer.from(JSON.stringify(backup))]), {}, timeoutMs);
   return backup;
+}
+
+/** Data that was read before contains no later entry and no later revision. */
+interface MemberPosition extends Pick<LastBackup, 'lastRevision'> {
+  readonly upTo: number;
+}
+
+async function readPosition(address: string): Promise<MemberPosition> {
+  const { client } = await connectToRunningEtcd(address, lastCallTimeoutMs);
+  return { upTo: await client.raftIndex(), lastRevision: await client.revision() };
 }
 
 /** Returns an upload whose objects S3 locks for the time in the setting `archiveLockDays`. */
@@ -137,6 +164,7 @@ export async function makeBackup(
   key: string,
   timeoutMs: number,
   extent: LogExtent = 'whole',
+  { blocksAtOnce, through = (blocks) => blocks }: Packing = {},
 ): Promise<MadeBackup> {
   const { identity, layout } = access;
   const { address } = identity;
@@ -168,7 +196,8 @@ export async function makeBackup(
     size = { databaseBytes: database.bytes };
     return database;
   }
-  const content = archiveMember(layout.dataDir, dataApi === 'v3' ? takeSnapshot : undefined, extent, raftIndex);
+  const snapshot = dataApi === 'v3' ? takeSnapshot : undefined;
+  const content = through(archiveMember(layout.dataDir, snapshot, extent, raftIndex, blocksAtOnce));
   const stored = await uploadArchive(content, key, metadata, timeoutMs, access);
   return { ...stored, ...size, etcdVersion: server, clusterVersion: cluster, raftIndex, revision, v2Api };
 }

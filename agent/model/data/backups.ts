@@ -12,6 +12,17 @@ export interface BackupRecord {
   readonly last?: LastBackup;
   /** Epoch milliseconds by AWS's clock. Until then a member is making a backup. */
   readonly busyUntilMs: number;
+  /** That backup. Absent with agents of earlier releases. */
+  readonly running?: RunningBackup;
+}
+
+export interface RunningBackup {
+  /** Instance id. */
+  readonly member: string;
+  /** ISO 8601: when it began. */
+  readonly at: string;
+  /** What it has packed so far. */
+  readonly bytes: number;
 }
 
 /** Item `backup-request` of the cluster record, written for an operator, and when the last backup may not be right. */
@@ -148,7 +159,8 @@ export function isBackupNeeded(facts: BackupNeed): boolean {
   return last === undefined || nowMs - Date.parse(last.at) >= backupEveryMs || !isContinued(last, facts);
 }
 
-function isRequested(last: LastBackup | undefined, requestedAt: string | undefined): boolean {
+/** Returns whether a backup was requested after this one began. */
+export function isRequested(last: Pick<LastBackup, 'at'> | undefined, requestedAt: string | undefined): boolean {
   return requestedAt !== undefined && (last === undefined || last.at < requestedAt);
 }
 

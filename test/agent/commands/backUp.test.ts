@@ -40,20 +40,34 @@ async function member({ record = {}, ...parts }: Parts = {}) {
     clock: { ...systemClock, awsMs: () => 5_000 },
     ...parts,
   });
-  const run = () => inFakeTime(() => backUp({ operation: 'upgrade', timeoutMs: 1_000 }, context));
+  const run = () => inFakeTime(() => backUp({ operation: 'upgrade', timeoutMs: 60_000 }, context));
   return { context, uploads, recorded, run };
 }
 
 const backup = { member: 'i-1', key: expect.stringMatching(/^base\/c\//), bytes: 9, sha256: 'ab' };
 
 test.each([
-  ['is recorded as the first one', null, true],
-  ['is recorded once the time of another member is over', { busyUntilMs: 5_000 }, true],
-  ['is not recorded while another member makes one', { busyUntilMs: 5_001 }, false],
-])('a backup %s', async (_, known, isRecorded) => {
+  ['is recorded as the first one', null],
+  ['is recorded once the time of another member is over', { busyUntilMs: 5_000 }],
+])('a backup %s', async (_, known) => {
   const { run, recorded } = await member({ record: { readBackup: async () => known } });
   expect(await run()).toEqual({ ...backup, ms: 0 });
-  expect(recorded).toMatchObject(isRecorded ? [known, { last: backup, busyUntilMs: 0 }] : []);
+  expect(recorded).toMatchObject([known, { running: { member: 'i-1' } }, known, { last: backup, busyUntilMs: 0 }]);
+});
+
+const ofOther = { member: 'i-2', key: 'base/other', bytes: 1, sha256: 'cd' };
+test.each([
+  ['makes its own once that has given way', {}, { ...backup, ms: 7_000 }],
+  ['makes its own after an older one', { last: { ...ofOther, at: '2000' } }, { ...backup, ms: 7_000 }],
+  ['shares one that has begun since', { last: { ...ofOther, at: '3000' } }, { ...ofOther, ms: 7_000 }],
+  ['waits for half of its time at most', { busyUntilMs: 5_001 }, { ...backup, ms: 30_000 }],
+])('an operation that finds a running backup %s', async (_, later, outcome) => {
+  const requestBackup = jest.fn(async () => {});
+  const readBackup = async () => (elapsedMs() < 7_000 ? { busyUntilMs: 5_001 } : { busyUntilMs: 0, ...later });
+  const { run, uploads } = await member({ record: { readBackup, requestBackup } });
+  expect(await run()).toEqual(outcome);
+  expect(uploads.length > 0).toBe(outcome.member === 'i-1');
+  expect(requestBackup).toHaveBeenCalledTimes(1);
 });
 
 test.each<[string, Parts, object]>([

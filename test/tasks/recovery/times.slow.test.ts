@@ -1,8 +1,9 @@
 /** Which times of an archive are restored, refused and listed. The parts are as 1.0 wrote them. */
+
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
+import { formatBackupDataKey } from '#model/formats/archive.ts';
 import { field } from '#model/formats/protobuf.ts';
 import { recordKinds } from '#model/formats/wal.ts';
-import { bucketKeys } from '../../../agent/protocol.ts';
 import { findRestorablePeriods } from '../../../infra/cli/backups/periods.ts';
 import { message } from '../../protobuf.ts';
 import { at, localAws, ms, record } from '../localCluster.ts';
@@ -19,7 +20,7 @@ beforeAll(async () => {
 const place = { clusterToken: 'etcd', archive: local.archive, atMs: ms(0), member: 'i-1' };
 beforeEach(async () => {
   await local.backup(8, 1);
-  await local.put(bucketKeys.archivedBackupData(place));
+  await local.put(formatBackupDataKey(place));
 });
 
 const put = field(4, Buffer.from('x'));
@@ -119,6 +120,6 @@ test('a part that cannot be read and a backup without data are not listed', asyn
     unread: [`${key}: Access Denied`],
     seconds: [expect.arrayContaining([1, 2]), [40, 40]],
   });
-  local.remove(bucketKeys.archivedBackupData(place));
+  local.remove(formatBackupDataKey(place));
   expect((await listed()).seconds).toEqual([]);
 });

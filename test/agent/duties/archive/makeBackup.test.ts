@@ -221,7 +221,7 @@ test('the leader reports a failed restore test, although an earlier one has just
 test('a failed backup keeps the last one, ends its claim, and is left to the others for a while', async () => {
   const { backups, upload, world } = await follower();
   upload.mockImplementationOnce(async () => {
-    expect(world.backup).toEqual({ token: 6, last, busyUntilMs: startMs + 30_000 });
+    expect(world.backup).toMatchObject({ token: 6, last, busyUntilMs: startMs + 30_000 });
     throw new Error('SlowDown');
   });
   await expect(backups.round()).rejects.toThrow('SlowDown');
@@ -231,35 +231,6 @@ test('a failed backup keeps the last one, ends its claim, and is left to the oth
   world.nowMs += 100_000;
   await backups.round();
   expect(world.backup.token).toBe(9);
-});
-
-test.each([false, true])('a slow backup keeps its claim, unless another member has taken it: %s', async (isTaken) => {
-  const etcd = { '/version': () => ({ etcdserver: '2.3.8', etcdcluster: '2.3.0' }) };
-  const { backups, upload, world } = await follower({ etcd, record: { readArchive: async () => null } });
-  const tookMs = 300_000;
-  upload.mockImplementationOnce(async (_key, content, _metadata, timeoutMs) => {
-    world.nowMs += tookMs;
-    if (isTaken) world.backup = { ...world.backup, token: 50, busyUntilMs: world.nowMs + 1 };
-    await buffer(content);
-    expect(timeoutMs).toBeGreaterThan(tookMs);
-    expect(world.backup.busyUntilMs).toBeGreaterThan(world.nowMs);
-    return { bytes: 3, sha256: 'sum' };
-  });
-  await (isTaken ? expect(backups.round()).rejects.toThrow('another member') : backups.round());
-  expect(world.backup).toMatchObject(isTaken ? { token: 50, last } : { busyUntilMs: 0, last: { at: ago(0) } });
-});
-
-test('a backup does not count as the last one if another member has begun since', async () => {
-  const replaceBackup = jest.fn().mockResolvedValueOnce(true).mockResolvedValue(false);
-  const { backups } = await follower({ record: { replaceBackup } });
-  await backups.round();
-  expect(backups.lastAt).toBe(ago(25));
-});
-
-test('the first backup of a cluster is recorded with the token of its claim', async () => {
-  const replaceBackup = jest.fn().mockResolvedValue(true);
-  await (await follower({ record: { readBackup: async () => null, replaceBackup } })).backups.round();
-  expect(replaceBackup.mock.calls.map(([before]) => before?.token ?? before)).toEqual([null, 1]);
 });
 
 test('the last backup of a member in doubt is marked before it exists', async () => {

@@ -71,7 +71,12 @@ const incompressible = logFile(
 );
 
 /** A follower whose daily backup is due. */
-async function follower({ archiveOfLast = 'log', alarms = [] as string[], duringUpload = () => {} } = {}) {
+async function follower({
+  archiveOfLast = 'log',
+  isRequested = false,
+  alarms = [] as string[],
+  duringUpload = () => {},
+} = {}) {
   const answers: Record<string, object> = { '/version': { etcdserver: '2.3.8', etcdcluster: '2.3.0' } };
   const address = await startEtcdStub(1, (path) => answers[path] ?? {});
   const dataDir = newFolder();
@@ -91,7 +96,7 @@ async function follower({ archiveOfLast = 'log', alarms = [] as string[], during
         readBackup: async () => ({ token: 1, last, busyUntilMs: 0 }),
         readArchive: async () => ({ id: 'log', clusterId: 'c1', last: { index: 0 }, bytes: 0 }),
         readBootstrap: async () => ({ clusterToken: 'token', createdAt: last.at }),
-        readBackupRequest: async () => null,
+        readBackupRequest: async () => (isRequested ? { at: '2021-01-01T00:00:00Z' } : null),
         readSettings: async () => null,
         readAgreements: async () => null,
         readData: async () => null,
@@ -116,6 +121,7 @@ test('the daily backup pauses', async () => {
 
 test.each([
   ['the archive cannot be restored without it', { archiveOfLast: 'earlier' }],
+  ['an operator waits for it', { isRequested: true }],
   ['a full database waits for its defragmentation', { alarms: ['NOSPACE'] }],
 ])('a backup does not pause if %s', async (_, situation) => {
   const { backups, counts } = await follower(situation);

@@ -1,8 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { S3Client } from '@aws-sdk/client-s3';
 import { expect, test } from '@jest/globals';
-import { archivedBackupKey, logPartKey } from '#model/formats/archive.ts';
-import { bucketKeys } from '../../../../agent/protocol.ts';
+import { archivedBackupKey, formatBackupDataKey, logPartKey } from '#model/formats/archive.ts';
 import { describeArchive } from '../../../../infra/cli/backups/objects.ts';
 
 const [clusterToken, archive, pageSize] = ['token', 'archive', 10];
@@ -13,7 +12,7 @@ const keys = [
     const [from, atMs] = [number * 100, number * 100_000];
     return [
       archivedBackupKey(clusterToken, { archive, from, upTo: from, beganMs: atMs, atMs }),
-      bucketKeys.archivedBackupData({ clusterToken, archive, atMs, member: 'i-1' }),
+      formatBackupDataKey({ clusterToken, archive, atMs, member: 'i-1' }),
     ];
   }),
   ...numbers(800).map((before) => {
