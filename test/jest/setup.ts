@@ -6,6 +6,8 @@ import { afterAll, afterEach } from '@jest/globals';
 import { strictEnvironment, takeViolations } from '../strictAws.ts';
 import { runFinishers } from './lifecycle.ts';
 import { takeRefusedTargets } from './networkGuard.ts';
+// It takes the real clock before a test can replace it.
+import './poll.ts';
 
 // Makes the local AWS strict, in every process: see infra/local/aws/README.md.
 const file = join(tmpdir(), `aws-violations-${randomUUID()}`);

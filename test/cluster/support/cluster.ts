@@ -1,6 +1,6 @@
 /** Deploys the product for one test, into a local AWS with its own folder and loopback addresses. */
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { availableParallelism, loadavg, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DescribeExecutionCommand, SFNClient } from '@aws-sdk/client-sfn';
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
@@ -16,6 +16,7 @@ import {
   prepareCluster,
   setRoundTrip,
 } from '../../../infra/local/start/deploy.ts';
+import { poll } from '../../jest/poll.ts';
 import { clientIdentity } from './clientIdentity.ts';
 
 /** Factor on all time limits, because the limits were chosen on a fast machine. */
@@ -233,30 +234,15 @@ export async function statusOf(address: string): Promise<Description | null> {
 }
 
 /**
- * Polls until `ask` returns a truthy value, and returns that value. Errors count as "not yet".
- * @param withinMs limit on an idle machine; on a busy one time counts for less
- * @throws Error with the last result after the limit
+ * Polls until `ask` returns a truthy value, and returns that value. Errors count as "not yet", except mistakes in the code.
+ * @param withinMs what a fast and idle machine needs at most. The simulation asserts the product's times
  */
-export async function eventually<T>(
+export function eventually<T>(
   what: string,
   ask: () => Promise<T | null | false | undefined>,
   withinMs = 30_000,
 ): Promise<T> {
-  let last: unknown;
-  for (let waitedMs = 0, before = Date.now(); waitedMs < withinMs * patience; ) {
-    try {
-      const answer = await ask();
-      if (answer) return answer;
-      last = answer;
-    } catch (error) {
-      last = error;
-    }
-    await new Promise((resolve) => setTimeout(resolve, 250));
-    const now = Date.now();
-    waitedMs += (now - before) / Math.max(1, (loadavg()[0] ?? 0) / availableParallelism());
-    before = now;
-  }
-  throw new Error(`${what}: not within ${withinMs} ms; last seen: ${last}`);
+  return poll(ask, { what, limitMs: withinMs * patience, intervalMs: 250 });
 }
 
 /** Does the same as `eventually`, with the time limit first. */

@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type LocalAws, openLocalAws } from '../../../../infra/local/aws/localAws.ts';
 import type { Credentials } from '../../../../infra/local/aws/wire/callers.ts';
+import { poll } from '../../../jest/poll.ts';
 
 export interface ClientConfiguration {
   readonly endpoint: string;
@@ -68,13 +68,8 @@ export async function whole<Client, Input, Page extends object>(
   return all as Page;
 }
 
-/** Repeats `ask` until it returns a value. */
-export async function eventually<T>(ask: () => T | Promise<T>, withinMs = 30_000): Promise<NonNullable<T>> {
-  const deadline = Date.now() + withinMs;
-  for (;;) {
-    const answer = await ask();
-    if (answer) return answer;
-    if (Date.now() > deadline) throw new Error(`not within ${withinMs} ms: ${ask}`);
-    await sleep(20);
-  }
+/** Repeats `ask` until it returns a value. Any error ends the wait. */
+export function eventually<T>(ask: () => T | Promise<T>, withinMs = 30_000): Promise<NonNullable<T>> {
+  const polling = { what: String(ask), limitMs: withinMs, intervalMs: 20, isFatal: () => true };
+  return poll(ask as () => Promise<NonNullable<T>>, polling);
 }
