@@ -1,7 +1,8 @@
 /**
- * Deploys these sources over a running cluster of the newest release: the commit that added it to the changelog, since
- * a clone can lack tags. `PREVIOUS_RELEASE` names another commit. Outside of Git, there is nothing to compare with.
+ * Deploys these sources over a running cluster of the release before them. `PREVIOUS_RELEASE` names another commit.
+ * Outside of Git, there is nothing to compare with.
  */
+import { join } from 'node:path';
 import { expect } from '@jest/globals';
 import { createdResources } from '../../../infra/local/aws/cloudformation/resources.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
@@ -12,13 +13,18 @@ import { startClients } from '../support/clients.ts';
 import { createdCluster, eventually, prepareTestCluster, succeeds } from '../support/cluster.ts';
 import { keepEndpoints, startCli } from '../support/commands.ts';
 import { testRestore, upgrade } from '../support/executions.ts';
-import { assemblyOf, git } from '../support/olderSources.ts';
+import { assemblyOf, git, lastOfFormatThree } from '../support/olderSources.ts';
 import { expectUpgraded } from '../support/upgrade.ts';
+import { findPredecessor } from './predecessor.ts';
 
-const previous = process.env.PREVIOUS_RELEASE ?? git('log', '-1', '--format=%H', '-G^## [0-9]', 'CHANGELOG.md');
+const project = join(import.meta.dirname, '../../..');
+const previous = process.env.PREVIOUS_RELEASE ?? findPredecessor(project, [lastOfFormatThree]) ?? '';
 const options = { members: 3, etcd: '3.5.31', tls: true };
 
 testIf(previous !== '')('a deployment over the previous release keeps the cluster and its clients', async () => {
+  expectLabelled(git('diff', '--name-only', previous, '--', 'agent'), `the agent's changes since ${previous}`).not.toBe(
+    '',
+  );
   const cluster = await createdCluster({ ...options, assembly: assemblyOf(previous, { etcdVersion: options.etcd }) });
   onTestFinished(cluster.close);
   const lasting = () =>
