@@ -1,6 +1,5 @@
-/** Tests and rows that `npm test` leaves out and `npm run test:all` runs. */
-import { describe, test } from '@jest/globals';
+/** Tests and rows that `.ci/run` leaves out, and that `npm run test:whole` and `test:all` run. */
+import { testWhere } from './jest/lifecycle.ts';
 
 export const isAll = process.env.TESTS === 'all';
-export const testInAll = isAll ? test : test.skip;
-export const describeInAll = isAll ? describe : describe.skip;
+export const testInAll = testWhere(isAll);

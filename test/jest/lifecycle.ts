@@ -47,7 +47,18 @@ export function recognizeOwnWork(): () => boolean {
   return () => identifyTest() === owner;
 }
 
-/** Returns `test`, or `test.skip` if the condition is false. */
+/** For a test that needs something of the machine. Without that it is skipped, which fails the workflows. */
 export function testIf(condition: unknown): typeof test.skip {
   return condition ? test : test.skip;
+}
+
+/** Reports a part of a longer test as skipped, because the machine lacks what that part needs. */
+export function reportSkippedPart(name: string): void {
+  testIf(false)(name, () => {});
+}
+
+/** For a test that applies only to some releases of etcd, or only to some suites. Elsewhere it does not exist. */
+export function testWhere(applies: unknown): typeof test.skip {
+  const registerNothing = (): void => {};
+  return applies ? test : (Object.assign(registerNothing, { each: () => registerNothing }) as never);
 }

@@ -12,7 +12,7 @@ import { keysOf, putKey, type StoredKey } from '../../../agent/clients/etcd/etcd
 import { putKeys } from '../../../agent/commands/putKeys.ts';
 import { describePut } from '../../../infra/cli/restore/text.ts';
 import { isAll } from '../../inAll.ts';
-import { testIf } from '../../jest/lifecycle.ts';
+import { testWhere } from '../../jest/lifecycle.ts';
 import { waitFor } from '../../jest/time.ts';
 import { ownAddress } from '../../loopback.ts';
 import { type EtcdServer, startEtcd } from '../etcdServer.ts';
@@ -132,7 +132,7 @@ describe.each(isAll ? ['3.3.27', '3.5.36', '3.7.4'] : ['3.5.36'])('etcd %s', (ve
     expect(await restore(keysFilling(0.001, 1_000).slice(0, 3))).toMatchObject({ written: 3 });
   });
 
-  testIf(version >= '3.4')(
+  testWhere(version >= '3.4')(
     'compacted history counts as free',
     async () => {
       const keys = keysFilling(0.6);

@@ -14,11 +14,13 @@ import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import type { Endpoints } from '../../../infra/local/start/endpoints.ts';
 import { chromiumOrInstall } from '../../chromium.ts';
 import { testInAll } from '../../inAll.ts';
+import { reportSkippedPart } from '../../jest/lifecycle.ts';
 import { statusOf } from '../support/cluster.ts';
 import { cdkJsonWith, dataFolder, interrupt, npmStart, ready, runPrinted } from '../support/npmStart.ts';
 
 const screenshots = join(import.meta.dirname, '../../../test-output/page');
 const executable = chromiumOrInstall();
+if (executable === null) reportSkippedPart('Chromium shows the bootstrap');
 const etcd = '3.5.36';
 
 afterEach(() => presentToEtcd(null));

@@ -6,7 +6,7 @@ import { expect, test } from '@jest/globals';
 import { resolveEtcdctl } from '../../../infra/local/etcd/resolve.ts';
 import type { Endpoints } from '../../../infra/local/start/endpoints.ts';
 import { expectLabelled } from '../../jest/expectations.ts';
-import { onTestFinished } from '../../jest/lifecycle.ts';
+import { onTestFinished, reportSkippedPart } from '../../jest/lifecycle.ts';
 import { within } from '../support/cluster.ts';
 import { type Command, startCommand } from '../support/commands.ts';
 import { whyNoDiscovery } from '../support/etcdDiscovery.ts';
@@ -60,6 +60,9 @@ function withLocalDns({ dns }: Endpoints, program: string): string {
   return line.replace('DNS_ADDRESS', dns.address).replace('PROGRAM', program);
 }
 
+const hasLocalDns = process.getuid?.() === 0 && (await whyNoDiscovery()) === null;
+if (!hasLocalDns) reportSkippedPart('etcdctl finds the endpoints through the local DNS, which needs root');
+
 test('the printed endpoints last through a rotation, and through starts with other settings', async () => {
   const folder = dataFolder();
   const first = npmStart('--data', folder, '--cdk-json', cdkJsonWith({ recordTtlSeconds: 1 }));
@@ -109,7 +112,7 @@ test('the printed endpoints last through a rotation, and through starts with oth
   expect(third.output()).toContain(`${clientUrl}  ${address}`);
   const version = `${curl} --resolve ${new URL(clientUrl).host}:${address} ${clientUrl}/version`;
   await within(120_000, 'the load balancer has a target', () => inShell(version).catch(() => null));
-  if (process.getuid?.() !== 0 || (await whyNoDiscovery()) !== null) return;
+  if (!hasLocalDns) return;
   const etcdctl = await resolveEtcdctl('3.5.36');
   for (const urls of [clientUrl, resumed.clientEndpoints?.join(',')]) {
     const get = withLocalDns(resumed, `'${etcdctl}' get /app/last/ --print-value-only`);

@@ -12,7 +12,7 @@ import { cancelDowngrade, enableDowngrade } from '../../../agent/clients/etcd/et
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import { createEtcdMembership, type EtcdMembership } from '../../../agent/clients/etcd/etcdMembership.ts';
 import { openSnapshot } from '../../../agent/clients/etcd/etcdSnapshot.ts';
-import { testIf } from '../../jest/lifecycle.ts';
+import { testWhere } from '../../jest/lifecycle.ts';
 import { ownAddress } from '../../loopback.ts';
 import {
   createTestAuthority,
@@ -120,7 +120,7 @@ describe.each(versions)('the agent with authentication in etcd %s', (version) =>
     });
   });
 
-  testIf(takesPartInDowngrades(version))('enables and cancels a downgrade', async () => {
+  testWhere(takesPartInDowngrades(version))('enables and cancels a downgrade', async () => {
     const member = { address, version };
     expect(await cancelDowngrade(member)).toBe(false);
     if (compareVersions(version, '3.6.0') < 0) return;

@@ -7,7 +7,7 @@ import { memberName } from '../../agent/etcdServer.ts';
 import { eventually } from '../../cluster/support/cluster.ts';
 import { ladder } from '../../etcdVersions.ts';
 import { newFolder } from '../../folders.ts';
-import { testIf } from '../../jest/lifecycle.ts';
+import { testWhere } from '../../jest/lifecycle.ts';
 import { ownAddress } from '../../loopback.ts';
 import { bucket, put, useLocalArchive } from './localArchive.ts';
 import {
@@ -60,7 +60,7 @@ async function joined(first: RunningEtcd, version: string, ...options: string[])
 describe.each(versions)('a file of etcd %s', (version) => {
   const knowsCorrupt = !isOlderMinor(version, '3.3.0');
 
-  testIf(!knowsCorrupt)(
+  testWhere(!knowsCorrupt)(
     'with auth and NOSPACE serves once that is disarmed',
     async () => {
       const etcd = await restored(await fileOf(version, { NOSPACE: '4660' }, true), version);
@@ -73,7 +73,7 @@ describe.each(versions)('a file of etcd %s', (version) => {
     600_000,
   );
 
-  testIf(knowsCorrupt)(
+  testWhere(knowsCorrupt)(
     'with CORRUPT of an old member and auth is refused, and serves if that is accepted',
     async () => {
       const file = await fileOf(version, { CORRUPT: '4660' }, true);
@@ -87,7 +87,7 @@ describe.each(versions)('a file of etcd %s', (version) => {
     600_000,
   );
 
-  testIf(knowsCorrupt)(
+  testWhere(knowsCorrupt)(
     'with both alarms keeps NOSPACE on all members, until it is disarmed',
     async () => {
       const first = await restored(await fileOf(version, { NOSPACE: '4660', CORRUPT: '0' }, false), version, true);
@@ -103,7 +103,7 @@ describe.each(versions)('a file of etcd %s', (version) => {
   );
 
   const next = versions[versions.indexOf(version) + 1];
-  testIf(next)(
+  testWhere(next)(
     `with NOSPACE serves with etcd ${next}`,
     async () => {
       const etcd = await restored(await fileOf(version, { NOSPACE: '0' }, false), next ?? '');
