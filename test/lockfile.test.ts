@@ -33,6 +33,15 @@ describe('the lockfile', () => {
 });
 
 describe('the deployed packages', () => {
+  test('have the same version wherever the root names them too', () => {
+    const root = JSON.parse(textOf('package.json'));
+    const named: Record<string, string> = { ...root.dependencies, ...root.devDependencies };
+    const { dependencies: deployed } = JSON.parse(textOf('infra/package/deployed/package.json'));
+    const shared = Object.entries(named).filter(([name]) => name in deployed);
+    expect(shared.length).toBeGreaterThan(1);
+    expect(deployed).toMatchObject(Object.fromEntries(shared));
+  });
+
   test('have licences that permit use, changes and redistribution without publishing our source', () => {
     const allowed = /^(0BSD|Apache-2\.0|BlueOak-1\.0\.0|BSD-2-Clause|BSD-3-Clause|CC0-1\.0|ISC|MIT|Unlicense)$/;
     const others = installed.filter(([, { dev, license = '' }]) => dev !== true && !allowed.test(license));
