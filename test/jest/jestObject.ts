@@ -51,10 +51,31 @@ const globalsOnly = new Proxy(globalThis, {
   set: (target, key, value) => Reflect.set(target, key, value),
 });
 
+const mockInstead = 'call jest.unstable_mockModule or mockFunctionsOf, and then import the module with await import()';
+
+/** The methods of jest's own runtime that this one lacks, and what to do instead. */
+const missingMethods = {
+  mock: mockInstead,
+  doMock: mockInstead,
+  unmock: 'let the file end, which removes its mocks',
+  requireActual: 'import the module before you mock it',
+  isolateModules: 'call jest.resetModules, and then import the module with await import()',
+  isolateModulesAsync: 'call jest.resetModules, and then import the module with await import()',
+  setTimeout: 'give the timeout as the last argument of the test or hook',
+  retryTimes: 'find out why the test fails only sometimes',
+};
+
+function refuseMethod(name: string, instead: string): never {
+  throw new Error(`jest.${name} is not available here, since Node loads the tests. Instead, ${instead}`);
+}
+
 export function createJestObject(config: Config.ProjectConfig): JestObject {
   const mocker = new ModuleMocker(globalThis);
   const timers = new ModernFakeTimers({ config, global: globalsOnly });
   return {
+    ...Object.fromEntries(
+      Object.entries(missingMethods).map(([name, instead]) => [name, () => refuseMethod(name, instead)]),
+    ),
     ...Object.fromEntries(mockerMethods.map((name) => [name, mocker[name].bind(mocker)])),
     ...Object.fromEntries(timerMethods.map((name) => [name, timers[name].bind(timers)])),
     // jest's own calls the `Date` outside its sandbox, which here is the fake one.

@@ -6,12 +6,11 @@
 import { createRequire, enableCompileCache, flushCompileCache } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { type ShouldInstrumentOptions, shouldInstrument } from '@jest/transform';
 import type { Config } from '@jest/types';
+import { startCounting, takeCounts } from './coverage.ts';
 import { createJestObject, type JestObject } from './jestObject.ts';
 import { unmockModules } from './modules.ts';
-
-// Saves two thirds of the time that a new worker needs to load the TypeScript.
-enableCompileCache(join(import.meta.dirname, '../../.cache/compiled'));
 
 const require = createRequire(import.meta.url);
 let jest: JestObject;
@@ -19,7 +18,20 @@ let jest: JestObject;
 let imports = 0;
 
 export default class NodeRuntime {
-  constructor(config: Config.ProjectConfig) {
+  readonly #isCovered: (path: string) => boolean;
+  #coverage: readonly object[] = [];
+
+  constructor(
+    config: Config.ProjectConfig,
+    _environment: unknown,
+    _resolver: unknown,
+    _transformer: unknown,
+    _cachedFiles: unknown,
+    coverageOptions: ShouldInstrumentOptions,
+  ) {
+    this.#isCovered = (path) => path.startsWith(config.rootDir) && shouldInstrument(path, coverageOptions, config);
+    // Saves two thirds of the time that a new worker needs to load the TypeScript. Cached code does not count branches.
+    if (!coverageOptions.collectCoverage) enableCompileCache(join(import.meta.dirname, '../../.cache/compiled'));
     jest ??= createJestObject(config);
     Object.assign(globalThis, { jest });
   }
@@ -45,6 +57,18 @@ export default class NodeRuntime {
 
   clearAllMocks(): void {
     jest.clearAllMocks();
+  }
+
+  collectV8Coverage(): Promise<void> {
+    return startCounting();
+  }
+
+  async stopCollectingV8Coverage(): Promise<void> {
+    this.#coverage = (await takeCounts()).filter(({ url }) => this.#isCovered(url)).map((result) => ({ result }));
+  }
+
+  getAllV8CoverageInfoCopy(): readonly object[] {
+    return this.#coverage;
   }
 
   /** The next file of this process begins without mocks. */
