@@ -1,5 +1,5 @@
 /** The rules of the project's layout: imports and names. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { kindOf, kinds } from './suites.ts';
@@ -230,7 +230,8 @@ describe('files', () => {
       .filter((file) => file.endsWith('.md'))
       .flatMap((file) => [...textOf(`docs/${file}`).matchAll(/`(test\/[\w./-]+)`/g)].map(([, path = '']) => path));
     expect(named.length).toBeGreaterThan(20);
-    expect(named.filter((path) => !code.some((file) => file.startsWith(path)))).toEqual([]);
+    const exists = (path: string) => existsSync(join(project, path)) || code.some((file) => file.startsWith(path));
+    expect(named.filter((path) => !exists(path))).toEqual([]);
   });
 });
 

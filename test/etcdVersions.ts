@@ -4,6 +4,9 @@
 export const ladder = ['2.2.5', '2.3.8', '3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.36', '3.6.17', '3.7.4'];
 export const newest = ladder.at(-1) ?? '';
 
+/** All that `npm test` needs. */
+export const mainReleases: readonly string[] = ['2.3.8', '3.0.17', newest];
+
 /** One release for each relevant difference. */
 const everyday = ['2.3.8', '3.4.15', '3.5.31', '3.5.36', newest];
 const others = ['2.0.0', '2.0.5', '2.1.1', '3.6.0', ...ladder];

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { orUsage, wholeNumber } from '../options.ts';
 import { seeded } from '../simulation/random.ts';
-import { filesOf } from '../suites.ts';
+import { filesOf, kindOf } from '../suites.ts';
 import { type Fault, faultsIn } from './faults.ts';
 import { copyProject, failedTrials, isSimulated, type Limits, type Planned, plannedTrials } from './trials.ts';
 
@@ -117,9 +117,9 @@ function chosenFaults(): readonly Fault[] {
 
 function chosenTests(): readonly string[] {
   const pattern = new RegExp(values.tests ?? '');
-  const tests = [...filesOf('usual'), ...filesOf('release')].filter(
-    (file) => !unsuitable.test(file) && pattern.test(file),
-  );
+  const tests = filesOf('all')
+    .filter((file) => kindOf(file) !== 'night')
+    .filter((file) => !unsuitable.test(file) && pattern.test(file));
   if (tests.length === 0) throw new RangeError(`--tests is '${values.tests}'; allowed: a pattern of test files`);
   return tests;
 }

@@ -142,6 +142,7 @@ function runCalls(copy: string, calls: readonly Call[], options: { isolate: bool
     writeFileSync(join(folder, `${index}.test.ts`), lines.join('\n'));
   }
   const args = [
+    '--config=test/mutation/jest.config.ts',
     `--roots=${folder}`,
     `--maxWorkers=${options.workers}`,
     `--workerIdleMemoryLimit=${options.isolate ? '0' : '1GB'}`,

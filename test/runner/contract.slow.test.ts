@@ -1,0 +1,115 @@
+/** jest with this project's runtime, and the npm scripts, in a checkout whose tests are a few samples. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { beforeAll, expect, test } from '@jest/globals';
+import { newFolder } from '../folders.ts';
+import { onTestFinished } from '../jest/lifecycle.ts';
+import { waitFor, waitUntil } from '../jest/time.ts';
+import { project } from './runJest.ts';
+
+const checkout = newFolder();
+const jestScript = 'node_modules/jest/bin/jest.js';
+
+const sign = `export function nameSign(value: number): string {
+  if (value > 0) {
+    return 'plus';
+  }
+  if (value < 0) {
+    return 'minus';
+  }
+  return 'zero';
+}
+`;
+
+function writeFile(file: string, text: string) {
+  mkdirSync(dirname(join(checkout, file)), { recursive: true });
+  writeFileSync(join(checkout, file), text);
+}
+
+const writeTest = (name: string, code: string) =>
+  writeFile(`test/${name}.test.ts`, `import { expect, jest, test } from '@jest/globals';\n${code}\n`);
+
+const checkSign = (value: number, name: string) =>
+  `import { nameSign } from '#model/sign.ts';\ntest('sign', () => expect(nameSign(${value})).toBe('${name}'));`;
+
+function start(line: string, variables = {}) {
+  const env = { PATH: process.env.PATH, TMPDIR: process.env.TMPDIR, ...variables };
+  const child = spawn(process.execPath, line.split(' '), { cwd: checkout, env });
+  onTestFinished(() => child.kill());
+  const printed = { stdout: '', stderr: '' };
+  for (const stream of ['stdout', 'stderr'] as const) child[stream].on('data', (text) => (printed[stream] += text));
+  return { child, printed, ended: once(child, 'close').then(([code]) => ({ code, ...printed })) };
+}
+
+const run = (line: string, variables = {}) => start(line, variables).ended;
+const namesIn = (text: string) => text.match(/(?<=\/)\w+(?=(\.\w+)?\.test\.ts)/g)?.sort() ?? [];
+
+beforeAll(() => {
+  const filter = (path: string) => !path.endsWith('.test.ts');
+  const copied = ['package.json', 'jest.config.ts', 'agent', 'tasks', 'workflows', 'infra', 'test'];
+  for (const name of copied) cpSync(join(project, name), join(checkout, name), { recursive: true, filter });
+  symlinkSync(join(project, 'node_modules'), join(checkout, 'node_modules'));
+  writeFile('agent/model/sign.ts', sign);
+  writeTest('plus', checkSign(1, 'plus'));
+  writeTest('minus', checkSign(-1, 'minus'));
+  writeTest('unrelated', `test('mock', () => expect(() => jest.mock('./any.ts')).toThrow(/unstable_mockModule/));`);
+  writeTest('simulation/simulated.night', checkSign(0, 'zero'));
+  writeTest('real.manual', checkSign(0, 'zero'));
+});
+
+test.each([
+  ['--listTests', ['minus', 'plus', 'unrelated']],
+  ['--listTests --selectProjects simulation', ['simulated']],
+  ['--listTests --selectProjects system', ['real']],
+  ['--listTests real.manual', ['real']],
+  ['--listTests --findRelatedTests agent/model/sign.ts', ['minus', 'plus']],
+])('jest %s', async (line, names) => {
+  expect(namesIn((await run(`${jestScript} ${line}`)).stdout)).toEqual(names);
+});
+
+test('coverage adds up the files of a worker, and finds the line that none of them runs', async () => {
+  // The first run fills Node's cache of compiled code.
+  expect(await run(`${jestScript} --maxWorkers=1`)).toMatchObject({ code: 0 });
+  expect(await run(`${jestScript} --maxWorkers=1 --coverage --coverageReporters=lcovonly`)).toMatchObject({ code: 0 });
+  const records = readFileSync(join(checkout, 'test-output/coverage/lcov.info'), 'utf8').split('end_of_record');
+  const unreached = records.find((record) => record.includes('model/sign.ts'))?.match(/(?<=^DA:)\d+(?=,0$)/gm);
+  const lines = unreached?.map((number) => sign.split('\n')[Number(number) - 1]?.trim());
+  expect(lines?.filter((line) => line !== '}')).toEqual(["return 'zero';"]);
+});
+
+test('watch mode runs a test again with the changed source', async () => {
+  const { printed } = start(`${jestScript} --watchAll plus.test`);
+  onTestFinished(() => writeFile('agent/model/sign.ts', sign));
+  await waitFor(() => expect(printed.stderr).toMatch(/Tests: +1 passed/));
+  writeFile('agent/model/sign.ts', sign.replace('plus', 'positive'));
+  await waitFor(() => expect(printed.stderr).toContain('positive'));
+});
+
+test('a whole run keeps its results when it is interrupted, and continues with what has not passed', async () => {
+  const whole = 'test/run.ts --whole --maxWorkers=1 test/whole/';
+  writeTest('whole/a_passes', checkSign(1, 'plus'));
+  writeTest('whole/b_fails', checkSign(1, 'minus'));
+  writeTest('whole/c_skips', `test.skip('needs root', () => {});`);
+  const hang = `process.getBuiltinModule('fs').writeFileSync('hangs', ''); return new Promise(() => {});`;
+  writeTest('whole/d_hangs', `test('hangs', () => { ${hang} });`);
+  onTestFinished(() => rmSync(join(checkout, 'test/whole'), { recursive: true }));
+
+  const first = start(whole);
+  await waitUntil(() => existsSync(join(checkout, 'hangs')));
+  first.child.kill('SIGTERM');
+  expect(await first.ended).toMatchObject({ code: 1 });
+  const left = await run('test/runner/left.ts');
+  expect(left.code).toBe(1);
+  expect(left.stdout.match(/^.*whole\/\w+/gm)).toEqual([
+    expect.stringMatching(/not run.*d_hangs/),
+    expect.stringMatching(/failed.*b_fails/),
+    expect.stringMatching(/skipped.*c_skips/),
+  ]);
+
+  writeTest('whole/b_fails', checkSign(1, 'plus'));
+  writeTest('whole/d_hangs', checkSign(1, 'plus'));
+  expect(await run(whole)).toMatchObject({ code: 0, stdout: '2 passed, 0 failed, 1 skipped\n' });
+  expect(await run(whole, { SKIPS: 'fail' })).toMatchObject({ code: 1, stdout: '0 passed, 1 failed, 1 skipped\n' });
+});

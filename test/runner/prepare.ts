@@ -1,0 +1,45 @@
+/** Installs what tests need, before they start: a test has no time for that. */
+import { spawnSync } from 'node:child_process';
+import { releaseArchive } from '../../infra/local/etcd/archive.ts';
+import { progressPrinter } from '../../infra/local/etcd/progress.ts';
+import { resolveEtcd, resolveEtcdctl } from '../../infra/local/etcd/resolve.ts';
+import { chromiumOrInstall } from '../chromium.ts';
+import { installPackage } from '../packages.ts';
+import { installPythonTool, pythonToolMissing } from '../pythonTools.ts';
+import { isSimulated, kindOf, mainFiles } from '../suites.ts';
+import { say } from './count.ts';
+
+const etcdctlVersion = '3.5.36';
+
+export async function prepareFor(files: readonly string[]): Promise<void> {
+  // The list depends on `TESTS`, which the run has set by now.
+  const { etcdVersions, mainReleases } = await import('../etcdVersions.ts');
+  const ofSystem = files.filter((file) => kindOf(file) !== 'fast' && !isSimulated(file));
+  if (ofSystem.length === 0) return;
+  if (ofSystem.every((file) => mainFiles.includes(file))) return installEtcd(mainReleases);
+  await installEtcd(etcdVersions);
+  const progress = progressPrinter(process.stderr);
+  const etcdctl = await resolveEtcdctl(etcdctlVersion, { onProgress: progress.show }).finally(() => progress.end());
+  say(`etcdctl ${etcdctlVersion}: ${etcdctl}`);
+  say(`Chromium: ${chromiumOrInstall() ?? 'not here; the tests of the page in a browser are skipped'}`);
+}
+
+async function installEtcd(versions: readonly string[]): Promise<void> {
+  const progress = progressPrinter(process.stderr);
+  for (const version of versions) {
+    const path = await resolveEtcd(version, { onProgress: progress.show }).finally(() => progress.end());
+    // Also builds etcd's tools.
+    await releaseArchive(version, { onProgress: progress.show }).finally(() => progress.end());
+    say(`etcd ${version}: ${path}`);
+  }
+}
+
+/** Programs of other projects, which only `test:all` and `test:whole` use. */
+export async function installCheckers(): Promise<void> {
+  for (const tool of ['moto', 'cfn-lint', 'ministack'] as const)
+    if (!pythonToolMissing(tool)) say(`${tool}: ${await installPythonTool(tool)}`);
+  const strace = spawnSync('strace', ['-V']).error && installPackage('strace', 'the tests of slow disks');
+  if (strace) say(strace);
+  const prometheus = spawnSync('promtool', ['--version']).error && installPackage('prometheus', 'the tests of metrics');
+  if (prometheus) say(prometheus);
+}

@@ -1,0 +1,78 @@
+/** Reads the arguments of test/run.ts. */
+import { parseArgs } from 'node:util';
+import { filesOf, type Suite } from '../suites.ts';
+import { project } from './runJest.ts';
+import { splitIntoShards } from './shards.ts';
+
+export const usage = `Usage: npm test -- [PART OF A FILE NAME ...] [OPTION ...]
+
+  npm test                   types, lint, unit tests, each state machine in the simulation, and the main job
+  npm run test:fast          only types, lint and the files without a kind
+  npm run test:slow          the other slow files. .ci/run runs them after npm test
+  npm run test:whole         every file that has not passed yet, and keeps the results
+  npm run test:left          what test:whole has still to do
+  npm run test:release, test:all, test:applications, test:host    parts of the whole
+
+  --shard=N/COUNT            only this part of the files
+  --again                    with test:whole: also the files that have passed
+  -t TEXT                    only the tests with this name
+  -u, --update               records outlines and transcripts again
+
+Other options are jest's, written as --name=value. With SKIPS=fail, a skipped test fails the run.`;
+
+export class UsageError extends Error {}
+
+export interface Request {
+  readonly suite: Suite;
+  /** Regular expressions for files; with the suite `host`, for scenarios. */
+  readonly patterns: readonly string[];
+  readonly shard: string | undefined;
+  /** Those of `ownFlags` that are given. */
+  readonly flags: readonly string[];
+  readonly jestOptions: readonly string[];
+}
+
+const namedSuites = ['fast', 'slow', 'release', 'all', 'applications', 'host', 'whole'] as const;
+const ownFlags: readonly string[] = [...namedSuites, 'help', 'again', 'idle', 'shard'];
+
+/** Options that have a short form, or whose value can follow as a word of its own. */
+const options = {
+  help: { type: 'boolean', short: 'h' },
+  shard: { type: 'string' },
+  testNamePattern: { type: 'string', short: 't' },
+  maxWorkers: { type: 'string', short: 'w' },
+  selectProjects: { type: 'string' },
+  runInBand: { type: 'boolean', short: 'i' },
+  onlyChanged: { type: 'boolean', short: 'o' },
+  update: { type: 'boolean', short: 'u' },
+} as const;
+
+export function readRequest(args: readonly string[]): Request {
+  const { positionals, tokens, values } = parseArgs({ args: [...args], options, strict: false, tokens: true });
+  const given = tokens.filter((token) => token.kind === 'option');
+  const flags = given.map(({ name }) => name).filter((name) => ownFlags.includes(name));
+  const jestOptions = given
+    .filter(({ name }) => !ownFlags.includes(name))
+    .map(({ name, value }) => `--${name === 'update' ? 'updateSnapshot' : name}${value ? `=${value}` : ''}`);
+  const suite = namedSuites.find((name) => flags.includes(name)) ?? 'usual';
+  return { suite, patterns: positionals, shard: values.shard?.toString(), flags, jestOptions };
+}
+
+/** Named files run whichever kind they have, unless the suite is one of a single kind. */
+export function chooseFiles({ suite, patterns, shard }: Request): readonly string[] {
+  const isNamed = patterns.length > 0 && suite !== 'host';
+  const candidates = filesOf(isNamed && ['usual', 'all', 'fast'].includes(suite) ? 'whole' : suite);
+  const files = isNamed ? [...new Set(patterns.flatMap((pattern) => findFiles(pattern, candidates)))] : candidates;
+  if (shard === undefined) return files;
+  const [, index = 0, count = 0] = /^(\d{1,3})\/(\d{1,3})$/.exec(shard)?.map(Number) ?? [];
+  if (index < 1 || index > count)
+    throw new UsageError(`--shard is ${shard}: it must be N/COUNT, with N from 1 to COUNT, such as 1/4`);
+  return splitIntoShards(files, count)[index - 1] ?? [];
+}
+
+function findFiles(pattern: string, candidates: readonly string[]): string[] {
+  const expression = new RegExp(pattern.replace(`${project}/`, '').replace(/^\.\//, ''), 'i');
+  const found = candidates.filter((file) => expression.test(file));
+  if (found.length === 0) throw new UsageError(`No test file of this suite has "${pattern}" in its path.`);
+  return found;
+}

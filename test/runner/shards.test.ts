@@ -1,0 +1,32 @@
+import { expect, test } from '@jest/globals';
+import { filesOf, kindOf, mainFiles } from '../suites.ts';
+import { chooseFiles, readRequest } from './request.ts';
+import { planShards, sumSeconds } from './shards.ts';
+
+const choose = (line: string) => chooseFiles(readRequest(line.split(' ')));
+const whole = filesOf('whole');
+
+test('the shards of a whole run have each file once, and take at most 30 minutes by the recorded times', () => {
+  const { length } = planShards(whole);
+  const shards = Array.from({ length }, (_, index) => choose(`--whole --shard ${index + 1}/${length}`));
+  expect(shards.flat().sort()).toEqual(whole);
+  expect(shards.filter((shard) => sumSeconds(shard) > 30 * 60)).toEqual([]);
+});
+
+test('the two parts of .ci/run have each fast and slow file once', () => {
+  const gating = whole.filter((file) => ['fast', 'slow'].includes(kindOf(file)));
+  expect([...filesOf('usual'), ...filesOf('slow')].sort()).toEqual(gating);
+  expect(filesOf('usual')).toEqual(expect.arrayContaining([...mainFiles]));
+});
+
+test.each(['runner/shards', './test/runner/shards.test.ts', 'runner/shards -t parts', '-u runner/shards'])(
+  '`npm test -- %s` runs one file',
+  (line) => expect(choose(line)).toEqual(['test/runner/shards.test.ts']),
+);
+
+test.each([
+  ['--shard=0/4', /--shard.*N\/COUNT/],
+  ['--shard=5/4', /--shard.*N\/COUNT/],
+  ['--shard', /--shard.*N\/COUNT/],
+  ['runner/shards runner/shrads', /runner\/shrads/],
+])('`npm test -- %s` is refused', (line, reason) => expect(() => choose(line)).toThrow(reason));

@@ -1,0 +1,41 @@
+/** Divides test files into shards of about the same time. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { hasCluster, kindOf } from '../suites.ts';
+
+/** The seconds of each file on 2 cores. `npm run test:left -- --save-times` writes it. */
+export const timesFile = join(import.meta.dirname, 'seconds.json');
+export const knownSeconds: Readonly<Record<string, number>> = JSON.parse(readFileSync(timesFile, 'utf8'));
+
+/** A shard may take 30 minutes. The rest is for a slower machine. */
+const plannedShardSeconds = 25 * 60;
+
+export function estimateSeconds(file: string): number {
+  const kind = kindOf(file);
+  if (kind === 'fast') return 0.5;
+  return knownSeconds[file] ?? (kind === 'slow' && !hasCluster(file) ? 15 : 300);
+}
+
+/** As if the files ran one after the other. */
+export function sumSeconds(files: readonly string[]): number {
+  return files.reduce((sum, file) => sum + estimateSeconds(file), 0);
+}
+
+/** Gives each file, from the longest down, to the shard that has the least so far. */
+export function splitIntoShards(files: readonly string[], count: number): string[][] {
+  const shards = Array.from({ length: count }, () => ({ files: [] as string[], seconds: 0 }));
+  for (const file of files.toSorted().sort((a, b) => estimateSeconds(b) - estimateSeconds(a))) {
+    const shortest = shards.reduce((best, shard) => (shard.seconds < best.seconds ? shard : best));
+    shortest.files.push(file);
+    shortest.seconds += estimateSeconds(file);
+  }
+  return shards.map((shard) => shard.files);
+}
+
+/** Returns as few shards as keep the planned time. A file that takes longer has a shard to itself. */
+export function planShards(files: readonly string[]): string[][] {
+  for (let count = Math.min(1, files.length); ; count++) {
+    const shards = splitIntoShards(files, count);
+    if (shards.every((shard) => shard.length === 1 || sumSeconds(shard) <= plannedShardSeconds)) return shards;
+  }
+}
