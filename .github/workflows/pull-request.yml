@@ -22,9 +22,10 @@ jobs:
           # Some tests run the sources of earlier releases.
           fetch-depth: 0
           persist-credentials: false
-      - uses: ./.github/actions/prepare
-      # It also checks types, lint and architecture.
-      - run: npm test
+      - uses: ./.github/actions/test
+        with:
+          name: change
+          command: bash .ci/run
 
   workflows:
     runs-on: ubuntu-24.04

@@ -41,37 +41,10 @@ jobs:
           if-no-files-found: error
 
   test:
-    name: ${{ matrix.name }}
     needs: package
-    runs-on: ubuntu-24.04
-    # test:release takes hours on a slow runner.
-    timeout-minutes: 300
-    strategy:
-      fail-fast: false
-      matrix:
-        include:
-          - { name: usual, command: npm test }
-          - name: release
-            packages: debootstrap debian-archive-keyring postgresql python3-venv
-            command: sudo env "PATH=$PATH" CI=true npm run test:release
-    steps:
-      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with:
-          # Some tests run the sources of earlier releases.
-          fetch-depth: 0
-          persist-credentials: false
-      - uses: ./.github/actions/prepare
-      - if: matrix.packages
-        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends ${{ matrix.packages }}
-      - run: ${{ matrix.command }}
-      - if: failure()
-        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
-        with:
-          name: test-output-${{ matrix.name }}
-          path: test-output
-          retention-days: 7
+    uses: ./.github/workflows/whole-run.yml
 
-  # The only job that may publish. It runs no code of the project or its dependencies.
+  # The only job that may publish, once every shard has passed. It runs no code of the project or its dependencies.
   publish:
     needs: test
     runs-on: ubuntu-24.04
