@@ -4,7 +4,7 @@ import { longestPropagationMs } from '#model/dns/propagation.ts';
 import { type AdoptionRecord, hasReached } from '#model/record/adoption.ts';
 import { decideRemoval, selectHealthyVoters, selectSide } from '#model/rules/adoptionSteps.ts';
 import { type KnownMember, nameMember } from '#model/rules/knownMembers.ts';
-import { moveLeaderFrom } from '#model/rules/leadership.ts';
+import { moveLeaderFrom } from '#model/rules/successors.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { createHostedZone } from '../clients/aws/hostedZone.ts';
 import { findFirstAnswering } from '../clients/etcd/currentClient.ts';

@@ -113,7 +113,7 @@ async function awaitBackup(
 /** Stops etcd permanently and uploads its data. Returns the key. Throws Fault `BackupFailed`; etcd runs again. */
 export async function storeStopped(context: BackupAccess & Pick<CommandContext, 'supervisor'>): Promise<string> {
   let key = '';
-  await context.supervisor.swap(async () => {
+  await context.supervisor.swap('termination', async () => {
     ({ key } = await backUpStopped({ operation: 'left', timeoutMs: copyTimeoutMs }, context));
     return null;
   });

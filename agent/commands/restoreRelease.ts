@@ -8,11 +8,11 @@ import { type MemberSpec, withStart } from '#model/process/arguments.ts';
 import { type Start, sameStart } from '#model/record/start.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { redact } from '#model/reports/logLines.ts';
+import { whyNotStop } from '#model/rules/stopping.ts';
 import { whyNoWayBack } from '#model/versions/hops.ts';
-import { whyUnsafeToRollBack } from '#model/versions/upgradeStep.ts';
 import type { TurnInHand } from '../duties/ground/membershipTurns.ts';
-import { isAlone } from '../duties/ground/view/clusterView.ts';
 import { judge } from '../duties/ground/view/observe.ts';
+import { toStopFacts } from '../duties/stopping/stopFacts.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
 import { poll } from './poll.ts';
 import { getCurrentStart } from './stepActions.ts';
@@ -127,10 +127,6 @@ async function runWhenSafe(context: CommandContext, work: (turn: TurnInHand) => 
 
 async function whyUnsafeNow({ readClusterView, supervisor, identity }: CommandContext): Promise<string | null> {
   const view = await readClusterView();
-  return whyUnsafeToRollBack({
-    stopped: supervisor.pid === null || supervisor.crashLooping,
-    alone: isAlone(view),
-    ownId: view.state?.members.find(({ name }) => name === identity.instanceId)?.id ?? null,
-    members: view.state?.members ?? null,
-  });
+  const isDown = supervisor.pid === null || supervisor.crashLooping;
+  return whyNotStop('rollback', { ...toStopFacts(view, identity.instanceId), isDown });
 }

@@ -45,7 +45,7 @@ export async function storeMemberData(
     recovery.write({ token, data });
     return null;
   };
-  await supervisor.swap(store);
+  await supervisor.swap('recovery', store);
   // The swap does nothing if etcd was stopped permanently before.
   if (recovery.read() === null && supervisor.pid === null) await store();
   const stored = claimStoredData(context);

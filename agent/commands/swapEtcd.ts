@@ -35,7 +35,7 @@ export async function swapEtcd(
   const { supervisor, record, identity, log } = context;
   await movePeerUrl(from, to, false, context);
   let isSwapped = false;
-  await supervisor.swap(async () => {
+  await supervisor.swap(what === 'changed' ? 'operationStep' : 'rollback', async () => {
     await requireOldClusterVersion(from.version, to.version, context);
     await movePeerUrl(from, to, true, context);
     note();

@@ -1,10 +1,11 @@
 /** The check of the quorum immediately before the failure of a drill. */
 import { Fault } from '#model/reports/faults.ts';
-import { whyNoFailure } from '#model/rules/drill.ts';
 import { holdsLock, isLapsedDrill } from '#model/rules/lockRules.ts';
+import { whyNotStop } from '#model/rules/stopping.ts';
 import { isTerminating } from '../../clients/aws/group.ts';
 import type { ClusterState } from '../../duties/ground/view/clusterView.ts';
 import { findPeer } from '../../duties/ground/view/peers.ts';
+import { toStopFacts } from '../../duties/stopping/stopFacts.ts';
 import type { CommandContext } from '../commandContext.ts';
 import { poll } from '../poll.ts';
 
@@ -48,10 +49,10 @@ async function readOthers(context: CommandContext): Promise<readonly OtherMember
   const [view, runs] = await Promise.all([context.readClusterView('fresh'), readWhetherDrillRuns(context)]);
   if (runs !== true) return runs === false ? 'the drill has ended' : 'the lock cannot be read';
   if (view.state === null) return view.reason;
-  const { members, leaderId, regions } = view.state;
-  const instances = regions.flatMap(({ group }) => group?.instances ?? []);
+  const instances = view.state.regions.flatMap(({ group }) => group?.instances ?? []);
   const terminating = instances.filter(isTerminating).map((instance) => instance.instanceId);
-  return whyNoFailure({ instanceId, members, leaderId, terminating }) ?? listMembersBesides(instanceId, view.state);
+  const obstacle = whyNotStop('drill', { ...toStopFacts(view, instanceId), terminating });
+  return obstacle ?? listMembersBesides(instanceId, view.state);
 }
 
 /** Returns the members that have answered, except one. */

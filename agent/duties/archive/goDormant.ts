@@ -52,7 +52,7 @@ export function createDormancy(parts: Parts): Dormancy {
       if (!marker.exists()) {
         const position = await readRaftPosition(parts);
         let refusal: 'wanted' | 'behind' | null = null;
-        const stored = supervisor.swap(async () => {
+        const stored = supervisor.swap('termination', async () => {
           // This member was partitioned before the others were lost.
           if (await isBehindArchive(parts)) refusal = 'behind';
           if (refusal !== null) throw new Error('the archive has newer writes');

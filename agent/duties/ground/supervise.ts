@@ -1,6 +1,7 @@
 /** Keeps etcd running: restarts it with back-off after it ended, and reports a crash loop. */
 import { findExitReason } from '#model/process/exits.ts';
 import { type EtcdExit, keepsFailing, listFailedRuns, planNextStart } from '#model/process/restarts.ts';
+import type { StopPurpose } from '#model/rules/stopping.ts';
 import { deferred } from '../../host/deferred.ts';
 import type { EtcdCommand, EtcdProcess } from '../../host/etcdProcess.ts';
 import { keptNote } from '../../host/keptNote.ts';
@@ -38,6 +39,7 @@ export interface Kept {
   readonly givenUp: Promise<string>;
 }
 
+/** Each stop has a purpose, for which the caller has passed the checks of model/rules/stopping.ts. */
 export interface Supervisor {
   /** Starts etcd, or adopts a running one, and keeps it running until its data is given up. */
   keepRunning(command: EtcdCommand): Promise<Kept>;
@@ -46,7 +48,7 @@ export interface Supervisor {
    * @param graceMs after which etcd is killed; default: enough for its open requests
    * @throws Error as swap, and if etcd was stopped permanently or given up, so that nothing restarts
    */
-  restart(change?: (current: EtcdCommand) => EtcdCommand, graceMs?: number): Promise<void>;
+  restart(purpose: StopPurpose, change?: (current: EtcdCommand) => EtcdCommand, graceMs?: number): Promise<void>;
   /**
    * Stops etcd and keeps another command running instead. Resolves once it was started, or the start failed and is
    * retried with back-off.
@@ -54,11 +56,11 @@ export interface Supervisor {
    * starts again. null: etcd is not started again.
    * @throws Error of `next`, or if etcd could not be stopped, or the agent does not start it within 10 s
    */
-  swap(next: () => Promise<EtcdCommand | null>): Promise<void>;
+  swap(purpose: StopPurpose, next: () => Promise<EtcdCommand | null>): Promise<void>;
   /** End of etcd's log since its last start. */
   lastOutput(): Promise<string>;
   /** Stops etcd permanently. */
-  stop(graceMs: number): Promise<void>;
+  stop(purpose: StopPurpose, graceMs: number): Promise<void>;
   /** Stops supervising. etcd keeps running. */
   leave(): void;
   readonly pid: number | null;
@@ -181,7 +183,11 @@ export function createSupervisor(
     giveUp(why);
   }
 
-  async function runSwap(next: () => Promise<EtcdCommand | null>, graceMs: number): Promise<void> {
+  async function runSwap(
+    purpose: StopPurpose,
+    next: () => Promise<EtcdCommand | null>,
+    graceMs: number,
+  ): Promise<void> {
     await awaitSupervision();
     const before = current;
     if (before === null || hasLeft) return;
@@ -189,7 +195,7 @@ export function createSupervisor(
     runNumber++;
     let command: EtcdCommand | null;
     try {
-      await stopEtcd(graceMs);
+      await stopEtcd(purpose, graceMs);
       command = await next();
     } catch (error) {
       if (!hasLeft && etcd.pid() === null) await start(before, requestedStart);
@@ -213,9 +219,10 @@ export function createSupervisor(
     if (!inTime) throw new Error('the agent has not started etcd yet: try again');
   }
 
-  async function stopEtcd(graceMs: number): Promise<void> {
+  async function stopEtcd(purpose: StopPurpose, graceMs: number): Promise<void> {
     await starting.catch(() => {});
     if (etcd.pid() === null) return;
+    log('etcd is stopped', { purpose });
     const exited = deferred();
     expectedExit = exited.resolve;
     try {
@@ -227,8 +234,12 @@ export function createSupervisor(
     }
   }
 
-  function swap(next: () => Promise<EtcdCommand | null>, graceMs = restartGraceMs): Promise<void> {
-    const mine = swaps.then(() => runSwap(next, graceMs));
+  function swap(
+    purpose: StopPurpose,
+    next: () => Promise<EtcdCommand | null>,
+    graceMs = restartGraceMs,
+  ): Promise<void> {
+    const mine = swaps.then(() => runSwap(purpose, next, graceMs));
     swaps = mine.catch(() => undefined);
     return mine;
   }
@@ -251,17 +262,22 @@ export function createSupervisor(
       if (current !== null) begun.resolve();
       return { givenUp };
     },
-    async restart(change = (command) => command, graceMs = restartGraceMs) {
+    async restart(purpose, change = (command) => command, graceMs = restartGraceMs) {
       let hasStopped = false;
-      await swap(async () => {
-        hasStopped = true;
-        return change(current as EtcdCommand);
-      }, graceMs);
+      await swap(
+        purpose,
+        async () => {
+          hasStopped = true;
+          return change(current as EtcdCommand);
+        },
+        graceMs,
+      );
       if (!hasStopped || hasLeft) throw new Error('etcd was not restarted: the agent no longer supervises it');
     },
     swap,
     lastOutput: () => etcd.lastOutput(),
-    async stop(graceMs) {
+    async stop(purpose, graceMs) {
+      log('etcd is stopped', { purpose });
       hasLeft = true;
       await etcd.stop(graceMs);
     },

@@ -1,4 +1,4 @@
-/** Moves the leadership to another member. All agents use this function. */
+/** Moves the leadership to another member. model/rules/successors.ts lists when, and chooses that member. */
 
 import type { Log } from '../../host/log.ts';
 import type { EtcdAccess } from '../ground/view/etcdAccess.ts';

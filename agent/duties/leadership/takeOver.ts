@@ -1,7 +1,7 @@
 /** Takes the leadership from a member whose agent does not run the leader's duties. Its etcd keeps running. */
 import type { LeadershipRecord } from '#model/record/record.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
-import { moveLeaderFrom } from '#model/rules/leadership.ts';
+import { moveLeaderFrom } from '#model/rules/successors.ts';
 import { rankForTakeover } from '#model/rules/takeover.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import type { AgentContext } from '../ground/context.ts';

@@ -138,7 +138,7 @@ async function actInTurn(context: AgentContext, leaving: Leaving, turn: TurnInHa
 
 async function completeTermination(context: AgentContext): Promise<void> {
   const { identity, instances, supervisor, log, enter, clock } = context;
-  await supervisor.stop(stopGraceMs);
+  await supervisor.stop('termination', stopGraceMs);
   enter('left', 'this instance has left the cluster and is being terminated');
   await context.flushLogs();
   for (let pause = 250; ; pause = Math.min(pause * 2, 10_000)) {

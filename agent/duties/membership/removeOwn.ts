@@ -1,7 +1,7 @@
 /** Removes this instance's member from the cluster, through another member. */
 
-import { canPause } from '#model/rules/knownMembers.ts';
 import type { LeaveStep } from '#model/rules/leaveStep.ts';
+import { whyNotStop } from '#model/rules/stopping.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { TurnInHand } from '../ground/membershipTurns.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
@@ -28,7 +28,7 @@ export async function removeOwn(
     through = peer;
   };
   if (step.stopsFirst && noteStop(context))
-    await supervisor.swap(async () => {
+    await supervisor.swap('removal', async () => {
       // etcd waits several seconds for its watches before it exits.
       await turn.renew();
       await removeThrough(
@@ -67,6 +67,6 @@ function requireQuorumWithout(memberId: string, state: ClusterState, peers: read
     healthy: one.healthy && findPeer(peers, one)?.healthy === true,
   }));
   const through = choosePeerForChanges({ members, peers, leaderId: peers[0]?.leaderId ?? null });
-  if (through !== undefined && canPause(memberId, members)) return through;
+  if (through !== undefined && whyNotStop('removal', { ownId: memberId, members }) === null) return through;
   throw new Error('the other members have no quorum without this one, so its etcd starts again');
 }

@@ -2,6 +2,7 @@
 import { type MemberSpec, toStart, withStart } from '#model/process/arguments.ts';
 import { hasReached } from '#model/record/adoption.ts';
 import { answersReads } from '#model/rules/health.ts';
+import type { StopPurpose } from '#model/rules/stopping.ts';
 import { etcdUptimeSeconds } from '../../clients/etcd/etcdMetrics.ts';
 import { buildEtcdCommand } from '../../host/etcdProcess.ts';
 import type { Draining } from '../dns/drain.ts';
@@ -23,7 +24,7 @@ export async function restartForSettings(
   async function review(): Promise<Observation> {
     const observation = await observe();
     await tuning
-      .review(observation, () => supervisor.restart())
+      .review(observation, () => supervisor.restart('failedFlags'))
       .catch((error: Error) => context.log('flags not reviewed', { error: error.message }, 'warn'));
     return observation;
   }
@@ -49,6 +50,7 @@ export async function restartForSettings(
   if (paused !== null) return paused;
   const progress = { handedOver: false, drained: false };
   let wasHealthy = false;
+  let purpose: StopPurpose = 'settings';
   /**
    * Whether the members may be unable to elect a leader because of what this restart changes: their election timeouts
    * differ (`canShorten`), or their certificates have expired.
@@ -61,10 +63,12 @@ export async function restartForSettings(
     const view = await readClusterView();
     const pausedBy = await readPaused();
     if (pausedBy !== null) return { view, step: waitBecause(pausedBy) };
-    if (view.state === null && view.leaderless && mayElect()) return { view, step: { action: 'restart' } };
+    const mayRestoreLeader = view.state === null && view.leaderless === true && mayElect();
     const { status } = await observe();
-    wasHealthy = answersReads(status);
-    return { view, step: decideRestartStep(view, identity.instanceId, progress.handedOver, status.alarms) };
+    wasHealthy = !mayRestoreLeader && answersReads(status);
+    purpose = choosePurpose(status.alarms, transport.isStale());
+    const member = { instanceId: identity.instanceId, handedOver: progress.handedOver, mayRestoreLeader };
+    return { view, step: decideRestartStep(purpose, view, member) };
   }
 
   const restart = async () => {
@@ -72,7 +76,7 @@ export async function restartForSettings(
     // Written first: if the disk is full, etcd keeps running.
     if (spec !== null) disk.keepMember(spec);
     const again = () =>
-      supervisor.restart((command) => (spec === null ? command : buildEtcdCommand(command.binary, spec)));
+      supervisor.restart(purpose, (command) => (spec === null ? command : buildEtcdCommand(command.binary, spec)));
     // A member that is not healthy before can neither prove nor disprove flags.
     await (wasHealthy ? tuning.whileTrying(again) : again());
     await record.audit({ what: `etcd on ${identity.instanceId} restarted`, why });
@@ -80,6 +84,11 @@ export async function restartForSettings(
 
   const plan = { purpose: 'restart', next, restart, observe: review };
   return restartAndUndrain(plan, progress, { ...context, ...draining, uptimeSeconds });
+}
+
+function choosePurpose(alarms: readonly string[], hasRenewedCertificates: boolean): StopPurpose {
+  if (alarms.includes('NOSPACE')) return 'settingsWithoutSpace';
+  return hasRenewedCertificates ? 'certificates' : 'settings';
 }
 
 /** Returns the member with etcd's default number of entries between two raft snapshots; null if it has that already. */

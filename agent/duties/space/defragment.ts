@@ -5,7 +5,8 @@
 
 import { getDefragmentationTimeoutMs, type MemberDatabase } from '#model/data/fragmentation.ts';
 import { mebibyte } from '#model/data/volumeSpace.ts';
-import { canPause, type KnownMember } from '#model/rules/knownMembers.ts';
+import type { KnownMember } from '#model/rules/knownMembers.ts';
+import { whyNotStop } from '#model/rules/stopping.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { etcdQuotaBytes } from '../../clients/etcd/etcdMetrics.ts';
 import type { AgentContext } from '../ground/context.ts';
@@ -72,8 +73,7 @@ export function createDefragmentation(context: AgentContext): Defragmentation {
         // Before 3.6.5, a defragmentation corrupts a database that is being replaced by a snapshot. Such a member does
         // not answer reads.
         if (!peer?.healthy) return unchanged;
-        // Another member may be down for long, while the alarm NOSPACE stops the writes.
-        if (!state.members.every(({ healthy }) => healthy) && !canPause(member.memberId, state.members))
+        if (whyNotStop('defragmentationWithoutSpace', { ownId: member.memberId, members: state.members }) !== null)
           return unchanged;
         turn.check();
         running = defragment(peer, member, reason).then(

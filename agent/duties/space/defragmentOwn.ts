@@ -56,9 +56,6 @@ export function createOwnDefragmentation(
     if (backups.isRunning) return 'this member makes a backup';
     // Only a trial starts with unproven flags. The member would serve without them, and then restart a second time.
     if (tuning.isTrying()) return 'this member tries new flags';
-    // Also this one: before 3.6.5, a defragmentation corrupts a database that is being replaced by a snapshot.
-    const down = selectOwnMembers(state.members).find(({ healthy, differs }) => !healthy || differs);
-    if (down !== undefined) return `${down.name || down.id} is not healthy`;
     if (await followersAreDue(state)) return 'the followers go first';
     return readPauseReason('defragment', record, clock.awsMs());
   }
@@ -67,8 +64,9 @@ export function createOwnDefragmentation(
     const progress = { handedOver: false, drained: false };
     const next: Restart['next'] = async () => {
       const view = await readClusterView();
-      const reason = view.state && (await readObstacle(view.state));
-      return { view, step: reason ? waitBecause(reason) : decideRestartStep(view, member, progress.handedOver, []) };
+      const step = decideRestartStep('defragmentation', view, { instanceId: member, handedOver: progress.handedOver });
+      const reason = step.action === 'wait' || view.state === null ? null : await readObstacle(view.state);
+      return { view, step: reason === null ? step : waitBecause(reason) };
     };
     // Taking the turn would already drain the member.
     const { view, step } = await next();
@@ -79,7 +77,7 @@ export function createOwnDefragmentation(
     async function restart(): Promise<void> {
       begunAtMs = clock.monotonicMs();
       log('defragmentation begins', { member, reason: why, restarts: flags.length > 0 });
-      if (flags.length > 0) await tuning.onceWith(flags, () => supervisor.restart());
+      if (flags.length > 0) await tuning.onceWith(flags, () => supervisor.restart('defragmentation'));
       else await createEtcdClient({ address, version, timeoutMs }).defragment();
     }
     const plan = { purpose: `defragment ${member}`, next, restart, observe, extraMs: timeoutMs };

@@ -1,7 +1,5 @@
-/** Restarts of this member that its agent decides itself: when they are allowed, and the return to the clients. */
-import { canPause, selectOwnMembers } from '#model/rules/knownMembers.ts';
-import { moveLeaderFrom, selectPreferredSuccessors, whyNoSuccessor } from '#model/rules/leadership.ts';
-import { compareVersions } from '#model/versions/versions.ts';
+import { type StopFacts, type StopPurpose, whyNotStop } from '#model/rules/stopping.ts';
+import { planHandOver } from '#model/rules/successors.ts';
 import type { Draining } from '../dns/drain.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { ClusterView } from '../ground/view/clusterView.ts';
@@ -12,6 +10,7 @@ import {
   type RestartStep,
   restartMember,
 } from './restartMember.ts';
+import { toStopFacts } from './stopFacts.ts';
 
 interface DutyRestart extends Omit<Restart, 'awaitHealthy'>, Pick<AgentContext, 'observe'> {
   /** Milliseconds that this start takes longer than others. */
@@ -47,31 +46,20 @@ export function waitBecause(reason: string): RestartStep {
   return { action: 'wait', reason };
 }
 
-/**
- * Allows the restart while all other voters of this cluster are healthy and the remaining voters are a quorum, so that
- * a wrong setting stops only one member. With the alarm NOSPACE the quorum is enough: a higher quota ends the alarm.
- */
+interface RestartingMember extends Pick<StopFacts, 'mayRestoreLeader'>, Pick<RestartProgress, 'handedOver'> {
+  readonly instanceId: string;
+}
+
 export function decideRestartStep(
+  purpose: StopPurpose,
   view: ClusterView,
-  instanceId: string,
-  handedOver: boolean,
-  alarms: readonly string[],
+  { instanceId, handedOver, mayRestoreLeader = false }: RestartingMember,
 ): RestartStep {
-  if (view.state === null) return waitBecause(view.reason);
-  const { members, leaderId, version } = view.state;
-  const own = members.find(({ name }) => name === instanceId);
-  if (own === undefined) return waitBecause('this instance is not a member yet');
-  const others = members.filter(({ id, isLearner }) => id !== own.id && !isLearner);
-  const down = selectOwnMembers(others).find(({ healthy }) => !healthy);
-  if (down !== undefined && !alarms.includes('NOSPACE')) return waitBecause(`${down.name || down.id} is not healthy`);
-  if (others.length > 0 && !canPause(own.id, members)) return waitBecause('the other members are no quorum');
-  const successors = others.filter(({ healthy }) => healthy);
-  const leads = leaderId === own.id && successors.length > 0;
-  if (leads && !handedOver && compareVersions(version, moveLeaderFrom) >= 0) {
-    const reason = whyNoSuccessor(successors);
-    return reason === null
-      ? { action: 'handOver', to: selectPreferredSuccessors(successors, members) }
-      : waitBecause(reason);
-  }
-  return { action: 'restart' };
+  const facts = toStopFacts(view, instanceId);
+  const obstacle = whyNotStop(purpose, { ...facts, mayRestoreLeader });
+  if (view.state === null) return obstacle === null ? { action: 'restart' } : waitBecause(view.reason);
+  if (facts.ownId === null) return waitBecause('this instance is not a member yet');
+  if (obstacle !== null) return waitBecause(obstacle);
+  const handOver = handedOver ? null : planHandOver(facts.ownId, view.state.version, view.state);
+  return handOver ?? { action: 'restart' };
 }

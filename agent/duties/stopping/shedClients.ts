@@ -91,7 +91,7 @@ export function createShedding(
   async function shed(pid: number, others: Position, commit: number | undefined): Promise<void> {
     log('shedding clients: the other members commit without this one', { commit, others: others.commit }, 'warn');
     note.set({ pid, others, at: new Date(clock.awsMs()).toISOString() });
-    await supervisor.restart(undefined, graceMs);
+    await supervisor.restart('cutOff', undefined, graceMs);
     await record.audit({
       what: `etcd on ${identity.instanceId} was restarted to end its client connections`,
       why: `it stood at entry ${commit}, while the other members committed entry ${others.commit}`,

@@ -2,8 +2,8 @@
 
 import { compareVersions } from '../versions/versions.ts';
 import { isNewMember, joinWithNames, type KnownMember, nameMember, settleMs, toMemberStates } from './knownMembers.ts';
-import { moveLeaderFrom } from './leadership.ts';
 import { judgeSafety } from './membership.ts';
+import { moveLeaderFrom } from './successors.ts';
 
 /** `old`: the members that this cluster did not start. */
 export type Side = 'old' | 'new';

@@ -4,10 +4,11 @@
  */
 import { type DormantRecord, isDormant } from '../record/dormant.ts';
 import type { LogEnd } from '../record/recoveryRecord.ts';
-import { canPause, nameMember, selectOwnMembers } from './knownMembers.ts';
+import { nameMember, selectOwnMembers } from './knownMembers.ts';
 import { decideLeave, type LeaveFacts } from './mayLeave.ts';
 import { quorum } from './membership.ts';
 import { type OtherMember, reachesFurther } from './recovery.ts';
+import { whyNotStop } from './stopping.ts';
 
 export interface LeavingInstance {
   readonly instanceId: string;
@@ -114,10 +115,10 @@ function decideWithQuorum(cluster: WithQuorum, done: LeaveProgress): LeaveStep {
   // Clients that still use this address would get connection errors.
   if (!done.drained) return { action: 'drain', reason: 'draining: clients use the other members' };
   if (decision.action === 'handOver') return decision;
-  // etcd completes the requests in flight only if it stops before its removal. But a stopped member still counts for
-  // the quorum that has to commit the removal, and a leader that stops causes an election.
+  // etcd completes the requests in flight only if it stops before its removal. But a leader that stops causes an election.
+  const mayStop = whyNotStop('removal', { ownId: own.id, members: cluster.members }) === null;
   const serves = own.healthy && !own.isLearner;
-  const stopsFirst = serves && !done.stopped && cluster.leaderId !== own.id && canPause(own.id, cluster.members);
+  const stopsFirst = serves && !done.stopped && cluster.leaderId !== own.id && mayStop;
   return { action: 'remove', memberId: own.id, stopsFirst, reason };
 }
 

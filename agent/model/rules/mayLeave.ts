@@ -13,8 +13,8 @@ import {
   toMemberStates,
   toSoundMemberStates,
 } from './knownMembers.ts';
-import { moveLeaderFrom, selectPreferredSuccessors } from './leadership.ts';
 import { judgeSafety, quorum } from './membership.ts';
+import { chooseSuccessors, moveLeaderFrom } from './successors.ts';
 
 export interface LeaveFacts {
   /** Id of this member; null if the instance has none. */
@@ -96,5 +96,7 @@ function chooseSuccessor({ members, version }: LeaveFacts, own: KnownMember): Kn
   if (compareVersions(version, moveLeaderFrom) < 0) return null;
   const voters = members.filter(({ isLearner }) => !isLearner);
   const healthy = voters.filter(({ id, healthy: well }) => id !== own.id && well);
-  return healthy.length + 1 >= quorum(voters.length) ? (selectPreferredSuccessors(healthy, members)[0] ?? null) : null;
+  return healthy.length + 1 >= quorum(voters.length)
+    ? (chooseSuccessors('termination', { members, leaderId: own.id })[0] ?? null)
+    : null;
 }

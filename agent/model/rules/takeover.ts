@@ -7,8 +7,9 @@
 import type { AgentReleaseRecord } from '../record/agentRelease.ts';
 import { type DutyService, dutyServices, type PresenceRecord, serviceTitles } from '../record/presence.ts';
 import type { DutiesRecord, LeadershipRecord } from '../record/record.ts';
-import { type KnownMember, selectOwnMembers } from './knownMembers.ts';
-import { relievedForMs, selectPreferredSuccessors } from './leadership.ts';
+import type { KnownMember } from './knownMembers.ts';
+import { relievedForMs } from './leadership.ts';
+import { chooseSuccessors } from './successors.ts';
 
 /** Three missed notes of the leader's agent. An agent that has crashed is back before, and keeps its duties. */
 const silentAllowedMs = 8_000;
@@ -107,9 +108,7 @@ export function rankForTakeover(
   leaderId: string,
   members: readonly KnownMember[],
 ): 'first' | 'second' | null {
-  const able = selectOwnMembers(members).filter(
-    ({ id, healthy, isLearner, differs }) => id !== leaderId && healthy && !isLearner && !differs,
-  );
-  if (!able.some(({ id }) => id === ownId)) return null;
-  return selectPreferredSuccessors(able, members).some(({ id }) => id === ownId) ? 'first' : 'second';
+  const isOwn = ({ id }: KnownMember): boolean => id === ownId;
+  if (chooseSuccessors('takeover', { members, leaderId }).some(isOwn)) return 'first';
+  return chooseSuccessors('takeover', { members, leaderId }, isOwn).length > 0 ? 'second' : null;
 }

@@ -4,10 +4,10 @@
  */
 
 import { type Start, sameStart } from '../record/start.ts';
-import { type KnownMember, nameMember } from '../rules/knownMembers.ts';
-import { moveLeaderFrom, selectPreferredSuccessors, whyNoSuccessor } from '../rules/leadership.ts';
-import { quorum } from '../rules/membership.ts';
-import { compareVersions, findHighestVersion, isOlderMinor, minorRange, minors, parseMinor } from './versions.ts';
+import type { KnownMember } from '../rules/knownMembers.ts';
+import { describeUnhealthy, whyNotStop } from '../rules/stopping.ts';
+import { planHandOver } from '../rules/successors.ts';
+import { findHighestVersion, isOlderMinor, minorRange, minors, parseMinor } from './versions.ts';
 
 export interface UpgradeStepFacts {
   /** Lower-case hex. */
@@ -41,23 +41,15 @@ export function decideUpgradeStep(facts: UpgradeStepFacts): StepDecision {
     return { action: 'wait', reason: `the leader has not raised the cluster version ${facts.clusterVersion} yet` };
   const wrong = whyVersionIsWrong(facts);
   if (wrong !== null) return { action: 'refuse', reason: wrong };
-  const others = members.filter(({ id, isLearner }) => id !== ownId && !isLearner);
   if (sameStart(runs, wanted)) {
     if (!ownHealthy) return { action: 'awaitHealthy' };
     const unhealthy = describeUnhealthy(members.filter(({ id }) => id !== ownId));
     return unhealthy === null ? { action: 'done' } : { action: 'wait', reason: unhealthy };
   }
-  const unsafe = whyUnsafeToStop(members, others);
+  const unsafe = whyNotStop('operationStep', { ownId, members });
   if (unsafe !== null) return { action: 'wait', reason: unsafe };
-  const leads = leaderId === ownId && others.length > 0;
-  // From 3.1 on, etcd hands over by itself on SIGTERM (CHANGELOG-3.1).
-  if (leads && !handedOver && compareVersions(runs.version, moveLeaderFrom) >= 0) {
-    const reason = whyNoSuccessor(others);
-    return reason === null
-      ? { action: 'handOver', to: selectPreferredSuccessors(others, members) }
-      : { action: 'wait', reason };
-  }
-  return { action: 'swap' };
+  const handOver = handedOver ? null : planHandOver(ownId, runs.version, { members, leaderId });
+  return handOver ?? { action: 'swap' };
 }
 
 /**
@@ -78,44 +70,6 @@ function whyVersionIsWrong({ clusterVersion, wanted }: UpgradeStepFacts): string
   if (steps < 0)
     return `the cluster version is ${cluster} already: a member with ${wanted.version} can no longer start`;
   return steps > 1 ? `the cluster version is ${cluster}: ${wanted.version} is more than one minor away` : null;
-}
-
-/** Returns why this member must not stop; null if it may. All others must be healthy, and a quorum without it. */
-function whyUnsafeToStop(members: readonly KnownMember[], others: readonly KnownMember[]): string | null {
-  const unhealthy = describeUnhealthy(others);
-  if (unhealthy !== null) return unhealthy;
-  const learner = members.find(({ isLearner }) => isLearner);
-  if (learner !== undefined) return `${nameMember(learner)} is still a learner`;
-  const voters = members.length;
-  if (voters <= 1 || others.length >= quorum(voters)) return null;
-  return `${others.length} of ${voters} voters would be left, and ${quorum(voters)} are needed`;
-}
-
-function describeUnhealthy(members: readonly KnownMember[]): string | null {
-  const unhealthy = members.filter(({ healthy }) => !healthy);
-  return unhealthy.length === 0 ? null : `not healthy: ${unhealthy.map(nameMember).join(', ')}`;
-}
-
-export interface RestoreFacts {
-  /** Its etcd does not run, or exits repeatedly, so stopping it changes nothing. */
-  readonly stopped: boolean;
-  /** Whether it is the only member. */
-  readonly alone: boolean;
-  readonly ownId: string | null;
-  /** The members that the healthy ones list; null if none answers. */
-  readonly members: readonly KnownMember[] | null;
-}
-
-/** Returns why an unhealthy member must not stop for a rollback; null if it may. */
-export function whyUnsafeToRollBack({ stopped, alone, ownId, members }: RestoreFacts): string | null {
-  if (stopped || alone) return null;
-  if (members === null) return 'no other member reports that it is healthy, and the quorum may depend on this one';
-  const voters = members.filter(({ isLearner }) => !isLearner);
-  const healthyOthers = voters.filter(({ id, healthy }) => id !== ownId && healthy).length;
-  const needed = quorum(voters.length);
-  return healthyOthers >= needed
-    ? null
-    : `${healthyOthers} of ${voters.length} voters are healthy without it, and ${needed} are needed`;
 }
 
 /**

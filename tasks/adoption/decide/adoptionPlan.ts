@@ -4,7 +4,7 @@ import { mebibyte } from '#model/data/volumeSpace.ts';
 import { areSecure } from '#model/dns/addresses.ts';
 import type { OldCluster } from '#model/record/adoption.ts';
 import { oldLockKeys, oldRoundMs } from '#model/rules/adoptionSteps.ts';
-import { moveLeaderFrom } from '#model/rules/leadership.ts';
+import { moveLeaderFrom } from '#model/rules/successors.ts';
 import { stepTimeoutMs } from '#model/versions/upgradeStep.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import type { OldClusterSurvey } from '../../../agent/protocol.ts';

@@ -112,7 +112,8 @@ test('a member that is replaced has an hour to upload its data', async () => {
 });
 
 test('a member that has left uploads its data while etcd is stopped, and does not start again', async () => {
-  const swap = async (next: () => Promise<unknown>) => expect([uploads.length, await next()]).toEqual([0, null]);
+  const swap = async (_purpose: string, next: () => Promise<unknown>) =>
+    expect([uploads.length, await next()]).toEqual([0, null]);
   const { context, uploads } = await member({ supervisor: { swap } });
   const key = await storeStopped(context);
   expect([key, uploads]).toEqual([expect.stringMatching(/-left-i-1/), [[key, 3_600_000]]]);

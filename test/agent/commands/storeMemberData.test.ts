@@ -16,7 +16,7 @@ function member({ record = {}, ...parts }: Record<string, object> = {}) {
     supervisor: {
       version: '3.5.36',
       pid: null,
-      async swap(next) {
+      async swap(_purpose: string, next) {
         events.push('stop');
         events.push({ starts: await next() });
       },

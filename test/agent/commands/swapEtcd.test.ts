@@ -30,7 +30,7 @@ async function swapped(to: MemberSpec, readView: () => View, refusal = '') {
     record: { audit: async ({ event }: { event?: string }) => void audited.push(event) },
     readClusterView: async () => readView(),
     supervisor: {
-      async swap(next: () => Promise<unknown>) {
+      async swap(_purpose: string, next: () => Promise<unknown>) {
         events.push('stop');
         await next();
         events.push('start');

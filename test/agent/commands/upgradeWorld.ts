@@ -65,7 +65,7 @@ export function running(version: string, changes: Partial<World> = {}, after: Re
       get pid() {
         return world.pid;
       },
-      async swap(next) {
+      async swap(_purpose: string, next) {
         runs = (await next())?.binary ?? runs;
         await sleep(700);
         happens(runs);

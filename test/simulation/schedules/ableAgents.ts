@@ -1,6 +1,6 @@
 /** Follows which agents could run the leader's duties. The product's promises of time hold only while one could. */
 import { join } from 'node:path';
-import { moveLeaderFrom } from '#model/rules/leadership.ts';
+import { moveLeaderFrom } from '#model/rules/successors.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { readPidFile } from '../../../agent/host/processes.ts';

@@ -97,7 +97,7 @@ function instance(name: string, address: string, around: ReturnType<typeof world
     versionOf: getCommandVersion,
     beforeStart,
   });
-  stops.push(() => supervisor.stop(10_000));
+  stops.push(() => supervisor.stop('termination', 10_000));
   const identity = { instanceId: name, address, zone: 'eu-west-1a', region: 'eu-west-1', homeRegion: 'eu-west-1' };
   const metadata = { targetLifecycleState: async () => 'InService' };
   const notes = createMemberNotes(layout.state);

@@ -31,7 +31,7 @@ function member({ record, damaged, ...more }: Partly<AgentContext> & { readonly 
   mkdirSync(damaged ? file : `${folder}/member/wal`, { recursive: true });
   if (!damaged) writeFileSync(file, log);
   const replaceDormant = jest.fn(call('record', true));
-  const swap = async (next: () => Promise<unknown>) => {
+  const swap = async (_purpose: string, next: () => Promise<unknown>) => {
     done.push('stop etcd');
     await next().catch((error: Error) => call('start etcd', error)());
   };
@@ -105,7 +105,10 @@ test.each<[string, Partly<AgentContext>, string]>([
   ['the stored data differs', { download: async () => Readable.from(['other']) }, `expected ${sha256}`],
   [
     'the release is unknown',
-    { disk: { member: () => null }, supervisor: { version: null, swap: async (next) => void (await next()) } },
+    {
+      disk: { member: () => null },
+      supervisor: { version: null, swap: async (_purpose, next) => void (await next()) },
+    },
     'release',
   ],
 ])('the data does not count as stored if %s', async (_, more, error) => {

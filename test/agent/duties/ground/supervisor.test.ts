@@ -60,8 +60,8 @@ describe('after an exit', () => {
     decide.mockResolvedValueOnce({ giveUp: 'corrupt' });
     expect(await resultAfter(2_000, givenUp)).toBe('corrupt');
     expect([supervisor.pid, supervisor.crashLooping, supervisor.keepsFailing]).toEqual([null, false, false]);
-    await expect(resultAfter(10_000, supervisor.restart())).rejects.toThrow('has not started etcd yet');
-    const waiting = supervisor.restart();
+    await expect(resultAfter(10_000, supervisor.restart('settings'))).rejects.toThrow('has not started etcd yet');
+    const waiting = supervisor.restart('settings');
     await pass(9_000);
     done.length = 0;
     decide.mockResolvedValueOnce({ giveUp: 'corrupt' });
@@ -80,7 +80,7 @@ test('a swap waits for a start in progress, and stops that etcd first', async ()
   await crash();
   await resultAfter(
     200,
-    supervisor.restart(() => fresh),
+    supervisor.restart('settings', () => fresh),
   );
   expect(done).toEqual(['start old', 'stop', 'start new']);
 });
@@ -108,7 +108,7 @@ describe('a swap', () => {
   test('calls `next` while etcd is stopped, waits for earlier swaps, and is no crash', async () => {
     const { supervisor, decide, done, crash } = await running();
     const next = () => slowly(done.push('next')).then(() => fresh);
-    await resultAfter(200, Promise.all([supervisor.swap(next), supervisor.restart()]));
+    await resultAfter(200, Promise.all([supervisor.swap('settings', next), supervisor.restart('settings')]));
     expect(done).toEqual(['stop', 'next', 'start new', 'stop', 'start new']);
     expect(decide).toHaveBeenLastCalledWith(fresh, { meant: true, lastOutput: '', failures: 0 });
     expect(supervisor).toMatchObject({ version: 'new', supervision: { crashes: 0 } });
@@ -119,8 +119,8 @@ describe('a swap', () => {
   test('that fails leaves exactly one etcd with the previous command', async () => {
     const { supervisor, etcd, done } = await running();
     etcd.stop.mockRejectedValueOnce(new Error('not stopped'));
-    await expect(supervisor.swap(async () => fresh)).rejects.toThrow('not stopped');
-    const failing = supervisor.swap(() => Promise.reject(new Error('not saved')));
+    await expect(supervisor.swap('settings', async () => fresh)).rejects.toThrow('not stopped');
+    const failing = supervisor.swap('settings', () => Promise.reject(new Error('not saved')));
     await expect(resultAfter(100, failing)).rejects.toThrow('not saved');
     expect([done, supervisor.version]).toEqual([['stop', 'start old'], 'old']);
   });
@@ -132,7 +132,7 @@ describe('a swap', () => {
     const { supervisor, done, crash } = await running();
     await crash(fiveTimes);
     done.length = 0;
-    const swap = supervisor.swap(() => new Promise((resolve) => setTimeout(resolve, 3_000, command)));
+    const swap = supervisor.swap('settings', () => new Promise((resolve) => setTimeout(resolve, 3_000, command)));
     await resultAfter(3_000, swap);
     expect([done, supervisor.crashLooping, supervisor.keepsFailing]).toEqual([
       [`start ${command.binary}`],
@@ -146,7 +146,7 @@ describe('a swap', () => {
     if (how === 'held') decide.mockResolvedValueOnce({ hold: 'its disk is full' });
     else decide.mockReturnValueOnce(slowly(old).then((same) => (how === 'allowed' ? same : Promise.reject(Error()))));
     await crash();
-    await supervisor.swap(async () => fresh);
+    await supervisor.swap('settings', async () => fresh);
     await pass(60_000);
     expect(done).toEqual(['start new']);
   });
@@ -154,17 +154,17 @@ describe('a swap', () => {
 
 type World = Awaited<ReturnType<typeof running>>;
 const leaving = ({ supervisor }: World, next: () => Promise<EtcdCommand>) =>
-  supervisor.swap(() => Promise.resolve(supervisor.leave()).then(next)).catch(() => {});
+  supervisor.swap('settings', () => Promise.resolve(supervisor.leave()).then(next)).catch(() => {});
 test.each<[string, (world: World) => Promise<unknown>, string[]]>([
-  ['it was stopped', ({ supervisor }) => supervisor.stop(3_000), ['stop']],
-  ['a swap without a command', ({ supervisor }) => supervisor.swap(async () => null), ['stop']],
+  ['it was stopped', ({ supervisor }) => supervisor.stop('termination', 3_000), ['stop']],
+  ['a swap without a command', ({ supervisor }) => supervisor.swap('settings', async () => null), ['stop']],
   ['the agent left', async ({ supervisor }) => supervisor.leave(), []],
   ['the agent left during a swap', (world) => leaving(world, async () => fresh), ['stop']],
   ['the agent left during a swap that fails', (world) => leaving(world, () => Promise.reject()), ['stop']],
 ])('etcd is not started again after %s', async (_, end, expected) => {
   const world = await running();
   await resultAfter(60_000, end(world));
-  const refusal = world.supervisor.restart().catch((error: Error) => error.message);
+  const refusal = world.supervisor.restart('settings').catch((error: Error) => error.message);
   expect(await resultAfter(60_000, refusal)).toContain('not restarted');
   await world.crash();
   expect([world.done, world.decide.mock.calls.length, world.supervisor.supervision.crashes]).toEqual([expected, 1, 0]);

@@ -32,7 +32,7 @@ async function leaving(views: readonly object[], { drain, ...more }: Given = {},
   const { done, call, turns } = createTrace();
   const reasons: string[] = [];
   let stopped = false;
-  async function swap(next: () => Promise<unknown>) {
+  async function swap(_purpose: string, next: () => Promise<unknown>) {
     done.push('etcd stops first');
     await next().catch((error: Error) => {
       done.push('etcd starts again');

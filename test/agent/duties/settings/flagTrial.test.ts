@@ -121,15 +121,15 @@ async function startAgent(name: string, { version = '3.5.36', state = 'existing'
     exit,
     isTrying: tuning.isTrying,
     problems: () => reports.all().map(({ text }) => text),
-    upgrade: (to: string) => supervisor.restart(() => commandFor(to)),
+    upgrade: (to: string) => supervisor.restart('settings', () => commandFor(to)),
     async round(leads: boolean, members: readonly string[]) {
       const readAndWrite = pid === null || has(bad) ? { ok: false, error: 'timed out' } : { ok: true };
       const status = { readAndWrite, leaderId: '1', members, clusterVersion, serverVersion: supervisor.version };
       await tuning.refresh();
       await tuning.review(partly<Observation>({ pid, status, member: { isLeader: leads } }), () =>
-        supervisor.restart(),
+        supervisor.restart('settings'),
       );
-      if (tuning.isPending()) await tuning.whileTrying(() => supervisor.restart());
+      if (tuning.isPending()) await tuning.whileTrying(() => supervisor.restart('settings'));
     },
   };
   return agent;

@@ -2,6 +2,7 @@ import { fail } from 'node:assert';
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import type { MemberSpec } from '#model/process/arguments.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
+import type { StopPurpose } from '#model/rules/stopping.ts';
 import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import type { Tuning } from '../../../../agent/duties/ground/services/tuning.ts';
 import type { ClusterView } from '../../../../agent/duties/ground/view/clusterView.ts';
@@ -19,15 +20,16 @@ const viewOf = (size: number): ClusterView => {
   const members = Array.from({ length: size }, (_, index) => knownMember(`i-${index}`, { healthy: index !== 1 }));
   return partly<ClusterView>({ state: { members, leaderId: 'id-i-2', version: '3.5.36' } });
 };
-const step = (size: number, ...alarms: string[]) => decideRestartStep(viewOf(size), 'i-0', false, alarms);
+const first = { instanceId: 'i-0', handedOver: false };
+const step = (size: number, purpose: StopPurpose = 'settings') => decideRestartStep(purpose, viewOf(size), first);
 
 test('a changed setting stops no second member while one is down', () => {
   expect(step(5)).toEqual({ action: 'wait', reason: 'i-1 is not healthy' });
 });
 
 test('with the alarm NOSPACE, a higher quota is applied although a member is down, if the others are a quorum', () => {
-  expect(step(5, 'NOSPACE')).toEqual({ action: 'restart' });
-  expect(step(3, 'NOSPACE')).toEqual({ action: 'wait', reason: 'the other members are no quorum' });
+  expect(step(5, 'settingsWithoutSpace')).toEqual({ action: 'restart' });
+  expect(step(3, 'settingsWithoutSpace')).toEqual({ action: 'wait', reason: expect.stringContaining('2 are needed') });
 });
 
 const [down, learner, foreign] = [{ healthy: false }, { isLearner: true }, { foreign: true }];
@@ -39,13 +41,13 @@ test.each<[string, Partial<KnownMember>[], object, object?]>([
   ['the only voter restarts although a learner is down', [{}, { ...learner, ...down }], { action: 'restart' }],
   ['an unhealthy member does not wait for itself', [down, {}, {}], { action: 'handOver' }],
   ['a foreign voter that is down is not waited for', [{}, {}, {}, {}, { ...foreign, ...down }], { action: 'handOver' }],
-  ['one of two voters waits', [{}, {}], { reason: 'the other members are no quorum' }],
+  ['one of two voters waits', [{}, {}], { reason: expect.stringContaining('2 are needed') }],
   ['a voter that has not started is waited for', [{}, {}, { name: '', ...down }], { reason: 'id-i-2 is not healthy' }],
   ['an instance without a member waits', [{ name: 'i-9' }], { reason: 'this instance is not a member yet' }],
 ])('%s', (_, changes, expected, more = {}) => {
   const members = changes.map((change, index) => knownMember(`i-${index}`, change));
   const view = partly<ClusterView>({ state: { members, leaderId: 'id-i-0', version: '3.5.36', ...more } });
-  expect(decideRestartStep(view, 'i-0', false, [])).toMatchObject(expected);
+  expect(decideRestartStep('settings', view, first)).toMatchObject(expected);
 });
 
 test('a leader restarts if etcd has rejected the handover', () => {
@@ -54,7 +56,9 @@ test('a leader restarts if etcd has rejected the handover', () => {
     leaderId: 'id-i-0',
     version: '3.5.36',
   };
-  expect(decideRestartStep(partly({ state }), 'i-0', true, [])).toEqual({ action: 'restart' });
+  expect(decideRestartStep('settings', partly({ state }), { ...first, handedOver: true })).toEqual({
+    action: 'restart',
+  });
 });
 
 const noNewFlags: Partial<Tuning> = { review: async () => {}, whileTrying: (restart) => restart() };
@@ -172,7 +176,7 @@ describe('an only member', () => {
       readClusterView: async () => ({ state }),
       observe: async () => ({ status: { alarms: [], readAndWrite: { ok: true } } }),
       supervisor: {
-        async restart(change) {
+        async restart(_purpose, change) {
           started = change?.(command) ?? command;
         },
       },

@@ -11,8 +11,9 @@ import {
 import { buildEtcdArguments } from '#model/process/arguments.ts';
 import { decideJoin } from '#model/rules/joining.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
-import { awayAllowedMs, decideLeadership, selectPreferredSuccessors } from '#model/rules/leadership.ts';
+import { awayAllowedMs, decideLeadership } from '#model/rules/leadership.ts';
 import { decideLeave } from '#model/rules/mayLeave.ts';
+import { chooseSuccessors } from '#model/rules/successors.ts';
 import { knownMember } from '../members.ts';
 
 /** `null`: the member did not respond. */
@@ -179,8 +180,8 @@ describe('a member with other data', () => {
   });
 
   test('is no successor', () => {
-    expect(selectPreferredSuccessors([b, c], [a, b, c])).toEqual([c]);
-    expect(selectPreferredSuccessors([b], [a, b, c])).toEqual([]);
+    expect(chooseSuccessors('termination', { members: [a, b, c], leaderId: a.id })).toEqual([c]);
+    expect(chooseSuccessors('termination', { members: [a, b], leaderId: a.id })).toEqual([]);
   });
 
   const leaving = {

@@ -5,12 +5,11 @@ import {
   awayAllowedMs,
   betweenMovesMs,
   decideLeadership,
-  findQuorumRegion,
   type LeadershipFacts,
-  selectPreferredSuccessors,
   slowAllowedMs,
 } from '#model/rules/leadership.ts';
 import { quorum } from '#model/rules/membership.ts';
+import { chooseSuccessors, findQuorumRegion } from '#model/rules/successors.ts';
 import { decideUpgradeStep } from '#model/versions/upgradeStep.ts';
 import type { ClusterView } from '../../../../agent/duties/ground/view/clusterView.ts';
 import { decideRestartStep } from '../../../../agent/duties/stopping/restartForDuty.ts';
@@ -34,6 +33,9 @@ const facts = (changes: Partial<LeadershipFacts> = {}): LeadershipFacts => ({
   ...changes,
 });
 
+const chooseAmong = (candidates: readonly KnownMember[], members: readonly KnownMember[]) =>
+  chooseSuccessors('termination', { members, leaderId: null }, ({ id }) => candidates.some((one) => one.id === id));
+
 describe('the region of the quorum', () => {
   test('has more than half of the voters', () => {
     expect(findQuorumRegion(split)).toBe('home');
@@ -44,12 +46,12 @@ describe('the region of the quorum', () => {
   });
 
   test('has the preferred successors', () => {
-    expect(selectPreferredSuccessors(split.slice(2), split).map(({ id }) => id)).toEqual(['c']);
+    expect(chooseAmong(split.slice(2), split).map(({ id }) => id)).toEqual(['c']);
     const [a, b, c, d, e] = split as [KnownMember, KnownMember, KnownMember, KnownMember, KnownMember];
     const sick = [a, b, { ...c, healthy: false }, d, e];
-    expect(selectPreferredSuccessors(sick.slice(2), sick).map(({ id }) => id)).toEqual(['d', 'e']);
+    expect(chooseAmong(sick.slice(2), sick).map(({ id }) => id)).toEqual(['d', 'e']);
     const one = [member('a', 'home'), member('b', 'home')];
-    expect(selectPreferredSuccessors(one, one)).toEqual(one);
+    expect(chooseAmong(one, one)).toEqual(one);
   });
 });
 
@@ -143,7 +145,7 @@ describe('a member that was relieved', () => {
     const alone = relieved('a').map((one) => ({ ...one, healthy: !['b', 'c'].includes(one.id) }));
     expect(successors(decideLeadership(facts({ members: alone })))).toBe('no preferred member can lead now');
     expect(successors(decideLeadership(facts({ members: relieved('a') })))).toEqual(['b', 'c']);
-    expect(selectPreferredSuccessors(relieved('a').slice(0, 2), split).map(({ id }) => id)).toEqual(['b']);
+    expect(chooseAmong(relieved('a').slice(0, 2), relieved('a')).map(({ id }) => id)).toEqual(['b']);
   });
 
   test('does not hand over to a foreign member, which has no agent', () => {
@@ -153,7 +155,7 @@ describe('a member that was relieved', () => {
 
   test('leads if no other member can', () => {
     const only = relieved('a').filter(({ id }) => id === 'a');
-    expect(selectPreferredSuccessors(only, relieved('a'))).toEqual(only);
+    expect(chooseAmong(only, relieved('a'))).toEqual(only);
   });
 
   test('hands over again after an election, after a while and not repeatedly', () => {
@@ -182,7 +184,7 @@ test.each<[string, Partial<LeadershipFacts>]>([
 
 test('an unhealthy member in the region of the quorum is not preferred', () => {
   const candidates = [member('a', 'home', { healthy: false }), member('e', 'away', { relieved: true })];
-  expect(selectPreferredSuccessors(candidates, split)).toEqual(candidates.slice(1));
+  expect(chooseAmong(candidates, [...candidates, ...split.slice(1, 4)])).toEqual(candidates.slice(1));
 });
 
 test.each<[string, number, string]>([
@@ -207,7 +209,7 @@ test.each([
 
 test('an unknown region is neither preferred nor a reason to move the leadership', () => {
   const spread = [member('a', 'home'), member('b', null), member('c', 'away')];
-  expect(selectPreferredSuccessors(spread, spread)).toEqual(spread);
+  expect(chooseAmong(spread, spread)).toEqual(spread);
   expect(decideLeadership(facts({ members: [...split.slice(0, 3), member('d', null)] })).action).toBe('stay');
 });
 
@@ -218,9 +220,9 @@ describe('a member whose agent is silent', () => {
 
   test('is the last choice, also in the region of the quorum', () => {
     const members = withFault('silent', 'a', 'b', 'c');
-    expect(idsOf(selectPreferredSuccessors(members, members))).toEqual(['d', 'e']);
+    expect(idsOf(chooseAmong(members, members))).toEqual(['d', 'e']);
     const limited = withFault('limited', 'a', 'b');
-    expect(idsOf(selectPreferredSuccessors(limited, limited))).toEqual(['c']);
+    expect(idsOf(chooseAmong(limited, limited))).toEqual(['c']);
   });
 
   test('gets the leadership neither from another region, nor from a slow disk, nor from differing data', () => {
@@ -234,7 +236,7 @@ describe('a member whose agent is silent', () => {
   test('gets it from no restart, which waits instead', () => {
     const members = withFault('silent', 'a', 'b', 'c', 'e');
     const view = partly<ClusterView>({ state: { members, leaderId: 'd', version: '3.5.36' } });
-    expect(decideRestartStep(view, 'i-d', false, [])).toMatchObject({
+    expect(decideRestartStep('settings', view, { instanceId: 'i-d', handedOver: false })).toMatchObject({
       action: 'wait',
       reason: expect.stringContaining('silent'),
     });

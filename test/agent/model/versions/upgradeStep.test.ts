@@ -2,12 +2,12 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { quorum } from '#model/rules/membership.ts';
+import { whyNotStop } from '#model/rules/stopping.ts';
 import {
   decideUpgradeStep,
   stepTimeoutMs,
   type UpgradeStepFacts,
   whyOlderCannotStart,
-  whyUnsafeToRollBack,
 } from '#model/versions/upgradeStep.ts';
 import { minorRange } from '#model/versions/versions.ts';
 import { forAll } from '../../../forAll.ts';
@@ -50,7 +50,7 @@ describe('the upgrade step of a member', () => {
       [member('1'), member('2'), member('3', { isLearner: true })],
       'i-3 is still a learner',
     ],
-    ['the others are no quorum', [member('1'), member('2')], '1 of 2 voters would be left, and 2 are needed'],
+    ['the others are no quorum', [member('1'), member('2')], '1 of 2 voters are healthy without it, and 2 are needed'],
     [
       'a learner is down',
       [member('1'), member('2'), member('3', { isLearner: true, healthy: false })],
@@ -112,15 +112,15 @@ describe('the upgrade step of a member', () => {
   });
 
   test('is rolled back if the others are a quorum without it, or nothing depends on it', () => {
-    const unhealthy = { stopped: false, alone: false, ownId: '1', members: facts().members };
-    expect(whyUnsafeToRollBack(unhealthy)).toBeNull();
+    const unhealthy = { isDown: false, isAlone: false, ownId: '1', members: facts().members };
+    expect(whyNotStop('rollback', unhealthy)).toBeNull();
     const lost = [member('1'), member('2', { healthy: false }), member('3')];
-    expect(whyUnsafeToRollBack({ ...unhealthy, members: lost })).toBe(
+    expect(whyNotStop('rollback', { ...unhealthy, members: lost })).toBe(
       '1 of 3 voters are healthy without it, and 2 are needed',
     );
-    expect(whyUnsafeToRollBack({ ...unhealthy, members: lost, stopped: true })).toBeNull();
-    expect(whyUnsafeToRollBack({ ...unhealthy, members: null })).toContain('the quorum may depend on this one');
-    expect(whyUnsafeToRollBack({ ...unhealthy, members: null, alone: true })).toBeNull();
+    expect(whyNotStop('rollback', { ...unhealthy, members: lost, isDown: true })).toBeNull();
+    expect(whyNotStop('rollback', { ...unhealthy, members: null })).toContain('the quorum may depend on this one');
+    expect(whyNotStop('rollback', { ...unhealthy, members: null, isAlone: true })).toBeNull();
   });
 
   test('rolls back to an older minor only while a member reports a cluster version that allows it', () => {

@@ -1,0 +1,149 @@
+/**
+ * Decides whether a member may stop, or stop serving. `purposes` lists all that can stop etcd: the supervisor
+ * (duties/ground/supervise.ts) takes no request without one. Callers that have checks apply them in the turn. Pure.
+ */
+import { leastDrillMembers } from './drill.ts';
+import { canPause, isNewMember, type KnownMember, nameMember, selectOwnMembers } from './knownMembers.ts';
+import { quorum } from './membership.ts';
+
+export interface StopFacts {
+  /** Of the member that is to stop; null: unknown. */
+  readonly ownId: string | null;
+  /** As the healthy members list them; null if none answers. */
+  readonly members: readonly KnownMember[] | null;
+  /** Its etcd does not run, or exits repeatedly. */
+  readonly isDown?: boolean;
+  /** The groups have no other instance. */
+  readonly isAlone?: boolean;
+  /** The cluster has had no leader for a minute, and this restart can remove the cause. */
+  readonly mayRestoreLeader?: boolean;
+  readonly leaderId?: string | null;
+  /** Ids of the instances that their groups terminate. */
+  readonly terminating?: readonly string[];
+}
+
+type ListedFacts = StopFacts & { readonly members: readonly KnownMember[] };
+
+interface StopRule {
+  /** Each returns an obstacle, or null. */
+  readonly checks: readonly ((facts: ListedFacts) => string | null)[];
+  /** If one applies, no check is made. */
+  readonly exemptions?: readonly ((facts: StopFacts) => boolean)[];
+}
+
+const isDown = (facts: StopFacts): boolean => facts.isDown === true;
+const isAlone = (facts: StopFacts): boolean => facts.isAlone === true;
+const mayRestoreLeader = (facts: StopFacts): boolean => facts.mayRestoreLeader === true;
+const areAllHealthy = ({ members }: StopFacts): boolean => members?.every(({ healthy }) => healthy) === true;
+
+const purposes = {
+  /**
+   * A wrong setting must stop only one member. It waits for no learner, which may need the setting, and for no foreign
+   * member, which no agent repairs.
+   */
+  settings: { checks: [whyOwnVoterIsDown, whyOthersAreNoQuorum], exemptions: [mayRestoreLeader] },
+  /** Renewed certificates that etcd reads only at its start. */
+  certificates: { checks: [whyOwnVoterIsDown, whyOthersAreNoQuorum], exemptions: [mayRestoreLeader] },
+  /** Either of these under the alarm NOSPACE, which a higher quota ends. */
+  settingsWithoutSpace: { checks: [whyOthersAreNoQuorum], exemptions: [mayRestoreLeader] },
+  /** Also this member must be healthy: before 3.6.5, it corrupts a database that a snapshot is replacing. */
+  defragmentation: { checks: [whyOwnMemberIsUnsound, whyOthersAreNoQuorum] },
+  /** Under NOSPACE, while etcd runs. No write succeeds anyway, and another member may be down for long. */
+  defragmentationWithoutSpace: { checks: [whyQuorumNeedsIt], exemptions: [areAllHealthy] },
+  /**
+   * Another release, transport or authority. The operation's preflight refuses differing data. A step cannot wait for
+   * its replacement, which the lock pauses.
+   */
+  operationStep: { checks: [whyVoterIsDown, whyLearnerIsListed, whyOthersAreNoQuorum] },
+  /** The way back from such a step, after which the member is not healthy. */
+  rollback: { checks: [whyQuorumNeedsIt], exemptions: [isDown, isAlone] },
+  /** A stopped member still counts for the quorum that commits its removal. If it may not stop, it is removed first. */
+  removal: { checks: [whyQuorumNeedsIt] },
+  /** The only purpose that bypasses the supervisor, which must see a real failure. */
+  drill: { checks: [whyNotAtFullStrength, whyNotLeading] },
+  /** The others commit without this member (minority.ts), which cannot query them. */
+  cutOff: { checks: [] },
+  /** The member has not become healthy with new flags, and returns to the proven ones. */
+  failedFlags: { checks: [] },
+  /** RecoverCluster replaces the whole cluster. */
+  recovery: { checks: [] },
+  /** The instance is being terminated, and leaveStep.ts lets it go, or store its data. */
+  termination: { checks: [] },
+} as const satisfies Record<string, StopRule>;
+
+export type StopPurpose = keyof typeof purposes;
+
+/** Returns why the member must not stop for this purpose now; null if it may. */
+export function whyNotStop(purpose: StopPurpose, facts: StopFacts): string | null {
+  const { checks, exemptions = [] }: StopRule = purposes[purpose];
+  if (checks.length === 0 || exemptions.some((applies) => applies(facts))) return null;
+  const { members } = facts;
+  if (members === null) return 'no other member reports that it is healthy, and the quorum may depend on this one';
+  return checks.map((check) => check({ ...facts, members })).find((obstacle) => obstacle !== null) ?? null;
+}
+
+function listOtherVoters({ members, ownId }: ListedFacts): readonly KnownMember[] {
+  return members.filter(({ id, isLearner }) => id !== ownId && !isLearner);
+}
+
+function whyQuorumNeedsIt(facts: ListedFacts): string | null {
+  if (canPause(facts.ownId, facts.members)) return null;
+  const voters = facts.members.filter(({ isLearner }) => !isLearner).length;
+  const healthy = listOtherVoters(facts).filter((voter) => voter.healthy).length;
+  return `${healthy} of ${voters} voters are healthy without it, and ${quorum(voters)} are needed`;
+}
+
+/** The only voter has no other way to restart than with an interruption. */
+function whyOthersAreNoQuorum(facts: ListedFacts): string | null {
+  return listOtherVoters(facts).length === 0 ? null : whyQuorumNeedsIt(facts);
+}
+
+function whyVoterIsDown(facts: ListedFacts): string | null {
+  return describeUnhealthy(listOtherVoters(facts));
+}
+
+/** Returns null if all are healthy. */
+export function describeUnhealthy(members: readonly KnownMember[]): string | null {
+  const unhealthy = members.filter(({ healthy }) => !healthy);
+  return unhealthy.length === 0 ? null : `not healthy: ${unhealthy.map(nameMember).join(', ')}`;
+}
+
+function whyOwnVoterIsDown(facts: ListedFacts): string | null {
+  const down = selectOwnMembers(listOtherVoters(facts)).find(({ healthy }) => !healthy);
+  return down === undefined ? null : `${down.name || down.id} is not healthy`;
+}
+
+function whyOwnMemberIsUnsound({ members }: ListedFacts): string | null {
+  const unsound = selectOwnMembers(members).find(({ healthy, differs }) => !healthy || differs);
+  return unsound === undefined ? null : `${unsound.name || unsound.id} is not healthy`;
+}
+
+function whyLearnerIsListed({ members }: ListedFacts): string | null {
+  const learner = members.find(({ isLearner }) => isLearner);
+  return learner === undefined ? null : `${nameMember(learner)} is still a learner`;
+}
+
+function whyNotLeading({ members, ownId, leaderId }: ListedFacts): string | null {
+  const own = members.find(({ id }) => id === ownId);
+  return own !== undefined && own.id === leaderId ? null : `${own?.name ?? 'this instance'} no longer leads`;
+}
+
+function whyNotAtFullStrength({ members, terminating = [] }: ListedFacts): string | null {
+  if (members.length < leastDrillMembers) return `the cluster has only ${members.length} members`;
+  const reasons = members.flatMap((member) => {
+    const weakness = describeWeakness(member, terminating);
+    return weakness === null ? [] : [`${nameMember(member)} ${weakness}`];
+  });
+  return reasons.length === 0 ? null : reasons.join('; ');
+}
+
+function describeWeakness(member: KnownMember, terminating: readonly string[]): string | null {
+  if (member.foreign) return 'is not an instance of this cluster';
+  if (isNewMember(member)) return 'is not a voter yet';
+  if (!member.healthy) return 'is not healthy';
+  if (member.differs) return 'holds different data';
+  if (member.instance !== 'live') return 'has no known instance';
+  if (terminating.includes(member.name)) return 'is being terminated';
+  if (member.agentFault === 'silent') return 'has an agent that hangs, has ended or does not reach DynamoDB';
+  return member.agentFault === 'limited' ? 'has an agent that does not reach S3 or Route 53' : null;
+}

@@ -1,0 +1,97 @@
+/**
+ * Chooses who should lead. `occasions` lists all that moves the leadership, and duties/leadership/handOver.ts sends
+ * each request. Pure.
+ */
+import { compareVersions } from '../versions/versions.ts';
+import { type KnownMember, nameMember } from './knownMembers.ts';
+import { quorum } from './membership.ts';
+
+/**
+ * First version with the MoveLeader call (CHANGELOG-3.3). Before, the order of an upgrade returns the leadership to the
+ * home region.
+ */
+export const moveLeaderFrom = '3.3.0';
+
+type Quality = (member: KnownMember) => boolean;
+
+const isHealthy: Quality = ({ healthy }) => healthy;
+const hasAgent: Quality = ({ foreign }) => !foreign;
+const isNotSilent: Quality = ({ agentFault }) => agentFault !== 'silent';
+const reachesAws: Quality = ({ agentFault }) => agentFault === undefined;
+const isNotRelieved: Quality = ({ relieved }) => !relieved;
+
+/** What a successor must have. The more urgent the move, the less that is. */
+const occasions = {
+  /** The leader's agent is about to restart etcd, in its turn. It can wait for a successor. */
+  restart: [isHealthy, isNotSilent],
+  /** The leader's instance is terminated (mayLeave.ts). It cannot wait, and an election would choose no better. */
+  termination: [isHealthy],
+  /** The leader is slow (leadership.ts). Reads through it also time out at healthy followers. */
+  slowLeader: [hasAgent, isNotSilent, isNotRelieved],
+  /** The leader's data differs (leadership.ts). That is worse than a slow disk, and than a missing service. */
+  wrongData: [isHealthy, hasAgent, isNotSilent],
+  /** The leader was relieved, or is outside the region of the quorum (leadership.ts). */
+  betterLeader: [isHealthy, hasAgent, reachesAws, isNotRelieved],
+  /** A follower's agent takes the leadership, because the leader's agent does no duties (takeover.ts). */
+  takeover: [isHealthy, hasAgent],
+} as const satisfies Record<string, readonly Quality[]>;
+
+/** The most important first. */
+const preferences: readonly Quality[] = [isHealthy, hasAgent, isNotSilent, reachesAws, isNotRelieved];
+
+export interface SuccessionFacts {
+  readonly members: readonly KnownMember[];
+  readonly leaderId: string | null;
+}
+
+/**
+ * Returns the equally good successors; none if no member may lead. A member with differing data never does: new members
+ * copy the leader's data.
+ * @param isCandidate limits the choice
+ */
+export function chooseSuccessors(
+  occasion: keyof typeof occasions,
+  { members, leaderId }: SuccessionFacts,
+  isCandidate: Quality = () => true,
+): readonly KnownMember[] {
+  const mayLead: Quality = ({ id, isLearner, differs }) => id !== leaderId && !isLearner && !differs;
+  const required = [mayLead, isCandidate, ...occasions[occasion]];
+  const able = members.filter((member) => required.every((holdsFor) => holdsFor(member)));
+  const home = findQuorumRegion(members);
+  const isAtHome: Quality = ({ region }) => region !== null && region === home;
+  return [...preferences, isAtHome].reduce(prefer, able);
+}
+
+/** Returns the members that match; all if none does. */
+function prefer(members: readonly KnownMember[], isBetter: Quality): readonly KnownMember[] {
+  const better = members.filter(isBetter);
+  return better.length === 0 ? members : better;
+}
+
+export type HandOverStep =
+  | { readonly action: 'handOver'; readonly to: readonly KnownMember[] }
+  | { readonly action: 'wait'; readonly reason: string };
+
+/**
+ * Returns what must precede the restart of a member; null: nothing. From 3.1 on, etcd also hands over by itself on
+ * SIGTERM (CHANGELOG-3.1).
+ */
+export function planHandOver(ownId: string, version: string, facts: SuccessionFacts): HandOverStep | null {
+  const others = facts.members.filter(({ id, isLearner, healthy }) => id !== ownId && !isLearner && healthy);
+  if (facts.leaderId !== ownId || others.length === 0 || compareVersions(version, moveLeaderFrom) < 0) return null;
+  const to = chooseSuccessors('restart', facts);
+  if (to.length > 0) return { action: 'handOver', to };
+  const why = `the agents of ${others.map(nameMember).join(', ')} are silent`;
+  const orData = others.some(({ differs }) => differs) ? ', or their data differs' : '';
+  return { action: 'wait', reason: `no member can take over the leader's duties: ${why}${orData}` };
+}
+
+/** Returns the region whose voters are a quorum by themselves; null if there is none, or it is unknown. */
+export function findQuorumRegion(members: readonly KnownMember[]): string | null {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const regions = new Set(voters.map(({ region }) => region));
+  for (const region of regions)
+    if (region !== null && voters.filter((voter) => voter.region === region).length >= quorum(voters.length))
+      return region;
+  return null;
+}

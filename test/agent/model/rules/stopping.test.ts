@@ -1,0 +1,29 @@
+import { expect, test } from '@jest/globals';
+import type { KnownMember } from '#model/rules/knownMembers.ts';
+import { type StopFacts, whyNotStop } from '#model/rules/stopping.ts';
+import { knownMember } from '../members.ts';
+
+const withThird = (third: Partial<KnownMember>): StopFacts => ({
+  ownId: 'id-a',
+  members: [knownMember('a'), knownMember('b'), knownMember('c', third)],
+  leaderId: 'id-a',
+  terminating: [],
+});
+const healthy = withThird({});
+
+test('the leader of a healthy cluster may fail in a drill', () => expect(whyNotStop('drill', healthy)).toBeNull());
+
+test.each<Partial<KnownMember>>([
+  { healthy: false },
+  { isLearner: true },
+  { foreign: true },
+  { differs: true },
+  { instance: 'unknown' },
+  { agentFault: 'limited' },
+])('not while another member has %j', (third) => expect(whyNotStop('drill', withThird(third))).toMatch(/^c /));
+
+test.each<[string, Partial<StopFacts>]>([
+  ['another instance is being terminated', { terminating: ['b'] }],
+  ['another member leads', { leaderId: 'id-b' }],
+  ['there are two members', { members: [knownMember('a'), knownMember('b')] }],
+])('not if %s', (_, changes) => expect(whyNotStop('drill', { ...healthy, ...changes })).not.toBeNull());
