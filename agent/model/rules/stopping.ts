@@ -41,8 +41,8 @@ const purposes = {
    * A wrong setting must stop only one member. It waits for no learner, which may need the setting, and for no foreign
    * member, which no agent repairs.
    */
-  settings: { checks: [whyOwnVoterIsDown, whyOthersAreNoQuorum], exemptions: [mayRestoreLeader] },
-  /** Renewed certificates that etcd reads only at its start. */
+  settings: { checks: [whyOwnVoterIsDown, whyOtherDataDiffers, whyOthersAreNoQuorum], exemptions: [mayRestoreLeader] },
+  /** Renewed certificates that etcd reads only at its start. They could expire before differing data is replaced. */
   certificates: { checks: [whyOwnVoterIsDown, whyOthersAreNoQuorum], exemptions: [mayRestoreLeader] },
   /** Either of these under the alarm NOSPACE, which a higher quota ends. */
   settingsWithoutSpace: { checks: [whyOthersAreNoQuorum], exemptions: [mayRestoreLeader] },
@@ -116,6 +116,12 @@ function whyOwnVoterIsDown(facts: ListedFacts): string | null {
 function whyOwnMemberIsUnsound({ members }: ListedFacts): string | null {
   const unsound = selectOwnMembers(members).find(({ healthy, differs }) => !healthy || differs);
   return unsound === undefined ? null : `${unsound.name || unsound.id} is not healthy`;
+}
+
+/** The quorum would then depend on the wrong data, and a new member could copy it. */
+function whyOtherDataDiffers(facts: ListedFacts): string | null {
+  const odd = listOtherVoters(facts).find(({ differs }) => differs);
+  return odd === undefined ? null : `${nameMember(odd)} holds different data`;
 }
 
 function whyLearnerIsListed({ members }: ListedFacts): string | null {

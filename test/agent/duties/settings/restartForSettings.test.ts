@@ -121,8 +121,11 @@ describe('a member of three', () => {
 
   const restarted = ['drain 0', 'hand over 2', 'restart 2'];
   const locked = 'upgrade-1 holds the lock (Upgrade)';
+  const differing = { state: { ...state, members: members.with(2, knownMember('i-2', { differs: true })) } };
   const view = { state: null, reason: 'no leader', leaderless: true };
   test.each<[string, Partial<typeof usual>, (string | null)[]]>([
+    ['waits while the data of another differs', { view: differing }, ['i-2 holds different data']],
+    ['restarts for certificates even then', { view: differing, stale: true }, [...restarted, 'undrain 2', null]],
     ['returns to DNS once it is healthy', { healthyFromMs: 60_000 }, [...restarted, 'undrain 60', null]],
     ['waits 10 s and 5 minutes for its health', { healthyFromMs: 1e9 }, [...restarted, 'undrain 312', null]],
     ['is drained for certificates while there is a leader', { stale: true }, [...restarted, 'undrain 2', null]],
