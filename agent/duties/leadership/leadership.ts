@@ -5,7 +5,7 @@
 import { isAt } from '#model/dns/addresses.ts';
 import { describeSlowDisk } from '#model/reports/latency.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
-import { decideLeadership, slowAllowedMs } from '#model/rules/leadership.ts';
+import { decideLeadership, type LeadershipFacts, slowAllowedMs } from '#model/rules/leadership.ts';
 import { logChanges } from '../../host/log.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
@@ -53,7 +53,7 @@ export function createLeadership(context: AgentContext): Leadership {
     inRegions = state?.regions.length ?? inRegions;
     const version = observation.status.serverVersion;
     if (version === null) return null;
-    if (state !== null) return { members: state.members, version };
+    if (state !== null) return { members: state.members, drained: state.drained ?? null, version };
     const ownId = observation.member?.id ?? null;
     return mustKnow && ownId !== null ? { members: listMembersWithFastDisks(ownId, disk), version } : null;
   }
@@ -109,10 +109,7 @@ export function createLeadership(context: AgentContext): Leadership {
   };
 }
 
-interface Members {
-  readonly members: readonly KnownMember[];
-  readonly version: string;
-}
+type Members = Pick<LeadershipFacts, 'members' | 'drained' | 'version'>;
 
 function listMembersWithFastDisks(ownId: string, { fast }: DiskRound): readonly KnownMember[] {
   const place = { instance: 'unknown', zone: null, region: null } as const;

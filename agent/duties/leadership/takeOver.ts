@@ -22,8 +22,8 @@ export interface PossibleTakeover {
 export function findPossibleTakeover(state: ClusterState | null, instanceId: string): PossibleTakeover | null {
   const leader = state?.members.find(({ id }) => id === state.leaderId);
   const own = state?.members.find(({ name }) => name === instanceId);
-  if (state === null || leader === undefined || own === undefined || state.drained === instanceId) return null;
-  const choice = rankForTakeover(own.id, leader.id, state.members);
+  if (state === null || leader === undefined || own === undefined) return null;
+  const choice = rankForTakeover(own.id, leader.id, state.members, state.drained);
   const peer = findPeer(state.peers, leader);
   if (choice === null || peer === undefined || compareVersions(peer.version, moveLeaderFrom) < 0) return null;
   return { own, leader, peer, choice };

@@ -7,9 +7,9 @@
 import { compareVersions } from '../versions/versions.ts';
 import { type KnownMember, nameMember, toMemberStates } from './knownMembers.ts';
 import { quorum } from './membership.ts';
-import { chooseSuccessors, findQuorumRegion, moveLeaderFrom } from './successors.ts';
+import { chooseSuccessors, findQuorumRegion, moveLeaderFrom, type SuccessionFacts } from './successors.ts';
 
-export interface LeadershipFacts {
+export interface LeadershipFacts extends Pick<SuccessionFacts, 'drained'> {
   /** Id of this agent's member, which leads. */
   readonly ownId: string;
   readonly members: readonly KnownMember[];
@@ -54,9 +54,9 @@ export function decideLeadership(facts: LeadershipFacts): LeadershipDecision {
 }
 
 function decideForSlowDisk(facts: LeadershipFacts, own: KnownMember): LeadershipDecision {
-  const { members, fast, version, sinceMoveMs } = facts;
+  const { fast, version, sinceMoveMs } = facts;
   const why = `the disk of ${nameMember(own)} is slow, and it leads`;
-  const able = chooseSuccessors('slowLeader', { members, leaderId: own.id }, ({ id }) => fast.includes(id));
+  const able = chooseSuccessors('slowLeader', { ...facts, leaderId: own.id }, ({ id }) => fast.includes(id));
   if (able.length === 0)
     return stay(
       `${why}: no other voter has a fast disk, apart from those that lost the leadership recently or whose agent is silent`,
@@ -77,7 +77,7 @@ function decideForWrongLeader(facts: LeadershipFacts, own: KnownMember): Leaders
   const voters = members.filter(({ isLearner }) => !isLearner);
   const better = chooseSuccessors(
     own.differs ? 'wrongData' : 'betterLeader',
-    { members, leaderId: own.id },
+    { ...facts, leaderId: own.id },
     ({ region }) => own.differs || own.relieved || region === home,
   );
   const healthy = toMemberStates(voters).filter((voter) => voter.healthy).length;

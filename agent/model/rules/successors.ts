@@ -42,6 +42,8 @@ const preferences: readonly Quality[] = [isHealthy, hasAgent, isNotSilent, reach
 export interface SuccessionFacts {
   readonly members: readonly KnownMember[];
   readonly leaderId: string | null;
+  /** Name of the member that is about to restart; absent or null: none. */
+  readonly drained?: string | null;
 }
 
 /**
@@ -51,10 +53,11 @@ export interface SuccessionFacts {
  */
 export function chooseSuccessors(
   occasion: keyof typeof occasions,
-  { members, leaderId }: SuccessionFacts,
+  { members, leaderId, drained }: SuccessionFacts,
   isCandidate: Quality = () => true,
 ): readonly KnownMember[] {
-  const mayLead: Quality = ({ id, isLearner, differs }) => id !== leaderId && !isLearner && !differs;
+  const mayLead: Quality = ({ id, name, isLearner, differs }) =>
+    id !== leaderId && name !== drained && !isLearner && !differs;
   const required = [mayLead, isCandidate, ...occasions[occasion]];
   const able = members.filter((member) => required.every((holdsFor) => holdsFor(member)));
   const home = findQuorumRegion(members);

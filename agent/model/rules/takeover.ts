@@ -107,8 +107,9 @@ export function rankForTakeover(
   ownId: string,
   leaderId: string,
   members: readonly KnownMember[],
+  drained: string | null = null,
 ): 'first' | 'second' | null {
   const isOwn = ({ id }: KnownMember): boolean => id === ownId;
-  if (chooseSuccessors('takeover', { members, leaderId }).some(isOwn)) return 'first';
-  return chooseSuccessors('takeover', { members, leaderId }, isOwn).length > 0 ? 'second' : null;
+  if (chooseSuccessors('takeover', { members, leaderId, drained }).some(isOwn)) return 'first';
+  return chooseSuccessors('takeover', { members, leaderId, drained }, isOwn).length > 0 ? 'second' : null;
 }

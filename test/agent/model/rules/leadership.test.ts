@@ -252,3 +252,8 @@ describe('a member whose agent is silent', () => {
     expect(decideUpgradeStep(partly({ ...upgrade, members: split })).action).toBe('handOver');
   });
 });
+
+test('a member that is about to restart does not get the leadership', () => {
+  expect(successors(decideLeadership(facts({ drained: 'i-a' })))).toEqual(['b', 'c']);
+  expect(successors(slow({ drained: 'i-b' }))).toEqual(['d']);
+});
