@@ -4,7 +4,7 @@ import { longestPropagationMs } from '#model/dns/propagation.ts';
 import { type AdoptionRecord, hasReached } from '#model/record/adoption.ts';
 import { decideRemoval, selectHealthyVoters, selectSide } from '#model/rules/adoptionSteps.ts';
 import { type KnownMember, nameMember } from '#model/rules/knownMembers.ts';
-import { moveLeaderFrom } from '#model/rules/successors.ts';
+import { chooseSuccessors, moveLeaderFrom } from '#model/rules/successors.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { createHostedZone } from '../clients/aws/hostedZone.ts';
 import { findFirstAnswering } from '../clients/etcd/currentClient.ts';
@@ -123,7 +123,8 @@ export async function releaseOldCluster(step: AdoptionStep, context: AdoptionCon
 
 /** Tries one of the members at random, since the leader may not reach the first. Returns the reason to check again. */
 async function moveLeader(to: readonly KnownMember[], state: ClusterState, context: AdoptionContext): Promise<string> {
-  const successor = to[Math.floor(Math.random() * to.length)];
+  const best = chooseSuccessors('adoption', state, ({ id }) => to.some((candidate) => candidate.id === id));
+  const successor = best[Math.floor(Math.random() * best.length)];
   const leader = state.members.find(({ id }) => id === state.leaderId);
   const peer = leader && findPeer(state.peers, leader);
   if (successor === undefined || peer === undefined) return 'no member can take over from the leader';

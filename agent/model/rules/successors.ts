@@ -34,6 +34,8 @@ const occasions = {
   betterLeader: [isHealthy, hasAgent, reachesAws, isNotRelieved],
   /** A follower's agent takes the leadership, because the leader's agent does no duties (takeover.ts). */
   takeover: [isHealthy, hasAgent],
+  /** AdoptCluster moves it to the side that stays (adoptionSteps.ts). Old members have no agent. */
+  adoption: [isHealthy],
 } as const satisfies Record<string, readonly Quality[]>;
 
 /** The most important first. */
