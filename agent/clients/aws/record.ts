@@ -19,7 +19,7 @@ import type { LeadershipRecord, MembershipTurn } from '#model/record/record.ts';
 import type { CopyRecord, LogEndRecord } from '#model/record/recoveryRecord.ts';
 import { withCode } from '#model/reports/reasons.ts';
 import { relievedForMs } from '#model/rules/leadership.ts';
-import { countTakeoversInRow } from '#model/rules/takeover.ts';
+import { countRecentTakeovers, listTakeoverTimes } from '#model/rules/takeover.ts';
 import { queryCertifiedClients } from '#model/security/clientCertificates.ts';
 import type { AuthRecord, AuthState } from '#model/users/authRecord.ts';
 import { createAuthReader } from '../../host/authParts.ts';
@@ -156,7 +156,13 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
     claimTakeover(before: LeadershipRecord | null, from: string): Promise<boolean> {
       const takenOverAtMs = aws.nowMs();
       const relievedAtMs = { ...selectStillRelieved(before), [from]: takenOverAtMs };
-      const after = { relievedAtMs, takenOverAtMs, takeovers: countTakeoversInRow(before, takenOverAtMs) + 1 };
+      const takeoverTimesMs = [...listTakeoverTimes(before), takenOverAtMs];
+      const after = {
+        relievedAtMs,
+        takenOverAtMs,
+        takeoverTimesMs,
+        takeovers: countRecentTakeovers(before, takenOverAtMs) + 1,
+      };
       const names = { '#at': 'takenOverAtMs' };
       if (before?.takenOverAtMs === undefined)
         return put('leadership', after, { text: 'attribute_not_exists(#at)', names });

@@ -8,7 +8,7 @@ import type { Sample } from '#model/data/markBook.ts';
 import { type DutyService, type PresenceRecord, presenceEveryMs } from '#model/record/presence.ts';
 import type { LeadershipRecord } from '#model/record/record.ts';
 import {
-  countTakeoversInRow,
+  countRecentTakeovers,
   isSilenceExcused,
   listTakeoverCauses,
   reachesMore,
@@ -106,7 +106,7 @@ export function createSilentLeaderWatch(context: AgentContext, sources: SilentLe
     }
     if (watch.leadership === undefined) watch.leadership = await record.readLeadership();
     const reachesMoreForMs = nowMs() - (watch.reachesMoreSinceMs ?? nowMs());
-    const takeovers = countTakeoversInRow(watch.leadership, clock.awsMs());
+    const takeovers = countRecentTakeovers(watch.leadership, clock.awsMs());
     return whyTakeOver({ presence, silentForMs, reachesMoreForMs, takeovers });
   }
 

@@ -2,7 +2,7 @@
 import type { LeadershipRecord } from '#model/record/record.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { moveLeaderFrom } from '#model/rules/successors.ts';
-import { rankForTakeover } from '#model/rules/takeover.ts';
+import { areTakeoversPaused, rankForTakeover } from '#model/rules/takeover.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
@@ -37,8 +37,9 @@ export function findPossibleTakeover(state: ClusterState | null, instanceId: str
 export async function takeOver(
   { own, leader, peer }: PossibleTakeover,
   { why, leadership }: { readonly why: string; readonly leadership: LeadershipRecord | null },
-  { record, etcd, log }: Pick<AgentContext, 'record' | 'etcd' | 'log'>,
+  { record, etcd, log, clock }: Pick<AgentContext, 'record' | 'clock' | 'etcd' | 'log'>,
 ): Promise<boolean> {
+  if (leadership !== null && areTakeoversPaused(leadership, clock.awsMs())) return false;
   if (!(await record.claimTakeover(leadership, leader.name))) return false;
   log('taking over the leadership', { from: leader.name, why }, 'warn');
   if (!(await handOver(own.id, { ...peer, membership: etcd.membership, log }))) return false;

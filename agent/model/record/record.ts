@@ -257,6 +257,8 @@ export interface LeadershipRecord {
   readonly relievedAtMs: Readonly<Record<string, number>>;
   /** When a follower last claimed a takeover, in epoch milliseconds. The next claim is conditional on it. */
   readonly takenOverAtMs?: number;
-  /** The number of takeovers that had followed each other until then. */
+  /** The number of takeovers in the ten minutes until then. */
   readonly takeovers?: number;
+  /** The times of the last takeovers, oldest first. A takeover by an agent of an earlier release drops them. */
+  readonly takeoverTimesMs?: readonly number[];
 }

@@ -29,6 +29,9 @@ export const secondChoiceDelayMs = 2_000;
  * agent with an unstored part takes none (duties/archive/partUploads.ts).
  */
 const mostFutileTakeovers = 2;
+/** For all agents together, and all causes. */
+const takeoversUntilHourly = 12;
+const hourMs = 3_600_000;
 
 export interface LeaderAgentFacts {
   /** The last note of the leader's agent. */
@@ -37,7 +40,7 @@ export interface LeaderAgentFacts {
   readonly silentForMs: number;
   /** Milliseconds for which this agent has reached more than that agent (`reachesMore`). */
   readonly reachesMoreForMs: number;
-  /** As `countTakeoversInRow`. */
+  /** As `countRecentTakeovers`. */
   readonly takeovers: number;
 }
 
@@ -94,12 +97,28 @@ export function isSilenceExcused({ presence, silentForMs, leaderName, duties, ag
 }
 
 /**
- * Returns the number of takeovers that have followed each other within minutes.
+ * Returns the number of takeovers in the last ten minutes.
  * @param nowMs epoch milliseconds by AWS's clock
  */
-export function countTakeoversInRow(leadership: LeadershipRecord | null, nowMs: number): number {
-  const { takeovers = 0, takenOverAtMs = 0 } = leadership ?? {};
-  return nowMs - takenOverAtMs < relievedForMs ? takeovers : 0;
+export function countRecentTakeovers(leadership: LeadershipRecord | null, nowMs: number): number {
+  return listTakeoverTimes(leadership).filter((atMs) => nowMs - atMs < relievedForMs).length;
+}
+
+/** Returns the times of the last takeovers, as far as they count for a pause. */
+export function listTakeoverTimes(leadership: LeadershipRecord | null): readonly number[] {
+  const { takeovers = 0, takenOverAtMs = 0, takeoverTimesMs } = leadership ?? {};
+  return (takeoverTimesMs ?? Array<number>(takeovers).fill(takenOverAtMs)).slice(-takeoversUntilHourly);
+}
+
+/**
+ * Returns whether takeovers have been so many that the next one waits for an hour after the last. Each move renews all
+ * leases, so that long ones would never expire.
+ * @param nowMs epoch milliseconds by AWS's clock
+ */
+export function areTakeoversPaused(leadership: LeadershipRecord | null, nowMs: number): boolean {
+  // Long enough that hourly takeovers stay hourly.
+  const times = listTakeoverTimes(leadership).filter((atMs) => nowMs - atMs < (takeoversUntilHourly + 2) * hourMs);
+  return times.length === takeoversUntilHourly && nowMs - Math.max(...times) < hourMs;
 }
 
 /** Returns whether this member is among the first to take over, or only after them; null: it must not lead. */

@@ -2,7 +2,8 @@ import { describe, expect, test } from '@jest/globals';
 import { type DutyService, findAgentFault, type PresenceRecord } from '#model/record/presence.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import {
-  countTakeoversInRow,
+  areTakeoversPaused,
+  countRecentTakeovers,
   isSilenceExcused,
   type LeaderAgentFacts,
   rankForTakeover,
@@ -32,9 +33,12 @@ test('takeovers back off after the second, but never end', () => {
 });
 
 test('takeovers are forgotten after minutes without one', () => {
-  const leadership = partly<Parameters<typeof countTakeoversInRow>[0] & {}>({ takeovers: 3, takenOverAtMs: 1_000_000 });
-  expect([1_060_000, 2_000_000].map((nowMs) => countTakeoversInRow(leadership, nowMs))).toEqual([3, 0]);
-  expect(countTakeoversInRow(null, 0)).toBe(0);
+  const leadership = partly<Parameters<typeof countRecentTakeovers>[0] & {}>({
+    takeovers: 3,
+    takenOverAtMs: 1_000_000,
+  });
+  expect([1_060_000, 2_000_000].map((nowMs) => countRecentTakeovers(leadership, nowMs))).toEqual([3, 0]);
+  expect(countRecentTakeovers(null, 0)).toBe(0);
 });
 
 test.each<[string, DutyService[], DutyService[], boolean]>([
@@ -106,4 +110,19 @@ test('a relieved member goes first if the agent of the other one is silent', () 
 test('an agent is silent once it has missed its notes, and an agent without any is not', () => {
   expect([106, 120].map((seconds) => findAgentFault(noteOf(), seconds * 1_000))).toEqual([null, 'silent']);
   expect([findAgentFault(noteOf(['s3']), 101_000), findAgentFault(null, 1e12)]).toEqual(['limited', null]);
+});
+
+const minuteMs = 60_000;
+
+test('takeovers that are nine minutes apart do not add up', () => {
+  const takeoverTimesMs = [0, 9, 18, 27].map((minutes) => minutes * minuteMs);
+  const leadership = { takeoverTimesMs, takeovers: 4, takenOverAtMs: 27 * minuteMs };
+  expect(countRecentTakeovers(partly(leadership), 36 * minuteMs)).toBe(1);
+});
+
+test('takeovers whose cause follows the leadership back off to one an hour', () => {
+  const takeoverTimesMs: number[] = [];
+  for (let nowMs = 0; nowMs < 49 * 60 * minuteMs; nowMs += 3 * minuteMs)
+    if (!areTakeoversPaused(partly({ takeoverTimesMs }), nowMs)) takeoverTimesMs.push(nowMs);
+  expect(takeoverTimesMs.filter((atMs) => atMs >= 60 * minuteMs)).toHaveLength(48);
 });
