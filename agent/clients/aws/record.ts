@@ -15,10 +15,11 @@ import { type ClientItem, type ClientItemPrefix, clientItemsQuery } from '#model
 import type { DormantRecord } from '#model/record/dormant.ts';
 import type { Fields, ItemName, Items } from '#model/record/items.ts';
 import type { PresenceRecord } from '#model/record/presence.ts';
-import type { LeadershipRecord, MembershipTurn } from '#model/record/record.ts';
+import type { LeadershipRecord, LockRecord, MembershipTurn } from '#model/record/record.ts';
 import type { CopyRecord, LogEndRecord } from '#model/record/recoveryRecord.ts';
 import { withCode } from '#model/reports/reasons.ts';
 import { relievedForMs } from '#model/rules/leadership.ts';
+import { freed } from '#model/rules/lockRules.ts';
 import { countRecentTakeovers, listTakeoverTimes } from '#model/rules/takeover.ts';
 import { queryCertifiedClients } from '#model/security/clientCertificates.ts';
 import type { AuthRecord, AuthState } from '#model/users/authRecord.ts';
@@ -148,6 +149,13 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
     async writePresence(presence: Omit<Fields<PresenceRecord>, 'at'>): Promise<void> {
       await put(`presence#${instanceId}`, { ...presence, at: timestamp() });
     },
+    /** Returns false if the lock has been renewed or taken since it was read. */
+    freeLock: (held: LockRecord): Promise<boolean> =>
+      put('lock', freed(held), {
+        text: '#token = :token AND #lease = :lease',
+        names: { '#token': 'token', '#lease': 'leaseUntilMs' },
+        values: { ':token': held.token, ':lease': held.leaseUntilMs ?? 0 },
+      }),
     readLeadership: () => get('leadership'),
     /**
      * Records that this member takes the leadership from another one, which is relieved.

@@ -1,8 +1,9 @@
 /** Removes members whose instance is gone, and reports findings. Runs every few seconds in the leader's agent. */
 
+import type { LockRecord } from '#model/record/record.ts';
 import { getReasonCode, type ReasonCode } from '#model/reports/reasons.ts';
 import { decideHousekeeping } from '#model/rules/housekeeping.ts';
-import { getPauseReason } from '#model/rules/lockRules.ts';
+import { getPauseReason, isLapsedDrill } from '#model/rules/lockRules.ts';
 import { sumWanted } from '#model/rules/regions.ts';
 import { mayBeDowngrading } from '#model/versions/hops.ts';
 import { logChanges } from '../../host/log.ts';
@@ -30,6 +31,8 @@ export interface HousekeepingOutcome {
   readonly locked?: ClusterState | null;
 }
 
+/** A drill whose tasks are being retried renews its lease late. */
+const drillRetriesForMs = 600_000;
 /** Without this note, another member takes over the leadership (leadership/idleLeader.ts). */
 const noteEveryMs = 60_000;
 
@@ -50,6 +53,12 @@ export function createHousekeeping(context: AgentContext): Housekeeping {
     await noteForeignVoters(state, context);
   }
 
+  /** An agent of a release without drills would pause its repairs under that lock, after a rollback of the agents. */
+  async function freeLockOfStoppedDrill(lock: LockRecord): Promise<void> {
+    if (isLapsedDrill(lock, clock.awsMs() - drillRetriesForMs) && (await record.freeLock(lock)))
+      await record.audit({ what: `lock of ${lock.holder} freed`, why: 'the drill no longer renews its lease' });
+  }
+
   const timestamp = () => new Date(clock.epochMs()).toISOString();
 
   function paused(reason: string, code: ReasonCode = 'other'): HousekeepingOutcome {
@@ -58,6 +67,7 @@ export function createHousekeeping(context: AgentContext): Housekeeping {
 
   async function round(): Promise<HousekeepingOutcome> {
     const lock = await record.readLock();
+    if (lock?.isDrill) await freeLockOfStoppedDrill(lock);
     const view = await readClusterView();
     if (view.state !== null) await workAlsoUnderLock(view.state);
     const pausedBy = getPauseReason('changeMembers', lock);

@@ -57,7 +57,7 @@ export interface Items {
   [time: `audit#${string}`]: AuditRecord;
 
   // Operations
-  /** The operation lock: holder, fencing token and lease. Written by each operation that takes it. */
+  /** The operation lock: holder, fencing token and lease. Written by each operation that takes it, and the leader's agent after a stopped drill. */
   lock: LockRecord;
   /** The target and the completed hops of the last upgrade. Written by RollingUpgrade. */
   upgrade: UpgradeRecord;
