@@ -219,7 +219,7 @@ testInAll('a restore test deletes expired backups and their log', async () => {
     const data = `base/${token}/${archive}/data.tar.gz`;
     const base = archivedBackupKey(token, { archive, from: 5, upTo: 5, beganMs: atMs, atMs });
     const part = logPartKey(token, { archive, first: 6, last: 7, term: 1, atMs });
-    await store.put(bucket, base, Readable.from([JSON.stringify({ key: data })]));
+    await store.put(bucket, base, Readable.from([JSON.stringify({ key: data, bytes: 1, etcdVersion: etcd })]));
     for (const key of [data, part]) await store.put(bucket, key, Readable.from(['x']));
     return [base, data, part];
   };
