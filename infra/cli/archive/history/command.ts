@@ -30,6 +30,7 @@ Reads only the archive, which has no reads of clients. "attempted" means that th
   --prefix          all keys that begin with the word
   --from TIME       such as 2026-12-17T14:02:10Z or '7d ago'       (24 hours before --to)
   --to TIME         end of the period                              (now)
+  --since, --until  the same as --from and --to
   --values          also prints the values, which can be secrets
   --failed          also lists requests that etcd refused, or whose comparison failed
   --hex             the key is in hex, for bytes that cannot be typed

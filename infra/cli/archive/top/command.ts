@@ -34,6 +34,7 @@ Shows writes, deletions and bytes by key prefix and by client. Reads only the ar
 
   --from TIME       such as 2026-12-17T14:02:10Z or '6h ago'       (an hour before --to)
   --to TIME         end of the period                              (now)
+  --since, --until  the same as --from and --to
   --size            shows instead what the newest backup holds
   --prefix PREFIX   only the keys that begin with it, in more detail
   --hex             the prefix is in hex, for bytes that cannot be typed
