@@ -14,3 +14,4 @@ jobs:
     with:
       # New each night, and the same when a failed job runs again.
       seed: ${{ github.run_number }}
+      etcd-2-3: 2.3.7

@@ -8,6 +8,10 @@ on:
         description: An integer from which seeded tests take further seeds
         type: string
         default: ""
+      etcd-2-3:
+        description: The release of etcd from whose official download the hop to 3.0 begins
+        type: string
+        default: ""
 
 permissions:
   contents: read
@@ -43,8 +47,6 @@ jobs:
         shard: ${{ fromJSON(needs.plan.outputs.shards) }}
     env:
       NIGHT_SEED: ${{ inputs.seed }}
-      # The hop to 3.0 begins with the official download of this release.
-      ETCD_2_3: 2.3.7
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -52,6 +54,16 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends debian-archive-keyring python3-venv
+      # etcd has published no SHA-256 for 2.3.7, so the product does not download it, and a release does not run it.
+      - if: inputs.etcd-2-3
+        run: |
+          name="etcd-v$VERSION-linux-amd64"
+          curl --fail --location --retry 3 --output "$RUNNER_TEMP/$name.tar.gz" \
+            "https://github.com/etcd-io/etcd/releases/download/v$VERSION/$name.tar.gz"
+          tar --extract --file "$RUNNER_TEMP/$name.tar.gz" --directory "$RUNNER_TEMP"
+          printf '%s\n' "ETCD_BINARIES=$RUNNER_TEMP/$name" "ETCD_2_3=$VERSION" >> "$GITHUB_ENV"
+        env:
+          VERSION: ${{ inputs.etcd-2-3 }}
       - uses: ./.github/actions/test
         with:
           name: shard-${{ strategy.job-index }}
