@@ -80,6 +80,7 @@ export function startDuties(context: AgentContext): () => DutyState {
     { name: 'progress', everyMs: noteProgressEveryMs, whileLeaving: true, run: archiving.noteProgress },
     { name: 'archive', everyMs: noteProgressEveryMs, whileLeaving: true, run: archiving.round },
     { name: 'archive lag', everyMs: 1_000, whileLeaving: true, run: archiving.measureLag },
+    { name: 'held log', everyMs: 2_000, whileLeaving: true, run: archiving.holdLog },
     { name: 'late part', everyMs: 2_000, whileLeaving: false, run: archiving.repeatLatePart },
     {
       name: 'promotion',

@@ -1,6 +1,5 @@
 /** Reads the entries that a running etcd appends to its write-ahead log. */
-import { type FileHandle, open } from 'node:fs/promises';
-import { join } from 'node:path';
+import type { FileHandle } from 'node:fs/promises';
 import {
   findRecordBefore,
   type LogRecord,
@@ -11,8 +10,8 @@ import {
   recordKinds,
 } from '#model/formats/wal.ts';
 import { parseCheckedRecord } from '#model/formats/walChecks.ts';
-import { listLogFiles } from './etcdLog.ts';
 import { examineStop, type LogPosition, toLogDamage } from './logDamage.ts';
+import { getLogFilesOnDisk, type LogFiles } from './logFiles.ts';
 
 /** The next entry is no longer in the log, or never was: the leader sent a snapshot instead. */
 export class LogGap extends Error {
@@ -35,6 +34,8 @@ export interface LogTail {
    * @throws LogGap if the log does not have the next entry; LogDamage if the newest file is damaged before it
    */
   read(commit: number): Promise<readonly LogRecord[]>;
+  /** As `read`, but the next call returns these entries again. */
+  peek(commit: number): Promise<readonly LogRecord[]>;
 }
 
 /** The rest stays on the disk until the next call. */
@@ -43,8 +44,7 @@ const readBytes = 8 * 1024 * 1024;
 const chunkBytes = 1024 * 1024;
 
 /** @param first index of the first entry to return */
-export function createLogTail(dataDir: string, first: number): LogTail {
-  const folder = join(dataDir, 'member', 'wal');
+export function createLogTail(dataDir: string, first: number, files: LogFiles = getLogFilesOnDisk(dataDir)): LogTail {
   // Reused, since Node frees large buffers late, and a new leader reads a whole file.
   const chunk = Buffer.allocUnsafe(chunkBytes);
   let next = first;
@@ -59,8 +59,8 @@ export function createLogTail(dataDir: string, first: number): LogTail {
 
   const isFull = () => settled >= next && entries.reduce((sum, { data }) => sum + data.length, 0) >= readBytes;
 
-  function openFile(name: string): Promise<FileHandle> {
-    return open(join(folder, name)).catch((error: NodeJS.ErrnoException) => {
+  function useFile<Result>(name: string, read: (handle: FileHandle) => Promise<Result>): Promise<Result> {
+    return files.use(name, read).catch((error: NodeJS.ErrnoException) => {
       // etcd deletes old files.
       throw error.code === 'ENOENT' ? new LogGap(next + entries.length) : error;
     });
@@ -69,30 +69,24 @@ export function createLogTail(dataDir: string, first: number): LogTail {
   /** Returns whether the reader has stopped at damage. That reads the rest of the file, so it needs a suspicion. */
   async function isDamagedAt(position: LogPosition, commit: number): Promise<boolean> {
     if (!isAtBrokenRecord && next + entries.length > commit) return false;
-    const handle = await openFile(position.name);
-    return (await examineStop(handle, position).finally(() => handle.close())) === 'damaged';
+    return (await useFile(position.name, (handle) => examineStop(handle, position))) === 'damaged';
   }
 
   /** Reads what was appended to the current file. Returns whether there was something. */
-  async function readFile(): Promise<boolean> {
+  async function readFile(handle: FileHandle): Promise<boolean> {
     if (file === null) return false;
-    const { name, at: begin } = file;
-    const handle = await openFile(name);
-    try {
-      // The file is filled with zeros, and most rounds find a few entries before them.
-      for (let bytes = chunkBytes / 16; ; ) {
-        const { buffer, bytesRead } = await handle.read(
-          bytes > chunkBytes ? Buffer.allocUnsafe(bytes) : chunk,
-          0,
-          bytes,
-          file.at,
-        );
-        const wanted = consume(buffer.subarray(0, bytesRead));
-        if (wanted === 0 || bytesRead < bytes || isFull()) return file.at > begin;
-        bytes = Math.max(chunkBytes, wanted);
-      }
-    } finally {
-      await handle.close();
+    const { at: begin } = file;
+    // The file is filled with zeros, and most rounds find a few entries before them.
+    for (let bytes = chunkBytes / 16; ; ) {
+      const { buffer, bytesRead } = await handle.read(
+        bytes > chunkBytes ? Buffer.allocUnsafe(bytes) : chunk,
+        0,
+        bytes,
+        file.at,
+      );
+      const wanted = consume(buffer.subarray(0, bytesRead));
+      if (wanted === 0 || bytesRead < bytes || isFull()) return file.at > begin;
+      bytes = Math.max(chunkBytes, wanted);
     }
   }
 
@@ -128,7 +122,7 @@ export function createLogTail(dataDir: string, first: number): LogTail {
   }
 
   function firstFile(): string {
-    const name = listLogFiles(folder).findLast((one) => (parseLogName(one)?.index ?? 0) <= next);
+    const name = files.list().findLast((one) => (parseLogName(one)?.index ?? 0) <= next);
     if (name === undefined) throw new LogGap(next);
     return name;
   }
@@ -139,8 +133,8 @@ export function createLogTail(dataDir: string, first: number): LogTail {
     while (!isFull()) {
       // Listed first: etcd appends to a file until it begins the next one.
       const name: string = file.name;
-      const following: string | undefined = listLogFiles(folder).find((one) => one > name);
-      if (await readFile()) continue;
+      const following: string | undefined = files.list().find((one) => one > name);
+      if (await useFile(name, readFile)) continue;
       if (await isDamagedAt(file, commit)) {
         // The records behind the damage may have replaced the entries that are not settled.
         entries = entries.slice(0, Math.max(0, settled - next + 1));
@@ -153,16 +147,20 @@ export function createLogTail(dataDir: string, first: number): LogTail {
     return Math.min(commit, settled);
   }
 
+  async function peek(commit: number): Promise<readonly LogRecord[]> {
+    const last = await readUpTo(commit);
+    return entries.slice(0, Math.max(0, last - next + 1));
+  }
+
   return {
+    peek,
     get next() {
       return next;
     },
     async read(commit) {
-      const last = await readUpTo(commit);
-      const count = Math.max(0, Math.min(entries.length, last - next + 1));
-      const committed = entries.slice(0, count);
-      entries = entries.slice(count);
-      next += count;
+      const committed = await peek(commit);
+      entries = entries.slice(committed.length);
+      next += committed.length;
       return committed;
     },
   };

@@ -4,6 +4,9 @@
  * as a part if one is due (waitingEntries.ts), and writes the archive's position to the record. archiveLag.ts judges
  * the result.
  *
+ * In a burst, the next part is read and compressed during an upload. The uploads themselves follow each other: a part
+ * that is stored before its predecessor would look like a gap after the loss of all members.
+ *
  * When the leader changes, the old leader's agent drops the entries that it has not stored. The new one continues from
  * the position in the record (openArchive.ts). For a moment both can archive, so parts can overlap, and a restore skips
  * the entries that it already has. That is safe: parts hold only committed entries, and the position never goes back.
@@ -13,6 +16,7 @@ import type { MarkBook } from '#model/data/markBook.ts';
 import type { AgreedData, ArchiveRecord } from '#model/formats/archive.ts';
 import { type LogRecord, parseEntryPlace } from '#model/formats/wal.ts';
 import { logChanges } from '../../host/log.ts';
+import type { LogFiles } from '../../host/logFiles.ts';
 import { LogGap } from '../../host/logTail.ts';
 import type { AgentContext } from '../ground/context.ts';
 import { createLockingUpload } from './makeBackup.ts';
@@ -46,15 +50,17 @@ const recordPatienceMs = 200;
 /**
  * @param markBook knows which index was committed when. It has a mark for each progress that a round gets
  * @param getAgreedData returns the last result of the comparison of the members' data; null if this agent has none
+ * @param files default: those on the disk
  */
 export function createArchiver(
   context: AgentContext,
   markBook: Pick<MarkBook, 'after'>,
   getAgreedData: () => AgreedData | null,
+  files?: LogFiles,
 ): Archiver {
   const { identity, record, log, clock } = context;
   const nowMs = clock.preciseMs;
-  const openArchive = createArchiveOpening(context);
+  const openArchive = createArchiveOpening(context, files);
   const logChange = logChanges(log);
   /** Stores an object, and locks it as the setting `archiveLockDays` requires. */
   let upload = context.upload;
@@ -76,7 +82,7 @@ export function createArchiver(
       const firstUnreadIndex = archive.tail.next;
       archive = await readNewEntries(archive, progress, markBook);
       while (isPartDue(archive, nowMs())) {
-        archive = await storePart(archive, progress.version);
+        archive = await storePart(archive, progress);
         failure = null;
         archive = await readNewEntries(archive, progress, markBook);
       }
@@ -118,7 +124,10 @@ export function createArchiver(
   }
 
   /** Uploads all waiting entries as one part, and records the new position. Returns the archive after that part. */
-  async function storePart(before: ArchiveInProgress, etcdVersion: string): Promise<ArchiveInProgress> {
+  async function storePart(
+    before: ArchiveInProgress,
+    { version: etcdVersion, commit }: LeaderProgress,
+  ): Promise<ArchiveInProgress> {
     const { id, clusterId, clusterToken, waiting: entries, bytes, writes } = before;
     const last = parseEntryPlace(entries.at(-1) as LogRecord);
     const newMarks = markBook.after(before.mark, last.index);
@@ -126,7 +135,10 @@ export function createArchiver(
     const mark = newMarks.at(-1) ?? before.mark;
     const part = { cluster: identity.cluster, clusterId, etcdVersion, writes, marks, entries };
     await waitBriefly(refreshUpload());
-    await parts.store({ clusterToken, archive: id }, part);
+    const stored = parts.store({ clusterToken, archive: id }, part);
+    // The next read meets a failure of the preparation again.
+    await Promise.allSettled([stored, prepareNextPart(before, commit)]);
+    await stored;
 
     // A restore test compares its result with the checkpoint, so the archive must reach the compared index.
     const agreed = getAgreedData();
@@ -147,6 +159,11 @@ export function createArchiver(
     // log begins with a snapshot.
     await waitBriefly(recordPosition(after));
     return after;
+  }
+
+  /** Does nothing after a failure, since each round then repeats the same part. */
+  async function prepareNextPart({ tail }: ArchiveInProgress, commit: number): Promise<void> {
+    if (failure === null && tail.next <= commit) await parts.compressAhead(await tail.peek(commit));
   }
 
   /** Records that clients have written nothing since the last part, so that a restore knows that no write is missing. */

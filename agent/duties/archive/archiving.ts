@@ -10,6 +10,7 @@ import type { AgentContext } from '../ground/context.ts';
 import { createProgressNoting } from '../ground/progress.ts';
 import { type ArchiveLag, createArchiveLag } from './archiveLag.ts';
 import { type Archiver, createArchiver } from './archiver.ts';
+import { createHeldLog } from './heldLog.ts';
 import { createMarking, type Marking } from './marking.ts';
 import type { LeaderProgress } from './openArchive.ts';
 
@@ -19,6 +20,7 @@ export interface Archiving
     Pick<Marking, 'ownSample'> {
   noteProgress(): Promise<void>;
   round(): Promise<void>;
+  holdLog(): Promise<void>;
   measureLag(): Promise<void>;
 }
 
@@ -38,7 +40,8 @@ export function createArchiving(context: AgentContext, getAgreedData: () => Agre
       return archived?.clusterId === clusterId ? archived.last.index : null;
     },
   });
-  const archiver = createArchiver(context, markBook, getAgreedData);
+  const heldLog = createHeldLog(context);
+  const archiver = createArchiver(context, markBook, getAgreedData, heldLog);
   const lag = createArchiveLag(context, markBook, archiver);
 
   function getLeaderProgress(): LeaderProgress | null {
@@ -50,6 +53,7 @@ export function createArchiving(context: AgentContext, getAgreedData: () => Agre
   return {
     noteProgress: createProgressNoting(notes, pid, marking.round),
     round: () => archiver.round(getLeaderProgress()),
+    holdLog: heldLog.round,
     repeatLatePart: archiver.repeatLatePart,
     hasUnstoredPart: archiver.hasUnstoredPart,
     measureLag: () => lag.round(getLeaderProgress()),

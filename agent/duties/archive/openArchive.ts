@@ -4,6 +4,7 @@ import type { RaftProgress } from '#model/data/progress.ts';
 import { type ArchiveRecord, archiveTime, type Mark } from '#model/formats/archive.ts';
 import { parseEntryPlace } from '#model/formats/wal.ts';
 import type { Coverage } from '#model/record/presence.ts';
+import type { LogFiles } from '../../host/logFiles.ts';
 import { createLogTail, LogGap, type LogTail } from '../../host/logTail.ts';
 import type { AgentContext } from '../ground/context.ts';
 
@@ -39,7 +40,10 @@ export interface OpenedArchive extends ArchivePosition {
  */
 export type OpenArchive = (progress: LeaderProgress, missingIndex: number) => Promise<OpenedArchive | null>;
 
-export function createArchiveOpening({ identity, layout, record, clock, log }: AgentContext): OpenArchive {
+export function createArchiveOpening(
+  { identity, layout, record, clock, log }: AgentContext,
+  files?: LogFiles,
+): OpenArchive {
   const nowMs = clock.preciseMs;
   /** This member's progress when the record first had an entry of a later term. */
   let progressAtFirstDoubt: LeaderProgress | null = null;
@@ -69,7 +73,7 @@ export function createArchiveOpening({ identity, layout, record, clock, log }: A
     const { clusterId, commit: index, term, atMs } = progress;
     const isSameCluster = recorded?.clusterId === clusterId;
     if (isSameCluster && recorded.last.index >= missingIndex) {
-      const tail = createLogTail(layout.dataDir, recorded.last.index);
+      const tail = createLogTail(layout.dataDir, recorded.last.index, files);
       const mark = { index: recorded.last.index, atMs: Date.parse(recorded.at) };
       if (await hasArchivedEntry(tail, recorded.last))
         return { ...recorded, tail, clusterToken, coverage: getCoverageOfParts(recorded), mark };
@@ -89,7 +93,7 @@ export function createArchiveOpening({ identity, layout, record, clock, log }: A
     if (recorded !== null) log('the archive begins again', { id, last: position.last, before: recorded }, 'warn');
     return {
       ...position,
-      tail: createLogTail(layout.dataDir, index + 1),
+      tail: createLogTail(layout.dataDir, index + 1, files),
       clusterToken,
       coverage: getCoverageOfParts(position),
       mark: { index, atMs },

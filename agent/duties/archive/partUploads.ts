@@ -6,12 +6,12 @@
 
 import { Readable } from 'node:stream';
 import { buildTimeline, farApartMs, findUntimedStretches } from '#model/data/timeline.ts';
-import { encodePart, type LogPart, logPartKey, type Mark } from '#model/formats/archive.ts';
+import { encodePart, encodePartDescription, type LogPart, logPartKey, type Mark } from '#model/formats/archive.ts';
 import { type LogRecord, parseEntryPlace } from '#model/formats/wal.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
 import type { Upload } from '../../host/bucket.ts';
 import type { Clock } from '../../host/clock.ts';
-import { compressBlock } from '../../host/gzip.ts';
+import { compressBlock, compressStream } from '../../host/gzip.ts';
 
 interface PartPlace {
   readonly clusterToken: string;
@@ -24,6 +24,8 @@ export interface PartUploads {
    * @throws Error as the upload
    */
   store(place: PartPlace, part: LogPart): Promise<void>;
+  /** Compresses the entries that the next part will probably have. */
+  compressAhead(entries: readonly LogRecord[]): Promise<void>;
   /** Notes that no part waits for the archiver: it has stored all that are due, or this member does not lead. */
   noteNothingDue(role: 'leader' | 'follower'): void;
   /** Repeats the last part of a former leader, unless it was stored in time. To be called every few seconds. */
@@ -34,8 +36,14 @@ export interface PartUploads {
 
 interface PackedPart {
   readonly key: string;
-  readonly content: Buffer;
+  readonly content: readonly Buffer[];
   readonly metadata: Readonly<Record<string, string>>;
+}
+
+interface CompressedEntries {
+  readonly entries: readonly LogRecord[];
+  /** Members of a gzip file. */
+  readonly blocks: readonly Buffer[];
 }
 
 /** S3 usually stores a part within a tenth of this. */
@@ -45,7 +53,8 @@ const inTimeMs = 5_000;
 /** A silent request is repeated within seconds (awsCalls.ts), so the deadline only has to let a slow link finish. */
 const leastTimeoutMs = 60_000;
 /** Returns the time that a part takes at 20 kB a second. */
-const getSlowTransferMs = ({ content }: PackedPart): number => Math.ceil(content.length / 20);
+const getSlowTransferMs = ({ content }: PackedPart): number =>
+  Math.ceil(content.reduce((sum, { length }) => sum + length, 0) / 20);
 
 export function createPartUploads(upload: Upload, { monotonicMs, sleep }: Clock): PartUploads {
   /** When the first attempt for the due part began; null if none is due. */
@@ -53,13 +62,21 @@ export function createPartUploads(upload: Upload, { monotonicMs, sleep }: Clock)
   /** The last part, unless it was stored in time. */
   let latePart: PackedPart | null = null;
   let isFollower = true;
+  let ahead: CompressedEntries | null = null;
+
+  /** Returns the blocks of exactly these entries; null if they were not compressed ahead. */
+  function takeCompressed(wanted: readonly LogRecord[]): readonly Buffer[] | null {
+    const { entries = [], blocks = null } = ahead ?? {};
+    ahead = null;
+    return entries.length === wanted.length && entries.every((entry, at) => entry === wanted[at]) ? blocks : null;
+  }
 
   const send = ({ key, content, metadata }: PackedPart, timeoutMs: number): Promise<unknown> =>
-    upload(key, Readable.from([content]), metadata, timeoutMs);
+    upload(key, Readable.from(content), metadata, timeoutMs);
 
   return {
     async store(place, part) {
-      const packed = await packPart(place, part);
+      const packed = await packPart(place, part, takeCompressed(part.entries));
       const beganMs = monotonicMs();
       isFollower = false;
       dueSinceMs ??= beganMs;
@@ -68,7 +85,12 @@ export function createPartUploads(upload: Upload, { monotonicMs, sleep }: Clock)
       dueSinceMs = null;
       if (monotonicMs() - beganMs <= inTimeMs) latePart = null;
     },
+    async compressAhead(entries) {
+      const blocks = await Readable.from(compressStream(entries.map(({ data }) => data))).toArray();
+      ahead = { entries, blocks };
+    },
     noteNothingDue(role) {
+      ahead = null;
       dueSinceMs = null;
       isFollower = role === 'follower';
     },
@@ -90,12 +112,20 @@ export function createPartUploads(upload: Upload, { monotonicMs, sleep }: Clock)
   };
 }
 
-async function packPart({ clusterToken, archive }: PartPlace, part: LogPart): Promise<PackedPart> {
+/** @param blocks its compressed entries; null: they are compressed here */
+async function packPart(
+  { clusterToken, archive }: PartPlace,
+  part: LogPart,
+  blocks: readonly Buffer[] | null,
+): Promise<PackedPart> {
   const { index: first } = parseEntryPlace(part.entries[0] as LogRecord);
   const { index: last, term } = parseEntryPlace(part.entries.at(-1) as LogRecord);
   const { atMs } = part.marks.at(-1) as Mark;
   const keyFields = { archive, first, last, term, atMs, ...(isTimed(part, first) && { isTimed: true as const }) };
-  const content = await compressBlock(encodePart(part));
+  const content =
+    blocks === null
+      ? [await compressBlock(encodePart(part))]
+      : [await compressBlock(encodePartDescription(part)), ...blocks];
   return { key: logPartKey(clusterToken, keyFields), content, metadata: { 'etcd-version': part.etcdVersion } };
 }
 

@@ -191,10 +191,13 @@ export function parseBackupKey(key: string): ArchivedBackupKey | null {
  * A part is a line of JSON, which describes it, and the data of its entries. It has no checksum of its own: it is
  * stored with gzip, which has one.
  */
-export function encodePart({ entries, ...about }: LogPart): Buffer {
-  const bytes = entries.map(({ data }) => data);
-  const lengths = bytes.map(({ length }) => length);
-  return Buffer.concat([Buffer.from(`${JSON.stringify({ ...about, lengths })}\n`), ...bytes]);
+export function encodePart(part: LogPart): Buffer {
+  return Buffer.concat([encodePartDescription(part), ...part.entries.map(({ data }) => data)]);
+}
+
+/** Returns the first line of a part. */
+export function encodePartDescription({ entries, ...about }: LogPart): Buffer {
+  return Buffer.from(`${JSON.stringify({ ...about, lengths: entries.map(({ data }) => data.length) })}\n`);
 }
 
 /** Returns the parts that follow each other in `content`. Throws if one is truncated. */

@@ -21,7 +21,7 @@ test('each duty continues after a failure, which is logged', async () => {
     disk: { registration: fail },
     notes: { progress: fail },
     takeRelease: async () => fail(),
-    layout: { state: newFolder(), dataVolume: newFolder() },
+    layout: { state: newFolder(), dataVolume: newFolder(), dataDir: newFolder() },
   });
   world.leader = 'i-2';
   await until(120);

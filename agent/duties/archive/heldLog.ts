@@ -1,0 +1,83 @@
+/**
+ * Keeps the full files of the log open until the archive has their entries. etcd deletes them after a raft snapshot,
+ * which would leave a gap in an archive that is behind. Every agent does it, since its member can be the next leader.
+ */
+import { type FileHandle, open } from 'node:fs/promises';
+import { join } from 'node:path';
+import { hasSpaceToHold, selectUnarchivedFiles } from '#model/data/heldLog.ts';
+import { dataSize } from '../../host/etcdFiles.ts';
+import { freeBytes } from '../../host/files.ts';
+import { getLogFilesOnDisk, getLogFolder, type LogFiles } from '../../host/logFiles.ts';
+import type { AgentContext } from '../ground/context.ts';
+
+/** The files on the disk, and the deleted ones that are still open. */
+export interface HeldLog extends LogFiles {
+  /** Runs one round, to be called every few seconds. */
+  round(): Promise<void>;
+}
+
+export function createHeldLog({ layout, record, supervisor, volume, log }: AgentContext): HeldLog {
+  const onDisk = getLogFilesOnDisk(layout.dataDir);
+  const held = new Map<string, FileHandle>();
+  /** The etcd that has written the held files. The next one can have other data, in files with the same names. */
+  let writerPid: number | null = null;
+  /** The newest file that was ever held. */
+  let newestName = '';
+
+  const isCurrent = (): boolean => supervisor.pid === writerPid;
+  const list = (): readonly string[] => [...new Set([...(isCurrent() ? held.keys() : []), ...onDisk.list()])].sort();
+
+  async function releaseExcept(kept: readonly string[]): Promise<void> {
+    const released = [...held].filter(([name]) => !kept.includes(name));
+    for (const [name] of released) held.delete(name);
+    await Promise.all(released.map(([, file]) => file.close()));
+  }
+
+  async function holdFullFiles(): Promise<void> {
+    for (const name of onDisk.list().slice(0, -1)) {
+      if (name <= newestName) continue;
+      held.set(name, await open(join(getLogFolder(layout.dataDir), name)));
+      newestName = name;
+    }
+  }
+
+  async function releaseArchived(): Promise<void> {
+    // While the record does not answer, any file can be needed.
+    const archive = await record.readArchive().catch(() => 'unknown' as const);
+    if (archive === 'unknown') return;
+    await releaseExcept(archive === null ? [] : selectUnarchivedFiles(list(), archive.last.index));
+  }
+
+  async function releaseIfSpaceIsShort(): Promise<void> {
+    const files = await Promise.all([...held.values()].map((file) => file.stat()));
+    const heldBytes = files.reduce((sum, { nlink, size }) => sum + (nlink === 0 ? size : 0), 0);
+    if (heldBytes === 0) return;
+    const space = { heldBytes, freeBytes: freeBytes(layout.dataVolume) ?? 0, databaseBytes: dataSize(layout.dataDir) };
+    if (hasSpaceToHold(space)) return;
+    log('log given up before it was archived', { why: 'the data volume needs the space', ...space }, 'warn');
+    await releaseExcept(onDisk.list());
+  }
+
+  return {
+    list,
+    use(name, read) {
+      const file = isCurrent() ? held.get(name) : undefined;
+      return file === undefined ? onDisk.use(name, read) : read(file);
+    },
+    async round() {
+      // Open files would keep a failed volume from being mounted again.
+      const pid = volume.fault() === null ? supervisor.pid : null;
+      if (pid !== writerPid) {
+        writerPid = pid;
+        newestName = '';
+        await releaseExcept([]);
+      }
+      if (pid === null) return;
+      try {
+        await holdFullFiles();
+      } finally {
+        if (held.size > 0) await releaseArchived().then(releaseIfSpaceIsShort);
+      }
+    },
+  };
+}
