@@ -3,6 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs';
 import { join } from 'node:path';
+import { killDescendants, measureProcesses, measureStorageMiB } from './limits.ts';
 
 export interface FunctionConfiguration {
   readonly name: string;
@@ -13,6 +14,8 @@ export interface FunctionConfiguration {
   readonly handler: string;
   readonly timeoutSeconds: number;
   readonly memoryMiB: number;
+  /** Absent unless the function sets it. Only then are its storage and all of its memory enforced. */
+  readonly storageMiB?: number;
   readonly variables: Readonly<Record<string, string>>;
   readonly roleArn: string;
   readonly runtime: string;
@@ -48,6 +51,7 @@ interface Message {
 }
 
 const runtime = join(import.meta.dirname, 'runtime.mjs');
+const measureEveryMs = 500;
 
 /**
  * @param variables the complete environment of the process
@@ -92,6 +96,26 @@ export function startEnvironment(
     exited();
   });
 
+  function close(): void {
+    if (alive && child.pid !== undefined) killDescendants(child.pid);
+    alive = false;
+    child.kill('SIGKILL');
+  }
+
+  /** On AWS, a full storage fails the write, and not the invocation. */
+  function enforceLimits(requestId: string): void {
+    const { memoryMiB, storageMiB = Number.POSITIVE_INFINITY } = configuration;
+    const usedMiB = measureProcesses(child.pid ?? 0).reduce((sum, one) => sum + one.memoryMiB, 0);
+    if (usedMiB > memoryMiB)
+      finish?.(
+        failed('Runtime.OutOfMemory', `RequestId: ${requestId} Error: Runtime exited with error: signal: killed`),
+      );
+    else if (measureStorageMiB(variables.TMPDIR ?? '') > storageMiB)
+      finish?.(failed('Error', `ENOSPC: no space left on device, the function has ${storageMiB} MiB of storage`));
+    else return;
+    close();
+  }
+
   return {
     get busy() {
       return busy;
@@ -103,7 +127,7 @@ export function startEnvironment(
       return alive;
     },
     pid: child.pid,
-    close: () => void child.kill('SIGKILL'),
+    close,
     async invoke(event, arn, traceId, released) {
       busy = true;
       await Promise.all([ready, released]);
@@ -124,8 +148,9 @@ export function startEnvironment(
             `RequestId: ${requestId} Error: Task timed out after ${configuration.timeoutSeconds.toFixed(2)} seconds`,
           ),
         );
-        child.kill('SIGKILL');
+        close();
       }, configuration.timeoutSeconds * 1000);
+      const measuring = configuration.storageMiB && setInterval(() => enforceLimits(requestId), measureEveryMs);
       if (!alive) exited();
       else
         child.send(
@@ -134,6 +159,7 @@ export function startEnvironment(
         );
       return outcome.finally(() => {
         clearTimeout(timer);
+        if (measuring) clearInterval(measuring);
         busy = false;
         idleSinceMs = Date.now();
       });

@@ -2,8 +2,8 @@
  * Lambda: runs the bundles of the assembly in Node processes, with Lambda's environment variables, timeouts and error
  * format.
  *
- * Not supported: asynchronous invocations, versions, layers, concurrency limits, memory
- * limits except for the heap, runtimes other than Node.
+ * Not supported: asynchronous invocations, versions, layers, concurrency limits, runtimes other than Node. A function
+ * that sets its storage is held to that and to its memory. Of any other one, only the heap is limited.
  */
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync } from 'node:fs';

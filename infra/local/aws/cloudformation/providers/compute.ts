@@ -84,12 +84,14 @@ function makeFunction(
     );
   const { Variables = {} } = (properties.Environment ?? {}) as { Variables?: Record<string, string> };
   const { LogGroup = `/aws/lambda/${name}` } = (properties.LoggingConfig ?? {}) as { LogGroup?: string };
+  const { Size } = (properties.EphemeralStorage ?? {}) as { Size?: number };
   const { arn } = lambda.createFunction({
     name,
     code,
     handler: text(properties, 'Handler') ?? 'index.handler',
     timeoutSeconds: Number(properties.Timeout ?? 3),
     memoryMiB,
+    ...(Size !== undefined && { storageMiB: Number(Size) }),
     variables: {
       RELEASES_OF_BUCKET_ONLY: 'yes',
       ...Variables,

@@ -61,6 +61,19 @@ describeTargets('Lambda', (target, isMoto) => {
     expect(await errorOf(invoke('long', 'x'.repeat(6_300_000)))).toBe('RequestTooLargeException');
   });
 
+  test('counts the memory of a child process, and the files in the temporary folder', async () => {
+    const child = 'globalThis.kept = Buffer.alloc(150e6, 1); setTimeout(() => {}, 30_000)';
+    const handler = `import { spawn } from 'node:child_process'; import { writeFileSync } from 'node:fs';
+      export const handler = async (takes) => {
+        if (takes === 'memory') spawn(process.execPath, ['-e', '${child}']);
+        else writeFileSync(process.env.TMPDIR + '/data', Buffer.alloc(9e6, 1));
+        await new Promise((resolve) => setTimeout(resolve, 30_000));
+      }`;
+    create(target, 'large', handler, 60);
+    expect((await invoke('large', 'memory')).payload).toMatchObject({ errorType: 'Runtime.OutOfMemory' });
+    expect((await invoke('large', 'storage')).payload.errorMessage).toContain('ENOSPC');
+  });
+
   test('runs two concurrent invocations in two processes', async () => {
     create(
       target,
@@ -113,7 +126,13 @@ describeTargets('Lambda', (target, isMoto) => {
 function create({ localAws }: Target, name: string, source: string, timeoutSeconds = 10): void {
   const code = mkdtempSync(join(localAws.context.folder, 'function-'));
   writeFileSync(join(code, 'index.mjs'), source);
-  const size = { timeoutSeconds, memoryMiB: 128, variables: { TABLE: 'records' }, runtime: 'nodejs24.x' };
+  const size = {
+    timeoutSeconds,
+    memoryMiB: 128,
+    storageMiB: 8,
+    variables: { TABLE: 'records' },
+    runtime: 'nodejs24.x',
+  };
   const place = { handler: 'index.handler', roleArn, logGroup: `/aws/lambda/${name}` };
   localAws.services.lambda.createFunction({ name, code, ...place, ...size });
 }
