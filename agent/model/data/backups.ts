@@ -164,17 +164,18 @@ export function isRequested(last: Pick<LastBackup, 'at'> | undefined, requestedA
   return requestedAt !== undefined && (last === undefined || last.at < requestedAt);
 }
 
+/** Returns how much archived log makes the backup after one of this size due. */
+export function calculateLogBytesPerBackup(backupBytes: number): number {
+  return Math.min(Math.max(backupBytes, leastLogBytes), mostLogBytes);
+}
+
 /** Returns whether the archived log continues this backup, and is not longer than the data itself. */
 function isContinued(last: LastBackup, { archive, clusterVersion }: BackupNeed): boolean {
   if (archive === null) return true;
   // A release may not be able to read the log of a later minor.
   const isSameMinor = clusterVersion === null || clusterVersion === last.clusterVersion;
   const sinceBytes = archive.bytes - last.archivedBytes;
-  return (
-    archive.id === last.archive &&
-    isSameMinor &&
-    sinceBytes <= Math.min(Math.max(last.bytes, leastLogBytes), mostLogBytes)
-  );
+  return archive.id === last.archive && isSameMinor && sinceBytes <= calculateLogBytesPerBackup(last.bytes);
 }
 
 /**

@@ -1,6 +1,9 @@
 /** Finds settings that are unwise or have no effect. Release 1.0 deployed them, so they are not refused. Pure. */
+import { calculateLogBytesPerBackup } from '#model/data/backups.ts';
+import { mebibyte } from '#model/data/volumeSpace.ts';
 import { whyKnownBad } from '#model/versions/hops.ts';
 import { formatValue } from '../../../tasks/input/readers.ts';
+import { estimateMemoryToRestore, estimateStorageToRestore } from '../../../tasks/recovery/decide/functionMemory.ts';
 import { hasQuorumAtHome } from '../../../tasks/regions/decide/regionLayout.ts';
 import { ruleQuota, rulesOf } from './contradictions.ts';
 import { memoryMiBOf } from './instanceTypes.ts';
@@ -34,6 +37,7 @@ export function warningsOf(given: GivenSettings, settings: Settings): readonly s
     withZeros !== undefined &&
       `the block ${withZeros} has a leading zero, which some programs read as octal. Write ${withZeros.replaceAll(/\b0(?=\d)/g, '')}`,
     tooLittleMemory(settings),
+    ...describeSmallFunction(settings),
     noQuorumAtHome(settings),
     rulesOf(settings) > ruleQuota.usual &&
       `the clients need at least ${rulesOf(settings)} rules in one security group, and the default quota is ${ruleQuota.usual}. Use larger blocks, or raise the quota`,
@@ -47,6 +51,22 @@ export function warningsOf(given: GivenSettings, settings: Settings): readonly s
     backupDays < restoreDays && unused('backupDays', `below restoreDays, which is ${restoreDays}`),
   ];
   return found.flatMap((text) => (text === false ? [] : [`etcd-appliance: ${text}.`]));
+}
+
+/** The function must hold a full database, and the log that makes the next backup due. */
+function describeSmallFunction(settings: Settings): readonly string[] {
+  const databaseBytes = settings.quotaMiB * mebibyte;
+  const size = { databaseBytes, logBytes: calculateLogBytesPerBackup(databaseBytes) };
+  const needs = [
+    ['recoveryMemoryMiB', Math.ceil(estimateMemoryToRestore(size) / mebibyte)],
+    ['recoveryStorageMiB', Math.ceil(estimateStorageToRestore(size) / mebibyte)],
+  ] as const;
+  return needs
+    .filter(([name, neededMiB]) => settings[name] < neededMiB)
+    .map(
+      ([name, neededMiB]) =>
+        `${name} is ${settings[name]}, but a database that fills the quota of ${settings.quotaMiB} MiB needs about ${neededMiB}: TestRestore and restore can then fail. Raise it, or lower quotaMiB (docs/sizing.md#the-limits-of-the-function)`,
+    );
 }
 
 function noQuorumAtHome({ regions }: Settings): string | false {

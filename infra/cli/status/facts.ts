@@ -1,6 +1,6 @@
 /** Data of `npm run status`, which `--json` prints unchanged. */
 
-import type { RestoreTestItem } from '#model/data/backups.ts';
+import type { LastBackup, RestoreTestItem } from '#model/data/backups.ts';
 import type { RecordSet } from '#model/dns/dnsRecords.ts';
 import type { LastingName } from '#model/dns/lastingRecords.ts';
 import type { AdoptionPhase } from '#model/record/adoption.ts';
@@ -48,6 +48,8 @@ export interface StatusFacts {
   readonly advertiseNames?: boolean;
   /** The settings for the upkeep of the database. Absent if the settings could not be read. */
   readonly upkeep?: UpkeepSettings;
+  /** Absent if there is no backup, or DynamoDB does not answer. */
+  readonly backupSizes?: BackupSizes;
   /** What the item `auth` says about etcd's users. Absent unless the setting `auth` is true. */
   readonly userTrust?: UserTrust;
   readonly dns: DnsStatus;
@@ -60,6 +62,12 @@ export interface StatusFacts {
 /** Returns whether a service did not answer, so that missing data means nothing. */
 export function isUnread({ unread }: Pick<StatusFacts, 'unread'>, service: string): boolean {
   return unread.some((one) => one.service === service);
+}
+
+/** Of the last backup. */
+export interface BackupSizes extends Pick<LastBackup, 'at' | 'bytes' | 'databaseBytes'> {
+  /** What was archived since it began. */
+  readonly logBytesSince: number;
 }
 
 export interface UpkeepSettings {

@@ -8,6 +8,8 @@ import { hasEnded } from '../../../tasks/aws/executions.ts';
 import { privateAddresses } from '../../../tasks/aws/instances.ts';
 import {
   readAdoption,
+  readArchive,
+  readBackup,
   readBootstrap,
   readDormant,
   read as readItem,
@@ -71,6 +73,7 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
   const auth = settings?.auth === true ? await read('DynamoDB', createAuthReader(readItem), null) : null;
   const maintenanceStop =
     maintenance && (await read('Step Functions', () => readStop(maintenance.patchEtcd ?? false), undefined));
+  const sizes = settings && (await read('DynamoDB', readBackupSizes, {}));
   const [first] = unread();
   // For example, the credentials have expired.
   if (found.groups.length === 0 && first !== undefined) throw new Error(first.reason);
@@ -100,11 +103,20 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
     ...(settings && { access: { auth: settings.auth ?? null, users: Object.keys(settings.users ?? {}) } }),
     unlikelyPrefixes: describeUnlikelyPrefixes(settings?.users),
     ...(settings && selectAdvisedSettings(settings)),
+    ...sizes,
     ...(auth && { userTrust: userTrustOf(auth) }),
     dns: await readDns(cluster, regions, settings, instances),
     clients: await readCertifiedClients().catch(({ name, message }: Error) => ({ unknown: `${name}: ${message}` })),
     executions: executions.flat(),
   };
+}
+
+async function readBackupSizes(): Promise<Pick<StatusFacts, 'backupSizes'>> {
+  const [backup, archive] = await Promise.all([readBackup(), readArchive()]);
+  if (backup?.last === undefined) return {};
+  const { at, bytes, databaseBytes, archivedBytes } = backup.last;
+  const logBytesSince = archive?.id === backup.last.archive ? archive.bytes - archivedBytes : 0;
+  return { backupSizes: { at, bytes, ...(databaseBytes !== undefined && { databaseBytes }), logBytesSince } };
 }
 
 /** Returns the settings for which `status` can recommend another value. */

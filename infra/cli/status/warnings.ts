@@ -3,6 +3,7 @@ import { describeShortfalls, shortfallsReportedMs } from '#model/rules/restoredC
 import { announceRestarts } from './adoption.ts';
 import { authWarnings } from './authWarnings.ts';
 import type { StatusFacts, Warning } from './facts.ts';
+import { warnOfSize } from './sizeWarnings.ts';
 import { recommendUpkeep } from './upkeepWarnings.ts';
 
 export function warningsOf(facts: StatusFacts): readonly Warning[] {
@@ -12,6 +13,7 @@ export function warningsOf(facts: StatusFacts): readonly Warning[] {
     ...ofLastStart(facts),
     ...ofMemberList(facts),
     ...recommendUpkeep(facts),
+    ...warnOfSize(facts),
   ];
 }
 

@@ -1,4 +1,4 @@
-/** Estimates the memory with which the function restores data. Pure; sizes in bytes. */
+/** Estimates the memory and the storage with which the function restores data. Pure; sizes in bytes. */
 import { type DataSize, mebibyte, sizeText } from '#model/data/volumeSpace.ts';
 
 /** Node with the parts of the log that it holds, and an empty etcd. */
@@ -9,7 +9,20 @@ const perLogByte = 3;
  * The database is only mapped, but its index takes about 330 bytes for each revision: a quarter with values of 1 kB.
  */
 const perDatabaseByte = 0.25;
-const largestMiB = 10_240;
+/** Of both memory and storage (Lambda guide: Lambda quotas). */
+export const largestFunctionMiB = 10_240;
+/** A release of etcd, and the two files of log that it preallocates. */
+const baseStorageBytes = 256 * mebibyte;
+
+/** Returns the storage for a restore, which writes the new log beside the old one. */
+export function estimateStorageToRestore({ databaseBytes, logBytes }: DataSize): number {
+  return baseStorageBytes + databaseBytes + 2 * logBytes;
+}
+
+/** Returns whether the log alone exhausts the memory, with less than the lowest measured need. */
+export function isLogTooLarge({ logBytes }: DataSize, memoryBytes: number): boolean {
+  return 2 * logBytes > memoryBytes;
+}
 
 /** Returns the memory for a restore of data with values of 1 kB. Smaller values need more. */
 export function estimateMemoryToRestore({ databaseBytes, logBytes }: DataSize): number {
@@ -20,6 +33,6 @@ export function estimateMemoryToRestore({ databaseBytes, logBytes }: DataSize): 
 export function describeMemoryShortage(size: DataSize, memoryBytes: number): string | null {
   const needed = estimateMemoryToRestore(size);
   if (needed <= memoryBytes) return null;
-  const advised = Math.min(Math.ceil((1.25 * needed) / mebibyte), largestMiB);
+  const advised = Math.min(Math.ceil((1.25 * needed) / mebibyte), largestFunctionMiB);
   return `the data needs about ${sizeText(needed)} of memory, and the function has ${sizeText(memoryBytes)}: raise recoveryMemoryMiB to ${advised}`;
 }
