@@ -9,7 +9,7 @@ import { healthPrefix, v2Folder } from '../clients/etcd/etcdClient.ts';
 import { exchange } from '../clients/http.ts';
 import { runProgram } from '../host/program.ts';
 import { v2KeysInSnapshot } from '../host/v2Snapshot.ts';
-import { appendChecksum, getDatabasePath } from './database.ts';
+import { getDatabasePath } from './database.ts';
 import type { StoppedMember } from './runAlone.ts';
 
 export interface RestoredMember {
@@ -31,8 +31,7 @@ export function chooseRaisingRelease(version: string): string | null {
 }
 
 /**
- * Replaces a data directory by that of the only member of a new cluster with the same keys, users and leases. etcdutl
- * reads a snapshot: the database with its SHA-256 at the end.
+ * Replaces a data directory by that of the only member of a new cluster with the same keys, users and leases.
  * @param etcdutl path of the program of `chooseRaisingRelease`
  * @param to revision of the new member
  * @param least revision of the last write to this data; null: unknown. A database that ends earlier lacks writes
@@ -52,10 +51,10 @@ export async function raiseRevisions(
     throw new Error(`the database ends at revision ${revision}, and the log at ${least}`);
   const snapshot = `${dataDir}.snapshot`;
   await rename(database, snapshot);
-  await appendChecksum(snapshot);
   await rm(dataDir, { recursive: true });
   await runProgram(etcdutl, [
-    ...['snapshot', 'restore', snapshot],
+    // A checksum that is computed here would only read the same file twice more.
+    ...['snapshot', 'restore', snapshot, '--skip-hash-check'],
     ...[`--name=${name}`, `--data-dir=${dataDir}`, `--initial-cluster=${name}=${peerUrl}`],
     ...[`--initial-advertise-peer-urls=${peerUrl}`, `--initial-cluster-token=${clusterToken}`],
     // With compacted history, the watches of old clients restart (etcd: disaster recovery).

@@ -26,8 +26,11 @@ export async function copyObject(fromBucket: string, fromKey: string, Bucket: st
   await client.send(new CopyObjectCommand({ CopySource: copySource(fromBucket, fromKey), Bucket, Key }));
 }
 
-/** S3 copies larger objects only in parts (Amazon S3 user guide: "Copying, moving, and renaming objects"). */
-const largestCopyBytes = 5 * 1024 ** 3;
+/**
+ * S3 copies at most 5 GiB in one request (Amazon S3 user guide: "Copying, moving, and renaming objects"). A recovery waits
+ * for its copy, so smaller parts are copied at the same time.
+ */
+const copiedParts = { bytes: 512 * 1024 ** 2, atOnce: 16 };
 
 /**
  * Copies an object to the cluster's bucket. S3 itself transfers the content.
@@ -38,19 +41,21 @@ export async function copyFrom(
   from: string,
   Key: string,
   bytes: number,
-  partBytes = largestCopyBytes,
+  partBytes = copiedParts.bytes,
 ): Promise<void> {
   const Bucket = environment('BUCKET');
   if (bytes <= partBytes) return copyObject(bucket, from, Bucket, Key);
   const { UploadId } = await client.send(new CreateMultipartUploadCommand({ Bucket, Key }));
-  const Parts: CompletedPart[] = [];
-  for (let start = 0; start < bytes; start += partBytes) {
-    const PartNumber = Parts.length + 1;
+  async function copyPart(PartNumber: number): Promise<CompletedPart> {
+    const start = (PartNumber - 1) * partBytes;
     const CopySourceRange = `bytes=${start}-${Math.min(start + partBytes, bytes) - 1}`;
     const part = { Bucket, Key, UploadId, PartNumber, CopySource: copySource(bucket, from), CopySourceRange };
     const { CopyPartResult } = await client.send(new UploadPartCopyCommand(part));
-    Parts.push({ PartNumber, ETag: CopyPartResult?.ETag });
+    return { PartNumber, ETag: CopyPartResult?.ETag };
   }
+  const numbers = Array.from({ length: Math.ceil(bytes / partBytes) }, (_, at) => at + 1);
+  const Parts: CompletedPart[] = [];
+  for await (const part of inParallel(numbers, copiedParts.atOnce, copyPart)) Parts.push(part);
   await client.send(new CompleteMultipartUploadCommand({ Bucket, Key, UploadId, MultipartUpload: { Parts } }));
 }
 
@@ -145,6 +150,13 @@ export async function listKeys(Prefix: string, { after, until, bucket }: Listing
       keys.push(Key);
     }
   return keys;
+}
+
+/** Returns the size of an object from a list; null if it does not exist. */
+export async function readObjectBytes(Prefix: string, Bucket = environment('BUCKET')): Promise<number | null> {
+  for await (const { Contents = [] } of paginateListObjectsV2({ client }, { Bucket, Prefix }))
+    for (const { Key, Size = 0 } of Contents) if (Key === Prefix) return Size;
+  return null;
 }
 
 /** An etcd release in the cluster's bucket. */

@@ -8,7 +8,7 @@
 import { parsePartKey } from '#model/formats/archive.ts';
 import type { RestorePoint } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
-import { readDescription, verifyBackup, verifyParts } from './archive.ts';
+import { readDescription, verifyBackup, verifyBackupQuickly, verifyParts } from './archive.ts';
 import { avoidDamage, ignoreDamage } from './damage.ts';
 import { type ArchivedState, getLastArchivedIndex } from './decide/archivedState.ts';
 import { describeChoice, hasWritesOf } from './decide/backupChoice.ts';
@@ -36,8 +36,11 @@ export type ChosenState = (PlannedState | StateOfRevision) & Choice;
 export interface StateOptions extends ArchiveSource {
   /** Returns null instead of a refusal, because members have the data. */
   readonly isOptional?: boolean;
-  /** Reads all objects of the state, and chooses without those whose checksums are wrong. */
-  readonly verifies?: boolean;
+  /**
+   * Reads the objects of the state, and chooses without those whose checksums are wrong. `quickly` leaves a large backup
+   * to the new member.
+   */
+  readonly verifies?: 'fully' | 'quickly';
 }
 
 /**
@@ -50,7 +53,7 @@ export async function findState(to: RestorePoint | null, options: StateOptions =
   const chosen = avoidDamage(async (damaged) => {
     const state = await chooseDoubtfulLast(to, { bucket, damaged });
     if (state !== null && verifies) {
-      await verifyBackup(state.backup, bucket);
+      await (verifies === 'fully' ? verifyBackup : verifyBackupQuickly)(state.backup, bucket);
       await verifyParts(state.parts, bucket);
     }
     return state;

@@ -5,19 +5,16 @@ import type { LogPartKey, Mark } from '#model/formats/archive.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { readArchive } from '../aws/record.ts';
 import { inParallel } from '../shared/parallel.ts';
-import { limitPartsInMemory, listPartsSince, readDescription, readTimeline } from './archive.ts';
+import { limitPartsInMemory, listPartsSince, readDescription, readTimeline, smallBackupBytes } from './archive.ts';
 import { ignoreDamage } from './damage.ts';
 import { followLog, getLastArchivedIndex } from './decide/archivedState.ts';
 import { describeReplayWarning, findDifference, findPauses, type ReplayDifference } from './decide/replay.ts';
 import { readRestoredRevision, type StateToRestore, withRestoredEtcd } from './restored.ts';
 
-/** The replay of a backup up to this size takes seconds. */
-const smallBytes = 128 * 1024 ** 2;
-
 /** Returns whether the comparison is so quick that even a cluster that is down can wait for it. */
 export async function replaysQuickly({ backup, bucket }: StateToRestore): Promise<boolean> {
   const { bytes } = await readDescription(backup.key, bucket);
-  return bytes <= smallBytes;
+  return bytes <= smallBackupBytes;
 }
 
 /** Parts of the log before a state that are searched for pauses in the writes: a minute of a busy cluster. */

@@ -53,13 +53,13 @@ export async function checkPlannedReplay(
   tested: TestedState,
   origin: Origin | null,
 ): Promise<readonly string[]> {
-  if (archived === null || !origin?.isOfArchive) return [];
+  if (archived === null || !origin?.isOfArchive || tested.isUntested) return [];
   const revision = tested.revision ?? origin.revision;
-  const { to, dryRun, ignore = [] } = request;
+  const { dryRun, ignore = [] } = request;
   async function compare(state: ArchivedState) {
-    const isCheap = to !== null || dryRun || (await replaysQuickly(state));
+    const isCheap = tested.contents !== undefined || dryRun || (await replaysQuickly(state));
     return isCheap
-      ? findReplayDifference({ ...state, isOptional: to === null }, tested.until, revision)
+      ? findReplayDifference({ ...state, isOptional: tested.contents === undefined }, tested.until, revision)
       : 'only a dry run replays so much data';
   }
   const result = await compare(archived).catch((error: Error) => {

@@ -9,6 +9,7 @@ import { handler as checkClone } from './checkClone.ts';
 import { handler as checkRecovered } from './checkRecovered.ts';
 import { keysInput } from './decide/keysRequest.ts';
 import { recoveryInput } from './decide/recoveryRequest.ts';
+import { beginInvocation, type Invocation } from './functionTime.ts';
 import * as keys from './keys.ts';
 import * as members from './members.ts';
 import { handler as planRecovery } from './planRecovery.ts';
@@ -36,4 +37,7 @@ const tasks: HandlersOf<'recovery'> = {
   removeExpired,
 };
 
-export const handler = (event: TaskEvent): Promise<unknown> => dispatch(tasks, event);
+export function handler(event: TaskEvent, invocation?: Invocation): Promise<unknown> {
+  beginInvocation(invocation);
+  return dispatch(tasks, event);
+}

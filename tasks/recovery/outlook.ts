@@ -3,8 +3,7 @@
  */
 
 import { chooseRevokedLeases, type RevokedLeases } from '#model/data/leases.ts';
-import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
-import { Fault } from '#model/reports/faults.ts';
+import type { StoredData } from '#model/record/dormant.ts';
 import { NotLoaded } from '../../agent/restore/loadFailures.ts';
 import { readStateRelease } from './archive.ts';
 import { DamagedObject } from './damage.ts';
@@ -14,6 +13,7 @@ import { findLastStart, findWaitingData } from './decide/recoveryPhase.ts';
 import { holdsData, isOlderThanLastStart, type RecoveryFacts, rankCopies } from './decide/recoveryPlan.ts';
 import type { ClusterFacts } from './readCluster.ts';
 import { type Contents, testState, testStoredData } from './restored.ts';
+import { type DataTest, listCopyTests, type TestRules, testInOrder } from './testInOrder.ts';
 
 /** A state of the archive that the plan has tested. */
 export interface TestedState {
@@ -23,6 +23,8 @@ export interface TestedState {
   readonly contents?: Contents;
   /** Set if the request names the state by its revision. */
   readonly revision?: number;
+  /** Set if the function must not load the state. */
+  readonly isUntested?: true;
   /** For the plan: why the data could not be tested. */
   readonly warnings?: readonly string[];
 }
@@ -31,9 +33,6 @@ export interface Origin extends Pick<Contents, 'revision'> {
   /** Whether the data is a replay of the archived log. */
   readonly isOfArchive: boolean;
 }
-
-/** Restores data, and returns what it holds. */
-type DataTest = () => Promise<Contents>;
 
 interface Source {
   readonly versions: readonly (string | null | undefined)[];
@@ -64,7 +63,7 @@ export async function readOutlook(
     tests,
   } = await predictSource(facts, clusterFacts, tested.until);
   const listDistinct = (all: Source['versions']) => [...new Set(all.filter((version) => version != null))];
-  const contents = tested.contents ?? (dryRun && tests.length > 0 ? await testInOrder(tests) : null);
+  const contents = tested.contents ?? (dryRun && !tested.isUntested ? await testInOrder(tests, rulesOfDryRun) : null);
   return {
     etcdVersions: listDistinct(versions),
     running: listDistinct(facts.reports.filter(holdsData).map(({ description }) => description?.etcd.version)),
@@ -75,25 +74,12 @@ export async function readOutlook(
   };
 }
 
-/**
- * Returns the contents of the first data that etcd loads, or why this function cannot test it.
- * @throws DamagedObject; Fault `PreflightFailed` if etcd rejects all
- */
-async function testInOrder(tests: readonly DataTest[]): Promise<Contents | string> {
-  const rejections: string[] = [];
-  for (const test of tests)
-    try {
-      return await test();
-    } catch (error) {
-      if (error instanceof DamagedObject) throw error;
-      if (!(error instanceof NotLoaded)) return (error as Error).message;
-      rejections.push(error.message);
-    }
-  throw new Fault(
-    'PreflightFailed',
-    `etcd rejects all data that the recovery could use: ${rejections.join('; ')}. To restore an earlier state instead, add "to" and "confirm"`,
-  );
-}
+/** A dry run stops no member, so only etcd's own verdict fails it. */
+const rulesOfDryRun: TestRules = {
+  isRejection: (error) => error instanceof NotLoaded,
+  describeRefusal: (rejections) =>
+    `etcd rejects all data that the recovery could use: ${rejections}. To restore an earlier state instead, add "to" and "confirm"`,
+};
 
 async function predictSource(facts: RecoveryFacts, clusterFacts: ClusterFacts, until: number | null): Promise<Source> {
   const { request, from, archived } = facts;
@@ -102,7 +88,8 @@ async function predictSource(facts: RecoveryFacts, clusterFacts: ClusterFacts, u
     if (copy === undefined) return { versions: [], revokedLeases: { stateAt: null }, tests: [] };
     return { versions: [copy.etcdVersion], revokedLeases: getCopyLeaseRule(copy), tests: listCopyTests(from) };
   }
-  const archiveTests = archived === null ? [] : [() => testState({ ...archived, isOptional: true }, until)];
+  const archiveTests =
+    archived === null ? [] : [{ source: 'archive', run: () => testState({ ...archived, isOptional: true }, until) }];
   const newerSource = request.to === null ? predictNewerSource(facts, clusterFacts, archiveTests) : null;
   if (newerSource !== null) return newerSource;
   if (archived === null) return { versions: [], tests: [] };
@@ -122,7 +109,7 @@ function predictNewerSource(
 ): Source | null {
   const start = findLastStart(recovering, dormant);
   const startData = isOlderThanLastStart(archived, start) ? start.startedWith : undefined;
-  const lastTests = startData === undefined ? archiveTests : [() => testStoredData(startData)];
+  const lastTests = startData === undefined ? archiveTests : [toDataTest(startData)];
   const members = reports.filter(holdsData);
   if (members.length + copies.length > 0)
     return {
@@ -135,20 +122,14 @@ function predictNewerSource(
     };
   const waiting = findWaitingData(dormant)?.data;
   if (waiting !== undefined) {
-    const tests = [() => testStoredData(waiting), ...lastTests];
+    const tests = [toDataTest(waiting), ...lastTests];
     return { versions: [waiting.etcdVersion], revokedLeases: waiting.revokesLeases, tests };
   }
   if (startData === undefined) return null;
   return { versions: [startData.etcdVersion], revokedLeases: getStartLeaseRule(startData), tests: lastTests };
 }
 
-function listCopyTests(copies: readonly StoredMemberData[]): readonly DataTest[] {
-  return rankCopies(copies).map(
-    ({ key, sha256, etcdVersion, v2Api }) =>
-      () =>
-        testStoredData({ key, sha256, etcdVersion, v2Api }),
-  );
-}
+const toDataTest = (data: StoredData): DataTest => ({ source: data.member, run: () => testStoredData(data) });
 
 /**
  * Returns the release that loads a state. If the last part of its log is damaged, that is the release of its backup.

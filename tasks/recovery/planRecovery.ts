@@ -59,7 +59,7 @@ async function buildPlan(
 ): Promise<RecoveryPlan> {
   const { cluster, reports, serving, dormant } = clusterFacts;
   const { request, continued, isChosen, from } = recovery;
-  const archiveFacts = await readArchiveFacts(recovery, clusterFacts, damaged);
+  const { verified, ...archiveFacts } = await readArchiveFacts(recovery, clusterFacts, damaged);
   const { archived } = archiveFacts;
   const facts: RecoveryFacts = {
     ...clusterFacts,
@@ -114,6 +114,7 @@ async function buildPlan(
     ...chooseRecordedValues(recovery, clusterFacts, facts, snapshot),
     ...(await countRecordedWrites(recovery, clusterFacts, facts, tested.until)),
     ...chooseFallbackValues(typedRequest, recovery, facts, archived?.damaged),
+    ...verified,
     ...(leases !== undefined && { leases }),
     ...alarmFields,
     ...(leaseCounts !== null && { leaseCounts }),
@@ -197,7 +198,7 @@ async function countRecordedWrites(
 
 /** Reads what the archive has of the requested state. */
 async function readArchiveFacts(
-  { request: { to }, from, copies, isChosen }: ResolvedRequest,
+  { request: { to, dryRun }, from, copies, isChosen }: ResolvedRequest,
   { reports, recovering, dormant, archive: archiveRecord }: ClusterFacts,
   damaged: readonly Damage[],
 ) {
@@ -205,13 +206,16 @@ async function readArchiveFacts(
   const listedState = await findState(to, { damaged, isOptional: to === null && hasMemberData });
   const isOnlySource = to === null && !hasMemberData && !isChosen && findWaitingData(dormant) === null;
   const isSinceLastStart = !isOlderThanLastStart(listedState, { resumedAt: dormant?.resumedAt });
-  // If the archive is the only source, all of its objects are read: the state ends before a damaged one.
-  const archived = isOnlySource && isSinceLastStart ? await findState(null, { damaged, verifies: true }) : listedState;
+  // If the archive is the only source, its objects are checked: the state ends before a damaged one.
+  const isVerified = isOnlySource && isSinceLastStart;
+  const verifies = dryRun ? 'fully' : 'quickly';
+  const archived = isVerified ? await findState(null, { damaged, verifies }) : listedState;
   const flaw = to === null && archived !== null ? await readFlaw(archived, archiveRecord) : null;
   // A snapshot file has no place in the archive's log.
   const earlierState = findSnapshotUrl(from) === null ? findEarlierState(from, archived, recovering, to) : null;
   return {
     archived,
+    verified: isVerified && archived !== null ? { verifiedBackup: archived.backup.key } : {},
     // The flaw `replaced` is no obstacle: the data with which the last recovery started is a source as well.
     flaw: flaw?.kind === 'incomplete' ? flaw : null,
     archivedIndex: isSinceLastStart ? archiveRecord?.last.index : undefined,

@@ -22,7 +22,8 @@ import { limitPartsInMemory, readDescription, readPart, readStateRelease, rethro
 import { DamagedObject } from './damage.ts';
 import type { ArchivedState } from './decide/archivedState.ts';
 import { storageRemedy } from './decide/dataFit.ts';
-import { describeMemoryShortage } from './decide/functionMemory.ts';
+import { describeMemoryShortage, isLogTooLarge } from './decide/functionMemory.ts';
+import { getTimeLeftMs, requireEndInTime } from './functionTime.ts';
 import { proveWrite } from './proveWrite.ts';
 import { createClusterId, FunctionTooSmall, runMs, withWorkspace } from './workspace.ts';
 
@@ -144,7 +145,7 @@ export async function locateData(
   const description = await readDescription(base, bucket);
   const version = await readStateRelease(state, bucket);
   const open = async () => ({
-    data: await openObject(description.key, bucket).catch(rethrowMissing(base)),
+    data: requireEndInTime(await openObject(description.key, bucket).catch(rethrowMissing(base)), description.bytes),
     sha256: description.sha256,
     ...(parts.length > 0 && { entries: readEntries(parts, bucket) }),
     ...(until !== null && { until }),
@@ -177,15 +178,15 @@ export function withRestoredData<Result>(
       throw new FunctionTooSmall(
         `the data takes at least ${sizeText(needed)}, and the function has ${sizeText(freeBytes())} of free storage: ${storageRemedy}`,
       );
+    // The backup can have files of the log that the restore drops.
+    if (leastSize !== undefined) checkMemory({ ...leastSize, logBytes: 0 }, isOptional);
     const dataDir = join(folder, 'data');
     const isV3 = getMinorFacts(version).dataApi === 'v3';
     const member = { version, dataDir, peerUrl: peerUrl('127.0.0.1'), withoutAuth: isV3 && !keepsAuth };
     const lastIndex = await restoreStored(await open(), { ...member, clusterId: createClusterId() });
     const started = { name: 'restored', ...member, v2Api };
     const size = { databaseBytes: dataSize(dataDir), logBytes: logSize(dataDir) };
-    const shortage = describeMemoryShortage(size, functionMemoryBytes());
-    // A function that runs out of memory can end with its whole task, which no handler catches.
-    if (shortage !== null && isOptional) throw new FunctionTooSmall(shortage);
+    const shortage = checkMemory(size, isOptional);
     function addShortage(error: Error): never {
       if (shortage === null || error instanceof Fault || error instanceof NotLoaded) throw error;
       throw new Error(`${shortage}. ${error.message}`, { cause: error });
@@ -194,13 +195,25 @@ export function withRestoredData<Result>(
       folder,
       dataDir,
       lastIndex,
-      run: (useEtcd) => runAlone(binary, started, runMs, useEtcd).catch(addShortage),
+      run: (useEtcd) => runAlone(binary, started, Math.min(runMs, getTimeLeftMs()), useEtcd).catch(addShortage),
     });
   }).catch((error: Error) => {
     if (!(error instanceof NotLoaded) || base === undefined) throw error;
     // Parts have checksums of their own, so any other damage is in the backup.
     throw error.cause instanceof DamagedObject ? error.cause : new DamagedObject(base, error);
   });
+}
+
+/**
+ * Returns why the function may run out of memory; null if the estimate fits. A function that does can end with its whole
+ * task, which no handler catches.
+ * @throws FunctionTooSmall if that is certain, or the restore is not worth the risk
+ */
+function checkMemory(size: DataSize, isOptional = false): string | null {
+  const shortage = describeMemoryShortage(size, functionMemoryBytes());
+  if (shortage !== null && (isOptional || isLogTooLarge(size, functionMemoryBytes())))
+    throw new FunctionTooSmall(shortage);
+  return shortage;
 }
 
 async function* readEntries(parts: readonly LogPartKey[], bucket?: string): AsyncGenerator<readonly LogRecord[]> {

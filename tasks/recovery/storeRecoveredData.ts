@@ -114,9 +114,10 @@ async function chooseArchiveOrCopy(
 ): Promise<StoredData> {
   const { to, folder, differing, notLoaded = [] } = record;
   if (archived === null) throw createNoDataError(notLoaded);
-  // The objects of an earlier state need no check: the plan has restored it (planRecovery.ts).
-  const verifying = { damaged: archived.damaged, verifies: true, isOptional: copies.length > 0 };
-  const state = to === null ? await findState(null, verifying) : archived;
+  // The plan has checked every earlier state (testedState.ts), and `mergeLog` checks the parts again.
+  const isVerified = to !== null || archived.backup.key === record.verifiedBackup;
+  const verifying = { damaged: archived.damaged, verifies: 'quickly', isOptional: copies.length > 0 } as const;
+  const state = isVerified ? archived : await findState(null, verifying);
   // Without its damaged objects, the archive can end before the log of a member.
   const longerCopy = chooseBestCopy(to, copies, state, { archive, differing });
   if (longerCopy !== null) {

@@ -72,7 +72,8 @@ export interface CheckedRecovery {
   readonly stopped: readonly string[];
   /** Absent: those are revoked that could give a lock back to an earlier owner. */
   readonly leases?: LeaseChoice;
-  readonly ignore?: readonly IgnoredFinding[];
+  /** With `test`, the function does not load an earlier state. */
+  readonly ignore?: readonly (IgnoredFinding | 'test')[];
   /** Restores data that etcd had marked as corrupt, and clears that alarm. */
   readonly acceptCorrupt?: true;
   readonly dryRun: boolean;
@@ -105,7 +106,10 @@ export interface ExportedSnapshot extends Omit<RestoredKeys, 'keys'> {
 
 /** The plan, which is the output of a dry run. */
 export interface RecoveryPlan
-  extends Pick<RecoveringRecord, 'number' | 'writes' | 'laterWrites' | 'newestUntil' | 'damaged' | 'acceptsLoss'> {
+  extends Pick<
+    RecoveringRecord,
+    'number' | 'writes' | 'laterWrites' | 'newestUntil' | 'damaged' | 'acceptsLoss' | 'verifiedBackup'
+  > {
   readonly cluster: string;
   /** As requested, or by the halted recovery that this one continues. */
   readonly to: RestorePoint | null;

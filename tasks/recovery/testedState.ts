@@ -1,6 +1,6 @@
 /** Restores the requested data in this function: the members that still serve are stopped only if it takes a write. */
 
-import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
+import type { RestorePoint } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { clusterTransport } from '#model/security/transport.ts';
 import { compareVersions } from '#model/versions/versions.ts';
@@ -8,17 +8,19 @@ import { bucketKeys } from '../../agent/protocol.ts';
 import { MachineUnfit } from '../../agent/restore/loadFailures.ts';
 import { recoveryLimits } from '../aws/environment.ts';
 import { readBackup, readBootstrap, readTransport } from '../aws/record.ts';
-import { readClusterToken } from './archive.ts';
+import { readClusterToken, verifyBackup, verifyBackupQuickly, verifyParts } from './archive.ts';
 import { type ChosenState, findLastEntry } from './chooseState.ts';
+import { replaysQuickly } from './compareReplay.ts';
 import { DamagedObject } from './damage.ts';
 import { findFitRefusal, ignoreHint } from './decide/dataFit.ts';
 import type { ResolvedRequest } from './decide/recoveryPhase.ts';
-import { describeRestorePoint, holdsData, type RecoveryFacts, rankCopies } from './decide/recoveryPlan.ts';
+import { describeRestorePoint, holdsData, type RecoveryFacts } from './decide/recoveryPlan.ts';
 import { type ImportedSnapshot, importSnapshot } from './importSnapshot.ts';
 import type { TestedState } from './outlook.ts';
 import type { ClusterFacts } from './readCluster.ts';
-import { type Contents, testState, testStoredData } from './restored.ts';
+import { testState } from './restored.ts';
 import type { CheckedRecovery } from './tasks.ts';
+import { listCopyTests, type TestRules, testInOrder } from './testInOrder.ts';
 import { FunctionTooSmall } from './workspace.ts';
 
 /**
@@ -27,7 +29,7 @@ import { FunctionTooSmall } from './workspace.ts';
  * @throws DamagedObject; Fault `PreflightFailed`
  */
 export async function testRequestedState(
-  { request: { to }, continued, from }: ResolvedRequest,
+  { request, continued, from }: ResolvedRequest,
   state: ChosenState | null,
   reports: RecoveryFacts['reports'],
   snapshot: ImportedSnapshot | null,
@@ -35,42 +37,59 @@ export async function testRequestedState(
   // A recovery that is continued has tested its data before it stopped the members.
   if (continued !== null) return { until: continued.until ?? null };
   if (snapshot !== null) return { until: null, contents: snapshot.contents };
-  if (to === null || state === null) {
-    const contents = from !== null && reports.some(holdsData) ? await testBestCopy(from) : null;
-    if (typeof contents !== 'string') return { until: null, ...(contents && { contents }) };
-    return { until: null, warnings: [`the replaced data was not tested, so its alarms are unknown: ${contents}`] };
-  }
-  const until = await findLastEntry(state);
-  const contents = await testState(state, until).catch((error: Error) => {
-    if (error instanceof DamagedObject) throw error;
-    throw new Fault(
-      'PreflightFailed',
-      `the archived state of ${describeRestorePoint(to)} cannot be restored from the backup ${state.backup.key}: ${error.message}`,
-    );
-  });
-  return { until, contents, ...(typeof to !== 'string' && to) };
+  const hasMembers = reports.some(holdsData);
+  if (request.to !== null && state !== null) return testEarlierState({ ...request, to: request.to }, state, hasMembers);
+  const contents = from !== null && hasMembers ? await testInOrder(listCopyTests(from), rulesOfUndo) : null;
+  if (typeof contents !== 'string') return { until: null, ...(contents && { contents }) };
+  return { until: null, warnings: [describeUntested('the replaced data', contents)] };
 }
 
+/** Members still serve, so every failure counts, except that the function is too small: the instances can be larger. */
+const rulesOfUndo: TestRules = {
+  isRejection: (error) => !isFunctionTooSmall(error),
+  describeRefusal: (rejections) => `the replaced data cannot be restored, so nothing was changed: ${rejections}`,
+};
+
+const describeUntested = (data: string, why: string): string =>
+  `${data} was not tested, so its alarms are unknown: ${why.slice(0, 300)}`;
+
 /**
- * Restores the copies in the order in which the recovery tries them, until one takes a write.
- * @returns why they were not tested if the function is too small. That is no refusal: the instances can be large enough
- * @throws Fault `PreflightFailed` if none does
+ * The test protects the members that hold data. Without them, the new member is the first to load a large state. The
+ * entry of a revision is known only from a replay, so only a time can name an untested state.
  */
-async function testBestCopy(copies: readonly StoredMemberData[]): Promise<Contents | string | null> {
-  const failures: string[] = [];
-  for (const { member, key, sha256, etcdVersion, v2Api } of rankCopies(copies)) {
-    try {
-      return await testStoredData({ key, sha256, etcdVersion, v2Api });
-    } catch (error) {
-      if (isFunctionTooSmall(error as Error)) return (error as Error).message.slice(0, 300);
-      failures.push(`${member}: ${(error as Error).message}`);
-    }
+async function testEarlierState(
+  { to, dryRun, ignore = [] }: CheckedRecovery & { readonly to: RestorePoint },
+  state: ChosenState,
+  hasMembers: boolean,
+): Promise<TestedState> {
+  const name = `the archived state of ${describeRestorePoint(to)}`;
+  const isTime = typeof to === 'string';
+  const mayStayUntested = isTime && !hasMembers;
+
+  async function leaveUntested(why: string): Promise<TestedState> {
+    await (hasMembers || dryRun ? verifyBackup : verifyBackupQuickly)(state.backup);
+    await verifyParts(state.parts);
+    return { until: await findLastEntry(state), isUntested: true, warnings: [describeUntested(name, why)] };
   }
-  if (failures.length === 0) return null;
-  throw new Fault(
-    'PreflightFailed',
-    `the replaced data cannot be restored, so nothing was changed: ${failures.join('; ')}`,
+
+  function refuse(error: Error): never {
+    if (error instanceof DamagedObject) throw error;
+    const wayOut = `To restore it without a test, ${isTime ? '' : 'name it by its time, and '}add "ignore": ["test"]`;
+    const cause = isFunctionTooSmall(error) ? `${error.message}. ${wayOut}` : error.message;
+    throw new Fault('PreflightFailed', `${name} cannot be restored from the backup ${state.backup.key}: ${cause}`);
+  }
+
+  if (ignore.includes('test')) return leaveUntested('the request ignores the test');
+  if (mayStayUntested && !dryRun && !(await replaysQuickly(state)))
+    return leaveUntested('no member has data to protect, and only a dry run loads so much data');
+  const until = await findLastEntry(state).catch((error: Error) =>
+    isFunctionTooSmall(error) ? refuse(error) : Promise.reject(error),
   );
+  try {
+    return { until, contents: await testState(state, until), ...(!isTime && to) };
+  } catch (error) {
+    return mayStayUntested && error instanceof FunctionTooSmall ? leaveUntested(error.message) : refuse(error as Error);
+  }
 }
 
 /** Returns whether an error shows a lack of storage, of memory or of time (agent/restore/runAlone.ts). */

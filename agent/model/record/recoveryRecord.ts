@@ -102,6 +102,8 @@ export interface RecoveringRecord {
   readonly differing: readonly string[];
   /** Objects of the archive that the plan has found damaged. */
   readonly damaged?: readonly Damage[] | undefined;
+  /** Key of the backup that the plan has checked, with its log. */
+  readonly verifiedBackup?: string | undefined;
   /** The request has confirmed that the newest state may lack writes. */
   readonly acceptsLoss?: true | undefined;
   /** For a clone: ARN of the execution that has chosen its data. */

@@ -204,7 +204,8 @@ export const operations = {
       leases: { field: 'leases', argument: 'keep|revoke', text: 'keeps or revokes all leases (revokes short ones)' },
       ignore: {
         ...ignore,
-        text: 'restores data that is too large for the quota or the volume, or a replay that differs',
+        argument: 'space,replay,test',
+        text: 'restores data that is too large, a replay that differs, or a time without a test',
       },
       'accept-corrupt': {
         field: 'acceptCorrupt',

@@ -1,6 +1,7 @@
 /** The input of RecoverCluster. Pure. */
 import { leaseChoices } from '#model/data/leases.ts';
 import type { RestorePoint } from '#model/record/recoveryRecord.ts';
+import { Fault } from '#model/reports/faults.ts';
 import { dryRun, field, machineInput, refuseWith } from '../../input/machineInput.ts';
 import { boolean, choice, didYouMean, list, name, parseWhole, reader, Wrong } from '../../input/readers.ts';
 import { isRelativeTime, readTime } from '../../input/timeReaders.ts';
@@ -25,8 +26,6 @@ export function restorePoint(nowMs?: number) {
 }
 
 export const aboutReplay = '`["replay"]` accepts a [replay that differs](archive.md#a-replay-that-differs).';
-const ignoredFindings = (aboutSpace: string) =>
-  field(list(choice(['space', 'replay']), 'a list with "space" or "replay"'), `${aboutSpace} ${aboutReplay}`);
 
 const members = 'a list of member names';
 
@@ -43,7 +42,10 @@ export const recoveryInput = machineInput({
     confirm: field(name(/^/, 'the name of the cluster'), 'Required if writes can be lost.'),
     stopped: field(list(name(/^/, members), members), 'Members outside this stack whose etcd you have stopped.'),
     leases: field(choice(leaseChoices), 'Overrides which leases are revoked.'),
-    ignore: ignoredFindings('`["space"]` restores data that is too large for the quota or the volume.'),
+    ignore: field(
+      list(choice(['space', 'replay', 'test']), 'a list with "space", "replay" or "test"'),
+      `\`["space"]\` restores data that is too large for the quota or the volume. ${aboutReplay} \`["test"]\` restores the state of a time [without a test](sizing.md#the-limits-of-the-function).`,
+    ),
     acceptCorrupt: field(boolean, 'Restores data that etcd had marked as corrupt, and clears that alarm.', false),
     dryRun,
   }),
@@ -51,6 +53,11 @@ export const recoveryInput = machineInput({
     const { acceptCorrupt, dryRun } = flags;
     if (action === 'undo') refuseWith('the action "undo"', { to, snapshot });
     if (to !== undefined) refuseWith('"to"', { snapshot });
+    if (ignore?.includes('test') && typeof to !== 'string')
+      throw new Fault(
+        'InvalidInput',
+        '"ignore" has "test", but "to" names no time; allowed: "test" together with a time in "to"',
+      );
     return {
       action,
       to: to ?? null,

@@ -1,5 +1,4 @@
 /** The calls that raise revisions. raiseRevisions.slow.test.ts makes them with real etcd and etcdutl. */
-import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
@@ -33,11 +32,11 @@ function setUp() {
 test.each([
   [100, 40, 60],
   [30, null, 1],
-])('etcdutl gets the database with its SHA-256 and no data directory, for revision %i', async (to, least, bump) => {
+])('etcdutl gets the database and no data directory, for revision %i', async (to, least, bump) => {
   const { folder, dataDir, raise } = setUp();
   await raise(to, least);
   expect(readFileSync(join(folder, 'restored'), 'latin1')).toBe(
-    `keys${createHash('sha256').update('keys').digest().toString('latin1')}snapshot restore ${dataDir}.snapshot ` +
+    `keyssnapshot restore ${dataDir}.snapshot --skip-hash-check ` +
       `--name=i-1 --data-dir=${dataDir} --initial-cluster=i-1=http://a --initial-advertise-peer-urls=http://a ` +
       `--initial-cluster-token=new --bump-revision=${bump} --mark-compacted\n`,
   );

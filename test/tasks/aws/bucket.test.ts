@@ -8,8 +8,8 @@ useScriptedAws();
 const target = { Bucket: 'bucket', Key: 'to' };
 const copy = { ...target, CopySource: 'source/from' };
 
-test('an object of 5 GiB is copied whole', async () => {
-  await copyFrom('source', 'from', 'to', 5_368_709_120);
+test('a small object is copied whole', async () => {
+  await copyFrom('source', 'from', 'to', 1_000_000);
   expect(requests).toEqual([['CopyObject', home, copy]]);
 });
 
@@ -19,7 +19,7 @@ test.each([
 ])('an object of %d bytes is copied in two parts', async (bytes, lastRange) => {
   const UploadPartCopy = ['a', 'b'].map((ETag) => ({ CopyPartResult: { ETag } }));
   answer({ CreateMultipartUpload: { UploadId: 'U' }, UploadPartCopy });
-  await copyFrom('source', 'from', 'to', bytes);
+  await copyFrom('source', 'from', 'to', bytes, 5_368_709_120);
   const Parts = ['a', 'b'].map((ETag, index) => ({ PartNumber: index + 1, ETag }));
   expect(requests).toEqual([
     ['CreateMultipartUpload', home, target],
@@ -27,6 +27,12 @@ test.each([
     ['UploadPartCopy', home, { ...copy, UploadId: 'U', PartNumber: 2, CopySourceRange: lastRange }],
     ['CompleteMultipartUpload', home, { ...target, UploadId: 'U', MultipartUpload: { Parts } }],
   ]);
+});
+
+test('no request copies more than the 5 GiB that S3 allows', async () => {
+  answer({ CreateMultipartUpload: { UploadId: 'U' } });
+  await copyFrom('source', 'from', 'to', 5_368_709_121);
+  expect(inputsOf('UploadPartCopy').length).toBeGreaterThan(1);
 });
 
 test.each([

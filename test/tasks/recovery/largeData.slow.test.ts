@@ -1,0 +1,104 @@
+/** How often a recovery reads a backup, and what it does with a state that the function cannot test. */
+import { truncateSync } from 'node:fs';
+import { expect, jest, test } from '@jest/globals';
+import { stubVariable } from '../../environment.ts';
+import { at, execution, fault, held, item, localAws, lock, member, one, record } from '../localCluster.ts';
+import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
+import { archived, backup, bucket, put, useLocalArchive } from './localArchive.ts';
+
+useLocalArchive({ RECOVERY_LIMITS: JSON.stringify({ quotaMiB: 8_192, dataVolumeGiB: 50, recoveryStorageMiB: 512 }) });
+
+async function run(task: string, input: object = held, invocation = {}) {
+  const { handler } = await import('../../../tasks/recovery/index.ts');
+  return handler({ task, input, state: task, execution }, invocation);
+}
+const plan = async (request = {}) =>
+  run('planRecovery', { execution, request: await run('checkRecovery', { request }) });
+
+/** Returns a function that counts the downloads of backups. S3's own copies are none. */
+function countDownloads(): () => number {
+  const emit = jest.spyOn(localAws.services.wire.server, 'emit');
+  const isDownload = ({ method = '', url = '' } = {}) => method === 'GET' && /\/base\/[^?]*\.tar\.gz/.test(url);
+  return () =>
+    emit.mock.calls.filter((call: unknown[]) => call[0] === 'request' && isDownload(call[1] as object)).length;
+}
+
+const bytes = 200e6;
+const large = { bytes, databaseBytes: bytes };
+
+/** Its backup is listed with the size of its description. */
+async function largeArchive() {
+  const made = await restorableArchive(large);
+  localAws.context.database.prepare('UPDATE s3_objects SET size = ? WHERE key = ?').run(bytes, made.data);
+  truncateSync(localAws.services.s3.store.get(bucket, made.data)?.file ?? '', bytes);
+  return made;
+}
+
+const earlier = { to: at(15), confirm: 'etcd' };
+
+test.each([{}, earlier])('without members, the plan leaves a large backup to the new member: %j', async (request) => {
+  const { key } = await largeArchive();
+  const downloads = countDownloads();
+  expect(await plan(request)).toMatchObject({ archived: { base: key } });
+  expect(downloads()).toBe(0);
+});
+
+test('a large backup that is cut short is still skipped at once', async () => {
+  const { key } = await restorableArchive();
+  await put((await backup(20, 11, large)).data, 'short');
+  fakeEtcd();
+  expect(await plan()).toMatchObject({ archived: { base: key } });
+});
+
+test('the choice of the data does not read the backup again that the plan has checked', async () => {
+  const { key } = await restorableArchive();
+  await record({ archive: archived });
+  fakeEtcd();
+  const planned = await plan();
+  await record({ lock });
+  const downloads = countDownloads();
+  await run('beginRecovery', { ...held, plan: planned });
+  await run('storeRecoveredData');
+  expect([(await item('dormant'))?.data.base, downloads()]).toEqual([key, 0]);
+});
+
+test('while a member holds data, a state that the function cannot test needs "ignore", and its time', async () => {
+  const { data } = await restorableArchive({ databaseBytes: 1e9 });
+  member(one, { answersReads: true });
+  const { starts } = fakeEtcd();
+  const downloads = countDownloads();
+  await expect(plan(earlier)).rejects.toMatchObject(fault('PreflightFailed', 'add "ignore": ["test"]'));
+  const byRevision = { ...earlier, to: { revision: 23 } };
+  await expect(plan(byRevision)).rejects.toMatchObject(fault('PreflightFailed', 'name it by its time'));
+  await expect(plan({ ...byRevision, ignore: ['test'] })).rejects.toMatchObject(fault('InvalidInput', 'names no time'));
+  expect(downloads()).toBe(0);
+
+  const ignoring = { ...earlier, ignore: ['test'] };
+  expect(await plan(ignoring)).toMatchObject({ until: 25, warnings: [expect.stringContaining('was not tested')] });
+  expect(starts).toEqual([]);
+  await put(data, 'damaged');
+  await expect(plan(ignoring)).rejects.toMatchObject(fault('PreflightFailed', 'SHA-256'));
+});
+
+test('without members, a function that is too small only warns', async () => {
+  await restorableArchive({ databaseBytes: 1e9 });
+  expect(await plan(earlier)).toMatchObject({ warnings: [expect.stringContaining('recoveryStorageMiB')] });
+});
+
+const readKey = { execution, request: { key: 'a', to: at(15), put: false } };
+
+test('a download that cannot end in time stops early, and its backup does not count as damaged', async () => {
+  await restorableArchive(large);
+  let nowMs = 0;
+  jest.spyOn(performance, 'now').mockImplementation(() => (nowMs += 60_000));
+  const reading = run('readKeys', readKey, { getRemainingTimeInMillis: () => 800_000 });
+  await expect(reading).rejects.toThrow(/^the function would time out/);
+});
+
+test('etcd is not started with a log that alone exhausts the memory', async () => {
+  await restorableArchive();
+  const { starts } = fakeEtcd();
+  stubVariable('AWS_LAMBDA_FUNCTION_MEMORY_SIZE', '0.001');
+  await expect(run('readKeys', readKey)).rejects.toMatchObject(fault('PreflightFailed', 'raise recoveryMemoryMiB'));
+  expect(starts).toEqual([]);
+});
