@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { buildSync } from 'esbuild';
+import { calculateLogBytesPerBackup } from '#model/data/backups.ts';
 import { nodeOptions } from '../../infra/cdk/members/userData.ts';
 import { resolveEtcdctl } from '../../infra/local/etcd/resolve.ts';
 import { write } from '../../infra/local/rehearse/kv.ts';
@@ -17,6 +18,7 @@ import { eventually } from '../cluster/support/cluster.ts';
 import { ownAddress } from '../loopback.ts';
 import type { ArchivedMember } from './archiverProcess.ts';
 import { printHeader } from './operation.ts';
+import { describeRatioInterval, poolQuantiles, type Round } from './ratios.ts';
 
 const ratesPerSecond = [10, 100, 1_000];
 const periodMs = 5_000;
@@ -28,8 +30,6 @@ const daySeconds = 86_400;
 const partsPerSecond = 1 / 2;
 /** As in ArchiveRecord: a small entry counts 256 bytes, and a part 16 KiB. */
 const [entryBytes, partBytes] = [256, 16 * 1024];
-/** As in agent/model/data/backups.ts: the log between two backups is limited. */
-const [leastLogBytes, mostLogBytes] = [64 * 1024 ** 2, 256 * 1024 ** 2];
 const sizesMiB = [100, 2_048];
 const snapshotEveryMs = 900_000;
 /**
@@ -65,16 +65,16 @@ export async function reportArchiveCost(etcd: string, rounds: number): Promise<v
           const after = await archiver.run(false);
           storedBytes += after - before;
         }
-        times.push({ archived, alone });
+        times.push({ measured: archived, baseline: alone });
       }
       archiver.end();
       const seconds = (2 * rounds * periodMs) / 1_000;
       const cost =
         partsPerSecond * monthSeconds * (prices.putRequest + prices.itemWrite) +
         ((storedBytes / seconds) * keptDays * daySeconds * prices.gigabyteMonth) / 1e9;
-      const { archived, alone } = percentilesOf(times);
+      const { measured: archived, baseline: alone } = poolQuantiles(times, 0.99);
       const costs = sizesMiB.map((size) => cost + backupCost(rate, size * 1024 ** 2));
-      const figures = [archived, alone, archived / alone, ratioInterval(times), ...costs];
+      const figures = [archived, alone, archived / alone, describeRatioInterval(times, 0.99), ...costs];
       const cells = figures.map((one) => (typeof one === 'number' ? one.toFixed(2) : one));
       process.stdout.write(`| ${[rate, ...cells].join(' | ')} |\n`);
     } finally {
@@ -83,31 +83,10 @@ export async function reportArchiveCost(etcd: string, rounds: number): Promise<v
   }
 }
 
-/** Durations of writes in milliseconds. */
-interface Round {
-  readonly archived: readonly number[];
-  readonly alone: readonly number[];
-}
-
-function percentilesOf(rounds: readonly Round[]) {
-  return { archived: p99(rounds.flatMap((one) => one.archived)), alone: p99(rounds.flatMap((one) => one.alone)) };
-}
-
-/** Bootstraps whole rounds, since the writes of one round depend on each other. */
-function ratioInterval(rounds: readonly Round[]): string {
-  const ratios = Array.from({ length: 1_000 }, () => {
-    const { archived, alone } = percentilesOf(
-      rounds.map(() => rounds[Math.floor(Math.random() * rounds.length)] as Round),
-    );
-    return archived / alone;
-  }).sort((a, b) => a - b);
-  return [ratios[25], ratios[974]].map((one) => one?.toFixed(2)).join(' to ');
-}
-
 /** Returns the price of the backups in dollars a month, for data that cannot be compressed. */
 function backupCost(writesPerSecond: number, bytes: number): number {
   const logOfDay = (writesPerSecond * entryBytes + partsPerSecond * partBytes) * daySeconds;
-  const perDay = Math.max(1, logOfDay / Math.min(Math.max(bytes, leastLogBytes), mostLogBytes));
+  const perDay = Math.max(1, logOfDay / calculateLogBytesPerBackup(bytes));
   // One of each day is kept for 30 days.
   const kept = perDay * keptDays + 30 - keptDays;
   return (kept * bytes * prices.gigabyteMonth) / 1e9;

@@ -9,9 +9,9 @@ export interface BareEtcd {
   readonly child: ChildProcess;
 }
 
-export async function startBareEtcd(spec: MemberSpec): Promise<BareEtcd> {
+export async function startBareEtcd(spec: MemberSpec, flags: readonly string[] = []): Promise<BareEtcd> {
   const binary = await resolveEtcd(spec.version);
-  return { spec, child: spawn(binary, buildEtcdArguments(spec), { stdio: 'ignore' }) };
+  return { spec, child: spawn(binary, [...buildEtcdArguments(spec), ...flags], { stdio: 'ignore' }) };
 }
 
 /** Resolves once the process has exited. */

@@ -13,7 +13,7 @@ import { requireSuccess } from '../../agent/clients/etcd/etcdAnswers.ts';
 import { callEtcd } from '../../agent/clients/etcd/etcdCall.ts';
 import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
 import { createdCluster, type TestCluster } from '../cluster/support/cluster.ts';
-import { itemOf, putItem } from '../cluster/support/record.ts';
+import { itemOf, setInRecord } from '../cluster/support/record.ts';
 import { errorsOf, startGoLoad, type TimedRequest } from '../goLoad/load.ts';
 import { type MachineLoad, sampleMachineLoad } from './machineLoad.ts';
 import { printHeader } from './operation.ts';
@@ -40,7 +40,7 @@ interface Scene extends LatencyOptions {
 
 /** With their keys and the free space in the pages, 750 such values take a MiB of the database. */
 const values = { bytes: 1024, perMiB: 750, perTransaction: 100 };
-const givenUpAfterMs = 900_000;
+const givenUpAfterMs = 1_800_000;
 /** ext4 frees the blocks of a deleted file with its next commit, which is every 5 s. */
 const settleMs = 6_000;
 /** statfs(2) */
@@ -142,7 +142,7 @@ async function timed(what: string, work: () => Promise<unknown>): Promise<Activi
 async function workWithAgents(scene: Scene, activities: Activity[]): Promise<void> {
   const { cluster, member, members, seconds } = scene;
   const [at, revision] = [new Date().toISOString(), (await createEtcdClient(member).revision()) ?? 0];
-  await putItem(cluster, { cluster: cluster.outputs.ClusterName, item: 'backup-request', at });
+  await makeDailyBackupDue(cluster);
   const backups = new Set<string>();
   async function isDone(): Promise<boolean> {
     const [backup, archive] = await Promise.all([itemOf(cluster, 'backup'), itemOf(cluster, 'archive')]);
@@ -154,6 +154,12 @@ async function workWithAgents(scene: Scene, activities: Activity[]): Promise<voi
   }
   await Promise.all([until('a backup and a comparison', isDone), compact(scene, activities)]);
   await sleep(settleMs);
+}
+
+/** A requested backup would run at full speed, unlike the daily one. */
+export async function makeDailyBackupDue(cluster: TestCluster): Promise<void> {
+  await until('the end of a backup', async () => (await itemOf(cluster, 'backup'))?.busyUntilMs === 0);
+  await setInRecord(cluster, 'backup', 'last.at', new Date(Date.now() - 25 * 3_600_000).toISOString());
 }
 
 /** Compacts as kube-apiserver does, a third into the period. */

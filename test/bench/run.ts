@@ -11,6 +11,7 @@ import { reportArchiveCost, reportSnapshots } from './archiveCost.ts';
 import { reportAudit } from './audit.ts';
 import { reportBackupSize } from './backupSize.ts';
 import { bootBare } from './bare.ts';
+import { reportLarge, stepNames } from './large/index.ts';
 import { reportLatencyOfClients } from './latency.ts';
 import { median } from './median.ts';
 import { measureMemory } from './memory.ts';
@@ -34,6 +35,7 @@ const { values } = parseArgs({
     rate: { type: 'string', default: '200' },
     members: { type: 'string', default: '3' },
     weights: { type: 'string', default: 'equal,ec2' },
+    steps: { type: 'string', default: stepNames.join() },
     hours: { type: 'string', default: '1,10' },
     only: {
       type: 'string',
@@ -44,7 +46,7 @@ const { values } = parseArgs({
 });
 
 const usage = `Usage: npm run bench -- [--etcd X.Y.Z] [--rounds N] [--memory-minutes N] [--upgrades FROM:TO,...]
-                        [--sizes MIB,...] [--seconds N] [--rate N] [--members N] [--weights equal,ec2] [--hours N,...] [--adoptions X.Y.Z:MEMBERS,...] [--only boot,replace,upgrade,regions,archive,backup,adopt,memory,tuning,latency,overhead,audit]
+                        [--sizes MIB,...] [--seconds N] [--rate N] [--members N] [--weights equal,ec2] [--hours N,...] [--steps NAME,...] [--adoptions X.Y.Z:MEMBERS,...] [--only boot,replace,upgrade,regions,archive,backup,adopt,memory,tuning,latency,overhead,audit,large]
 
   boot     from nothing to every member healthy, 1, 3 and 5 members, beside a script that starts the same etcd processes
   replace  every instance replaced under 100 writes a second: RotateInstances beside the predecessor's procedure
@@ -61,6 +63,8 @@ const usage = `Usage: npm run bench -- [--etcd X.Y.Z] [--rounds N] [--memory-min
            least --seconds with a backup, a compaction and a comparison for each of --weights, and one without agents
   overhead the same latency during a defragmentation and a join, with 100 and 1,000 MiB of data
   audit    top and history for --hours (1,10) of 1,000 writes a second, beside a download of the same objects
+  large    only on request: a bulk load of each of --sizes (1000), and then these --steps, beside etcd's own tools:
+           ${stepNames.join()}
 `;
 
 async function main(): Promise<void> {
@@ -86,11 +90,17 @@ async function main(): Promise<void> {
   if (only.includes('audit')) await reportAudit(values.hours.split(',').map(Number));
   if (only.includes('tuning')) await reportTuning(values.etcd, sizes('1000'));
   if (only.includes('overhead')) await reportOverhead(values.etcd, sizes('100,1000'), Number(values.seconds));
+  if (only.includes('large')) await reportLargeCluster(rounds);
   // Last, because it lowers the CPU weight of this process.
   if (only.includes('latency')) await reportStalls();
 }
 
 const sizes = (usual: string) => (values.sizes ?? usual).split(',').map(Number);
+
+function reportLargeCluster(rounds: number): Promise<void> {
+  const [members, seconds, rate] = [Number(values.members), Number(values.seconds), Number(values.rate)];
+  return reportLarge({ version: values.etcd, members, rounds, seconds, rate }, sizes('1000'), values.steps.split(','));
+}
 
 async function reportStalls(): Promise<void> {
   if (!['equal', 'ec2', 'equal,ec2'].includes(values.weights))

@@ -1,0 +1,54 @@
+/** The cluster of the large benchmark, and what all its steps use. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { TestCluster } from '../../cluster/support/cluster.ts';
+import { leaderFirst, settled } from '../../cluster/support/group.ts';
+import type { ClientJob } from './clientProcess.ts';
+
+export interface LargeOptions {
+  readonly version: string;
+  readonly members: number;
+  /** For the latency: pairs of periods, the least length of one, and requests a second. */
+  readonly rounds: number;
+  readonly seconds: number;
+  readonly rate: number;
+}
+
+export interface Scene extends LargeOptions {
+  readonly cluster: TestCluster;
+  readonly sizeMiB: number;
+}
+
+/** Returns its result, for one row of the table. */
+export type Step = (scene: Scene) => Promise<string>;
+
+export const run = promisify(execFile);
+export const longestWaitMs = 1_800_000;
+
+/** Waits until all members serve. Returns a follower, or the only member. */
+export async function findFollower({ cluster, members }: Scene) {
+  const all = leaderFirst(await settled(cluster, members, longestWaitMs));
+  const { instanceId, address, status } = all.at(-1) ?? all[0];
+  return { instanceId, address, pid: status?.etcd.pid, version: status?.etcd.version ?? '', timeoutMs: 120_000 };
+}
+
+/** Returns the seconds of the job, without the start of its process. */
+export async function runClient(job: ClientJob): Promise<number> {
+  const running = run(process.execPath, [join(import.meta.dirname, 'clientProcess.ts')]);
+  running.child.stdin?.end(JSON.stringify(job));
+  return Number((await running).stdout);
+}
+
+export async function measureSeconds(work: () => Promise<unknown>): Promise<number> {
+  const beganMs = performance.now();
+  await work();
+  return (performance.now() - beganMs) / 1_000;
+}
+
+/** @param baseline seconds of each of its parts */
+export function describeAgainst(seconds: number, baseline: Readonly<Record<string, number>>): string {
+  const sum = Object.values(baseline).reduce((all, one) => all + one, 0);
+  const parts = Object.entries(baseline).map(([name, one]) => `${name} ${one.toFixed(1)} s`);
+  return `${seconds.toFixed(1)} s, which is ${(seconds / sum).toFixed(2)} times ${parts.join(' + ')}`;
+}
