@@ -30,6 +30,7 @@ import { poll } from './poll.ts';
 export async function backUp(input: BackUpInput, context: CommandContext): Promise<BackedUp> {
   const state = await awaitClusterState(context);
   const { result } = await noteComparison(context, state.members, () => compareData(state, context));
+  if (result.verdict === 'unknown') context.log('data not compared before the backup', { reason: result.reason });
   const differing = listDiffering(result);
   if (differing.length === 0) return awaitBackup(context, makeOrShareBackup(context, input.timeoutMs));
   const names = state.members.filter(({ id }) => differing.includes(id)).map(nameMember);

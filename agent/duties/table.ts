@@ -34,6 +34,7 @@ import { keepReleaseInstalled } from './releases/ownRelease.ts';
 import { restartForSettings } from './settings/restartForSettings.ts';
 import { createOwnDefragmentation } from './space/defragmentOwn.ts';
 import { createHistoryWatch } from './space/history.ts';
+import { createHashAside } from './stopping/hashAside.ts';
 import { createShedding } from './stopping/shedClients.ts';
 import { createUserKeeping } from './users/users.ts';
 
@@ -143,7 +144,12 @@ export function startDuties(context: AgentContext): () => DutyState {
         if (!leaving) await replaceOwn(member?.id ?? null);
       },
     },
-    { name: 'hash requests', everyMs: 5_000, whileLeaving: true, run: createHashAnswering(context) },
+    {
+      name: 'hash requests',
+      everyMs: 5_000,
+      whileLeaving: true,
+      run: createHashAnswering(context, createHashAside(context, draining)),
+    },
     {
       name: 'transport',
       everyMs: 5_000,

@@ -7,6 +7,7 @@ import type { BackupRecord } from '#model/data/backups.ts';
 import type { HashAnswer, HashRequest } from '#model/data/hashRequests.ts';
 import type { RecordedData } from '#model/data/memberData.ts';
 import type { RevisionsRecord } from '#model/data/revisions.ts';
+import type { ComparisonRecord } from '#model/data/sharedComparison.ts';
 import type { ArchiveRecord } from '#model/formats/archive.ts';
 import type { FlagState, FlagsRecord } from '#model/process/flagTrial.ts';
 import type { AgentReleaseRecord } from '#model/record/agentRelease.ts';
@@ -95,7 +96,7 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
   }
 
   /** Replaces the item if it is unchanged, with the next token. Returns false if another agent was faster. */
-  function replace<Name extends 'flags' | 'dormant' | 'backup' | 'agreements' | 'agentRelease' | 'auth'>(
+  function replace<Name extends 'flags' | 'dormant' | 'backup' | 'agreements' | 'comparison' | 'agentRelease' | 'auth'>(
     item: Name,
     before: Items[Name] | null,
     after: Content<Items[Name]>,
@@ -241,6 +242,9 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
     },
     readAgreements: () => get('agreements'),
     replaceAgreements: (before: AgreementsRecord | null, after: Agreements) => replace('agreements', before, after),
+    readComparison: () => get('comparison'),
+    replaceComparison: (before: ComparisonRecord | null, after: Content<ComparisonRecord>) =>
+      replace('comparison', before, after),
     readHashRequest: () => get('hash-request'),
     async writeHashRequest(request: Fields<HashRequest>): Promise<void> {
       await put('hash-request', request);

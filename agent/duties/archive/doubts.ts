@@ -33,15 +33,15 @@ const writeAttempts = 5;
  * before that, since a member that has left cannot be compared again.
  * @throws Error if a difference could not be noted
  */
-export async function noteComparison<Comparison extends { readonly result: DataVerdict }>(
+export async function noteComparison<Comparison extends { readonly result: DataVerdict; readonly beganMs?: number }>(
   access: DoubtAccess,
   members: ComparisonFacts['members'],
   compare: () => Promise<Comparison>,
 ): Promise<Comparison> {
   const { record, clock, log } = access;
-  const beganMs = clock.preciseMs();
+  const calledMs = clock.preciseMs();
   const comparison = await compare();
-  const { result: verdict } = comparison;
+  const { result: verdict, beganMs = calledMs } = comparison;
   if (verdict.verdict === 'unknown') return comparison;
 
   async function note(): Promise<void> {

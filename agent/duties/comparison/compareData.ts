@@ -1,39 +1,53 @@
 /** Compares the data of all voters at one revision. */
 
+import { hashFileFromBytes } from '#model/data/hashRequests.ts';
+import { listDiffering } from '#model/data/memberData.ts';
 import { noteComparison } from '../archive/doubts.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { ClusterState, ReadClusterView } from '../ground/view/clusterView.ts';
-import { compareAsPlanned, type DataComparison, planComparison } from './comparisonPlan.ts';
-import { type HashAccess, requestHashes } from './fileHash/requestHashes.ts';
+import {
+  compareByEtcd,
+  concludeComparison,
+  type DataComparison,
+  planComparison,
+  readDatabaseBytes,
+  withoutVerdict,
+} from './comparisonPlan.ts';
+import { requestHashes } from './fileHash/requestHashes.ts';
+import { type ComparisonAccess, compareOrShare } from './shareComparison.ts';
 
-export type CompareData = (
-  state: ClusterState,
-  access: HashAccess & Pick<AgentContext, 'observe'>,
-) => Promise<DataComparison>;
+export type CompareData = (state: ClusterState, access: ComparisonAccess) => Promise<DataComparison>;
 
 /**
- * Compares with etcd's own `HashKV`. At a compacted revision that proves nothing, so the hashes of the database files
- * decide. Members without a hash are not counted.
+ * Compares a small database with etcd's own `HashKV`, and a large one by the hashes of its files. At a compacted revision
+ * `HashKV` proves nothing, so the files decide at any size. Members without a hash are not counted.
  */
 export const compareData: CompareData = async (state, access) => {
   const plan = await planComparison(state);
   if ('result' in plan) return plan;
-  if (!plan.isCompacted) return compareAsPlanned(plan, access.clock);
-  const { database } = await access.observe();
-  const files = await requestHashes(access, state, plan, database?.bytes ?? 0);
-  return 'result' in files ? files : compareAsPlanned(plan, access.clock, files.hashes);
+  const databaseBytes = await readDatabaseBytes(plan);
+  if (databaseBytes === null) return withoutVerdict('no voter has reported the size of its database');
+  if (databaseBytes >= hashFileFromBytes) return compareOrShare(access, state, databaseBytes);
+  if (!plan.isCompacted) return compareByEtcd(plan, access.clock);
+  const files = await requestHashes(access, state, plan, { databaseBytes });
+  if ('result' in files) return files;
+  // Without a claim, the agents of both leaders would count it as a confirmation.
+  if (files.hasNewLeader) return withoutVerdict('the leader has changed during the comparison');
+  return concludeComparison(plan, files.hashes);
 };
 
-const freshForMs = 60_000;
+const repeatAfterMs = 60_000;
 
 /**
- * Returns a reader that also compares the members' data, at most once a minute. Used before this member leaves the
- * cluster. If no majority shows whose data is right, it uploads this member's data once, since it may be that one.
+ * Returns a reader that also compares the members' data. Used before this member leaves the cluster. It compares once,
+ * and again only while a difference can hold the member back. If no majority shows whose data is right, it uploads this
+ * member's data once, since it may be that one.
  */
 export function withDataComparison(context: AgentContext, compare: CompareData = compareData): ReadClusterView {
   const { readClusterView, uploadReplaced, clock } = context;
   let odd: readonly string[] = [];
-  let comparedAtMs = Number.NEGATIVE_INFINITY;
+  let nextAtMs = Number.NEGATIVE_INFINITY;
+  let hasDiffered = false;
   let isSaved = false;
   let failure: Error | null = null;
 
@@ -42,12 +56,13 @@ export function withDataComparison(context: AgentContext, compare: CompareData =
     odd = result.verdict === 'majority' ? result.odd : [];
     failure = result.verdict === 'split' && !isSaved ? await catchFailure(uploadReplaced) : null;
     isSaved ||= result.verdict === 'split' && failure === null;
-    comparedAtMs = clock.monotonicMs();
+    hasDiffered = result.verdict === 'unknown' ? hasDiffered : listDiffering(result).length > 0;
+    nextAtMs = hasDiffered ? clock.monotonicMs() + repeatAfterMs : Number.POSITIVE_INFINITY;
   }
 
   return async (need) => {
     let view = await readClusterView(need);
-    if (view.state !== null && clock.monotonicMs() - comparedAtMs >= freshForMs) {
+    if (view.state !== null && clock.monotonicMs() >= nextAtMs) {
       await compareNow(view.state);
       // A comparison can take minutes, and the caller judges the quorum by this view.
       view = await readClusterView(need);

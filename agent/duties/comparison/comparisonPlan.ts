@@ -4,7 +4,6 @@ import {
   type DataHash,
   type DataVerdict,
   describeDifferentReleases,
-  type HashedMember,
   judgeData,
   whyNotComparable,
 } from '#model/data/memberData.ts';
@@ -21,6 +20,8 @@ export interface DataComparison {
   readonly agreed: AgreedData | null;
   /** Milliseconds that the slowest member needed for `HashKV`. */
   readonly slowestMs: number;
+  /** Epoch milliseconds. Only for the comparison of another agent, which can have begun before the call. */
+  readonly beganMs?: number;
 }
 
 type Compared = Pick<ClusterState, 'members' | 'peers' | 'agreedVoters'>;
@@ -42,7 +43,7 @@ export interface ComparisonPlan extends Pick<Compared, 'agreedVoters'> {
 }
 
 const callTimeoutMs = 1_500;
-/** Enough for a database of 16 GiB that has to be read from the volume. */
+/** A small database needs milliseconds, unless its volume stalls. */
 const hashTimeoutMs = 120_000;
 
 export function withoutVerdict(reason: string): DataComparison {
@@ -84,29 +85,51 @@ export async function planComparison(state: Compared): Promise<ComparisonPlan | 
   return { revision, isCompacted: compactions.includes(true), voters, agreedVoters };
 }
 
-/**
- * Queries one member at a time, since a member serves no requests while it computes its hash.
- * @param known hashes by member id. These members are not queried
- */
-export async function compareAsPlanned(
-  { revision, isCompacted, voters, agreedVoters }: ComparisonPlan,
-  clock: Clock,
-  known: ReadonlyMap<string, DataHash> = new Map(),
-): Promise<DataComparison> {
-  const hashed: HashedMember[] = [];
+/** Returns the most data in use on a voter; null if none answers. This agent's own member can be down, or new. */
+export async function readDatabaseBytes({ voters }: ComparisonPlan): Promise<number | null> {
+  const peers = voters.flatMap(({ peer }) => peer ?? []);
+  const answers = await Promise.allSettled(
+    peers.map((peer) => createEtcdClient({ ...peer, timeoutMs: callTimeoutMs }).database()),
+  );
+  const sizes = answers.flatMap((one) =>
+    one.status === 'fulfilled' ? (one.value?.inUseBytes ?? one.value?.bytes ?? 0) : [],
+  );
+  return sizes.length === 0 ? null : Math.max(...sizes);
+}
+
+/** Queries one member at a time, since a member serves no requests while it computes its hash. */
+export async function compareByEtcd(plan: ComparisonPlan, clock: Clock): Promise<DataComparison> {
+  const hashes = new Map<string, DataHash>();
   let slowestMs = 0;
-  for (const { memberId, version, peer } of voters) {
+  for (const { memberId, peer } of plan.voters) {
     const beganAtMs = clock.monotonicMs();
-    const queried = isCompacted ? null : peer;
-    const hash =
-      known.get(memberId) ?? (await (queried && readHash(queried, revision, hashTimeoutMs).catch(() => null)));
+    const hash = await (peer && readHash(peer, plan.revision, hashTimeoutMs).catch(() => null));
     slowestMs = Math.max(slowestMs, clock.monotonicMs() - beganAtMs);
-    hashed.push({ memberId, version, hash });
+    if (hash !== null) hashes.set(memberId, hash);
   }
-  const result = judgeData(revision, hashed, agreedVoters);
+  return concludeComparison(plan, hashes, slowestMs);
+}
+
+/** @param hashes by member id */
+export function judgeHashes(
+  { revision, voters, agreedVoters }: ComparisonPlan,
+  hashes: ReadonlyMap<string, DataHash>,
+): DataVerdict {
+  const hashed = voters.map(({ memberId, version }) => ({ memberId, version, hash: hashes.get(memberId) ?? null }));
+  return judgeData(revision, hashed, agreedVoters);
+}
+
+/** Returns the verdict, with the majority's data. */
+export async function concludeComparison(
+  plan: ComparisonPlan,
+  hashes: ReadonlyMap<string, DataHash>,
+  slowestMs = 0,
+): Promise<DataComparison> {
+  const { revision, voters } = plan;
+  const result = judgeHashes(plan, hashes);
   const agreeing = result.verdict === 'majority' ? result.agreeing[0] : undefined;
   const peer = voters.find(({ memberId }) => memberId === agreeing)?.peer;
-  const hash = hashed.find(({ memberId }) => memberId === agreeing)?.hash;
+  const hash = hashes.get(agreeing ?? '');
   const index = await (peer &&
     createEtcdClient({ ...peer, timeoutMs: callTimeoutMs })
       .appliedIndex()

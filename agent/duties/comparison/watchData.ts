@@ -23,7 +23,7 @@ import type { AgentContext } from '../ground/context.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
 import { type CompareData, compareData } from './compareData.ts';
 import type { DataComparison } from './comparisonPlan.ts';
-import { type CompareFiles, compareFiles } from './fileHash/compareFiles.ts';
+import { type CompareLarge, compareUnlessJustDone } from './shareComparison.ts';
 
 export interface DataWatch {
   /**
@@ -53,7 +53,7 @@ const nothing: RecordedData = { findings: [], agreedVoters: [] };
 export function createDataWatch(
   context: AgentContext,
   compare: CompareData = compareData,
-  compareByFiles: CompareFiles = compareFiles,
+  compareByFiles: CompareLarge = compareUnlessJustDone,
 ): DataWatch {
   const { record, readClusterView, reports, log, clock } = context;
   let differing: DataWatch['state'] = null;
@@ -101,15 +101,17 @@ export function createDataWatch(
     report(found, null, members, nowMs);
   }
 
-  /** Compares, and schedules the next comparison. `compareData` confirms a known difference, or its end. */
+  /** Compares, and schedules the next comparison. */
   async function compareNow(state: ClusterState, databaseBytes: number): Promise<DataComparison> {
-    const byFiles = databaseBytes >= hashFileFromBytes && differing?.odd.length === 0 && differing.split.length === 0;
+    const byFiles = databaseBytes >= hashFileFromBytes;
     const everyMs = state.settings.compareDataSeconds * 1000;
     const beganMs = clock.monotonicMs();
     const comparison = await (byFiles ? compareByFiles(context, state, databaseBytes) : compare(state, context));
     const { slowestMs, result } = comparison;
     filesMs = byFiles && result.verdict === 'majority' && result.odd.length === 0 ? clock.monotonicMs() - beganMs : 0;
-    const afterHashMs = slowestMs < noticedMs ? 0 : pausePerHash * slowestMs;
+    // With files, a member that differs is the only one to stall, and it has no clients.
+    const stallsOnlyOdd = byFiles && result.verdict === 'majority' && result.odd.length > 0;
+    const afterHashMs = slowestMs < noticedMs || stallsOnlyOdd ? 0 : pausePerHash * slowestMs;
     nextAtMs = clock.monotonicMs() + Math.max(everyMs - 2 * filesMs, afterHashMs);
     return comparison;
   }

@@ -16,26 +16,40 @@ import { readPauseReason } from '../ground/view/operationLock.ts';
 import { choosePeerForChanges, findPeer } from '../ground/view/peers.ts';
 import { removeMember } from './removeMember.ts';
 
+/**
+ * The pause after a comparison that has not led to the replacement, in intervals of `compareDataSeconds`. Each one reads
+ * all data, and keeps the leader's agent from its own, which can end the finding.
+ */
+const pauseIntervals = 10;
+
 /** Returns one round, to be called every few seconds with the id of this member. */
 export function createReplacement(
   context: AgentContext,
   compare: CompareData = compareData,
 ): (memberId: string | null) => Promise<void> {
-  const { identity, record, reports, log } = context;
+  const { identity, record, reports, log, clock } = context;
   const { instanceId } = identity;
   /** Member id whose data is in the bucket. */
   let uploaded: string | null = null;
+  let refusal: { readonly reason: string; readonly untilMs: number } | null = null;
   const logChange = logChanges(log);
 
   async function takeStep(finding: DataFinding): Promise<string> {
     const { memberId } = finding;
     const state = await readStateIfRemovable(context, finding);
     if (typeof state === 'string') return state;
+    if (refusal !== null && clock.monotonicMs() < refusal.untilMs) return refusal.reason;
     const { result } = await noteComparison(context, state.members, () => compare(state, context));
-    if (result.verdict !== 'majority' || !result.odd.includes(memberId))
-      return 'another comparison before the replacement did not confirm it';
-    if (!(await record.claimDataReplacement(memberId)))
-      return describeOtherReplacement(await record.readDataReplacement(), instanceId);
+    const untilMs = clock.monotonicMs() + pauseIntervals * state.settings.compareDataSeconds * 1_000;
+    if (result.verdict !== 'majority' || !result.odd.includes(memberId)) {
+      const reason = 'another comparison before the replacement did not confirm it';
+      if (result.verdict !== 'unknown') refusal = { reason, untilMs };
+      return reason;
+    }
+    if (!(await record.claimDataReplacement(memberId))) {
+      refusal = { reason: describeOtherReplacement(await record.readDataReplacement(), instanceId), untilMs };
+      return refusal.reason;
+    }
     if (uploaded !== memberId) await context.uploadReplaced();
     uploaded = memberId;
     const taken = await context.turns.take(`replace ${memberId}`, (turn) => removeInTurn(context, finding, turn));

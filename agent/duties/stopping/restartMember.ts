@@ -38,8 +38,8 @@ export interface Restart {
   readonly purpose: string;
   /** Reads the state of the cluster and decides the next step. Called again after each wait. */
   readonly next: () => Promise<{ readonly view: ClusterView; readonly step: RestartStep }>;
-  /** Stops and starts etcd. */
-  readonly restart: () => Promise<void>;
+  /** Stops and starts etcd. Work that takes longer renews the turn. */
+  readonly restart: (turn: TurnInHand) => Promise<void>;
   /** Waits until this member is healthy or the deadline (monotonic clock) has passed. */
   readonly awaitHealthy: (deadlineMs: number) => Promise<void>;
   /** The latest end of the drain (monotonic clock), for a command with a timeout. */
@@ -102,7 +102,7 @@ async function restartInTurn(
   }
   if (step.action === 'wait') return step.reason;
   turn.check();
-  await restart();
+  await restart(turn);
   await awaitHealthy(context.clock.monotonicMs() + healthyInTurnMs);
   return null;
 }

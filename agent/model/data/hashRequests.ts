@@ -14,6 +14,8 @@ export interface HashRequest {
   readonly revision: number;
   /** After this time, the requesting agent no longer waits for the hashes. */
   readonly timeoutMs: number;
+  /** Only this member answers, with `HashKV`. `timeoutMs` is then 0, so that agents of earlier releases do nothing. */
+  readonly byEtcd?: { readonly memberId: string; readonly timeoutMs: number };
 }
 
 export type HashOutcome =
@@ -36,6 +38,8 @@ export interface HashAnswer {
 
 /** Below this size, `HashKV` takes a few milliseconds, and less CPU time than the start of a process. */
 export const hashFileFromBytes = 8 * mebibyte;
+/** From this size on, `HashKV` can stall a member for a second: a volume of type gp3 reads 125 MiB in that time. */
+export const stepAsideFromBytes = 128 * mebibyte;
 /** An agent that is idle for two of its rounds of 5 s is of an earlier release, or does not run. */
 const begunWithinMs = 12_000;
 

@@ -8,6 +8,7 @@ import type { BackupRecord, BackupRequestRecord, RestoreTestItem } from '../data
 import type { HashAnswer, HashRequest } from '../data/hashRequests.ts';
 import type { DataRecord, DataReplacement } from '../data/memberData.ts';
 import type { RevisionsRecord } from '../data/revisions.ts';
+import type { ComparisonRecord } from '../data/sharedComparison.ts';
 import type { ArchiveRecord } from '../formats/archive.ts';
 import type { FlagsRecord } from '../process/flagTrial.ts';
 import type { AuthPart, StoredAuth } from '../users/splitAuth.ts';
@@ -93,6 +94,8 @@ export interface Items {
   data: DataRecord;
   /** When each member's data last agreed with the majority, and whose backups are doubtful. Written by agents. */
   agreements: AgreementsRecord;
+  /** The running or the last comparison of a large database, which other agents share. Written by the agent that compares. */
+  comparison: ComparisonRecord;
   /** The revision at which the agents hash their database files for a comparison. Written by the agent that compares. */
   'hash-request': HashRequest;
   /** The last member that was replaced because of its data. Written by that member's agent. */

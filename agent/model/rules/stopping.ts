@@ -48,6 +48,8 @@ const purposes = {
   settingsWithoutSpace: { checks: [whyOthersAreNoQuorum], exemptions: [mayRestoreLeader] },
   /** Also this member must be healthy: before 3.6.5, it corrupts a database that a snapshot is replacing. */
   defragmentation: { checks: [whyOwnMemberIsUnsound, whyOthersAreNoQuorum] },
+  /** etcd keeps running, but serves nothing during `HashKV`. Its own data may differ. */
+  hash: { checks: [whyVoterIsDown, whyOthersAreNoQuorum] },
   /** Under NOSPACE, while etcd runs. No write succeeds anyway, and another member may be down for long. */
   defragmentationWithoutSpace: { checks: [whyQuorumNeedsIt], exemptions: [areAllHealthy] },
   /**

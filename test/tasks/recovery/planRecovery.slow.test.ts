@@ -60,6 +60,7 @@ test('without members, the plan restores the whole archive and estimates the los
     folder: null,
     members: [],
     archived: { at: at(20), base: objects.key },
+    verifiedBackup: objects.key,
     number: 3,
     writes: 300,
     laterWrites: 0,

@@ -1,36 +1,47 @@
-/** Hashes the database file of this member when an agent requests that. */
+/** Hashes this member's data when an agent requests that. */
 import type { HashOutcome, HashRequest } from '#model/data/hashRequests.ts';
 import type { Fields } from '#model/record/items.ts';
 import { getDatabasePath } from '../../../restore/database.ts';
 import type { AgentContext } from '../../ground/context.ts';
 import { type HashFile, hashByChild } from './hashProcess.ts';
 
+/** Never throws: a failure is an outcome. */
+export type ComputeHash = (revision: number, timeoutMs: number) => Promise<HashOutcome>;
+
 /** Returns one round, to be called every few seconds. */
-export function createHashAnswering(context: AgentContext, hashFile: HashFile = hashByChild): () => Promise<void> {
+export function createHashAnswering(
+  context: AgentContext,
+  hashByEtcd: ComputeHash,
+  hashFile: HashFile = hashByChild,
+): () => Promise<void> {
+  const ofFile: ComputeHash = (revision, timeoutMs) =>
+    hashFile({ database: getDatabasePath(context.layout.dataDir), revision }, timeoutMs);
   let answeredAt: string | null = null;
   return async () => {
     const request = await context.record.readHashRequest();
     if (request === null || request.at === answeredAt) return;
-    await answerRequest(context, request, hashFile);
+    await answerRequest(context, request, request.byEtcd ? hashByEtcd : ofFile);
     answeredAt = request.at;
   };
 }
 
 /** Notes in the record that this agent has begun, and then the outcome. */
 async function answerRequest(
-  { record, observe, layout, clock, log }: AgentContext,
-  { at: requestedAt, revision, timeoutMs }: Fields<HashRequest>,
-  hashFile: HashFile,
+  { record, observe, clock, log }: AgentContext,
+  { at: requestedAt, revision, timeoutMs, byEtcd }: Fields<HashRequest>,
+  computeHash: ComputeHash,
 ): Promise<void> {
   const { member, status } = await observe();
-  const leftMs = Math.ceil(Date.parse(requestedAt) + timeoutMs - clock.awsMs());
+  const leftMs = Math.ceil(Date.parse(requestedAt) + (byEtcd?.timeoutMs ?? timeoutMs) - clock.awsMs());
   const memberId = member?.id ?? null;
   if (memberId === null || status.learner || leftMs <= 0) return;
+  if (byEtcd !== undefined && byEtcd.memberId !== memberId) return;
   const answer = (outcome: HashOutcome) => record.writeHash({ requestedAt, revision, memberId, outcome });
   await answer({ state: 'reading' });
   const beganMs = clock.monotonicMs();
-  const outcome = await hashFile({ database: getDatabasePath(layout.dataDir), revision }, leftMs);
+  const outcome = await computeHash(revision, leftMs);
   const tookMs = Math.round(clock.monotonicMs() - beganMs);
-  log('database file hashed', { revision, ...outcome, tookMs }, outcome.state === 'failed' ? 'warn' : 'info');
+  const event = byEtcd ? 'database hashed by etcd' : 'database file hashed';
+  log(event, { revision, ...outcome, tookMs }, outcome.state === 'failed' ? 'warn' : 'info');
   await answer(outcome);
 }

@@ -1,40 +1,94 @@
 /**
- * The routine comparison of a large database, which stalls no client. It can only show that the members agree. A
- * difference counts only if `compareData` shows it.
+ * The comparison of a large database, by the hashes of its files, which stall no client. Only a member whose file differs
+ * or gives no hash computes `HashKV`.
  */
-import type { AgentContext } from '../../ground/context.ts';
+import { stepAsideFromBytes } from '#model/data/hashRequests.ts';
+import { type DataHash, listDiffering } from '#model/data/memberData.ts';
+import { selectNextForEtcdHash } from '#model/data/sharedComparison.ts';
+import type { ClusterRecord } from '../../../clients/aws/record.ts';
+import { readHash } from '../../../clients/etcd/etcdHash.ts';
 import type { ClusterState } from '../../ground/view/clusterView.ts';
-import { compareData } from '../compareData.ts';
-import { compareAsPlanned, type DataComparison, planComparison } from '../comparisonPlan.ts';
-import { requestHashes } from './requestHashes.ts';
+import {
+  type ComparisonPlan,
+  concludeComparison,
+  type DataComparison,
+  judgeHashes,
+  planComparison,
+  withoutVerdict,
+} from '../comparisonPlan.ts';
+import { getTimeoutMs, type HashAccess, type HashLimits, requestEtcdHash, requestHashes } from './requestHashes.ts';
+
+export interface FilesAccess extends HashAccess {
+  readonly record: HashAccess['record'] & Pick<ClusterRecord, 'readData'>;
+}
+
+type Hashes = ReadonlyMap<string, DataHash>;
 
 /** A compaction ends an attempt. The next one has the whole time until the next compaction. */
 const attempts = 3;
 
-export type CompareFiles = (
-  context: AgentContext,
+/** At the deadline, the hashes that exist by then decide. */
+export async function compareFiles(
+  access: FilesAccess,
   state: ClusterState,
-  databaseBytes: number,
-) => Promise<DataComparison>;
-
-/** A member whose agent gives no hash computes it itself, as one with an agent of an earlier release does. */
-export const compareFiles: CompareFiles = async (context, state, databaseBytes) => {
-  const { clock, log } = context;
-  for (let attempt = 0; attempt < attempts; attempt++) {
+  limits: HashLimits,
+): Promise<DataComparison> {
+  for (let attempt = 0; getTimeoutMs(access, limits) > 0; attempt++) {
     const plan = await planComparison(state);
     if ('result' in plan) return plan;
-    if (plan.isCompacted) break;
-    const files = await requestHashes(context, state, plan, databaseBytes);
+    if (attempt === attempts && !plan.isCompacted) return completeByEtcd(access, plan, new Map(), limits);
+    const files = await requestHashes(access, state, plan, limits);
     if ('result' in files) return files;
-    if (files.isInterrupted) continue;
-    const comparison = await compareAsPlanned(plan, clock, files.hashes);
-    const { result } = comparison;
-    const agreeing = result.verdict === 'majority' ? result.agreeing : [];
-    if (plan.voters.every(({ memberId, peer }) => peer === null || agreeing.includes(memberId))) return comparison;
-    // Members apply a compaction a moment apart.
-    if (result.verdict === 'unknown') continue;
-    log('hashes of the database files do not agree', { ...result }, 'warn');
-    break;
+    if (plan.isCompacted) return concludeComparison(plan, files.hashes);
+    if (!files.isInterrupted) return completeByEtcd(access, plan, files.hashes, limits);
   }
-  return compareData(state, context);
-};
+  return withoutVerdict('the comparison has not ended in time');
+}
+
+/** Queries one member at a time. If etcd returns no hash, that of the member's file stands. */
+async function completeByEtcd(
+  access: FilesAccess,
+  plan: ComparisonPlan,
+  ofFiles: Hashes,
+  limits: HashLimits,
+): Promise<DataComparison> {
+  const { record, clock } = access;
+  const { findings = [], split } = (await record.readData()) ?? {};
+  const known = { odd: findings.map(({ memberId }) => memberId), isSplit: split !== undefined };
+  const voters = plan.voters.flatMap(({ memberId, peer }) => (peer === null ? [] : memberId));
+  const hashes = new Map(ofFiles);
+  const ofEtcd = new Map<string, DataHash | null>();
+  let slowestMs = 0;
+  while (getTimeoutMs(access, limits) > 0) {
+    const memberId = selectNextForEtcdHash({ voters, ofFiles, ofEtcd, verdict: judgeHashes(plan, hashes), known });
+    if (memberId === null) break;
+    const beganMs = clock.monotonicMs();
+    const hash = await readEtcdHash(access, plan, memberId, limits);
+    slowestMs = Math.max(slowestMs, clock.monotonicMs() - beganMs);
+    // After another compaction, the hash covers other revisions.
+    const isComparable =
+      hash !== null && [...hashes.values()].every((one) => one.compactRevision === hash.compactRevision);
+    ofEtcd.set(memberId, isComparable ? hash : null);
+    if (isComparable) hashes.set(memberId, hash);
+  }
+  // A sound file does not clear a member: its difference can be in etcd's index.
+  const isUnproven = (id: string) => !ofEtcd.get(id) && !listDiffering(judgeHashes(plan, hashes)).includes(id);
+  for (const id of known.odd.filter(isUnproven)) hashes.delete(id);
+  return concludeComparison(plan, hashes, slowestMs);
+}
+
+/** The member's own agent first takes it away from its clients. Without such an agent, the member is queried as it is. */
+async function readEtcdHash(
+  access: FilesAccess,
+  { revision, voters }: ComparisonPlan,
+  memberId: string,
+  limits: HashLimits,
+): Promise<DataHash | null> {
+  const { peer = null, instanceId = null } = voters.find((voter) => voter.memberId === memberId) ?? {};
+  if (instanceId !== null && limits.databaseBytes >= stepAsideFromBytes) {
+    const hash = await requestEtcdHash(access, { memberId, instanceId }, revision, limits);
+    if (hash !== 'unanswered') return hash;
+  }
+  const timeoutMs = getTimeoutMs(access, limits);
+  return peer === null || timeoutMs <= 0 ? null : readHash(peer, revision, timeoutMs).catch(() => null);
+}

@@ -1,7 +1,14 @@
 /** Requests the hashes of the voters' database files from their agents, this one included (answerRequests.ts). */
 import { isDeepStrictEqual } from 'node:util';
-import { awaitsHash, findOutcome, type HashOutcome, hashTimeoutMs } from '#model/data/hashRequests.ts';
+import {
+  awaitsHash,
+  findOutcome,
+  type HashOutcome,
+  type HashRequest,
+  hashTimeoutMs,
+} from '#model/data/hashRequests.ts';
 import type { DataHash } from '#model/data/memberData.ts';
+import type { Fields } from '#model/record/items.ts';
 import type { ClusterRecord } from '../../../clients/aws/record.ts';
 import type { AgentContext } from '../../ground/context.ts';
 import type { ClusterState } from '../../ground/view/clusterView.ts';
@@ -16,49 +23,101 @@ interface FileHashes {
   readonly hashes: ReadonlyMap<string, DataHash>;
   /** Whether a compaction has kept a member from its hash. */
   readonly isInterrupted: boolean;
+  readonly hasNewLeader: boolean;
+}
+
+export interface HashLimits {
+  readonly databaseBytes: number;
+  /** Of the whole comparison, by the monotonic clock. Absent: it has none. */
+  readonly deadlineMs?: number;
+}
+
+interface Answerer {
+  readonly memberId: string;
+  readonly instanceId: string;
 }
 
 const pollMs = 1_000;
 
+/** Returns the time for the next hash; 0 or less after the deadline. */
+export function getTimeoutMs(
+  { clock }: HashAccess,
+  { databaseBytes, deadlineMs = Number.POSITIVE_INFINITY }: HashLimits,
+): number {
+  return Math.min(hashTimeoutMs(databaseBytes), Math.floor(deadlineMs - clock.monotonicMs()));
+}
+
 /** Returns a comparison without a verdict if the members have changed meanwhile. */
 export async function requestHashes(
-  { record, clock, readClusterView }: HashAccess,
+  access: HashAccess,
   state: ClusterState,
   { revision, voters }: ComparisonPlan,
-  databaseBytes: number,
+  limits: HashLimits,
 ): Promise<FileHashes | DataComparison> {
-  const timeoutMs = hashTimeoutMs(databaseBytes);
-  const request = { at: new Date(clock.awsMs()).toISOString(), revision, timeoutMs };
+  const { record, clock, readClusterView } = access;
+  const request = { at: new Date(clock.awsMs()).toISOString(), revision, timeoutMs: getTimeoutMs(access, limits) };
   await record.writeHashRequest(request);
-  const beganMs = clock.monotonicMs();
-
-  async function awaitOutcome(memberId: string, instanceId: string): Promise<HashOutcome | null> {
-    let busyAtMs = beganMs;
-    while (clock.monotonicMs() - beganMs < timeoutMs) {
-      await clock.sleep(pollMs);
-      const answer = await record.readHash(instanceId);
-      if (answer?.outcome.state === 'reading') busyAtMs = clock.monotonicMs();
-      const outcome = findOutcome(request, memberId, answer);
-      if (!awaitsHash(outcome, clock.monotonicMs() - busyAtMs)) return outcome;
-    }
-    return null;
-  }
-
   const outcomes = await Promise.all(
-    voters.map(({ memberId, instanceId, peer }) => (peer && instanceId ? awaitOutcome(memberId, instanceId) : null)),
+    voters.map(({ memberId, instanceId, peer }) =>
+      peer && instanceId ? awaitOutcome(access, request, { memberId, instanceId }) : null,
+    ),
   );
   const { state: current } = await readClusterView();
   if (current === null || !isDeepStrictEqual(listRoles(current), listRoles(state)))
     return withoutVerdict('the members have changed during the comparison');
   const hashes = new Map<string, DataHash>();
   for (const [index, { memberId }] of voters.entries()) {
-    const outcome = outcomes[index];
-    if (outcome?.state === 'hashed')
-      hashes.set(memberId, { hash: outcome.hash, compactRevision: outcome.compactRevision });
+    const hash = toHash(outcomes[index] ?? null);
+    if (hash !== null) hashes.set(memberId, hash);
   }
-  return { hashes, isInterrupted: outcomes.some((outcome) => outcome?.state === 'compacted') };
+  // Members apply a compaction a moment apart.
+  const compactions = new Set([...hashes.values()].map(({ compactRevision }) => compactRevision));
+  const isInterrupted = compactions.size > 1 || outcomes.some((outcome) => outcome?.state === 'compacted');
+  return { hashes, isInterrupted, hasNewLeader: current.leaderId !== state.leaderId };
 }
 
-function listRoles({ members, leaderId }: ClusterState) {
-  return { leaderId, members: members.map(({ id, isLearner }) => `${id} ${isLearner}`).sort() };
+/** Requests `HashKV` from a member's agent. Returns null if that agent has begun, but has no hash. */
+export async function requestEtcdHash(
+  access: HashAccess,
+  answerer: Answerer,
+  revision: number,
+  limits: HashLimits,
+): Promise<DataHash | null | 'unanswered'> {
+  const request = {
+    at: new Date(access.clock.awsMs()).toISOString(),
+    revision,
+    timeoutMs: getTimeoutMs(access, limits),
+  };
+  const byEtcd = { memberId: answerer.memberId, timeoutMs: request.timeoutMs };
+  await access.record.writeHashRequest({ ...request, timeoutMs: 0, byEtcd });
+  const outcome = await awaitOutcome(access, request, answerer);
+  return outcome === null ? 'unanswered' : toHash(outcome);
+}
+
+/** Returns how far the member's agent has come in the time of the request; null if it has not begun. */
+async function awaitOutcome(
+  { record, clock }: HashAccess,
+  request: Fields<HashRequest>,
+  { memberId, instanceId }: Answerer,
+): Promise<HashOutcome | null> {
+  const beganMs = clock.monotonicMs();
+  let busyAtMs = beganMs;
+  let outcome: HashOutcome | null = null;
+  while (clock.monotonicMs() - beganMs < request.timeoutMs) {
+    await clock.sleep(pollMs);
+    // One failed read must not waste minutes of work, or make the agent seem idle.
+    const answer = await record.readHash(instanceId).catch(() => 'unknown' as const);
+    if (answer === 'unknown' || answer?.outcome.state === 'reading') busyAtMs = clock.monotonicMs();
+    if (answer !== 'unknown') outcome = findOutcome(request, memberId, answer);
+    if (!awaitsHash(outcome, clock.monotonicMs() - busyAtMs)) break;
+  }
+  return outcome;
+}
+
+function toHash(outcome: HashOutcome | null): DataHash | null {
+  return outcome?.state === 'hashed' ? { hash: outcome.hash, compactRevision: outcome.compactRevision } : null;
+}
+
+function listRoles({ members }: ClusterState): readonly string[] {
+  return members.map(({ id, isLearner }) => `${id} ${isLearner}`).sort();
 }

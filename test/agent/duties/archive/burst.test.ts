@@ -33,7 +33,9 @@ function member(valueBytes: number) {
   const dataDir = newFolder();
   const folder = join(dataDir, 'member/wal');
   mkdirSync(folder, { recursive: true });
-  const entries = Array.from({ length: lastIndex }, (_, at) => entry(1, at + 1, field(4, randomBytes(valueBytes))));
+  const entries = Array.from({ length: lastIndex }, (_, at) =>
+    entry(1, at + 1, Buffer.from(field(4, randomBytes(valueBytes)))),
+  );
   for (let at = 0; at < lastIndex; at += entriesPerFile) {
     const records = entries.slice(at, at + entriesPerFile).flatMap((one, n) => [one, hardState(1, at + n + 1)]);
     writeFileSync(join(folder, logName(at / entriesPerFile, at + 1)), logFile(records, true));

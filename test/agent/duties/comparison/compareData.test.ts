@@ -78,7 +78,7 @@ test.each<[string, Given[], string[], string]>([
   expect(await compared(given, agreedVoters)).toMatchObject({ result: { verdict }, agreed: null });
 });
 
-test('a member that leaves marks the members that differ, compares once a minute, and stores nothing', async () => {
+test('a member that leaves marks the members that differ, compares again while they do, and stores nothing', async () => {
   const compare = jest.fn().mockResolvedValue({ result: { verdict: 'majority', agreeing: ['id-a'], odd: ['id-b'] } });
   const state = { members: [knownMember('a'), knownMember('b')] };
   const view = jest.fn().mockResolvedValueOnce({ state: null, reason: 'no quorum' }).mockResolvedValue({ state });
@@ -100,6 +100,19 @@ test('a member that leaves marks the members that differ, compares once a minute
   await read();
   expect(save).toHaveBeenCalledTimes(1);
 });
+
+test.each([{ verdict: 'majority', agreeing: ['id-a'], odd: [] }, { verdict: 'unknown' }])(
+  'a member that leaves compares only once if no member differs: %j',
+  async (result) => {
+    const compare = jest.fn().mockResolvedValue({ result });
+    const readClusterView = async () => ({ state: { members: [knownMember('a')] } });
+    const read = withDataComparison(contextWith({ record: forgetfulAgreements, readClusterView }), compare);
+    await read();
+    jest.advanceTimersByTime(3_600_000);
+    await read();
+    expect(compare).toHaveBeenCalledTimes(1);
+  },
+);
 
 test('a member that leaves sees a member that has failed during the comparison', async () => {
   let healthy = true;

@@ -87,11 +87,14 @@ describe.each(started('3.5.36', ...(isAll ? ['3.3.27', '3.4.15', '3.6.17', '3.7.
           writeHash: async (answer) => void answers.set(`i-${n}`, partly(answer)),
         },
       });
-      return createHashAnswering(own, async (...task) => outcomes[n] ?? hashFile(...task));
+      return createHashAnswering(
+        own,
+        async () => ({ state: 'failed', reason: 'not requested' }),
+        async (...task) => outcomes[n] ?? hashFile(...task),
+      );
     });
     const context = contextWith({
       clock: { sleep: () => sleep(50).then(() => Promise.all(rounds.map((round) => round()))) },
-      observe: async () => ({ database: { bytes: 20_480 } }),
       readClusterView: async () => ({ state }),
       record: {
         async writeHashRequest(written) {
@@ -100,7 +103,10 @@ describe.each(started('3.5.36', ...(isAll ? ['3.3.27', '3.4.15', '3.6.17', '3.7.
         readHash: async (name) => answers.get(name) ?? null,
       },
     });
-    return { compare: () => compareData(state, context), compareAsLarge: () => compareFiles(context, state, 1e9) };
+    return {
+      compare: () => compareData(state, context),
+      compareAsLarge: () => compareFiles(context, state, { databaseBytes: 1e9 }),
+    };
   }
 
   function damageThird(): void {

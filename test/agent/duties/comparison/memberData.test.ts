@@ -120,14 +120,14 @@ describe('the agent of the leader', () => {
     expect([world.writes, texts(), watch.state]).toEqual([0, [], { odd: [], split: [] }]);
   });
 
-  test('compares the files of a large database less often, but etcd confirms a difference as soon as in a small one', async () => {
+  test('compares the files of a large database less often, but confirms a difference as soon as in a small one', async () => {
     const bytes = 500 * 1024 ** 2;
     world.result = same;
     await until(400_000, true, bytes);
     world.result = oddC;
     await until(750_000, true, bytes);
-    expect(files.begunAtMs).toEqual([15_000, 315_000, 615_000]);
-    expect(world.comparisons).toEqual([675_000, 735_000]);
+    expect(files.begunAtMs).toEqual([15_000, 315_000, 615_000, 675_000, 735_000]);
+    expect(world.comparisons).toEqual([]);
   });
 
   test('ends a comparison of files within an interval of the beginning of the one before', async () => {
@@ -283,6 +283,13 @@ describe('the agent of the member that differs', () => {
     await createReplacement(options(), compare)('c');
     expect(world.done).toEqual([]);
     expect(texts()).toEqual([expect.stringMatching(reason)]);
+  });
+
+  test('does not compare in every round while the replacement of another member blocks it', async () => {
+    world.claimedBy = 'x';
+    const round = createReplacement(options(), compare);
+    for (const _ of [1, 2, 3]) await round('c');
+    expect([world.comparisons.length, texts()]).toEqual([1, [expect.stringContaining('i-x was at')]]);
   });
 
   test('resumes after a crash: its claim is still valid, and it repeats the upload', async () => {

@@ -1,0 +1,84 @@
+/**
+ * Lets one agent at a time compare a large database, under the claim in the item `comparison`. An operation or a leaving
+ * member that finds a running comparison, such as the routine one of the leader's agent, takes its result.
+ */
+import type { DataVerdict } from '#model/data/memberData.ts';
+import { type ComparisonRecord, isRunning, plannedComparisonMs } from '#model/data/sharedComparison.ts';
+import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { repeatDuring } from '../../host/repeatDuring.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { ClusterState } from '../ground/view/clusterView.ts';
+import { type DataComparison, withoutVerdict } from './comparisonPlan.ts';
+import { compareFiles, type FilesAccess } from './fileHash/compareFiles.ts';
+
+export interface ComparisonAccess extends FilesAccess, Pick<AgentContext, 'identity' | 'log'> {
+  readonly record: FilesAccess['record'] & Pick<ClusterRecord, 'readComparison' | 'replaceComparison'>;
+}
+
+export type CompareLarge = (
+  access: ComparisonAccess,
+  state: ClusterState,
+  databaseBytes: number,
+) => Promise<DataComparison>;
+
+const claimMs = 30_000;
+const renewEveryMs = 10_000;
+const pollMs = 1_000;
+
+/** Returns the result of a comparison that ends after this call; no verdict if none does within its deadline. */
+export const compareOrShare: CompareLarge = async (access, state, databaseBytes) => {
+  const { record, clock } = access;
+  const deadlineMs = clock.monotonicMs() + plannedComparisonMs(databaseBytes);
+  let firstToken: number | undefined;
+  for (; clock.monotonicMs() < deadlineMs; await clock.sleep(pollMs)) {
+    const recorded = await record.readComparison();
+    const { token = 0, result, beganMs = 0 } = recorded ?? {};
+    firstToken ??= token;
+    if (token > firstToken && result !== undefined && result.verdict !== 'unknown')
+      return { result, agreed: null, slowestMs: 0, beganMs };
+    const own = await compareUnderClaim(access, recorded, () =>
+      compareFiles(access, state, { databaseBytes, deadlineMs }),
+    );
+    if (own !== null) return own;
+  }
+  return withoutVerdict("another agent's comparison has not ended in time");
+};
+
+/** The routine comparison. It keeps its distance from that of another agent, which may have counted as a confirmation. */
+export const compareUnlessJustDone: CompareLarge = async (access, state, databaseBytes) => {
+  const { record, identity, clock } = access;
+  const recorded = await record.readComparison();
+  const isOfOther = recorded !== null && recorded.member !== identity.instanceId;
+  const isJustDone = isOfOther && clock.preciseMs() < recorded.busyUntilMs + state.settings.compareDataSeconds * 1_000;
+  const own = isJustDone
+    ? null
+    : await compareUnderClaim(access, recorded, () => compareFiles(access, state, { databaseBytes }));
+  return own ?? withoutVerdict('another agent compares the data');
+};
+
+/** Returns null if another comparison has the claim. */
+async function compareUnderClaim(
+  { record, identity, clock, log }: ComparisonAccess,
+  recorded: ComparisonRecord | null,
+  compare: () => Promise<DataComparison>,
+): Promise<DataComparison | null> {
+  const own = { member: identity.instanceId, beganMs: clock.preciseMs() };
+  if (isRunning(recorded, own.beganMs)) return null;
+  if (!(await record.replaceComparison(recorded, { ...own, busyUntilMs: own.beganMs + claimMs }))) return null;
+
+  /** A failure only lets another agent compare as well. */
+  async function note(result?: DataVerdict): Promise<void> {
+    try {
+      const current = await record.readComparison();
+      if (current?.member !== own.member || current.beganMs !== own.beganMs) return;
+      const busyUntilMs = clock.preciseMs() + (result === undefined ? claimMs : 0);
+      await record.replaceComparison(current, { ...own, busyUntilMs, ...(result && { result }) });
+    } catch (error) {
+      log('comparison not noted', { error: (error as Error).message }, 'warn');
+    }
+  }
+
+  const comparison = await repeatDuring(compare(), renewEveryMs, note);
+  await note(comparison.result);
+  return comparison;
+}
