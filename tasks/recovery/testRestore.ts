@@ -3,6 +3,7 @@ import { type ArchiveRecord, type Checkpoint, parseBackupKey } from '#model/form
 import { isDormant } from '#model/record/dormant.ts';
 import type { Damage } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { stepTimeoutMs } from '#model/versions/upgradeStep.ts';
 import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
 import { environment } from '../aws/environment.ts';
 import { listKeys } from '../aws/objects.ts';
@@ -155,7 +156,8 @@ async function compareWithMembers(
   if (revision !== null && leastRevision !== null && revision < leastRevision)
     throw new Error(`its revision is ${revision}, but the members had ${leastRevision}`);
   if (checkpoint === null) return { revision, hashIsEqual: false };
-  const restored = await readRestoredHash({ address, version, folder }, checkpoint.revision, callMs);
+  const hashMs = stepTimeoutMs(callMs, description.databaseBytes ?? description.bytes);
+  const restored = await readRestoredHash({ address, version, folder }, checkpoint.revision, hashMs);
   if (restored === null) return { revision, hashIsEqual: false };
   const { hash, compactRevision } = restored;
   if (compactRevision < checkpoint.compactRevision)

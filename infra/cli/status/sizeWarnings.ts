@@ -11,8 +11,8 @@ import type { BackupSizes, StatusFacts, Warning } from './facts.ts';
 
 const page = 'docs/sizing.md';
 const dayMs = 86_400_000;
-/** Seven days of these cost about 80 dollars a month. */
-const expensiveBytesPerDay = 500 * 1024 * mebibyte;
+/** With the default `restoreDays`, that costs about 85 dollars a month (docs/sizing.md). */
+const expensiveBytesPerDay = 250 * 1024 * mebibyte;
 /** A shorter time shows a burst, and not the rate. */
 const rateKnownAfterMs = 120_000;
 

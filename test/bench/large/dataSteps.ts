@@ -11,14 +11,7 @@ import { itemOf, putItem } from '../../cluster/support/record.ts';
 import { startGoLoad } from '../../goLoad/load.ts';
 import { until } from '../latency.ts';
 import { countKeys, measureBareBackup, measureBareRestore } from './baselines.ts';
-import {
-  describeAgainst,
-  findFollower,
-  longestWaitMs,
-  measureSeconds,
-  runClient,
-  type Step,
-} from './scene.ts';
+import { describeAgainst, findFollower, longestWaitMs, measureSeconds, runClient, type Step } from './scene.ts';
 
 /** etcd takes a raft snapshot after so many entries, and then deletes its old log. */
 const snapshotCount = 10_000;

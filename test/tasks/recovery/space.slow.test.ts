@@ -137,6 +137,7 @@ describe('an archived state', () => {
   test('is not restored in a function with too little storage', async () => {
     await restorableArchive({ databaseBytes: 600 * mebibyte });
     limit({ recoveryStorageMiB: 512 });
+    member(one);
     const { starts } = fakeEtcd();
     await expect(plan({ to: at(15), confirm: 'etcd' })).rejects.toThrow(/600 MiB.*512 MiB.*recoveryStorageMiB/);
     expect(starts).toEqual([]);
