@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { readFreshSeed } from './seeds.ts';
 
 type Property<Values extends unknown[]> = [
   ...arbitraries: { [Index in keyof Values]: fc.Arbitrary<Values[Index]> },
@@ -14,9 +15,11 @@ export function forAll<Values extends [unknown, ...unknown[]]>(...property: Prop
 export function forMany<Values extends [unknown, ...unknown[]]>(numRuns: number, ...property: Property<Values>): void {
   const arbitraries = property.slice(0, -1) as { [Index in keyof Values]: fc.Arbitrary<Values[Index]> };
   const check = property.at(-1) as (...values: Values) => void;
+  // Without it, fast-check draws a seed for each run, which no command repeats.
+  const seed = readFreshSeed();
   // An arrow function returns what `expect` returns, which fast-check would take for a failure.
   fc.assert(
     fc.property(fc.tuple<Values>(...arbitraries), (values) => void check(...values)),
-    { numRuns },
+    { numRuns, ...(seed !== null && { seed }) },
   );
 }

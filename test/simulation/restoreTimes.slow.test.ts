@@ -1,4 +1,5 @@
 /** A restore to a time has the clients' state of that second, or is refused. */
+
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from '@jest/globals';
 import { buildTimeline, type Timeline } from '#model/data/timeline.ts';
@@ -14,6 +15,7 @@ import { findRestorablePeriods } from '../../infra/cli/backups/periods.ts';
 import { parsePartKeys } from '../../tasks/recovery/decide/archivedState.ts';
 import { planRestore } from '../../tasks/recovery/decide/restorePlan.ts';
 import { isAll } from '../inAll.ts';
+import { chooseSeeds, listSeeds } from '../seeds.ts';
 import { archivingCluster } from './archivingCluster.ts';
 import { type Random, seeded } from './random.ts';
 
@@ -57,7 +59,7 @@ async function backedUp(random: Random) {
   return { ...cluster, beginMs, endOf, restored, keys, listed: () => findRestorablePeriods(keys(), get) };
 }
 
-const seeds = Array.from({ length: isAll ? 300 : 6 }, (_, n) => n + 1);
+const seeds = chooseSeeds(listSeeds(1, isAll ? 300 : 6), 50);
 
 test.each(seeds)('random writes and faults, seed %i', async (seed) => {
   const random = seeded(seed);

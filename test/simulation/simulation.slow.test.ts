@@ -1,13 +1,13 @@
 /**
  * Simulated clusters, each with 200 operations from its seed. `npm run simulate -- --duties` runs more of them.
  */
+
 import { describe, expect, test } from '@jest/globals';
+import { chooseSeeds, listSeeds } from '../seeds.ts';
 import { putBackWhileOthersAreAway } from './oldDisks.ts';
 import { simulate, versions } from './simulate.ts';
 
-/** About 20 s on two cores. */
-const seeds = 30;
-const perTest = 10;
+const fixedSeeds = listSeeds(1, 30);
 const happenings = [
   ...['adds', 'removes', 'promotes', 'killEtcd', 'killAgent', 'crashAtChange', 'reboot', 'loseInstance', 'terminate'],
   ...[
@@ -24,20 +24,21 @@ const happenings = [
   ...['stepClock', 'slowCatchUp', 'moveLeadership', 'holdLock', 'stopsBeforeRemoval'],
 ];
 
-describe('a simulated cluster through 200 random operations', () => {
-  const firsts = Array.from({ length: seeds / perTest }, (_, index) => 1 + index * perTest);
+const results = new Map<number, ReturnType<typeof simulate>>();
 
-  test.each(firsts)(
-    `keeps all guarantees, seeds %i and the ${perTest - 1} after it`,
-    async (first) => {
-      for (let seed = first; seed < first + perTest; seed++) {
-        const { violations } = await simulate({ seed });
-        const replay = `npm run simulate -- --duties --seed ${seed} --trace`;
-        expect({ replay, violations }).toEqual({ replay, violations: [] });
-      }
-    },
-    240_000,
-  );
+/** Runs a seed, unless another test has run it. */
+function simulateOnce(seed: number): ReturnType<typeof simulate> {
+  const result = results.get(seed) ?? simulate({ seed });
+  results.set(seed, result);
+  return result;
+}
+
+describe('a simulated cluster through 200 random operations', () => {
+  test.each(chooseSeeds(fixedSeeds, 100))('keeps all guarantees, seed %i', async (seed) => {
+    const { violations } = await simulateOnce(seed);
+    const replay = `npm run simulate -- --duties --seed ${seed} --trace`;
+    expect({ replay, violations }).toEqual({ replay, violations: [] });
+  });
 
   test('loses no acknowledged write if a disk is rolled back while the other members are down, 100 seeds', async () => {
     for (let seed = 1; seed <= 100; seed++) {
@@ -55,8 +56,8 @@ describe('a simulated cluster through 200 random operations', () => {
   test('runs versions with and without learners, and includes every kind of fault', async () => {
     const counts = new Map<string, number>();
     const seen = new Set<string>();
-    for (let seed = 1; seed <= 30; seed++) {
-      const result = await simulate({ seed, operations: 60 });
+    for (const seed of fixedSeeds) {
+      const result = await simulateOnce(seed);
       seen.add(result.version);
       for (const [what, count] of result.counts) counts.set(what, (counts.get(what) ?? 0) + count);
     }

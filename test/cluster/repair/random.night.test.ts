@@ -6,6 +6,7 @@
  */
 
 import { afterEach, describe, expect, test } from '@jest/globals';
+import { chooseSeeds } from '../../seeds.ts';
 import { unaudited } from '../support/afterScenario.ts';
 import { createdCluster, type TestCluster } from '../support/cluster.ts';
 import { groupOf, settled } from '../support/group.ts';
@@ -16,6 +17,7 @@ import { concluded } from './randomExecutions.ts';
 import { operationsOf } from './randomOperations.ts';
 
 const etcd = '3.5.36';
+const seeds = chooseSeeds([1, 2], 1);
 const settleMs = 150_000;
 
 let cluster: TestCluster;
@@ -23,7 +25,7 @@ let cluster: TestCluster;
 afterEach(() => cluster?.close());
 
 describe('a cluster', () => {
-  test.each(seeds())('stays consistent through random operations, seed %i', async (seed) => {
+  test.each(seeds)('stays consistent through random operations, seed %i', async (seed) => {
     cluster = await createdCluster({ members: 3, etcd });
     const watch = await watchMembers(cluster, etcd);
     const registers = startRegisters({ cluster, etcd, everyMs: 20 });
@@ -48,8 +50,3 @@ describe('a cluster', () => {
     expect({ story, missing: unaudited(watch.record, trail).slice(unknown.length) }).toEqual({ story, missing: [] });
   });
 });
-
-function seeds(): readonly number[] {
-  const [first = '', last = first] = (process.env.SEEDS ?? '1-2').split('-');
-  return Array.from({ length: Number(last) - Number(first) + 1 }, (_, index) => Number(first) + index);
-}

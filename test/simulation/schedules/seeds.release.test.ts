@@ -1,7 +1,9 @@
 /** A sample of random schedules, and those that have found a defect. `npm run simulate` runs more of them. */
+
 import { test } from '@jest/globals';
 import { expectLabelled } from '../../jest/expectations.ts';
 import { createTestSignal } from '../../jest/lifecycle.ts';
+import { chooseSeeds } from '../../seeds.ts';
 import { runSchedule } from './runSchedule.ts';
 import { operationNames, type ScenarioName } from './scenarios.ts';
 import { replayOf, type Schedule, scheduleOf, stepsIn } from './schedule.ts';
@@ -11,7 +13,7 @@ async function keepsGuarantees(schedule: Schedule): Promise<void> {
   expectLabelled(violations, replayOf(schedule)).toEqual([]);
 }
 
-test.each([4, 5, 9])('the random schedule %i keeps all guarantees', (seed) =>
+test.each(chooseSeeds([4, 5, 9], 12))('the random schedule %i keeps all guarantees', (seed) =>
   keepsGuarantees(scheduleOf(seed, operationNames)),
 );
 

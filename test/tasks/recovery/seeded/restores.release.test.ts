@@ -1,4 +1,5 @@
 /** Longer histories of each minor that reports revisions. `SEEDS=5-20` runs other seeds. */
+import { chooseSeeds, listSeeds } from '../../../seeds.ts';
 import { testSeededRestores } from './trials.ts';
 
 const upgrades = [
@@ -7,8 +8,7 @@ const upgrades = [
   ['3.6.17', '3.7.4'],
   ['3.7.4', '3.7.4'],
 ] as const;
-const [first = 1, last = first] = (process.env.SEEDS ?? '1-4').split('-').map(Number);
-const seeds = Array.from({ length: last - first + 1 }, (_, number) => first + number);
+const seeds = chooseSeeds(listSeeds(1, 4), 2);
 
 testSeededRestores(
   seeds.map((seed) => ({ seed, versions: upgrades[seed % upgrades.length] ?? upgrades[0], repeats: 3, restores: 26 })),
