@@ -50,7 +50,7 @@ export async function dispatch<Names extends TaskName>(handlers: Handlers<Names>
  * Returns the name of the member that the task's input names. For a task about the whole cluster it is undefined, and
  * not logged.
  */
-function findMemberName(input: unknown): string | undefined {
+export function findMemberName(input: unknown): string | undefined {
   const { member, old, newMember } = (input ?? {}) as Readonly<Record<string, unknown>>;
   const one = member ?? newMember ?? old;
   return typeof one === 'string' ? one : (one as { name?: string } | undefined)?.name;

@@ -6,7 +6,7 @@ import { parseArgs } from 'node:util';
 import { orUsage, wholeNumber } from '../options.ts';
 import { steadySeed } from './random.ts';
 import { faultsOf } from './schedules/faults.ts';
-import { operationNames, safetyNames } from './schedules/scenarios.ts';
+import { operationNames, type ScenarioName, scenarios } from './schedules/scenarios.ts';
 import { atEachState, replayOf, scheduleOf, shrunk, stepsIn } from './schedules/schedule.ts';
 import { createWorker, type Job } from './worker.ts';
 
@@ -105,7 +105,7 @@ async function smallestReplay(job: Job, run: ReturnType<typeof createWorker>): P
 
 function chosenJobs(): readonly Job[] {
   const { machine, faults } = options;
-  const all = [...operationNames, ...safetyNames, 'year' as const];
+  const all = Object.keys(scenarios) as readonly ScenarioName[];
   const names = machine === undefined ? operationNames : all.filter((name) => `${name}/`.startsWith(`${machine}/`));
   if (names.length === 0) throw new RangeError(`--machine is '${machine}'; allowed: ${all.join(', ')}`);
   const first = wholeNumber(options, 'seed', wholeNumber(options, 'from', 1), steadySeed);

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildableVersions } from '../../infra/local/etcd/build.ts';
 import { cachePath } from '../../infra/local/etcd/resolve.ts';
+import { findMemberName, type TaskEvent } from '../../tasks/shared/dispatch.ts';
 import { createConditions } from './conditions.ts';
 import type { Cluster } from './etcdCluster.ts';
 import { etcdProgram, simulatedBinary } from './etcdServer.ts';
@@ -97,20 +98,35 @@ export function createSimulation({ seed, keepTrace, packages = {} }: SimulationO
 
 /** Adds the logs of agents and tasks to the trace. */
 function narrated(watch: Watch): Program {
-  return ({ args, stdout }) => {
+  return ({ args, stdout, object }) => {
     const who = /\/(i-[0-9a-f]+)\//.exec(args.join(' '))?.[1] ?? 'test';
     stdout.on('data', (chunk: Buffer) => {
       for (const line of String(chunk).trim().split('\n')) narrate(watch, who, line);
     });
+    // The end of a task can follow later states, since an agent completes its state.
+    if (args[0] === 'fork') object.on('message', (message) => narrateCall(watch, message as { event?: TaskEvent }));
     return false;
   };
+}
+
+function narrateCall(watch: Watch, { event }: { readonly event?: TaskEvent }): void {
+  if (event?.state !== undefined) narrateTask(watch, event, findMemberName(event.input), 'called');
+}
+
+function narrateTask(
+  watch: Watch,
+  { execution, state }: Pick<TaskEvent, 'execution' | 'state'>,
+  member: string | undefined,
+  what: string,
+): void {
+  const machine = execution.split(':').at(-2)?.split('-').at(-1) ?? '';
+  watch.say(machine, `"${state}"${member ? ` for ${member}` : ''}: ${what}`);
 }
 
 function narrate(watch: Watch, who: string, line: string): void {
   if (!line.startsWith('{')) return;
   const { time, level, event, execution, state, member, outcome, ...fields } = JSON.parse(line);
-  const machine = execution?.split(':').at(-2).split('-').at(-1);
-  if (machine !== undefined) return watch.say(machine, `"${state}"${member ? ` for ${member}` : ''}: ${outcome}`);
+  if (execution) return narrateTask(watch, { execution, state }, member, outcome);
   if (event !== undefined && event !== 'metrics') watch.say(who, event, fields);
 }
 

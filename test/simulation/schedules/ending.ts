@@ -1,4 +1,6 @@
 /** What must hold once the faults have ended, and the operation is complete. */
+import { ListExecutionsCommand, paginateListStateMachines } from '@aws-sdk/client-sfn';
+import { listed } from '../../../tasks/aws/pages.ts';
 import { checkLastingNames, resolved } from '../../cluster/support/dns.ts';
 import { describeGroup } from '../../cluster/support/group.ts';
 import { itemsOf } from '../../cluster/support/record.ts';
@@ -69,4 +71,16 @@ async function narrateEnd({ cluster, watch }: Scene, before: string | null): Pro
   }
   for (const { instanceId, status } of await cluster.members())
     for (const { text } of status?.problems ?? []) watch.say(instanceId, `reports: ${text}`);
+}
+
+/** Adds the state machines with a successful execution to the trace, also those that only other machines start. */
+export async function narrateMachines({ cluster: { states }, watch }: Scene): Promise<void> {
+  const machines = await listed(paginateListStateMachines({ client: states }, {}), (page) => page.stateMachines);
+  const succeeded: string[] = [];
+  for (const { name = '', stateMachineArn } of machines) {
+    const command = new ListExecutionsCommand({ stateMachineArn, statusFilter: 'SUCCEEDED' });
+    const { executions = [] } = await states.send(command);
+    if (executions.length > 0) succeeded.push(name.split('-').at(-1) ?? '');
+  }
+  watch.say('END', `have succeeded: ${succeeded.sort().join(', ')}`);
 }

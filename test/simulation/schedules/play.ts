@@ -2,18 +2,23 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import type { Restoration } from '../../../tasks/rotation/decide/rotationRecord.ts';
-import { openTestCluster, prepareTestCluster, succeeds } from '../../cluster/support/cluster.ts';
+import {
+  openTestCluster,
+  prepareTestCluster,
+  succeeds,
+  type TestClusterOptions,
+} from '../../cluster/support/cluster.ts';
 import { auditTrail, itemOf, itemsOf, lockOf } from '../../cluster/support/record.ts';
-import { seeded } from '../random.ts';
+import { seeded, steadySeed } from '../random.ts';
 import type { Simulation } from '../simulatedMachine.ts';
 import { startClient } from './client.ts';
-import { checkEnd } from './ending.ts';
+import { checkEnd, narrateMachines } from './ending.ts';
 import { type FaultName, tolerated } from './faults.ts';
+import { awaitFixedStart, deployAtFixedTimes } from './fixedTimes.ts';
 import { type Injection, injectFaults } from './injectFaults.ts';
 import { clientsCanWrite, clocksIgnored, oneCluster, quorumKept } from './invariants.ts';
 import { complete } from './operator.ts';
 import { holdPromises } from './promises.ts';
-import type { Scenario } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
 import { hostsOf, type Scene } from './scene.ts';
 import type { Schedule } from './schedule.ts';
@@ -22,7 +27,7 @@ import { execute, failureOf, until } from './waits.ts';
 /** @throws Error if the operation cannot be completed, or the cluster does not converge afterwards */
 export async function play(simulation: Simulation, schedule: Schedule): Promise<void> {
   const scenario = scenarios[schedule.scenario];
-  const cluster = await openTestCluster(scenario.cluster);
+  const cluster = await openTestCluster(chooseCluster(schedule));
   const scene: Scene = {
     ...simulation,
     cluster,
@@ -40,7 +45,7 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   const client = startClient(scene);
   holdPromises(scene, client);
   const isFirst = /ClusterBootstrap|AdoptCluster/.test(scenario.machine) && scenario.deployedLater === undefined;
-  const before = isFirst ? null : await prepare(scene, scenario);
+  const before = isFirst ? null : await prepare(scene, schedule);
   const stage = { scene, client, random: seeded(schedule.seed) };
   await scenario.story?.(stage);
   const first = hostsOf(scene).map(({ instanceId }) => instanceId);
@@ -65,6 +70,12 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
     throw new Error(`members have started etcd ${starts} times, not ${scenario.starts} times`);
   await checkEnd(scene, client, before);
   if (scenario.cluster.etcd.startsWith('3.')) await until(() => sleep(5_000).then(client.lostInArchive));
+  await narrateMachines(scene);
+}
+
+function chooseCluster({ scenario, seed, revised }: Schedule): TestClusterOptions {
+  const options = { ...scenarios[scenario].cluster, ...(revised && { revised }) };
+  return seed === steadySeed ? deployAtFixedTimes(options) : options;
 }
 
 /**
@@ -108,11 +119,13 @@ async function discardedByResumption({ cluster }: Scene, { scenario, steps }: Sc
 }
 
 /** Waits for a cluster with an archive. Returns its record as JSON. */
-async function prepare(scene: Scene, { redeployed }: Scenario): Promise<string> {
+async function prepare(scene: Scene, { scenario, seed }: Schedule): Promise<string> {
+  const { redeployed } = scenarios[scenario];
   const { cluster } = scene;
   await succeeds(cluster.ended(cluster.firstExecution));
   if (redeployed) await deployCluster(cluster.localAws, await prepareTestCluster(redeployed));
   await until(async () => ((await itemOf(cluster, 'backup'))?.last ? null : 'there is no backup'));
+  if (seed === steadySeed) await awaitFixedStart();
   scene.watch.say('OPERATOR', 'has a cluster');
   return JSON.stringify(await itemsOf(cluster, ''));
 }

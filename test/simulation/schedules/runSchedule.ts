@@ -28,7 +28,7 @@ export async function runSchedule(schedule: Schedule, options: RunOptions): Prom
   bundle ??= prepare();
   const file = await bundle;
   // Work that only the first run does would change its timing.
-  const { cluster, redeployed, deployedLater } = scenarios[schedule.scenario];
+  const { cluster, redeployed, deployedLater, hasInstantDns } = scenarios[schedule.scenario];
   for (const one of [cluster, redeployed, deployedLater]) if (one) await prepareTestCluster(one);
 
   const simulation = createSimulation({ seed: schedule.seed, keepTrace, packages: {} });
@@ -41,7 +41,12 @@ export async function runSchedule(schedule: Schedule, options: RunOptions): Prom
   const violations = join(folder, 'violations');
   process.on('uncaughtException', unhandled).on('unhandledRejection', unhandled);
   try {
-    const env = { TMPDIR: folder, LOCAL_AWS_VIOLATIONS: violations, LOCAL_AWS_SMALL_PAGES: '' };
+    const env = {
+      TMPDIR: folder,
+      LOCAL_AWS_VIOLATIONS: violations,
+      LOCAL_AWS_SMALL_PAGES: '',
+      ...(hasInstantDns && { LOCAL_AWS_DNS_DELAY_MS: '0' }),
+    };
     const played = (simulation.load(file, env).play as typeof play)(simulation, schedule);
     await simulation.passTime(Promise.race([played, violated]));
   } catch (error) {

@@ -23,6 +23,10 @@ export interface Scenario {
   /** Further checks at the end. */
   readonly expected?: Story;
   readonly hasDryRun?: boolean;
+  /** Whether Route 53 applies changes at once. Most of the time of a restart is otherwise its drain. */
+  readonly hasInstantDns?: boolean;
+  /** Whether several members leave at once, so that milliseconds decide their order. The transcript then has none. */
+  readonly hasRace?: boolean;
   /** Whether the crash of an agent may fail the execution: for a drill, it is a second failure. */
   readonly failsWithAgent?: boolean;
   /** Values of `action` that the machine accepts. */

@@ -207,8 +207,8 @@ const safety = {
   'safety/leaderDiffers': { ...comparing, story: stories.leaderDiffers },
   'safety/allDiffer': { ...comparing, story: stories.allDiffer },
   'safety/archiveDiffers': { ...comparing, story: stories.archiveDiffers },
-  'safety/capacityReturns': { ...restoreTest, story: stories.capacityReturns },
-  'safety/deletionFailed': { ...restoreTest, story: stories.deletionFailed },
+  'safety/capacityReturns': { ...restoreTest, story: stories.capacityReturns, hasRace: true },
+  'safety/deletionFailed': { ...restoreTest, story: stories.deletionFailed, hasRace: true },
   'safety/creationFails': { ...restoreTest, story: stories.creationFails, deployedLater: stories.returning },
   'safety/shorterLog': { ...recovery, story: stories.shorterLog },
   'safety/silentMajority': { ...restoreTest, story: stories.silentMajority },
@@ -229,17 +229,25 @@ const safety = {
   },
 } satisfies Record<string, Scenario>;
 
-export type ScenarioName = keyof typeof operations | keyof typeof safety | 'year';
+const shorten = (scenario: Scenario): Scenario => ({ ...scenario, detours: [], hasDryRun: false, hasInstantDns: true });
+
+/** Long operations, without their failures and their waits for Route 53. */
+const quick = {
+  'quick/replace': shorten(operations['RollingUpgrade/replace']),
+  'quick/tls': shorten(operations.MigrateToTls),
+  'quick/authority': shorten(operations.RotateCertificateAuthority),
+  'quick/maintenance': shorten(operations.Maintenance),
+} satisfies Record<string, Scenario>;
+
+/** A scenario with a transcript. */
+export type RecordedName = keyof typeof operations | keyof typeof safety | keyof typeof quick;
+export type ScenarioName = RecordedName | 'year';
 export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   ...operations,
   ...safety,
+  ...quick,
   year: { ...restoreTest, cluster: patched, story: year, deployedLater: redeployed },
 };
-export const operationNames = Object.keys(operations) as readonly ScenarioName[];
-/** The scenarios of safety that `npm test` runs. They are short, and each has another kind of fault. */
-export const shortSafetyNames: readonly ScenarioName[] = [
-  'safety/leaderDiffers',
-  'safety/oldDisk',
-  'safety/shorterLog',
-];
-export const safetyNames = Object.keys(safety) as readonly ScenarioName[];
+export const operationNames = Object.keys(operations) as readonly RecordedName[];
+export const safetyNames = Object.keys(safety) as readonly RecordedName[];
+export const quickNames = Object.keys(quick) as readonly RecordedName[];

@@ -14,6 +14,8 @@ export interface Schedule {
   /** Chooses latencies, leaders, and the instance and duration of each fault. */
   readonly seed: number;
   readonly steps: readonly Step[];
+  /** Changes the template of the first deployment, in place of the scenario's own change. */
+  readonly revised?: (template: string) => string;
 }
 
 /**

@@ -1,5 +1,5 @@
 /** A sample of safety.release.test.ts. */
-import { shortSafetyNames } from './scenarios.ts';
+import { safetySample } from './samples.ts';
 import { testTranscripts } from './transcripts.ts';
 
-testTranscripts(shortSafetyNames);
+testTranscripts(safetySample);
