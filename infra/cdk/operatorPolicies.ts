@@ -7,6 +7,8 @@ import { bucketKeys, clusterTag } from '../../agent/protocol.ts';
 import { internalMachines, machineInputs } from '../../tasks/inputs.ts';
 import {
   bucketName,
+  dashboardName,
+  formerDashboardName,
   machineName,
   metricsLogName,
   queryDocumentName,
@@ -60,6 +62,24 @@ export function operatorPolicy(access: OperatorAccess, cluster: OperatedCluster)
   return { Version: '2012-10-17', Statement };
 }
 
+/** Returns the shortest beginnings of the names that match none of the others. */
+function shortestPrefixes(names: readonly string[], others: readonly string[]): readonly string[] {
+  const prefixes = names.map((name) => {
+    const all = [...name].map((_, index) => name.slice(0, index + 1));
+    return all.find((prefix) => !others.some((other) => other.startsWith(prefix))) ?? name;
+  });
+  return [...new Set(prefixes)].sort();
+}
+
+/** What the console shows on the page of a state machine. */
+const readingMachines = [
+  'states:DescribeStateMachine',
+  'states:ListExecutions',
+  'states:ListStateMachineAliases',
+  'states:ListStateMachineVersions',
+  'states:ListTagsForResource',
+];
+
 /** Returns the rows by the id of their statement, which docs/security.md#permissions-of-operators explains. */
 function rowsOf({ cluster, partition, account, regions, hostedZoneId = '*' }: OperatedCluster): Record<string, Row> {
   const arn = (service: string, resource: string, region = regions[0]) =>
@@ -68,10 +88,11 @@ function rowsOf({ cluster, partition, account, regions, hostedZoneId = '*' }: Op
   const table = [arn('dynamodb', `table/${tableName(cluster)}`)];
   const ofPartition = (key: string) => ({ 'ForAllValues:StringEquals': { 'dynamodb:LeadingKeys': [key] } });
   const bucket = `arn:${partition}:s3:::${bucketName(cluster, regions[0], { account })}`;
-  const machines = Object.keys(machineInputs);
+  const [machines, internal] = [Object.keys(machineInputs), Object.keys(internalMachines)];
   // Whole names would not fit into a policy. No name of a cluster has a capital letter, so `etcd-shop-R*` does not
   // match a machine of the cluster `shop-eu`.
-  const initials = [...new Set([...machines, ...Object.keys(internalMachines)].map((name) => name.charAt(0)))].sort();
+  const ofMachines = (type: string, prefixes: readonly string[]) =>
+    prefixes.map((prefix) => arn('states', `${type}:${machineName(cluster, prefix)}*`));
   return {
     // Without a stack's name, DescribeStacks needs both actions (its API reference). `list` calls it so in each region.
     Stacks: { read: ['cloudformation:DescribeStacks', 'cloudformation:ListStacks'], on: ['*'] },
@@ -102,16 +123,33 @@ function rowsOf({ cluster, partition, account, regions, hostedZoneId = '*' }: Op
         ...inAllRegions('logs', `log-group:${tasksLogName(cluster)}:*`),
       ],
     },
-    Machines: {
-      read: ['states:ListExecutions'],
-      operate: ['states:StartExecution'],
-      on: machines.map((name) => arn('states', `stateMachine:${machineName(cluster, name)}`)),
+    // The lists and the charts of the consoles cover the whole account.
+    Console: {
+      read: [
+        'cloudwatch:DescribeAlarmHistory',
+        'cloudwatch:DescribeAlarms',
+        'cloudwatch:GetMetricData',
+        'cloudwatch:ListDashboards',
+        'states:ListStateMachines',
+      ],
+      on: ['*'],
     },
+    Dashboard: {
+      read: ['cloudwatch:GetDashboard'],
+      on: [dashboardName(cluster, regions[0]), formerDashboardName(cluster)].map((name) =>
+        arn('cloudwatch', `dashboard/${name}`, ''),
+      ),
+    },
+    Machines: {
+      read: readingMachines,
+      operate: ['states:StartExecution'],
+      on: ofMachines('stateMachine', shortestPrefixes(machines, internal)),
+    },
+    Nested: { read: readingMachines, on: ofMachines('stateMachine', shortestPrefixes(internal, machines)) },
     Executions: {
-      read: ['states:DescribeExecution', 'states:GetExecutionHistory'],
-      // `unlock` prints the line that stops an execution.
-      operate: ['states:StopExecution'],
-      on: initials.map((initial) => arn('states', `execution:${machineName(cluster, initial)}*`)),
+      read: ['states:DescribeExecution', 'states:DescribeStateMachineForExecution', 'states:GetExecutionHistory'],
+      operate: ['states:RedriveExecution', 'states:StopExecution'],
+      on: ofMachines('execution', shortestPrefixes([...machines, ...internal], [])),
     },
     // With a condition for the prefix, S3 would report a missing object as a denied one (API reference: GetObject).
     Bucket: { read: ['s3:ListBucket'], on: [bucket] },

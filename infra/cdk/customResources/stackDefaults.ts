@@ -4,7 +4,7 @@
  */
 import { RemovalPolicy, type Stack } from 'aws-cdk-lib';
 import { MachineImage } from 'aws-cdk-lib/aws-ec2';
-import { dashboardName } from '../names.ts';
+import { dashboardName, formerDashboardName } from '../names.ts';
 import { joined } from '../operations/grants.ts';
 import type { Place } from '../settings/regions.ts';
 import type { Settings } from '../settings/settings.ts';
@@ -45,7 +45,7 @@ export function createStackDefaults(
   const resource = create('StackDefaults', {
     properties: {
       DashboardName: dashboardName(cluster, regions?.[0].region ?? scope.region),
-      FormerDashboardName: `etcd-${cluster}`,
+      FormerDashboardName: formerDashboardName(cluster),
       ImageParameter,
       FormerImageParameter,
       ...(hasDefaultImage && { ImageId: imageIn(ImageParameter), FormerImageId: imageIn(FormerImageParameter) }),

@@ -57,11 +57,41 @@ test.each(commands)('infra/cdk/operatorPolicies.ts has the permissions for the c
   expect((await callsOf(file)).filter((action) => !allowed.includes(action))).toEqual([]);
 });
 
-test('the policies have no action that the command does not need', async () => {
-  const calls = await callsOf('infra/cli/main.ts');
-  // The first is part of DescribeStacks. Commands print a line for the other.
-  const indirect = ['cloudformation:ListStacks', 'states:StopExecution'];
-  expect(actionsOf('operate').filter((action) => !calls.includes(action))).toEqual(indirect);
+const states = 'arn:aws:states:eu-west-1:123456789012';
+const [hopMachine, upgrade] = [
+  `${states}:stateMachine:etcd-shop-UpgradeHop`,
+  `${states}:execution:etcd-shop-RollingUpgrade:a`,
+];
+/** The resources are from the Step Functions guide, "Creating granular permissions for non-admin users". */
+const ofConsoles: readonly (readonly [action: string, resource: string, least: OperatorAccess])[] = [
+  ['states:ListStateMachines', '*', 'read'],
+  ['states:DescribeStateMachine', hopMachine, 'read'],
+  ['states:ListExecutions', hopMachine, 'read'],
+  ['states:ListStateMachineAliases', hopMachine, 'read'],
+  ['states:ListStateMachineVersions', hopMachine, 'read'],
+  ['states:ListTagsForResource', hopMachine, 'read'],
+  ['states:DescribeStateMachineForExecution', upgrade, 'read'],
+  ['states:RedriveExecution', upgrade, 'operate'],
+  ['states:StopExecution', upgrade, 'operate'],
+  ['cloudwatch:ListDashboards', '*', 'read'],
+  ['cloudwatch:GetDashboard', 'arn:aws:cloudwatch::123456789012:dashboard/etcd-shop-eu-west-1', 'read'],
+  ['cloudwatch:GetDashboard', 'arn:aws:cloudwatch::123456789012:dashboard/etcd-shop', 'read'],
+  ['cloudwatch:GetMetricData', '*', 'read'],
+  ['cloudwatch:DescribeAlarms', '*', 'read'],
+  ['cloudwatch:DescribeAlarmHistory', '*', 'read'],
+];
+
+test.each(ofConsoles)('the console can call %s on %s with the policy %s', (action, resource, least) => {
+  const allows = (access: OperatorAccess, resource: string) =>
+    isAllowed(statementsIn(operatorPolicy(access, shop)), { action, resource, context: {} });
+  expect([allows('read', resource), allows('operate', resource)]).toEqual([least === 'read', true]);
+  expect(allows('operate', resource.replace('shop', 'shop-main'))).toBe(resource === '*');
+});
+
+test('the policies have no action that neither the command nor the console needs', async () => {
+  const calls = [...(await callsOf('infra/cli/main.ts')), ...ofConsoles.map(([action]) => action)];
+  // It is part of DescribeStacks.
+  expect(actionsOf('operate').filter((action) => !calls.includes(action))).toEqual(['cloudformation:ListStacks']);
 });
 
 test('the reading policy has only actions that read, and the query of the agents', () => {
