@@ -54,6 +54,7 @@ const rules: readonly Rule[] = [
       'tasks/\\w+/decide/',
       'agent/protocol',
       '@aws-sdk/',
+      '@smithy/core/retry$',
       'node:(https|stream)',
     ),
   },

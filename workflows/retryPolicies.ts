@@ -1,14 +1,16 @@
 /** Retry policies of the states. Each comment gives the total delay. */
 import { Duration } from 'aws-cdk-lib';
-import { JitterType, type RetryProps } from 'aws-cdk-lib/aws-stepfunctions';
-import type { FaultName } from '#model/reports/faults.ts';
+import type { RetryProps } from 'aws-cdk-lib/aws-stepfunctions';
+import { type FaultName, throttlingNames } from '#model/reports/faults.ts';
 
 /**
- * Lambda failed, its process exited, or AWS throttled a call. Retries for at most 1 + 2 + 4 + 8 + 10 = 25 s, then the
- * state fails. All tasks are idempotent, so it is safe to repeat one that had finished its work.
+ * Lambda failed, its process exited, or AWS failed or throttled a call. Retries for 1 + 3 + 9 + 27 + 60 = 100 s, then
+ * the state fails. All tasks are idempotent, so it is safe to repeat one that had finished its work. Jitter would
+ * shorten the outage that an operation is sure to outlast.
  */
 export const lambdaFailed: RetryProps = {
   errors: [
+    'Lambda.ClientExecutionTimeoutException',
     'Lambda.ServiceException',
     'Lambda.AWSLambdaException',
     'Lambda.SdkClientException',
@@ -16,16 +18,13 @@ export const lambdaFailed: RetryProps = {
     'Lambda.Unknown',
     'Runtime.ExitError',
     'Sandbox.Timedout',
-    'ProvisionedThroughputExceededException',
-    'ThrottlingException',
-    'Throttling',
-    'RequestLimitExceeded',
+    'AwsUnavailable' satisfies FaultName,
+    ...throttlingNames,
   ],
   interval: Duration.seconds(1),
-  backoffRate: 2,
-  maxDelay: Duration.seconds(10),
+  backoffRate: 3,
+  maxDelay: Duration.seconds(60),
   maxAttempts: 5,
-  jitterStrategy: JitterType.FULL,
 };
 
 /** Timeout of the Lambda functions that run the tasks. */
@@ -33,7 +32,7 @@ export const longestTaskSeconds = 85;
 /** Timeout of the function that transfers data: the longest that Lambda allows. */
 export const longestTransferSeconds = 900;
 /** The longest duration of a state that calls it, with all retries of `lambdaFailed`. */
-export const longestTransferStepSeconds = (1 + (lambdaFailed.maxAttempts ?? 0)) * (longestTransferSeconds + 15);
+export const longestTransferStepSeconds = (1 + (lambdaFailed.maxAttempts ?? 0)) * (longestTransferSeconds + 25);
 
 /** Seconds before the first retry, back-off rate, and maximum delay in seconds. */
 const reachable = { intervalSeconds: 2, backoffRate: 1.5, maxDelaySeconds: 20 } as const;
@@ -81,12 +80,12 @@ export const lostCallback = {
 
 const notReachable: FaultName[] = ['InstanceNotReachable'];
 
-/** A member that answered a moment ago: its agent may be restarting. Retries once after 5 s. */
+/** A member that answered a moment ago: its agent or SSM Agent may be restarting. Retries for 5 + 10 + 20 = 35 s. */
 export const unreachableBriefly: RetryProps = {
   errors: notReachable,
   interval: Duration.seconds(5),
-  backoffRate: 1,
-  maxAttempts: 1,
+  backoffRate: 2,
+  maxAttempts: 3,
 };
 
 /** A new member has joined, but may not have registered with Systems Manager yet. Retries for 10 + 30 + 90 = 130 s. */
@@ -111,12 +110,17 @@ export const releaseNotReachable = {
 /** The longest duration of `releaseNotReachable` in seconds, if every attempt takes as long as a task may. */
 export const longestStoringSeconds = 370 + 9 * (longestTaskSeconds + 5);
 
-/** Step Functions did not start a nested execution. Retries for 2 + 4 + 8 = 14 s. */
+/** Step Functions did not start a nested execution. Retries for 2 + 4 + 8 + 16 + 32 = 62 s. */
 export const nestedNotStarted: RetryProps = {
-  errors: ['StepFunctions.SdkClientException', 'StepFunctions.ExecutionLimitExceededException'],
+  errors: [
+    'StepFunctions.SdkClientException',
+    'StepFunctions.ExecutionLimitExceededException',
+    // Each error that the API model of StartExecution lacks, such as throttling.
+    'StepFunctions.AWSStepFunctionsException',
+  ],
   interval: Duration.seconds(2),
   backoffRate: 2,
-  maxAttempts: 3,
+  maxAttempts: 5,
 };
 
 /**

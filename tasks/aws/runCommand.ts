@@ -1,5 +1,6 @@
 /** Sends commands to agents with SSM Run Command. */
 import {
+  type CommandInvocationStatus,
   GetCommandInvocationCommand,
   type GetCommandInvocationCommandOutput,
   SendCommandCommand,
@@ -20,18 +21,13 @@ const places = new Map<string, string>();
  * function's timeout.
  */
 const answerTimeoutMs = 45_000;
+/** Run Command does not start a command after this time. It allows no shorter one. */
+const deliverySeconds = 30;
+/** Before a command that did not run is sent again. Queries need this, because no state retries them. */
+const resendPausesMs = [1_000, 2_000, 4_000];
 
 type Accepted = Extract<CommandReply, { accepted: true }>;
 type DocumentCall = Pick<SendCommandRequest, 'DocumentName' | 'Parameters'>;
-
-const undelivered = new Set([
-  'DeliveryTimedOut',
-  'TimedOut',
-  'Undeliverable',
-  'Terminated',
-  'InvalidPlatform',
-  'AccessDenied',
-]);
 
 /**
  * Sends a command and returns the agent's reply.
@@ -56,15 +52,40 @@ export function queryAgent(instanceId: string, DocumentName: string): Promise<Ac
 }
 
 /**
- * Runs a document on an instance, and returns the invocation once it has succeeded or failed.
+ * Runs a document on an instance, and returns the invocation once its script has succeeded or failed. The script
+ * must be idempotent.
  * @throws Fault `InstanceNotReachable`
  */
 export async function runDocument(
   instanceId: string,
   document: DocumentCall,
 ): Promise<GetCommandInvocationCommandOutput> {
-  const { region, commandId } = await send(instanceId, document);
-  return answerOf(region, commandId, instanceId);
+  const deadline = Date.now() + answerTimeoutMs;
+  for (let resent = 0; ; resent++) {
+    const invocation = await awaitEnd(await send(instanceId, document), instanceId, deadline);
+    if (invocation !== null && hasScriptEnded(invocation)) return invocation;
+    const pauseMs = resendPausesMs[resent];
+    // Run Command must not deliver the command after the task has failed.
+    if (pauseMs === undefined || Date.now() + pauseMs + deliverySeconds * 1_000 > deadline) {
+      const { Status = 'Pending', StatusDetails = Status, StandardErrorContent: stderr } = invocation ?? {};
+      const why = stderr ? `${StatusDetails}; stderr: ${stderr.trim().slice(-500)}` : StatusDetails;
+      throw new Fault('InstanceNotReachable', `Run Command did not reach the instance ${instanceId}: ${why}`);
+    }
+    await pause(pauseMs);
+  }
+}
+
+const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+
+/**
+ * `Status` is also `Failed` if the script never ran. Then `StatusDetails` differs, as in `Undeliverable`, or the code is
+ * -1 (API reference: GetCommandInvocation), or SSM Agent has lost its worker (aws/amazon-ssm-agent, issue 234).
+ */
+function hasScriptEnded(invocation: GetCommandInvocationCommandOutput): boolean {
+  const { Status, StatusDetails = Status, ResponseCode, StandardOutputContent, StandardErrorContent } = invocation;
+  if (Status !== 'Failed') return Status === 'Success';
+  const isWorkerLost = `${StandardOutputContent}${StandardErrorContent}`.includes('document process failed');
+  return StatusDetails === 'Failed' && ResponseCode !== -1 && !isWorkerLost;
 }
 
 /** @param id of the agent's command, for errors */
@@ -153,27 +174,23 @@ async function regionOf(instanceId: string): Promise<string> {
 
 async function sendIn(region: string, instanceId: string, document: DocumentCall): Promise<string> {
   const { Command } = await client(region).send(
-    new SendCommandCommand({ ...document, InstanceIds: [instanceId], TimeoutSeconds: 30 }),
+    new SendCommandCommand({ ...document, InstanceIds: [instanceId], TimeoutSeconds: deliverySeconds }),
   );
   return Command?.CommandId ?? '';
 }
 
-async function answerOf(
-  region: string,
-  commandId: string,
+const endings: readonly CommandInvocationStatus[] = ['Success', 'Failed', 'TimedOut', 'Cancelled'];
+
+/** Returns the invocation once it has ended, or as it is at the deadline. */
+async function awaitEnd(
+  { region, commandId }: Sent,
   instanceId: string,
-): Promise<GetCommandInvocationCommandOutput> {
-  const deadline = Date.now() + answerTimeoutMs;
-  let pauseMs = 50;
-  for (;;) {
+  deadline: number,
+): Promise<GetCommandInvocationCommandOutput | null> {
+  for (let pauseMs = 50; ; pauseMs = Math.min(pauseMs * 2, 1_000)) {
     const invocation = await invocationOf(region, commandId, instanceId);
-    const status = invocation?.Status ?? 'Pending';
-    if (invocation !== null && (status === 'Success' || status === 'Failed')) return invocation;
-    if (undelivered.has(status) || undelivered.has(invocation?.StatusDetails ?? '') || Date.now() > deadline) {
-      throw new Fault('InstanceNotReachable', `Run Command did not reach the instance ${instanceId}: ${status}`);
-    }
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
-    pauseMs = Math.min(pauseMs * 2, 1_000);
+    if (endings.includes(invocation?.Status ?? 'Pending') || Date.now() > deadline) return invocation;
+    await pause(pauseMs);
   }
 }
 

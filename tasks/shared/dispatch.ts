@@ -1,5 +1,6 @@
 /** The entry of a Lambda function that runs several tasks. */
 import { Fault } from '#model/reports/faults.ts';
+import { namePassingError } from '../aws/passingErrors.ts';
 import type { Handler, Operation, operations, TaskName } from '../operations.ts';
 
 /** The event that a state sends (workflows/step.ts). */
@@ -21,7 +22,7 @@ export type HandlersOf<Name extends Operation> = Handlers<keyof (typeof operatio
 
 /**
  * Runs the task that a state names, and writes one JSON line about the call to the function's log.
- * @throws Fault `InvalidInput` if the function has no such task, and every fault of the task itself
+ * @throws Fault `InvalidInput` if the function has no such task, `AwsUnavailable`, and every fault of the task itself
  */
 export async function dispatch<Names extends TaskName>(handlers: Handlers<Names>, event: TaskEvent): Promise<unknown> {
   const { task, input, state, execution } = event;
@@ -42,7 +43,7 @@ export async function dispatch<Names extends TaskName>(handlers: Handlers<Names>
     return output;
   } catch (error) {
     log(`${(error as Error).name}: ${(error as Error).message}`);
-    throw error;
+    throw namePassingError(error as Error);
   }
 }
 

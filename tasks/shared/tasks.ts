@@ -8,10 +8,10 @@ export interface SharedTasks {
   explainFailure: { input: { failure: Caught }; output: Explanation };
 }
 
-/** An error as a state machine catches it. */
+/** An error as a state machine catches it. A failure can lack both values, which are then null. */
 export interface Caught {
-  readonly Error: string;
-  readonly Cause: string;
+  readonly Error?: string | null;
+  readonly Cause?: string | null;
 }
 
 export interface Explanation {

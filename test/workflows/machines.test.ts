@@ -11,6 +11,7 @@ import {
   definitionsWith,
   inputOf,
   machineNames,
+  type Retrier,
   type State,
   settings,
   statesOf,
@@ -56,6 +57,16 @@ describe.each(machineNames)('%s', (machine) => {
       [...Retry, ...Catch].flatMap(({ ErrorEquals }) => ErrorEquals),
     );
     expect(errors.filter((error) => !isFaultName(error) && !known.test(error))).toEqual([]);
+  });
+
+  test('repeats each task for at least a minute while Lambda or another service fails', () => {
+    // The first four are the defaults of the CDK's LambdaInvoke.
+    const ofLambda = ['ClientExecutionTimeout', 'Service', 'AWSLambda', 'SdkClient', 'TooManyRequests'];
+    const errors = [...ofLambda.map((name) => `Lambda.${name}Exception`), 'AwsUnavailable'];
+    const outlasts = ({ ErrorEquals, IntervalSeconds, BackoffRate, MaxAttempts }: Retrier) =>
+      errors.every((error) => ErrorEquals.includes(error)) && IntervalSeconds * BackoffRate ** (MaxAttempts - 1) >= 60;
+    const halting = tasks.filter(([, state]) => taskOf(state) && !state.Retry?.some(outlasts));
+    expect(halting.map(([name]) => name)).toEqual([]);
   });
 
   test('retries a task after a timeout only if an agent recognizes the repeated command', () => {

@@ -150,17 +150,22 @@ describe('the cost of one member', () => {
  */
 function eventsOf(state: State): number {
   if (state.Type !== 'Task') return 2;
-  const retries =
-    state.Retry?.find(({ ErrorEquals }) => ErrorEquals.includes('InstanceNotReachable'))?.MaxAttempts ?? 0;
-  return (waits(state) ? 6 : 5) + (retries > 1 ? 3 * retries : 0);
+  const pauses = pausesUntilReachable(state);
+  return (waits(state) ? 6 : 5) + (outlastsRegistration(pauses) ? 3 * pauses.length : 0);
 }
 
-test('a new member may be unknown to Systems Manager for two minutes', () => {
-  const { Retry = [] } = stateOf('RotateInstances', 'Wait until the new member is healthy');
+/** In seconds. */
+function pausesUntilReachable({ Retry = [] }: State): readonly number[] {
   const retry = Retry.find(({ ErrorEquals }) => ErrorEquals.includes('InstanceNotReachable'));
-  if (retry === undefined) throw new Error('InstanceNotReachable is not retried');
-  const pauses = Array.from({ length: retry.MaxAttempts }, (_, n) => retry.IntervalSeconds * retry.BackoffRate ** n);
-  expect(pauses.reduce((sum, pause) => sum + pause, 0)).toBeGreaterThanOrEqual(120);
+  if (retry === undefined) return [];
+  return Array.from({ length: retry.MaxAttempts }, (_, n) => retry.IntervalSeconds * retry.BackoffRate ** n);
+}
+
+const outlastsRegistration = (pauses: readonly number[]) => pauses.reduce((sum, pause) => sum + pause, 0) >= 120;
+
+test('a new member may be unknown to Systems Manager for two minutes', () => {
+  const state = stateOf('RotateInstances', 'Wait until the new member is healthy');
+  expect(outlastsRegistration(pausesUntilReachable(state))).toBe(true);
 });
 
 test('only a rotation, a recovery, a drill and an adoption let instances join under its lock', () => {

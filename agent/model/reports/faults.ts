@@ -31,6 +31,11 @@ const table = {
     disposition: 'retry',
     runbook: 'instance-not-reachable',
   },
+  AwsUnavailable: {
+    meaning: 'A service of AWS failed, throttled a call, or was busy with an earlier change.',
+    disposition: 'retry',
+    runbook: 'unexpected-errors',
+  },
   CommandFailed: {
     meaning: 'The agent did not receive the command, or failed while it ran it.',
     disposition: 'halt',
@@ -198,6 +203,14 @@ export class Fault extends Error {
     this.name = name;
   }
 }
+
+/** Errors of AWS that a task does not report as `AwsUnavailable`: executions of earlier releases retry only these. */
+export const throttlingNames: readonly string[] = [
+  'ProvisionedThroughputExceededException',
+  'ThrottlingException',
+  'Throttling',
+  'RequestLimitExceeded',
+];
 
 /** Returns whether a string is the name of a fault. */
 export function isFaultName(name: string): name is FaultName {

@@ -10,7 +10,10 @@ const longestCause = 4_000;
  * heading.
  */
 export function explain(caught: Caught): Explanation {
-  const { Error: error, Cause: cause } = findInnermostError(caught);
+  const { error, cause } = findInnermostError({
+    error: caught.Error || 'States.TaskFailed',
+    cause: caught.Cause ?? '',
+  });
   const message = extractMessage(cause);
   if (!isFaultName(error)) {
     const text = message === '' ? 'the state machine stopped and reported no cause' : message;
@@ -27,15 +30,15 @@ export function explain(caught: Caught): Explanation {
  * Returns the error of a nested execution. It is in the description of that execution, which is the cause of the
  * state's error.
  */
-function findInnermostError(caught: Caught): Caught {
-  const nested = parseObject(caught.Cause);
-  if (caught.Error !== 'States.TaskFailed' || typeof nested?.ExecutionArn !== 'string') return caught;
+function findInnermostError(caught: Explanation): Explanation {
+  const nested = parseObject(caught.cause);
+  if (caught.error !== 'States.TaskFailed' || typeof nested?.ExecutionArn !== 'string') return caught;
   const { Error: error, Cause: cause, Status } = nested;
   const ended = `the execution ${nested.ExecutionArn} ended with status ${Status}`;
-  if (typeof error !== 'string') return { Error: caught.Error, Cause: ended };
+  if (typeof error !== 'string') return { error: caught.error, cause: ended };
   const text = typeof cause === 'string' ? cause : '';
   // StopExecution takes any error and cause from the operator.
-  return { Error: error, Cause: Status === 'ABORTED' ? [ended, text].filter(Boolean).join(': ') : text };
+  return { error, cause: Status === 'ABORTED' ? [ended, text].filter(Boolean).join(': ') : text };
 }
 
 /** Returns whether an explained cause is the stop of a nested execution, at any depth. */

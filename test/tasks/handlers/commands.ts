@@ -72,8 +72,6 @@ export function commandTests(): void {
   });
 
   test.each([
-    [{ Status: 'TimedOut' }, 'InstanceNotReachable', 'did not reach the instance i-1: TimedOut'],
-    [{ Status: 'Cancelled', StatusDetails: 'Undeliverable' }, 'InstanceNotReachable', 'did not reach'],
     [{ Status: 'Failed', ResponseCode: 127 }, 'InstanceNotReachable', 'is not running yet: (empty)'],
     [{ Status: 'Failed', StandardErrorContent: 'the agent does not answer on x' }, 'InstanceNotReachable', 'yet'],
     [{ Status: 'Failed', ResponseCode: 1, StandardErrorContent: 'full\n' }, 'CommandFailed', 'Failed; stderr: full'],
@@ -83,6 +81,17 @@ export function commandTests(): void {
     const asked = invocations().mockReturnValue(invocation);
     await fails(measure(), fault, message);
     expect(asked).toHaveBeenCalledTimes(1);
+  });
+
+  // The codes are from the API references of the services.
+  test.each([
+    ['ssm', { kind: 'error', code: 'InternalServerError', statusCode: 500 }, 'InternalServerError'],
+    ['ssm', { kind: 'drop' }, 'socket hang up'],
+    ['dynamodb', { kind: 'error', code: 'ServiceUnavailable', statusCode: 503 }, 'ServiceUnavailable'],
+  ] as const)('a passing error of %s fails with a fault that every state retries: %j', async (service, how, text) => {
+    await given();
+    localAws.services.disturbances.add({ service, ...how });
+    await fails(run('upgradeMember', input), 'AwsUnavailable', text);
   });
 
   test('no command is sent with an empty timeout', async () => {

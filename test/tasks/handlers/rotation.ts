@@ -146,6 +146,17 @@ export function rotationTests(): void {
     expect(changes).toEqual(['write lock']);
   });
 
+  // API reference: errors of both operations.
+  test.each(['TerminateInstanceInAutoScalingGroup', 'SetDesiredCapacity'])(
+    'if a launch makes the group refuse %s, the task fails with a fault that every state retries',
+    async (operation) => {
+      setGroup(four);
+      await rotating({ current });
+      refuse('autoscaling', operation, 'ScalingActivityInProgress');
+      await fails(run('restoreGroup'), 'AwsUnavailable', 'ScalingActivityInProgress');
+    },
+  );
+
   test('a surplus instance that the group has replaced meanwhile is looked up again', async () => {
     setGroup(four);
     await rotating({ current });

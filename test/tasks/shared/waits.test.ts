@@ -1,6 +1,6 @@
 /** How long and how often the tasks query agents, and how much they do at the same time. */
 
-import { expect, jest, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { sendToAgent } from '../../../tasks/aws/runCommand.ts';
 import type { MemberChange } from '../../../tasks/shared/decide/nextMember.ts';
 import { dispatch } from '../../../tasks/shared/dispatch.ts';
@@ -34,6 +34,39 @@ test('a command that is still in progress after the time for its delivery makes 
   expect(sent).toMatchObject({ DocumentName: 'agent', InstanceIds: ['i-1'] });
   // Run Command must not deliver it after the task has failed.
   expect(Date.now() - Date.parse(startedAt)).toBeGreaterThan(Number(sent?.TimeoutSeconds) * 1_000);
+});
+
+// API reference: GetCommandInvocation. The first and the last are from aws/amazon-ssm-agent, issues 316 and 234.
+describe.each([
+  { Status: 'Failed', StatusDetails: 'Undeliverable', ResponseCode: -1 },
+  { Status: 'Failed', StatusDetails: 'Failed', ResponseCode: -1 },
+  { Status: 'Failed', StatusDetails: 'Terminated' },
+  { Status: 'TimedOut', StatusDetails: 'DeliveryTimedOut', ResponseCode: -1 },
+  { Status: 'Cancelled', StatusDetails: 'Cancelled' },
+  {
+    Status: 'Failed',
+    StatusDetails: 'Failed',
+    StandardErrorContent: 'document process failed unexpectedly: document worker timed out',
+  },
+])('a command that ends with %j', (lost) => {
+  test('is sent again, with the same id', async () => {
+    answer({ GetCommandInvocation: [lost, { Status: 'Success', StandardOutputContent: '{"accepted":true}' }] });
+    expect(await send()).toEqual({ accepted: true });
+    const [first, ...later] = inputsOf('SendCommand');
+    expect(later).toEqual([first]);
+  });
+
+  test('each time fails with the fault that states retry', async () => {
+    answer({ GetCommandInvocation: lost });
+    const message = expect.stringContaining(lost.StatusDetails);
+    await expect(send()).rejects.toMatchObject({ name: 'InstanceNotReachable', message });
+  });
+});
+
+test('a command is not sent again if it could arrive after the task has failed', async () => {
+  answer({ GetCommandInvocation: [...Array(25).fill({ Status: 'Delayed' }), { Status: 'Failed', ResponseCode: -1 }] });
+  await expect(send()).rejects.toMatchObject({ name: 'InstanceNotReachable' });
+  expect(inputsOf('SendCommand')).toHaveLength(1);
 });
 
 test('a failed command reports the last 500 characters of its stderr', async () => {

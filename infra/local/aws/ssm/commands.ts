@@ -8,6 +8,7 @@ import { documents } from '../wire/documents.ts';
 import { AwsError, type LocalContext, type Operation } from '../wire/service.ts';
 import { type CommandDocument, checkParameters, type ParameterValues, renderScript } from './document.ts';
 
+/** As in `StatusDetails`. */
 type Status = 'Pending' | 'InProgress' | 'Success' | 'Failed' | 'TimedOut' | 'Undeliverable';
 
 interface Invocation {
@@ -143,7 +144,8 @@ export function createCommands(
         CommandId,
         InstanceId,
         DocumentName: invocation.documentName,
-        Status: invocation.status,
+        // As reported from AWS: aws/amazon-ssm-agent, issue 316.
+        Status: invocation.status === 'Undeliverable' ? 'Failed' : invocation.status,
         StatusDetails: invocation.status,
         ResponseCode: invocation.responseCode,
         StandardOutputContent: invocation.stdout,

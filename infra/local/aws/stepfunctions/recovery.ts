@@ -83,7 +83,8 @@ function scheduleRetry(run: Run, frame: Frame, state: State, failure: StatesErro
 }
 
 function catchFailure(run: Run, frame: Frame, catcher: Catcher, failure: StatesError): void {
-  const caught = { Error: failure.error, Cause: failure.cause };
+  // On AWS, a failure without a cause has null.
+  const caught = { Error: failure.error, Cause: failure.cause || null };
   try {
     exitState(run, frame, placeResult(catcher.ResultPath, frame.input, caught), catcher.Next);
   } catch (error) {

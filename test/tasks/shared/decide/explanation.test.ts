@@ -13,6 +13,15 @@ test.each([
   expect(explain({ Error: 'States.TaskFailed', Cause })).toEqual({ error, cause });
 });
 
+// Both are optional in a Fail state and in SendTaskFailure.
+test.each([
+  [{ Error: 'States.Timeout', Cause: null }, 'States.Timeout'],
+  [{ Error: 'States.Timeout' }, 'States.Timeout'],
+  [{ Error: null, Cause: null }, 'States.TaskFailed'],
+])('a failure without a cause is explained: %j', (caught, error) =>
+  expect(explain(caught)).toEqual({ error, cause: none }),
+);
+
 test('a cause is truncated to 4,000 characters', () =>
   expect(explain({ Error: 'States.TaskFailed', Cause: 'x'.repeat(4_001) }).cause).toBe(
     `${'x'.repeat(4_000)} ${general}`,

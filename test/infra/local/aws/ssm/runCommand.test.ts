@@ -15,6 +15,7 @@ import { createCommandDocument } from '../../../../../infra/cdk/members/commandD
 import type { Ec2 } from '../../../../../infra/local/aws/ec2/index.ts';
 import { createCommands } from '../../../../../infra/local/aws/ssm/commands.ts';
 import type { CommandDocument } from '../../../../../infra/local/aws/ssm/document.ts';
+import { documents } from '../../../../../infra/local/aws/wire/documents.ts';
 import type { Caller, LocalContext } from '../../../../../infra/local/aws/wire/service.ts';
 import { createLinks } from '../../../../../infra/local/links/index.ts';
 import { partly } from '../../../../partly.ts';
@@ -73,6 +74,14 @@ const shell = fc
   )
   .map((parts) => parts.join(''));
 const words = fc.oneof(shell, fc.string({ unit: 'binary' }), fc.base64String({ minLength: 1 }));
+
+test('a command that the local AWS lost when it closed is reported as AWS reports an undelivered one', () => {
+  documents(database, 'ssm_invocations').put('c/i-1', { commandId: 'c', instanceId: 'i-1', status: 'InProgress' });
+  const context = partly<LocalContext>({ database });
+  const { GetCommandInvocation } = createCommands(context, partly<Ec2>({}), () => document, createLinks(context));
+  const invocation = GetCommandInvocation?.({ CommandId: 'c', InstanceId: 'i-1' }, partly<Caller>({}));
+  expect(invocation).toMatchObject({ Status: 'Failed', StatusDetails: 'Undeliverable', ResponseCode: -1 });
+});
 
 describe('the parameter of the command document', () => {
   test('reaches the agent as one word, or nothing runs', async () => {

@@ -32,6 +32,13 @@ test('Retry, then Catch, with their counts and paths', async () => {
   ]);
 });
 
+test('a failure without a cause is caught with null', async () => {
+  const Catch = [{ ErrorEquals: ['States.ALL'], Next: 'Caught' }];
+  const Both = { Type: 'Parallel', Branches: [only({ Type: 'Fail', Error: 'Bare' })], Catch, End: true };
+  const { output } = await states.run({ StartAt: 'Both', States: { Both, Caught: { Type: 'Succeed' } } }, {});
+  expect(output).toEqual({ Error: 'Bare', Cause: null });
+});
+
 test('the events of a plain function', async () => {
   const { arn } = await states.run(only(task('echo')), { a: 1 });
   expect(states.history(arn).map(({ type, previousEventId }) => `${previousEventId} ${type}`)).toEqual([
