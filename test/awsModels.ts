@@ -4,7 +4,7 @@ import { existsSync, globSync, readdirSync, readFileSync, writeFileSync } from '
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { type Member, type ModelShape, modelsFile, type Paging } from '../infra/local/aws/strict/models.ts';
-import { compiled } from '../infra/local/aws/strict/requests.ts';
+import { compiled } from '../infra/local/aws/strict/shapes.ts';
 import { serviceShapes } from '../infra/local/aws/wire/schemas.ts';
 import { installPythonTool } from './pythonTools.ts';
 
@@ -28,7 +28,14 @@ const unnamed: Readonly<Record<string, RegExp>> = {
 
 interface Published {
   readonly operations: Readonly<
-    Record<string, { readonly input?: Member; readonly http: { readonly method: string; readonly requestUri: string } }>
+    Record<
+      string,
+      {
+        readonly input?: Member;
+        readonly output?: Member;
+        readonly http: { readonly method: string; readonly requestUri: string };
+      }
+    >
   >;
   readonly shapes: Readonly<Record<string, ModelShape>>;
 }
@@ -51,9 +58,21 @@ function published(service: string, name: string): unknown {
   return JSON.parse(String(existsSync(file) ? readFileSync(file) : gunzipSync(readFileSync(`${file}.gz`))));
 }
 
+/** Returns the rules in which a model differs from the service's responses. */
+function correctionsOf(service: string, { shapes }: Published): Readonly<Record<string, Partial<ModelShape>>> {
+  // Only later pages have a `Marker` (API reference: ListHostedZones).
+  if (service === 'route53')
+    return { ListHostedZonesResponse: { required: ['HostedZones', 'IsTruncated', 'MaxItems'] } };
+  if (service !== 'cloudformation') return {};
+  // The events of the stack itself have its status.
+  const statuses = [shapes.ResourceStatus, shapes.StackStatus].flatMap((shape) => shape?.enum ?? []);
+  return { ResourceStatus: { enum: [...new Set(statuses)] } };
+}
+
 function extract(service: string): string {
   const model = published(service, 'service-2.json') as Published;
   const { pagination } = published(service, 'paginators-1.json') as { pagination: Record<string, Paginator> };
+  const corrections = correctionsOf(service, model);
   const isS3 = service === 's3';
   // The SDK, whose schemas decode the requests, has a number for this string.
   const shapes: Record<string, object> = service === 'route53' ? { PageMaxItems: { type: 'integer' } } : {};
@@ -68,17 +87,22 @@ function extract(service: string): string {
       // The checks of S3 do not read bodies.
       const inHead = (name: string) => !isS3 || !shape.endsWith('Request') || parts.members?.[name]?.location;
       const rules = { min, max, enum: values, pattern: usable(pattern), required: required?.filter(inHead) };
-      shapes[shape] = { type, ...rules, members, member, key, value };
+      shapes[shape] = { type, ...rules, ...corrections[shape], members, member, key, value };
     }
     return isS3 && location ? { shape, location, locationName } : { shape };
   }
 
   const operations = Object.entries(model.operations)
     .filter(([name]) => unnamed[service]?.test(name) ?? words.has(name))
-    .map(([name, { input, http }]) => {
-      if (input) add(input);
+    .map(([name, { input, http, ...more }]) => {
+      // The wire does not encode the responses of the other services.
+      const output = service in serviceShapes ? more.output : undefined;
+      for (const part of [input, output]) if (part) add(part);
       const route = isS3 ? { method: http.method, requestUri: http.requestUri } : undefined;
-      return [name, { input: input?.shape, http: route, paging: pagingOf(pagination[name]) }] as const;
+      return [
+        name,
+        { input: input?.shape, output: output?.shape, http: route, paging: pagingOf(pagination[name]) },
+      ] as const;
     });
   const rows = (entries: readonly (readonly [string, object])[]) =>
     entries.map(([name, value]) => `"${name}":${JSON.stringify(value)}`).join(',\n');
@@ -101,7 +125,7 @@ function pagingOf({ input_token, output_token, limit_key, result_key }: Paginato
 }
 
 const credit =
-  `Extracted by npm run aws-models from botocore ${version}, without documentation, outputs and other operations. ` +
+  `Extracted by npm run aws-models from botocore ${version}, without documentation, errors and other operations. ` +
   'Copyright 2012-2022 Amazon.com, Inc. or its affiliates. Apache License 2.0: https://www.apache.org/licenses/LICENSE-2.0';
 const services = [...Object.keys(serviceShapes), ...Object.keys(unnamed)].sort().map(extract);
 writeFileSync(modelsFile, `{"credit":"${credit}",\n"services":{\n${services.join(',\n')}\n}}\n`);

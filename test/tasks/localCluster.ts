@@ -141,4 +141,12 @@ export function deny(service: string, operation: string | RegExp = /./, code = '
   localAws.services.disturbances.add({ kind: 'error', service, operation, code, statusCode: 403, message: 'denied' });
 }
 
+/** Returns a response to DescribeExecution. */
+export const describedExecution = (executionArn: string, status: string | undefined) => ({
+  executionArn,
+  stateMachineArn: executionArn.replace(/:execution:([^:]+):.*/, ':stateMachine:$1'),
+  startDate: new Date(ms(0)),
+  status,
+});
+
 export const fault = (name: string, text: string) => ({ name, message: expect.stringContaining(text) });

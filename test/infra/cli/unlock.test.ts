@@ -1,7 +1,17 @@
 /** `etcd-appliance unlock` and its question, against the record in the local AWS. */
 import { PassThrough } from 'node:stream';
 import { beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
-import { deny, fault, item, items, localAws, lock, record, useLocalCluster } from '../../tasks/localCluster.ts';
+import {
+  deny,
+  describedExecution,
+  fault,
+  item,
+  items,
+  localAws,
+  lock,
+  record,
+  useLocalCluster,
+} from '../../tasks/localCluster.ts';
 
 useLocalCluster();
 const load = async () => ({
@@ -19,8 +29,11 @@ beforeAll(async () => {
   const output = JSON.stringify({ ExecutionArn: nested });
   const taskSubmittedEventDetails = { resourceType: 'states', resource: 'startExecution.sync:2', output };
   Object.assign(localAws.services.states.operations, {
-    DescribeExecution: ({ executionArn = '' }) => ({ status: running.includes(executionArn) ? 'RUNNING' : 'ABORTED' }),
-    GetExecutionHistory: () => ({ events: [{ id: 1, type: 'TaskSubmitted', taskSubmittedEventDetails }] }),
+    DescribeExecution: ({ executionArn = '' }) =>
+      describedExecution(executionArn, running.includes(executionArn) ? 'RUNNING' : 'ABORTED'),
+    GetExecutionHistory: () => ({
+      events: [{ id: 1, timestamp: new Date(), type: 'TaskSubmitted', taskSubmittedEventDetails }],
+    }),
   });
 });
 beforeEach(async () => {

@@ -26,11 +26,18 @@ function setOldStack(): void {
   const Instances = [...group.addresses].map(([InstanceId, PrivateIpAddress]) => ({ InstanceId, PrivateIpAddress }));
   const oldGroup = {
     AutoScalingGroupName: 'old-group',
+    ...{ DefaultCooldown: 300, AvailabilityZones: ['a'], HealthCheckType: 'EC2', CreatedTime: new Date(0) },
     MinSize: 3,
     MaxSize: 3,
     DesiredCapacity: 3,
     SuspendedProcesses: [{ ProcessName: 'AZRebalance' }],
-    Instances: Instances.map(({ InstanceId }) => ({ InstanceId, LifecycleState: 'InService' })),
+    Instances: Instances.map(({ InstanceId }) => ({
+      InstanceId,
+      LifecycleState: 'InService',
+      AvailabilityZone: 'a',
+      HealthStatus: 'Healthy',
+      ProtectedFromScaleIn: false,
+    })),
   };
   const describeGroups = autoscaling.operations.DescribeAutoScalingGroups;
   jest

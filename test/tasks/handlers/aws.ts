@@ -2,6 +2,7 @@
 import { expect, jest, test } from '@jest/globals';
 import type { BootstrapRecord } from '#model/record/record.ts';
 import { documents } from '../../../infra/local/aws/wire/documents.ts';
+import { takeViolations } from '../../strictAws.ts';
 import { localAws } from '../localCluster.ts';
 import { skipTimers } from './clock.ts';
 import { changes, fails, given, home, refuse, run, second, setGroup, stored } from './runTask.ts';
@@ -54,6 +55,8 @@ export function awsTests(): void {
     const { operations } = localAws.services.autoscaling;
     jest.spyOn(operations, 'DescribeAutoScalingGroups').mockReturnValue({ AutoScalingGroups });
     await fails((await calls()).readGroups(), 'Error', message);
+    // These responses are incomplete on purpose.
+    takeViolations();
   });
 
   test('the instances of the cluster include known ones that the list omits, but no terminated ones', async () => {
@@ -188,6 +191,7 @@ export function awsTests(): void {
   test.each([
     ['AccessDenied', 4],
     ['UnauthorizedOperation', 4],
+    ['ScalingActivityInProgressFault', 4],
     ['Throttling', 1],
   ])('within 4 s, a call that fails with %s is made %d times', async (name, times) => {
     const { onceGranted } = await calls();

@@ -6,7 +6,7 @@ import { type Documents, documents } from '../../../infra/local/aws/wire/documen
 import type { Checks } from '../../../infra/local/aws/wire/service.ts';
 import { operations, type TaskName, type Tasks } from '../../../tasks/operations.ts';
 import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
-import { items, localAws, record, useLocalCluster } from '../localCluster.ts';
+import { describedExecution, items, localAws, record, useLocalCluster } from '../localCluster.ts';
 import { createGroup } from '../localTasks.ts';
 import { commands, runCommand, setAgents, setGitHub } from './agents.ts';
 import { pass, skipPausesOfTasks } from './clock.ts';
@@ -72,7 +72,7 @@ function prepare(region: LocalRegion): void {
     ssm.operations,
     runCommand((id) => instancesIn(region.name).get(id) !== null),
   );
-  const DescribeExecution = ({ executionArn = '' }) => ({ status: executionArn.split(':').at(-1) });
+  const DescribeExecution = ({ executionArn = '' }) => describedExecution(executionArn, executionArn.split(':').at(-1));
   Object.assign(states.operations, { DescribeExecution });
   for (const [name, operation] of Object.entries(autoscaling.operations)) {
     const observed: typeof operation = async (input, caller) => {

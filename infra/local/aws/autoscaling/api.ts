@@ -9,6 +9,9 @@ export function groupToApi(group: Group, members: readonly GroupMember[]): Recor
     MinSize: group.minSize,
     MaxSize: group.maxSize,
     DesiredCapacity: group.desiredCapacity,
+    DefaultCooldown: 300,
+    HealthCheckType: 'EC2',
+    CreatedTime: new Date(0),
     AvailabilityZones: group.subnets.map(({ zone }) => zone),
     VPCZoneIdentifier: group.subnets.map(({ subnetId }) => subnetId).join(','),
     LaunchTemplate: templateToApi(group.launchTemplate),
@@ -36,6 +39,7 @@ export function memberToApi(member: GroupMember): Record<string, unknown> {
     InstanceType: member.instanceType,
     AvailabilityZone: member.zone,
     LifecycleState: member.lifecycleState,
+    ProtectedFromScaleIn: false,
     LaunchTemplate: templateToApi(member.launchTemplate),
   };
 }

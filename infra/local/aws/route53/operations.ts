@@ -65,7 +65,7 @@ export function createOperations(
         ResourceRecordSets: rest.slice(0, limit),
         IsTruncated: next !== undefined,
         ...(next && { NextRecordName: next.Name, NextRecordType: next.Type, NextRecordIdentifier: next.SetIdentifier }),
-        MaxItems: String(limit),
+        MaxItems: limit,
       };
     },
     ChangeResourceRecordSets({ HostedZoneId = '', ChangeBatch }: sdk.ChangeResourceRecordSetsRequest) {

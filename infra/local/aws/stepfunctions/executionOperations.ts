@@ -37,8 +37,8 @@ export function executionOperations(engine: Engine): Record<string, Operation> {
       };
     },
     DescribeStateMachineForExecution({ executionArn }: sdk.DescribeStateMachineForExecutionInput) {
-      const { machineArn, machineName, definition, roleArn } = executionOf(executionArn);
-      return { stateMachineArn: machineArn, name: machineName, definition, roleArn };
+      const { machineArn, machineName, definition, roleArn, started } = executionOf(executionArn);
+      return { stateMachineArn: machineArn, name: machineName, definition, roleArn, updateDate: new Date(started) };
     },
     ListExecutions({ stateMachineArn, statusFilter, ...request }: sdk.ListExecutionsInput) {
       const { arn } = machineOf(engine, stateMachineArn);

@@ -1,13 +1,13 @@
 /**
- * Checks requests and metric lines against what AWS publishes. Each violation is appended to a file, so that a test
- * also fails if the caller ignores the error.
+ * Checks requests, responses and metric lines against what AWS publishes. Each violation is appended to a file, so that
+ * a test also fails if the caller ignores the error.
  */
 import { appendFileSync } from 'node:fs';
 import { AwsError, type Checks } from '../wire/service.ts';
 import { metricProblems } from './metricLines.ts';
 import { modelOf } from './models.ts';
-import { inputProblems } from './requests.ts';
 import { s3Call } from './s3Requests.ts';
+import { inputProblems, outputProblems } from './shapes.ts';
 
 /** The error of each service for an invalid parameter (common errors in its API reference). */
 const codes: Readonly<Record<string, string>> = {
@@ -36,6 +36,10 @@ export function createChecks(file: string): Checks {
 
   return {
     request,
+    response(service, operation, output) {
+      for (const problem of outputProblems(modelOf(service), operation, output))
+        record(`the response to ${service} ${operation}: ${problem}`);
+    },
     s3Request(head) {
       const call = s3Call(modelOf('s3'), head);
       if (call !== null) request('s3', call.operation, call.input);

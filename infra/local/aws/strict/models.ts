@@ -1,4 +1,4 @@
-/** The inputs of AWS's operations as AWS publishes them: an extract of botocore, which `npm run aws-models` writes. */
+/** AWS's operations as AWS publishes them: an extract of botocore, which `npm run aws-models` writes. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -35,6 +35,8 @@ export interface Paging {
 export interface ModelOperation {
   /** Name of the shape; absent if there is no input. */
   readonly input?: string;
+  /** The same for the output. Absent in S3 and DynamoDB. */
+  readonly output?: string;
   /** Only in S3. */
   readonly http?: { readonly method: string; readonly requestUri: string };
   /** Absent unless one token continues the list. */

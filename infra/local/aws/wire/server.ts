@@ -97,6 +97,7 @@ async function answer(options: WireOptions, request: IncomingMessage, response: 
   // The CDK's command reads only the first page when it looks up a VPC.
   const pages = request.headers['user-agent']?.includes('aws-cdk/') ? undefined : options.pages;
   const output = await (pages?.(service.name, operation, input as Record<string, unknown>, whole) ?? whole());
+  options.checks?.response(service.name, operation, output ?? {});
   const answered = encode((output ?? {}) as Record<string, unknown>);
   response.writeHead(answered.status, { 'x-amzn-requestid': randomUUID(), ...answered.headers }).end(answered.body);
 }

@@ -48,6 +48,8 @@ export class AwsError extends Error {
 export interface Checks {
   /** @throws AwsError if the input violates the API model */
   request(service: string, operation: string, input: unknown): void;
+  /** Records a response that AWS cannot send. Does not throw: the operation has had its effect. */
+  response(service: string, operation: string, output: unknown): void;
   /** @throws AwsError if the path, the query or the headers violate the API model */
   s3Request(request: IncomingMessage): void;
   /** Records a request that could not be decoded. */
@@ -77,7 +79,7 @@ export interface LocalContext {
   readonly events: EventEmitter;
   /** Mean milliseconds until the DNS servers have a change of Route 53. Absent or 0: at once, and without a negative cache. */
   readonly dnsDelayMs?: number;
-  /** Only in tests: checks requests and metric lines against what AWS publishes. */
+  /** Only in tests: checks requests, responses and metric lines against what AWS publishes. */
   readonly checks?: Checks;
   /** Only in tests: every list has a short or empty first page. */
   readonly smallPages?: boolean;

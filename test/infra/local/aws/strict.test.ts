@@ -7,7 +7,8 @@ import { Lambda } from '@aws-sdk/client-lambda';
 import { Route53 } from '@aws-sdk/client-route-53';
 import { paginateListObjectsV2, S3 } from '@aws-sdk/client-s3';
 import { paginateListExecutions, SFN } from '@aws-sdk/client-sfn';
-import { beforeAll, describe, expect, test } from '@jest/globals';
+import { SSM } from '@aws-sdk/client-ssm';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { clientRecords, metricRecord } from '#model/reports/metrics.ts';
 import { stubVariable, unstubVariables } from '../../../environment.ts';
 import { requireFailureAfterTest } from '../../../jest/expectedFailure.ts';
@@ -91,6 +92,23 @@ describe('a request is refused and recorded', () => {
 test('a test fails if it ignores the refusal', async () => {
   requireFailureAfterTest('AWS would not accept this');
   await put('a line', 1.5).catch(() => {});
+});
+
+describe('a response is recorded', () => {
+  test.each([
+    ['output.Status is "Undeliverable"; allowed: Pending', { Status: 'Undeliverable' }],
+    ['output.ResponseCode is "-1"; allowed: an integer', { ResponseCode: '-1' }],
+  ])('%s', async (violation, output) => {
+    jest.spyOn(aws.localAws.services.ssm.operations, 'GetCommandInvocation').mockReturnValueOnce(output);
+    await new SSM(aws.client()).getCommandInvocation({ CommandId: '0'.repeat(36), InstanceId: 'i-00000001' });
+    expect(takeViolations()).toEqual([expect.stringContaining(violation)]);
+  });
+
+  test('if it lacks a required field', async () => {
+    jest.spyOn(aws.localAws.services.states.operations, 'StopExecution').mockReturnValueOnce({});
+    await new SFN(aws.client()).stopExecution({ executionArn: 'a' });
+    expect(takeViolations()).toEqual([expect.stringContaining('output.stopDate is missing')]);
+  });
 });
 
 describe('a metric line', () => {

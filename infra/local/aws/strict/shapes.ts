@@ -1,4 +1,4 @@
-/** Compares the input of a request with its API model (Smithy specification: Constraint traits). Pure. */
+/** Compares requests and responses with their API models (Smithy specification: Constraint traits). Pure. */
 import type { Member, Model, ModelShape } from './models.ts';
 
 /**
@@ -8,11 +8,29 @@ import type { Member, Model, ModelShape } from './models.ts';
 export function inputProblems({ operations, shapes }: Model, operation: string, input: unknown): readonly string[] {
   const known = operations[operation];
   if (known === undefined) return ['the local AWS has no API model of it: see "Add an operation" in its README'];
+  return known.input === undefined ? [] : findProblems(shapes, known.input, input, 'input');
+}
+
+/**
+ * Returns wrong types, unknown values of enums, and missing fields. Lengths and patterns are not checked, because AWS
+ * does not keep to them in responses. Neither are unknown fields, which the wire does not send.
+ */
+export function outputProblems({ operations, shapes }: Model, operation: string, output: unknown): readonly string[] {
+  const shape = operations[operation]?.output;
+  return shape === undefined ? [] : findProblems(shapes, shape, output, 'output');
+}
+
+function findProblems(
+  shapes: Model['shapes'],
+  root: string,
+  whole: unknown,
+  side: 'input' | 'output',
+): readonly string[] {
   const problems: string[] = [];
 
   function visit({ shape: name }: Member, value: unknown, where: string): void {
     const shape = shapes[name] as ModelShape;
-    const wanted = unmet(shape, value);
+    const wanted = unmetType(shape, value) ?? (side === 'input' ? unmetLimit(shape, value) : null);
     if (wanted !== null) return void problems.push(`${where} is ${shown(value)}; allowed: ${wanted}`);
     const { member, key, members } = shape;
     if (member) for (const [index, item] of (value as unknown[]).entries()) visit(member, item, `${where}[${index}]`);
@@ -27,11 +45,11 @@ export function inputProblems({ operations, shapes }: Model, operation: string, 
       const expected = mapped ?? members?.[field];
       if (key) visit(key, field, `a key of ${where}`);
       if (expected) visit(expected, one, `${where}.${field}`);
-      else problems.push(`${where}.${field} is unknown`);
+      else if (side === 'input') problems.push(`${where}.${field} is unknown`);
     }
   }
 
-  if (known.input !== undefined) visit({ shape: known.input }, input, 'input');
+  visit({ shape: root }, whole, side);
   return problems;
 }
 
@@ -53,17 +71,21 @@ const types: Readonly<Record<string, readonly [wanted: string, fits: (value: unk
   blob: ['bytes', (value) => value instanceof Uint8Array || typeof value === 'string'],
 };
 
-/** Returns the first rule of the shape that the value itself breaks, or null. */
-function unmet({ type, min, max, enum: values, pattern }: ModelShape, value: unknown): string | null {
+/** Returns the type or the enum that the value itself does not have, or null. */
+function unmetType({ type, enum: values }: ModelShape, value: unknown): string | null {
   const [wanted, fits] = types[type] ?? [];
   if (!fits?.(value)) return wanted ?? type;
+  return values && !values.includes(value as string) ? values.slice(0, 20).join(', ') : null;
+}
+
+/** Returns the first range, length or pattern that the value itself breaks, or null. */
+function unmetLimit({ type, min, max, pattern }: ModelShape, value: unknown): string | null {
   if (min !== undefined || max !== undefined) {
     const size = sizeOf(type, value);
     const what = typeof value === 'number' ? '' : 'a length of ';
     if (size < (min ?? size)) return `${what}at least ${min}`;
     if (size > (max ?? size)) return `${what}at most ${max}`;
   }
-  if (values && !values.includes(value as string)) return values.slice(0, 20).join(', ');
   if (pattern && !compiled(pattern).test(value as string)) return `the pattern ${pattern}`;
   return null;
 }
