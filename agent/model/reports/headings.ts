@@ -88,6 +88,7 @@ export const headings = [
   'stale-token',
   'surplus-members',
   'tls-migration-halted',
+  'unexpected-errors',
   'unsafe-to-stop',
   'upgrade-halted',
   'upgrade-not-possible',
