@@ -72,7 +72,8 @@ export function createNetwork(context: LocalContext, profiles: Documents<Instanc
       return {
         // Auto Scaling guide: Use AWS Systems Manager parameters instead of AMI IDs in launch templates.
         imageId: (data.ImageId ?? '').replace(/^resolve:ssm:(.*)/, (_, name) => parameters.value(name)),
-        instanceType: data.InstanceType ?? '',
+        // The default of RunInstances.
+        instanceType: data.InstanceType ?? 'm1.small',
         securityGroupIds: data.SecurityGroupIds ?? data.NetworkInterfaces?.[0]?.Groups ?? [],
         roleName: profile.roleName,
         instanceProfileArn: profile.arn,

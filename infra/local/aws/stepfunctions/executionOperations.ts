@@ -56,7 +56,10 @@ export function executionOperations(engine: Engine): Record<string, Operation> {
       const { limit, after } = pageOf(input);
       const found = store.events(arn, input.reverseOrder ?? false, limit + 1, after);
       const last = found.length > limit ? found[limit - 1] : undefined;
-      return { events: found.slice(0, limit).map(historyEvent), ...(last && { nextToken: tokenFor(last.id) }) };
+      const events = found.slice(0, limit).map(historyEvent);
+      // Stored events have no region.
+      for (const { taskScheduledEventDetails: details } of events) if (details) details.region = arn.split(':')[3];
+      return { events, ...(last && { nextToken: tokenFor(last.id) }) };
     },
     StopExecution({ executionArn, error, cause }: sdk.StopExecutionInput) {
       const { arn } = executionOf(executionArn);
