@@ -62,7 +62,7 @@ async function tokensLeft(what: string, fromMs: number, seconds: number): Promis
   return tokens;
 }
 
-test('an idle cluster calls EC2 and Auto Scaling less than twice a minute each', async () => {
+test('an idle cluster calls EC2 and Auto Scaling less than twice a minute each, and Route 53 at most four times', async () => {
   const minutes = isAll ? 10 : 5;
   await idleMembers();
   const fromMs = Date.now();
@@ -71,6 +71,7 @@ test('an idle cluster calls EC2 and Auto Scaling less than twice a minute each',
   print('calls in an idle minute', rates);
   expect(rates.ec2).toBeLessThan(1.98);
   expect(rates.autoscaling).toBeLessThan(1.98);
+  expect(rates.route53).toBeLessThanOrEqual(4);
 });
 
 const losses = [

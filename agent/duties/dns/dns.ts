@@ -19,15 +19,11 @@ import { logChanges } from '../../host/log.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 import type { Dns, DnsState, ReconcileFacts, WrittenSets } from '../ground/services/dns.ts';
 import { requireCurrentView } from './currentView.ts';
-import { createServedNames } from './servedNames.ts';
+import { createReadPace } from './readPace.ts';
+import { createServedNames, hasAllNames } from './servedNames.ts';
 
 export const nothingWritten: WrittenSets = { desired: [], actual: [], changeIds: [] };
 
-/**
- * A zone without changes is read again after this time. Route 53 allows an account 10 requests per second, with bursts
- * of 50 (its guide: Throttling of API requests).
- */
-export const lookAgainMs = 10_000;
 /** Rounds begin every 5 s, and their reads a moment later. Without this margin, a read would miss its round. */
 const roundMarginMs = 2_000;
 /**
@@ -60,8 +56,14 @@ function isSlowDown(error: unknown): boolean {
 export function createDns({ identity: { cluster }, aws, record, log, clock }: AgentBasics): Dns {
   const servedNames = createServedNames(clock);
   const zone = createHostedZone(aws);
-  /** Suppresses requests until this time unless the facts change, and holds the state to return. */
-  let quiet: { readonly untilMs: number; readonly facts: string; readonly state: DnsState } | null = null;
+  const pace = createReadPace(clock);
+  /** The state to return without a request, until the facts change, or the back-off or the pace allows the next one. */
+  let quiet: {
+    readonly sinceMs: number;
+    readonly backOffMs?: number;
+    readonly facts: string;
+    readonly state: DnsState;
+  } | null = null;
   let pauseMs = 0;
   /** No latency records are created until this time, since Route 53 rejected them. */
   let alikeUntilMs = Number.NEGATIVE_INFINITY;
@@ -75,6 +77,8 @@ export function createDns({ identity: { cluster }, aws, record, log, clock }: Ag
     if (reason !== null) return unknown(reason);
     const domain = clusterDomain(cluster, facts.zoneName);
     const members = await servedNames(facts, domain);
+    // A renewed certificate moves names, but does not change the facts.
+    if (members.some(({ certified }) => certified !== undefined && !hasAllNames(certified, domain))) pace.noteTrouble();
     const sets = await zone.recordSets(facts.zoneId, domain);
     const isDenied = clock.monotonicMs() < deniedUntilMs;
     const taken = sets.some((one) => isMadeByCluster(one, domain) && hasSeveralValuesByLatency(one));
@@ -162,19 +166,21 @@ export function createDns({ identity: { cluster }, aws, record, log, clock }: Ag
     // Jitter: other clusters of the account are throttled at the same moment.
     const waitMs = isThrottled ? pauseMs * (1 + Math.random()) : pauseMs;
     const state = unknown(`${why}; next retry in ${Math.ceil(waitMs / 1_000)} s`);
-    quiet = { untilMs: clock.monotonicMs() + waitMs, facts, state };
+    quiet = { sinceMs: clock.monotonicMs(), backOffMs: waitMs, facts, state };
     return state;
   }
 
   async function reconcile({ urgent, ...facts }: ReconcileFacts): Promise<DnsState> {
     const text = JSON.stringify(facts);
     const beganAtMs = clock.monotonicMs();
-    if (!urgent && quiet?.facts === text && beganAtMs < quiet.untilMs) return quiet.state;
+    const intervalMs = pace.intervalMs(text) - roundMarginMs;
+    if (!urgent && quiet?.facts === text && beganAtMs < quiet.sinceMs + (quiet.backOffMs ?? intervalMs))
+      return quiet.state;
     quiet = null;
     try {
       const state = await reconcileOnce(facts);
       pauseMs = 0;
-      if (state.verdict !== 'changed') quiet = { untilMs: beganAtMs + lookAgainMs - roundMarginMs, facts: text, state };
+      if (state.verdict !== 'changed') quiet = { sinceMs: beganAtMs, facts: text, state };
       return state;
     } catch (error) {
       return backOffAfterFailure(error as Error, text);
@@ -184,6 +190,7 @@ export function createDns({ identity: { cluster }, aws, record, log, clock }: Ag
   return {
     async reconcile(facts) {
       const state = await reconcile(facts);
+      if (state.verdict !== 'inSync') pace.noteTrouble();
       const news = state.verdict === 'changed' ? null : `${state.verdict} ${state.reason}`;
       logChange(news, `dns ${state.verdict}`, { reason: state.reason }, state.verdict === 'inSync' ? 'info' : 'warn');
       return state;

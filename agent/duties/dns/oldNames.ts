@@ -9,12 +9,14 @@ import { createHostedZone } from '../../clients/aws/hostedZone.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 import type { Dns, DnsWithOldNames, ReconcileFacts, WrittenSets } from '../ground/services/dns.ts';
 import { requireCurrentView } from './currentView.ts';
-import { lookAgainMs, nothingWritten } from './dns.ts';
+import { nothingWritten } from './dns.ts';
+import { createReadPace, lookAgainMs } from './readPace.ts';
 
 const reportedMs = 3_600_000;
 
 export function withOldNames(dns: Dns, { identity, aws, record, log, reports, clock }: AgentBasics): DnsWithOldNames {
   const zone = createHostedZone(aws);
+  const pace = createReadPace(clock);
   let checked: { readonly facts: string; readonly atMs: number } | null = null;
   let overwritten: { readonly text: string; readonly atMs: number } | null = null;
 
@@ -30,6 +32,7 @@ export function withOldNames(dns: Dns, { identity, aws, record, log, reports, cl
     const actual = selectOldSets(await zone.recordSets(hostedZoneId, canonicalName(domain)), domain);
     const changes = planChanges(desired, actual).flat();
     if (changes.length === 0) return { desired, actual, changeIds: [] };
+    pace.noteTrouble();
     requireCurrentView(facts);
     const changeId = await zone.change(hostedZoneId, changes, `etcd-appliance: cluster ${identity.cluster}`);
     log('old names changed', {
@@ -62,7 +65,9 @@ export function withOldNames(dns: Dns, { identity, aws, record, log, reports, cl
     reconcileOldNames,
     async reconcile(facts) {
       const text = JSON.stringify(facts);
-      if (facts.oldNames === undefined || (text === checked?.facts && clock.monotonicMs() - checked.atMs < lookAgainMs))
+      // During an adoption, the old instances can write these names too.
+      const intervalMs = facts.oldNames?.adoption.phase === 'adopted' ? pace.intervalMs(text) : lookAgainMs;
+      if (facts.oldNames === undefined || (text === checked?.facts && clock.monotonicMs() - checked.atMs < intervalMs))
         return dns.reconcile(facts);
       checked = { facts: text, atMs: clock.monotonicMs() };
       const [state, problem] = await Promise.all([dns.reconcile(facts), reconcileAndFindProblem(facts)]);

@@ -19,6 +19,11 @@ const timeoutMs = 1_500;
 /** A certificate with all names is read again after this time: each read costs a TLS handshake. */
 const validMs = 60_000;
 
+/** @param certified null if unknown */
+export function hasAllNames(certified: readonly string[] | null, domain: string): boolean {
+  return lastingNames(domain).every((name) => certified?.includes(name));
+}
+
 export function createServedNames(clock: Pick<Clock, 'monotonicMs'>, shake = shakeHands): ServedNames {
   /** By instance id. */
   const known = new Map<string, { readonly names: readonly string[]; readonly atMs: number }>();
@@ -27,7 +32,7 @@ export function createServedNames(clock: Pick<Clock, 'monotonicMs'>, shake = sha
     for (const name of known.keys()) if (!members.some((member) => member.name === name)) known.delete(name);
     const isCurrent = ({ name }: DnsMember) => {
       const { names = [], atMs = 0 } = known.get(name) ?? {};
-      return clock.monotonicMs() - atMs < validMs && lastingNames(domain).every((one) => names.includes(one));
+      return clock.monotonicMs() - atMs < validMs && hasAllNames(names, domain);
     };
     const serving = members.filter(({ healthy, lastResort, learner }) => !learner && (healthy || lastResort));
     const read = async ({ name, address }: DnsMember) => {

@@ -4,7 +4,7 @@ import { decideDrainStep, planTargetChanges } from '#model/dns/targets.ts';
 import { createTargetGroup } from '../../clients/aws/targetGroup.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 import type { Dns, ReconcileFacts } from '../ground/services/dns.ts';
-import { lookAgainMs } from './dns.ts';
+import { lookAgainMs } from './readPace.ts';
 
 /**
  * A deregistration resets the connections of the member's clients, so one missed probe must not cause it. A member that

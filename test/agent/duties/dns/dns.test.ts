@@ -6,7 +6,8 @@ import { createAws } from '../../../../agent/clients/aws/aws.ts';
 import { createHostedZone } from '../../../../agent/clients/aws/hostedZone.ts';
 import type { Metadata } from '../../../../agent/clients/aws/metadata.ts';
 import type { ClusterRecord } from '../../../../agent/clients/aws/record.ts';
-import { createDns, lookAgainMs } from '../../../../agent/duties/dns/dns.ts';
+import { createDns } from '../../../../agent/duties/dns/dns.ts';
+import { lookAgainMs } from '../../../../agent/duties/dns/readPace.ts';
 import type { Dns, ReconcileFacts } from '../../../../agent/duties/ground/services/dns.ts';
 import { type LocalAws, openLocalAws } from '../../../../infra/local/aws/localAws.ts';
 import { changedRecordSets } from '../../../../infra/local/aws/route53/changes.ts';
@@ -171,6 +172,36 @@ describe('the records', () => {
     expect(audited[1]?.after).not.toHaveProperty(['i-00000000.etcd.etcd.internal. A']);
     expect(storedRecords()['_etcd-client._tcp SRV']).toHaveLength(2);
     expect(storedRecords()['_etcd-server._tcp SRV']).toHaveLength(3);
+  });
+
+  describe('of an idle cluster', () => {
+    const name = 'i-00000001.etcd.etcd.internal.';
+    async function runRounds(seconds: number): Promise<void> {
+      for (const untilMs = now + seconds * 1_000; now < untilMs; now += 5_000) await dns.reconcile(facts(true, true));
+    }
+    beforeEach(() => runRounds(180));
+
+    test('are read less than four times a minute, and still follow a member at once', async () => {
+      calls = [];
+      await runRounds(300);
+      expect(calls.length / 5).toBeLessThan(4);
+      expect((await dns.reconcile(facts(true, false))).verdict).toBe('changed');
+    });
+
+    test('are repaired within a minute, and then within seconds', async () => {
+      for (const seconds of [60, 15, 15]) {
+        byHand('DELETE', name, 'A', 10, '10.0.0.1');
+        await runRounds(seconds);
+        expect(storedRecords()).toHaveProperty(['i-00000001 A']);
+      }
+    });
+
+    test('are read at once by an agent that leads again', async () => {
+      await dns.reconcile({ ...facts(true, true), urgent: true });
+      await dnsOf('etcd').reconcile(facts(false, true));
+      now += 15_000;
+      expect((await dns.reconcile(facts(true, true))).verdict).toBe('changed');
+    });
   });
 
   test('are repaired after an operator changed, added and removed some', async () => {

@@ -125,6 +125,12 @@ test('the zone is read again after 10 s, or when the facts change', async () => 
   expect(reads).toEqual([1, 1, 2, 3]);
 });
 
+test('after the adoption, an idle cluster reads the zone less than twice a minute', async () => {
+  const { world, reported } = names(ofNew);
+  for (let round = 0; round < 20 * 12; round++) await reported(facts('adopted'), 5_000);
+  expect(world.reads / 20).toBeLessThan(2);
+});
+
 test('from the removal on, a change by something else is corrected and reported for an hour', async () => {
   const { world, audit, reported } = names({ ...ofNew, ...ofOld });
   const text = expect.stringContaining('something else had changed the names below v1.example.org to 10.9.0.1, and');
