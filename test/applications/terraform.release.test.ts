@@ -14,6 +14,7 @@ import { resolverOf } from '../../infra/local/rehearse/discovery.ts';
 import { clientIdentity } from '../cluster/support/clientIdentity.ts';
 import { within } from '../cluster/support/cluster.ts';
 import { etcdctlAs } from '../cluster/support/etcdctl.ts';
+import { publishImage } from '../cluster/support/maintenance.ts';
 import { newFolder } from '../folders.ts';
 import { TestAws } from '../infra/local/aws/testAws.ts';
 import { expectSoft } from '../jest/expectations.ts';
@@ -146,6 +147,13 @@ describe('a cluster of Terraform', () => {
 
   test('has an empty second plan', async () => {
     expect(await expectEmptyPlan()).toContain('No changes');
+  });
+
+  test('selects a new image without a new export', async () => {
+    const image = publishImage(aws.localAws);
+    await shell.run('terraform apply');
+    const template = createdResources(aws.localAws.context).find(({ type }) => type === 'AWS::EC2::LaunchTemplate');
+    expect(template?.properties.LaunchTemplateData).toMatchObject({ ImageId: image });
   });
 
   test('rolls back a failed update, and keeps the previous files while it fails', async () => {

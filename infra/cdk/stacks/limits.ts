@@ -20,7 +20,7 @@ interface PropertyLimit {
 }
 
 /** CloudFormation guide: Understand CloudFormation quotas. The CDK itself refuses more than 500 resources. */
-const mostTemplateBytes = 1_000_000;
+export const mostTemplateBytes = 1_000_000;
 
 const propertyLimits: readonly PropertyLimit[] = [
   // EC2 guide: Run commands when you launch an instance with user data input.

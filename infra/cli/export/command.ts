@@ -82,7 +82,7 @@ async function runExport(folder: string, options: ExportOptions, asJson: boolean
   const synthesized = synthesizeExport(plan);
   for (const warning of synthesized.warnings) say(`Warning: ${warning}`);
   const module = plan.marker.purpose === 'module' ? terraformModule(plan, synthesized) : null;
-  const written = writeFolder(folder, synthesized, module);
+  const written = writeFolder(folder, plan, synthesized, module);
   if (asJson) return print(jsonText({ folder, stack, written }));
   const next =
     module === null

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readSmallFile } from '../../package/smallFile.ts';
 import { refusal } from '../shared/options.ts';
 import { assetsFolder, markerKey, templateFile } from './names.ts';
-import type { Marker } from './plan.ts';
+import type { ExportPlan, Marker } from './plan.ts';
 import type { Synthesized } from './synthesis.ts';
 
 const gitAttributes = `# Instances verify the SHA-256 of the agent's bundle, so Git must not convert its line endings.
@@ -46,12 +46,14 @@ function readMarker(folder: string): Marker | null {
  */
 export function writeFolder(
   folder: string,
+  { given }: ExportPlan,
   { template, assets }: Synthesized,
   module: string | null,
 ): readonly string[] {
   // The template is first: by its marker, an export that was interrupted can be repeated.
   const files = new Map<string, string | Uint8Array>([[templateFile, template], ...assets]);
   files.set('.gitattributes', gitAttributes);
+  files.set('settings.json', `${JSON.stringify(given, null, 2)}\n`);
   if (module !== null) files.set('main.tf', module);
   for (const [path, content] of files) {
     mkdirSync(join(folder, path, '..'), { recursive: true });

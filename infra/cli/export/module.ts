@@ -6,6 +6,7 @@ import type { ExportPlan } from './plan.ts';
 import type { Synthesized } from './synthesis.ts';
 
 type Attributes = readonly (readonly [name: string, expression: string])[];
+type TemplateParameters = Readonly<Record<string, { readonly Type: string; readonly Default?: string }>>;
 type Outputs = Readonly<Record<string, { readonly Description?: string; readonly Value: unknown }>>;
 
 /**
@@ -16,13 +17,19 @@ type Outputs = Readonly<Record<string, { readonly Description?: string; readonly
 const timeout = '3h';
 
 export function terraformModule(plan: ExportPlan, { template, assets }: Synthesized): string {
-  const { Outputs } = JSON.parse(template) as { readonly Outputs: Outputs };
+  const { Outputs, Parameters } = JSON.parse(template) as {
+    readonly Outputs: Outputs;
+    readonly Parameters: TemplateParameters;
+  };
+  // A window finds new images by itself.
+  const image = plan.settings.maintenanceWindow === undefined ? findImageParameter(Parameters) : undefined;
   return [
     header,
     variables(plan),
     subnets(plan),
     objects(plan.settings.cluster, [...assets.keys()].sort()),
-    stack(plan),
+    ...(image === undefined ? [] : [newestImage(image)]),
+    stack(plan, image !== undefined),
     lastingValues,
     ...Object.entries(Outputs).map(([name, described]) => output(name, described)),
   ].join('\n');
@@ -133,7 +140,24 @@ resource "aws_s3_object" "files" {
 `;
 }
 
-function stack({ settings, subnets: count }: ExportPlan): string {
+/** Returns the name of the SSM parameter with the image; undefined if the setting is an id. */
+function findImageParameter(parameters: TemplateParameters): string | undefined {
+  return Object.values(parameters).find(({ Type }) => Type === 'AWS::SSM::Parameter::Value<AWS::EC2::Image::Id>')
+    ?.Default;
+}
+
+function newestImage(parameter: string): string {
+  return `# CloudFormation reads this parameter only during an update. Terraform plans one when the value has changed.
+data "aws_ssm_parameter" "image" {
+  name = ${literal(parameter)}
+}
+`;
+}
+
+function stack({ settings, subnets: count }: ExportPlan, followsImage: boolean): string {
+  const digest = followsImage
+    ? `"\${local.template_digest}-\${data.aws_ssm_parameter.image.insecure_value}"`
+    : 'local.template_digest';
   const places = Array.from(
     { length: count },
     (_, index): Attributes => [
@@ -162,7 +186,7 @@ ${aligned('    ', [[parameterNames.bucket, 'var.assets_bucket'], [parameterNames
 
     # Terraform stores template_url even if the update is rolled back. It reads this value from the stack, and so
     # plans the update again.
-    ${parameterNames.digest} = local.template_digest
+    ${parameterNames.digest} = ${digest}
   }
 ${tags.length === 0 ? '' : `\n  tags = {\n${aligned('    ', tags)}\n  }\n`}
   timeouts {

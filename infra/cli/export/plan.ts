@@ -21,6 +21,8 @@ export interface Marker {
 
 export interface ExportPlan extends Pick<ExportOptions, 'returnsTo'> {
   readonly marker: Marker;
+  /** As in cdk.json. */
+  readonly given: GivenSettings;
   /** With `vpcId` and `subnetIds`, which become the defaults of the variables. */
   readonly settings: Settings;
   /** The properties of the construct, without the network. */
@@ -67,7 +69,7 @@ export function planExport({ cdkJson, returnsTo, ...options }: ExportOptions): E
     ...(returnsTo !== null && !returns(settings) && { restoreFrom: { cluster } }),
   };
   const marker = { cluster, purpose: returnsTo === null ? 'module' : 'return' } as const;
-  return { marker, settings, properties, context, subnets, returnsTo };
+  return { marker, given, settings, properties, context, subnets, returnsTo };
 }
 
 function readApp(file: string): { readonly given: GivenSettings; readonly context: ExportPlan['context'] } {

@@ -15,6 +15,7 @@ import { Vpc } from 'aws-cdk-lib/aws-ec2';
 import { bundlesContext } from '../../cdk/operations/builtBundles.ts';
 import { buildBundles } from '../../cdk/operations/bundles.ts';
 import { tasksLogId } from '../../cdk/operations/functions.ts';
+import { mostTemplateBytes } from '../../cdk/stacks/limits.ts';
 import { EtcdCluster } from '../../etcdCluster.ts';
 import { isPackaged } from '../../package/packaged.ts';
 import { defaultBundlesFolder } from '../../synthesize.ts';
@@ -50,11 +51,17 @@ export function synthesizeExport(plan: ExportPlan): Synthesized {
     const texts = (wanted: string) => entries.flatMap(({ type, data }) => (type === wanted ? String(data) : []));
     const errors = texts('aws:cdk:error');
     if (errors.length > 0) throw new Error(`the synthesis failed: ${errors.join('; ')}`);
-    const template = readFileSync(artifact.templateFullPath, 'utf8');
+    const template = indentWithinLimit(readFileSync(artifact.templateFullPath, 'utf8'));
     return { template, assets: synthesizer.assets, warnings: texts('aws:cdk:warning') };
   } finally {
     rmSync(outdir, { recursive: true, force: true });
   }
+}
+
+/** Indents a template as far as CloudFormation's limit allows, so that a change of it can be reviewed. */
+export function indentWithinLimit(template: string): string {
+  const indented = [2, 1].map((spaces) => `${JSON.stringify(JSON.parse(template), null, spaces)}\n`);
+  return indented.find((text) => Buffer.byteLength(text) <= mostTemplateBytes) ?? template;
 }
 
 function createCluster(app: App, { properties, subnets, returnsTo, marker }: ExportPlan): EtcdCluster {
@@ -90,7 +97,7 @@ function createCluster(app: App, { properties, subnets, returnsTo, marker }: Exp
  * an update (API reference: ResourceTargetDefinition), so that the stack always takes a new value.
  */
 function declareDigest(stack: Stack): void {
-  const description = 'Only for Terraform, which sets the SHA-256 of the template';
+  const description = 'Only for Terraform, which sets the SHA-256 of the template, and the newest image';
   const { valueAsString } = new CfnParameter(stack, parameterNames.digest, { default: 'none', description });
   (stack.node.findChild(tasksLogId).node.defaultChild as CfnResource).addMetadata(parameterNames.digest, valueAsString);
 }

@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
+import { indentWithinLimit } from '../../../../infra/cli/export/synthesis.ts';
 import { newCdkJson } from '../../../../infra/cli/init/files.ts';
 import { startCommand } from '../../../cluster/support/commands.ts';
 import { newFolder } from '../../../folders.ts';
@@ -102,6 +103,20 @@ test('vpcId and subnetIds are the defaults of the variables, and not part of the
   expect(textIn(folder, 'template.json')).not.toMatch(/(vpc|subnet)-11111111/);
 });
 
+test('a change can be reviewed: the template has lines, and the settings stand beside it', () => {
+  expect(textIn(folder, 'template.json')).toMatch(/^ +"Type": "AWS::DynamoDB::Table",$/m);
+  expect(JSON.parse(textIn(folder, 'settings.json'))).toEqual(settings);
+});
+
+test("a template that would exceed CloudFormation's limit is not indented", () => {
+  const large = JSON.stringify(Array(400_000).fill(1));
+  expect(indentWithinLimit(large).length).toBe(large.length);
+});
+
+test('with a window, a new image does not change the plan of Terraform', () => {
+  expect(textIn(folder, 'main.tf')).not.toContain('aws_ssm_parameter');
+});
+
 test('each timeout allows for all custom resources, their rollback, and members that leave slowly', () => {
   const sum = (all: readonly number[]) => all.reduce((total, one) => total + one, 0);
   const custom = sum(Object.values(template.Resources).map(({ Properties }) => Properties?.ServiceTimeout ?? 0));
@@ -124,6 +139,7 @@ test('an adoption with a preset is exported for two subnets, with the warnings o
   const { Parameters, Outputs }: Template = JSON.parse(textIn(out, 'template.json'));
   expect(Object.keys(Parameters).filter((name) => /^(Subnet|Zone)/.test(name))).toHaveLength(4);
   expect(Outputs).toHaveProperty('AdoptClusterArn');
+  expect(textIn(out, 'main.tf')).toMatch(/kernel-default-arm64.*TemplateDigest = [^\n]*aws_ssm_parameter\.image/s);
 });
 
 test('--bring-back names the bucket as text, and writes no module', async () => {
