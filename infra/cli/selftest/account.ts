@@ -53,14 +53,18 @@ export async function requireBootstrap({ id }: Account, { context, regions }: Pl
     });
 }
 
-/** @throws Fault `InvalidInput` if the VPC does not exist */
-export async function requireVpc({ region }: Account, vpcId: string): Promise<void> {
+/**
+ * Returns the account that shares a VPC; undefined if it belongs to this one.
+ * @throws Fault `InvalidInput` if the VPC does not exist
+ */
+export async function readOtherOwner({ id, region }: Account, vpcId: string): Promise<string | undefined> {
   const Filters = [{ Name: 'vpc-id', Values: [vpcId] }];
   const found = await listed(
     paginateDescribeVpcs({ client: new EC2Client(patient) }, { Filters }),
     (page) => page.Vpcs,
   );
   if (found.length === 0) throw refusal(`--vpc is ${vpcId}, which does not exist in this account in ${region}`);
+  return found.find(({ OwnerId }) => OwnerId !== id)?.OwnerId;
 }
 
 /**

@@ -26,8 +26,9 @@ import { perRegion } from '../../../tasks/aws/regions.ts';
 import { stackNames } from '../../cdk/names.ts';
 import { refusal } from '../shared/options.ts';
 import { patient } from './account.ts';
+import { removeForeignAdditions } from './foreignAdditions.ts';
 import { secondRegionTag, selftestTag } from './names.ts';
-import { type Progress, until } from './progress.ts';
+import { type Progress, pauses, until } from './progress.ts';
 
 export interface Cleaning extends Progress {
   /** The home region. */
@@ -42,6 +43,8 @@ interface OwnStack {
   readonly region: string;
   /** Only of the home region's stack. */
   readonly secondRegion: string | undefined;
+  /** Before the deletion. They can be named even if the credentials expire during it. */
+  readonly resources: readonly StackResourceSummary[];
 }
 
 const clientIn = perRegion((region) => new CloudFormationClient({ ...patient, region }));
@@ -49,30 +52,73 @@ const clientIn = perRegion((region) => new CloudFormationClient({ ...patient, re
 /**
  * @returns what was deleted, and what AWS deletes later; null if the selftest has no stack in this account and region
  * @throws Fault `InvalidInput`, before anything is deleted, if a stack of these names does not belong to a selftest
- * @throws Error with the resources that stay
+ * @throws Error with the resources that stay, and the commands that delete them
  */
 export async function cleanUp(cluster: string, cleaning: Cleaning): Promise<string | null> {
-  const stacks = await allStacks(cluster, cleaning.region);
+  const stacks = await onceLoggedIn(cleaning, () => allStacks(cluster, cleaning.region));
   if (stacks.length === 0) return null;
-  const [done, failures]: [string[], string[]] = [[], []];
+  const [done, left]: [string[], string[]] = [[], []];
   for (const stack of stacks) {
-    // A failure ends the clean-up, because the deletion of a stack needs those that follow it.
-    await deleteStack(stack, cleaning);
-    done.push(`deleted the stack ${stack.name}`);
-    for (const { ResourceType: type = '', PhysicalResourceId: name, ResourceStatus } of await resourcesOf(stack)) {
+    // The clean-up continues after each failure, because what stays costs money.
+    async function attempt(what: string, commands: readonly string[], work: () => Promise<unknown>): Promise<void> {
+      await onceLoggedIn(cleaning, work).catch(({ message }: Error) =>
+        left.push(`${what} stays: ${message}`, ...commands.map((command) => `    ${command} --region ${stack.region}`)),
+      );
+    }
+    let isDeleted = false;
+    await attempt(
+      `the stack ${stack.name}`,
+      [`aws cloudformation delete-stack --stack-name ${stack.name}`],
+      async () => {
+        await deleteStack(stack, cleaning);
+        isDeleted = true;
+        done.push(`deleted the stack ${stack.name}`);
+      },
+    );
+    const resources = await resourcesOf(stack).catch(() => stack.resources);
+    for (const { ResourceType: type = '', PhysicalResourceId: name, ResourceStatus } of resources) {
       // The resource StackDefaults is retained, and stands for nothing in the account.
       if (ResourceStatus === 'DELETE_COMPLETE' || !name || type === 'Custom::StackDefaults') continue;
-      try {
-        const remove = retained[type];
-        if (remove === undefined) throw new Error('the selftest cannot delete this type');
-        done.push(await remove(name, cleaning));
-      } catch (error) {
-        failures.push(`${name} (${type}) stays: ${(error as Error).message}`);
-      }
+      const remove = retained[type];
+      if (remove !== undefined)
+        await attempt(`${name} (${type})`, commandsFor(type, name), async () =>
+          done.push(await remove(name, cleaning)),
+        );
+      else if (isDeleted && resources !== stack.resources)
+        left.push(`${name} (${type}) stays: the selftest cannot delete this type`);
     }
   }
-  if (failures.length > 0) throw new Error(failures.join('; '));
+  if (left.length > 0) throw new Error([...done, ...left].join('\n'));
   return done.join('; ');
+}
+
+/** Returns the commands that delete a retained resource, as in docs/deleting.md. */
+function commandsFor(type: string, name: string): readonly string[] {
+  if (type === 'AWS::KMS::Key') return [`aws kms schedule-key-deletion --key-id ${name} --pending-window-in-days 7`];
+  if (type === 'AWS::S3::Bucket') return [`after "Empty" in the S3 console: aws s3 rb s3://${name}`];
+  return ['update-table --no-deletion-protection-enabled', 'delete-table'].map(
+    (verb) => `aws dynamodb ${verb} --table-name ${name}`,
+  );
+}
+
+/** The clean-ups that have waited in vain. They do not wait again for each resource. */
+const loggedOut = new WeakSet<Progress>();
+
+/** Repeats work while the session of a profile has expired. The SDK finds a new login at its next call. */
+async function onceLoggedIn<Result>(progress: Progress, work: () => Promise<Result>): Promise<Result> {
+  for (let pause: ReturnType<typeof pauses> | undefined; ; ) {
+    try {
+      return await work();
+    } catch (error) {
+      const { name, message } = error as Error;
+      // The SDK does not read fixed credentials again.
+      if (/^(ExpiredToken|RequestExpired)/.test(name)) throw new Error(`${message}. Renew your credentials first`);
+      if (!/^(Credentials|Token)ProviderError$/.test(name) || loggedOut.has(progress)) throw error;
+      progress.say(`Waiting up to 10 minutes for you to log in again, in another terminal: ${message}`);
+      pause ??= pauses(progress, 10);
+      await pause(message).catch(() => loggedOut.add(progress));
+    }
+  }
 }
 
 /** Returns the stacks in the order of their deletion. That of the home region is created first, and deleted last. */
@@ -93,11 +139,12 @@ async function ownStacks(cluster: string, name: string, region: string): Promise
   for (const { StackId: id = '' } of all.filter(({ StackName }) => StackName === name)) {
     const { Tags = [], StackStatus = '' } = await describe({ id, region });
     const tag = (key: string) => Tags.find(({ Key }) => Key === key)?.Value;
-    found.push({ name, id, region, secondRegion: tag(secondRegionTag) });
+    const resources = await resourcesOf({ id, region });
+    found.push({ name, id, region, secondRegion: tag(secondRegionTag), resources });
     if (tag(selftestTag) === cluster) continue;
     // A stack gets its tags when its first change set is executed. Until then, it has no resources.
     const mayBeEmpty = ['REVIEW_IN_PROGRESS', 'DELETE_COMPLETE'].includes(StackStatus);
-    if (mayBeEmpty && (await resourcesOf({ id, region })).length === 0) continue;
+    if (mayBeEmpty && resources.length === 0) continue;
     throw refusal(`the stack ${name} lacks the tag ${selftestTag}, so no selftest created it. Nothing was deleted`);
   }
   return found;
@@ -131,9 +178,14 @@ async function deleteStack(stack: OwnStack, cleaning: Cleaning): Promise<void> {
     // A deletion can fail while AWS still releases a network interface or an address.
     if (status === 'DELETE_FAILED' && deletions >= 2) {
       const failed = (await resourcesOf(stack)).filter(({ ResourceStatus }) => ResourceStatus === 'DELETE_FAILED');
-      const reasons = failed.map((one) => ` ${one.LogicalResourceId}: ${one.ResourceStatusReason}`);
-      throw new Error(`the stack ${name} could not be deleted: ${StackStatusReason}${reasons.join(';')}`);
+      const reasons = failed.map(
+        (one) => `${one.PhysicalResourceId} (${one.ResourceType}): ${one.ResourceStatusReason}`,
+      );
+      throw new Error(
+        [StackStatusReason, ...reasons, 'See docs/deleting.md#if-the-deletion-fails. Then run:'].join('\n  '),
+      );
     }
+    if (status === 'DELETE_FAILED') await removeForeignAdditions(await resourcesOf(stack), region, cleaning);
     deletions++;
     await clientIn(region).send(new DeleteStackCommand({ StackName: id }));
     return `the stack ${name} is DELETE_IN_PROGRESS`;

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { confirm } from '../shared/confirm.ts';
 import { exitAfter } from '../shared/exit.ts';
 import { refusal } from '../shared/options.ts';
-import { type Account, chooseAccount, requireBootstrap, requireVpc, useLocalAws } from './account.ts';
+import { type Account, chooseAccount, readOtherOwner, requireBootstrap, useLocalAws } from './account.ts';
 import { installedCdk } from './deploy.ts';
 import { estimateText } from './estimate.ts';
 import { newName } from './names.ts';
@@ -30,16 +30,16 @@ async function main(): Promise<number> {
 async function selftest(options: SelftestOptions, context: Plan['context']): Promise<number> {
   const { local: isLocal, profile } = options;
   const account = await addressed(options);
-  const plan = planOf(newName(), context, { ...options, region: account.region, nowMs: Date.now() });
+  const vpcOwner = options.vpcId === null ? undefined : await readOtherOwner(account, options.vpcId);
+  const plan = planOf(newName(), context, { ...options, region: account.region, nowMs: Date.now(), vpcOwner });
   await requireBootstrap(account, plan);
-  if (options.vpcId !== null) await requireVpc(account, options.vpcId);
   print(
     `The selftest creates the cluster ${plan.cluster} with ${members} members, operates it, breaks it, and deletes it.`,
   );
   print(
     isLocal
       ? `This takes ${options.loadBalancer ? '25 to 35' : '10 to 20'} minutes and costs nothing.`
-      : estimateText(plan),
+      : estimateText(plan, Date.parse(process.env.AWS_CREDENTIAL_EXPIRATION ?? '') - Date.now()),
   );
   if (!options.yes) await confirm();
   const again = `--clean-up ${plan.cluster} --region ${account.region}${profile ? ` --profile ${profile}` : ''}`;

@@ -16,7 +16,8 @@ const dollarsPerAddition = 0.05;
 /** Transitions of state machines, functions, the instances beside those that they replace, and their downloads. */
 const dollarsOnce = 0.3;
 
-export function estimateText(plan: Plan): string {
+/** @param credentialsLeftMs of credentials that cannot renew themselves. NaN if unknown */
+export function estimateText(plan: Plan, credentialsLeftMs = Number.NaN): string {
   const settings = parseSettings(plan.settings);
   const { loadBalancer, regions, preset = 'none' } = settings;
   const total = minutes.usual + (loadBalancer ? minutes.loadBalancer : 0) + (regions ? minutes.secondRegion : 0);
@@ -28,7 +29,9 @@ export function estimateText(plan: Plan): string {
   return [
     `It needs ${needsOf(settings)}.`,
     `Estimate: ${total} minutes and ${(Math.ceil(dollars * 10) / 10).toFixed(2)} dollars${ownType}.`,
-    'Your credentials must last that long, or renew themselves.',
+    credentialsLeftMs < total * 60_000
+      ? `Warning: the credentials in your environment expire in ${Math.floor(credentialsLeftMs / 60_000)} minutes, before the clean-up. Use --profile instead.`
+      : 'Your credentials must last that long, or renew themselves.',
   ].join('\n');
 }
 

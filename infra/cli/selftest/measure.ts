@@ -14,7 +14,7 @@ import { until } from './progress.ts';
 
 const changes = 3;
 
-/** Raises the serial number of the selftest's own zone. A new record could stay, and would block the zone's deletion. */
+/** Raises the serial number of the cluster's zone. A new record could stay, and would block the zone's deletion. */
 export async function measurePropagation(cluster: Cluster): Promise<string> {
   const client = new Route53Client(patient);
   const zone = (await readSettings())?.hostedZone;

@@ -39,6 +39,8 @@ const ofVpc = ['subnetIds', 'httpProxy', 'noProxy'] as const;
 export interface Occasion extends Variant {
   readonly region: string;
   readonly nowMs: number;
+  /** Only if another account shares the VPC. */
+  readonly vpcOwner?: string | undefined;
 }
 
 /** Pure. Throws `InvalidInput` if a setting that is used is invalid. */
@@ -46,10 +48,11 @@ export function planOf(cluster: string, context: Context, occasion: Occasion): P
   const { region, secondRegion, vpcId, loadBalancer, nowMs } = occasion;
   if (secondRegion === region)
     throw refusal(`--second-region is ${region}, which is the home region; allowed: another region`);
-  const given = settingsFromContext(context);
+  const given = settingsIn(region, context);
   const inOneRegion: GivenSettings = {
     ...pick(given, ofAccount),
-    ...(vpcId === null ? newVpc(given) : existingVpc(given, cluster, vpcId)),
+    ...volumeKeyIn(region, given),
+    ...(vpcId === null ? newVpc(given) : existingVpc(given, cluster, vpcId, occasion.vpcOwner)),
     ...(loadBalancer && { loadBalancer }),
     cluster,
     members,
@@ -60,11 +63,27 @@ export function planOf(cluster: string, context: Context, occasion: Occasion): P
     users: { [gatewayUser.name]: { readWrite: [gatewayUser.prefix], gateway: true } },
     auth: true,
   };
-  const settings = secondRegion === null ? inOneRegion : inTwoRegions(inOneRegion, region, secondRegion);
+  const settings =
+    secondRegion === null
+      ? inOneRegion
+      : inTwoRegions(inOneRegion, region, secondRegion, settingsIn(secondRegion, context));
   parseSettings(settings);
   const others = Object.entries(context).filter(([name]) => !name.startsWith('etcd-appliance'));
   const regions: Plan['regions'] = secondRegion === null ? [region] : [region, secondRegion];
   return { cluster, regions, settings, context: Object.fromEntries(others) };
+}
+
+/** Returns the operator's settings. If `regions` has an entry for this region, its resources are among them. */
+function settingsIn(region: string, context: Context): Context {
+  const given: Context = settingsFromContext(context);
+  const entry = Array.isArray(given.regions) ? given.regions.find((one) => one?.region === region) : undefined;
+  return { ...given, ...pick(entry ?? {}, ['image', 'volumeKeyArn', 'vpcId', 'subnetIds']) };
+}
+
+/** A key works only in its region. */
+function volumeKeyIn(region: string, given: Context): GivenSettings {
+  const { volumeKeyArn } = readFields(pick(given, ['volumeKeyArn']));
+  return volumeKeyArn?.split(':')[3] === region ? { volumeKeyArn } : {};
 }
 
 /** `parseSettings` checks the values later. */
@@ -78,16 +97,27 @@ function newVpc(given: Context): GivenSettings {
   return { ...pick(given, ['zones']), natGateways: Math.min(natGateways, 1) };
 }
 
-/** The zone has a name of its own, so that it hides no name that the VPC resolves. */
-function existingVpc(given: Context, cluster: string, vpcId: string): GivenSettings {
-  return { ...(given.vpcId === vpcId && pick(given, ofVpc)), vpcId, hostedZone: { name: `${cluster}.internal` } };
+/**
+ * The zone has a name of its own, so that it hides no name that the VPC resolves. A shared VPC gets a zone only from its
+ * owner, so the cluster's names are then in the zone of the settings.
+ */
+function existingVpc(given: Context, cluster: string, vpcId: string, owner?: string): GivenSettings {
+  const network = { ...(given.vpcId === vpcId && pick(given, ofVpc)), vpcId };
+  if (owner === undefined) return { ...network, hostedZone: { name: `${cluster}.internal` } };
+  const { hostedZone } = readFields(pick(given, ['hostedZone']));
+  if (hostedZone.id !== undefined) return { ...network, hostedZone };
+  throw refusal(
+    `--vpc is ${vpcId} of the account ${owner}, which alone can associate a hosted zone with it: create a zone, let the owner associate it, and set etcd-appliance.hostedZone to its name and id (docs/accounts.md#a-shared-vpc)`,
+  );
 }
 
 /** The home region has the quorum. The id of an image is valid only there, but the name of a parameter can be in both. */
-function inTwoRegions({ members: _, image, ...others }: GivenSettings, home: string, second: string): GivenSettings {
+function inTwoRegions(atHome: GivenSettings, home: string, second: string, ofSecond: Context): GivenSettings {
+  const { members: _, image, volumeKeyArn: __, ...others } = atHome;
+  const hasImage = ofSecond.image !== image || String(image).startsWith('/');
   const regions = [
-    { region: home, members: members - 1, ...(image !== undefined && { image }) },
-    { region: second, members: 1, ...(String(image).startsWith('/') && { image }) },
+    { region: home, members: members - 1, ...pick(atHome, ['image', 'volumeKeyArn']) },
+    { region: second, members: 1, ...(hasImage && pick(ofSecond, ['image'])), ...volumeKeyIn(second, ofSecond) },
   ];
   return { ...others, regions };
 }

@@ -105,6 +105,34 @@ test('in an existing VPC, it has a zone of its own, and the subnets and the prox
   expect(JSON.stringify(planWith(own, { vpcId: 'vpc-11111111' }))).not.toMatch(/subnet-|proxy/);
 });
 
+test('in a shared VPC, it uses the zone of the settings, and is refused without one', () => {
+  const [hostedZone, shared] = [
+    { name: 'orders.internal', id: 'Z123' },
+    { vpcId, vpcOwner: '210987654321' },
+  ];
+  expect(deployed({ vpcId, hostedZone }, shared)).toMatchObject({ cluster: name, hostedZone });
+  expect(() => planWith({ vpcId }, shared)).toThrow('let the owner associate it');
+});
+
+test('each region gets the key for volumes and the image that the settings have for it', () => {
+  const [first, second] = ['eu-west-1', 'eu-west-3'].map((region, index) => ({
+    region,
+    volumeKeyArn: `arn:aws:kms:${region}:123456789012:key/abc`,
+    image: `ami-1234567${index}`,
+  }));
+  const keyOf = (settings: object) => deployed(settings).home.volumeKeyArn;
+  expect(keyOf({ volumeKeyArn: first?.volumeKeyArn })).toBe(first?.volumeKeyArn);
+  expect(keyOf({ volumeKeyArn: second?.volumeKeyArn })).toBeUndefined();
+  expect(keyOf({ regions: [second, first] })).toBe(first?.volumeKeyArn);
+  const { regions } = deployed({ regions: [first, second] }, { secondRegion: 'eu-west-3' });
+  expect(regions).toMatchObject([{ ...first }, { ...second }]);
+});
+
+test('the estimate warns of credentials that expire before the clean-up', () => {
+  expect(estimateText(planWith({}), 3_600_000)).toContain('expire in 60 minutes');
+  expect(estimateText(planWith({}), 36_000_000)).not.toContain('Warning');
+});
+
 test('a second region has one of the three members, and no id of an image of the home region', () => {
   expect(deployed({ preset: 'small', image: 'ami-12345678' }, { secondRegion: 'eu-west-3' }).regions).toEqual([
     expect.objectContaining({ region: 'eu-west-1', members: 2, image: 'ami-12345678' }),
