@@ -5,7 +5,7 @@
 import { RemovalPolicy, type Stack } from 'aws-cdk-lib';
 import { MachineImage } from 'aws-cdk-lib/aws-ec2';
 import { dashboardName, formerDashboardName } from '../names.ts';
-import { joined } from '../operations/grants.ts';
+import { allowing, joined } from '../operations/grants.ts';
 import type { Place } from '../settings/regions.ts';
 import type { Settings } from '../settings/settings.ts';
 import type { CustomResources } from './customResources.ts';
@@ -40,7 +40,7 @@ export function createStackDefaults(
     amazonLinuxParameter(settings),
     amazonLinuxParameter(settings, '6.1'),
   ];
-  const imageIn = (parameter: string) => MachineImage.fromSsmParameter(parameter).getImage(scope).imageId;
+  const formerArn = scope.formatArn({ service: 'ssm', account: '', resource: `parameter${FormerImageParameter}` });
   const hasDefaultImage = place.image === undefined;
   const resource = create('StackDefaults', {
     properties: {
@@ -48,10 +48,12 @@ export function createStackDefaults(
       FormerDashboardName: formerDashboardName(cluster),
       ImageParameter,
       FormerImageParameter,
-      ...(hasDefaultImage && { ImageId: imageIn(ImageParameter), FormerImageId: imageIn(FormerImageParameter) }),
+      // The function reads the former image, and only for a stack that uses it. CloudFormation would refuse every stack
+      // once AWS withdraws it. Both images appear together, so this property also starts the update for that one.
+      ...(hasDefaultImage && { ImageId: MachineImage.fromSsmParameter(ImageParameter).getImage(scope).imageId }),
     },
     // The preflight's policy lets the same role read the stack and the record.
-    grant: joined(),
+    grant: hasDefaultImage ? allowing({ actions: ['ssm:GetParameter'], resources: [formerArn] }) : joined(),
   });
   // It has nothing to delete. After a rollback, the function of an earlier release would refuse the request.
   resource.applyRemovalPolicy(RemovalPolicy.RETAIN);
