@@ -10,7 +10,12 @@ import { allowing, joined, onAnything } from '../operations/grants.ts';
 export function createEvents(scope: Stack, cluster: string, table: Table, defaults: FunctionDefaults): void {
   const stream = table.tableStreamArn ?? '';
   const bus = scope.formatArn({ service: 'events', resource: 'event-bus', resourceName: 'default' });
-  const conditions = { StringEquals: { 'events:source': eventSource } };
+  // The key has a value for each entry (Service Authorization Reference: Amazon EventBridge). `ForAllValues` alone would
+  // also match a request without it.
+  const conditions = {
+    'ForAllValues:StringEquals': { 'events:source': [eventSource] },
+    Null: { 'events:source': 'false' },
+  };
   createFunction(scope, 'SendEvents', {
     ...defaults,
     handler: 'events/index.handler',

@@ -1,5 +1,7 @@
 /** What the policies of the synthesized stack allow in the cluster's group, and of its executions. */
 import { beforeAll, describe, expect, test } from '@jest/globals';
+import { isAllowed } from '../../../../infra/local/aws/iam/evaluate.ts';
+import { statementsIn } from '../../../../infra/local/aws/iam/policy.ts';
 import { operations } from '../../../../tasks/operations.ts';
 import { allowing as statementsAllowing, synthesized, type Template } from '../synthesized.ts';
 
@@ -55,6 +57,22 @@ test('the deletion of the stack can look for the bucket with its own policy', ()
   expect(allowing(/^s3:GetBucketLocation$/).map(({ policy }) => policy)).toContainEqual(
     expect.stringMatching(/^AgentRelease/),
   );
+});
+
+// `events:source` is of the type ArrayOfString (Service Authorization Reference: Amazon EventBridge).
+test.each([
+  [{ 'events:source': ['etcd-appliance', 'etcd-appliance'] }, true],
+  [{ 'events:source': ['etcd-appliance', 'other'] }, false],
+  [{}, false],
+])('events with %j may be sent: %s', (context, expected) => {
+  const Statement = allowing(/^events:PutEvents$/).map(({ statement }) => ({ ...statement, Resource: '*' }));
+  const statements = statementsIn({ Version: '2012-10-17', Statement });
+  expect(isAllowed(statements, { action: 'events:PutEvents', resource: '*', context })).toBe(expected);
+});
+
+test('CloudFormation does not resolve the image with the former kernel, and the function may read it', () => {
+  expect(JSON.stringify(template.Parameters)).not.toContain('kernel-6.1');
+  expect(JSON.stringify(allowing(/^ssm:GetParameter$/))).toMatch(/StackDefaultsPolicy.*kernel-6\.1/);
 });
 
 test('only functions can write releases, because members run them', () => {
