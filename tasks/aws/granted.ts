@@ -2,6 +2,8 @@ import { isGroupBusy } from './passingErrors.ts';
 
 const pauseMs = 2_000;
 
+export const isDenied = ({ name }: Error): boolean => /AccessDenied|UnauthorizedOperation|NotAuthorized/.test(name);
+
 /**
  * Retries calls that are denied: it takes several seconds until a new or changed policy is in effect (IAM guide:
  * eventual consistency). Also retries those that a busy Auto Scaling group refuses.
@@ -12,8 +14,8 @@ export async function onceGranted<T>(work: () => Promise<T>, withinMs: number): 
     try {
       return await work();
     } catch (error) {
-      const denied = /AccessDenied|UnauthorizedOperation|NotAuthorized/.test((error as Error).name);
-      if (!(denied || isGroupBusy(error as Error)) || Date.now() > deadline) throw error;
+      const mayPass = isDenied(error as Error) || isGroupBusy(error as Error);
+      if (!mayPass || Date.now() > deadline) throw error;
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
     }
   }

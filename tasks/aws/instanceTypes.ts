@@ -80,6 +80,13 @@ export async function networksInUse(region: string, account: string): Promise<Ne
   };
 }
 
+/** Returns the id of the account that owns a VPC, or null if this account does not see the VPC. */
+export async function readVpcOwner(region: string, vpcId: string): Promise<string | null> {
+  const Filters = [{ Name: 'vpc-id', Values: [vpcId] }];
+  const [vpc] = await listed(paginateDescribeVpcs({ client: client(region) }, { Filters }), (page) => page.Vpcs);
+  return vpc?.OwnerId ?? null;
+}
+
 /**
  * Returns the disabled attributes that a VPC needs for private hosted zones (Route 53 guide: Considerations when
  * working with a private hosted zone).

@@ -1,21 +1,21 @@
-import { isDeepStrictEqual } from 'node:util';
-import { isUnderWay } from '#model/record/adoption.ts';
 import { isOnFreePlan, quotaOf } from '../aws/account.ts';
 import { environment } from '../aws/environment.ts';
+import { trySize } from '../aws/functionSize.ts';
+import { isDenied, onceGranted } from '../aws/granted.ts';
 import { findGroup } from '../aws/group.ts';
-import { hostedZoneIn } from '../aws/hostedZones.ts';
+import { hostedZoneIn, vpcsOfZone } from '../aws/hostedZones.ts';
 import {
   availabilityZones,
   describeTypes,
   lackingForDns,
   networksInUse,
   otherInstances,
-  placedInstances,
+  readVpcOwner,
 } from '../aws/instanceTypes.ts';
 import { hasBucket, hasRole, hasTable } from '../aws/names.ts';
-import { findSettings, readAdoption, readBackup, readSettings } from '../aws/record.ts';
-import { rollsBack, stackStatus, unprotectFailedCreation } from '../aws/stacks.ts';
-import { adoptionChangeRefusal } from './decide/adoptionDeployment.ts';
+import { findSettings } from '../aws/record.ts';
+import { regions } from '../aws/regions.ts';
+import { stackStatus, unprotectFailedCreation } from '../aws/stacks.ts';
 import {
   type Choice,
   type DeploymentFacts,
@@ -23,11 +23,8 @@ import {
   quotaCodes,
   restoredChoice,
 } from './decide/deploymentPreflight.ts';
-import { rollbackRefusal } from './decide/groupSizes.ts';
-import { placementOf, placementRefusal } from './decide/placementChange.ts';
-import { droppedRegions, regionsRefusal } from './decide/regionsDeployment.ts';
-import { loweredVolumeRefusal } from './decide/volumeChange.ts';
 import type { CustomResourceEvent, Outcome } from './respond.ts';
+import { membersOfOneZero, type Refusals, refusalsOfUpdate } from './updateRefusals.ts';
 
 type Properties = CustomResourceEvent['ResourceProperties'];
 
@@ -50,17 +47,27 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
   if (before !== null && status.includes('ROLLBACK')) {
     return outcome(restoredChoice(facts, before, event.OldResourceProperties?.InstanceType), event);
   }
-  if (!isNew) await refuseDroppedRegions(event.ResourceProperties);
-  if (!isNew) await refusePlacementChange(region, event.OldResourceProperties ?? {}, event.ResourceProperties);
-  if (!isNew) await refuseAdoptionChange(event);
-  if (!isNew) await refuseSmallerVolume(event);
-  if (!isNew) await refuseUnsafeRollback(region, event);
-  if (isNew) await refuseEmptyReturn(region, event.ResourceProperties);
   const judged = judgeDeployment(facts);
-  const elsewhere = isNew ? await refusedElsewhere(event.ResourceProperties, account) : [];
-  if ('refused' in judged) throw new Error([...judged.refused, ...elsewhere].join('; '));
-  if (elsewhere.length > 0) throw new Error(elsewhere.join('; '));
-  return outcome(judged, event);
+  const others = isNew
+    ? await refusalsOfCreation(region, account, event.ResourceProperties)
+    : await refusalsOfUpdate(region, event);
+  const refusals = [...('refused' in judged ? judged.refused : []), ...others.filter((one) => one !== null)];
+  if (refusals.length === 0 && !('refused' in judged)) return outcome(judged, event);
+  if (isNew) refusals.push(...(await refusalsOfFunctionSize(region, event.ResourceProperties)));
+  throw new Error(refusals.join('; '));
+}
+
+async function refusalsOfCreation(region: string, account: string, properties: Properties): Promise<Refusals> {
+  return [await whyReturnIsEmpty(region, properties), ...(await refusedElsewhere(properties, account))];
+}
+
+/** Only for a new stack that is refused anyway. In any other, the resource after this one shows the limit. */
+async function refusalsOfFunctionSize(region: string, properties: Properties): Promise<readonly string[]> {
+  const { RecoveryMemoryMiB, RecoveryStorageMiB } = properties;
+  const message = RecoveryMemoryMiB ? await trySize(Number(RecoveryMemoryMiB), Number(RecoveryStorageMiB)) : null;
+  if (message === null) return [];
+  const setting = /MemorySize/i.test(message) ? 'recoveryMemoryMiB' : 'recoveryStorageMiB';
+  return [`${region}: the account limits the size of functions (${message}): lower etcd-appliance.${setting}`];
 }
 
 /**
@@ -98,6 +105,7 @@ async function readFacts(
   const { InstanceType, InstanceTypes = '', Zones, VpcId, HostedZoneName = '' } = properties;
   const instanceTypes = InstanceTypes.split(',');
   const makesVpc = isNew && !VpcId;
+  const sharedVpc = VpcId ? await readSharedVpc(VpcId, region, account, properties) : null;
   const [offered, available, quotas, running, inUse, freePlan, taken, zoneId, vpcLacks] = await Promise.all([
     describeTypes(
       region,
@@ -109,7 +117,8 @@ async function readFacts(
     makesVpc ? networksInUse(region, account) : null,
     isOnFreePlan(),
     isNew ? namesTaken(properties) : [],
-    VpcId ? otherZoneIn(VpcId, region, properties) : null,
+    // Route 53 may deny the list of zones for the VPC of another account.
+    VpcId && sharedVpc === null ? otherZoneIn(VpcId, region, properties) : null,
     VpcId ? lackingForDns(region, VpcId) : [],
   ]);
   return {
@@ -130,7 +139,28 @@ async function readFacts(
     taken,
     hostedZone: zoneId === null ? null : { name: HostedZoneName, id: zoneId },
     vpcLacks,
+    sharedVpc,
   };
+}
+
+/** Route 53 denies the zone of another account, but also any zone in the first seconds of a new policy. */
+const zoneGrantedWithinMs = 20_000;
+
+/** Returns null if the VPC belongs to this account. */
+async function readSharedVpc(
+  id: string,
+  region: string,
+  account: string,
+  { HostedZoneId }: Properties,
+): Promise<DeploymentFacts['sharedVpc']> {
+  const owner = (await readVpcOwner(region, id)) ?? account;
+  if (owner === account) return null;
+  const vpc = { id, owner, region, needsPeering: regions().length > 1 };
+  if (!HostedZoneId || vpc.needsPeering) return { ...vpc, zone: null };
+  const vpcs = await onceGranted(() => vpcsOfZone(HostedZoneId), zoneGrantedWithinMs).catch((error: Error) =>
+    isDenied(error) ? null : Promise.reject(error),
+  );
+  return { ...vpc, zone: { id: HostedZoneId, vpcs } };
 }
 
 async function quotasIn(region: string): Promise<DeploymentFacts['quotas']> {
@@ -167,60 +197,7 @@ async function namesTaken({ Table, Bucket, Role }: Properties): Promise<readonly
   return (await Promise.all(all)).flat();
 }
 
-async function refuseEmptyReturn(region: string, { ImportedBucket }: Properties): Promise<void> {
-  if (ImportedBucket === undefined || (await hasBucket(ImportedBucket))) return;
-  throw new Error(
-    `${region}: etcd-appliance.restoreFrom names the cluster itself, but its bucket ${ImportedBucket} does not exist: deploy in the account and the region of the deleted cluster, or remove the setting`,
-  );
-}
-
-/** Refuses settings without a region that has members. If a region does not answer, the deployment fails. */
-async function refuseDroppedRegions({ Regions }: Properties): Promise<void> {
-  if (!Regions) return;
-  const regions = Regions.split(',');
-  const dropped = droppedRegions((await readSettings())?.regions, regions);
-  const groups = (await Promise.all(dropped.map((region) => findGroup(region)))).filter((group) => group !== null);
-  const inUse = groups.map(({ instances, ...group }) => ({ ...group, instances: instances.length }));
-  const refusal = regionsRefusal(environment('CLUSTER'), regions, inUse);
-  if (refusal !== null) throw new Error(refusal);
-}
-
-/** The home region also judges the second one, whose subnets its security group admits. */
-async function refusePlacementChange(region: string, old: Properties, wanted: Properties): Promise<void> {
-  const [before, after] = [placementOf(old), placementOf(wanted)];
-  // Without a change, a region that does not answer must not fail the deployment.
-  if (!isDeepStrictEqual(before, after)) {
-    const refusal = placementRefusal(before, after, await placedInstances(region, environment('CLUSTER')));
-    if (refusal !== null) throw new Error(`${region}: ${refusal}`);
-  }
-  const [oldOther, other] = [old, wanted].map(({ Other }) => JSON.parse(Other || '{}'));
-  if (other.Region && other.Region === oldOther.Region) await refusePlacementChange(other.Region, oldOther, other);
-}
-
-async function refuseAdoptionChange({ OldResourceProperties, ResourceProperties }: CustomResourceEvent): Promise<void> {
-  const [before, after] = [OldResourceProperties, ResourceProperties].map((one) => JSON.parse(one?.Adoption ?? '{}'));
-  const refusal = adoptionChangeRefusal(before, after);
-  if (refusal !== null && isUnderWay(await readAdoption())) throw new Error(refusal);
-}
-
-async function refuseSmallerVolume({ OldResourceProperties, ResourceProperties }: CustomResourceEvent): Promise<void> {
-  const wanted = Number(ResourceProperties.DataVolumeGiB);
-  const isLowered = wanted < Number(OldResourceProperties?.DataVolumeGiB);
-  const refusal = isLowered ? loweredVolumeRefusal(wanted, (await readBackup())?.last) : null;
-  if (refusal !== null) throw new Error(refusal);
-}
-
-/** Returns the members of the previous template if it is one of 1.0, which contains the sizes of the group. */
-function membersOfOneZero(old: Properties = {}): string | undefined {
-  return old.KeepsCapacity === undefined ? old.Members : undefined;
-}
-
-async function refuseUnsafeRollback(region: string, event: CustomResourceEvent): Promise<void> {
-  const { OldResourceProperties, ResourceProperties, StackId } = event;
-  const before = membersOfOneZero(OldResourceProperties);
-  if (before === undefined) return;
-  const group = await findGroup(region);
-  const refusal =
-    group && rollbackRefusal(region, Number(before), Number(ResourceProperties.Members), group.desiredCapacity);
-  if (refusal !== null && (await rollsBack(StackId))) throw new Error(refusal);
+async function whyReturnIsEmpty(region: string, { ImportedBucket }: Properties): Promise<string | null> {
+  if (ImportedBucket === undefined || (await hasBucket(ImportedBucket))) return null;
+  return `${region}: etcd-appliance.restoreFrom names the cluster itself, but its bucket ${ImportedBucket} does not exist: deploy in the account and the region of the deleted cluster, or remove the setting`;
 }

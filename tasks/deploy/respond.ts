@@ -3,7 +3,7 @@
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { shortenText } from '#model/reports/shortTexts.ts';
+import { measureJsonBytes, shortenText } from '#model/reports/shortTexts.ts';
 import { onceGranted } from '../aws/granted.ts';
 
 /** Types of the custom resources, without the prefix `Custom::`. */
@@ -42,8 +42,8 @@ export interface Outcome {
 
 /** Between the attempts to send a response. */
 const pausesMs = [1_000, 2_000, 4_000];
-/** A response has at most 4,096 bytes, of which the physical id can take 1,024. */
-const mostReasonBytes = 2_000;
+/** A response has at most 4,096 bytes. This leaves room for its status and the names of its fields. */
+const mostValueBytes = 3_950;
 
 /**
  * Runs the work and sends its outcome. Without a response, CloudFormation waits for an hour.
@@ -67,8 +67,10 @@ async function outcomeOf(event: CustomResourceEvent, work: () => Promise<Outcome
     const { physicalId, data } = await (event.RequestType === 'Delete' ? work() : onceGranted(work, 60_000));
     return { Status: 'SUCCESS', PhysicalResourceId: physicalId, ...(data && { Data: data }) };
   } catch (error) {
-    const Reason = shortenText(`${(error as Error).name}: ${(error as Error).message}`, mostReasonBytes);
-    return { Status: 'FAILED', Reason, PhysicalResourceId: event.PhysicalResourceId ?? `failed-${event.RequestId}` };
+    const { RequestId, StackId, LogicalResourceId, PhysicalResourceId = `failed-${RequestId}` } = event;
+    const leftBytes = mostValueBytes - measureJsonBytes([RequestId, StackId, LogicalResourceId, PhysicalResourceId]);
+    const Reason = shortenText(`${(error as Error).name}: ${(error as Error).message}`, leftBytes);
+    return { Status: 'FAILED', Reason, PhysicalResourceId };
   }
 }
 

@@ -27,7 +27,7 @@ export function createCustomResources(
   scope: Stack,
   { cluster, table, bucket, regions }: Resources,
   defaults: FunctionDefaults,
-): { readonly create: CustomResources; readonly role: IRole } {
+): { readonly create: CustomResources; readonly role: IRole; readonly functionArn: string } {
   const deploy: LambdaFunction = createFunction(scope, 'DeployTasks', {
     ...defaults,
     handler: 'deploy/index.handler',
@@ -61,7 +61,7 @@ export function createCustomResources(
     }
     return resource;
   };
-  return { create, role };
+  return { create, role, functionArn: deploy.functionArn };
 }
 
 /**

@@ -19,6 +19,8 @@ export interface PreflightProps {
   /** Names of the home region's resources. The resources themselves are created after the preflight. */
   readonly resources: Resources;
   readonly create: CustomResources;
+  /** Of the function that runs the preflight. */
+  readonly functionArn: string;
   /** A resource whose creation is a further check. */
   readonly probe?: IConstruct;
 }
@@ -56,7 +58,7 @@ const instanceTypes = {
 } as const;
 
 export function createPreflight(scope: Stack, props: PreflightProps): Preflight {
-  const { settings, place, resources, create, probe } = props;
+  const { settings, place, resources, create, functionArn, probe } = props;
   const { cluster, hostedZone } = settings;
   const isHome = place === settings.home;
   // A cluster that returns imports its table and its bucket.
@@ -84,7 +86,11 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
     Bucket: '',
     ...(names.bucket !== null && { [createsStorage ? 'Bucket' : 'ImportedBucket']: names.bucket }),
     Role: names.role,
-    ...(isHome && { DataVolumeGiB: String(settings.dataVolumeGiB) }),
+    ...(isHome && {
+      DataVolumeGiB: String(settings.dataVolumeGiB),
+      RecoveryMemoryMiB: String(settings.recoveryMemoryMiB),
+      RecoveryStorageMiB: String(settings.recoveryStorageMiB),
+    }),
     ...(isHome && adoptionProperty(settings)),
   };
   const resource = create('Preflight', {
@@ -92,7 +98,11 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
     grant: joined(
       grantOf('readRecord', resources),
       readingAccount,
-      ...(place.vpcId === undefined ? [] : [readingVpc(scope, scope.region, place.vpcId)]),
+      ...(place.vpcId === undefined
+        ? []
+        : [readingVpc(scope, scope.region, place.vpcId), readingZone(scope, settings)]),
+      // For tasks/aws/functionSize.ts. Without `iam:PassRole`, the function cannot give itself another role.
+      ...(isHome ? [allowing({ actions: ['lambda:UpdateFunctionConfiguration'], resources: [functionArn] })] : []),
       ofNames(scope, names),
       ...(isHome && settings.regions !== undefined ? [readingOther(scope, cluster, settings.regions[1])] : []),
       unprotecting(scope),
@@ -153,8 +163,27 @@ const readingAccount = joined(
 );
 
 function readingVpc(scope: Stack, region: string, resourceName: string): Grant {
-  const vpc = scope.formatArn({ service: 'ec2', region, resource: 'vpc', resourceName });
-  return allowing({ actions: ['ec2:DescribeVpcAttribute'], resources: [vpc] });
+  const vpc = scope.formatArn({ service: 'ec2', region, account: '*', resource: 'vpc', resourceName });
+  return allowing(
+    { actions: ['ec2:DescribeVpcAttribute'], resources: [vpc] },
+    {
+      resource: /^Resource::arn:<AWS::Partition>:ec2:.*:\*:vpc\//,
+      reason: 'The ARN of a shared VPC has the account of its owner.',
+    },
+  );
+}
+
+/** Shows whether the owner of a shared VPC has associated it. Only a cluster in one region can use such a VPC. */
+function readingZone(scope: Stack, { hostedZone: { id }, regions }: Settings): Grant {
+  if (id === undefined || regions !== undefined) return joined();
+  const zone = scope.formatArn({
+    service: 'route53',
+    region: '',
+    account: '',
+    resource: 'hostedzone',
+    resourceName: id,
+  });
+  return allowing({ actions: ['route53:GetHostedZone'], resources: [zone] });
 }
 
 function readingOther(scope: Stack, cluster: string, { region, vpcId }: Region): Grant {

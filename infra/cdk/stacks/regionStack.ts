@@ -37,13 +37,14 @@ export class RegionStack extends Stack {
       regions ? [regions[0].region, regions[1].region] : [this.region],
     );
     this.functions = { code: bundles.tasks, logGroup: createTasksLog(this, settings.cluster) };
-    const { create, role } = createCustomResources(this, this.atHome, this.functions);
+    const { create, role, functionArn } = createCustomResources(this, this.atHome, this.functions);
     this.customResources = create;
     this.preflight = createPreflight(this, {
       settings,
       place,
       resources: this.atHome,
       create,
+      functionArn,
       ...(place === settings.home && { probe: createMemoryProbe(this, settings, this.functions, role) }),
     });
     this.defaults = createStackDefaults(this, settings, place, create);

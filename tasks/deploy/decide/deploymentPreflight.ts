@@ -1,4 +1,5 @@
 /** Checks whether a region's stack can be deployed, and chooses its instance type and zones. Pure. */
+import { type SharedVpc, whySharedVpcIsUnfit } from './sharedVpc.ts';
 
 /** An instance type that EC2 offers in the region. */
 export interface OfferedType {
@@ -40,6 +41,8 @@ export interface DeploymentFacts {
   readonly hostedZone: { readonly name: string; readonly id: string } | null;
   /** Attributes that private hosted zones need and an existing VPC has disabled. */
   readonly vpcLacks: readonly string[];
+  /** Null unless another account owns the VPC. */
+  readonly sharedVpc: SharedVpc | null;
 }
 
 /** What the account has in the region. */
@@ -98,6 +101,8 @@ export function judgeDeployment(facts: DeploymentFacts): Choice | { readonly ref
     refused.push(
       `the VPC already has a private hosted zone ${hostedZone.name}: set etcd-appliance.hostedZone to {"name": "${cluster}.${hostedZone.name}"}. To use the existing zone, set it to {"name": "${hostedZone.name}", "id": "${hostedZone.id}"}, but only if the stack of another cluster did not create it: that stack could not be deleted`,
     );
+  const ofSharedVpc = facts.sharedVpc && whySharedVpcIsUnfit(facts.sharedVpc);
+  if (ofSharedVpc !== null) refused.push(ofSharedVpc);
   if (vpcLacks.length > 0)
     refused.push(
       `clients in the VPC could not resolve the names of the cluster: enable its attribute${vpcLacks.length === 1 ? '' : 's'} ${vpcLacks.join(' and ')} (VPC console: Edit VPC settings)`,

@@ -31,10 +31,10 @@ async function leftovers() {
 }
 const nothing = { resources: [], buckets: [], table: null, role: null, instances: 0 };
 
-test('a deployment fails before it creates anything if the quota of vCPUs is too low', async () => {
-  localAws.services.account.change({ vCpus: 5 });
+test('a deployment fails before it creates anything if quotas are too low, and names all of them', async () => {
+  localAws.services.account.change({ vCpus: 5, functionMiB: 512 });
   await expect(deployCluster(localAws, prepared)).rejects.toThrow(
-    "the account's quota of vCPUs of standard instances is 5. 0 are in use, and the cluster needs 8",
+    /quota of vCPUs of standard instances is 5\. 0 are in use, and the cluster needs 8.*512.*recoveryMemoryMiB/,
   );
   expect(own.log()).not.toContain('(AWS::EC2::VPC)');
   expect(await leftovers()).toEqual(nothing);

@@ -1,6 +1,7 @@
 /** What the preflight resource reads about an account, and in which status of the stack each fact counts. */
-import { beforeEach, expect, jest, test } from '@jest/globals';
+import { beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { handler } from '../../../tasks/deploy/preflight.ts';
+import { stubVariable } from '../../environment.ts';
 import {
   answer,
   awsError,
@@ -140,6 +141,65 @@ test.each<[string, Script, object]>([
 ])('%s', async (_what, script, more) => {
   answer(script);
   expect((await create(more)).physicalId).toBe('m7i.large a b');
+});
+
+describe('a VPC that another account shares', () => {
+  const zoneWith = (...ids: string[]) => ({ VPCs: ids.map((VPCId) => ({ VPCId })) });
+  const ownZone = { ...inVpc, HostedZoneId: 'Z1' };
+  beforeEach(() => answer({ DescribeVpcs: { Vpcs: [shared] }, ListHostedZonesByVPC: awsError('AccessDenied') }));
+
+  test('is accepted with a zone that its owner has associated, also while the policy is new', async () => {
+    answer({ GetHostedZone: [awsError('AccessDenied'), zoneWith('vpc-0', 'vpc-1')] });
+    expect((await create(ownZone)).physicalId).toBe('m7i.large a b');
+  });
+
+  // Route 53 API reference: CreateVPCAssociationAuthorization.
+  test.each([
+    ['without a zone', inVpc, {}, /account 2.*create a private hosted zone.*authorization.*owner run/],
+    [
+      'with a zone of other VPCs',
+      ownZone,
+      zoneWith('vpc-0'),
+      /owner run .*zone-id Z1 --vpc VPCRegion=eu-west-1,VPCId=vpc-1/,
+    ],
+    ['with a zone of its owner', ownZone, awsError('AccessDenied'), /Z1 is not in this account: create a private/],
+  ])('is refused %s, with the steps', async (_what, more, GetHostedZone, steps) => {
+    answer({ GetHostedZone });
+    await expect(create(more)).rejects.toThrow(steps);
+  });
+
+  test('is refused for a cluster in two regions', async () => {
+    stubVariable('REGIONS', `${home},${second}`);
+    await expect(create(ownZone)).rejects.toThrow('cannot connect it to another region');
+  });
+});
+
+describe('all refusals come together', () => {
+  const size = { RecoveryMemoryMiB: '3008', RecoveryStorageMiB: '10240' };
+  // As in ubc-cirrus-lab/parrotfish, issue 38.
+  const message = "'MemorySize' value failed to satisfy constraint: Member must have value less than or equal to 512";
+
+  test('for a new stack', async () => {
+    answer({
+      ...quota(1, vCpus),
+      UpdateFunctionConfiguration: Object.assign(awsError('ValidationException'), { message }),
+    });
+    await expect(create({ ...size, ImportedBucket: 'I' })).rejects.toThrow(/vCPUs.*bucket I .*512.*recoveryMemoryMiB/);
+  });
+
+  test('for an update, which does not try the size of a function', async () => {
+    const backup = { last: { at: '2026-12-17T10:00:00Z', bytes: 1e9, databaseBytes: 4e9 } };
+    answer({ ...update, ...quota(1, vCpus), ...recordWith({ backup }), DescribeAutoScalingGroups: groupWith(0) });
+    const OldResourceProperties = { ...properties, DataVolumeGiB: '30' };
+    const event = eventOf('Update', { ...properties, ...size, DataVolumeGiB: '6' }, { OldResourceProperties });
+    await expect(handler(event)).rejects.toThrow(/vCPUs.*from 6 to \d+.*would set it to 3/);
+    expect(changes()).toEqual([]);
+  });
+
+  test('and a stack without any keeps the size of its function', async () => {
+    await create(size);
+    expect(changes()).toEqual([]);
+  });
 });
 
 const withoutRollback = { DescribeStacks: { Stacks: [{ StackStatus: 'UPDATE_IN_PROGRESS', DisableRollback: true }] } };

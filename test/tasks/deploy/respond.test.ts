@@ -59,6 +59,12 @@ test.each(['x', '鍵', '\u0001'])('a response with a long reason of %j fits into
   expect(JSON.parse(body).Reason).toMatch(/^Error: first .* last$/);
 });
 
+test('a reason with eight refusals of quotas is sent whole', async () => {
+  const [received, reason] = [cloudFormation(), 'x'.repeat(8 * 400)];
+  await respondWith(created, () => Promise.reject(new Error(reason)));
+  expect(received[0]?.body).toContain(reason);
+});
+
 test('a response that was not accepted is sent again, and still reports the success', async () => {
   const received = cloudFormation('error', 500, 200);
   await respondWith(created, async () => ({ physicalId: 'id' }));

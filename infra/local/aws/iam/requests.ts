@@ -82,6 +82,11 @@ const actions: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     'Sign',
   ),
   lambda: {
+    ...onResource(
+      'lambda',
+      ({ FunctionName = '' }: { FunctionName?: string }, facts) => arnOf(facts, 'lambda', FunctionName, 'function:'),
+      'UpdateFunctionConfiguration',
+    ),
     // The tags of a function also count for its aliases (Lambda guide: Using attribute-based access control).
     Invoke({ FunctionName = '' }: { FunctionName?: string }, facts) {
       const arn = arnOf(facts, 'lambda', FunctionName, 'function:');

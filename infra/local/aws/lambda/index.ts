@@ -47,6 +47,8 @@ export interface LambdaOptions {
   readonly writeLog: (group: string, stream: string, line: string) => void;
   /** Returns true if a function's role may write to its log. Otherwise its log lines are lost, as on AWS. */
   readonly mayLog: (call: LogCall) => boolean;
+  /** Returns the most memory that the account allows a function. */
+  readonly mostMemoryMiB: () => number;
 }
 
 export interface LogCall {
@@ -71,7 +73,10 @@ const responseTooLarge: InvokeResult = {
   },
 };
 
-export function createLambda(context: LocalContext, { callers, writeLog, mayLog }: LambdaOptions): Lambda {
+export function createLambda(
+  context: LocalContext,
+  { callers, writeLog, mayLog, mostMemoryMiB }: LambdaOptions,
+): Lambda {
   const functions = documents<FunctionConfiguration>(context.database, 'lambda_functions');
   const pools = new Map<string, Environment[]>();
   /** Running invocations by trace id. */
@@ -176,6 +181,14 @@ export function createLambda(context: LocalContext, { callers, writeLog, mayLog 
       for (const name of pools.keys()) closeAll(pools, name);
     },
     operations: {
+      /** Changes only the memory. */
+      UpdateFunctionConfiguration({ FunctionName, MemorySize }: { FunctionName: string; MemorySize?: number }) {
+        const before = find(FunctionName);
+        const memoryMiB = MemorySize ?? before.memoryMiB;
+        refuseMemoryAbove(mostMemoryMiB(), memoryMiB);
+        functions.put(before.name, { ...before, memoryMiB });
+        return { FunctionName: before.name, MemorySize: memoryMiB };
+      },
       async Invoke({ FunctionName, Payload }: { FunctionName: string; Payload?: Uint8Array }) {
         const event = Payload === undefined ? {} : JSON.parse(Buffer.from(Payload).toString('utf8'));
         const { payload, functionError } = await invoke(FunctionName, event);
@@ -183,6 +196,12 @@ export function createLambda(context: LocalContext, { callers, writeLog, mayLog 
       },
     },
   };
+}
+
+/** The error is as reported from AWS: ubc-cirrus-lab/parrotfish, issue 38. */
+export function refuseMemoryAbove(mostMiB: number, memoryMiB: number): void {
+  const message = `'MemorySize' value failed to satisfy constraint: Member must have value less than or equal to ${mostMiB}`;
+  if (memoryMiB > mostMiB) throw new AwsError('ValidationException', message);
 }
 
 /** Returns the session name that Lambda uses for a function's role. */

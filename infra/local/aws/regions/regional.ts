@@ -101,6 +101,7 @@ export async function openRegional(
   const ssm = createSsm(context, { ec2, links: shared.links });
   const lambda: Lambda = createLambda(context, {
     callers,
+    mostMemoryMiB: () => shared.account.limits().functionMiB,
     writeLog: logs.writeLog,
     mayLog: ({ arn, operation, group: logGroupName, stream: logStreamName }) =>
       requestsOf('logs', operation, { logGroupName, logStreamName }, facts).every((request) =>

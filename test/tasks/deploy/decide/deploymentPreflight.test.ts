@@ -40,6 +40,7 @@ const facts: DeploymentFacts = {
   taken: [],
   hostedZone: null,
   vpcLacks: [],
+  sharedVpc: null,
 };
 const refusalOf = (more: Partial<DeploymentFacts>) => {
   const judged = judgeDeployment({ ...facts, ...more });

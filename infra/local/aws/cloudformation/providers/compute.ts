@@ -1,8 +1,10 @@
 /** Launch templates, instance profiles and Lambda functions. */
+
 import type { AutoScaling } from '../../autoscaling/index.ts';
 import type { LaunchTemplateData, Network } from '../../ec2/launchTemplates.ts';
 import type { Vpcs } from '../../ec2/vpc/records.ts';
 import type { Lambda } from '../../lambda/index.ts';
+import { refuseMemoryAbove } from '../../lambda/index.ts';
 import { nameOf, type Providers, type ResourceRequest, resourceId, tagsOf, text, written } from '../provider.ts';
 import { groups } from './groups.ts';
 
@@ -78,10 +80,7 @@ function makeFunction(
   const runtime = text(properties, 'Runtime') ?? '';
   if (!runtime.startsWith('nodejs')) throw new Error(`the local AWS only runs Node functions, not ${runtime}`);
   const memoryMiB = Number(properties.MemorySize ?? 128);
-  if (memoryMiB > functionMiB)
-    throw new Error(
-      `'MemorySize' value failed to satisfy constraint: Member must have value less than or equal to ${functionMiB}`,
-    );
+  refuseMemoryAbove(functionMiB, memoryMiB);
   const { Variables = {} } = (properties.Environment ?? {}) as { Variables?: Record<string, string> };
   const { LogGroup = `/aws/lambda/${name}` } = (properties.LoggingConfig ?? {}) as { LogGroup?: string };
   const { Size } = (properties.EphemeralStorage ?? {}) as { Size?: number };

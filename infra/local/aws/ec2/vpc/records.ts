@@ -11,6 +11,8 @@ export interface Vpc {
   readonly vpcId: string;
   /** IPv4, such as `10.42.0.0/16`. */
   readonly cidr: string;
+  /** Only if another account shares the VPC. */
+  readonly owner?: string;
   /** Attributes that are disabled, such as `enableDnsHostnames`. */
   readonly disabled?: readonly string[];
   readonly tags: Tags;

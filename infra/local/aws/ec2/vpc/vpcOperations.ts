@@ -15,7 +15,7 @@ export function vpcOperations({ account }: LocalContext, records: Vpcs): Service
         notFound: 'InvalidVpcID.NotFound',
         attributes: ({ vpcId, cidr, tags }) => ({ 'vpc-id': [vpcId], cidr: [cidr], ...tagAttributes(tags) }),
       });
-      return { Vpcs: items.map(vpcToApi) };
+      return { Vpcs: items.map((vpc) => ({ ...vpcToApi(vpc), OwnerId: vpc.owner ?? account })) };
     },
     DescribeVpcAttribute({ VpcId = '', Attribute = '' }: { VpcId?: string; Attribute?: string }) {
       const name = `${Attribute.charAt(0).toUpperCase()}${Attribute.slice(1)}`;

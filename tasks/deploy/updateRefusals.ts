@@ -1,0 +1,86 @@
+/** The preflight's checks of changes that would harm a running cluster. */
+import { isDeepStrictEqual } from 'node:util';
+import { isUnderWay } from '#model/record/adoption.ts';
+import { environment } from '../aws/environment.ts';
+import { findGroup } from '../aws/group.ts';
+import { placedInstances } from '../aws/instanceTypes.ts';
+import { readAdoption, readBackup, readSettings } from '../aws/record.ts';
+import { rollsBack } from '../aws/stacks.ts';
+import { adoptionChangeRefusal } from './decide/adoptionDeployment.ts';
+import { rollbackRefusal } from './decide/groupSizes.ts';
+import { placementOf, placementRefusal } from './decide/placementChange.ts';
+import { droppedRegions, regionsRefusal } from './decide/regionsDeployment.ts';
+import { loweredVolumeRefusal } from './decide/volumeChange.ts';
+import type { CustomResourceEvent } from './respond.ts';
+
+type Properties = CustomResourceEvent['ResourceProperties'];
+/** Null for each check that has passed. */
+export type Refusals = readonly (string | null)[];
+
+export async function refusalsOfUpdate(region: string, event: CustomResourceEvent): Promise<Refusals> {
+  return [
+    await whyRegionIsNeeded(event.ResourceProperties),
+    ...(await refusalsOfPlacement(region, event.OldResourceProperties ?? {}, event.ResourceProperties)),
+    await whyAdoptionIsDisturbed(event),
+    await whyVolumeIsTooSmall(event),
+    await whyRollbackIsUnsafe(region, event),
+  ];
+}
+
+/** Refuses settings without a region that has members. If a region does not answer, the deployment fails. */
+async function whyRegionIsNeeded({ Regions }: Properties): Promise<string | null> {
+  if (!Regions) return null;
+  const wanted = Regions.split(',');
+  const dropped = droppedRegions((await readSettings())?.regions, wanted);
+  const groups = (await Promise.all(dropped.map((region) => findGroup(region)))).filter((group) => group !== null);
+  const inUse = groups.map(({ instances, ...group }) => ({ ...group, instances: instances.length }));
+  return regionsRefusal(environment('CLUSTER'), wanted, inUse);
+}
+
+/** The home region also judges the second one, whose subnets its security group admits. */
+async function refusalsOfPlacement(region: string, old: Properties, wanted: Properties): Promise<Refusals> {
+  const [before, after] = [placementOf(old), placementOf(wanted)];
+  // Without a change, a region that does not answer must not fail the deployment.
+  const refusal = isDeepStrictEqual(before, after)
+    ? null
+    : placementRefusal(before, after, await placedInstances(region, environment('CLUSTER')));
+  const [oldOther, other] = [old, wanted].map(({ Other }) => JSON.parse(Other || '{}'));
+  const keepsOther = other.Region && other.Region === oldOther.Region;
+  return [
+    refusal && `${region}: ${refusal}`,
+    ...(keepsOther ? await refusalsOfPlacement(other.Region, oldOther, other) : []),
+  ];
+}
+
+async function whyAdoptionIsDisturbed({
+  OldResourceProperties,
+  ResourceProperties,
+}: CustomResourceEvent): Promise<string | null> {
+  const [before, after] = [OldResourceProperties, ResourceProperties].map((one) => JSON.parse(one?.Adoption ?? '{}'));
+  const refusal = adoptionChangeRefusal(before, after);
+  return refusal !== null && isUnderWay(await readAdoption()) ? refusal : null;
+}
+
+async function whyVolumeIsTooSmall({
+  OldResourceProperties,
+  ResourceProperties,
+}: CustomResourceEvent): Promise<string | null> {
+  const wanted = Number(ResourceProperties.DataVolumeGiB);
+  const isLowered = wanted < Number(OldResourceProperties?.DataVolumeGiB);
+  return isLowered ? loweredVolumeRefusal(wanted, (await readBackup())?.last) : null;
+}
+
+/** Returns the members of the previous template if it is one of 1.0, which contains the sizes of the group. */
+export function membersOfOneZero(old: Properties = {}): string | undefined {
+  return old.KeepsCapacity === undefined ? old.Members : undefined;
+}
+
+async function whyRollbackIsUnsafe(region: string, event: CustomResourceEvent): Promise<string | null> {
+  const { OldResourceProperties, ResourceProperties, StackId } = event;
+  const before = membersOfOneZero(OldResourceProperties);
+  if (before === undefined) return null;
+  const group = await findGroup(region);
+  const refusal =
+    group && rollbackRefusal(region, Number(before), Number(ResourceProperties.Members), group.desiredCapacity);
+  return refusal !== null && (await rollsBack(StackId)) ? refusal : null;
+}
