@@ -8,7 +8,9 @@ import { mebibyte, type RecoveryLimits } from '#model/data/volumeSpace.ts';
 export function environment(name: EnvironmentName): string {
   const value = process.env[name];
   if (value === undefined || value === '')
-    throw new Error(`the environment variable ${name} is not set: deploy the stack again`);
+    throw new Error(
+      `the environment variable ${name} is not set: restore it (docs/accounts.md#changes-outside-cloudformation)`,
+    );
   return value;
 }
 

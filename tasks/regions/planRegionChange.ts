@@ -66,6 +66,6 @@ async function readNetworkProblems(
   const other = others.find(({ region }) => region === second);
   const settings = await readSettings();
   if (home === undefined || other === undefined || settings === null)
-    return ['the cluster record lacks the settings: deploy the stack again'];
+    return ['the cluster record lacks the settings: change recordTtlSeconds and deploy, which writes them again'];
   return networkProblems(await readNetworkFacts(cluster, [home, other], settings.hostedZone.id));
 }

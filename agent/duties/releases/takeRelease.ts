@@ -98,7 +98,8 @@ export function createReleaseTaking(
 
   async function fetchRelease(sha256: string): Promise<string> {
     const bundle = await download(bucketKeys.agent(sha256), downloadTimeoutMs);
-    if (bundle === null) throw new Error(`${bucketKeys.agent(sha256)} is not in the cluster's bucket: deploy again`);
+    if (bundle === null)
+      throw new Error(`${bucketKeys.agent(sha256)} is not in the cluster's bucket: restore its last version in S3`);
     makeFolder(folder);
     const part = join(folder, 'next.cjs.part');
     await saveVerified(bundle, part, sha256);

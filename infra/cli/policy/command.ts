@@ -51,7 +51,10 @@ async function readOperatedCluster(outputs: Outputs): Promise<OperatedCluster> {
   const cluster = output(outputs, 'ClusterName');
   const [, partition = '', , home = '', account = ''] = output(outputs, 'ClusterBootstrapArn').split(':');
   const settings = await readItem(new DynamoDBClient({}), output(outputs, 'TableName'), cluster, 'settings');
-  if (settings === null) throw new Error('the cluster record lacks the settings: deploy the stack again');
+  if (settings === null)
+    throw new Error(
+      'the cluster record lacks the settings: change recordTtlSeconds and deploy, which writes them again',
+    );
   const others = settings.regions?.slice(1).map(({ region }) => region) ?? [];
   return { cluster, partition, account, regions: [home, ...others], hostedZoneId: settings.hostedZone.id };
 }

@@ -207,7 +207,10 @@ async function readDns(
   instances: readonly InstanceFacts[],
 ): Promise<DnsStatus> {
   const unknown = (reason: string): DnsStatus => ({ verdict: 'unknown', reason, desired: [], actual: [] });
-  if (settings === null) return unknown('the cluster record lacks the settings: deploy the stack again');
+  if (settings === null)
+    return unknown(
+      'the cluster record lacks the settings: change recordTtlSeconds and deploy, which writes them again',
+    );
   const { hostedZone, recordTtlSeconds } = settings;
   try {
     const zone = await recordSetsBelow(hostedZone.id, clusterDomain(cluster, hostedZone.name));

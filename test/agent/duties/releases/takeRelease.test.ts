@@ -181,7 +181,7 @@ describe('the release of the last deployment', () => {
   });
 
   test.each([
-    [null, "is not in the cluster's bucket: deploy again"],
+    [null, "is not in the cluster's bucket: restore its last version in S3"],
     ['damaged', `expected ${wanted}`],
   ])('is reported and takes no turn if the bundle is %s', async (bundle, message) => {
     const { round, record, download, reports, written, end } = agent();
