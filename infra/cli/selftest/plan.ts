@@ -81,14 +81,15 @@ function settingsIn(region: string, context: Context): Context {
 }
 
 /** A key works only in its region. */
-function volumeKeyIn(region: string, given: Context): GivenSettings {
+function volumeKeyIn(region: string, given: Context): Pick<GivenSettings, 'volumeKeyArn'> {
   const { volumeKeyArn } = readFields(pick(given, ['volumeKeyArn']));
   return volumeKeyArn?.split(':')[3] === region ? { volumeKeyArn } : {};
 }
 
 /** `parseSettings` checks the values later. */
-function pick(given: Context, names: readonly (keyof GivenSettings)[]): GivenSettings {
-  return Object.fromEntries(names.flatMap((name) => (name in given ? [[name, given[name]]] : [])));
+function pick<Name extends keyof GivenSettings>(given: Context, names: readonly Name[]): Pick<GivenSettings, Name> {
+  const entries = names.flatMap((name) => (name in given ? [[name, given[name]]] : []));
+  return Object.fromEntries(entries) as Pick<GivenSettings, Name>;
 }
 
 /** At most one NAT gateway: the operator's own cluster can use three of the account's five Elastic IP addresses. */
