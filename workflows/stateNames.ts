@@ -90,3 +90,8 @@ const briefEnds: readonly string[] = [stateNames.hopComplete, stateNames.hopFail
 export function isBriefState(state: string): boolean {
   return state.endsWith('?') || briefEnds.includes(state) || briefVerbs.some((verb) => state.startsWith(verb));
 }
+
+/** Returns whether a state of UpgradeHop, AdoptCluster or TestRestore waits for a member's backup. */
+export function awaitsBackup(state: string): boolean {
+  return /^(Back up |Backup awaited|(Wait for|Check) the backup)/.test(state);
+}

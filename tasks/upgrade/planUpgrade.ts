@@ -23,10 +23,10 @@ export const handler: Handler<'planUpgrade'> = async ({ execution, request }) =>
   // A rollback returns to the release before the current hop, which a new instance has not installed.
   const before = halted?.current === undefined ? [] : [halted.current.from];
   const releases = await listObtainableReleases([halted?.to ?? knownRelease(request.to), ...before]);
-  const { loadBalancer, flags = [] } = (await readSettings()) ?? {};
+  const { loadBalancer, recordTtlSeconds, flags = [] } = (await readSettings()) ?? {};
   const hasLoadBalancer = loadBalancer !== undefined;
   const { facts, problems } = await readSettledFacts(
-    async () => ({ ...(await readFacts(execution)), releases, hasLoadBalancer, flags }),
+    async () => ({ ...(await readFacts(execution)), releases, hasLoadBalancer, recordTtlSeconds, flags }),
     (current) => upgradeProblems(current, request),
   );
   // A resumed or reversed upgrade may start with an unhealthy member. Each agent checks the other members itself.

@@ -79,6 +79,15 @@ export interface Hop {
   readonly gates: readonly Gate[];
 }
 
+export interface HopEstimate {
+  readonly backupSeconds: number;
+  /** Each replacement and each restart, with its drain. */
+  readonly memberSeconds: readonly number[];
+  /** After each of those. */
+  readonly pauseSeconds: number;
+  readonly otherSeconds: number;
+}
+
 export interface UpgradePlan {
   readonly cluster: string;
   /** As in the first hop. */
@@ -93,6 +102,8 @@ export interface UpgradePlan {
   readonly releases: readonly { readonly version: string; readonly from: 'bucket' | 'official' | 'installed' }[];
   /** Estimated duration of the whole upgrade. */
   readonly estimatedSeconds: number;
+  /** Its parts, for each hop. Absent in an abandonment, and in the plans of earlier releases. */
+  readonly estimates?: readonly HopEstimate[];
   /** The data volume with the least space to spare. Absent if no member has reported it. */
   readonly space?: { readonly member: string; readonly neededBytes: number; readonly freeBytes: number };
   /** One sentence for each step. */

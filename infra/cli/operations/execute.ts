@@ -1,6 +1,9 @@
 /** Starts or finds the execution of a command, and follows it until it has ended. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DescribeExecutionCommand, SFNClient } from '@aws-sdk/client-sfn';
+import { readBackup } from '../../../tasks/aws/record.ts';
+import { awaitsBackup } from '../../../workflows/stateNames.ts';
+import { createBackupProgress } from '../executions/backupProgress.ts';
 import type { Ended } from '../executions/follow.ts';
 import { followNested } from '../executions/nested.ts';
 import { executionOf, type Shown } from '../executions/start.ts';
@@ -72,7 +75,9 @@ export function execute(request: Request, outputs: Outputs): Promise<Result> {
   const screen = screenOn(process.stderr);
   return watching(request, outputs, screen, async (states, { arn: executionArn, startedAtMs }) => {
     const lines = createStateLines(screen, startedAtMs, isQuiet(request, screen));
+    const showBackup = createBackupProgress(readBackup, screen, startedAtMs);
     const ended = await followNested(states, executionArn, lines.see, () => {
+      showBackup(awaitsBackup(lines.last()), Date.now());
       lines.showStatus();
       return sleep(pollMs);
     });

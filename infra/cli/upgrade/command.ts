@@ -1,4 +1,5 @@
 /** `etcd-appliance upgrade`: upgrades a cluster, and shows the progress by hop and member. */
+import { readBackup } from '../../../tasks/aws/record.ts';
 import type { UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import { execute, watching } from '../operations/execute.ts';
 import { failureOutcome } from '../operations/failure.ts';
@@ -6,7 +7,7 @@ import { effectOf, type Request, requestOf, typedFor, usageOf } from '../operati
 import { canAsk, confirm } from '../shared/confirm.ts';
 import { outcomeText, planText } from '../shared/form.ts';
 import { type Invocation, jsonText, print, printing } from '../shared/invocation.ts';
-import { type Outputs, withCluster } from '../shared/outputs.ts';
+import { type Outputs, useForTasks, withCluster } from '../shared/outputs.ts';
 import { screenOn } from '../shared/screen.ts';
 import { isForPerson, printOutcome } from '../shared/terminal.ts';
 import { reportOf } from './report.ts';
@@ -34,8 +35,9 @@ async function upgrade(request: Request, outputs: Outputs): Promise<number> {
     // The result of a dry run follows at once, with its own empty line.
     return input.dryRun === true ? text.trimEnd() : text;
   }
+  useForTasks(outputs);
   const report = await watching(request, outputs, screen, async (states, shown) => {
-    const { progress, ended, tookMs } = await watchUpgrade(states, shown, screen, planOnTerminal);
+    const { progress, ended, tookMs } = await watchUpgrade(states, shown, screen, planOnTerminal, readBackup);
     return reportOf(shown.arn, progress, ended, tookMs);
   });
   const exitCode = report.failure === null ? 0 : 1;

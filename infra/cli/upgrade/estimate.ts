@@ -1,36 +1,79 @@
-/** Estimates the remaining time of an upgrade: the plan's estimate, scaled by the measured steps. Pure. */
+/**
+ * Estimates the remaining time of an upgrade. Measured members correct the plan's time for members, and a measured
+ * backup that for backups. Neither says anything about the other. Pure.
+ */
+import { sumSeconds } from '../../../tasks/upgrade/decide/upgradeDuration.ts';
+import type { HopEstimate, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import { currentHop, type HopProgress, type Progress } from './progress.ts';
 
-/** Returns milliseconds from `nowMs` on. Null if the time is unknown, or the upgrade has ended. */
-export function remainingMs(progress: Progress, nowMs: number): number | null {
-  const { plan, hops, remaining, outcome } = progress;
+/**
+ * Returns milliseconds from `nowMs` on. Null if the time is unknown, or the upgrade has ended.
+ * @param backupLeftMs of a running backup, by its progress
+ */
+export function remainingMs(progress: Progress, nowMs: number, backupLeftMs: number | null = null): number | null {
+  const { plan, hops, remaining, outcome, backup } = progress;
   if (plan === null || outcome !== null || plan.hops.length === 0) return null;
-  // A hop has one step for each member, and one for the tasks that apply to all members.
-  const stepsOfHop = plan.order.length + 1;
-  const plannedMs = (plan.estimatedSeconds * 1000) / (plan.hops.length * stepsOfHop);
-  const measured = hops.map((hop) => doneIn(hop, stepsOfHop));
-  const steps = sum(measured.map((one) => one.steps));
-  const stepMs = steps === 0 ? plannedMs : sum(measured.map(({ ms }) => ms)) / steps;
-  const stepsOfOpen = currentHop(progress) === null ? 0 : (measured.at(-1)?.steps ?? 0);
-  const left = (remaining ?? plan.hops.length) * stepsOfHop - stepsOfOpen;
-  const sinceMs = nowMs - (lastStepAtMs(progress) ?? nowMs);
-  // A single slow step does not change the estimate for the following ones.
-  return Math.max(0, left * stepMs - Math.min(sinceMs, stepMs));
+  const planned = plan.estimates ?? divideEvenly(plan);
+  const factor = measureMembers(hops, planned);
+  const corrected = planned.map((hop) => ({
+    ...hop,
+    memberSeconds: hop.memberSeconds.map((seconds) => seconds * factor),
+    backupSeconds: hop.backupSeconds > 0 && backup.lastMs !== null ? backup.lastMs / 1_000 : hop.backupSeconds,
+  }));
+  const [next, ...later] = corrected.slice(Math.max(0, planned.length - (remaining ?? planned.length)));
+  if (next === undefined) return 0;
+  const hop = currentHop(progress);
+  if (hop === null) return Math.round(1_000 * sumSeconds([next, ...later]));
+  const backupMs = backupLeftMs ?? estimateBackupMs(next, hop, backup, nowMs);
+  return Math.round(backupMs + estimateMembersMs(next, hop, nowMs) + 1_000 * (next.otherSeconds + sumSeconds(later)));
 }
 
-function doneIn({ beganAtMs, endedAtMs, members }: HopProgress, stepsOfHop: number): { steps: number; ms: number } {
-  if (endedAtMs !== null) return { steps: stepsOfHop, ms: endedAtMs - beganAtMs };
-  // A member that joined with the old release and was then upgraded has two steps.
-  const ended = members.flatMap(({ endedAtMs: at }) => at ?? []).slice(0, stepsOfHop - 1);
-  return { steps: ended.length, ms: (ended.at(-1) ?? beganAtMs) - beganAtMs };
+/** The plan of an earlier release has only the total. */
+function divideEvenly({ hops, order, estimatedSeconds }: UpgradePlan): readonly HopEstimate[] {
+  const seconds = estimatedSeconds / (hops.length * (order.length + 1));
+  return hops.map(() => ({
+    backupSeconds: 0,
+    memberSeconds: order.map(() => seconds),
+    pauseSeconds: 0,
+    otherSeconds: seconds,
+  }));
 }
 
-function lastStepAtMs({ hops }: Progress): number | null {
-  const hop = hops.at(-1);
-  if (hop === undefined) return null;
-  return hop.endedAtMs ?? hop.members.findLast(({ endedAtMs }) => endedAtMs !== null)?.endedAtMs ?? hop.beganAtMs;
+/** Returns the time that the members have taken, as a multiple of the planned one. */
+function measureMembers(hops: readonly HopProgress[], planned: readonly HopEstimate[]): number {
+  let [measuredMs, plannedMs] = [0, 0];
+  for (const { number, of, members } of hops)
+    for (const [index, { beganAtMs, endedAtMs, downMs }] of members.entries()) {
+      const seconds = planned.at(number - of - 1)?.memberSeconds[index];
+      // A member that was not down had the release already.
+      if (endedAtMs === null || seconds === undefined || downMs === 0) continue;
+      measuredMs += endedAtMs - beganAtMs;
+      plannedMs += seconds * 1_000;
+    }
+  return plannedMs === 0 ? 1 : measuredMs / plannedMs;
 }
 
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, number) => total + number, 0);
+function estimateBackupMs(
+  { backupSeconds }: HopEstimate,
+  hop: HopProgress,
+  backup: Progress['backup'],
+  nowMs: number,
+): number {
+  if (hop.members.length > 0) return 0;
+  if (backup.beganAtMs < hop.beganAtMs) return backupSeconds * 1_000;
+  return backup.runs ? Math.max(0, backupSeconds * 1_000 - (nowMs - backup.beganAtMs)) : 0;
+}
+
+/** A slow member takes no time from the following ones. */
+function estimateMembersMs(
+  { memberSeconds, pauseSeconds }: HopEstimate,
+  { members }: HopProgress,
+  nowMs: number,
+): number {
+  const leftOf = (seconds: number, sinceMs: number) => Math.max(0, seconds * 1_000 - (nowMs - sinceMs));
+  const each = memberSeconds.map((seconds, index) => {
+    const { beganAtMs = nowMs, endedAtMs = null } = members[index] ?? {};
+    return endedAtMs === null ? leftOf(seconds, beganAtMs) + pauseSeconds * 1_000 : leftOf(pauseSeconds, endedAtMs);
+  });
+  return each.reduce((sum, ms) => sum + ms, 0);
 }

@@ -14,6 +14,8 @@ export interface Progress {
   readonly hops: readonly HopProgress[];
   /** Number of remaining hops, including the current one. Null until the first hop is chosen. */
   readonly remaining: number | null;
+  /** The newest backup. `lastMs` is the duration of the last one that has ended. */
+  readonly backup: { readonly beganAtMs: number; readonly runs: boolean; readonly lastMs: number | null };
   /** Current state. States without a noticeable duration are ignored. */
   readonly doing: string | null;
   /** Final state of the machine, if it was reached. */
@@ -55,6 +57,7 @@ export const nothingYet: Progress = {
   locked: false,
   hops: [],
   remaining: null,
+  backup: { beganAtMs: 0, runs: false, lastMs: null },
   doing: null,
   outcome: null,
 };
@@ -84,6 +87,10 @@ export const entered: Readonly<Record<string, Advance>> = {
     const { member, leads } = data.next as NextMember;
     return withMember(progress, begunMember(member, leads, atMs));
   },
+  [stateNames.backUpMember]: (progress, { atMs }) => ({
+    ...progress,
+    backup: { ...progress.backup, beganAtMs: atMs, runs: true },
+  }),
   [stateNames.addInstance]: (progress, { atMs, data }) =>
     withMember(progress, begunMember((data.next as { old: string }).old, false, atMs)),
 };
@@ -99,6 +106,10 @@ export const left: Readonly<Record<string, Advance>> = {
     const { downMs } = data.done as { downMs: number };
     return inMember(progress, { endedAtMs: atMs, downMs });
   },
+  [stateNames.backUpMember]: ({ backup, ...progress }, { atMs }) => ({
+    ...progress,
+    backup: { ...backup, runs: false, lastMs: atMs - backup.beganAtMs },
+  }),
   [stateNames.awaitNewMember]: (progress, { data }) =>
     inMember(progress, { newMember: (data.newMember as { instanceId: string }).instanceId }),
   [stateNames.recordReplacement]: (progress, { atMs }) => inMember(progress, { endedAtMs: atMs }),

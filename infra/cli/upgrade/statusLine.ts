@@ -5,7 +5,12 @@ import { currentHop, currentMember, type Progress } from './progress.ts';
 import { describeHop } from './way.ts';
 
 /** Returns the status line. Pure. */
-export function statusLine(progress: Progress, startedAtMs: number, nowMs: number): string {
+export function statusLine(
+  progress: Progress,
+  startedAtMs: number,
+  nowMs: number,
+  backupLeftMs: number | null = null,
+): string {
   const hop = currentHop(progress);
   const member = currentMember(progress);
   const where = hop === null ? [] : [`hop ${hop.number} of ${hop.of}, ${describeHop(hop)}`];
@@ -15,12 +20,12 @@ export function statusLine(progress: Progress, startedAtMs: number, nowMs: numbe
     ...where,
     ...what,
     progress.doing ?? 'Starting',
-    ...leftText(progress, nowMs),
+    ...leftText(progress, nowMs, backupLeftMs),
   ].join(' · ');
 }
 
 /** Returns `about 35 s left`, if the remaining time is known. Pure. */
-export function leftText(progress: Progress, nowMs: number): readonly string[] {
-  const ms = remainingMs(progress, nowMs);
+export function leftText(progress: Progress, nowMs: number, backupLeftMs: number | null = null): readonly string[] {
+  const ms = remainingMs(progress, nowMs, backupLeftMs);
   return ms === null ? [] : [`about ${aboutText(ms)} left`];
 }

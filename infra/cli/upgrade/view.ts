@@ -37,9 +37,10 @@ export function upgradePlan(plan: UpgradePlan, input: Input, typed: Typed): Plan
   const way = isRollBack ? `roll back cluster ${cluster} to etcd ${to}` : wayText(plan);
   // The command does not know the strategy of an upgrade that it resumes, or only watches.
   const strategy = input.to === undefined ? 'unknown' : input.strategy === 'replace' ? 'replace' : 'inPlace';
+  const duration = `That takes about ${aboutText(estimatedSeconds * 1_000)}.`;
   const changes = {
-    inPlace: `The members restart one at a time, and then run etcd ${to}. That takes about ${aboutText(estimatedSeconds * 1_000)}.`,
-    replace: `Each instance is terminated after its successor with etcd ${to} has joined. The cluster keeps serving.`,
+    inPlace: `The members restart one at a time, and then run etcd ${to}. ${duration}`,
+    replace: `Each instance is terminated after its successor with etcd ${to} has joined. The cluster keeps serving. ${duration}`,
     unknown: `The members change to etcd ${to} one at a time, with the strategy with which the upgrade began.`,
   };
   const next = hops.some(changesMinor) ? 'Another one is made before each minor release.' : 'A patch needs no new one.';

@@ -2,6 +2,7 @@
 import type { SFNClient } from '@aws-sdk/client-sfn';
 import type { UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import { anyMemberUpgrade, stateNames } from '../../../workflows/stateNames.ts';
+import { createBackupProgress, type ReadBackup } from '../executions/backupProgress.ts';
 import type { Ended } from '../executions/follow.ts';
 import { followNested } from '../executions/nested.ts';
 import type { Shown } from '../executions/start.ts';
@@ -29,10 +30,11 @@ export async function watchUpgrade(
   { arn, startedAtMs }: Shown,
   screen: Screen,
   planOnTerminal?: (plan: UpgradePlan) => string | null,
+  readBackup: ReadBackup = async () => null,
 ): Promise<Watched> {
   let progress = nothingYet;
   let lastAtMs = startedAtMs;
-  const show = () => screen.show(statusLine(progress, startedAtMs, Date.now()));
+  const showBackup = createBackupProgress(readBackup, screen, startedAtMs);
   const ended = await followNested(
     states,
     arn,
@@ -47,7 +49,8 @@ export async function watchUpgrade(
       if (line !== null) screen.say(line);
     },
     async () => {
-      show();
+      const backupLeftMs = showBackup(progress.doing === stateNames.backUpMember, Date.now());
+      screen.show(statusLine(progress, startedAtMs, Date.now(), backupLeftMs));
       await new Promise((resolve) => setTimeout(resolve, intervalMs));
     },
   );

@@ -55,3 +55,6 @@ export function hopName({ kind, from, to }: Hop, number: number, of: number): st
   const what = kind === 'minor' || kind === 'patch' ? 'hop' : kind;
   return `${from}-to-${to}-${what}-${number}-of-${of}`.replaceAll(/[^\w.-]/g, '-').slice(0, 43);
 }
+
+/** Returns whether a hop cannot be rolled back: it changes the cluster version, or deletes v2 keys. */
+export const needsBackup = (hop: Hop): boolean => changesMinor(hop) || hop.deletesV2Keys;

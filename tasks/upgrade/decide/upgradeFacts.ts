@@ -25,7 +25,8 @@ export interface Release {
 export interface UpgradeFacts extends ClusterFacts {
   /** Available releases. */
   readonly releases: readonly Release[];
-  /** Only for the estimated duration. */
+  /** These two are only for the estimated duration. */
+  readonly recordTtlSeconds?: number | undefined;
   readonly hasLoadBalancer?: boolean;
   /** The flags in the settings. */
   readonly flags?: Flags;

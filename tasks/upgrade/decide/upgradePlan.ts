@@ -4,8 +4,9 @@ import { whyNoWayBack } from '#model/versions/hops.ts';
 import { compareVersions, isOlderMinor, parseMinor } from '#model/versions/versions.ts';
 import { sortForRestart } from '../../shared/decide/clusterFacts.ts';
 import type { CheckedUpgrade, Hop, NextHop, UpgradePlan } from '../tasks.ts';
-import { changesMinor, type Ladder, type LadderFacts, plainHop } from './hop.ts';
+import { changesMinor, type Ladder, type LadderFacts, needsBackup, plainHop } from './hop.ts';
 import { planLadder } from './ladder.ts';
+import { estimateHops, sumSeconds } from './upgradeDuration.ts';
 import { buildLadderFacts, findTightestVolume, selectFittingReleases, type UpgradeFacts } from './upgradeFacts.ts';
 import { chooseTarget, type Target } from './upgradeTarget.ts';
 
@@ -13,18 +14,6 @@ export type Planned =
   | { readonly verdict: 'planned'; readonly plan: UpgradePlan }
   /** One sentence for each reason. */
   | { readonly verdict: 'refused'; readonly reasons: readonly string[] };
-
-/**
- * Duration of one member's step without its data, in seconds. For 11 s, clients that know the address stop connecting
- * (the default TTL of DNS records). The rest is for choosing the member, moving leadership, changing the release and
- * the health check (measured: 6 to 8).
- */
-const memberSeconds = 18;
-/** Added with a load balancer, until the member's target is unused (docs/addresses.md#load-balancer). */
-const targetSeconds = 130;
-/** Duration of a change of the cluster version in seconds (measured: 3 to 4). */
-const versionChangeSeconds = 5;
-const bytesPerSecond = 5 * 1024 ** 2;
 
 /** @param lastBackup newest known backup */
 export function planUpgrade(
@@ -53,8 +42,8 @@ export function planUpgrade(
   if (typeof releases === 'string') return refused(releases);
   const order = sortForRestart(facts.surveys);
   const from = down?.from ?? [...ladder.versions].sort(compareVersions)[0] ?? to;
-  const perMember =
-    memberSeconds + (facts.hasLoadBalancer ? targetSeconds : 0) + Math.ceil(ladder.dataBytes / bytesPerSecond);
+  const { strategy } = request.action === 'upgrade' ? request : (facts.upgrade ?? request);
+  const estimates = estimateHops(hops, { ...facts, ...request, strategy, order, dataBytes: ladder.dataBytes });
   return {
     verdict: 'planned',
     plan: {
@@ -65,7 +54,8 @@ export function planUpgrade(
       order,
       lastBackup,
       releases,
-      estimatedSeconds: hops.length * (order.length * perMember + versionChangeSeconds),
+      estimatedSeconds: sumSeconds(estimates),
+      estimates,
       ...findTightestVolume(facts),
       steps: hops.length === 0 ? [`every member already runs ${to}`] : describeSteps(hops, order, to),
       resumedFrom: request.action === 'upgrade' || facts.upgrade === null ? null : facts.upgrade.beganAt,
@@ -208,12 +198,9 @@ function findReleaseSources(
   return `${missing.map((version) => `etcd ${version}`).join(', ')} is not available: it is neither in the cluster's bucket nor published by the etcd project with a SHA-256. Upload the archive and its .sha256 file to releases/ in the bucket`;
 }
 
-/**
- * Returns the member to back up before a hop that cannot be rolled back: one that changes the cluster version, or
- * deletes v2 keys. All members have the same data, so one backup is enough.
- */
+/** Returns the member to back up before a hop. All members have the same data, so one backup is enough. */
 export function chooseBackupMembers({ surveys }: Pick<UpgradeFacts, 'surveys'>, hop: Hop): NextHop['backups'] {
-  if (!changesMinor(hop) && !hop.deletesV2Keys) return [];
+  if (!needsBackup(hop)) return [];
   const order = sortForRestart(surveys).map(({ member }) => member);
   const isWell = (member: string) =>
     surveys.some(({ instanceId, survey }) => instanceId === member && survey?.description.health.verdict === 'healthy');

@@ -77,11 +77,14 @@ export function planTests(): void {
     expect(await plan(task)).toHaveProperty('steps');
   });
 
-  test('a new upgrade looks for its own release, and its estimate includes the load balancer', async () => {
-    await created({}, { upgrade: { ...halted.upgrade, endedAt: 'then' }, settings: { loadBalancer: {} } });
-    expect(await plan('planUpgrade', { to: '3.5.34' })).toMatchObject({
+  test('a new upgrade looks for its own release, and its estimate includes the TTL and the load balancer', async () => {
+    await created(
+      {},
+      { upgrade: { ...halted.upgrade, endedAt: 'then' }, settings: { loadBalancer: {}, recordTtlSeconds: 200 } },
+    );
+    expect(await plan('planUpgrade', { to: '3.5.34', strategy: 'replace' })).toMatchObject({
       releases: [{ version: '3.5.34', from: 'official' }],
-      estimatedSeconds: 154,
+      estimatedSeconds: 521,
     });
   });
 

@@ -44,12 +44,12 @@ test('an upgrade is shown hop by hop and member by member', () => {
     '   0:04  Hop 1 of 2: 3.5.31 to 3.5.36, a patch',
     '   0:05    Install the release on every member',
     '   0:07    i-0000000a: upgrade, 1 of 3',
-    '   0:12    i-0000000a: runs 3.5.36, 800 ms without etcd; about 60 s left',
+    '   0:12    i-0000000a: runs 3.5.36, 800 ms without etcd; about 35 s left',
     '   0:13    i-0000000b: upgrade, 2 of 3',
-    '   0:18    i-0000000b: runs 3.5.36 already; about 45 s left',
+    '   0:18    i-0000000b: runs 3.5.36 already; about 30 s left',
     '   0:20    i-0000000c, the leader: upgrade, 3 of 3',
-    '   0:25    i-0000000c: runs 3.5.36, 900 ms without etcd; about 35 s left',
-    '   0:26  Hop 1 of 2 done; about 25 s left',
+    '   0:25    i-0000000c: runs 3.5.36, 900 ms without etcd; about 25 s left',
+    '   0:26  Hop 1 of 2 done; about 20 s left',
     '   0:27  Hop 2 of 2: 3.5.36 to 3.6.17',
     '   0:28    Back up the cluster',
     '   0:29    i-0000000a: 20 KiB backed up to backups/x.db',
@@ -105,10 +105,40 @@ describe('the remaining time', () => {
 
   test('follows the measurements, and a long step does not reduce the time of the later ones', () => {
     const upgrade = new SimulatedUpgrade().begun().hop(patch, 0, 2).member(first, '3.5.36', 1, 9);
-    // 10 s each instead of 5, and seven of eight remain.
-    expect(remainingMs(upgrade.progress, upgrade.atMs)).toBe(70_000);
-    expect(remainingMs(upgrade.progress, upgrade.atMs + 4_000)).toBe(66_000);
-    expect(remainingMs(upgrade.progress, upgrade.atMs + 3_600_000)).toBe(60_000);
+    // 9 s instead of 5 for each of five members, and 5 s for each hop.
+    expect(remainingMs(upgrade.progress, upgrade.atMs)).toBe(55_000);
+    upgrade.step('entered', 'Upgrade the member', { next: { member: second } });
+    expect(remainingMs(upgrade.progress, upgrade.atMs + 4_000)).toBe(51_000);
+    expect(remainingMs(upgrade.progress, upgrade.atMs + 3_600_000)).toBe(46_000);
+  });
+
+  function backingUp(hops: number, pauseSeconds = 0): SimulatedUpgrade {
+    const estimates = Array(hops).fill({
+      backupSeconds: 200,
+      memberSeconds: [80, 80, 80],
+      pauseSeconds,
+      otherSeconds: 10,
+    });
+    const planned = new SimulatedUpgrade().step('left', 'Plan the upgrade', { plan: { ...plan, estimates } });
+    return planned.hop(minor, 0, hops).step('entered', 'Back up the member');
+  }
+  const done = { done: { member: first, key: 'backup', bytes: 3e9 } };
+
+  test.each([
+    ['of the members does not grow with a long backup', 1, 0, 2 * 40 + 10],
+    ['of the next backup is that of the last one', 2, 0, 5 * 40 + 620 + 2 * 10],
+    ['has the pauses as they were requested', 1, 300, 2 * 40 + 3 * 300 + 10],
+  ])('%s', (_what, hops, pauseSeconds, seconds) => {
+    const upgrade = backingUp(hops, pauseSeconds)
+      .step('left', 'Back up the member', done, 620)
+      .member(first, '3.6.17', 1, 40);
+    expect(remainingMs(upgrade.progress, upgrade.atMs)).toBe(seconds * 1_000);
+  });
+
+  test('follows the progress of a running backup', () => {
+    const { progress, atMs } = backingUp(1);
+    expect(remainingMs(progress, atMs + 50_000)).toBe((150 + 250) * 1_000);
+    expect(remainingMs(progress, atMs + 50_000, 570_000)).toBe((570 + 250) * 1_000);
   });
 
   test('is empty at the end', () => {

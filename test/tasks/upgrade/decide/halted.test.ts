@@ -84,9 +84,13 @@ test('a hop is confirmed with the flags that any member has', () => {
   expect(steps[1]).toBe('wait until every member is healthy with 3.5.36 and reports the cluster version 3.5.0');
 });
 
-test('the plan starts at the lowest release, and estimates 18 s and 5 MiB/s per member and 5 s per hop', () => {
+test('the plan starts at the lowest release, and estimates the members that each hop has left', () => {
   const surveys = [...running(to, { dataBytes: 5_000 * 1024 ** 2 }), surveyOf('i-2')];
-  expect(plan(surveys, { to: '3.7.4' })).toMatchObject({ from, to: '3.7.4', estimatedSeconds: 2 * (2 * 1_018 + 5) });
+  expect(plan(surveys, { to: '3.7.4' })).toMatchObject({
+    from,
+    to: '3.7.4',
+    estimates: [{ memberSeconds: { length: 1 } }, { memberSeconds: { length: 2 } }],
+  });
 });
 
 test('the plan explains a restart for a raft snapshot', () =>

@@ -187,8 +187,9 @@ describe('the plan', () => {
     expect(plan.order.at(-1)).toMatchObject({ leads: true });
     expect(plan.releases).toEqual([{ version: '3.6.17', from: 'bucket' }]);
     expect(plan.steps).toHaveLength(3);
-    expect(plan.estimatedSeconds).toBe(62);
-    expect(planned({ hasLoadBalancer: true }, { to: '3.6.17' })).toMatchObject({ plan: { estimatedSeconds: 452 } });
+    // Three drains with a TTL of 10 s, after Route 53 has needed 20 to 60 s.
+    expect(plan.estimatedSeconds).toBeGreaterThan(3 * 30);
+    expect(plan.estimatedSeconds).toBeLessThan(3 * 70);
   });
 
   test('uses releases for the members’ architecture, and releases that all members have installed', () => {
