@@ -131,9 +131,9 @@ export function stopOperations(create: CustomResources, machines: Machines, reso
   const each = joined(...[...initials].map((name) => ofMachine(resources, name, action)));
   return create('RunningOperations', {
     properties: { StateMachineArns: arns.join() },
+    // The preflight's policy lets the same role read the record.
     grant: joined(
       allowing({ actions: ['states:ListExecutions'], resources: arns }),
-      ownItems(resources, 'dynamodb:GetItem'),
       // One statement: the policies of all custom resources share the 10,240 characters of their role (IAM quotas).
       allowing({ actions: [action], resources: each.statements.flatMap((one) => one.resources) }, ...each.wildcards),
     ),

@@ -97,7 +97,11 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
     properties,
     grant: joined(
       grantOf('readRecord', resources),
-      readingAccount,
+      // One statement: the policies of all custom resources share the 10,240 characters of their role (IAM quotas).
+      allowing(
+        { actions: readingAccount.statements.flatMap(({ actions }) => actions), resources: ['*'] },
+        ...readingAccount.wildcards,
+      ),
       ...(place.vpcId === undefined
         ? []
         : [readingVpc(scope, scope.region, place.vpcId), readingZone(scope, settings)]),

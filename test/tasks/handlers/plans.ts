@@ -82,7 +82,9 @@ export function planTests(): void {
       {},
       { upgrade: { ...halted.upgrade, endedAt: 'then' }, settings: { loadBalancer: {}, recordTtlSeconds: 200 } },
     );
-    expect(await plan('planUpgrade', { to: '3.5.34', strategy: 'replace' })).toMatchObject({
+    expect(
+      await plan('planUpgrade', { to: '3.5.34', strategy: 'replace', pauseBetweenMembersSeconds: 0 }),
+    ).toMatchObject({
       releases: [{ version: '3.5.34', from: 'official' }],
       estimatedSeconds: 521,
     });
