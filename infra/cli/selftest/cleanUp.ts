@@ -57,39 +57,58 @@ const clientIn = perRegion((region) => new CloudFormationClient({ ...patient, re
 export async function cleanUp(cluster: string, cleaning: Cleaning): Promise<string | null> {
   const stacks = await onceLoggedIn(cleaning, () => allStacks(cluster, cleaning.region));
   if (stacks.length === 0) return null;
-  const [done, left]: [string[], string[]] = [[], []];
-  for (const stack of stacks) {
-    // The clean-up continues after each failure, because what stays costs money.
-    async function attempt(what: string, commands: readonly string[], work: () => Promise<unknown>): Promise<void> {
-      await onceLoggedIn(cleaning, work).catch(({ message }: Error) =>
-        left.push(`${what} stays: ${message}`, ...commands.map((command) => `    ${command} --region ${stack.region}`)),
-      );
-    }
-    let isDeleted = false;
-    await attempt(
-      `the stack ${stack.name}`,
-      [`aws cloudformation delete-stack --stack-name ${stack.name}`],
-      async () => {
-        await deleteStack(stack, cleaning);
-        isDeleted = true;
-        done.push(`deleted the stack ${stack.name}`);
-      },
-    );
-    const resources = await resourcesOf(stack).catch(() => stack.resources);
-    for (const { ResourceType: type = '', PhysicalResourceId: name, ResourceStatus } of resources) {
-      // The resource StackDefaults is retained, and stands for nothing in the account.
-      if (ResourceStatus === 'DELETE_COMPLETE' || !name || type === 'Custom::StackDefaults') continue;
-      const remove = retained[type];
-      if (remove !== undefined)
-        await attempt(`${name} (${type})`, commandsFor(type, name), async () =>
-          done.push(await remove(name, cleaning)),
-        );
-      else if (isDeleted && resources !== stack.resources)
-        left.push(`${name} (${type}) stays: the selftest cannot delete this type`);
+  const outcome: Outcome = { done: [], left: [], neededBy: null };
+  for (const stack of stacks) await cleanUpStack(stack, cleaning, outcome);
+  if (outcome.left.length > 0) throw new Error([...outcome.done, ...outcome.left].join('\n'));
+  return outcome.done.join('; ');
+}
+
+interface Outcome {
+  readonly done: string[];
+  /** What stays, with its commands. */
+  readonly left: string[];
+  /** A stack that stays, and whose deletion still needs the stacks and the retained resources after it. */
+  neededBy: string | null;
+}
+
+/** Continues after each failure, because what stays costs money. */
+async function cleanUpStack(stack: OwnStack, cleaning: Cleaning, outcome: Outcome): Promise<void> {
+  async function attempt(what: string, commands: readonly string[], work: () => Promise<string>): Promise<boolean> {
+    try {
+      if (outcome.neededBy !== null) throw new Error(`the stack ${outcome.neededBy} must be deleted first`);
+      outcome.done.push(await onceLoggedIn(cleaning, work));
+      return true;
+    } catch (error) {
+      const lines = commands.map((command) => `    ${command} --region ${stack.region}`);
+      outcome.left.push(`${what} stays: ${(error as Error).message}`, ...lines);
+      return false;
     }
   }
-  if (left.length > 0) throw new Error([...done, ...left].join('\n'));
-  return done.join('; ');
+
+  const command = `aws cloudformation delete-stack --stack-name ${stack.name}`;
+  const isDeleted = await attempt(`the stack ${stack.name}`, [command], () =>
+    deleteStack(stack, cleaning).then(() => `deleted the stack ${stack.name}`),
+  );
+  const current = await resourcesOf(stack).catch(() => null);
+  // The resource StackDefaults is retained, and stands for nothing in the account.
+  const remaining = (current ?? stack.resources).filter(
+    (one) =>
+      one.PhysicalResourceId &&
+      one.ResourceStatus !== 'DELETE_COMPLETE' &&
+      one.ResourceType !== 'Custom::StackDefaults',
+  );
+  if (!isDeleted && remaining.some(usesRecord)) outcome.neededBy ??= stack.name;
+  for (const { ResourceType: type = '', PhysicalResourceId: name = '' } of remaining) {
+    const remove = retained[type];
+    if (remove !== undefined) await attempt(`${name} (${type})`, commandsFor(type, name), () => remove(name, cleaning));
+    else if (isDeleted && current !== null)
+      outcome.left.push(`${name} (${type}) stays: the selftest cannot delete this type`);
+  }
+}
+
+/** Members and custom resources use the table while they are deleted. The preflight, which is the last, does not. */
+function usesRecord({ ResourceType: type = '' }: StackResourceSummary): boolean {
+  return type === 'AWS::AutoScaling::AutoScalingGroup' || (type.startsWith('Custom::') && type !== 'Custom::Preflight');
 }
 
 /** Returns the commands that delete a retained resource, as in docs/deleting.md. */

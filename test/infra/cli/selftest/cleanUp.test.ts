@@ -18,6 +18,7 @@ const resource = (type: string, PhysicalResourceId: string, ResourceStatus: stri
 });
 const retained = ['DynamoDB::Table', 'S3::Bucket', 'KMS::Key'].map((type) => resource(type, 'kept', 'DELETE_SKIPPED'));
 const blocked = [
+  { ...resource('', 'choice', 'CREATE_COMPLETE'), ResourceType: 'Custom::Preflight' },
   resource('IAM::Role', 'members', 'DELETE_FAILED'),
   resource('IAM::Role', 'deploy', 'CREATE_COMPLETE'),
   resource('EC2::Subnet', 'subnet-1', 'DELETE_FAILED'),
@@ -82,6 +83,14 @@ test.each([
   expect(text).toContain(`delete-table --table-name kept --region ${home}`);
   expect(Object.values(statuses).sort()).toEqual(['DELETE_COMPLETE', 'DELETE_FAILED']);
   expect([made('DeleteBucket'), made('ScheduleKeyDeletion')]).toEqual([1, 1]);
+});
+
+test('a stack that still has members keeps what its deletion needs', async () => {
+  statuses[`${stack}-${second}`] = 'CREATE_COMPLETE';
+  const StackResourceSummaries = [resource('AutoScaling::AutoScalingGroup', 'group', 'CREATE_COMPLETE'), ...retained];
+  answer({ DeleteStack: awsError('AccessDenied'), ListStackResources: { StackResourceSummaries } });
+  await expect(run()).rejects.toThrow(/delete-stack.*delete-stack.*delete-table/s);
+  expect(changes()).toEqual([['DeleteStack', second, { StackName: `${stack}-${second}` }]]);
 });
 
 test('it continues after a new login', async () => {
