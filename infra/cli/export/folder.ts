@@ -53,7 +53,7 @@ export function writeFolder(
   // The template is first: by its marker, an export that was interrupted can be repeated.
   const files = new Map<string, string | Uint8Array>([[templateFile, template], ...assets]);
   files.set('.gitattributes', gitAttributes);
-  files.set('settings.json', `${JSON.stringify(given, null, 2)}\n`);
+  files.set('etcd-appliance.settings.json', `${JSON.stringify(given, null, 2)}\n`);
   if (module !== null) files.set('main.tf', module);
   for (const [path, content] of files) {
     mkdirSync(join(folder, path, '..'), { recursive: true });

@@ -105,7 +105,7 @@ test('vpcId and subnetIds are the defaults of the variables, and not part of the
 
 test('a change can be reviewed: the template has lines, and the settings stand beside it', () => {
   expect(textIn(folder, 'template.json')).toMatch(/^ +"Type": "AWS::DynamoDB::Table",$/m);
-  expect(JSON.parse(textIn(folder, 'settings.json'))).toEqual(settings);
+  expect(JSON.parse(textIn(folder, 'etcd-appliance.settings.json'))).toEqual(settings);
 });
 
 test("a template that would exceed CloudFormation's limit is not indented", () => {
