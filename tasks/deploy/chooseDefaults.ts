@@ -21,9 +21,11 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
 
 async function readFormerImage({ StackId, ResourceProperties }: CustomResourceEvent): Promise<string> {
   // A rollback to the template of an earlier release has the id.
-  const { FormerImageId, FormerImageParameter = '', ImageParameter } = ResourceProperties;
+  const { FormerImageId, FormerImageParameter = '', ImageParameter, ImageId = '' } = ResourceProperties;
   const image = FormerImageId ?? (await getParameter(StackId.split(':')[3] ?? '', FormerImageParameter));
   if (image !== null) return image;
+  // A rollback that fails would block all later deployments.
+  if ((await stackStatus(StackId)).includes('ROLLBACK')) return ImageId;
   throw new Error(
     `AWS no longer publishes ${FormerImageParameter}: set etcd-appliance.image to ${ImageParameter}, which has a newer kernel`,
   );

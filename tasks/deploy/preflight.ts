@@ -47,7 +47,7 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
   if (before !== null && status.includes('ROLLBACK')) {
     return outcome(restoredChoice(facts, before, event.OldResourceProperties?.InstanceType), event);
   }
-  const judged = judgeDeployment(facts);
+  const judged = judgeDeployment(keepsNetwork(event) ? { ...facts, sharedVpc: null } : facts);
   const others = isNew
     ? await refusalsOfCreation(region, account, event.ResourceProperties)
     : await refusalsOfUpdate(region, event);
@@ -55,6 +55,11 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
   if (refusals.length === 0 && !('refused' in judged)) return outcome(judged, event);
   if (isNew) refusals.push(...(await refusalsOfFunctionSize(region, event.ResourceProperties)));
   throw new Error(refusals.join('; '));
+}
+
+/** A running cluster has shown that its VPC and its zone fit together. */
+function keepsNetwork({ OldResourceProperties: old, ResourceProperties: wanted }: CustomResourceEvent): boolean {
+  return ['VpcId', 'HostedZoneId', 'Regions'].every((name) => old?.[name] === wanted[name]);
 }
 
 async function refusalsOfCreation(region: string, account: string, properties: Properties): Promise<Refusals> {

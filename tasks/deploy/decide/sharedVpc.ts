@@ -9,7 +9,7 @@ export interface SharedVpc {
   readonly owner: string;
   readonly region: string;
   readonly needsPeering: boolean;
-  /** The zone of the setting `hostedZone.id`. Its `vpcs` are null unless it is in this account, and empty if it is public. */
+  /** The zone of the setting `hostedZone.id`. Its `vpcs` are null if it is missing or denied, and empty if it is public. */
   readonly zone: { readonly id: string; readonly vpcs: readonly string[] | null } | null;
 }
 
@@ -25,6 +25,6 @@ export function whySharedVpcIsUnfit({ id, owner, region, needsPeering, zone }: S
     `run 'aws route53 create-vpc-association-authorization ${options}'`,
     `let the owner run 'aws route53 associate-vpc-with-hosted-zone ${options}'`,
   ];
-  const foreign = zone?.vpcs === null ? `, and the zone ${zone.id} is not in this account` : '';
+  const foreign = zone?.vpcs === null ? `, and the zone ${zone.id} cannot be read in this account` : '';
   return `${shared}, which alone can associate a hosted zone with it${foreign}: ${steps.join(', then ')} (docs/accounts.md#a-shared-vpc)`;
 }

@@ -32,3 +32,8 @@ test('a former stack whose image is withdrawn is refused with the setting that h
     'image to /new',
   );
 });
+
+test('the rollback of that deployment succeeds', async () => {
+  answer({ GetParameter: withdrawn, DescribeStacks: { Stacks: [{ StackStatus: 'UPDATE_ROLLBACK_IN_PROGRESS' }] } });
+  expect((await handler(eventOf('Update', withImage, { PhysicalResourceId: 'former' }))).physicalId).toBe('former');
+});

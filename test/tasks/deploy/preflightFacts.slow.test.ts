@@ -162,10 +162,21 @@ describe('a VPC that another account shares', () => {
       zoneWith('vpc-0'),
       /owner run .*zone-id Z1 --vpc VPCRegion=eu-west-1,VPCId=vpc-1/,
     ],
-    ['with a zone of its owner', ownZone, awsError('AccessDenied'), /Z1 is not in this account: create a private/],
+    [
+      'with a zone of its owner',
+      ownZone,
+      awsError('AccessDenied'),
+      /Z1 cannot be read in this account: create a private/,
+    ],
   ])('is refused %s, with the steps', async (_what, more, GetHostedZone, steps) => {
     answer({ GetHostedZone });
     await expect(create(more)).rejects.toThrow(steps);
+  });
+
+  test('does not stop an update that keeps it and its zone', async () => {
+    answer({ ...update, GetHostedZone: awsError('AccessDenied') });
+    const same = { ...properties, ...ownZone };
+    expect((await handler(eventOf('Update', same, { OldResourceProperties: same }))).physicalId).toBe('m7i.large a b');
   });
 
   test('is refused for a cluster in two regions', async () => {
