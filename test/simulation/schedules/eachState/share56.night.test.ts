@@ -1,0 +1,3 @@
+import { testShare } from './testShare.ts';
+
+testShare(import.meta.filename);
