@@ -7,8 +7,8 @@ const choose = (line: string) => chooseFiles(readRequest(line.split(' ')));
 const whole = filesOf('whole');
 
 test('the shards of a whole run have each file once, and take at most 30 minutes by the recorded times', () => {
-  const { length } = planShards(whole);
-  const shards = Array.from({ length }, (_, index) => choose(`--whole --shard ${index + 1}/${length}`));
+  const shards = planShards(whole);
+  expect(choose(`--whole --shard 2/${shards.length}`)).toEqual(shards[1]);
   expect(shards.flat().sort()).toEqual(whole);
   expect(shards.filter((shard) => sumSeconds(shard) > 30 * 60)).toEqual([]);
 });

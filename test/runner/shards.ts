@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasCluster, kindOf } from '../suites.ts';
 
-/** The seconds of each file on 2 cores. `npm run test:left -- --save-times` writes it. */
+/** The expected seconds of each file on 2 cores. `npm run test:left -- --save-times` replaces them with measured ones. */
 export const timesFile = join(import.meta.dirname, 'seconds.json');
 export const knownSeconds: Readonly<Record<string, number>> = JSON.parse(readFileSync(timesFile, 'utf8'));
 
@@ -24,17 +24,19 @@ export function sumSeconds(files: readonly string[]): number {
 /** Gives each file, from the longest down, to the shard that has the least so far. */
 export function splitIntoShards(files: readonly string[], count: number): string[][] {
   const shards = Array.from({ length: count }, () => ({ files: [] as string[], seconds: 0 }));
-  for (const file of files.toSorted().sort((a, b) => estimateSeconds(b) - estimateSeconds(a))) {
+  const timed = files.toSorted().map((file) => ({ file, seconds: estimateSeconds(file) }));
+  for (const { file, seconds } of timed.sort((a, b) => b.seconds - a.seconds)) {
     const shortest = shards.reduce((best, shard) => (shard.seconds < best.seconds ? shard : best));
     shortest.files.push(file);
-    shortest.seconds += estimateSeconds(file);
+    shortest.seconds += seconds;
   }
   return shards.map((shard) => shard.files);
 }
 
 /** Returns as few shards as keep the planned time. A file that takes longer has a shard to itself. */
 export function planShards(files: readonly string[]): string[][] {
-  for (let count = Math.min(1, files.length); ; count++) {
+  const fewest = Math.min(files.length, Math.ceil(sumSeconds(files) / plannedShardSeconds));
+  for (let count = fewest; ; count++) {
     const shards = splitIntoShards(files, count);
     if (shards.every((shard) => shard.length === 1 || sumSeconds(shard) <= plannedShardSeconds)) return shards;
   }
