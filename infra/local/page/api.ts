@@ -1,7 +1,7 @@
 /** The page's JSON API: one table of routes, which `GET /api` prints. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { EventStream } from './events.ts';
-import { execution, executions, graphSvg, history, start, stateMachines, stop, visits } from './executions.ts';
+import { execution, executions, graphSvg, history, redrive, start, stateMachines, stop, visits } from './executions.ts';
 import { linksView, setLink } from './links.ts';
 import { clusterHealth, foreignView } from './members.ts';
 import { Refused, readBody, send, sendJson } from './reply.ts';
@@ -91,6 +91,12 @@ const routes: readonly Route[] = [
     says: 'stops an execution: {error?, cause?}',
     answer: async ({ source, request, response, arn }) =>
       sendJson(response, await stop(source, arn, await readBody(request, bodyLimit))),
+  },
+  {
+    method: 'POST',
+    path: '/api/executions/ARN/redrive',
+    says: 'redrives an execution that has not succeeded',
+    answer: async ({ source, response, arn }) => sendJson(response, await redrive(source, arn)),
   },
   {
     method: 'GET',

@@ -4,6 +4,7 @@ export interface StateDefinition {
   readonly Type: string;
   readonly Comment?: string;
   readonly Next?: string;
+  readonly Parameters?: { readonly task?: string; readonly Payload?: { readonly task?: string } };
   readonly End?: boolean;
   readonly Default?: string;
   readonly Choices?: readonly ChoiceRule[];

@@ -1,4 +1,4 @@
-/** Reads, starts and stops executions through the Step Functions API. */
+/** Reads, starts, stops and redrives executions through the Step Functions API. */
 import type { HistoryEvent } from '@aws-sdk/client-sfn';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { startedExecution } from '../../cli/executions/nested.ts';
@@ -74,6 +74,7 @@ export async function execution(source: PageSource, executionArn: string): Promi
     output: described.output ?? null,
     error: described.error ?? null,
     cause: described.cause ?? null,
+    isRedrivable: described.redriveStatus === 'REDRIVABLE',
     // The history has no other event until that execution ends.
     nested: events.slice(-1).map(startedExecution)[0] ?? null,
     states: progressOf(parseDefinition(definition), events),
@@ -115,6 +116,11 @@ export async function stop(
     if (typeof value !== 'string') throw new Refused(400, field, 'must be a string');
   }
   await source.call('StopExecution', { error: 'Stopped', cause: 'Stopped on the page', ...body, executionArn });
+  return { executionArn };
+}
+
+export async function redrive(source: PageSource, executionArn: string): Promise<{ executionArn: string }> {
+  await source.call('RedriveExecution', { executionArn });
   return { executionArn };
 }
 

@@ -65,6 +65,7 @@ export function sendFailure(response: ServerResponse, error: unknown, log: (line
 
 /** Exceptions of the Step Functions API, with the status to return and the field of the request at fault. */
 const exceptions: Readonly<Record<string, readonly [number, string | null]>> = {
+  ExecutionNotRedrivable: [409, null],
   ExecutionAlreadyExists: [409, 'name'],
   ExecutionDoesNotExist: [404, 'executionArn'],
   StateMachineDoesNotExist: [404, 'stateMachineArn'],

@@ -16,6 +16,7 @@ export interface StatesCalls {
   };
   GetExecutionHistory: { input: sfn.GetExecutionHistoryInput; output: Answer<sfn.GetExecutionHistoryOutput> };
   StartExecution: { input: sfn.StartExecutionInput; output: Answer<sfn.StartExecutionOutput> };
+  RedriveExecution: { input: sfn.RedriveExecutionInput; output: Answer<sfn.RedriveExecutionOutput> };
   StopExecution: { input: sfn.StopExecutionInput; output: Answer<sfn.StopExecutionOutput> };
 }
 

@@ -9,6 +9,7 @@ import {
   GetExecutionHistoryCommand,
   ListExecutionsCommand,
   ListStateMachinesCommand,
+  RedriveExecutionCommand,
   SFNClient,
   StartExecutionCommand,
   StopExecutionCommand,
@@ -55,6 +56,7 @@ export function sourceOfLocalAws(localAws: WatchedAws, statusDeadlineMs = usualD
     DescribeStateMachineForExecution: (input) => client.send(new DescribeStateMachineForExecutionCommand(input)),
     GetExecutionHistory: (input) => client.send(new GetExecutionHistoryCommand(input)),
     StartExecution: (input) => client.send(new StartExecutionCommand(input)),
+    RedriveExecution: (input) => client.send(new RedriveExecutionCommand(input)),
     StopExecution: (input) => client.send(new StopExecutionCommand(input)),
   };
   // The default of the setting, until an agent reports the cluster's name.

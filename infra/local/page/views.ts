@@ -78,6 +78,7 @@ export interface ExecutionView extends ExecutionSummary {
   readonly output: string | null;
   readonly error: string | null;
   readonly cause: string | null;
+  readonly isRedrivable: boolean;
   /** ARN of the execution that a running state has started and waits for; otherwise null. */
   readonly nested: string | null;
   /** In the order of the definition. */

@@ -67,7 +67,8 @@ function follow(event: HistoryEvent, before: Place, visits: Visit[]): Place {
   return visit === before.visit ? before : { visit, iteration: visit.iteration };
 }
 
-function entered(event: HistoryEvent, { visit: parent, iteration }: Place, visits: Visit[]): Place {
+function entered(event: HistoryEvent, { visit: before, iteration }: Place, visits: Visit[]): Place {
+  const parent = before?.type === 'Fail' ? before.parent : before;
   const visit: Visit = {
     name: event.stateEnteredEventDetails?.name ?? '',
     type: (event.type ?? '').replace(/StateEntered$/, ''),
@@ -144,7 +145,8 @@ function attempt(event: HistoryEvent, type: string, visit: Visit, visits: Visit[
 }
 
 function endOfExecution(event: HistoryEvent, type: string, before: Place, visits: Visit[]): Place {
-  if (type === 'ExecutionStarted') return topLevel;
+  if (type === 'ExecutionRedriven') reopen(visits);
+  if (type === 'ExecutionStarted' || type === 'ExecutionRedriven') return topLevel;
   const open = visits.filter(({ status }) => status === 'running');
   const failure = failureIn(event);
   if (type === 'ExecutionFailed' && before.visit && before.visit.error === null) Object.assign(before.visit, failure);
@@ -154,6 +156,16 @@ function endOfExecution(event: HistoryEvent, type: string, before: Place, visits
     end(visit, type === 'ExecutionSucceeded' ? 'succeeded' : failed ? 'failed' : 'aborted', event);
   }
   return topLevel;
+}
+
+/** A redrive continues the states in which the execution has ended. It enters a Fail state again. */
+function reopen(visits: readonly Visit[]): void {
+  const last = visits.findLast(({ parent }) => parent === null);
+  for (const visit of visits) {
+    const isUnfinished = ['failed', 'aborted'].includes(visit.status) && visit.type !== 'Fail';
+    if (!isUnfinished || upTo(visit, null).at(-1) !== last) continue;
+    Object.assign(visit, { status: 'running', failing: false, error: null, cause: null, exitedAt: null });
+  }
 }
 
 function end(visit: Visit, status: Visit['status'], event: HistoryEvent): void {

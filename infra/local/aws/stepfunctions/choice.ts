@@ -1,8 +1,9 @@
-/** Evaluates choice rules: comparisons with a constant, IsPresent, And, Or and Not. */
+/** Evaluates choice rules: comparisons with a constant or a path, IsPresent, And, Or and Not. */
 import { runtimeError } from './errors.ts';
 import { isObject, type Json, type JsonObject } from './json.ts';
 import { find } from './paths.ts';
 
+const isGreater = (value: Json, operand: Json) => Number.isFinite(value) && Number(value) > Number(operand);
 const isSame = (value: Json, operand: Json) => value === operand;
 
 /** The supported operators. A value of another type makes the comparison false. */
@@ -11,6 +12,8 @@ export const comparisons: Readonly<Record<string, (value: Json, operand: Json) =
   // `ruleHolds` answers for a variable without a value.
   IsPresent: (_, operand) => operand === true,
   NumericEquals: isSame,
+  NumericGreaterThan: isGreater,
+  NumericGreaterThanPath: isGreater,
   NumericLessThanEquals: (value, operand) => Number.isFinite(value) && Number(value) <= Number(operand),
   StringEquals: isSame,
 };
@@ -23,7 +26,14 @@ export function ruleHolds(rule: JsonObject, input: Json, context: Json): boolean
   const variable = String(rule.Variable);
   const value = find(variable, input, context);
   if (value === undefined && 'IsPresent' in rule) return rule.IsPresent === false;
-  if (value === undefined)
-    throw runtimeError(`Invalid path '${variable}': The choice state's condition path references an invalid value.`);
-  return Object.entries(comparisons).some(([name, holds]) => name in rule && holds(value, rule[name] ?? null));
+  if (value === undefined) throw invalidPath(variable);
+  return Object.entries(comparisons).some(([name, holds]) => {
+    if (!(name in rule)) return false;
+    const operand = name.endsWith('Path') ? find(String(rule[name]), input, context) : rule[name];
+    if (operand === undefined) throw invalidPath(String(rule[name]));
+    return holds(value, operand);
+  });
 }
+
+const invalidPath = (path: string): Error =>
+  runtimeError(`Invalid path '${path}': The choice state's condition path references an invalid value.`);

@@ -16,6 +16,7 @@ export function contextObject(run: Run, frame: Frame, extras: ContextExtras = {}
     Execution: {
       Id: execution.arn,
       Input: JSON.parse(execution.input) as Json,
+      RedriveCount: run.store.redrives(execution.arn).length,
       StartTime: new Date(execution.started).toISOString(),
     },
     State: { Name: frame.state },

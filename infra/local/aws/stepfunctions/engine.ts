@@ -15,6 +15,7 @@ import type { Frame, TimerRow } from './frame.ts';
 import { MachineStore } from './machineStore.ts';
 import { handleNestedEnd, stopNested } from './nested.ts';
 import { endAll, failFrame, within } from './recovery.ts';
+import { redrive } from './redrive.ts';
 import { type Effect, Run } from './run.ts';
 import { failTask, timeoutFailure } from './tasks.ts';
 import { Timers } from './timers.ts';
@@ -106,11 +107,10 @@ export class Engine implements Executor {
     this.#commit(new Run(this.store, execution, childHandlers), (run) => {
       const details = { input, inputDetails: { truncated: false }, roleArn: machine.roleArn };
       run.event(null, 'ExecutionStarted', details);
-      const { StartAt: state, TimeoutSeconds: timeout } = run.machine;
+      const { StartAt: state } = run.machine;
       const data = JSON.parse(input);
       run.addFrame({ parent: null, index: 0, location: [], state, input: data, lastEvent: 0, item: null });
-      if (timeout === undefined) return;
-      this.store.setTimer({ executionArn: run.arn, frame: 0, kind: 'execution', due: Date.now() + timeout * 1000 });
+      run.armTimeout();
     });
     return execution;
   }
@@ -123,6 +123,11 @@ export class Engine implements Executor {
       endAll(run);
       run.finish('ABORTED', details);
     });
+  }
+
+  /** Implements RedriveExecution, for an execution that can be redriven. */
+  redrive(execution: ExecutionRow, clientToken: string | null): void {
+    this.#commit(new Run(this.store, execution, childHandlers), (run) => redrive(run, clientToken));
   }
 
   #commit<T>(run: Run, work: (run: Run) => T): T {

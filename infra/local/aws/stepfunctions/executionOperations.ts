@@ -1,4 +1,4 @@
-/** The operations of executions: start, describe, list, read the history, stop. */
+/** The operations of executions: start, describe, list, read the history, stop, redrive. */
 import { randomUUID } from 'node:crypto';
 import type * as sdk from '@aws-sdk/client-sfn';
 import { AwsError, type Operation } from '../wire/service.ts';
@@ -6,6 +6,7 @@ import type { Engine } from './engine.ts';
 import type { ExecutionRow } from './executionStore.ts';
 import { historyEvent } from './history.ts';
 import { machineOf } from './machineOperations.ts';
+import { whyNotRedrivable } from './redrive.ts';
 import { startExecution } from './starting.ts';
 
 export function executionOperations(engine: Engine): Record<string, Operation> {
@@ -20,6 +21,12 @@ export function executionOperations(engine: Engine): Record<string, Operation> {
     return row;
   }
 
+  function redrivesOf({ arn }: Pick<ExecutionRow, 'arn'>): Pick<sdk.ExecutionListItem, 'redriveCount' | 'redriveDate'> {
+    const redrives = store.redrives(arn);
+    const last = redrives.at(-1);
+    return { redriveCount: redrives.length, ...(last && { redriveDate: new Date(last.at) }) };
+  }
+
   return {
     StartExecution({ stateMachineArn, name = randomUUID(), input = '{}' }: sdk.StartExecutionInput) {
       const { arn } = machineOf(engine, stateMachineArn);
@@ -27,9 +34,14 @@ export function executionOperations(engine: Engine): Record<string, Operation> {
       return { executionArn: row.arn, startDate: new Date(row.started) };
     },
     DescribeExecution({ executionArn }: sdk.DescribeExecutionInput) {
-      const { output, error, cause, ...row } = executionOf(executionArn);
+      const row = executionOf(executionArn);
+      const { output, error, cause } = row;
+      const redriveStatusReason = whyNotRedrivable(store, row);
       return {
         ...summary(row),
+        ...redrivesOf(row),
+        redriveStatus: redriveStatusReason === null ? 'REDRIVABLE' : 'NOT_REDRIVABLE',
+        ...(redriveStatusReason !== null && { redriveStatusReason }),
         input: row.input,
         ...(output !== null && { output }),
         ...(error !== null && { error }),
@@ -45,7 +57,7 @@ export function executionOperations(engine: Engine): Record<string, Operation> {
       const { limit, after = 0 } = pageOf(request);
       const rows = store.list(arn, statusFilter, limit + 1, after);
       const more = rows.length > limit && { nextToken: tokenFor(after + limit) };
-      return { executions: rows.slice(0, limit).map(summary), ...more };
+      return { executions: rows.slice(0, limit).map((row) => ({ ...summary(row), ...redrivesOf(row) })), ...more };
     },
     /**
      * Pages start after an event id rather than at an offset, because the history grows at the end where reversed pages
@@ -60,6 +72,15 @@ export function executionOperations(engine: Engine): Record<string, Operation> {
       // Stored events have no region.
       for (const { taskScheduledEventDetails: details } of events) if (details) details.region = arn.split(':')[3];
       return { events, ...(last && { nextToken: tokenFor(last.id) }) };
+    },
+    RedriveExecution({ executionArn, clientToken }: sdk.RedriveExecutionInput) {
+      const row = executionOf(executionArn);
+      const repeated = store.redrives(row.arn).find((earlier) => earlier.clientToken === clientToken);
+      if (repeated !== undefined) return { redriveDate: new Date(repeated.at) };
+      const reason = whyNotRedrivable(store, row);
+      if (reason !== null) throw new AwsError('ExecutionNotRedrivable', reason);
+      engine.redrive(row, clientToken ?? null);
+      return { redriveDate: redrivesOf(row).redriveDate };
     },
     StopExecution({ executionArn, error, cause }: sdk.StopExecutionInput) {
       const { arn } = executionOf(executionArn);

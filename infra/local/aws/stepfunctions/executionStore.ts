@@ -43,7 +43,14 @@ export interface TokenRow {
   readonly open: number;
 }
 
+export interface RedriveRow {
+  /** Milliseconds since 1970. */
+  readonly at: number;
+  readonly clientToken: string | null;
+}
+
 const schema = `
+  CREATE TABLE IF NOT EXISTS states_redrives (executionArn TEXT NOT NULL, at INTEGER NOT NULL, clientToken TEXT) STRICT;
   CREATE TABLE IF NOT EXISTS states_executions (
     arn TEXT PRIMARY KEY, machineArn TEXT NOT NULL, machineName TEXT NOT NULL, name TEXT NOT NULL, roleArn TEXT NOT NULL,
     definition TEXT NOT NULL, revision TEXT NOT NULL, input TEXT NOT NULL, started INTEGER NOT NULL, status TEXT NOT NULL,
@@ -140,6 +147,15 @@ export class ExecutionStore {
   removeFrames(arn: string): void {
     this.#run('DELETE FROM states_frames WHERE executionArn = ?', arn);
     this.#run('DELETE FROM states_timers WHERE executionArn = ?', arn);
+  }
+
+  addRedrive(arn: string, { at, clientToken }: RedriveRow): void {
+    this.#run('INSERT INTO states_redrives VALUES (?, ?, ?)', arn, at, clientToken);
+  }
+
+  /** Oldest first. */
+  redrives(arn: string): RedriveRow[] {
+    return this.#all('SELECT at, clientToken FROM states_redrives WHERE executionArn = ? ORDER BY rowid', arn);
   }
 
   /** Stores that a Task waits for the end of an execution (startExecution.sync:2). */

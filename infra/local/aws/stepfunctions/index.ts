@@ -4,7 +4,7 @@
  *
  * Supports the parts of the Amazon States Language that the workflows use (`unsupported.ts`). Definitions with other
  * fields, operators, functions or integrations are rejected, and the error names the state and field. Not supported:
- * express workflows, activities, versions, aliases and redrives.
+ * express workflows, activities, versions and aliases.
  *
  * Executions continue after their state machine has been deleted. If the process ends during a function call, the next
  * start repeats the call (at least once, like retried requests on AWS).

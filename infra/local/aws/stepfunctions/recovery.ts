@@ -29,14 +29,16 @@ export function failState(run: Run, frame: Frame, failure: StatesError): void {
 
 /** Ends a frame after a failure that no Retry or Catch handles. */
 export function failFrame(run: Run, frame: Frame, failure: StatesError): void {
-  if (frame.parent !== null && failure.error !== 'States.Runtime') {
-    run.childHandlers.failed(run, frame, failure);
-    return;
-  }
-  const details = failureDetails(failure);
-  run.event(frame, 'ExecutionFailed', details);
-  endAll(run);
-  run.finish('FAILED', details);
+  run.keepFramesDuring(() => {
+    if (frame.parent !== null && failure.error !== 'States.Runtime') {
+      run.childHandlers.failed(run, frame, failure);
+      return;
+    }
+    const details = failureDetails(failure);
+    run.event(frame, 'ExecutionFailed', details);
+    endAll(run);
+    run.finish('FAILED', details);
+  });
 }
 
 /** Ends all calls of the execution and closes its tokens. */

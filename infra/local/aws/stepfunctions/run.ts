@@ -31,6 +31,7 @@ export class Run {
   readonly childHandlers: ChildHandlers;
   readonly #frames = new Map<number, Frame>();
   readonly #ready: number[] = [];
+  #beforeFailure: readonly Frame[] | null = null;
 
   constructor(store: ExecutionStore, execution: ExecutionRow, childHandlers: ChildHandlers) {
     this.store = store;
@@ -138,7 +139,24 @@ export class Run {
     this.store.clearTimers(this.arn, frame.id);
   }
 
-  /** Ends the execution. Its last event must already be in the history. */
+  /** Starts the time limit of the execution. */
+  armTimeout(): void {
+    const { TimeoutSeconds: seconds } = this.machine;
+    if (seconds === undefined) return;
+    this.store.setTimer({ executionArn: this.arn, frame: 0, kind: 'execution', due: Date.now() + seconds * 1000 });
+  }
+
+  /** Runs `fail`, which removes the frames of branches. If it ends the execution, a redrive starts with those frames. */
+  keepFramesDuring(fail: () => void): void {
+    this.#beforeFailure ??= structuredClone(this.allFrames());
+    try {
+      fail();
+    } finally {
+      this.#beforeFailure = null;
+    }
+  }
+
+  /** Ends the execution, and keeps its frames for a redrive. Its last event must already be in the history. */
   finish(status: ExecutionStatus, result: { output?: Json; error?: string; cause?: string }): void {
     const { execution } = this;
     execution.status = status;
@@ -146,7 +164,9 @@ export class Run {
     execution.output = result.output === undefined ? null : JSON.stringify(result.output);
     execution.error = result.error ?? null;
     execution.cause = result.cause ?? null;
+    const unfinished = status === 'SUCCEEDED' ? [] : (this.#beforeFailure ?? this.allFrames());
     this.store.removeFrames(this.arn);
+    for (const frame of unfinished) this.store.saveFrame(this.arn, { ...frame, call: null });
     this.#frames.clear();
     this.effects.push({ kind: 'ended' });
   }

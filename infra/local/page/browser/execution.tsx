@@ -14,7 +14,7 @@ import { executionStatus, statusLine } from './words.ts';
 interface Props {
   readonly arn: string;
   readonly version: number;
-  /** Whether the page may stop the execution. */
+  /** Whether the page may stop or redrive the execution. */
   readonly mayChange: boolean;
   /** Name of the selected state. */
   readonly state: string | null;
@@ -114,6 +114,7 @@ function Facts({ view, path, mayChange }: { view: ExecutionView; path: string; m
         <span class="quiet">{view.name}</span> <Elapsed view={view} />
         <a href={path}>JSON</a> <a href={`${path}/history`}>History as JSON</a>
         {mayChange && executionStatus(view.status) === 'running' && <Stop path={path} />}
+        {mayChange && view.isRedrivable && <Redrive path={path} />}
       </p>
       <details>
         <summary>Input and output</summary>
@@ -136,6 +137,23 @@ function Elapsed({ view }: { view: ExecutionView }) {
   }, [running]);
   if (view.startDate === null || !running) return null;
   return <span class="quiet">{durationText(now - Date.parse(view.startDate))}</span>;
+}
+
+/** Needs no confirmation: the execution plans again, or refuses. */
+function Redrive({ path }: { path: string }) {
+  const [error, setError] = useState<string | null>(null);
+  const redrive = (): void => {
+    setError(null);
+    postJson(`${path}/redrive`, {}).catch((reason: Error) => setError(reason.message));
+  };
+  return (
+    <span class="stop">
+      <button type="button" onClick={redrive}>
+        Redrive
+      </button>
+      {error !== null && <span class="fault">{error}</span>}
+    </span>
+  );
 }
 
 /** Asks for confirmation, because a stopped operation leaves the cluster in an intermediate state. */

@@ -24,7 +24,10 @@ export function StartForm({ machines, started }: Props) {
   const [name, setName] = useState('');
   const [fault, setFault] = useState<Fault | null>(null);
   const [sending, setSending] = useState(false);
-  const machine = machines.find(({ stateMachineArn }) => stateMachineArn === chosen) ?? machines[0];
+  const machine =
+    machines.find(({ stateMachineArn }) => stateMachineArn === chosen) ??
+    machines.find(({ name }) => name.endsWith('-RollingUpgrade')) ??
+    machines[0];
   const input = typed ?? machine?.exampleInput ?? '';
 
   const submit = async (event: TargetedSubmitEvent<HTMLFormElement>): Promise<void> => {

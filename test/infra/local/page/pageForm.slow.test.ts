@@ -8,6 +8,7 @@ describeInChromium('an operator on the page', (see) => {
   see('starts an execution with valid input', async ({ page, rehearsal, until, shot }) => {
     const input = page.getByLabel('Input (JSON)');
     await page.getByRole('button', { name: 'Start', exact: true }).waitFor();
+    await page.getByLabel('State machine').selectOption('etcd-ClusterBootstrap');
     await until(`document.querySelector('textarea')?.value.includes('"etcd"')`);
     await input.fill('{\n  "cluster": oops\n}');
     await page.getByRole('button', { name: 'Start', exact: true }).click();
@@ -30,12 +31,14 @@ describeInChromium('an operator on the page', (see) => {
     await page.locator('.executions a[aria-current]').getByText('mine').waitFor();
   });
 
-  see('stops an execution after a confirmation', async ({ page, rehearsal, stateIs }) => {
+  see('stops an execution after a confirmation, and redrives it', async ({ page, rehearsal, stateIs }) => {
     half(rehearsal, rehearsal.start('first'));
     await page.getByRole('button', { name: 'Stop…' }).click();
     await page.getByRole('button', { name: 'Stop it' }).click();
     await stateIs('Wait until the member is healthy', 'stopped, 2 of 3 done');
     await page.getByText('Stopped in Wait until the member is healthy').waitFor();
+    await page.getByRole('button', { name: 'Redrive' }).click();
+    await page.getByRole('button', { name: 'Stop…' }).waitFor();
   });
 
   see('starts an upgrade with valid input, but not a single hop', async ({ page, rehearsal, shot, faults }) => {

@@ -134,6 +134,7 @@ export function rehearse(machine: object = definition, regions: readonly string[
     executionArn: arn,
     ...execution,
     status: execution.status as 'RUNNING',
+    ...(execution.status === 'ABORTED' && { redriveStatus: 'REDRIVABLE' as const }),
   });
 
   const answers: { [Name in keyof StatesCalls]: (input: StatesCalls[Name]['input']) => StatesCalls[Name]['output'] } = {
@@ -165,6 +166,11 @@ export function rehearse(machine: object = definition, regions: readonly string[
       executionArn: start(name, input, stateMachineArn),
       startDate: now(),
     }),
+    RedriveExecution: ({ executionArn = '' }) => {
+      Object.assign(kept(executionArn), { status: 'RUNNING', error: undefined, cause: undefined, stopDate: undefined });
+      event(executionArn, { type: 'ExecutionRedriven' });
+      return { redriveDate: now() };
+    },
     StopExecution: ({ executionArn = '', error, cause }) => {
       const execution = kept(executionArn);
       Object.assign(execution, { status: 'ABORTED', error, cause, stopDate: now() });

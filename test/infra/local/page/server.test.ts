@@ -202,6 +202,7 @@ describe('a response', () => {
       'GET /api/executions/ARN/history',
       'GET /api/executions/ARN/graph',
       'POST /api/executions/ARN/stop',
+      'POST /api/executions/ARN/redrive',
       'GET /api/members',
       'GET /api/backups',
       'GET /api/links',

@@ -28,6 +28,7 @@ const execution = (status: string, states: StateProgress[], changes: Partial<Exe
   cause: null,
   purpose: null,
   nested: null,
+  isRedrivable: false,
   states,
   ...changes,
 });

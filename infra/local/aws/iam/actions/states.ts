@@ -16,6 +16,7 @@ export const statesActions: Readonly<Record<string, Row>> = {
     ({ executionArn = '' }: Input) => executionArn,
     'DescribeExecution',
     'GetExecutionHistory',
+    'RedriveExecution',
     'StopExecution',
   ),
 };
