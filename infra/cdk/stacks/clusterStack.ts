@@ -29,6 +29,7 @@ import { publishVpc } from '../network/peering.ts';
 import { createAuthorityKeys } from '../operations/authorityKeys.ts';
 import { createOperationFunctions, recoverySize } from '../operations/functions.ts';
 import { createMachines } from '../operations/machines.ts';
+import { shareRepeatedParts } from '../operations/sharedParts.ts';
 import { createUsers, type Users } from '../operations/users.ts';
 import { adoptionProperty } from '../settings/adoptionSettings.ts';
 import { flagsProperty } from '../settings/flagSettings.ts';
@@ -160,6 +161,7 @@ export class ClusterStack extends RegionStack {
       resources: { ...resources, hostedZone, adopt, maintenance: maintenanceOf(settings, this.defaults), ...origin },
     });
     const machines = createMachines(this, settings, functions, signer);
+    for (const machine of Object.values(machines)) shareRepeatedParts(machine);
     const { dashboardName } = this.defaults;
     const alarms = createHomeAlarms(this, { ...settings, dashboardName }, machines, group);
     createDashboard(this, {

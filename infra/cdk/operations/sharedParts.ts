@@ -1,0 +1,41 @@
+/**
+ * Each member has its own states, and each state repeats its retries and its function. A template may have 1 MB, which
+ * seven members would exceed. So it has each repeated part once, and `Fn::Sub` restores the definition.
+ */
+import { Lazy, Token } from 'aws-cdk-lib';
+import type { CfnStateMachine, StateMachine } from 'aws-cdk-lib/aws-stepfunctions';
+
+/** By the prefix of their variables. None contains a reference. */
+const repeatedParts: Readonly<Record<string, RegExp>> = {
+  Retry: /"Retry":\[(?:\{[^{}]*\},?)+\]/g,
+  Catch: /"Catch":\[(?:\{[^{}]*\},?)+\]/g,
+  Caller: /"state\.\$":[^{}]*(?=\})/g,
+  Holder: /"execution\.\$":"[^"{}]*","token\.\$":"[^"{}]*"/g,
+};
+
+/** Changes how the template has the machine's definition. Step Functions gets the same text. */
+export function shareRepeatedParts(machine: StateMachine): void {
+  const resource = machine.node.defaultChild as CfnStateMachine;
+  const { definitionString } = resource;
+  const shared = Lazy.uncachedAny({ produce: (context) => toSubstitution(context.resolve(definitionString)) });
+  resource.definitionString = Token.asString(shared);
+}
+
+/** @param definition text, or an `Fn::Join` of text and references */
+function toSubstitution(definition: unknown): object {
+  const names = new Map<string, string>();
+  const variables: Record<string, unknown> = {};
+  function toVariable(prefix: string, value: unknown): string {
+    const key = JSON.stringify(value);
+    const name = names.get(key) ?? `${prefix}${names.size + 1}`;
+    names.set(key, name);
+    variables[name] = value;
+    return `\${${name}}`;
+  }
+
+  const parts: readonly unknown[] = Object(definition)['Fn::Join']?.[1] ?? [definition];
+  let text = parts.map((part) => (typeof part === 'string' ? part : toVariable('Ref', part))).join('');
+  for (const [prefix, pattern] of Object.entries(repeatedParts))
+    text = text.replaceAll(pattern, (part) => toVariable(prefix, part));
+  return { 'Fn::Sub': [text, variables] };
+}
