@@ -34,8 +34,9 @@ export type TaskName = keyof Tasks;
 
 export type Handler<Name extends TaskName> = (input: Tasks[Name]['input']) => Promise<Tasks[Name]['output']>;
 
-const { takeLock, releaseLock, storeRelease, explainFailure } = sharedTasks;
+const { takeLock, releaseLock, storeRelease, explainFailure, awaitHealthyCluster, halt, takeLockAgain } = sharedTasks;
 const underLock = { takeLock, releaseLock, explainFailure };
+const resumable = { ...underLock, awaitHealthyCluster, halt, takeLockAgain };
 const { chooseMeasuringInstances, measureRoundTrips, recordTiming } = regionTasks;
 const { awaitNewMember, awaitNewMemberHealth, awaitMemberGone, restoreGroup } = replacementTasks;
 
@@ -49,13 +50,13 @@ export const operations = {
     measureRoundTrips,
     recordTiming,
   },
-  upgrade: { ...upgradeTasks, ...underLock, storeRelease, ...replacementTasks },
-  rotation: { ...rotationTasks, ...maintenanceTasks, ...underLock },
+  upgrade: { ...upgradeTasks, ...resumable, storeRelease, ...replacementTasks },
+  rotation: { ...rotationTasks, ...maintenanceTasks, ...resumable },
   tls: { ...tlsTasks, ...underLock },
   // A drill needs the permission to terminate a member, which no second role should get.
   recovery: { ...recoveryTasks, ...drillTasks, ...underLock, restoreGroup },
   adoption: { ...adoptionTasks, ...underLock, storeRelease },
-  regions: { ...regionTasks, ...underLock, awaitNewMember, awaitNewMemberHealth, awaitMemberGone },
+  regions: { ...regionTasks, ...resumable, awaitNewMember, awaitNewMemberHealth, awaitMemberGone },
 } as const satisfies Readonly<Record<string, Readonly<Partial<Record<TaskName, readonly Permission[]>>>>>;
 
 export type Operation = keyof typeof operations;

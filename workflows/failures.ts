@@ -1,7 +1,8 @@
 /** The states that end an execution with a failure. */
-import { Fail } from 'aws-cdk-lib/aws-stepfunctions';
+import { Fail, JsonPath } from 'aws-cdk-lib/aws-stepfunctions';
 import type { LambdaInvoke } from 'aws-cdk-lib/aws-stepfunctions-tasks';
 import type { Construct } from 'constructs';
+import { parentAdvice } from '#model/reports/faults.ts';
 import { type MachineScope, step } from './step.ts';
 
 /** Path at which a Catch stores the error. `explainFailure` reads it. */
@@ -15,4 +16,10 @@ export function explainFailure(machine: MachineScope, state: string): LambdaInvo
 /** Returns a state that fails the execution with the explained error. `causePath` replaces the cause. */
 export function failExplained(scope: Construct, state: string, causePath = '$.explanation.cause'): Fail {
   return new Fail(scope, state, { errorPath: '$.explanation.error', causePath });
+}
+
+/** Returns the state that fails an internal machine. A redrive repeats only this state, so its cause names the parent. */
+export function failNested(scope: Construct, state: string): Fail {
+  const values = ['$.explanation.cause', '$.execution'].map(JsonPath.stringAt);
+  return failExplained(scope, state, JsonPath.format(`{}${parentAdvice}{}`, ...values));
 }

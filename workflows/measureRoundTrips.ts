@@ -9,7 +9,7 @@ import { JsonPath, Map as MapState } from 'aws-cdk-lib/aws-stepfunctions';
 import type { LambdaInvoke } from 'aws-cdk-lib/aws-stepfunctions-tasks';
 import type { MemberTimes } from './dataTime.ts';
 import { longestTaskSeconds, longestUntilReachable, lostCallback, untilReachable } from './retryPolicies.ts';
-import { awaitStep, execution, type MachineScope, step } from './step.ts';
+import { awaitStep, execution, type MachineScope, redrives, step } from './step.ts';
 
 /**
  * The time of the task that sends the command, 90 s in which the agent repeats failed measurements, 18 s for the last
@@ -43,7 +43,7 @@ export function measureRoundTrips(machine: MachineScope, { memberHealthyTimeoutS
     machine,
     'Measure from one region',
     'measureRoundTrips',
-    { execution: '$.execution', instance: '$.instance' },
+    { execution: '$.execution', instance: '$.instance', redrives },
     { resultPath: '$', timeoutSeconds, retries: [lostCallback, reachable] },
   );
   const measure = new MapState(machine.scope, 'Measure the round trips', {

@@ -2,10 +2,14 @@
  * The waits for a new member and for a leaving member, which RotateInstances, UpgradeHop and MultiregionMigration
  * share.
  */
+
+import type { Chain } from 'aws-cdk-lib/aws-stepfunctions';
 import type { LambdaInvoke } from 'aws-cdk-lib/aws-stepfunctions-tasks';
 import { drainAllowanceMs } from '#model/dns/propagation.ts';
 import { dataSeconds, type MemberTimes } from './dataTime.ts';
+import { nameAt, type Position } from './eachMember.ts';
 import { longestBriefly, lostCallback, newMemberUnreachable, unreachableBriefly } from './retryPolicies.ts';
+import { stateNames } from './stateNames.ts';
 import { awaitStep, type MachineScope, type Path, type Payload } from './step.ts';
 
 /** The holder of the operation lock, and the duration of its lease. */
@@ -35,42 +39,51 @@ export function longestWaitsSeconds(props: MemberTimes, waits: number): number {
   return waits * ((1 + lostCallback.maxAttempts) * longestSeconds + longestBriefly) + otherTasksSeconds;
 }
 
-export interface MemberWaits {
-  /** The members that exist already: the new member is the one that is not among them. */
-  readonly newMember: Pick<Payload<'awaitNewMember'>, 'old' | 'observer' | 'known'>;
-  /** Path for the description of the new member. */
-  readonly added: Path;
-  /** Path of the leaving member. */
-  readonly leaving: Path;
+/** What the states of one member have in common. */
+export interface MemberStep {
+  readonly machine: MachineScope;
+  readonly holder: LockHolderPaths;
+  readonly props: MemberTimes;
+  readonly at: Position;
 }
 
-/** Returns the three waiting states with their deadlines and retries. The caller connects them. */
-export function memberWaits(
-  machine: MachineScope,
-  { execution, token }: LockHolderPaths,
-  props: MemberTimes,
-  { newMember, added, leaving }: MemberWaits,
-): { readonly joined: LambdaInvoke; readonly healthy: LambdaInvoke; readonly gone: LambdaInvoke } {
+/**
+ * Returns the two states that wait until a new member has joined, and is healthy.
+ * @param before the members that exist already: the new member is the one that is not among them
+ * @param added path for the description of the new member
+ */
+export function awaitNewMember(
+  { machine, holder: { execution, token }, props, at }: MemberStep,
+  before: Pick<Payload<'awaitNewMember'>, 'old' | 'observer' | 'known'>,
+  added: Path,
+): Chain {
   const joined = awaitStep(
     machine,
-    'Wait until a new member has joined',
+    nameAt(stateNames.awaitNewMember, at),
     'awaitNewMember',
-    { execution, token, ...newMember },
+    { execution, token, ...before },
     { resultPath: added, timeoutSeconds: newMemberSeconds(props), retries: [lostCallback, unreachableBriefly] },
   );
   const healthy = awaitStep(
     machine,
-    'Wait until the new member is healthy',
+    nameAt(stateNames.awaitNewMemberHealth, at),
     'awaitNewMemberHealth',
     { execution, token, newMember: added },
     { timeoutSeconds: newMemberSeconds(props), retries: [lostCallback, newMemberUnreachable] },
   );
-  const gone = awaitStep(
+  return joined.next(healthy);
+}
+
+/** Returns the state that waits until the member at the path `leaving` has left. */
+export function awaitMemberGone(
+  { machine, holder: { execution, token }, props, at }: MemberStep,
+  leaving: Path,
+): LambdaInvoke {
+  return awaitStep(
     machine,
-    'Wait until the member has left',
+    nameAt(stateNames.awaitMemberGone, at),
     'awaitMemberGone',
     { execution, token, leaving },
     { timeoutSeconds: goneSeconds(props), retries: [lostCallback, unreachableBriefly] },
   );
-  return { joined, healthy, gone };
 }

@@ -9,13 +9,13 @@
  *                        -> Set the timing for two regions -> Wait until every member has the timing for two regions (Map) -> Move the members
  *     one region -> Move the members
  *
- *   Move the members (`moveMembers`) -> One region left?
+ *   Move the members (moveMembers.ts) -> One region left?
  *     yes -> Set the timing for one region -> Wait until every member has the timing for one region (Map) -> End the region change
  *     no  -> End the region change -> Release the lock -> Regions changed
  *
  *   The round trip exceeds the limit -> Remove the measuring instance -> End the refused change
  *   -> Explain the refusal after measuring -> Release the lock after the refusal -> Change refused after measuring
- *   Any other failure under the lock -> Explain the failure -> Change halted with the lock held
+ *   Any other failure under the lock -> Explain the failure -> Change halted with the lock held, until a redrive (redrive.ts)
  *
  * The current regions of the members determine the next step. {"action": "resume"} continues a halted change,
  * {"action": "rollBack"} reverses it, and {"action": "abandon"} ends it.
@@ -29,17 +29,16 @@ import {
   Parallel,
   Succeed,
 } from 'aws-cdk-lib/aws-stepfunctions';
-import type { LambdaInvoke } from 'aws-cdk-lib/aws-stepfunctions-tasks';
 import type { FaultName } from '#model/reports/faults.ts';
 import { otherwiseMeans, yes } from './choices.ts';
 import { dataSeconds, type MemberTimes } from './dataTime.ts';
 import { caught, explainFailure, failExplained } from './failures.ts';
 import { longestMeasuringSeconds, measureRoundTrips } from './measureRoundTrips.ts';
 import type { LockHolderPaths } from './memberWaits.ts';
-import { longestWaitsSeconds, memberWaits } from './memberWaits.ts';
+import { longestMoveSeconds, moveMembers } from './moveMembers.ts';
 import { lostCallback, unreachableBriefly } from './retryPolicies.ts';
 import { awaitStep, execution, type MachineScope, step } from './step.ts';
-import { haltWithLock, releaseLock, token, underLock } from './underLock.ts';
+import { haltResumably, releaseLock, token, underLock } from './underLock.ts';
 
 /** From seven members in one region to three in each: every move adds one member or removes one. */
 const mostMoves = 14;
@@ -142,17 +141,17 @@ export function multiregionMigration(machine: MachineScope, props: MemberTimes):
   end.next(release).next(changed);
   endAbandoned.next(releaseAbandoned).next(abandoned);
 
-  const advice = 'start MultiregionMigration with action resume, rollBack or abandon';
-  const halted = haltWithLock(machine, 'Change halted with the lock held', advice, 'regions-halted');
+  const halt = haltResumably(machine, 'MultiregionMigration', 'regions-halted');
   const tooFar: FaultName[] = ['RegionsTooFar'];
-  setTiming.addCatch(refuseAfterMeasuring(machine, holder, halted), { errors: tooFar, ...caught });
+  setTiming.addCatch(refuseAfterMeasuring(machine, holder, halt.explain), { errors: tooFar, ...caught });
   return underLock(machine, {
     purpose: 'MultiregionMigration',
     leaseSeconds,
     allowsJoining: false,
     checks: [check, plan],
     work: begin,
-    afterFailure: halted,
+    afterFailure: halt.explain,
+    halt,
   });
 }
 
@@ -181,7 +180,7 @@ function awaitTimingOfEveryMember(machine: MachineScope, props: MemberTimes, all
  * Returns the first state after a refusal: it removes the instance that measured, and the lock is released. If members
  * have moved already, one of these states fails, and the change is halted.
  */
-function refuseAfterMeasuring(machine: MachineScope, holder: LockHolderPaths, failed: LambdaInvoke) {
+function refuseAfterMeasuring(machine: MachineScope, holder: LockHolderPaths, failed: IChainable) {
   const { scope } = machine;
   const disable = step(machine, 'Remove the measuring instance', 'disableRegion', holder);
   const end = step(machine, 'End the refused change', 'abandonRegionChange', holder);
@@ -190,45 +189,4 @@ function refuseAfterMeasuring(machine: MachineScope, holder: LockHolderPaths, fa
   const refused = failExplained(scope, 'Change refused after measuring');
   for (const state of [disable, end, explain, release]) state.addCatch(failed, { resultPath: '$.trouble' });
   return disable.next(end).next(explain).next(release).next(refused);
-}
-
-/** Returns the longest duration of one move in seconds: two waits. */
-const longestMoveSeconds = (props: MemberTimes): number => longestWaitsSeconds(props, 2);
-
-/**
- * Adds members in one region and removes them from the other, one by one, under the lock:
- *
- *   Allow instances to join -> Choose the next move -> Another move?
- *     add     -> Add an instance -> Wait until a new member has joined -> Wait until the new member is healthy -> Choose the next move
- *     remove  -> Remove an instance -> Wait until the member has left -> Choose the next move
- *     leaves  -> (a member that is leaving already) Wait until the member has left -> Choose the next move
- *     none    -> All members moved
- *
- * The agents wait, not the state machine.
- */
-function moveMembers(machine: MachineScope, holder: LockHolderPaths, props: MemberTimes): IChainable {
-  const { scope } = machine;
-
-  const open = step(machine, 'Allow instances to join', 'allowJoining', holder);
-  const choose = step(machine, 'Choose the next move', 'chooseMove', holder, '$.move');
-  const next = new Choice(scope, 'Another move?', otherwiseMeans('no'));
-  const add = step(machine, 'Add an instance', 'addMember', { ...holder, move: '$.move' });
-  const { joined, healthy, gone } = memberWaits(machine, holder, props, {
-    newMember: { old: '$.move.label', observer: '$.move.observer', known: '$.move.known' },
-    added: '$.added',
-    leaving: '$.move',
-  });
-  const remove = step(machine, 'Remove an instance', 'removeMember', { ...holder, move: '$.move' });
-  const done = new Succeed(scope, 'All members moved');
-
-  open.next(choose).next(next);
-  add.next(joined).next(healthy).next(choose);
-  remove.next(gone);
-  gone.next(choose);
-  next
-    .when(Condition.stringEquals('$.move.step', 'add'), add, { comment: 'add a member' })
-    .when(Condition.stringEquals('$.move.step', 'remove'), remove, { comment: 'remove a member' })
-    .when(Condition.stringEquals('$.move.step', 'leaves'), gone, { comment: 'one is leaving already' })
-    .otherwise(done);
-  return open;
 }

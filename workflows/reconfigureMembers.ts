@@ -25,10 +25,10 @@ import type { StepFunctionsStartExecution } from 'aws-cdk-lib/aws-stepfunctions-
 import { longestPauseSeconds } from '#model/versions/upgradeStep.ts';
 import { yes } from './choices.ts';
 import { type ClusterTimes, dataSeconds } from './dataTime.ts';
-import { caught, explainFailure, failExplained } from './failures.ts';
+import { caught, explainFailure, failNested } from './failures.ts';
 import { requireCallersLock } from './request.ts';
 import { longestBriefly, lostCallback, unreachableBriefly } from './retryPolicies.ts';
-import { awaitStep, type ExecutionName, execution, type MachineScope, nestedStep, step } from './step.ts';
+import { awaitStep, type ExecutionName, execution, type MachineScope, nestedStep, redrives, step } from './step.ts';
 
 /** Added to the agent's own deadline. */
 const marginSeconds = 300;
@@ -74,7 +74,7 @@ export function reconfigureMembers(machine: MachineScope, props: ClusterTimes): 
   const done = new Succeed(scope, 'Every member reconfigured', { outputPath: '$.wanted' });
 
   const explain = explainFailure(machine, 'Explain the failure');
-  explain.next(failExplained(scope, 'Reconfiguration failed'));
+  explain.next(failNested(scope, 'Reconfiguration failed'));
   for (const state of [choose, reconfigure]) state.addCatch(explain, caught);
   reconfigure.next(pause).next(choose);
   choose.next(another.when(Condition.stringEquals('$.next.step', 'reconfigure'), reconfigure, yes).otherwise(done));
@@ -106,6 +106,7 @@ export function reconfigureStep(
     name,
     input: {
       execution: JsonPath.stringAt(execution),
+      redrives: JsonPath.numberAt(redrives),
       token: JsonPath.objectAt('$.lock.token'),
       wanted,
       // The first choice has no previous member.

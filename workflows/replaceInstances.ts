@@ -1,77 +1,148 @@
 /**
- * Replaces instances one by one, under the lock:
+ * Replaces instances one by one, under the lock. Each has these steps:
  *
- *   Begin the rotation -> Choose the next instance -> Another instance to replace?
- *     replace -> Add an instance -> Wait until a new member has joined -> Wait until the new member is healthy
- *                -> Terminate the old instance -> Wait until the member has left
- *     leave   -> Resume with the leaving member -> Wait until the member has left
- *     -> Record the replacement -> Pause before the next instance -> Choose the next instance
- *     none    -> All instances replaced
+ *   Old member leaving already?
+ *     no  -> Add an instance -> Wait until a new member has joined -> Wait until the new member is healthy
+ *            -> Terminate the old instance
+ *     yes -> Resume with the leaving member
+ *   -> Wait until the member has left -> Record the replacement
+ *   -> Wait until the cluster is healthy -> Pause before the next instance -> Choose the next instance
  *
- * The agents wait, not the state machine: each member costs 10 state transitions and 42 history events, however long it
- * takes.
+ * The agents wait, not the state machine, so the history does not grow with the time that a member takes.
  */
-import { Choice, Condition, type IChainable, Pass, Succeed, Wait, WaitTime } from 'aws-cdk-lib/aws-stepfunctions';
-import { otherwiseMeans, yes } from './choices.ts';
-import type { MemberTimes } from './dataTime.ts';
-import { branchByPosition } from './eachMember.ts';
-import { type LockHolderPaths, longestWaitsSeconds, memberWaits } from './memberWaits.ts';
+import {
+  type Chain,
+  Choice,
+  Condition,
+  type IChainable,
+  JsonPath,
+  Parallel,
+  Pass,
+  Succeed,
+  Wait,
+  WaitTime,
+} from 'aws-cdk-lib/aws-stepfunctions';
+import type { LambdaInvoke } from 'aws-cdk-lib/aws-stepfunctions-tasks';
+import { yes } from './choices.ts';
+import type { ClusterTimes, MemberTimes } from './dataTime.ts';
+import {
+  awaitHealthyCluster,
+  doOrSkip,
+  isLeft,
+  listPositions,
+  longestHealthSeconds,
+  nameAt,
+  oneAfterAnother,
+  type Position,
+} from './eachMember.ts';
+import { awaitMemberGone, awaitNewMember, type LockHolderPaths, longestWaitsSeconds } from './memberWaits.ts';
 import { stateNames } from './stateNames.ts';
 import { type MachineScope, step } from './step.ts';
 
-/** Returns the longest duration of one replacement in seconds: three waits. */
-export const longestReplacementSeconds = (props: MemberTimes): number => longestWaitsSeconds(props, 3);
+/** Returns the longest duration of one replacement in seconds: three waits for a member, and one for the cluster. */
+export const longestReplacementSeconds = (props: MemberTimes): number =>
+  longestWaitsSeconds(props, 3) + longestHealthSeconds;
 
-/** @param members number of instances, if all are replaced: the graph then shows the position of each */
-export function replaceInstances(
+const pauseSeconds = '$.request.pauseBetweenMembersSeconds';
+const hasMore = Condition.not(Condition.stringEquals('$.next.step', 'done'));
+const anotherQuestion = 'Another instance to replace?';
+
+/** Returns the replacements of RotateInstances, one instance below the other. */
+export function replaceInstances(machine: MachineScope, holder: LockHolderPaths, props: ClusterTimes): IChainable {
+  const { scope } = machine;
+  const instances = listPositions(props.members).map((at) =>
+    doOrSkip(scope, {
+      question: `Instance ${at.text} to replace?`,
+      // It counts from the start, because a rotation can be for some of the instances.
+      isDue:
+        at.number === props.members
+          ? hasMore
+          : Condition.and(hasMore, Condition.numberLessThanEquals('$.next.number', at.number)),
+      // A Parallel state of one branch: the console draws a frame with this title.
+      steps: new Parallel(scope, `Replace instance ${at.text}`, { resultPath: JsonPath.DISCARD })
+        .branch(replaceInstance(machine, holder, props, at))
+        .next(awaitHealthyCluster(machine, `after ${at.text}`, { ...holder, pauseSeconds }))
+        .next(pause(machine, at))
+        .next(chooseInstance(machine, holder, ` (after ${at.text})`)),
+      skip: `Skip instance ${at.text}`,
+    }),
+  );
+  const done = new Succeed(scope, stateNames.allInstancesReplaced);
+  return beginRotation(machine, holder)
+    .next(chooseInstance(machine, holder))
+    .next(oneAfterAnother(scope, instances, { question: anotherQuestion, hasMore, done }));
+}
+
+/**
+ * Returns the replacements of an upgrade. Released commands build their report from the names of these states, so all
+ * instances share them. The states before them count the instances.
+ */
+export function replaceInstancesInLoop(
   machine: MachineScope,
   holder: LockHolderPaths,
-  props: MemberTimes,
-  members?: number,
+  props: ClusterTimes,
 ): IChainable {
   const { scope } = machine;
+  const positions = listPositions(props.members);
+  const [first] = positions as [Position];
+  const another = new Choice(scope, anotherQuestion);
+  const replace = replaceInstance(machine, holder, props, first)
+    .next(awaitHealthyCluster(machine, 'after each instance', { ...holder, pauseSeconds }))
+    .next(pause(machine, first))
+    .next(chooseInstance(machine, holder, ' (after each instance)'))
+    .next(another);
+  const count = positions.reduceRight<IChainable>((later, at) => {
+    const begin = new Pass(scope, `Begin with instance ${at.text}`);
+    if (at.number === props.members) return begin.next(replace);
+    const isReplaced = Condition.not(isLeft(at, props.members));
+    return begin.next(
+      new Choice(scope, `Instance ${at.text} replaced?`).when(isReplaced, later, yes).otherwise(replace),
+    );
+  }, replace);
+  const done = new Succeed(scope, stateNames.allInstancesReplaced);
+  another.when(hasMore, count, yes).otherwise(done);
+  return beginRotation(machine, holder)
+    .next(chooseInstance(machine, holder))
+    .next(new Choice(scope, 'Any instance to replace?').when(hasMore, count, yes).otherwise(done));
+}
 
-  const begin = step(machine, 'Begin the rotation', 'beginRotation', {
-    ...holder,
-    request: '$.request',
-    resumedFrom: '$.plan.resumedFrom',
-  });
-  const choose = step(machine, 'Choose the next instance', 'chooseInstance', holder, '$.next');
-  const another = new Choice(scope, 'Another instance to replace?', otherwiseMeans('no'));
-  const add = step(machine, stateNames.addInstance, 'addInstance', holder);
-  const { joined, healthy, gone } = memberWaits(machine, holder, props, {
-    newMember: { old: '$.next.old', observer: '$.next.observer', known: '$.next.known' },
-    added: '$.newMember',
-    leaving: '$.leaving',
-  });
+/** The new member joins before the old one leaves. */
+function replaceInstance(machine: MachineScope, holder: LockHolderPaths, props: MemberTimes, at: Position): Chain {
+  const { scope } = machine;
+  const waiting = { machine, holder, props, at };
+  const old = '$.next.old';
+  const add = step(machine, nameAt(stateNames.addInstance, at), 'addInstance', holder);
+  const join = awaitNewMember(waiting, { old, observer: '$.next.observer', known: '$.next.known' }, '$.newMember');
   const terminate = step(
     machine,
-    stateNames.terminateOldInstance,
+    nameAt(stateNames.terminateOldInstance, at),
     'terminateInstance',
-    { ...holder, old: '$.next.old', newMember: '$.newMember.instanceId' },
+    { ...holder, old, newMember: '$.newMember.instanceId' },
     '$.leaving',
   );
-  const leaves = new Pass(scope, 'Resume with the leaving member', { inputPath: '$.next', resultPath: '$.leaving' });
-  const note = step(
-    machine,
-    stateNames.recordReplacement,
-    'recordReplacement',
-    { ...holder, pauseSeconds: '$.request.pauseBetweenMembersSeconds' },
-    '$.progress',
-  );
-  const pause = new Wait(scope, stateNames.pauseBeforeInstance, {
-    time: WaitTime.secondsPath('$.request.pauseBetweenMembersSeconds'),
+  const resume = new Pass(scope, nameAt('Resume with the leaving member', at), {
+    inputPath: '$.next',
+    resultPath: '$.leaving',
   });
-  const none = new Succeed(scope, stateNames.allInstancesReplaced);
+  const record = step(machine, nameAt(stateNames.recordReplacement, at), 'recordReplacement', holder, '$.progress');
 
-  begin.next(choose).next(another);
-  gone.next(note).next(pause).next(choose);
-  add.next(joined).next(healthy).next(terminate).next(gone);
-  const branch = (position: string) => new Pass(scope, `Begin with instance ${position}`).next(add);
-  const first = members === undefined ? add : branchByPosition(scope, 'Which instance is next?', { members, branch });
-  another
-    .when(Condition.stringEquals('$.next.step', 'replace'), first, yes)
-    .when(Condition.stringEquals('$.next.step', 'leave'), leaves.next(gone), { comment: 'one is leaving already' })
-    .otherwise(none);
-  return begin;
+  return new Choice(scope, `${nameAt('Old member leaving already', at)}?`)
+    .when(Condition.stringEquals('$.next.step', 'leave'), resume, yes)
+    .otherwise(add.next(join).next(terminate))
+    .afterwards()
+    .next(awaitMemberGone(waiting, '$.leaving'))
+    .next(record);
+}
+
+function beginRotation(machine: MachineScope, holder: LockHolderPaths): LambdaInvoke {
+  const input = { ...holder, request: '$.request', resumedFrom: '$.plan.resumedFrom' } as const;
+  return step(machine, 'Begin the rotation', 'beginRotation', input);
+}
+
+function chooseInstance(machine: MachineScope, holder: LockHolderPaths, suffix = ''): LambdaInvoke {
+  return step(machine, `Choose the next instance${suffix}`, 'chooseInstance', holder, '$.next');
+}
+
+function pause({ scope }: MachineScope, at: Position): Wait {
+  return new Wait(scope, nameAt(stateNames.pauseBeforeInstance, at), { time: WaitTime.secondsPath(pauseSeconds) });
 }

@@ -9,7 +9,7 @@
  *                           no -> End the upgrade; yes -> Choose the next hop, or Upgrade paused with the lock held
  *                  no  -> End the upgrade -> Release the lock -> Cluster upgraded
  *
- *   A failure under the lock -> Explain the failure -> Upgrade halted with the lock held
+ *   A failure under the lock -> Explain the failure -> Upgrade halted with the lock held, until a redrive (redrive.ts)
  *
  * The releases that the members run determine the next step. {"action": "resume"} continues a halted upgrade,
  * {"action": "rollBack"} reverses the current hop, and {"action": "abandon"} ends the upgrade.
@@ -26,8 +26,8 @@ import { minors } from '#model/versions/versions.ts';
 import { otherwiseMeans } from './choices.ts';
 import type { ClusterTimes } from './dataTime.ts';
 import { hopByReplacementState, stateNames } from './stateNames.ts';
-import { execution, type MachineScope, nestedStep, step } from './step.ts';
-import { haltWithLock, leaseSeconds, releaseLock, token, underLock } from './underLock.ts';
+import { execution, type MachineScope, nestedStep, redrives, step } from './step.ts';
+import { haltResumably, leaseSeconds, releaseLock, token, underLock } from './underLock.ts';
 import { longestHopSeconds, replacesInstances } from './upgradeHop.ts';
 
 export interface RollingUpgradeProps extends ClusterTimes {
@@ -65,6 +65,7 @@ export function rollingUpgrade(machine: MachineScope, props: RollingUpgradeProps
     name: ['{}', '$.next.name'],
     input: {
       execution: JsonPath.stringAt(execution),
+      redrives: JsonPath.numberAt(redrives),
       token: JsonPath.objectAt(token),
       hop: JsonPath.objectAt('$.next.hop'),
       members: JsonPath.objectAt('$.next.members'),
@@ -113,13 +114,14 @@ export function rollingUpgrade(machine: MachineScope, props: RollingUpgradeProps
   end.next(release).next(upgraded);
   endAbandoned.next(releaseAbandoned).next(abandoned);
 
-  const advice = 'start RollingUpgrade with action resume, rollBack or abandon';
+  const halt = haltResumably(machine, 'RollingUpgrade', 'upgrade-halted');
   return underLock(machine, {
     purpose: 'RollingUpgrade',
     leaseSeconds,
     allowsJoining: false,
     checks: [check, plan],
     work: begin,
-    afterFailure: haltWithLock(machine, stateNames.upgradeHalted, advice, 'upgrade-halted'),
+    afterFailure: halt.explain,
+    halt,
   });
 }

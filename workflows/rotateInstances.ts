@@ -8,7 +8,7 @@
  *
  *   A failure under the lock -> Restore the scaling group after the failure -> Check the cluster after the failure
  *   -> Explain the failure -> Cluster state clear?  yes -> Release the lock after the failure -> Rotation failed
- *                                                   no  -> Rotation failed with the lock held
+ *                                                   no  -> Rotation failed with the lock held, until a redrive (redrive.ts)
  *
  * The machine is idempotent: the record contains the finished replacements and the changes to the group that must be
  * undone.
@@ -19,9 +19,10 @@ import { yes } from './choices.ts';
 import type { ClusterTimes } from './dataTime.ts';
 import { explainFailure, failExplained } from './failures.ts';
 import type { LockHolderPaths } from './memberWaits.ts';
+import { haltUntilRedrive } from './redrive.ts';
 import { longestReplacementSeconds, replaceInstances } from './replaceInstances.ts';
 import { execution, type MachineScope, step } from './step.ts';
-import { leaseSeconds, releaseLock, token, underLock } from './underLock.ts';
+import { type LockedOperation, leaseSeconds, releaseLock, token, underLock } from './underLock.ts';
 
 /** Allowance for the tasks before and after the replacements. */
 const otherTasksSeconds = 1_800;
@@ -56,15 +57,15 @@ export function rotateInstances(machine: MachineScope, props: ClusterTimes): ICh
     allowsJoining: true,
     checks: [check, plan],
     work: replace,
-    afterFailure: afterFailure(machine, holder),
+    ...handleFailure(machine, holder),
   });
 }
 
 /**
- * Returns the first state after a failure. It restores the group. The lock stays held only if an operator has to check
+ * Returns the states after a failure. They restore the group. The lock stays held only if an operator has to check
  * the cluster first, or if it cannot be released.
  */
-function afterFailure(machine: MachineScope, holder: LockHolderPaths) {
+function handleFailure(machine: MachineScope, holder: LockHolderPaths): Pick<LockedOperation, 'afterFailure' | 'halt'> {
   const { scope } = machine;
   const restore = step(machine, 'Restore the scaling group after the failure', 'restoreGroup', holder);
   const judge = step(machine, 'Check the cluster after the failure', 'judgeCluster', { execution }, '$.judgement');
@@ -79,21 +80,22 @@ function afterFailure(machine: MachineScope, holder: LockHolderPaths) {
   const clear = new Choice(scope, 'Cluster state clear?');
   const release = releaseLock(machine, 'Release the lock after the failure');
   const failed = failExplained(scope, 'Rotation failed');
-  const kept = failExplained(
-    scope,
-    'Rotation failed with the lock held',
-    JsonPath.format(
+  const halt = haltUntilRedrive(machine, {
+    of: 'RotateInstances',
+    explain,
+    data: { judgement: { verdict: 'unclear', reason: 'the redrive could not resume the rotation' } },
+    cause: JsonPath.format(
       '{}. The operation lock stays held because {} (runbook: docs/runbook.md#rotation-failed)',
       JsonPath.stringAt('$.explanation.cause'),
       JsonPath.stringAt('$.judgement.reason'),
     ),
-  );
+  });
   for (const state of [restore, judge]) state.addCatch(doubt, { resultPath: '$.trouble' });
   release.addCatch(unreleased, { resultPath: '$.trouble' });
-  unreleased.next(kept);
+  unreleased.next(halt.first);
   doubt.next(explain);
   release.next(failed);
-  clear.when(Condition.stringEquals('$.judgement.verdict', 'clear'), release, yes).otherwise(kept);
+  clear.when(Condition.stringEquals('$.judgement.verdict', 'clear'), release, yes).otherwise(halt.first);
   explain.next(clear);
-  return restore.next(judge).next(explain);
+  return { afterFailure: restore.next(judge).next(explain), halt };
 }

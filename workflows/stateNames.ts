@@ -72,10 +72,19 @@ export const anyMemberUpgrade = 'Upgrade the member';
 /** The state that starts UpgradeHopByReplacement. */
 export const hopByReplacementState = `${stateNames.upgradeByOneHop} with new instances`;
 
+/** What `commonName` calls the wait after each member. */
+export const awaitHealthState = 'Wait until the cluster is healthy';
+
+/** The first state of a redrive that may resume its operation. */
+export const receiveRedriveState = 'Receive the redrive';
+
+/** Returns `Add an instance` for `Add an instance (2 of 3)`. */
+export const withoutPosition = (state: string): string => state.replace(/ \([^)]*\)(?=\??$)/, '');
+
 /** Returns one name for the states that differ only so that the graph shows the member, or the strategy. */
 export function commonName(state: string): string {
   if (state === hopByReplacementState) return stateNames.upgradeByOneHop;
-  return /^Upgrade member \d+ of \d+$/.test(state) ? anyMemberUpgrade : state;
+  return /^Upgrade member \d+ of \d+$/.test(state) ? anyMemberUpgrade : withoutPosition(state);
 }
 
 /** Returns whether a state waits for the pause that the operator has requested between two members. */
@@ -83,7 +92,7 @@ export function isPauseState(state: string): boolean {
   return state === stateNames.pauseBeforeMember || state === stateNames.pauseBeforeInstance;
 }
 
-const briefVerbs = ['Choose', 'Receive', 'Explain', 'Record', 'Begin with'];
+const briefVerbs = ['Choose', 'Receive', 'Explain', 'Record', 'Begin with', 'Skip'];
 const briefEnds: readonly string[] = [stateNames.hopComplete, stateNames.hopFailed, stateNames.allInstancesReplaced];
 
 /** Returns whether a state of an upgrade only makes or records a decision, and so takes no noticeable time. */

@@ -23,6 +23,8 @@ export interface MachineScope {
   readonly lambda: IFunction;
   /** How to start the machine: an example input, or the machine that starts it. */
   readonly usage: string;
+  /** Whether it runs under the lock of another machine. Its input then has that one's `execution` and `redrives`. */
+  readonly isInternal: boolean;
 }
 
 /** A JSONPath such as `$.member`, or `$$.Execution.Id` of the context object. */
@@ -30,6 +32,9 @@ export type Path = `$${string}`;
 
 /** ARN of the running execution. */
 export const execution = '$$.Execution.Id';
+
+/** How often the running execution has been redriven. */
+export const redrives = '$$.Execution.RedriveCount';
 
 /** Each field of the task's input, as a literal or as a path. */
 export type Payload<Name extends TaskName> = {
@@ -55,7 +60,7 @@ const heartbeatSeconds = 60;
  * @param functionSeconds timeout of the function
  */
 export function step<Name extends TaskName>(
-  { scope, lambda }: MachineScope,
+  { scope, lambda, isInternal }: MachineScope,
   state: string,
   task: Name,
   payload: Payload<Name>,
@@ -64,7 +69,7 @@ export function step<Name extends TaskName>(
 ): LambdaInvoke {
   const invoke = new LambdaInvoke(scope, state, {
     lambdaFunction: lambda,
-    payload: buildEvent(task, payload),
+    payload: buildEvent(task, payload, isInternal),
     payloadResponseOnly: true,
     retryOnServiceExceptions: false,
     // Exceeds the function's timeout, so that the state fails with the reason that Lambda reports.
@@ -83,7 +88,7 @@ const leaseMarginSeconds = 300;
  * renews the lease for the wait.
  */
 export function awaitStep<Name extends TaskName>(
-  { scope, lambda }: MachineScope,
+  { scope, lambda, isInternal }: MachineScope,
   state: string,
   task: Name,
   payload: Omit<Payload<Name>, 'taskToken' | 'leaseSeconds'>,
@@ -92,7 +97,7 @@ export function awaitStep<Name extends TaskName>(
   const lease = 'token' in payload && { leaseSeconds: timeoutSeconds + leaseMarginSeconds };
   const invoke = new LambdaInvoke(scope, state, {
     lambdaFunction: lambda,
-    payload: buildEvent(task, { ...payload, ...lease, taskToken: '$$.Task.Token' }),
+    payload: buildEvent(task, { ...payload, ...lease, taskToken: '$$.Task.Token' }, isInternal),
     integrationPattern: IntegrationPattern.WAIT_FOR_TASK_TOKEN,
     retryOnServiceExceptions: false,
     taskTimeout: Timeout.duration(Duration.seconds(timeoutSeconds)),
@@ -109,7 +114,7 @@ export type ExecutionName = readonly [format: string, ...values: Path[]];
 export interface NestedOptions {
   readonly stateMachine: IStateMachine;
   readonly name: ExecutionName;
-  /** Input for `TaskInput.fromObject`, or its path. */
+  /** Input for `TaskInput.fromObject`, or the path of an input that has the link to its parent already. */
   readonly input: Readonly<Record<string, unknown>> | Path;
   /** Longer than the timeout of the nested machine. */
   readonly timeoutSeconds: number;
@@ -142,6 +147,7 @@ export function nestedStep(
     name: JsonPath.format(`${name[0]}-{}`, ...name.slice(1).map(JsonPath.stringAt), JsonPath.uuid()),
     integrationPattern: IntegrationPattern.RUN_JOB,
     input: typeof input === 'string' ? TaskInput.fromJsonPathAt(input) : TaskInput.fromObject({ ...input }),
+    associateWithParent: typeof input !== 'string',
     taskTimeout: Timeout.duration(Duration.seconds(timeoutSeconds)),
     resultPath: JsonPath.DISCARD,
   });
@@ -150,10 +156,11 @@ export function nestedStep(
 }
 
 /** Returns the event of `tasks/shared/dispatch.ts`. */
-function buildEvent(task: TaskName, payload: object): TaskInput {
-  const input = renderPaths(payload);
-  const ids = { state: JsonPath.stringAt('$$.State.Name'), execution: JsonPath.stringAt(execution) };
-  return TaskInput.fromObject({ task, input, ...ids });
+function buildEvent(task: TaskName, payload: object, isInternal: boolean): TaskInput {
+  // The whole input, because a path to a field that a parent of an earlier release lacks would fail the execution.
+  const parent = isInternal && { parent: '$$.Execution.Input' };
+  const caller = renderPaths({ state: '$$.State.Name', execution, redrives, ...parent });
+  return TaskInput.fromObject({ task, input: renderPaths(payload), ...caller });
 }
 
 function renderPaths(payload: object): Record<string, unknown> {

@@ -13,6 +13,7 @@ import type { LambdaInvoke } from 'aws-cdk-lib/aws-stepfunctions-tasks';
 import type { FaultName } from '#model/reports/faults.ts';
 import { yes } from './choices.ts';
 import { caught, explainFailure, failExplained } from './failures.ts';
+import { type HaltProps, haltUntilRedrive, type ResumableHalt, resumeAfterRedrive } from './redrive.ts';
 import { type RefusingMachine, receiveRequest, refusedStates } from './request.ts';
 import { stateNames } from './stateNames.ts';
 import { execution, type MachineScope, step } from './step.ts';
@@ -41,13 +42,18 @@ export interface LockedOperation {
   readonly work: State & IChainable;
   /** Runs after a failure of any state that `work` leads to. */
   readonly afterFailure: IChainable;
+  /** The halt to which that leads, if a redrive resumes the operation. Absent: a redrive is refused. */
+  readonly halt?: ResumableHalt;
 }
 
 /** Returns the definition of the state machine. */
 export function underLock(machine: MachineScope, operation: LockedOperation): IChainable {
   const { scope } = machine;
-  const { purpose, leaseSeconds, allowsJoining, isDrill, checks, work, afterFailure } = operation;
-  const receive = receiveRequest(machine, { input: JsonPath.objectAt('$$.Execution.Input') });
+  const { purpose, leaseSeconds, allowsJoining, isDrill, checks, work, afterFailure, halt } = operation;
+  const receive = receiveRequest(machine, {
+    input: JsonPath.objectAt('$$.Execution.Input'),
+    ...(halt && { redrives: 0 }),
+  });
   const dryRun = new Choice(scope, stateNames.dryRunChoice);
   const unchanged = new Succeed(scope, stateNames.nothingChanged, { outputPath: '$.plan' });
   // An execution of the same machine that has ended may have left the lock: this one takes it over.
@@ -66,6 +72,7 @@ export function underLock(machine: MachineScope, operation: LockedOperation): IC
       .when(inDoubt, failExplained(scope, stateNames.lockNotTaken), yes)
       .otherwise(failExplained(scope, refusedStates[purpose])),
   );
+  if (halt) resumeAfterRedrive(machine, halt, { lock, takeLock, work, refuse: explain });
   for (const state of [...checks, takeLock]) state.addCatch(explain, caught);
   for (const state of State.findReachableStates(work)) if (canFail(state)) state.addCatch(afterFailure, caught);
 
@@ -94,10 +101,22 @@ export function releaseLock(machine: MachineScope, state: string): LambdaInvoke 
  */
 export function haltWithLock(machine: MachineScope, state: string, advice: string, heading: string): LambdaInvoke {
   const explain = explainFailure(machine, 'Explain the failure');
-  const cause = JsonPath.format(
+  explain.next(failExplained(machine.scope, state, formatHaltCause(advice, heading)));
+  return explain;
+}
+
+/** As `haltWithLock`, for a machine that a redrive resumes. */
+export function haltResumably(machine: MachineScope, of: HaltProps['of'], heading: string): ResumableHalt {
+  const explain = explainFailure(machine, 'Explain the failure');
+  const cause = formatHaltCause(`start ${of} with action resume, rollBack or abandon`, heading);
+  const halt = haltUntilRedrive(machine, { of, cause, explain });
+  explain.next(halt.first);
+  return halt;
+}
+
+function formatHaltCause(advice: string, heading: string): string {
+  return JsonPath.format(
     `{}. The operation lock stays held: ${advice} (runbook: docs/runbook.md#${heading})`,
     JsonPath.stringAt('$.explanation.cause'),
   );
-  explain.next(failExplained(machine.scope, state, cause));
-  return explain;
 }

@@ -1,31 +1,27 @@
 /**
  * UpgradeHop upgrades every member to the next release, one by one, under the lock that RollingUpgrade holds.
  *
- *   Started by an operation? -> Hop prepared?
- *     no  -> Store the release -> Install the release on every member -> Back up the cluster -> Prepare the data?
- *            Delete the keys of the v2 store, or Check that the v2 store of every member is empty,
- *            or Enable the downgrade on every member -> Hop prepared?
- *     yes -> Choose the next member -> Which member is next?
- *              one  -> Upgrade member 2 of 3 -> Pause before the next member -> Choose the next member
- *              none -> Wait until every member reports the new cluster version -> Raft snapshots needed?
- *                      yes -> Take a raft snapshot on every member
- *                   -> Record the hop -> Hop complete
+ *   Store the release -> Install the release on every member -> Back up the cluster -> Prepare the data?
+ *   -> Upgrade member 1 of 3 -> Wait until the cluster is healthy
+ *   -> Upgrade member 2 of 3 -> Wait until the cluster is healthy
+ *   -> Upgrade member 3 of 3 -> Wait until the cluster is healthy
+ *   -> Wait until every member reports the new cluster version -> Raft snapshots needed? -> Record the hop -> Hop complete
  *
- * The way back to `Hop prepared?` puts the two halves side by side, which halves the height of the graph.
- * UpgradeHopByReplacement has these states more, before `Choose the next member`:
+ * A member that runs the release already is skipped, so a new execution continues a halted hop.
  *
- *   Allow instances to join -> Replace the instances (replaceInstances.ts) -> Restore the scaling group -> Stop instances from joining
- *
- * The agents wait, not the state machine: each member costs 8 state transitions and 40 history events, however long it
- * takes. The machine is idempotent: a new execution skips members that run the release already.
+ * UpgradeHopByReplacement replaces all instances before `Upgrade member 1 of 3`. The new members join with the new
+ * release, and so are skipped. From 2.3 to 3.0 they join with the running release, and are then upgraded one by one,
+ * because 3.0 cannot take a snapshot from 2.3.
  */
 import {
+  type Chain,
   Choice,
   Condition,
   type IChainable,
   JsonPath,
   Map as MapState,
   Parallel,
+  Pass,
   Succeed,
   Wait,
   WaitTime,
@@ -34,14 +30,22 @@ import type { LambdaInvoke } from 'aws-cdk-lib/aws-stepfunctions-tasks';
 import { longestPauseSeconds } from '#model/versions/upgradeStep.ts';
 import { otherwiseMeans, yes } from './choices.ts';
 import { type ClusterTimes, dataSeconds } from './dataTime.ts';
-import { branchByPosition } from './eachMember.ts';
-import { caught, explainFailure, failExplained } from './failures.ts';
+import {
+  awaitHealthyCluster,
+  doOrSkip,
+  isLeft,
+  listPositions,
+  longestHealthSeconds,
+  nameAt,
+  oneAfterAnother,
+} from './eachMember.ts';
+import { caught, explainFailure, failNested } from './failures.ts';
 import type { LockHolderPaths } from './memberWaits.ts';
-import { longestReplacementSeconds, replaceInstances } from './replaceInstances.ts';
+import { longestReplacementSeconds, replaceInstancesInLoop } from './replaceInstances.ts';
 import { requireCallersLock } from './request.ts';
 import { longestBriefly, lostCallback, unreachableBriefly } from './retryPolicies.ts';
 import { stateNames, upgradeMemberState } from './stateNames.ts';
-import { awaitStep, type MachineScope, type Path, type Payload, step } from './step.ts';
+import { awaitStep, type MachineScope, type Path, step } from './step.ts';
 
 /** Added to the agent's own deadline. A snapshot of 2.x may be larger than a database may. */
 const marginSeconds = 300;
@@ -53,12 +57,148 @@ const backupSeconds = 5_400;
 export function longestHopSeconds(props: ClusterTimes): number {
   const wait = (1 + lostCallback.maxAttempts) * stepSeconds(props) + longestBriefly;
   const replacements = props.members * longestReplacementSeconds(props);
-  const pauses = props.members * longestPauseSeconds;
+  const pauses = props.members * (longestHealthSeconds + longestPauseSeconds);
   return (props.members + 3) * wait + replacements + pauses + 2 * backupSeconds + otherTasksSeconds;
 }
 
 function stepSeconds(props: ClusterTimes): number {
   return props.memberHealthyTimeoutSeconds + dataSeconds(props) + marginSeconds;
+}
+
+/**
+ * Returns whether a hop replaces the instances.
+ * @param at path of the object with `strategy` and `hop`
+ */
+export function replacesInstances(at: Path): Condition {
+  const kinds = ['minor', 'patch'].map((kind) => Condition.stringEquals(`${at}.hop.kind`, kind));
+  return Condition.and(Condition.stringEquals(`${at}.strategy`, 'replace'), Condition.or(...kinds));
+}
+
+/** What the parts of a hop share. */
+interface HopScope {
+  readonly machine: MachineScope;
+  readonly props: ClusterTimes;
+  readonly holder: LockHolderPaths;
+  /** The first state after a failure. */
+  readonly explain: LambdaInvoke;
+}
+
+/** Returns the definition of UpgradeHop, or of UpgradeHopByReplacement. RollingUpgrade passes the input. */
+export function upgradeHop(machine: MachineScope, props: ClusterTimes, strategy: 'inPlace' | 'replace'): IChainable {
+  const holder = { execution: '$.execution', token: '$.token', leaseSeconds: stepSeconds(props) } as const;
+  const explain = explainFailure(machine, 'Explain the failure');
+  explain.next(failNested(machine.scope, stateNames.hopFailed));
+  const hop = { machine, props, holder, explain };
+
+  const prepare = installRelease(hop).next(backUp(hop)).next(prepareData(hop));
+  const upgrade = upgradeMembers(hop).next(finishHop(hop));
+
+  if (strategy === 'replace') return requireCallersLock(machine, prepare.next(replaceAllInstances(hop)).next(upgrade));
+  // A RollingUpgrade of 1.0 that runs during a deployment also sends replacements here. It halts, and can be resumed.
+  return requireCallersLock(machine, prepare.next(upgrade), Condition.not(replacesInstances('$')));
+}
+
+function installRelease(hop: HopScope): Chain {
+  const store = step(hop.machine, stateNames.storeRelease, 'storeRelease', { version: '$.hop.to' });
+  const install = forEach(hop, stateNames.installRelease, command(hop, 'Install the release', 'installRelease'));
+  // Members may have the release already, as in a rollback: no hop depends on GitHub then. Members without it report
+  // that.
+  return store.addCatch(install, { resultPath: JsonPath.DISCARD }).next(install);
+}
+
+function backUp(hop: HopScope): MapState {
+  const one = command(hop, stateNames.backUpMember, 'backUpMember', {}, backupSeconds);
+  return forEach(hop, stateNames.backUpCluster, one, '$.backups', '$.backedUp');
+}
+
+/** Only the hops to 3.6 and downgrades need one of these steps. */
+function prepareData(hop: HopScope): Chain {
+  const deleteKeys = command(hop, stateNames.deleteV2Keys, 'deleteV2Keys', { member: '$.v2Member' });
+  deleteKeys.addCatch(hop.explain, caught);
+  const checkOne = command(hop, 'Check that the v2 store is empty', 'checkV2Store');
+  const check = forEach(hop, stateNames.checkV2Store, checkOne);
+  const lowerOne = command(hop, 'Wait until the member has the older storage version', 'prepareDowngrade');
+  const lower = forEach(hop, stateNames.enableDowngrade, lowerOne);
+  return new Choice(hop.machine.scope, 'Prepare the data?', otherwiseMeans('no'))
+    .when(Condition.booleanEquals('$.hop.deletesV2Keys', true), deleteKeys, { comment: 'v2 keys must go' })
+    .when(Condition.booleanEquals('$.hop.checksV2Store', true), check, { comment: 'v2 store must be empty' })
+    .when(Condition.stringEquals('$.hop.kind', 'downgrade'), lower, { comment: 'for a downgrade' })
+    .afterwards({ includeOtherwise: true });
+}
+
+/** The scaling group is restored afterwards, also after a failure. */
+function replaceAllInstances({ machine, holder, props, explain }: HopScope): Chain {
+  const admit = step(machine, stateNames.allowJoining, 'allowJoiningAs', { ...holder, hop: '$.hop' }, '$.admitted');
+  const upgradeLater = new Pass(machine.scope, 'Join with the running release and upgrade later');
+  const showRelease = new Choice(machine.scope, 'Join with the new release?', otherwiseMeans('yes'))
+    .when(Condition.booleanEquals('$.admitted.upgradesLater', true), upgradeLater, { comment: 'not from 2.3 to 3.0' })
+    .afterwards({ includeOtherwise: true });
+  // A Parallel state of one branch: a single Catch covers all replacements.
+  const replace = new Parallel(machine.scope, stateNames.replaceInstances, {
+    inputPath: '$.admitted',
+    resultPath: JsonPath.DISCARD,
+  }).branch(replaceInstancesInLoop(machine, holder, props));
+  const restore = step(machine, stateNames.restoreGroup, 'restoreGroup', holder);
+  const close = step(machine, stateNames.stopJoining, 'stopJoining', holder);
+  const restoreAfter = step(machine, stateNames.restoreGroupAfterFailure, 'restoreGroup', holder);
+  const closeAfter = step(machine, stateNames.stopJoiningAfterFailure, 'stopJoining', holder);
+  restoreAfter.addCatch(closeAfter, { resultPath: '$.trouble' });
+  closeAfter.addCatch(explain, { resultPath: '$.trouble' });
+  restoreAfter.next(closeAfter).next(explain);
+  for (const state of [replace, restore]) state.addCatch(restoreAfter, caught);
+  for (const state of [admit, close]) state.addCatch(explain, caught);
+  return admit.next(showRelease).next(replace).next(restore).next(close);
+}
+
+/** The followers go first, and the leader last. The leader can change, so each member is chosen just before its step. */
+function upgradeMembers(hop: HopScope): Parallel {
+  const { machine, holder, props } = hop;
+  const { scope } = machine;
+  const pauseSeconds = '$.pauseBetweenMembersSeconds';
+  const choice = { ...holder, hop: '$.hop', previous: '$.next.member' } as const;
+  const choose = (suffix = '') => step(machine, `Choose the next member${suffix}`, 'chooseMember', choice, '$.next');
+
+  const members = listPositions(props.members).map((at) =>
+    doOrSkip(scope, {
+      question: `Member ${at.text} to upgrade?`,
+      isDue: isLeft(at, props.members),
+      steps: command(hop, upgradeMemberState(at.text), 'upgradeMember', { member: '$.next.member' })
+        .next(awaitHealthyCluster(machine, `after ${at.text}`, { ...holder, pauseSeconds }))
+        .next(new Wait(scope, nameAt(stateNames.pauseBeforeMember, at), { time: WaitTime.secondsPath(pauseSeconds) }))
+        .next(choose(` (after ${at.text})`)),
+      skip: `Skip member ${at.text}`,
+    }),
+  );
+  const all = oneAfterAnother(scope, members, {
+    question: 'Another member to upgrade?',
+    hasMore: Condition.stringEquals('$.next.step', 'upgrade'),
+    done: new Succeed(scope, 'All members upgraded', { outputPath: '$.next' }),
+  });
+  // A Parallel state of one branch: the console draws one edge for a failure, and not one from each state.
+  return new Parallel(scope, 'Upgrade the members one by one', { resultPath: '$.upgraded' })
+    .branch(choose().next(all))
+    .addCatch(hop.explain, caught);
+}
+
+function finishHop(hop: HopScope): Chain {
+  const { machine, holder } = hop;
+  const members = '$.upgraded[0].members';
+  const awaitOne = command(hop, 'Wait until the member reports the new cluster version', 'awaitClusterVersion');
+  const takeOne = command(hop, 'Take a raft snapshot on the member', 'takeRaftSnapshot');
+  const take = forEach(hop, stateNames.takeRaftSnapshots, takeOne, members);
+  const snapshots = new Choice(machine.scope, 'Raft snapshots needed?')
+    .when(Condition.booleanEquals('$.hop.raftSnapshot', true), take, yes)
+    .afterwards({ includeOtherwise: true });
+  const record = step(machine, 'Record the hop', 'recordHop', {
+    ...holder,
+    hop: '$.hop',
+    reported: '$.reported[*].done',
+  });
+
+  return forEach(hop, stateNames.awaitClusterVersion, awaitOne, members, '$.reported')
+    .next(snapshots)
+    .next(record.addCatch(hop.explain, caught))
+    .next(new Succeed(machine.scope, stateNames.hopComplete, { outputPath: '$.hop' }));
 }
 
 type MemberTask =
@@ -71,159 +211,33 @@ type MemberTask =
   | 'awaitClusterVersion'
   | 'takeRaftSnapshot';
 
-/**
- * Returns whether a hop replaces the instances.
- * @param at path of the object with `strategy` and `hop`
- */
-export function replacesInstances(at: Path): Condition {
-  const kinds = ['minor', 'patch'].map((kind) => Condition.stringEquals(`${at}.hop.kind`, kind));
-  return Condition.and(Condition.stringEquals(`${at}.strategy`, 'replace'), Condition.or(...kinds));
-}
-
-/** Returns the definition of UpgradeHop, or of UpgradeHopByReplacement. RollingUpgrade passes the input. */
-export function upgradeHop(machine: MachineScope, props: ClusterTimes, strategy: 'inPlace' | 'replace'): IChainable {
-  const { scope } = machine;
-  const timeoutSeconds = stepSeconds(props);
-  const holder = { execution: '$.execution', token: '$.token', leaseSeconds: timeoutSeconds } as const;
-
-  /**
-   * Returns a state that sends a command to one member's agent, which finishes the state. `more` extends the task's
-   * input.
-   */
-  function commandMember<Name extends MemberTask>(
-    state: string,
-    task: Name,
-    member: Path,
-    more: Partial<Payload<Name>> = {},
-    seconds = timeoutSeconds,
-  ): LambdaInvoke {
-    const { execution, token } = holder;
-    const payload = { execution, token, hop: '$.hop', member, ...more } as Payload<Name>;
-    const retries = [lostCallback, unreachableBriefly];
-    return awaitStep(machine, state, task, payload, { resultPath: '$.done', timeoutSeconds: seconds, retries });
-  }
-
-  /** Returns a Map state that runs `inner` for each member. */
-  function forEach(
-    state: string,
-    inner: LambdaInvoke,
-    itemsPath: Path,
-    resultPath: string = JsonPath.DISCARD,
-  ): MapState {
-    return new MapState(scope, state, {
-      itemsPath,
-      itemSelector: {
-        execution: JsonPath.objectAt('$.execution'),
-        token: JsonPath.objectAt('$.token'),
-        hop: JsonPath.objectAt('$.hop'),
-        member: JsonPath.objectAt('$$.Map.Item.Value'),
-      },
-      resultPath,
-    }).itemProcessor(inner);
-  }
-
-  const install = commandMember('Install the release', 'installRelease', '$.member');
-  const store = step(machine, stateNames.storeRelease, 'storeRelease', { version: '$.hop.to' });
-  const present = forEach(stateNames.installRelease, install, '$.members');
-  const backUpOne = commandMember(stateNames.backUpMember, 'backUpMember', '$.member', {}, backupSeconds);
-  const backup = forEach(stateNames.backUpCluster, backUpOne, '$.backups', '$.backedUp');
-  const prepare = new Choice(scope, 'Prepare the data?', otherwiseMeans('no'));
-  const deleted = commandMember(stateNames.deleteV2Keys, 'deleteV2Keys', '$.v2Member');
-  const checkEmpty = commandMember('Check that the v2 store is empty', 'checkV2Store', '$.member');
-  const empty = forEach(stateNames.checkV2Store, checkEmpty, '$.members');
-  const lower = commandMember('Wait until the member has the older storage version', 'prepareDowngrade', '$.member');
-  const lowered = forEach(stateNames.enableDowngrade, lower, '$.members');
-  const choose = step(
-    machine,
-    'Choose the next member',
-    'chooseMember',
-    { ...holder, hop: '$.hop', previous: '$.next.member' },
-    '$.next',
-  );
-  const pause = new Wait(scope, stateNames.pauseBeforeMember, {
-    time: WaitTime.secondsPath('$.pauseBetweenMembersSeconds'),
-  });
-  const report = commandMember(
-    'Wait until the member reports the new cluster version',
-    'awaitClusterVersion',
-    '$.member',
-  );
-  const reported = forEach(stateNames.awaitClusterVersion, report, '$.next.members', '$.reported');
-  const needed = new Choice(scope, 'Raft snapshots needed?');
-  const take = commandMember('Take a raft snapshot on the member', 'takeRaftSnapshot', '$.member');
-  const taken = forEach(stateNames.takeRaftSnapshots, take, '$.next.members');
-  const note = step(machine, 'Record the hop', 'recordHop', {
-    ...holder,
-    hop: '$.hop',
-    reported: '$.reported[*].done',
-  });
-  const done = new Succeed(scope, stateNames.hopComplete, { outputPath: '$.hop' });
-
-  const explain = explainFailure(machine, 'Explain the failure');
-  explain.next(failExplained(scope, stateNames.hopFailed));
-  for (const state of [present, backup, deleted, empty, lowered, choose, reported, taken, note])
-    state.addCatch(explain, caught);
-
-  // Members may have the release already, as in a rollback: no hop depends on GitHub then. Members without it report
-  // that.
-  store.addCatch(present, { resultPath: JsonPath.DISCARD });
-  store.next(present).next(backup).next(prepare);
-  const first = strategy === 'replace' ? buildReplacement(machine, holder, props, { explain, next: choose }) : choose;
-  const prepared = new Choice(scope, 'Hop prepared?')
-    .when(Condition.isPresent('$.backedUp'), first, yes)
-    .otherwise(store);
-  prepare
-    .when(Condition.booleanEquals('$.hop.deletesV2Keys', true), deleted.next(prepared), { comment: 'v2 keys must go' })
-    .when(Condition.booleanEquals('$.hop.checksV2Store', true), empty.next(prepared), {
-      comment: 'v2 store must be empty',
-    })
-    .when(Condition.stringEquals('$.hop.kind', 'downgrade'), lowered.next(prepared), { comment: 'for a downgrade' })
-    .otherwise(prepared);
-  const branch = (position: string) =>
-    commandMember(upgradeMemberState(position), 'upgradeMember', '$.next.member', {
-      pauseSeconds: '$.pauseBetweenMembersSeconds',
-    })
-      .addCatch(explain, caught)
-      .next(pause);
-  const which = branchByPosition(scope, 'Which member is next?', { members: props.members, branch, done: reported });
-  pause.next(choose).next(which);
-  reported.next(needed.when(Condition.booleanEquals('$.hop.raftSnapshot', true), taken, yes).otherwise(note));
-  taken.next(note).next(done);
-  if (strategy === 'replace') return requireCallersLock(machine, prepared);
-  // A RollingUpgrade of 1.0 that runs during a deployment also sends replacements here. It halts, and can be resumed.
-  return requireCallersLock(machine, prepared, Condition.not(replacesInstances('$')));
-}
-
-interface Ways {
-  readonly explain: LambdaInvoke;
-  /** The state that follows. */
-  readonly next: LambdaInvoke;
-}
-
-/** Returns the first state of the replacements. The scaling group is restored afterwards, also after a failure. */
-function buildReplacement(
-  machine: MachineScope,
-  holder: LockHolderPaths,
-  props: ClusterTimes,
-  { explain, next }: Ways,
+/** Returns a state that sends a command to one member's agent, which finishes the state. */
+function command(
+  { machine, holder: { execution, token }, props }: HopScope,
+  state: string,
+  task: MemberTask,
+  { member = '$.member' }: { readonly member?: Path } = {},
+  timeoutSeconds = stepSeconds(props),
 ): LambdaInvoke {
-  const { scope } = machine;
-  const admit = step(machine, stateNames.allowJoining, 'allowJoiningAs', { ...holder, hop: '$.hop' }, '$.admitted');
-  // A Parallel state of one branch: a single Catch covers all replacements.
-  const replace = new Parallel(scope, stateNames.replaceInstances, {
-    inputPath: '$.admitted',
-    resultPath: JsonPath.DISCARD,
-  });
-  replace.branch(replaceInstances(machine, holder, props, props.members));
-  const restore = step(machine, stateNames.restoreGroup, 'restoreGroup', holder);
-  const close = step(machine, stateNames.stopJoining, 'stopJoining', holder);
-  const restoreAfter = step(machine, stateNames.restoreGroupAfterFailure, 'restoreGroup', holder);
-  const closeAfter = step(machine, stateNames.stopJoiningAfterFailure, 'stopJoining', holder);
-  restoreAfter.addCatch(closeAfter, { resultPath: '$.trouble' });
-  closeAfter.addCatch(explain, { resultPath: '$.trouble' });
-  restoreAfter.next(closeAfter).next(explain);
-  for (const state of [replace, restore]) state.addCatch(restoreAfter, caught);
-  for (const state of [admit, close]) state.addCatch(explain, caught);
-  admit.next(replace).next(restore).next(close).next(next);
-  return admit;
+  const options = { resultPath: '$.done', timeoutSeconds, retries: [lostCallback, unreachableBriefly] } as const;
+  return awaitStep(machine, state, task, { execution, token, hop: '$.hop', member }, options);
+}
+
+/** Returns a Map state that runs `inner` for each member. */
+function forEach(
+  { machine, explain }: HopScope,
+  state: string,
+  inner: LambdaInvoke,
+  itemsPath: Path = '$.members',
+  resultPath: string = JsonPath.DISCARD,
+): MapState {
+  const itemSelector = {
+    execution: JsonPath.objectAt('$.execution'),
+    token: JsonPath.objectAt('$.token'),
+    hop: JsonPath.objectAt('$.hop'),
+    member: JsonPath.objectAt('$$.Map.Item.Value'),
+  };
+  return new MapState(machine.scope, state, { itemsPath, itemSelector, resultPath })
+    .itemProcessor(inner)
+    .addCatch(explain, caught);
 }

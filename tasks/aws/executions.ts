@@ -2,10 +2,13 @@ import {
   DescribeExecutionCommand,
   type ExecutionStatus,
   paginateListExecutions,
+  SendTaskFailureCommand,
+  SendTaskSuccessCommand,
   SFNClient,
   StartExecutionCommand,
   StopExecutionCommand,
 } from '@aws-sdk/client-sfn';
+import { onceGranted } from './granted.ts';
 import { listed } from './pages.ts';
 
 const client = new SFNClient({});
@@ -53,3 +56,31 @@ export async function readEnd(executionArn: string): Promise<ExecutionEnd | null
 }
 
 export const hasEnded = async (executionArn: string): Promise<boolean> => (await readEnd(executionArn)) !== null;
+
+/** A deployment grants the permission while executions run. */
+const grantedWithinMs = 20_000;
+
+/**
+ * Returns how often an execution that is calling a task has been redriven. DescribeExecution is eventually consistent:
+ * it can still show the end before a redrive, or not know a new execution.
+ */
+export async function readRedrives(executionArn: string): Promise<number> {
+  try {
+    const describe = () => client.send(new DescribeExecutionCommand({ executionArn }));
+    const { status, redriveCount = 0 } = await onceGranted(describe, grantedWithinMs);
+    return status === 'RUNNING' ? redriveCount : redriveCount + 1;
+  } catch (error) {
+    if (['ExecutionDoesNotExist', 'InvalidArn'].includes((error as Error).name)) return 0;
+    throw error;
+  }
+}
+
+/** Finishes a state that waits for its task token. */
+export async function finishState(taskToken: string): Promise<void> {
+  await client.send(new SendTaskSuccessCommand({ taskToken, output: '{}' }));
+}
+
+/** Fails a state that waits for its task token. */
+export async function failState(taskToken: string, error: string, cause: string): Promise<void> {
+  await client.send(new SendTaskFailureCommand({ taskToken, error, cause }));
+}

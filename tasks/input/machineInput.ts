@@ -109,6 +109,9 @@ export function machineInput<Entries extends v.ObjectEntries, Checked>(
   };
 }
 
+/** The console links an execution to the one in this field of its input (the CDK's `associateWithParent`). */
+export const parentField = 'AWS_STEP_FUNCTIONS_STARTED_BY_EXECUTION_ID';
+
 /** Returns the fields under their present names. The AWS console fills every new input with a `Comment`. */
 function pickKnownFields(
   input: unknown,
@@ -121,7 +124,7 @@ function pickKnownFields(
   if (bytes > mostBytes) throw new InputFault('input', `has ${bytes} bytes; allowed: at most ${mostBytes}`);
   const fields: Record<string, unknown> = {};
   for (const [typed, value] of Object.entries(input)) {
-    if (typed === 'Comment' || value === undefined) continue;
+    if (typed === 'Comment' || typed === parentField || value === undefined) continue;
     const name = Object.hasOwn(aliases, typed) ? String(aliases[typed]) : typed;
     if (!names.includes(name)) {
       const problem = `is an unknown field; allowed: ${names.join(', ')}. ${didYouMean(findNearest(typed, names))}`;

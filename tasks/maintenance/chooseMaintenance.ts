@@ -3,6 +3,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { metricNamespace } from '#model/reports/metrics.ts';
 import { environment, maintenanceSettings } from '../aws/environment.ts';
 import { audit, putMaintenance, readBackup, readMaintenance } from '../aws/record.ts';
+import { parentField } from '../input/machineInput.ts';
 import type { Handler } from '../operations.ts';
 import { preflightProblems } from '../rotation/decide/rotationPreflight.ts';
 import { readRotationFacts } from '../rotation/planRotation.ts';
@@ -45,7 +46,8 @@ export const handler: Handler<'chooseMaintenance'> = async ({ execution, run, tr
   if (next.input?.to !== undefined) await recordPatch(next.input.to);
   const steps = jobs.map(({ text }) => text);
   const waitsFor = [...(stop === null ? [] : [stopText(stop)]), ...(jobs.length > 0 || isUnsure ? problems : [])];
-  return { ...next, report: { pending: pending.map(({ text }) => text), steps, waitsFor } };
+  const linked = next.input && { input: { ...next.input, [parentField]: execution } };
+  return { ...next, ...linked, report: { pending: pending.map(({ text }) => text), steps, waitsFor } };
 };
 
 async function check(execution: string, before: MaintenanceRecord | null) {

@@ -3,6 +3,7 @@
 import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
 import { withFormerNames } from '../shared/formerNames.ts';
 import * as memberWaits from '../shared/memberWaits.ts';
+import * as resumable from '../shared/resumable.ts';
 import * as underLock from '../shared/underLock.ts';
 import { warnOfClients } from '../shared/warnOfClients.ts';
 import { handler as abandonRegionChange } from './abandonRegionChange.ts';
@@ -10,18 +11,28 @@ import { regionInput } from './decide/regionRequest.ts';
 import { handler as finishRegionChange } from './finishRegionChange.ts';
 import { addMember, chooseMove, removeMember } from './moves.ts';
 import { handler as planRegionChange } from './planRegionChange.ts';
-import { allowJoining, awaitTiming, beginRegionChange, changeTiming, disableRegion, enableRegion } from './steps.ts';
+import {
+  allowJoining,
+  awaitTiming,
+  beginRegionChange,
+  changeTiming,
+  checkRegionRedrive,
+  disableRegion,
+  enableRegion,
+} from './steps.ts';
 import { chooseMeasuringInstances, measureRoundTrips, recordTiming } from './timing.ts';
 
 const plan = warnOfClients(planRegionChange);
 
 const tasks: HandlersOf<'regions'> = {
   ...underLock,
+  ...resumable,
   ...memberWaits,
   chooseMeasuringInstances,
   measureRoundTrips,
   recordTiming,
   checkRegionChange: async ({ request }) => regionInput.read(request),
+  checkRegionRedrive,
   // Only a dry run returns its plan. Other executions store parts of it in the record.
   planRegionChange: (input) => (input.request.dryRun ? withFormerNames(plan) : plan)(input),
   beginRegionChange,

@@ -9,7 +9,7 @@ import { renewLease } from '../shared/lease.ts';
 import { readOwnRecord } from '../shared/operationRecord.ts';
 import { betweenStepsMs, describeMembers, retryTransientProblems } from '../shared/queryAgents.ts';
 import { countMembersAt } from './decide/regionLayout.ts';
-import { chooseMove as decideMove, listUnusedCapacity } from './decide/regionMove.ts';
+import { chooseMove as decideMove, listUnusedCapacity, numberMove } from './decide/regionMove.ts';
 import { lowerCapacity } from './lowerCapacity.ts';
 
 /**
@@ -34,7 +34,8 @@ export const chooseMove: Handler<'chooseMove'> = async (input) => {
     // If an instance has started since the groups were read, the next move removes it by name.
     for (const { region, capacity } of listUnusedCapacity(record, groups))
       if (!(await lowerCapacity(region, capacity))) return chooseMove(input);
-  return { ...choice.move, label: `${choice.move.step}-${shortenLabel(choice.move.label)}` };
+  const number = numberMove({ record, groups }, choice.move);
+  return { ...choice.move, number, label: `${choice.move.step}-${shortenLabel(choice.move.label)}` };
 };
 
 /** Shortens a label for the id of a command. */

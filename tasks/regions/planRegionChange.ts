@@ -6,7 +6,7 @@ import type { Handler } from '../operations.ts';
 import { operationProblems } from '../shared/decide/clusterProblems.ts';
 import type { GroupState } from '../shared/decide/group.ts';
 import { lockProblems } from '../shared/decide/lock.ts';
-import { readLockFacts } from '../shared/lockHolder.ts';
+import { readResumableLockFacts } from '../shared/lockHolder.ts';
 import { readSettledFacts } from '../shared/queryAgents.ts';
 import { readFacts } from '../shared/readFacts.ts';
 import { networkProblems } from './decide/networkProblems.ts';
@@ -47,7 +47,7 @@ async function checkAndPlanAbandonment(
   execution: string,
   refuse: (why: readonly string[]) => Fault,
 ): Promise<RegionChangePlan> {
-  const [{ lock, holderEnded }, record] = await Promise.all([readLockFacts(execution), readRegionChange()]);
+  const [{ lock, holderEnded }, record] = await Promise.all([readResumableLockFacts(execution), readRegionChange()]);
   const lockedBy = lockProblems({ lock, holderEnded });
   if (lockedBy.length > 0) throw refuse(lockedBy);
   const halted = record !== null && record.endedAt === undefined;

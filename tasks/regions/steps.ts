@@ -10,7 +10,9 @@ import { listedNames, type MemberReport } from '../shared/decide/memberReports.t
 import { renewLease, startUnderLock } from '../shared/lease.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { describeMembers } from '../shared/queryAgents.ts';
+import { requireResumable } from '../shared/redrive.ts';
 import { buildBegunChange } from './decide/regionChange.ts';
+import { buildRedrivenRequest } from './decide/regionRequest.ts';
 import { judgeRoundTrips, restartsTimeoutMs, withoutShortening } from './decide/timing.ts';
 import { createLeastCapacity, findUnjoinedInstances } from './decide/unjoined.ts';
 import { readMembership, terminateUnjoined } from './terminateUnjoined.ts';
@@ -115,4 +117,13 @@ export const disableRegion: Handler<'disableRegion'> = async (input) => {
   // An instance that has measured is running, so there is no unused capacity to lower.
   await terminateUnjoined({ terminate: terminate.filter(({ region }) => region === second), lower: [] });
   return { members: current };
+};
+
+/**
+ * Returns the request that continues a redriven execution.
+ * @throws Fault as requireResumable
+ */
+export const checkRegionRedrive: Handler<'checkRegionRedrive'> = async (input) => {
+  await requireResumable(input);
+  return buildRedrivenRequest(input, await readRegionChange());
 };

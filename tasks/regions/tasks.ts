@@ -2,7 +2,7 @@
 import type { RaftTiming } from '#model/process/timing.ts';
 import type { MeasuredRoundTrips } from '../../agent/protocol.ts';
 import { commandAccess, lockAccess, type Permissions } from '../shared/permissions.ts';
-import type { AgentTask, LockHolder } from '../shared/tasks.ts';
+import type { AgentTask, LockHolder, RedriveInput } from '../shared/tasks.ts';
 
 export interface RegionTasks {
   /** Chooses one instance in each region, and the addresses that it measures. */
@@ -11,6 +11,7 @@ export interface RegionTasks {
   /** Used by ClusterBootstrap, before any member has started. */
   recordTiming: { input: { execution: string; measured: readonly MeasuredRoundTrips[] }; output: Timing };
   checkRegionChange: { input: { request: unknown }; output: CheckedRegionChange };
+  checkRegionRedrive: { input: RedriveInput<CheckedRegionChange>; output: CheckedRegionChange };
   planRegionChange: { input: { execution: string; request: CheckedRegionChange }; output: RegionChangePlan };
   beginRegionChange: {
     input: LockHolder & { request: CheckedRegionChange; plan: RegionChangePlan };
@@ -21,7 +22,8 @@ export interface RegionTasks {
   changeTiming: { input: ChangeTimingInput; output: Timing };
   awaitTiming: AgentTask<{ member: string; timing: Timing }>;
   allowJoining: { input: LockHolder; output: { open: true } };
-  chooseMove: { input: LockHolder; output: NextMove };
+  /** `number`: as `numberMove`. */
+  chooseMove: { input: LockHolder; output: NextMove & { number: number } };
   addMember: { input: LockHolder & { move: NextMove }; output: { desiredCapacity: number } };
   removeMember: { input: LockHolder & { move: NextMove }; output: { instance: string } };
   disableRegion: { input: LockHolder; output: { members: RegionMembers } };
@@ -39,6 +41,7 @@ export interface MeasureTaskInput {
   execution: string;
   instance: MeasuringInstance;
   taskToken: string;
+  redrives?: number;
 }
 
 export interface Timing extends RaftTiming {
@@ -124,6 +127,7 @@ export const regionTasks: Permissions<RegionTasks> = {
   measureRoundTrips: ['sendCommand'],
   recordTiming: ['readRecord', 'writeRecord'],
   checkRegionChange: [],
+  checkRegionRedrive: ['readRecord'],
   planRegionChange: [
     'readClientCertificates',
     'readRecord',

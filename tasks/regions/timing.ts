@@ -6,7 +6,7 @@ import { privateAddresses } from '../aws/instances.ts';
 import { putTiming, readBootstrap, readTiming } from '../aws/record.ts';
 import { startCommand } from '../aws/runCommand.ts';
 import type { Handler } from '../operations.ts';
-import { commandId } from '../shared/decide/commandIds.ts';
+import { commandId, withRedrives } from '../shared/decide/commandIds.ts';
 import { type GroupState, stayingInstances } from '../shared/decide/group.ts';
 import { selectMeasuringInstances } from './decide/measuringInstances.ts';
 import { judgeRoundTrips } from './decide/timing.ts';
@@ -44,10 +44,10 @@ const tryTimeoutMs = 3_000;
  * Sends the command to measure the round trips to the instances of the other region.
  * @throws Fault as startCommand
  */
-export const measureRoundTrips: Handler<'measureRoundTrips'> = async ({ execution, instance, taskToken }) =>
+export const measureRoundTrips: Handler<'measureRoundTrips'> = async ({ execution, instance, taskToken, redrives }) =>
   startCommand(instance.instanceId, {
     command: 'measureRoundTrips',
-    id: commandId(execution, 'measureRoundTrips', instance.instanceId),
+    id: withRedrives(commandId(execution, 'measureRoundTrips', instance.instanceId), redrives),
     input: { addresses: instance.addresses, timeoutMs: tryTimeoutMs },
     taskToken,
   });

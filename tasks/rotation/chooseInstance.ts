@@ -34,10 +34,17 @@ export const handler: Handler<'chooseInstance'> = async (input) => {
     throw new Fault('MemberNotHealthy', `the rotation stopped before the next instance: ${problems.join('; ')}`);
   const next = await chooseStepInAllGroups(groups, record, reports);
   await writeOwnRecord(next.record);
-  if (next.step === 'done') return { step: 'done', old: '', observer: '', known: [], remaining: 0 };
+  if (next.step === 'done') return { step: 'done', old: '', observer: '', known: [], remaining: 0, number: 0 };
   const { step, old, observer } = next;
-  const remaining = groups.flatMap((group) => listRemainingInstances(next.record, group)).length;
-  return { step, old, observer, known: next.record.current?.known ?? [], remaining };
+  const remaining = new Set([old, ...groups.flatMap((group) => listRemainingInstances(next.record, group))]).size;
+  return {
+    step,
+    old,
+    observer,
+    known: next.record.current?.known ?? [],
+    remaining,
+    number: next.record.replaced.length + 1,
+  };
 };
 
 /**

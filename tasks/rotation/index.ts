@@ -2,6 +2,7 @@
 import { maintenance } from '../maintenance/index.ts';
 import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
 import { withFormerNames } from '../shared/formerNames.ts';
+import * as resumable from '../shared/resumable.ts';
 import * as underLock from '../shared/underLock.ts';
 import { warnOfClients } from '../shared/warnOfClients.ts';
 import { rotationInput } from './decide/rotationRequest.ts';
@@ -9,12 +10,15 @@ import { withTrialCleanUp } from './imageTrial.ts';
 import { handler as judgeCluster } from './judgeCluster.ts';
 import { handler as planRotation } from './planRotation.ts';
 import { replacement } from './replacement.ts';
+import { checkRotationRedrive } from './steps.ts';
 
 const tasks: HandlersOf<'rotation'> = {
   ...replacement,
   ...underLock,
+  ...resumable,
   ...maintenance,
   checkRotation: async ({ request }) => rotationInput.read(request),
+  checkRotationRedrive,
   planRotation: withFormerNames(warnOfClients(planRotation)),
   beginRotation: withTrialCleanUp(replacement.beginRotation),
   restoreGroup: withFormerNames(withTrialCleanUp(replacement.restoreGroup)),

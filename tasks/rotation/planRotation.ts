@@ -3,7 +3,7 @@ import { environment, maintenanceSettings } from '../aws/environment.ts';
 import { readGroups } from '../aws/group.ts';
 import { readBootstrap, readRotation } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
-import { readLockFacts } from '../shared/lockHolder.ts';
+import { readResumableLockFacts } from '../shared/lockHolder.ts';
 import { describeMembers, readSettledFacts } from '../shared/queryAgents.ts';
 import { listSettledInAllGroups } from './decide/rotatedGroups.ts';
 import { buildRotationPlan, describeUnknownInstances } from './decide/rotationPlan.ts';
@@ -34,7 +34,7 @@ export const handler: Handler<'planRotation'> = async ({ execution, request }) =
 export async function readRotationFacts(execution: string): Promise<PreflightFacts> {
   const [bootstrap, { lock, holderEnded }, rotation, groups] = await Promise.all([
     readBootstrap(),
-    readLockFacts(execution),
+    readResumableLockFacts(execution),
     readRotation(),
     readGroups(),
   ]);

@@ -13,6 +13,7 @@ import type { Handler } from '../operations.ts';
 import { clampCapacity, stayingIds } from '../shared/decide/group.ts';
 import { renewLease } from '../shared/lease.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
+import { requireResumable } from '../shared/redrive.ts';
 import { findRotatedGroup } from './decide/rotatedGroups.ts';
 import { buildFirstRecord } from './decide/rotationPlan.ts';
 import { withCurrent, withReplacement } from './decide/rotationRecord.ts';
@@ -89,4 +90,13 @@ export const recordReplacement: Handler<'recordReplacement'> = async (input) => 
   await writeOwnRecord(record);
   const done = record.replaced.map(({ old }) => old);
   return { replaced: done.length, remaining: record.instances.filter((id) => !done.includes(id)).length };
+};
+
+/**
+ * Returns the request that continues a redriven execution: the same reason resumes a rotation. Its time limit ends.
+ * @throws Fault as requireResumable
+ */
+export const checkRotationRedrive: Handler<'checkRotationRedrive'> = async (input) => {
+  await requireResumable(input);
+  return { ...input.request, until: undefined };
 };

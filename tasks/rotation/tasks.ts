@@ -2,10 +2,11 @@
 import type { Replacement } from '#model/record/rotationRecord.ts';
 import type { RecordedMember } from '../bootstrap/tasks.ts';
 import { commandAccess, lockAccess, type Permissions } from '../shared/permissions.ts';
-import type { AgentTask, LockHolder } from '../shared/tasks.ts';
+import type { AgentTask, LockHolder, RedriveInput } from '../shared/tasks.ts';
 
 export interface RotationTasks {
   checkRotation: { input: { request: unknown }; output: CheckedRotation };
+  checkRotationRedrive: { input: RedriveInput<CheckedRotation>; output: CheckedRotation };
   planRotation: { input: { execution: string; request: CheckedRotation }; output: RotationPlan };
   beginRotation: { input: BeginRotationInput; output: { instances: readonly string[] } };
   chooseInstance: { input: LockHolder; output: NextInstance };
@@ -14,7 +15,7 @@ export interface RotationTasks {
   awaitNewMemberHealth: AgentTask<{ newMember: RecordedMember }>;
   terminateInstance: { input: LockHolder & { old: string; newMember: string }; output: LeavingMember };
   awaitMemberGone: AgentTask<{ leaving: LeavingMember }>;
-  recordReplacement: { input: LockHolder & { pauseSeconds: number }; output: { replaced: number; remaining: number } };
+  recordReplacement: { input: LockHolder; output: { replaced: number; remaining: number } };
   restoreGroup: { input: LockHolder; output: RotationReport };
   judgeCluster: { input: { execution: string }; output: { verdict: 'clear' | 'unclear'; reason: string } };
 }
@@ -58,6 +59,8 @@ export interface NextInstance {
   readonly known: readonly string[];
   /** Number of instances to replace, including `old`. */
   readonly remaining: number;
+  /** Position of `old` in the rotation, from 1. */
+  readonly number: number;
 }
 
 /** The leaving member, and a member that can observe this. */
@@ -80,7 +83,9 @@ export interface RotationReport {
 }
 
 /** Tasks of the states that replace instances. RollingUpgrade uses them as well (workflows/replaceInstances.ts). */
-export const replacementTasks: Permissions<Omit<RotationTasks, 'checkRotation' | 'planRotation' | 'judgeCluster'>> = {
+export const replacementTasks: Permissions<
+  Omit<RotationTasks, 'checkRotation' | 'checkRotationRedrive' | 'planRotation' | 'judgeCluster'>
+> = {
   beginRotation: [...lockAccess, 'describeGroup', 'suspendProcesses'],
   // In two regions, it also restores the second region's group before it suspends the home region's.
   chooseInstance: [
@@ -106,7 +111,8 @@ export const rotationTasks: Permissions<RotationTasks> = {
   // With `newImage`, which only RotateInstances has.
   addInstance: [...replacementTasks.addInstance, 'readImages', 'changeImage'],
   terminateInstance: [...replacementTasks.terminateInstance, 'describeInstances', 'readImages', 'changeImage'],
-  checkRotation: [],
+  checkRotation: ['describeMaintenances'],
+  checkRotationRedrive: ['readRecord'],
   planRotation: ['readClientCertificates', 'readRecord', 'describeGroup', 'sendCommand', 'describeRotations'],
   judgeCluster: ['readRecord', 'describeGroup', 'sendCommand'],
 };

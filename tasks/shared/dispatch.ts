@@ -2,16 +2,10 @@
 import { Fault } from '#model/reports/faults.ts';
 import { namePassingError } from '../aws/passingErrors.ts';
 import type { Handler, Operation, operations, TaskName } from '../operations.ts';
+import { refuseStaleTask } from './redrive.ts';
+import type { TaskEvent } from './tasks.ts';
 
-/** The event that a state sends (workflows/step.ts). */
-export interface TaskEvent {
-  readonly task: string;
-  readonly input: unknown;
-  /** Name of the state. */
-  readonly state: string;
-  /** ARN of the execution. */
-  readonly execution: string;
-}
+export type { TaskEvent };
 
 export type Handlers<Names extends TaskName> = {
   readonly [Name in Names]: Handler<Name>;
@@ -22,7 +16,7 @@ export type HandlersOf<Name extends Operation> = Handlers<keyof (typeof operatio
 
 /**
  * Runs the task that a state names, and writes one JSON line about the call to the function's log.
- * @throws Fault `InvalidInput` if the function has no such task, `AwsUnavailable`, and every fault of the task itself
+ * @throws Fault `InvalidInput` if the function has no such task, `Redriven`, `AwsUnavailable`, and every fault of the task itself
  */
 export async function dispatch<Names extends TaskName>(handlers: Handlers<Names>, event: TaskEvent): Promise<unknown> {
   const { task, input, state, execution } = event;
@@ -38,6 +32,7 @@ export async function dispatch<Names extends TaskName>(handlers: Handlers<Names>
         'InvalidInput',
         `the state '${state}' calls the task '${task}', which this function does not have: deploy the stack, then start the operation again`,
       );
+    await refuseStaleTask(event);
     const output = await (handlers[task as Names] as (input: unknown) => Promise<unknown>)(input);
     log('succeeded');
     return output;

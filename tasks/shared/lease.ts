@@ -4,22 +4,24 @@ import type { CommandEnvelope, CommandName } from '../../agent/protocol.ts';
 import { environment } from '../aws/environment.ts';
 import { readLock, replaceLock } from '../aws/record.ts';
 import { startCommand } from '../aws/runCommand.ts';
+import { withRedrives } from './decide/commandIds.ts';
 import type { AgentTask, LockHolder } from './tasks.ts';
 
 /**
  * Renews the holder's lease. Tasks call it before they change anything, because it verifies that the holder still has
  * the lock.
  * @param change further changes to the lock
+ * @returns the lock before the change
  * @throws Fault `LockHeld` if the caller no longer holds the lock
  */
 export async function renewLease(
   { execution, token, leaseSeconds, pauseSeconds = 0 }: LockHolder,
   change: (lock: LockRecord) => LockRecord = (lock) => lock,
-): Promise<void> {
+): Promise<LockRecord> {
   const before = await readLock();
   const leaseUntilMs = Date.now() + (leaseSeconds + pauseSeconds) * 1000;
   const mine = before !== null && before.holder === execution && before.token === token;
-  if (mine && (await replaceLock(before, { ...change(before), leaseUntilMs }))) return;
+  if (mine && (await replaceLock(before, { ...change(before), leaseUntilMs }))) return before;
   const state = before?.holder === undefined ? 'lock free' : `held by ${before.holder}`;
   throw new Fault(
     'LockHeld',
@@ -36,6 +38,7 @@ export async function startUnderLock<Name extends CommandName>(
   instanceId: string,
   command: Pick<CommandEnvelope<Name>, 'command' | 'id' | 'input'>,
 ): Promise<{ commandId: string }> {
-  await renewLease(task);
-  return startCommand(instanceId, { ...command, taskToken: task.taskToken, fencingToken: task.token });
+  const { redrives } = await renewLease(task);
+  const id = withRedrives(command.id, redrives);
+  return startCommand(instanceId, { ...command, id, taskToken: task.taskToken, fencingToken: task.token });
 }

@@ -18,6 +18,12 @@ export async function lockFactsOf(lock: LockRecord | null, execution: string): P
   return { lock, holderEnded: mayTakeOver(lock.holder, execution) && (await hasEnded(lock.holder)) };
 }
 
+/** Returns the facts for a plan. An execution that plans while it holds the lock was redriven, and resumes its own work. */
+export async function readResumableLockFacts(execution: string): Promise<LockFacts> {
+  const facts = await readLockFacts(execution);
+  return facts.lock?.holder === execution ? { ...facts, holderEnded: true } : facts;
+}
+
 export async function readLockFacts(execution: string): Promise<LockFacts> {
   return lockFactsOf(await readLock(), execution);
 }

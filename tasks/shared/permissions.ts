@@ -12,6 +12,7 @@ export type Permission =
   | 'readImages'
   | 'changeImage'
   | 'sendCommand'
+  | 'finishStates'
   | 'describeRotations'
   | 'describeUpgrades'
   | 'describeMaintenances'

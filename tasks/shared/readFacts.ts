@@ -2,14 +2,14 @@ import { readGroups } from '../aws/group.ts';
 import { readBootstrap, readRotation, readUpgrade } from '../aws/record.ts';
 import type { ClusterFacts } from './decide/clusterFacts.ts';
 import { stayingIds } from './decide/group.ts';
-import { readLockFacts } from './lockHolder.ts';
+import { readResumableLockFacts } from './lockHolder.ts';
 import { surveyMembers } from './queryAgents.ts';
 
 /** Reads all facts for the decisions of an operation at the same time. */
 export async function readFacts(execution: string): Promise<ClusterFacts> {
   const [bootstrap, { lock, holderEnded }, rotation, upgrade, groups] = await Promise.all([
     readBootstrap(),
-    readLockFacts(execution),
+    readResumableLockFacts(execution),
     readRotation(),
     readUpgrade(),
     readGroups(),

@@ -1,11 +1,47 @@
 /** Tasks that several operations share. */
 import { lockAccess, type Permissions } from './permissions.ts';
 
+/** The event that a state sends (workflows/step.ts). */
+export interface TaskEvent {
+  readonly task: string;
+  readonly input: unknown;
+  /** Name of the state. */
+  readonly state: string;
+  /** ARN of the execution. */
+  readonly execution: string;
+  /** How often it has been redriven. Absent in executions of earlier releases. */
+  readonly redrives?: number;
+  /** The same of the execution that has started an internal machine. */
+  readonly parent?: Pick<TaskEvent, 'execution' | 'redrives'>;
+}
+
 export interface SharedTasks {
   takeLock: { input: TakeLockInput; output: { token: number } };
   releaseLock: { input: { execution: string; token: number }; output: { released: true } };
   storeRelease: { input: { version: string }; output: { stored: readonly string[] } };
   explainFailure: { input: { failure: Caught }; output: Explanation };
+  awaitHealthyCluster: { input: LockHolder; output: { members: readonly HealthyMember[] } };
+  halt: {
+    input: Explanation & { taskToken: string; redrives: number; knownRedrives: number };
+    output: { resumes: boolean };
+  };
+  takeLockAgain: { input: TakeLockInput & { redrives: number }; output: { token: number } };
+}
+
+export interface HealthyMember {
+  /** Its name, which is its instance id. */
+  readonly member: string;
+  /** X.Y.Z */
+  readonly version: string;
+  readonly leads: boolean;
+}
+
+/** Input of the task that checks a redrive, and returns the request with which the execution plans again. */
+export interface RedriveInput<Request> {
+  execution: string;
+  /** Of the execution. */
+  input: Readonly<Record<string, unknown>>;
+  request: Request;
 }
 
 /** An error as a state machine catches it. A failure can lack both values, which are then null. */
@@ -28,6 +64,8 @@ export interface TakeLockInput {
   allowsJoining: boolean;
   /** As in the lock. */
   isDrill?: boolean;
+  /** Set by a redriven holder, which needs a new token. */
+  redrives?: number;
 }
 
 /** Part of the input of every task that works under the lock. */
@@ -65,4 +103,7 @@ export const sharedTasks: Permissions<SharedTasks> = {
   releaseLock: lockAccess,
   storeRelease: ['listReleases', 'storeReleases'],
   explainFailure: [],
+  awaitHealthyCluster: [...lockAccess, 'describeGroup', 'sendCommand'],
+  halt: ['finishStates'],
+  takeLockAgain: lockAccess,
 };

@@ -26,7 +26,7 @@ export const takeLock: Handler<'takeLock'> = async (request) => {
     const nowMs = Date.now();
     const after = buildLock(lock, { ...request, cluster, nowMs, holderEnded });
     if (await replaceLock(before, after)) {
-      if (before?.holder !== execution)
+      if (before?.token !== after.token)
         await auditTaken(execution, purpose, new Date(nowMs).toISOString(), before, after);
       return { token: after.token };
     }

@@ -2,6 +2,7 @@
 import { replacement } from '../rotation/replacement.ts';
 import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
 import { withFormerNames } from '../shared/formerNames.ts';
+import * as resumable from '../shared/resumable.ts';
 import { handler as storeRelease } from '../shared/storeRelease.ts';
 import * as underLock from '../shared/underLock.ts';
 import { warnOfClients } from '../shared/warnOfClients.ts';
@@ -10,14 +11,16 @@ import { upgradeInput } from './decide/upgradeRequest.ts';
 import * as memberCommands from './memberCommands.ts';
 import * as membership from './membership.ts';
 import { handler as planUpgrade } from './planUpgrade.ts';
-import { beginUpgrade, chooseMember, finishUpgrade, recordHop } from './steps.ts';
+import { beginUpgrade, checkUpgradeRedrive, chooseMember, finishUpgrade, recordHop } from './steps.ts';
 
 const tasks: HandlersOf<'upgrade'> = {
   ...replacement,
   ...underLock,
+  ...resumable,
   ...memberCommands,
   ...membership,
   checkUpgrade: async ({ request }) => upgradeInput.read(request),
+  checkUpgradeRedrive,
   planUpgrade: withFormerNames(warnOfClients(planUpgrade)),
   beginUpgrade,
   chooseHop,

@@ -10,7 +10,7 @@ export const allowJoiningAs: Handler<'allowJoiningAs'> = async (input) => {
   const as = chooseJoinStart(hop);
   await renewLease(input, (lock) => ({ ...lock, allowsJoining: true, joinAs: as }));
   const [record, rotation] = await Promise.all([readOwnRecord('upgrade', token), readRotation()]);
-  return { execution, token, ...planAdmission(hop, record, rotation) };
+  return { execution, token, upgradesLater: as.version !== hop.to, ...planAdmission(hop, record, rotation) };
 };
 
 /** Prevents instances from joining until the lock is released. */

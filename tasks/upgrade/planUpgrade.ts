@@ -4,7 +4,7 @@ import { readBackup, readSettings, readUpgrade } from '../aws/record.ts';
 import { knownRelease } from '../input/versionReaders.ts';
 import type { Handler } from '../operations.ts';
 import { lockProblems } from '../shared/decide/lock.ts';
-import { readLockFacts } from '../shared/lockHolder.ts';
+import { readResumableLockFacts } from '../shared/lockHolder.ts';
 import { readSettledFacts } from '../shared/queryAgents.ts';
 import { readFacts } from '../shared/readFacts.ts';
 import { upgradeProblems } from './decide/upgradeFacts.ts';
@@ -45,7 +45,7 @@ export const handler: Handler<'planUpgrade'> = async ({ execution, request }) =>
 
 /** Plans to abandon a halted upgrade. It needs no answer from members, so that it works in every state of them. */
 async function checkAndPlanAbandonment(execution: string, cluster: string): Promise<UpgradePlan> {
-  const [{ lock, holderEnded }, upgrade] = await Promise.all([readLockFacts(execution), readUpgrade()]);
+  const [{ lock, holderEnded }, upgrade] = await Promise.all([readResumableLockFacts(execution), readUpgrade()]);
   const lockedBy = lockProblems({ lock, holderEnded });
   if (lockedBy.length > 0) throw new Fault('PreflightFailed', `cluster ${cluster}: ${lockedBy.join('; ')}`);
   const planned = planAbandonment({ lock, upgrade }, cluster);

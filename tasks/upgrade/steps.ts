@@ -8,8 +8,10 @@ import { isLate } from '../rotation/decide/rotationStep.ts';
 import { renewLease } from '../shared/lease.ts';
 import { chooseNextMember } from '../shared/nextMember.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
+import { requireResumable } from '../shared/redrive.ts';
 import { upgradeTo } from './decide/memberUpgrade.ts';
 import { buildBegunUpgrade, withFinishedHop } from './decide/upgradeRecord.ts';
+import { buildRedrivenRequest } from './decide/upgradeRequest.ts';
 import type { UpgradeReport } from './tasks.ts';
 
 /** Records the target, so that another execution can resume the upgrade after a crash. Idempotent. */
@@ -82,3 +84,12 @@ function nothingBegun(): UpgradeReport {
   const at = new Date().toISOString();
   return { cluster: environment('CLUSTER'), from: '', to: '', beganAt: at, endedAt: at, abandoned: true, hops: [] };
 }
+
+/**
+ * Returns the request that continues a redriven execution.
+ * @throws Fault as requireResumable
+ */
+export const checkUpgradeRedrive: Handler<'checkUpgradeRedrive'> = async (input) => {
+  await requireResumable(input);
+  return buildRedrivenRequest(input, await readUpgrade());
+};

@@ -2,10 +2,11 @@
 import type { ReportedVersion } from '../../agent/protocol.ts';
 import type { CheckedRotation } from '../rotation/tasks.ts';
 import { commandAccess, lockAccess, type Permissions } from '../shared/permissions.ts';
-import type { AgentTask, LockHolder, NextMember } from '../shared/tasks.ts';
+import type { AgentTask, LockHolder, NextMember, RedriveInput } from '../shared/tasks.ts';
 
 export interface UpgradeTasks {
   checkUpgrade: { input: { request: unknown }; output: CheckedUpgrade };
+  checkUpgradeRedrive: { input: RedriveInput<CheckedUpgrade>; output: CheckedUpgrade };
   planUpgrade: { input: { execution: string; request: CheckedUpgrade }; output: UpgradePlan };
   beginUpgrade: { input: LockHolder & { request: CheckedUpgrade; plan: UpgradePlan }; output: { beganAt: string } };
   chooseHop: { input: LockHolder & { request: CheckedUpgrade }; output: NextHop };
@@ -142,6 +143,8 @@ export interface NextHop {
 export interface Admission {
   readonly execution: string;
   readonly token: number;
+  /** Whether new members join with the running release. */
+  readonly upgradesLater: boolean;
   readonly request: CheckedRotation;
   readonly plan: { readonly resumedFrom: string | null };
 }
@@ -160,7 +163,8 @@ export interface UpgradeReport {
 }
 
 export const upgradeTasks: Permissions<UpgradeTasks> = {
-  checkUpgrade: [],
+  checkUpgrade: ['describeMaintenances'],
+  checkUpgradeRedrive: ['readRecord'],
   planUpgrade: [
     'readClientCertificates',
     'readRecord',

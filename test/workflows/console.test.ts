@@ -14,8 +14,9 @@ import { definitionOf, machineNames } from './definitions.ts';
 
 /** Runs a machine. Its tasks succeed, except for one. */
 function run(machine: MachineName, input: unknown, failing = '', error = new Error('failed')) {
-  const lambda = ({ task, input }: TaskEvent) => {
+  const lambda = ({ task, input }: TaskEvent): unknown => {
     if (task === failing) throw error;
+    if (task === 'halt') return states.call('SendTaskFailure', input as object);
     return task === 'explainFailure' ? explain((input as { failure: Caught }).failure) : { dryRun: false, token: 1 };
   };
   const states = openStates(

@@ -5,6 +5,7 @@ import validate from 'asl-validator';
 import { isFaultName } from '#model/reports/faults.ts';
 import { parseSettings } from '../../infra/cdk/settings/settings.ts';
 import { type Operation, operations } from '../../tasks/operations.ts';
+import { withoutPosition } from '../../workflows/stateNames.ts';
 import {
   type Definition,
   definitionOf,
@@ -43,10 +44,10 @@ describe.each(machineNames)('%s', (machine) => {
   const states = statesOf(definition);
   const tasks = states.filter(([, { Type }]) => Type === 'Task');
 
-  test('catches every failure, except of the state that explains it', () => {
+  test('catches every failure, except of the states that explain and report it', () => {
     const bare = Object.entries(definition.States)
       .filter(([, { Type }]) => ['Task', 'Map', 'Parallel'].includes(Type))
-      .filter(([state, { Catch }]) => Catch === undefined && !state.startsWith('Explain'));
+      .filter(([state, { Catch }]) => Catch === undefined && !/^Explain|with the lock held$/.test(state));
     expect(bare.map(([state]) => state)).toEqual([]);
   });
 
@@ -106,7 +107,7 @@ describe.each(machineNames)('%s', (machine) => {
   test('names its states with phrases, and choices with questions', () => {
     for (const [name, { Type }] of states) {
       expect(name.length).toBeLessThanOrEqual(80);
-      expect(name).toMatch(/^[A-Z][a-z]+( [a-z0-9]+)*( [a-z0-9?]+)$/);
+      expect(withoutPosition(name)).toMatch(/^[A-Z][a-z]+( [a-z0-9]+)*( [a-z0-9?]+)$/);
       expect(name.endsWith('?')).toBe(Type === 'Choice');
     }
   });
@@ -132,6 +133,8 @@ function longestSeconds(state: State): number {
 }
 
 const lock = 'Take the operation lock';
+/** They change nothing but the token, so nothing is to be cleaned up after them. */
+const ofRedrive = ['Check the redrive', 'Plan again', 'Take the lock again'];
 const locked = machineNames.filter((machine) => lock in definitionOf(machine).States);
 
 /** The first two states after a failure, in the machines that do not halt. */
@@ -151,14 +154,17 @@ describe.each(locked)('%s', (machine) => {
     expect(States['Dry run only?']?.Choices).toEqual([expect.objectContaining({ Next: 'Nothing changed' })]);
     expect(before.at(-1)).toBe('Dry run only?');
     for (const name of [...before.filter((one) => States[one]?.Type === 'Task'), lock])
-      expect([name, States[name]?.Catch]).toEqual([name, [expect.objectContaining({ Next: 'Explain the refusal' })]]);
+      expect([name, States[name]?.Catch?.filter(({ ErrorEquals }) => ErrorEquals[0] !== 'Redriven')]).toEqual([
+        name,
+        [expect.objectContaining({ Next: 'Explain the refusal' })],
+      ]);
   });
 
   test('after a failure under the lock, keeps the lock for the operator or cleans up', () => {
     const [first, then] = afterFailure[machine] ?? ['Explain the failure', /halted with the lock held$/];
-    expect(nextOf(first)).toMatch(then);
+    expect(nextOf(nextOf(first) === 'Execution redriven?' ? nextOf(first) : first)).toMatch(then);
     const working = Object.entries(States)
-      .filter(([name, { Catch }]) => Catch !== undefined && ![...before, lock].includes(name))
+      .filter(([name, { Catch }]) => Catch !== undefined && ![...before, lock, ...ofRedrive].includes(name))
       .filter(([name]) => !name.endsWith('after the failure'));
     expect(working.length).toBeGreaterThan(2);
     for (const [name, { Catch }] of working)
@@ -182,9 +188,11 @@ function endsWithLock({ States }: Definition, from: string): readonly string[] {
     const state = States[name];
     if (state === undefined || held.has(name) || taskOf(state) === 'releaseLock') return;
     held.add(name);
+    if (name === 'Receive the redrive') return;
     const { Next = '', Default = '', Choices = [], Catch = [] } = state;
     for (const next of [Next, Default, ...[...Choices, ...Catch].map((one) => one.Next)]) visit(next);
   };
   visit(from);
-  return [...held].filter((name) => ['Succeed', 'Fail'].includes(States[name]?.Type ?? ''));
+  const isEnd = (state: State) => ['Succeed', 'Fail'].includes(state.Type) || taskOf(state) === 'halt';
+  return [...held].filter((name) => isEnd(States[name] as State));
 }

@@ -49,8 +49,7 @@ describe('the order of the states', () => {
         'Back up the cluster',
         'Prepare the data?',
         'Check that the v2 store of every member is empty',
-        'Hop prepared?',
-        'Choose the next member',
+        'Upgrade the members one by one',
       ],
     ],
   ])('%s %s', (machine, _what, path) => {
@@ -80,7 +79,7 @@ describe('the order of the states', () => {
   test('a failed rotation keeps the lock only if the state of the cluster is unclear', () => {
     expect(stateOf('RotateInstances', 'Cluster state clear?')).toMatchObject({
       Choices: [{ StringEquals: 'clear', Next: 'Release the lock after the failure' }],
-      Default: 'Rotation failed with the lock held',
+      Default: 'Execution redriven?',
     });
     for (const name of ['Restore the scaling group after the failure', 'Check the cluster after the failure'])
       expect(stateOf('RotateInstances', name).Catch).toMatchObject([{ Next: 'Mark the cluster state as unclear' }]);
@@ -88,7 +87,8 @@ describe('the order of the states', () => {
     expect(stateOf('RotateInstances', 'Release the lock after the failure').Catch).toMatchObject([
       { Next: 'Mark the lock as held' },
     ]);
-    expect(stateOf('RotateInstances', 'Mark the lock as held').Next).toBe('Rotation failed with the lock held');
+    expect(stateOf('RotateInstances', 'Mark the lock as held').Next).toBe('Execution redriven?');
+    expect(stateOf('RotateInstances', 'Execution redriven?').Default).toBe('Rotation failed with the lock held');
   });
 
   test('the timing is that of one region once no member is left in the other region', () => {
@@ -100,49 +100,16 @@ describe('the order of the states', () => {
 
 const nextOnes = ({ Next, Choices = [], Default }: State) => [Next, Default, ...Choices.map((choice) => choice.Next)];
 
-describe('the cost of one member', () => {
-  test.each<[MachineName, readonly string[], readonly string[]]>([
-    [
-      'RotateInstances',
-      [
-        'Choose the next instance',
-        'Another instance to replace?',
-        'Add an instance',
-        'Wait until a new member has joined',
-        'Wait until the new member is healthy',
-        'Terminate the old instance',
-        'Wait until the member has left',
-        'Record the replacement',
-        'Pause before the next instance',
-      ],
-      [],
-    ],
-    [
-      'UpgradeHop',
-      [
-        'Choose the next member',
-        'Which member is next?',
-        `Upgrade member 2 of ${settings.members}`,
-        'Pause before the next member',
-      ],
-      [
-        'Install the release',
-        'Check that the v2 store is empty',
-        'Wait until the member reports the new cluster version',
-        'Take a raft snapshot on the member',
-      ],
-    ],
-  ])('%s: at most 12 transitions and 60 events, for any waiting time', (machine, cycle, inMaps) => {
-    for (const [index, name] of cycle.entries())
-      expect(nextOnes(stateOf(machine, name))).toContain(cycle[(index + 1) % cycle.length]);
-    const all = [...cycle, ...inMaps];
-    expect(all.length).toBeLessThanOrEqual(12);
-    // An iteration of a map starts and ends.
-    const events = all.reduce((sum, name) => sum + eventsOf(stateOf(machine, name)), 2 * inMaps.length);
-    expect(events).toBeGreaterThan(30);
-    expect(events).toBeLessThanOrEqual(60);
-  });
-});
+test.each<MachineName>(['RotateInstances', 'UpgradeHop'])(
+  '%s has at most 15 states and 80 events for a member, for any waiting time',
+  (machine) => {
+    const ofMember = statesOf(definitionOf(machine)).filter(([name]) => name.includes(`2 of ${settings.members}`));
+    expect(ofMember.length).toBeLessThanOrEqual(15);
+    const events = ofMember.reduce((sum, [, state]) => sum + eventsOf(state), 0);
+    expect(events).toBeGreaterThan(20);
+    expect(events).toBeLessThanOrEqual(80);
+  },
+);
 
 /**
  * Returns the number of events of a state: entry, exit, those of its call, and three for each retry until Systems

@@ -74,13 +74,15 @@ test.each<[Machine, string, string]>([
 test('the states that commands recognize as brief keep their names', () => {
   const all = (['RollingUpgrade', 'UpgradeHop', 'UpgradeHopByReplacement'] as const).flatMap(namesIn);
   const brief = all.filter((name) => isBriefState(name) && !name.endsWith('?'));
-  expect(new Set(brief.map((name) => name.replace(/\d of \d/, 'N of M')))).toEqual(
+  expect(new Set(brief.map((name) => commonName(name).replace(/\d of \d/, 'N of M')))).toEqual(
     new Set([
       'Receive the request',
       'Choose the next hop',
       'Choose the next member',
       'Choose the next instance',
       'Begin with instance N of M',
+      'Skip member N of M',
+      'Receive the redrive',
       'Record the hop',
       'Record the replacement',
       'Explain the failure',

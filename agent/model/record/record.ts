@@ -117,6 +117,8 @@ export interface LockRecord {
    * Token of the first of several executions, each of which took the lock over from the one before. Absent: this one.
    */
   readonly since?: number;
+  /** How often the holder had been redriven when it got this token. Absent: never. */
+  readonly redrives?: number;
   /** ISO 8601 */
   readonly takenAt?: string;
   /** Whether new instances may join while the lock is held. Set by operations that add instances. */

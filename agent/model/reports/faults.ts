@@ -4,6 +4,9 @@
  */
 import type { Heading } from './headings.ts';
 
+/** An internal machine ends its cause with this and the ARN of its parent. The parent leaves both out. */
+export const parentAdvice = '. A redrive of this step changes nothing: continue with ';
+
 /** How a state machine handles a fault: retry, or stop and report. */
 export type Disposition = 'retry' | 'halt';
 
@@ -156,6 +159,11 @@ const table = {
     meaning: 'Another writer changed the cluster record, and its content differs.',
     disposition: 'halt',
     runbook: 'record-conflict',
+  },
+  Redriven: {
+    meaning: 'A redriven execution cannot continue with its old plan. Nothing was changed.',
+    disposition: 'halt',
+    runbook: 'redrive-refused',
   },
   LockHeld: {
     meaning: 'Another operation holds the lock of this cluster.',

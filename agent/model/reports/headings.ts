@@ -74,6 +74,7 @@ export const headings = [
   'record-unreachable',
   'recovery-halted',
   'region-not-answering',
+  'redrive-refused',
   'regions-halted',
   'regions-too-far',
   'release-unavailable',

@@ -128,16 +128,20 @@ function createOperationAlarms(
 ): void {
   // The log has an event for each entry of an execution's history (Step Functions guide: Using CloudWatch Logs to log
   // execution history).
-  new MetricFilter(scope, 'FailStates', {
-    logGroup: machinesLog(Stack.of(scope)),
-    filterPattern: FilterPattern.all(
-      FilterPattern.stringValue('$.type', '=', 'FailStateEntered'),
-      FilterPattern.stringValue('$.details.name', '=', '*'),
-    ),
-    metricNamespace: namespaceOf(settings),
-    metricName: failStateMetric,
-    dimensions: { State: '$.details.name' },
-  });
+  const count = (id: string, type: string, state: string) =>
+    new MetricFilter(scope, id, {
+      logGroup: machinesLog(Stack.of(scope)),
+      filterPattern: FilterPattern.all(
+        FilterPattern.stringValue('$.type', '=', type),
+        FilterPattern.stringValue('$.details.name', '=', state),
+      ),
+      metricNamespace: namespaceOf(settings),
+      metricName: failStateMetric,
+      dimensions: { State: '$.details.name' },
+    });
+  count('FailStates', 'FailStateEntered', '*');
+  // A halt that a redrive resumes is a task (workflows/redrive.ts). No other task has such a name.
+  count('Halts', 'TaskStateEntered', '* with the lock held');
   for (const [name, [problem, heading]] of Object.entries(operations)) {
     const machine = machines[name as keyof typeof operations];
     if (machine === undefined) continue;

@@ -261,7 +261,9 @@ function machineFactory(scope: Stack, { cluster }: Settings) {
     const machine = new StateMachine(scope, name, {
       role,
       stateMachineName: machineName(cluster, name),
-      definitionBody: DefinitionBody.fromChainable(definition({ scope: states, lambda, usage })),
+      definitionBody: DefinitionBody.fromChainable(
+        definition({ scope: states, lambda, usage, isInternal: name in internalMachines }),
+      ),
       queryLanguage: QueryLanguage.JSON_PATH,
       comment: `${comment}. ${usage}`,
       timeout: Duration.seconds(timeoutSeconds),

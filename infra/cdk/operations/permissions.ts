@@ -52,6 +52,12 @@ export function grantOf(permission: Permission, resources: Resources): Grant {
         // The region of an instance is determined from its Auto Scaling group.
         ...(resources.regions.length === 1 ? [] : [grantOf('describeGroup', resources)]),
       );
+    case 'finishStates':
+      return onAnything(
+        'These calls do not support resource-level permissions. They require a task token.',
+        'states:SendTaskSuccess',
+        'states:SendTaskFailure',
+      );
     case 'describeRotations':
       return ofMachine(resources, 'RotateInstances', 'states:DescribeExecution');
     case 'describeUpgrades':

@@ -70,7 +70,7 @@ export function createCertificateAuthority(scope: Stack, props: CertificateProps
       assumedBy: new ServicePrincipal('lambda.amazonaws.com'),
       description: `etcd ${cluster}: signs certificates`,
     }),
-    grant: signing(keys, resources),
+    grant: joined(signing(keys, resources), grantOf('describeAuthorityRotations', resources)),
   });
   Tags.of(signer).add(signerTag, cluster);
   const certifier = createFunction(scope, 'CertifyInstance', {

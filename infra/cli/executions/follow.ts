@@ -5,6 +5,7 @@ import {
   paginateGetExecutionHistory,
   type SFNClient,
 } from '@aws-sdk/client-sfn';
+import { withoutPosition } from '../../../workflows/stateNames.ts';
 
 export interface Ended {
   readonly status: string;
@@ -80,8 +81,8 @@ const quiet = new Set(['WaitStateEntered', 'ChoiceStateEntered']);
 
 /** Returns the line for a state that is entered, or none. */
 export function lineOf(event: HistoryEvent): string[] {
-  const name = event.stateEnteredEventDetails?.name;
-  if (name === undefined || quiet.has(event.type ?? '')) return [];
+  const name = withoutPosition(event.stateEnteredEventDetails?.name ?? '');
+  if (name === '' || quiet.has(event.type ?? '')) return [];
   const member = memberIn(event.stateEnteredEventDetails?.input);
   return [member === null ? name : `${name}: ${member}`];
 }

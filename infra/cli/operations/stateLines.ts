@@ -1,7 +1,7 @@
 /** Shows the states of an execution while it runs. A pipe gets all of them, and a terminal those that do the work. */
 import type { HistoryEvent } from '@aws-sdk/client-sfn';
 import type { NextInstance } from '../../../tasks/rotation/tasks.ts';
-import { isBriefState, stateNames } from '../../../workflows/stateNames.ts';
+import { isBriefState, stateNames, withoutPosition } from '../../../workflows/stateNames.ts';
 import { lineOf } from '../executions/follow.ts';
 import type { Screen } from '../shared/screen.ts';
 import { clockText, durationText } from '../shared/text.ts';
@@ -26,7 +26,7 @@ function isWork({ type }: HistoryEvent, line: string): boolean {
 
 /** A rotation repeats the same states for each instance, so the first of them says how far it is. */
 function describeReplacement({ stateEnteredEventDetails: entered }: HistoryEvent): string {
-  if (entered?.name !== stateNames.addInstance) return '';
+  if (entered === undefined || withoutPosition(entered.name ?? '') !== stateNames.addInstance) return '';
   // A change of regions has a state of the same name.
   const { next } = JSON.parse(entered.input ?? '{}') as { readonly next?: NextInstance };
   return next === undefined ? '' : ` to replace ${next.old} (${next.remaining} left, including this one)`;

@@ -5,7 +5,7 @@ import { type HistoryEvent, paginateListExecutions } from '@aws-sdk/client-sfn';
 import type { NewMember } from '../../../agent/protocol.ts';
 import { listInstances } from '../../../tasks/aws/instances.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
-import { stateNames } from '../../../workflows/stateNames.ts';
+import { commonName, stateNames } from '../../../workflows/stateNames.ts';
 import { output } from '../shared/outputs.ts';
 import { patient } from './account.ts';
 import { limitMsOf } from './beliefs.ts';
@@ -71,7 +71,7 @@ async function followReplacements(cluster: Cluster, executionArn: string): Promi
   let state: string | undefined;
   function see({ stateEnteredEventDetails, taskSucceededEventDetails: result, timestamp }: HistoryEvent): void {
     state = stateEnteredEventDetails?.name ?? state;
-    if (state === stateNames.awaitNewMember && result?.output && timestamp)
+    if (commonName(state ?? '') === stateNames.awaitNewMember && result?.output && timestamp)
       votersSince.set((JSON.parse(result.output) as NewMember).name, timestamp);
   }
   await awaitSuccess(cluster, executionArn, see);

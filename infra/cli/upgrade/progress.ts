@@ -2,7 +2,13 @@
 
 import type { NextMember } from '../../../tasks/shared/tasks.ts';
 import type { Hop, NextHop, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
-import { anyMemberUpgrade, isBriefState, isPauseState, stateNames } from '../../../workflows/stateNames.ts';
+import {
+  anyMemberUpgrade,
+  isBriefState,
+  isPauseState,
+  receiveRedriveState,
+  stateNames,
+} from '../../../workflows/stateNames.ts';
 import { isCaught, pauseSeconds, type Step } from './steps.ts';
 
 export interface Progress {
@@ -122,6 +128,7 @@ function takesTime(step: Step): boolean {
 export function advance(progress: Progress, step: Step): Progress {
   const { state, type } = step;
   if (type === 'left') return isCaught(step) ? progress : (left[state]?.(progress, step) ?? progress);
+  if (state === receiveRedriveState) return { ...progress, outcome: null };
   const outcome = outcomes[state] ?? progress.outcome;
   const doing = takesTime(step) && outcome === null ? state : progress.doing;
   return { ...(entered[state]?.(progress, step) ?? progress), doing, outcome };

@@ -65,10 +65,7 @@ class Drawing {
     const leave = inner.length === 0 ? stateId(name) : this.container(name, state, inner);
     if (inner.length === 0) this.node(name, state);
     for (const { next, label } of transitions(state).reverse())
-      this.edge(leave, next, label, 'transition', before.includes(next));
-    // Graphviz keeps the order within a row only if edges connect its nodes.
-    const numbered = transitions(state).flatMap(({ next }) => (/ \d of \d$/.test(next) ? stateId(next) : []));
-    if (numbered.length > 1) this.lines.push(`{ rank=same; edge [style=invis]; ${numbered.sort().join(' -> ')} }`);
+      this.edge(leave, next, label, 'transition', before.includes(next) || resumesWork(state));
     if (state.End === true || state.Type === 'Succeed') {
       this.lines.push(`${leave} -> ${quote(exit)} [weight=5, class="transition"];`);
     }
@@ -76,7 +73,7 @@ class Drawing {
 
   private node(name: string, state: StateDefinition): void {
     const label = wrap(name, boxColumns);
-    const shape = shapes[state.Type] ?? '';
+    const shape = shapes[drawnType(state)] ?? '';
     this.lines.push(
       `${stateId(name)} [label=${quote(label)}, id=${quote(elementId(name))}, class="state ${kind(state)}"${shape}];`,
     );
@@ -126,7 +123,7 @@ function transitions(state: StateDefinition): Edge[] {
   const { Choices: rules = [] } = state;
   for (const rule of rules) if (rule.Next) edges.push({ next: rule.Next, label: ruleLabel(rule, rules.length === 1) });
   if (state.Default !== undefined) edges.push({ next: state.Default, label: defaultLabel(state) });
-  if (state.Next !== undefined) edges.push({ next: state.Next, label: '' });
+  if (state.Next !== undefined) edges.push({ next: state.Next, label: isHalt(state) ? 'after a redrive' : '' });
   return merged(edges);
 }
 
@@ -186,8 +183,15 @@ function shortened(text: string): string {
   return text.length <= 40 ? text : `${text.slice(0, 39)}…`;
 }
 
+/** This task fails the execution (workflows/redrive.ts). */
+const isHalt = ({ Parameters }: StateDefinition): boolean => Parameters?.Payload?.task === 'halt';
+const resumesWork = ({ Parameters }: StateDefinition): boolean => Parameters?.task === 'takeLockAgain';
+const drawnType = (state: StateDefinition): string => (isHalt(state) ? 'Fail' : state.Type);
+
 function kind(state: StateDefinition): string {
-  return `kind-${state.Type.toLowerCase().replace(/[^a-z]/g, '')}`;
+  return `kind-${drawnType(state)
+    .toLowerCase()
+    .replace(/[^a-z]/g, '')}`;
 }
 
 function stateId(name: string): string {

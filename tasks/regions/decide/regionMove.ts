@@ -9,10 +9,11 @@ import {
   foreignProblems,
   healthProblems,
   listedNames,
+  listVoters,
   type MemberReport,
 } from '../../shared/decide/memberReports.ts';
 import type { NextMove, RegionMembers } from '../tasks.ts';
-import { chooseNextMove, countMembersAt } from './regionLayout.ts';
+import { chooseNextMove, countMembersAt, listMoves } from './regionLayout.ts';
 
 export interface MoveFacts {
   readonly record: RegionChangeRecord;
@@ -43,6 +44,19 @@ export function chooseMove(facts: MoveFacts): MoveChoice {
   if (problems.length > 0) return { verdict: 'halted', problems };
   const leaving = reports.filter(({ instanceId }) => instanceId === move.old && voters.includes(instanceId));
   return { verdict: 'chosen', move, problems: move.step === 'remove' ? healthProblems(leaving) : [] };
+}
+
+/** Returns the position of a move among the additions or the removals of the change, from 1. A rollback has only 1. */
+export function numberMove({ record, groups }: Omit<MoveFacts, 'reports'>, { step, known }: NextMove): number {
+  const countVoters = (name: string): number =>
+    groups
+      .filter(({ region }) => region === name)
+      .flatMap(({ instances }) => instances)
+      .filter(({ instanceId }) => known.includes(instanceId)).length;
+  const countMoves = (from: RegionMembers): number =>
+    listMoves(from, record.to).filter(({ what }) => (what === 'add') === (step === 'add')).length;
+  const left = countMoves({ home: countVoters(record.home), second: countVoters(record.second) });
+  return Math.max(0, countMoves(record.from) - left) + 1;
 }
 
 /** Returns whether the agent answers. A member without an agent cannot leave, because its own agent removes it. */
@@ -110,12 +124,6 @@ export function listUnusedCapacity(
 export interface RegionCapacity {
   readonly region: string;
   readonly capacity: number;
-}
-
-function listVoters(reports: readonly MemberReport[]): readonly string[] {
-  const lists = reports.flatMap(({ description }) => description?.member?.members ?? []);
-  const learners = new Set(lists.flatMap(({ name, isLearner }) => (isLearner ? [name] : [])));
-  return [...new Set(lists.map(({ name }) => name))].filter((name) => name !== '' && !learners.has(name)).sort();
 }
 
 /**

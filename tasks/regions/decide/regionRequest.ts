@@ -1,8 +1,10 @@
 /** The input of MultiregionMigration. Pure. */
 
+import type { RegionChangeRecord } from '#model/record/record.ts';
 import { dryRun, field, InputFault, machineInput, refuseWith } from '../../input/machineInput.ts';
 import { choice, region, whole } from '../../input/readers.ts';
 import { duration } from '../../input/timeReaders.ts';
+import type { RedriveInput } from '../../shared/tasks.ts';
 import type { CheckedRegionChange } from '../tasks.ts';
 import { mostMembers, whyLayoutIsRefused } from './regionLayout.ts';
 
@@ -55,3 +57,16 @@ export const regionInput = machineInput({
     return { ...given, ...layout, action: 'add' };
   },
 });
+
+/** Returns what an operator would request in place of a redrive. */
+export function buildRedrivenRequest(
+  { execution, request }: Omit<RedriveInput<CheckedRegionChange>, 'input'>,
+  record: RegionChangeRecord | null,
+): CheckedRegionChange {
+  if (record?.execution !== execution || request.action === 'abandon') return request;
+  if (record.endedAt === undefined) return { ...request, action: 'resume' };
+  // A change that has ended cannot be resumed. Another one with the same target releases the lock.
+  const { second: region, to, maxRoundTripMs } = record;
+  const action = to.second > 0 ? 'add' : 'leave';
+  return { ...request, action, region, homeMembers: to.home, secondMembers: to.second, maxRoundTripMs };
+}

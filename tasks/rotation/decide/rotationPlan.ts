@@ -17,7 +17,9 @@ import { sortForRotation } from './rotationStep.ts';
 type Facts = Pick<PreflightFacts, 'lock' | 'holderEnded' | 'groups' | 'rotation' | 'reports'>;
 
 function resumesEarlier({ lock, holderEnded, rotation }: Facts, request: CheckedRotation): boolean {
-  return resumesRotation(rotation, request, holderEnded ? (lock?.token ?? null) : null);
+  // After a redrive, the lock can have a newer token than its holder's record.
+  const held = lock?.redrives !== undefined && rotation?.execution === lock.holder ? rotation : lock;
+  return resumesRotation(rotation, request, holderEnded ? (held?.token ?? null) : null);
 }
 
 /** Returns a refusal if the request contains instances that neither the groups nor the resumed rotation have. */

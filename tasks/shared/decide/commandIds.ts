@@ -7,6 +7,11 @@ export function commandId(executionArn: string, command: CommandName, member: st
   return `${executionArn.split(':').at(-1)}/${command}/${member}/${attempt}`;
 }
 
+/** Returns an id that differs after each redrive, which keeps the name of the execution. */
+export function withRedrives(id: string, redrives = 0): string {
+  return redrives === 0 ? id : `${id}/redrive-${redrives}`;
+}
+
 /** Returns an id that differs for each target configuration of a member. */
 export function securityCommandId(executionArn: string, wanted: WantedSecurity, member: string): string {
   const short = (fingerprint: string) => fingerprint.slice(0, 12);

@@ -1,5 +1,5 @@
 /** Converts an error that a state machine caught into the error and cause of the execution. Pure. */
-import { faults, isFaultName } from '#model/reports/faults.ts';
+import { faults, isFaultName, parentAdvice } from '#model/reports/faults.ts';
 import type { Caught, Explanation } from '../tasks.ts';
 
 /** Maximum length of a cause in characters. Longer ones are truncated. */
@@ -36,7 +36,7 @@ function findInnermostError(caught: Explanation): Explanation {
   const { Error: error, Cause: cause, Status } = nested;
   const ended = `the execution ${nested.ExecutionArn} ended with status ${Status}`;
   if (typeof error !== 'string') return { error: caught.error, cause: ended };
-  const text = typeof cause === 'string' ? cause : '';
+  const text = typeof cause === 'string' ? (cause.split(parentAdvice)[0] ?? '') : '';
   // StopExecution takes any error and cause from the operator.
   return { error, cause: Status === 'ABORTED' ? [ended, text].filter(Boolean).join(': ') : text };
 }

@@ -27,6 +27,13 @@ export function listedNames(reports: readonly MemberReport[]): readonly string[]
   return [...new Set(names)].filter((name) => name !== '').sort();
 }
 
+/** Returns the names of the members that no list has as a learner. */
+export function listVoters(reports: readonly MemberReport[]): readonly string[] {
+  const lists = reports.flatMap(({ description }) => description?.member?.members ?? []);
+  const learners = new Set(lists.flatMap(({ name, isLearner }) => (isLearner ? [name] : [])));
+  return [...new Set(lists.map(({ name }) => name))].filter((name) => name !== '' && !learners.has(name)).sort();
+}
+
 /** Returns the members that are not instances of this cluster, by name or id. */
 export function foreignNames(reports: readonly MemberReport[]): readonly string[] {
   const all = reports.flatMap(({ description }) => description?.foreignMembers ?? []);

@@ -118,7 +118,8 @@ function chooseWanted(facts: UpgradeFacts, { action, to, strategy }: CheckedUpgr
   const { upgrade, lock } = facts;
   // An upgrade that had finished but still holds the lock can be resumed, to release it.
   if (upgrade === null || lock?.holder === undefined) return noHaltedUpgrade(action);
-  if (upgrade.endedAt !== undefined && upgrade.token !== lock.token)
+  const isOfHolder = lock.redrives === undefined ? upgrade.token === lock.token : upgrade.execution === lock.holder;
+  if (upgrade.endedAt !== undefined && !isOfHolder)
     return `${lock.holder} holds the lock but recorded no upgrade, so there is nothing to resume. Start an upgrade with {"to": "X.Y.Z"}, or release the lock with {"action": "abandon"}`;
   const goesBack = action === 'rollBack' || (action === 'resume' && upgrade.current?.back === true);
   const isIgnored = strategy === 'replace' && upgrade.strategy !== strategy;

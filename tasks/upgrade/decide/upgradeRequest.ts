@@ -1,5 +1,6 @@
 /** The input of RollingUpgrade. Pure. */
 
+import type { UpgradeRecord } from '#model/record/record.ts';
 import {
   dryRun,
   field,
@@ -11,6 +12,7 @@ import {
 import { boolean, choice } from '../../input/readers.ts';
 import { time } from '../../input/timeReaders.ts';
 import { wantedVersion } from '../../input/versionReaders.ts';
+import type { RedriveInput } from '../../shared/tasks.ts';
 import type { CheckedUpgrade } from '../tasks.ts';
 
 export const upgradeInput = machineInput({
@@ -36,3 +38,18 @@ export const upgradeInput = machineInput({
     return { ...given, to: to ?? '' };
   },
 });
+
+/**
+ * Returns what an operator would request in place of a redrive. As with `resume`, the time limit ends, and the consent to
+ * delete v2 keys counts only if the upgrade has recorded it.
+ */
+export function buildRedrivenRequest(
+  { execution, request }: Omit<RedriveInput<CheckedUpgrade>, 'input'>,
+  record: UpgradeRecord | null,
+): CheckedUpgrade {
+  const again: CheckedUpgrade = { ...request, until: undefined, v2Keys: 'keep' };
+  if (record?.execution !== execution || request.action === 'abandon') return again;
+  if (request.action === 'rollBack' && record.current !== undefined) return again;
+  // The record has the target and the strategy.
+  return { ...again, action: 'resume', to: '', strategy: 'inPlace' };
+}

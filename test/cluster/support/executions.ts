@@ -2,6 +2,7 @@
 import {
   DescribeExecutionCommand,
   type HistoryEvent,
+  RedriveExecutionCommand,
   StartExecutionCommand,
   StopExecutionCommand,
 } from '@aws-sdk/client-sfn';
@@ -61,6 +62,10 @@ export async function entered(cluster: TestCluster, executionArn: string, state:
 
 export async function stop({ states }: TestCluster, executionArn: string): Promise<void> {
   await states.send(new StopExecutionCommand({ executionArn }));
+}
+
+export async function redrive({ states }: TestCluster, executionArn: string): Promise<void> {
+  await states.send(new RedriveExecutionCommand({ executionArn }));
 }
 
 /** Stops the execution once it has entered the state. */

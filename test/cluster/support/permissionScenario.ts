@@ -240,6 +240,6 @@ export async function invoke<Name extends Operation>(
   const found = createdResources(localAws.context).find(
     ({ type, logicalId }) => type === 'AWS::Lambda::Function' && named.test(logicalId),
   );
-  const event = { task, input, state: 'of a test', execution: 'of a test' };
+  const event = { task, input, state: 'of a test', redrives: 0, execution: 'of a test' };
   await localAws.services.lambda.invoke(found?.physicalId ?? '', event);
 }

@@ -74,6 +74,18 @@ export const elsewhere: readonly { readonly of: RegExp; readonly why: string }[]
     why: 'Auto Scaling and Elastic Load Balancing may make these calls on behalf of their caller. The local AWS does not.',
   },
   {
+    of: /^\w+TasksRole\w* states:SendTask(Success|Failure) /,
+    why: 'A halt and its redrive: test/simulation/schedules/redriveStories.ts.',
+  },
+  {
+    of: /^(SignCertificatesRole\w* states:DescribeExecution |\w+TasksRole\w* states:DescribeExecution on \S*-(ClusterBootstrap|UpgradeHop\w*|ReconfigureMembers):)/,
+    why: 'Executions of an earlier release: test/cluster/earlierReleases/haltedUpgrade.release.test.ts.',
+  },
+  {
+    of: /^UpgradeTasksRole\w* states:DescribeExecution on \S*-Maintenance:/,
+    why: 'A patch release that Maintenance installs: test/cluster/maintenance/maintenanceCases.manual.test.ts.',
+  },
+  {
     of: /^SchedulesRole\w* states:StartExecution /,
     why: 'Rules start these machines every day: test/infra/local/aws/events/events.test.ts, test/simulation/schedules/year.ts.',
   },

@@ -24,7 +24,7 @@ afterAll(() => cluster?.close());
 
 const deploy = (generation: number) => deployGeneration(cluster, size, generation);
 const run = (task: string, input: object) =>
-  invokeSigner(cluster, { task, input, state: 'of a test', execution: holder });
+  invokeSigner(cluster, { task, input, state: 'of a test', redrives: 0, execution: holder });
 const read = () => run('readAuthorities', {});
 const generations = async () =>
   (await read()).authorities.map(({ generation }: { generation: number }) => generation) as number[];

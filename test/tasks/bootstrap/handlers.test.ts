@@ -47,7 +47,7 @@ const membership = { clusterId: 'c', etcdVersion: '3.5.36', members: [one], lead
 const mark = (execution: string) => tasks.mark({ execution, membership });
 const run = (task: string, input: object) => {
   jest.spyOn(process.stdout, 'write').mockReturnValue(true);
-  return tasks.dispatch({ task, input: { execution, ...input }, state: 'State', execution });
+  return tasks.dispatch({ task, input: { execution, ...input }, state: 'State', redrives: 0, execution });
 };
 
 test('the deadline for the instances counts from the start of an execution for this cluster', async () => {

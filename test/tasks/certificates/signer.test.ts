@@ -139,7 +139,9 @@ test('the state of the authorities lists the clients for which each step of a ro
     const clients = { count: first.length, first };
     return { withoutNewAuthority: clients, withOldCertificate: clients };
   });
-  expect(await signer.signCertificates({ task: 'readAuthorities', input: {}, state: 'State', execution })).toEqual({
+  expect(
+    await signer.signCertificates({ task: 'readAuthorities', input: {}, state: 'State', redrives: 0, execution }),
+  ).toEqual({
     authorities: [{ generation: 1, fingerprint, madeAt: now, notAfter: inDays(3_650) }],
     deployed: [1, 2],
     clients: [

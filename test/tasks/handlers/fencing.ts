@@ -7,6 +7,7 @@ import { before, changes, executionThat, fails, given, held, logged, refuse, run
 const { rotation, regions, upgrade, tls } = operations;
 const withoutLease = [
   'takeLock',
+  'takeLockAgain',
   'releaseLock',
   'recordTiming',
   'checkMaintenance',

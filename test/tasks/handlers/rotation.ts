@@ -64,6 +64,7 @@ export function rotationTests(): void {
       observer: 'i-2',
       known: three,
       remaining: 3,
+      number: 1,
     });
     expect(await stored('rotation')).toMatchObject({ current: { old: 'i-1', known: three } });
     expect(groupIn().suspended).toEqual(['AZRebalance']);
@@ -79,7 +80,14 @@ export function rotationTests(): void {
   test('the rotation is done when no instance remains', async () => {
     setGroup(three, { suspended: ['AZRebalance'] });
     await rotating({ instances: ['i-0'] });
-    expect(await run('chooseInstance')).toEqual({ step: 'done', old: '', observer: '', known: [], remaining: 0 });
+    expect(await run('chooseInstance')).toEqual({
+      step: 'done',
+      old: '',
+      observer: '',
+      known: [],
+      remaining: 0,
+      number: 0,
+    });
     expect(changes).toEqual(['write lock', 'write rotation']);
   });
 

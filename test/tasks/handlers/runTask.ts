@@ -156,11 +156,15 @@ export function refuse(service: string, operation: string, code = 'Refused', reg
 }
 
 /** Runs a task in the function of its operation, as the holder of the lock. The input only needs what it uses. */
-export function run<Name extends TaskName>(task: Name, input: object = {}): Promise<Tasks[Name]['output']> {
+export function run<Name extends TaskName>(
+  task: Name,
+  input: object = {},
+  caller: Partial<TaskEvent> = {},
+): Promise<Tasks[Name]['output']> {
   const [, handler] = [...functions].find(([name]) => task in operations[name]) ?? [...functions][0] ?? [];
   changes.length = 0;
-  const event = { task, input: { ...held, ...input }, state: 'State', execution: held.execution };
-  return handler?.(event) as Promise<Tasks[Name]['output']>;
+  const event = { task, input: { ...held, ...input }, state: 'State', redrives: 0, execution: held.execution };
+  return handler?.({ ...event, ...caller }) as Promise<Tasks[Name]['output']>;
 }
 
 /** Runs a task, and again a second later: it must return the same, and only renew the lease. */

@@ -15,7 +15,7 @@ const refusal = fault('PreflightFailed', 'marked the data as corrupt');
 
 async function plan(input: object) {
   const { handler } = await import('../../../tasks/recovery/index.ts');
-  const call = (task: string, given: object) => handler({ task, input: given, state: task, execution });
+  const call = (task: string, given: object) => handler({ task, input: given, state: task, redrives: 0, execution });
   const request = await call('checkRecovery', { request: { confirm: 'etcd', ...input } });
   return call('planRecovery', { execution, request });
 }

@@ -29,7 +29,7 @@ useLocalArchive({ RESTORE_FROM: '{}', MEMBER_HEALTHY_TIMEOUT_SECONDS: '60', REST
 
 async function run(task: string, input: object = held) {
   const { handler } = await import('../../../tasks/recovery/index.ts');
-  return handler({ task, input, state: task, execution });
+  return handler({ task, input, state: task, redrives: 0, execution });
 }
 const plan = async (request = {}) =>
   run('planRecovery', { execution, request: await run('checkRecovery', { request }) });

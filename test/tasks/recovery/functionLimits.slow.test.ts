@@ -12,7 +12,7 @@ const shortage = /about \d+ MiB of memory, and the function has 128 MiB: raise r
 
 async function run(task: string, input: object) {
   const { handler } = await import('../../../tasks/recovery/index.ts');
-  return handler({ task, input, state: task, execution });
+  return handler({ task, input, state: task, redrives: 0, execution });
 }
 async function plan(request: object) {
   return run('planRecovery', { execution, request: await run('checkRecovery', { request }) });

@@ -10,7 +10,7 @@ useLocalArchive({ RECOVERY_LIMITS: JSON.stringify({ quotaMiB: 8_192, dataVolumeG
 
 async function run(task: string, input: object = held, invocation = {}) {
   const { handler } = await import('../../../tasks/recovery/index.ts');
-  return handler({ task, input, state: task, execution }, invocation);
+  return handler({ task, input, state: task, redrives: 0, execution }, invocation);
 }
 const plan = async (request = {}) =>
   run('planRecovery', { execution, request: await run('checkRecovery', { request }) });

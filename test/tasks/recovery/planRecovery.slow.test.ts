@@ -79,7 +79,9 @@ test('the plan warns of expired client certificates', async () => {
   await Promise.all([record({ archive: archived }), recordExpiredClient()]);
   const { handler: run } = await import('../../../tasks/recovery/index.ts');
   const request = { action: 'recover', to: null, confirm: null, stopped: [], dryRun: true };
-  expect(await run({ task: 'planRecovery', input: { execution, request }, state: 'Plan', execution })).toMatchObject({
+  expect(
+    await run({ task: 'planRecovery', input: { execution, request }, state: 'Plan', redrives: 0, execution }),
+  ).toMatchObject({
     warnings: [notCompared, expect.stringMatching(expiredClientWarning)],
   });
 });

@@ -139,7 +139,8 @@ describe('an export', () => {
     const { data } = await backup(1, 1, { etcdVersion, v2Api, sha256: await hashFileContent(file) });
     await put(data, readFileSync(file));
     const { handler } = await import('../../../tasks/recovery/index.ts');
-    const call = (task: string, input: object) => handler({ task, input, state: task, execution: 'arn:one' });
+    const call = (task: string, input: object) =>
+      handler({ task, input, state: task, redrives: 0, execution: 'arn:one' });
     const request = await call('checkKeys', { request: { snapshot: true } });
     const { object } = (await call('readKeys', { execution: 'arn:one', request })) as { object: string };
     const { openObject } = await import('../../../tasks/aws/objects.ts');

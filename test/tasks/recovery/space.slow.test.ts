@@ -25,7 +25,7 @@ afterEach(() => void stubVariable('RESTORE_FROM', ''));
 
 async function run(task: string, input: object) {
   const { handler } = await import('../../../tasks/recovery/index.ts');
-  return handler({ task, input, state: task, execution });
+  return handler({ task, input, state: task, redrives: 0, execution });
 }
 async function plan(request: object) {
   return run('planRecovery', { execution, request: await run('checkRecovery', { request }) });

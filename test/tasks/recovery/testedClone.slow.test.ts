@@ -16,7 +16,7 @@ test.each([
   await part(31, 40, 25, { marks, into: 'other' });
   const { starts } = fakeEtcd();
   const { handler } = await import('../../../tasks/recovery/index.ts');
-  await handler({ task: 'restoreClone', input: { execution }, state: 'Restore', execution });
+  await handler({ task: 'restoreClone', input: { execution }, state: 'Restore', redrives: 0, execution });
   expect(starts).not.toEqual([]);
   expect(describeShortfalls((await item('dormant')) as never)).toEqual(shortfalls);
 });

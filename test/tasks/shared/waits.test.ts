@@ -112,7 +112,7 @@ test('the log line of a task has its duration', async () => {
   const clock = jest.spyOn(performance, 'now').mockReturnValue(1_000);
   const about = { execution: 'own', state: 'State', task: 'work' };
   const handlers = { work: () => void clock.mockReturnValue(1_250.4) };
-  await dispatch<never>(handlers, { ...about, input: { old: { name: 'i-1' } } });
+  await dispatch<never>(handlers, { ...about, redrives: 0, input: { old: { name: 'i-1' } } });
   const line = { at: startedAt, ...about, member: 'i-1', ms: 250, outcome: 'succeeded' };
   expect(write.mock.calls).toEqual([[`${JSON.stringify(line)}\n`]]);
 });

@@ -117,14 +117,17 @@ async function drawRows(machine: MachineName) {
   return [...Map.groupBy(texts, ({ y }) => y).values()];
 }
 
-test.each(['UpgradeHop', 'UpgradeHopByReplacement'] as const)(
-  '%s has the members from left to right',
-  async (machine) => {
-    const rows = await drawRows(machine);
-    const numbers = rows.map((row) => row.flatMap(({ text }) => /(\d) of 3/.exec(text)?.[1] ?? []).join());
-    expect(new Set(numbers.filter(Boolean))).toEqual(new Set(['1,2,3']));
-  },
-);
+test.each([
+  ['UpgradeHop', '1,2,3'],
+  ['UpgradeHopByReplacement', '1,2,3,1,2,3'],
+  ['RotateInstances', '1,2,3'],
+  ['MultiregionMigration', '1,1,2,2,3,3'],
+] as const)('%s has each member below the one before', async (machine, order) => {
+  const ofMember = /^(?:Upgrade|Begin with|Replace|Add|Remove) (?:member|instance) (\d)/;
+  const rows = (await drawRows(machine)).sort(([a], [b]) => (a?.y ?? 0) - (b?.y ?? 0));
+  const numbers = rows.map((row) => row.flatMap(({ text }) => ofMember.exec(text)?.[1] ?? []).join(' beside '));
+  expect(numbers.filter(Boolean).join()).toBe(order);
+});
 
 describe.each(machineNames)('the drawing of %s', (machine) => {
   test('labels the edges of each choice with its comments, which the console shows too', () => {

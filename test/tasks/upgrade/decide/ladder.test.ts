@@ -272,9 +272,13 @@ test('members keep the v2 API if they have it on', () => {
 });
 
 test.each([
-  ['2.3.8', '3.0.17', ['swapOnly planned']],
+  ['2.3.7', '3.0.17', ['swapOnly planned']],
   ['3.0.17', '3.1.20', ['raftSnapshot planned', 'v3Key planned']],
   ['3.4.45', '3.5.36', ['authOff met', 'raftSnapshot planned']],
 ])('the hop from %s to %s has the gates %j', (from, to, gates) =>
   expect(hops(three(from), to)[0]?.gates.map(({ gate, state }) => `${gate} ${state}`)).toEqual(gates),
 );
+
+test('2.3.7 goes to 3.0 in one hop, without the newest patch release of 2.3', () => {
+  expect(hops(three('2.3.7'), '3.0.17')).toMatchObject([{ kind: 'minor', from: '2.3.7', to: '3.0.17' }]);
+});

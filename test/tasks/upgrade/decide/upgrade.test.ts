@@ -228,12 +228,12 @@ describe('the plan', () => {
   });
 
   test('does not roll back a member that has run 3.0, since 2.3 cannot read its log, and names it', () => {
-    const hop = { ...halted, to: '3.0.17', current: { ...halted.current, from: '2.3.8', to: '3.0.17' } };
+    const hop = { ...halted, to: '3.0.17', current: { ...halted.current, from: '2.3.7', to: '3.0.17' } };
     const facts = (versions: readonly string[]) => ({
       upgrade: hop as typeof halted,
       lock: heldLock,
-      releases: [{ version: '2.3.8', from: 'bucket', arch: null }] as const,
-      surveys: names.map((name, index) => surveyOf(name, { version: versions[index] ?? '2.3.8' })),
+      releases: [{ version: '2.3.7', from: 'bucket', arch: null }] as const,
+      surveys: names.map((name, index) => surveyOf(name, { version: versions[index] ?? '2.3.7' })),
     });
     const of = (...versions: readonly string[]) => {
       const given = facts(versions);
@@ -245,7 +245,7 @@ describe('the plan', () => {
       verdict: 'refused',
       reasons: [expect.stringMatching(/^etcd 2\.3 panics.*terminate the instances that run 3\.0\.17.*: \S+$/)],
     });
-    expect(of()).toMatchObject({ verdict: 'planned', plan: { hops: [{ kind: 'rollBack', to: '2.3.8' }] } });
+    expect(of()).toMatchObject({ verdict: 'planned', plan: { hops: [{ kind: 'rollBack', to: '2.3.7' }] } });
   });
 
   test('finishes a hop that all members run before it continues or ends', () => {
@@ -396,8 +396,8 @@ describe('new members', () => {
       v2Api: false,
     });
     expect(chooseJoinStart(hop({ kind: 'patch', from: '3.0.16', to: '3.0.17' })).version).toBe('3.0.17');
-    expect(chooseJoinStart(hop({ from: '2.3.8', to: '3.0.17', snapshotCount: 100 }))).toEqual({
-      version: '2.3.8',
+    expect(chooseJoinStart(hop({ from: '2.3.7', to: '3.0.17', snapshotCount: 100 }))).toEqual({
+      version: '2.3.7',
       snapshotCount: 0,
       v2Api: false,
     });

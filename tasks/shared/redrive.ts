@@ -1,0 +1,47 @@
+/** The checks of a redriven execution. decide/redrive.ts has the rule. */
+import { Fault } from '#model/reports/faults.ts';
+import { readRedrives } from '../aws/executions.ts';
+import { readLock } from '../aws/record.ts';
+import { parentField } from '../input/machineInput.ts';
+import { isOwnStep } from '../maintenance/decide/stops.ts';
+import { describeNestedRedrive, describeRefusedRedrive, hasResumed, isSafeAfterRedrive } from './decide/redrive.ts';
+import type { RedriveInput, TaskEvent } from './tasks.ts';
+
+/**
+ * Runs before every task. An execution keeps the definition with which it started, and those of earlier releases do not
+ * send their number of redrives.
+ * @throws Fault `Redriven` if the task's input is from before a redrive
+ */
+export async function refuseStaleTask({ task, input, execution, redrives, parent }: TaskEvent): Promise<void> {
+  if (isSafeAfterRedrive(task)) return;
+  if (isOwnStep(execution) && ['checkUpgrade', 'checkRotation'].includes(task)) await refuseStaleStep(execution, input);
+  const ownRedrives = redrives ?? (await readRedrives(execution));
+  const top = parent?.execution ?? (input as { execution?: string } | null)?.execution ?? execution;
+  if (ownRedrives > 0 && top !== execution) throw new Fault('Redriven', describeNestedRedrive(execution, top));
+  // A redriven parent starts a new nested execution, with its old input.
+  const topRedrives = parent === undefined ? ownRedrives : (parent.redrives ?? (await readRedrives(top)));
+  if (topRedrives === 0) return;
+  const lock = await readLock();
+  if (!hasResumed(lock, top, topRedrives)) throw new Fault('Redriven', describeRefusedRedrive(lock, top));
+}
+
+/** A redriven Maintenance starts its last step again. A step that was chosen before the deployment names no parent. */
+async function refuseStaleStep(execution: string, input: unknown): Promise<void> {
+  const parent = (input as { request?: Record<string, string> }).request?.[parentField];
+  if (parent !== undefined && (await readRedrives(parent)) === 0) return;
+  throw new Fault(
+    'Redriven',
+    `${execution} has changed nothing, because its input may be stale: start Maintenance again`,
+  );
+}
+
+/** @throws Fault `Redriven` for a step of Maintenance, and if the execution no longer holds the lock */
+export async function requireResumable({ execution, input }: RedriveInput<unknown>): Promise<void> {
+  if (isOwnStep(execution))
+    throw new Fault(
+      'Redriven',
+      describeNestedRedrive(execution, String(input[parentField]), 'start Maintenance again'),
+    );
+  const lock = await readLock();
+  if (lock?.holder !== execution) throw new Fault('Redriven', describeRefusedRedrive(lock, execution));
+}

@@ -1,0 +1,48 @@
+/** The tasks that the upgrade, the rotation and the region change share. */
+import { Fault } from '#model/reports/faults.ts';
+import { failState, finishState } from '../aws/executions.ts';
+import { readGroups } from '../aws/group.ts';
+import type { Handler } from '../operations.ts';
+import { judgeClusterHealth } from './decide/clusterHealth.ts';
+import { stayingIds } from './decide/group.ts';
+import { renewLease } from './lease.ts';
+import { betweenStepsMs, describeMembers, retryTransientProblems } from './queryAgents.ts';
+import { takeLock } from './underLock.ts';
+
+/** Gives a redriven holder a new token. It has its own name, because `takeLock` is refused after a redrive. */
+export const takeLockAgain: Handler<'takeLockAgain'> = (input) => takeLock(input);
+
+const nouns: Readonly<Record<string, string>> = {
+  RollingUpgrade: 'upgrade',
+  RotateInstances: 'rotation',
+  MultiregionMigration: 'region change',
+};
+
+/**
+ * Waits until every voter is healthy, and returns them with their releases.
+ * @throws Fault `MemberNotHealthy`, which the state retries
+ */
+export const awaitHealthyCluster: Handler<'awaitHealthyCluster'> = async (input) => {
+  const { purpose = '', allowsJoining = false } = await renewLease(input);
+  const { members, problems } = await retryTransientProblems(async () => {
+    const groups = await readGroups();
+    const health = judgeClusterHealth(
+      groups,
+      await describeMembers(stayingIds(groups), input.execution),
+      allowsJoining,
+    );
+    return { answer: health, passing: health.problems };
+  }, betweenStepsMs);
+  if (problems.length === 0) return { members };
+  throw new Fault(
+    'MemberNotHealthy',
+    `the ${nouns[purpose] ?? 'operation'} stopped before the next member: ${problems.join('; ')}`,
+  );
+};
+
+/** Fails its state, or finishes it after a redrive. Lambda would wrap the cause of a thrown error in JSON. */
+export const halt: Handler<'halt'> = async ({ taskToken, error, cause, redrives, knownRedrives }) => {
+  const resumes = redrives > knownRedrives;
+  await (resumes ? finishState(taskToken) : failState(taskToken, error, cause));
+  return { resumes };
+};

@@ -1,0 +1,85 @@
+/** The graphs read like the procedure. The definitions run in the local AWS, with scripted tasks. */
+import { expect, test } from '@jest/globals';
+import { parseSettings } from '../../infra/cdk/settings/settings.ts';
+import type { TaskEvent } from '../../tasks/shared/dispatch.ts';
+import { plainHop } from '../../tasks/upgrade/decide/hop.ts';
+import { openStates } from '../infra/local/aws/stepfunctions/fixture.ts';
+import { onTestFinished } from '../jest/lifecycle.ts';
+import { type Definition, definitionsWith } from './definitions.ts';
+
+const definitionOf = definitionsWith(parseSettings({ members: 3 }));
+
+function openWith(answer: (event: TaskEvent) => object) {
+  const states = openStates({
+    upgrade(event: TaskEvent) {
+      const output = answer(event);
+      const { taskToken } = event.input as { taskToken?: string };
+      if (taskToken !== undefined) states.call('SendTaskSuccess', { taskToken, output: '{}' });
+      return output;
+    },
+  });
+  onTestFinished(states.stop);
+  return states;
+}
+
+const upgraded = (number: number) => [
+  `Upgrade member ${number} of 3`,
+  `Wait until the cluster is healthy (after ${number} of 3)`,
+];
+
+test.each([
+  [3, [1, 2, 3].flatMap(upgraded)],
+  [1, ['Skip member 1 of 3', 'Skip member 2 of 3', ...upgraded(3)]],
+  [5, [1, 2, 3, 3, 3].flatMap(upgraded)],
+])('a hop for 3 members, with %i to upgrade', async (count, steps) => {
+  let remaining = count;
+  const states = openWith(({ task }) => {
+    if (task === 'upgradeMember') remaining--;
+    return { step: remaining > 0 ? 'upgrade' : 'done', member: 'i-1', members: ['i-1'], remaining };
+  });
+  const hop = { hop: plainHop('minor', '2.3.7', '3.0.17'), strategy: 'inPlace', members: [], backups: [] };
+  const input = { ...hop, execution: 'x', token: 1, next: { member: '' }, pauseBetweenMembersSeconds: 0 };
+  const { status, path } = await states.run(definitionOf('UpgradeHop'), input);
+  expect(status).toBe('SUCCEEDED');
+  expect(path.filter((name) => /^(Back up|Upgrade member|Skip|Wait until the cluster)/.test(name))).toEqual([
+    'Back up the cluster',
+    ...steps,
+  ]);
+});
+
+test.each(['explainFailure', 'halt'])(
+  'an upgrade ends if Lambda fails at the task %s, and a redrive resumes it',
+  async (last) => {
+    const states = openWith(({ task, redrives }) => {
+      if (redrives === 0 && [last, 'beginUpgrade'].includes(task)) throw new Error('down');
+      return { dryRun: false, token: 1, error: 'Error', cause: 'down', action: 'upgrade', step: 'done' };
+    });
+    const { arn: executionArn, status } = await states.run(definitionOf('RollingUpgrade'), {});
+    expect(status).toBe('FAILED');
+    states.call('RedriveExecution', { executionArn });
+    expect((await states.ended(executionArn)).path).toEqual(expect.arrayContaining(['Plan again', 'Cluster upgraded']));
+  },
+);
+
+/** Returns the states from which an edge leads back, without those for failures. */
+function findLoops({ StartAt, States }: Definition): readonly string[] {
+  const seen = new Set<string>();
+  const visit = (name: string, before: readonly string[]): readonly string[] => {
+    if (before.includes(name)) return before.slice(-1);
+    if (seen.has(name)) return [];
+    seen.add(name);
+    const { Next, Default, Choices = [], Branches = [] } = States[name] ?? {};
+    const later = [...Choices.map((rule) => rule.Next), Default, Next].filter((next) => next !== undefined);
+    return [...Branches.flatMap(findLoops), ...later.flatMap((next) => visit(next, [...before, name]))];
+  };
+  return visit(StartAt, []);
+}
+
+test.each([
+  ['UpgradeHop', ['Another member to upgrade?']],
+  ['UpgradeHopByReplacement', ['Another instance to replace?', 'Another member to upgrade?']],
+  ['RotateInstances', ['Another instance to replace?']],
+  ['MultiregionMigration', ['Another move?']],
+] as const)('an edge of %s leads back only where something repeats', (machine, states) =>
+  expect(findLoops(definitionOf(machine))).toEqual(states),
+);

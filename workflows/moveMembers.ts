@@ -1,0 +1,93 @@
+/**
+ * Adds members in one region and removes them from the other, one by one, under the lock:
+ *
+ *   Allow instances to join -> Choose the next move
+ *   -> Add member 1: Add an instance -> Wait until a new member has joined -> Wait until the new member is healthy
+ *   -> Wait until the cluster is healthy -> Choose the next move
+ *   -> Remove member 1: Remove an instance -> Wait until the member has left
+ *   -> Wait until the cluster is healthy -> Choose the next move
+ *   -> (the same for members 2 and 3) -> Another move?  no -> All members moved
+ *
+ * A move that is done, or that the change does not need, is skipped.
+ */
+import {
+  type Chain,
+  Choice,
+  Condition,
+  type IChainable,
+  JsonPath,
+  Parallel,
+  Succeed,
+} from 'aws-cdk-lib/aws-stepfunctions';
+import { yes } from './choices.ts';
+import type { MemberTimes } from './dataTime.ts';
+import { awaitHealthyCluster, doOrSkip, longestHealthSeconds, nameAt, oneAfterAnother } from './eachMember.ts';
+import {
+  awaitMemberGone,
+  awaitNewMember,
+  type LockHolderPaths,
+  longestWaitsSeconds,
+  type MemberStep,
+} from './memberWaits.ts';
+import { stateNames } from './stateNames.ts';
+import { type MachineScope, step } from './step.ts';
+
+/** The second region has at most three members. */
+const numbers = [1, 2, 3];
+const move = '$.move';
+const is = (kind: string): Condition => Condition.stringEquals(`${move}.step`, kind);
+
+/** Returns the longest duration of one move in seconds: two waits for a member, and one for the cluster. */
+export const longestMoveSeconds = (props: MemberTimes): number => longestWaitsSeconds(props, 2) + longestHealthSeconds;
+
+export function moveMembers(machine: MachineScope, holder: LockHolderPaths, props: MemberTimes): IChainable {
+  const { scope } = machine;
+  const choose = (suffix = '') => step(machine, `Choose the next move${suffix}`, 'chooseMove', holder, move);
+  // A Parallel state of one branch: the console draws a frame with this title.
+  const moveAndWait = (title: string, steps: IChainable, after: string): Chain =>
+    new Parallel(scope, title, { resultPath: JsonPath.DISCARD })
+      .branch(steps)
+      .next(awaitHealthyCluster(machine, after, holder))
+      .next(choose(` (${after})`));
+
+  const members = numbers.map((number) => {
+    const member = { machine, holder, props, at: { number, text: `member ${number}` } };
+    const isDue = (isKind: Condition): Condition =>
+      number === numbers.length
+        ? isKind
+        : Condition.and(isKind, Condition.numberLessThanEquals(`${move}.number`, number));
+    const add = doOrSkip(scope, {
+      question: `Member ${number} to add?`,
+      isDue: isDue(is('add')),
+      steps: moveAndWait(`Add member ${number}`, addMember(member), `after adding ${number}`),
+      skip: `Skip adding member ${number}`,
+    });
+    const remove = doOrSkip(scope, {
+      question: `Member ${number} to remove?`,
+      isDue: isDue(Condition.or(is('remove'), is('leaves'))),
+      steps: moveAndWait(`Remove member ${number}`, removeMember(member), `after removing ${number}`),
+      skip: `Skip removing member ${number}`,
+    });
+    return add.next(remove);
+  });
+  const done = new Succeed(scope, 'All members moved');
+  return step(machine, stateNames.allowJoining, 'allowJoining', holder)
+    .next(choose())
+    .next(oneAfterAnother(scope, members, { question: 'Another move?', hasMore: Condition.not(is('done')), done }));
+}
+
+function addMember(member: MemberStep): IChainable {
+  const { machine, holder, at } = member;
+  const before = { old: `${move}.label`, observer: `${move}.observer`, known: `${move}.known` } as const;
+  const add = step(machine, nameAt(stateNames.addInstance, at), 'addMember', { ...holder, move });
+  return add.next(awaitNewMember(member, before, '$.added'));
+}
+
+function removeMember(member: MemberStep): IChainable {
+  const { machine, holder, at } = member;
+  const remove = step(machine, nameAt('Remove an instance', at), 'removeMember', { ...holder, move });
+  const gone = awaitMemberGone(member, move);
+  return new Choice(machine.scope, `Member ${at.number} leaving already?`)
+    .when(is('leaves'), gone, yes)
+    .otherwise(remove.next(gone));
+}

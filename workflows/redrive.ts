@@ -1,0 +1,109 @@
+/**
+ * The halt that the console's Redrive resumes. RollingUpgrade, RotateInstances and MultiregionMigration end with it.
+ *
+ *   Execution redriven?  no -> (the halt, which fails the execution, and passes after a redrive)
+ *   -> Receive the redrive -> Check the redrive -> Plan again -> Take the lock again -> (the operation's work)
+ *
+ * A redrive repeats the last state. A Fail state would fail again, so the halt is a task. In an execution that was
+ * stopped, the repeated task refuses its stale input (tasks/shared/redrive.ts), and that failure leads here too.
+ */
+import { Choice, Condition, type IChainable, JsonPath, Pass } from 'aws-cdk-lib/aws-stepfunctions';
+import type { LambdaInvoke } from 'aws-cdk-lib/aws-stepfunctions-tasks';
+import type { FaultName } from '#model/reports/faults.ts';
+import { yes } from './choices.ts';
+import { caught } from './failures.ts';
+import { longestTaskSeconds } from './retryPolicies.ts';
+import { receiveRedriveState, stateNames } from './stateNames.ts';
+import { awaitStep, execution, type MachineScope, type Payload, redrives, step } from './step.ts';
+
+/** The halt of each machine, and its tasks that check a redrive and plan again. */
+const resumableMachines = {
+  RollingUpgrade: { halted: stateNames.upgradeHalted, check: 'checkUpgradeRedrive', plan: 'planUpgrade' },
+  RotateInstances: {
+    halted: 'Rotation failed with the lock held',
+    check: 'checkRotationRedrive',
+    plan: 'planRotation',
+  },
+  MultiregionMigration: {
+    halted: 'Change halted with the lock held',
+    check: 'checkRegionRedrive',
+    plan: 'planRegionChange',
+  },
+} as const;
+type ResumableMachine = keyof typeof resumableMachines;
+
+/** Number of redrives that the execution has received. */
+const knownRedrives = '$.redrives';
+
+export interface HaltProps {
+  readonly of: ResumableMachine;
+  /** Cause of the execution's failure. */
+  readonly cause: string;
+  /** Leads to the halt. A redrive that cannot plan continues here, so that it can be redriven again. */
+  readonly explain: IChainable;
+  /** Further data that those states need then. */
+  readonly data?: object;
+}
+
+export interface ResumableHalt extends HaltProps {
+  readonly first: Choice;
+  readonly receive: Pass;
+}
+
+/** Returns the states up to `Receive the redrive`. `underLock` adds the others. */
+export function haltUntilRedrive(machine: MachineScope, props: HaltProps): ResumableHalt {
+  const halt = awaitStep(
+    machine,
+    resumableMachines[props.of].halted,
+    'halt',
+    { error: '$.explanation.error', cause: props.cause, redrives, knownRedrives },
+    // If it reports an error that every task retries, the execution ends after those retries.
+    { timeoutSeconds: longestTaskSeconds, retries: [] },
+  );
+  // It drops the old plan, token and failure.
+  const receive = new Pass(machine.scope, receiveRedriveState, {
+    parameters: {
+      input: JsonPath.objectAt('$.input'),
+      request: JsonPath.objectAt('$.request'),
+      redrives: JsonPath.numberAt(redrives),
+      ...props.data,
+    },
+  });
+  const first = new Choice(machine.scope, 'Execution redriven?')
+    .when(Condition.numberGreaterThanJsonPath(redrives, knownRedrives), receive, yes)
+    .otherwise(halt.next(receive));
+  return { ...props, first, receive };
+}
+
+/** The parts of `underLock` that a redrive needs. */
+interface LockFrame {
+  readonly lock: Payload<'takeLock'>;
+  readonly takeLock: LambdaInvoke;
+  readonly work: IChainable;
+  readonly refuse: IChainable;
+}
+
+/** Adds the states from `Check the redrive` on. */
+export function resumeAfterRedrive(machine: MachineScope, halt: ResumableHalt, frame: LockFrame): void {
+  const tasks = resumableMachines[halt.of];
+  const request = '$.request';
+  const check = step(machine, 'Check the redrive', tasks.check, { execution, input: '$.input', request }, request);
+  const plan = step(machine, 'Plan again', tasks.plan, { execution, request }, '$.plan');
+  // With the number at the time of the plan: after a further redrive, the next task refuses that plan.
+  const lock = step(
+    machine,
+    'Take the lock again',
+    'takeLockAgain',
+    { ...frame.lock, redrives: knownRedrives },
+    '$.lock',
+  );
+
+  halt.receive.next(check).next(plan).next(lock).next(frame.work);
+
+  const on = (error: FaultName) => ({ errors: [error], ...caught });
+  // The task can have written the lock before the execution was stopped.
+  frame.takeLock.addCatch(halt.receive, on('Redriven'));
+  check.addCatch(frame.refuse, on('Redriven'));
+  lock.addCatch(frame.refuse, on('LockHeld'));
+  for (const state of [check, plan, lock]) state.addCatch(halt.explain, caught);
+}
