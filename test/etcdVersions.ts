@@ -7,9 +7,12 @@ export const newest = ladder.at(-1) ?? '';
 /** All that `npm test` needs. */
 export const mainReleases: readonly string[] = ['2.3.8', '3.0.17', newest];
 
+/** The release from which real clusters go to 3.0. One without a recipe, such as 2.3.7, must be in `ETCD_BINARIES`. */
+export const releaseOfTwoThree = process.env.ETCD_2_3 || '2.3.8';
+
 /** One release for each relevant difference. */
 const everyday = ['2.3.8', '3.4.15', '3.5.31', '3.5.36', newest];
-const others = ['2.0.0', '2.0.5', '2.1.1', '3.6.0', ...ladder];
+const others = ['2.0.0', '2.0.5', '2.1.1', '3.6.0', releaseOfTwoThree, ...ladder];
 
 /** The releases of this run; `npm run test:all` also has the others. */
 export const etcdVersions: readonly string[] =

@@ -138,7 +138,8 @@ export function simulatedReleases(): string {
   releases = mkdtempSync(join(tmpdir(), 'releases-'));
   process.env.XDG_CACHE_HOME = releases;
   mkdirSync(join(releases, 'etcd-appliance', 'binaries'), { recursive: true });
-  for (const version of buildableVersions())
+  // The model needs no binary, so it also has the release from which the upgrade to 3.0 starts.
+  for (const version of [...buildableVersions(), '2.3.7'])
     for (const program of ['etcd', 'etcdutl'] as const)
       writeFileSync(cachePath(program, version), simulatedBinary(version), { mode: 0o755 });
   return releases;

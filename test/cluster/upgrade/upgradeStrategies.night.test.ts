@@ -2,6 +2,7 @@
 
 import { afterEach, expect, test } from '@jest/globals';
 import { write } from '../../../infra/local/rehearse/kv.ts';
+import { releaseOfTwoThree } from '../../etcdVersions.ts';
 import { startClients, underUpgrade } from '../support/clients.ts';
 import { succeeds, type TestCluster } from '../support/cluster.ts';
 import { upgrade } from '../support/executions.ts';
@@ -13,8 +14,8 @@ let cluster: TestCluster;
 afterEach(() => cluster?.close());
 
 const rows: readonly [size: number, from: string, to: string, strategy: 'inPlace' | 'replace'][] = [
-  [3, '2.3.8', '3.0.17', 'replace'],
-  [5, '2.3.8', '3.0.17', 'inPlace'],
+  [3, releaseOfTwoThree, '3.0.17', 'replace'],
+  [5, releaseOfTwoThree, '3.0.17', 'inPlace'],
   [5, '3.5.36', '3.6.17', 'inPlace'],
   [3, '3.5.36', '3.6.17', 'replace'],
 ];
@@ -23,7 +24,7 @@ test.each(rows)('an upgrade of %i members from %s to %s (%s) works under load', 
   cluster = await createdWith(from, size);
   const before = await cluster.localAws.instances();
   // More than the 10,000 entries per snapshot and the 5,000 kept for followers, so that etcd compacts the log.
-  if (from === '2.3.8') await fill(before[0]?.address ?? '', 16_000);
+  if (from === releaseOfTwoThree) await fill(before[0]?.address ?? '', 16_000);
   const servers = sampleRunning(cluster);
   const clients = await startClients(cluster, underUpgrade(from));
   await succeeds(upgrade(cluster, { to, strategy }));
@@ -44,7 +45,7 @@ async function fill(address: string, count: number): Promise<void> {
   const writer = async () => {
     while (next < count) {
       next++;
-      await write(address, '2.3.8', `fill-${next % 100}`, String(next));
+      await write(address, releaseOfTwoThree, `fill-${next % 100}`, String(next));
     }
   };
   await Promise.all(Array.from({ length: 32 }, writer));

@@ -2,6 +2,9 @@
 import { commonName } from '../../../workflows/stateNames.ts';
 import { calledTasks, machineNames } from '../../workflows/definitions.ts';
 
+/** Only redriveStories.ts enters these. */
+const ofRedrives = /: (Check the redrive|Plan again|Take the lock again|Rotation failed with the lock held)$/;
+
 /**
  * Returns the states with a task at which no fault has occurred.
  * @param counted as for `coverageOf`
@@ -11,7 +14,7 @@ export function missedStates(counted: readonly string[]): readonly string[] {
   const common = (machine = '', state = '') => `${machine.replace(/ByReplacement$/, '')}: ${commonName(state)}`;
   const struck = new Set(counted.map((what) => common(...what.split(': '))));
   const states = machineNames.flatMap((machine) => calledTasks(machine).map(({ name }) => common(machine, name)));
-  return [...new Set(states)].filter((state) => !struck.has(state));
+  return [...new Set(states)].filter((state) => !struck.has(state) && !ofRedrives.test(state));
 }
 
 /**

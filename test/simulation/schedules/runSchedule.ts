@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { releaseArchive } from '../../../infra/local/etcd/archive.ts';
-import { buildableVersions } from '../../../infra/local/etcd/build.ts';
+import { obtainableVersions } from '../../../infra/local/etcd/obtainable.ts';
 import { prepareTestCluster } from '../../cluster/support/cluster.ts';
 import { takeViolations } from '../../strictAws.ts';
 import { bundled } from '../node/bundle.ts';
@@ -61,6 +61,6 @@ export async function runSchedule(schedule: Schedule, options: RunOptions): Prom
 
 async function prepare(): Promise<string> {
   simulatedReleases();
-  for (const version of buildableVersions()) await releaseArchive(version);
+  for (const version of obtainableVersions()) await releaseArchive(version);
   return bundled(join(import.meta.dirname, 'play.ts'));
 }

@@ -7,6 +7,7 @@ import { agentIdentity } from '../../cluster/support/instanceFiles.ts';
 import { foundLongAgo, publishImage } from '../../cluster/support/maintenance.ts';
 import { gatheredAtHome, spread } from '../../cluster/support/regionMembers.ts';
 import * as old from './oldCluster.ts';
+import * as redriven from './redriveStories.ts';
 import type { Detour, Scenario } from './scenario.ts';
 import { largeKeysAreDeleted, undoingDeletion } from './spaceFaults.ts';
 import * as stories from './stories.ts';
@@ -101,7 +102,7 @@ const operations = {
     detours: [{ failsAt: ['Choose the next instance'] }],
     discardsOnResume: true,
   },
-  'RollingUpgrade/2.3': upgrade('2.3.8', { to: '3.0.17' }, 25),
+  'RollingUpgrade/2.3': upgrade('2.3.7', { to: '3.0.17' }, 25),
   'RotateInstances/3.5': { ...rotation, detours: [refused, { failsAt: ['Add an instance'] }], calls: 38 },
   'RotateInstances/2.3': { ...rotation, cluster: { ...cluster, etcd: '2.3.8' } },
   MigrateToTls: {
@@ -239,13 +240,42 @@ const quick = {
   'quick/maintenance': shorten(operations.Maintenance),
 } satisfies Record<string, Scenario>;
 
+const hopByReplacement = upgrade('2.3.7', { to: '3.0.17', strategy: 'replace' }, 70);
+const atEachState = (scenario: Scenario, how: 'before' | 'after'): Scenario => ({
+  ...restoreTest,
+  cluster: scenario.cluster,
+  story: redriven.stopsAtEachState(scenario, how),
+});
+
+/** `Before` and `After` stop an execution before and after the task of each state. */
+const redrives = {
+  'redrive/sample': { ...shorten(restoreTest), story: redriven.upgradeIsInterrupted },
+  'redrive/inPlaceBefore': shorten(atEachState(operations['RollingUpgrade/inPlace'], 'before')),
+  'redrive/inPlaceAfter': atEachState(operations['RollingUpgrade/2.3'], 'after'),
+  'redrive/downAfter': atEachState(operations['RollingUpgrade/down'], 'after'),
+  'redrive/replaceBefore': atEachState(hopByReplacement, 'before'),
+  'redrive/rotationBefore': atEachState(rotation, 'before'),
+  'redrive/rotationAfter': atEachState(rotation, 'after'),
+  'redrive/spreadBefore': atEachState(operations['MultiregionMigration/spread'], 'before'),
+  'redrive/leaveAfter': atEachState(operations['MultiregionMigration/leave'], 'after'),
+  'redrive/refusedRotation': { ...restoreTest, story: redriven.rotationIsOvertaken },
+  'redrive/refusedTls': redriven.withRefusedRedrive(operations.MigrateToTls, 'reconfigureMember'),
+  'redrive/refusedAuthority': redriven.withRefusedRedrive(operations.RotateCertificateAuthority, 'moveAuthority'),
+  'redrive/refusedRecovery': redriven.withRefusedRedrive(operations['RecoverCluster/quorum'], 'terminateMembers'),
+  'redrive/refusedAdoption': redriven.withRefusedRedrive(operations['AdoptCluster/2.3'], 'changeOldGroup'),
+  'redrive/refusedMaintenance': { ...restoreTest, cluster: patched, story: redriven.maintenanceIsRefused },
+  'redrive/refusedOthers': { ...restoreTest, story: redriven.othersAreRefused },
+} satisfies Record<string, Scenario>;
+export const redriveNames = Object.keys(redrives) as readonly ScenarioName[];
+
 /** A scenario with a transcript. */
 export type RecordedName = keyof typeof operations | keyof typeof safety | keyof typeof quick;
-export type ScenarioName = RecordedName | 'year';
+export type ScenarioName = RecordedName | keyof typeof redrives | 'year';
 export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   ...operations,
   ...safety,
   ...quick,
+  ...redrives,
   year: { ...restoreTest, cluster: patched, story: year, deployedLater: redeployed },
 };
 export const operationNames = Object.keys(operations) as readonly RecordedName[];

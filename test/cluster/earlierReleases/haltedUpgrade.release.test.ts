@@ -1,0 +1,47 @@
+/** An execution keeps its definition after a deployment, and calls the new functions. */
+import { ListExecutionsCommand } from '@aws-sdk/client-sfn';
+import { expect, test } from '@jest/globals';
+import { deployCluster } from '../../../infra/local/start/deploy.ts';
+import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
+import { onTestFinished } from '../../jest/lifecycle.ts';
+import { createdCluster, prepareTestCluster, succeeds } from '../support/cluster.ts';
+import { entered, redrive, startUpgrade, stop, upgrade } from '../support/executions.ts';
+import { assemblyOf, lastOfFormatThree } from '../support/olderSources.ts';
+import { expectUpgraded } from '../support/upgrade.ts';
+
+const options = { members: 3, etcd: '3.5.31', tls: true };
+
+test('an upgrade that an earlier release has halted refuses every redrive, and is resumed', async () => {
+  const assembly = assemblyOf(lastOfFormatThree, { etcdVersion: options.etcd });
+  const cluster = await createdCluster({ ...options, assembly });
+  onTestFinished(cluster.close);
+  const { lambda } = cluster.localAws.services;
+  const { invoke } = lambda;
+  const failure = { payload: { errorType: 'Broken', errorMessage: 'a test' }, functionError: 'Unhandled' } as const;
+  lambda.invoke = async (name, event) =>
+    (event as TaskEvent).task === 'upgradeMember' ? failure : invoke(name, event);
+  const halted = await startUpgrade(cluster, { to: '3.5.36' });
+  expect(await cluster.ended(halted)).toMatchObject({ status: 'FAILED', error: 'Broken' });
+  lambda.invoke = invoke;
+  const stopped = await startUpgrade(cluster, { action: 'resume', pauseBetweenMembersSeconds: 15 });
+  await entered(cluster, stopped, 'Pause before the next member');
+  await stop(cluster, stopped);
+  const stateMachineArn = cluster.outputs.RollingUpgradeArn?.replace(/RollingUpgrade$/, 'UpgradeHop');
+  const hops = await cluster.states.send(new ListExecutionsCommand({ stateMachineArn, statusFilter: 'ABORTED' }));
+
+  await deployCluster(cluster.localAws, await prepareTestCluster(options));
+  const processes = async () => (await cluster.members()).map(({ status }) => status?.etcd.pid);
+  const before = await processes();
+  for (const [execution, error, advice] of [
+    [halted, 'Broken', 'action resume'],
+    [hops.executions?.[0]?.executionArn ?? '', 'Redriven', `it is a step of ${stopped}`],
+    [stopped, 'Redriven', 'action resume'],
+  ] as const) {
+    await redrive(cluster, execution);
+    expect(await cluster.ended(execution)).toMatchObject({ error, cause: expect.stringContaining(advice) });
+  }
+  expect(await processes()).toEqual(before);
+
+  await succeeds(upgrade(cluster, { action: 'resume' }));
+  await expectUpgraded(cluster, '3.5.36', 3);
+});
