@@ -69,7 +69,8 @@ async function testEarlierState(
   async function leaveUntested(why: string): Promise<TestedState> {
     await (hasMembers || dryRun ? verifyBackup : verifyBackupQuickly)(state.backup);
     await verifyParts(state.parts);
-    return { until: await findLastEntry(state), isUntested: true, warnings: [describeUntested(name, why)] };
+    const warning = `${describeUntested(name, why)}. Its replay was not compared with the members' revisions`;
+    return { until: await findLastEntry(state), isUntested: true, warnings: [warning] };
   }
 
   function refuse(error: Error): never {

@@ -76,7 +76,7 @@ export function createHeldLog({ layout, record, supervisor, volume, log }: Agent
       try {
         await holdFullFiles();
       } finally {
-        if (held.size > 0) await releaseArchived().then(releaseIfSpaceIsShort);
+        if (held.size > 0) await releaseIfSpaceIsShort().then(releaseArchived);
       }
     },
   };

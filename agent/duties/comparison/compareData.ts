@@ -2,6 +2,8 @@
 
 import { hashFileFromBytes } from '#model/data/hashRequests.ts';
 import { listDiffering } from '#model/data/memberData.ts';
+import { longestPlannedMs } from '#model/data/sharedComparison.ts';
+import { repeatDuring } from '../../host/repeatDuring.ts';
 import { noteComparison } from '../archive/doubts.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { ClusterState, ReadClusterView } from '../ground/view/clusterView.ts';
@@ -36,34 +38,42 @@ export const compareData: CompareData = async (state, access) => {
   return concludeComparison(plan, files.hashes);
 };
 
+/** The note of a leaving member lasts a minute. */
+export const noteLeavingEveryMs = 20_000;
 const repeatAfterMs = 60_000;
 
 /**
- * Returns a reader that also compares the members' data. Used before this member leaves the cluster. It compares once,
- * and again only while a difference can hold the member back. If no majority shows whose data is right, it uploads this
- * member's data once, since it may be that one.
+ * Returns a reader that also compares the members' data. Used before this member leaves the cluster. It compares until the
+ * members agree, which is usually once. If no majority shows whose data is right, it uploads this member's data once,
+ * since it may be that one.
  */
 export function withDataComparison(context: AgentContext, compare: CompareData = compareData): ReadClusterView {
-  const { readClusterView, uploadReplaced, clock } = context;
+  const { readClusterView, uploadReplaced, record, clock } = context;
   let odd: readonly string[] = [];
   let nextAtMs = Number.NEGATIVE_INFINITY;
   let hasDiffered = false;
+  let firstAtMs: number | null = null;
   let isSaved = false;
   let failure: Error | null = null;
 
   async function compareNow(state: ClusterState): Promise<void> {
+    firstAtMs ??= clock.monotonicMs();
     const { result } = await noteComparison(context, state.members, () => compare(state, context));
     odd = result.verdict === 'majority' ? result.odd : [];
     failure = result.verdict === 'split' && !isSaved ? await catchFailure(uploadReplaced) : null;
     isSaved ||= result.verdict === 'split' && failure === null;
     hasDiffered = result.verdict === 'unknown' ? hasDiffered : listDiffering(result).length > 0;
-    nextAtMs = hasDiffered ? clock.monotonicMs() + repeatAfterMs : Number.POSITIVE_INFINITY;
+    const mayTryAgain = result.verdict === 'unknown' && clock.monotonicMs() - firstAtMs < longestPlannedMs;
+    nextAtMs = hasDiffered || mayTryAgain ? clock.monotonicMs() + repeatAfterMs : Number.POSITIVE_INFINITY;
   }
 
   return async (need) => {
     let view = await readClusterView(need);
-    if (view.state !== null && clock.monotonicMs() >= nextAtMs) {
-      await compareNow(view.state);
+    // Later fresh views are read in the turn, which a comparison would outlast.
+    const mayCompare = need !== 'fresh' || nextAtMs === Number.NEGATIVE_INFINITY;
+    if (view.state !== null && mayCompare && clock.monotonicMs() >= nextAtMs) {
+      // Without its note, the other agents would take this one for hung.
+      await repeatDuring(compareNow(view.state), noteLeavingEveryMs, () => record.noteLeaving().catch(() => {}));
       // A comparison can take minutes, and the caller judges the quorum by this view.
       view = await readClusterView(need);
     }

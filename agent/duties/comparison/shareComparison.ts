@@ -23,25 +23,37 @@ export type CompareLarge = (
 
 const claimMs = 30_000;
 const renewEveryMs = 10_000;
+const attempts = 2;
 const pollMs = 1_000;
 
 /** Returns the result of a comparison that ends after this call; no verdict if none does within its deadline. */
 export const compareOrShare: CompareLarge = async (access, state, databaseBytes) => {
-  const { record, clock } = access;
-  const deadlineMs = clock.monotonicMs() + plannedComparisonMs(databaseBytes);
-  let firstToken: number | undefined;
-  for (; clock.monotonicMs() < deadlineMs; await clock.sleep(pollMs)) {
+  const { record, clock, readClusterView } = access;
+  const limits = { databaseBytes, deadlineMs: clock.monotonicMs() + plannedComparisonMs(databaseBytes) };
+  const firstToken = (await record.readComparison())?.token ?? 0;
+  let ownAttempts = 0;
+
+  /** Returns null while there is no result yet. */
+  async function takeStep(): Promise<DataComparison | null> {
     const recorded = await record.readComparison();
     const { token = 0, result, beganMs = 0 } = recorded ?? {};
-    firstToken ??= token;
     if (token > firstToken && result !== undefined && result.verdict !== 'unknown')
       return { result, agreed: null, slowestMs: 0, beganMs };
-    const own = await compareUnderClaim(access, recorded, () =>
-      compareFiles(access, state, { databaseBytes, deadlineMs }),
-    );
-    if (own !== null) return own;
+    // The members can have changed during the wait, or during the first attempt.
+    const compare = async () => compareFiles(access, (await readClusterView()).state ?? state, limits);
+    const own = await compareUnderClaim(access, recorded, compare);
+    return own?.result.verdict === 'unknown' && ++ownAttempts < attempts ? null : own;
   }
-  return withoutVerdict("another agent's comparison has not ended in time");
+
+  let reason = 'the comparison has not ended in time';
+  for (; clock.monotonicMs() < limits.deadlineMs; await clock.sleep(pollMs))
+    try {
+      const comparison = await takeStep();
+      if (comparison !== null) return comparison;
+    } catch (error) {
+      reason = (error as Error).message;
+    }
+  return withoutVerdict(reason);
 };
 
 /** The routine comparison. It keeps its distance from that of another agent, which may have counted as a confirmation. */

@@ -8,6 +8,7 @@ import { decideLeaveStep, type LeaveProgress, type LeaveStep } from '#model/rule
 import type { Need } from '#model/rules/regionReads.ts';
 import { logChanges } from '../../host/log.ts';
 import { getGroupName, terminationHook } from '../../protocol.ts';
+import { noteLeavingEveryMs } from '../comparison/compareData.ts';
 import type { Draining } from '../dns/drain.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { Done, TurnInHand } from '../ground/membershipTurns.ts';
@@ -22,7 +23,6 @@ import { removeOwn } from './removeOwn.ts';
 /** How often instance metadata is polled for the target lifecycle state. */
 const watchMs = 1_000;
 const pauseMs = 500;
-const noteLeavingEveryMs = 20_000;
 /** A removed etcd writes nothing that matters, and gets this time to exit. */
 const stopGraceMs = 10_000;
 

@@ -14,6 +14,8 @@ import { decideRestartStep, restartAndUndrain } from './restartForDuty.ts';
 import type { Restart } from './restartMember.ts';
 
 const retryAfterMs = 2_000;
+/** The cluster needs this member while another one is down. After half a minute, the comparison does without its hash. */
+const mostObstacles = 15;
 const renewTurnEveryMs = 10_000;
 
 export function createHashAside(
@@ -26,6 +28,7 @@ export function createHashAside(
 
   async function hashAside(revision: number, deadlineMs: number): Promise<HashOutcome> {
     const progress = { handedOver: false, drained: false };
+    let obstacles = 0;
     let outcome: HashOutcome | null = null;
     async function hash(): Promise<HashOutcome> {
       const leftMs = Math.floor(deadlineMs - clock.monotonicMs());
@@ -41,10 +44,9 @@ export function createHashAside(
       outcome = await repeatDuring(hash(), renewTurnEveryMs, () => turn.renew().catch(() => {}));
     };
     for (; clock.monotonicMs() < deadlineMs; await clock.sleep(retryAfterMs)) {
-      const { view, step } = await next();
-      if (view.state === null) continue;
-      // The others cannot take its clients.
-      if (step.action === 'wait') return hash();
+      const { step } = await next();
+      if (step.action === 'wait' && ++obstacles > mostObstacles) return { state: 'failed', reason: step.reason };
+      if (step.action === 'wait') continue;
       const plan = { purpose: `hash ${instanceId}`, next, restart, observe };
       await restartAndUndrain(plan, progress, { ...context, ...draining, uptimeSeconds });
       if (outcome !== null) return outcome;

@@ -20,8 +20,8 @@ export function isRunning(record: ComparisonRecord | null, nowMs: number): boole
   return record !== null && record.result === undefined && record.busyUntilMs > nowMs;
 }
 
-/** The state before a hop allows 90 minutes, of which the backup can take 60. */
-const longestPlannedMs = 25 * 60_000;
+/** An operation waits at least 12 minutes for a leaving member, whose drain usually takes one. */
+export const longestPlannedMs = 600_000;
 
 /** Returns how long an operation or a leaving member waits for a comparison. That allows a second attempt. */
 export function plannedComparisonMs(databaseBytes: number): number {

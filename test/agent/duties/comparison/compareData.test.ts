@@ -101,18 +101,22 @@ test('a member that leaves marks the members that differ, compares again while t
   expect(save).toHaveBeenCalledTimes(1);
 });
 
-test.each([{ verdict: 'majority', agreeing: ['id-a'], odd: [] }, { verdict: 'unknown' }])(
-  'a member that leaves compares only once if no member differs: %j',
-  async (result) => {
-    const compare = jest.fn().mockResolvedValue({ result });
-    const readClusterView = async () => ({ state: { members: [knownMember('a')] } });
-    const read = withDataComparison(contextWith({ record: forgetfulAgreements, readClusterView }), compare);
-    await read();
-    jest.advanceTimersByTime(3_600_000);
-    await read();
-    expect(compare).toHaveBeenCalledTimes(1);
-  },
-);
+test.each([
+  ['once if all agree', { verdict: 'majority', agreeing: ['id-a'], odd: [] }, 1],
+  ['again after no verdict, but not for ever', { verdict: 'unknown' }, 2],
+])('a member that leaves compares %s, and notes meanwhile that it leaves', async (_, result, times) => {
+  fakeOnly(['performance', 'setInterval', 'clearInterval']);
+  const compare = jest.fn().mockImplementation(() => jest.advanceTimersByTimeAsync(50_000).then(() => ({ result })));
+  const readClusterView = async () => ({ state: { members: [knownMember('a')] } });
+  const noteLeaving = jest.fn(async () => true);
+  const read = withDataComparison(
+    contextWith({ record: { ...forgetfulAgreements, noteLeaving }, readClusterView }),
+    compare,
+  );
+  for (const _ of [1, 2, 3]) await read().then(() => jest.advanceTimersByTime(3_600_000));
+  expect(compare).toHaveBeenCalledTimes(times);
+  expect(noteLeaving).toHaveBeenCalled();
+});
 
 test('a member that leaves sees a member that has failed during the comparison', async () => {
   let healthy = true;

@@ -1,3 +1,4 @@
+import { fail } from 'node:assert';
 import { expect, test } from '@jest/globals';
 import type { HashOutcome, HashRequest } from '#model/data/hashRequests.ts';
 import type { ComparisonRecord } from '#model/data/sharedComparison.ts';
@@ -136,6 +137,7 @@ test.each<[string, NonNullable<Surroundings['ofOther']>, object]>([
   ],
   ['does not trust one that has ended before', () => ended, { result: allAgree, attempts: 1 }],
   ['replaces one whose agent has died', () => running(30_000), { result: allAgree, attempts: 1 }],
+  ['outlasts a failed read', (ms) => (ms === 5_000 ? fail('throttled') : running(30_000)), { result: allAgree }],
   ['does not wait for ever', running, { result: { verdict: 'unknown' }, attempts: 0 }],
 ])('beside the comparison of another agent, an operation %s', async (_, ofOther, outcome) => {
   expect(await compared({ notes: [hashed(7)] }, { ofOther })).toMatchObject({ ...outcome, queried: [] });
@@ -172,7 +174,9 @@ test('a compaction begins another attempt, and etcd computes the hashes if none 
 
 test('a comparison outlasts a change of the leader, but not one of the members', async () => {
   expect((await compared({ notes: [hashed(7)] }, { later: { leaderId: '2' } })).result).toMatchObject(allAgree);
-  expect((await compared({ notes: [hashed(7)] }, { later: { members: [] } })).result.verdict).toBe('unknown');
+  expect((await compared({ notes: [hashed(7)] }, { later: { members: [] }, isRoutine: true })).result.verdict).toBe(
+    'unknown',
+  );
 });
 
 test('a cluster with one member computes no hash', async () => {

@@ -72,16 +72,12 @@ test.each([0, 3])(
   },
 );
 
-test('it keeps both while another member is down', async () => {
-  expect(await request({ down: 'i-3' })).toMatchObject({
-    during: [{ isDrained: false, leaderId: 'id-i-1' }],
-    answer: hashed,
-  });
-});
-
-test('it does not stall while another member has the turn', async () => {
-  expect(await request({ busyTurns: 1_000 })).toMatchObject({ during: [], answer: { state: 'failed' } });
-});
+test.each([{ down: 'i-3' }, { busyTurns: 1_000 }])(
+  'it does not stall while the cluster needs it: %j',
+  async (given) => {
+    expect(await request(given)).toMatchObject({ during: [], answer: { state: 'failed' } });
+  },
+);
 
 test('it ignores the request for another member', async () => {
   expect(await request({ memberId: 'id-i-2' })).toMatchObject({ during: [], answer: null });
