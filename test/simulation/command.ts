@@ -24,6 +24,7 @@ during an operation, and an operator completes it as the runbook describes. A sc
   --each-state     in place of random schedules: each fault at each state
   --faults LIST    in place of random schedules: these faults, such as instanceIsLost@7,lambdaDiesAfter@each.
                    The number counts the calls of tasks, from 0. The name of a state also works
+  --database MIB   etcd reports this size, and takes the time of it to start, to hash and to send a snapshot
   --duties         only the agents' duties, with 200 faults for each seed. A seed takes less than a second
   --trace          prints what happens: the virtual time in seconds, the component, and the event
   --no-shrink      does not search for the smallest schedule that fails
@@ -42,6 +43,7 @@ const options = orUsage(
         machine: text,
         faults: text,
         workers: text,
+        database: text,
         'each-state': flag,
         'no-shrink': flag,
         duties: flag,
@@ -55,7 +57,7 @@ const print = (line: string) => process.stdout.write(`${line}\n`);
 if (options.help) print(usage);
 else
   await main(
-    orUsage(usage, chosenJobs),
+    orUsage(usage, () => chosenJobs().map(withDatabase)),
     orUsage(usage, () => wholeNumber(options, 'workers', availableParallelism())),
   );
 
@@ -101,6 +103,12 @@ async function smallestReplay(job: Job, run: ReturnType<typeof createWorker>): P
   if (!('steps' in job)) return `npm run simulate -- --duties --seed ${job.seed} --trace`;
   if (options.trace || options['no-shrink']) return replayOf(job);
   return replayOf(await shrunk(job, async (smaller) => (await run(smaller)).violations.length > 0));
+}
+
+function withDatabase(job: Job): Job {
+  if (options.database === undefined) return job;
+  if (!('steps' in job)) throw new RangeError('--database has no effect with --duties; allowed: one of them');
+  return { ...job, databaseMiB: wholeNumber(options, 'database', 0) };
 }
 
 function chosenJobs(): readonly Job[] {

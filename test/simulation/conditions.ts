@@ -52,6 +52,8 @@ export function createConditions(weather: Weather, clusters: readonly Cluster[])
     clockAheadMs: ({ env }) => weather.clockAheadMs.get(env.ETCD_AGENT_ROOT?.slice(-instanceIdLength) ?? '') ?? 0,
     isFull: (path) => [...weather.fullVolumes].some((volume) => `${path}/`.startsWith(`${volume}/`)),
     freeBytes: (path) => [...weather.nearlyFullVolumes].find(([folder]) => `${path}/`.startsWith(`${folder}/`))?.[1],
+    bytesOf: (path) =>
+      weather.databaseMiB > 0 && path.endsWith('/member/snap/db') ? weather.databaseMiB * 1024 ** 2 : undefined,
     mountOf: (path) => [...weather.mounts].find(([folder]) => `${path}/`.startsWith(`${folder}/`))?.[1],
   };
   return [conditions, proxies];

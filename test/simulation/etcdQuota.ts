@@ -37,8 +37,9 @@ export function withQuota(api: EtcdApi, weather: Weather): LimitedApi {
       const answer = await api.call(disk, path, body);
       if (path === '/maintenance/alarm' && body.action === 'DEACTIVATE') alarms = [];
       if (path === '/maintenance/alarm') return { ...answer, alarms };
-      if (path !== '/maintenance/status' || database === null) return answer;
-      const dbSize = String(quotaBytes - database.freeBytes);
+      const bytes = database === null ? weather.databaseMiB * 1024 ** 2 : quotaBytes - database.freeBytes;
+      if (path !== '/maintenance/status' || bytes === 0) return answer;
+      const dbSize = String(bytes);
       return { ...answer, dbSize, ...('dbSizeInUse' in answer && { dbSizeInUse: dbSize }) };
     },
   };

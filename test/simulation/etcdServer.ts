@@ -17,6 +17,7 @@ import { createNode } from './etcdNode.ts';
 import { endEtcd, type Flag, startEtcd } from './etcdProcess.ts';
 import { restoredCluster, restoreSnapshot } from './etcdRestored.ts';
 import { dataFault, hasV2Keys, joinFault, replays, usualSnapshotCount } from './etcdUpgrades.ts';
+import { stallEtcd, streamSnapshot } from './largeDatabase.ts';
 import type { Program, SimulatedProcess } from './node/machine.ts';
 import { httpServer } from './node/messages.ts';
 import type { Secured } from './node/tls.ts';
@@ -130,6 +131,7 @@ function serve(owner: SimulatedProcess, cluster: Cluster, version: string, flag:
     node.paused = paused;
     world.etcd.settle();
   });
+  if (world.weather.databaseMiB > 0) world.timeline.after(1, () => stallEtcd(owner, cluster, disk, 'start'));
   const snapshot = '/maintenance/snapshot';
   /** A stopped process answers later, and one that has ended never does. */
   const running = () => new Promise<void>((wake) => owner.guard(wake));
@@ -137,6 +139,9 @@ function serve(owner: SimulatedProcess, cluster: Cluster, version: string, flag:
     await running();
     await requests.pause();
     await disturbRead(cluster, disk, path);
+    const isLarge = world.weather.databaseMiB > 0;
+    if (isLarge && path === snapshot) return streamSnapshot(cluster, disk);
+    if (isLarge && path === '/maintenance/hashkv') await stallEtcd(owner, cluster, disk, 'etcdHash');
     return path === snapshot ? snapshotOf(cluster, disk) : api.call(disk, path, body).finally(running);
   }
   const urls = flag('listen-client-urls').split(',');

@@ -8,6 +8,7 @@ import { findMemberName, type TaskEvent } from '../../tasks/shared/dispatch.ts';
 import { createConditions } from './conditions.ts';
 import type { Cluster } from './etcdCluster.ts';
 import { etcdProgram, simulatedBinary } from './etcdServer.ts';
+import { fileHashProgram } from './largeDatabase.ts';
 import { chanceOf } from './node/chance.ts';
 import type { Machine, Program } from './node/machine.ts';
 import { createMachine } from './node/processes.ts';
@@ -58,6 +59,7 @@ export function createSimulation({ seed, keepTrace, packages = {} }: SimulationO
     proxies,
     lambda,
     agent,
+    fileHashProgram(clusters),
     thawTimer,
     real,
     etcd,

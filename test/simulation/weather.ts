@@ -44,6 +44,8 @@ export interface Weather {
   /** The next agent that changes the membership crashes at this point. */
   crash: 'beforeChange' | 'afterChange' | 'afterAnswer' | null;
   crashLife: (life: Life) => void;
+  /** The size that each database seems to have (largeDatabase.ts); 0: its real one. */
+  databaseMiB: number;
   /** Factor for the time that a new member needs to catch up. */
   slowness: number;
 }
@@ -73,6 +75,7 @@ export function createWeather(): Weather {
     failingReads: new Set(),
     crash: null,
     crashLife: () => {},
+    databaseMiB: 0,
     slowness: 1,
   };
 }

@@ -29,6 +29,10 @@ export function filesOf(owner: SimulatedProcess): { readonly fs: object; readonl
       const free = machine.conditions.isFull(path) ? 0 : (machine.conditions.freeBytes(path) ?? 2 ** 34);
       return { ...fs.statfsSync(path), bsize: 4_096, bavail: free / 4_096 };
     }
+    const size = name === 'statSync' ? machine.conditions.bytesOf(path) : undefined;
+    // The model writes the file only when etcd stops.
+    if (size !== undefined && fs.existsSync(resolve(path, '..')))
+      return Object.assign(real(path, ...args.slice(1)) ?? {}, { size });
     // Real processes delete cached files that seem old.
     if (name === 'utimesSync') return real(path, new Date(), new Date());
     if (pairs.has(name)) args[1] = here(args[1]);
@@ -85,6 +89,7 @@ function handleOf(fd: number): object {
     },
     write: async (...args: unknown[]) => ({ bytesWritten: (fs.writeSync as Any)(fd, ...args) }),
     writeFile: async (content: Buffer) => fs.writeFileSync(fd, content),
+    appendFile: async (content: Buffer) => fs.appendFileSync(fd, content),
     stat: async () => fs.fstatSync(fd),
     createReadStream: (options: object) => fs.createReadStream('', { ...options, fd, fs: { ...atOnce, close: keep } }),
     sync: async () => {},

@@ -89,7 +89,10 @@ function requestTo(later: Later, server: GrpcServer, name: string, signal?: Abor
       await travel();
       if (stream.destroyed) return;
       if (answer instanceof Error) return end(9, answer.message);
-      for (const message of [answer].flat()) stream.push(framed(encode(response, knownFields(response, message))));
+      const send = (message: object) => stream.push(framed(encode(response, knownFields(response, message))));
+      if (Symbol.asyncIterator in answer)
+        for await (const message of answer as AsyncIterable<object>) await travel().then(() => send(message));
+      else for (const message of [answer].flat()) send(message);
       end(0, '');
     },
   });

@@ -52,6 +52,8 @@ export interface Conditions {
   isFull(path: string): boolean;
   /** Returns the free bytes of the volume of this path; undefined if it has plenty. */
   freeBytes(path: string): number | undefined;
+  /** Returns the size that a file seems to have; undefined: its real one. */
+  bytesOf(path: string): number | undefined;
   /** Returns the state of the mounted volume with this path; undefined for the root volume. */
   mountOf(path: string): 'works' | 'fails' | undefined;
 }

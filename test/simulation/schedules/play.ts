@@ -21,13 +21,13 @@ import { complete } from './operator.ts';
 import { holdPromises } from './promises.ts';
 import { scenarios } from './scenarios.ts';
 import { hostsOf, type Scene } from './scene.ts';
-import type { Schedule } from './schedule.ts';
+import { type Schedule, withSpaceFor } from './schedule.ts';
 import { execute, failureOf, until } from './waits.ts';
 
 /** @throws Error if the operation cannot be completed, or the cluster does not converge afterwards */
 export async function play(simulation: Simulation, schedule: Schedule): Promise<void> {
   const scenario = scenarios[schedule.scenario];
-  const cluster = await openTestCluster(chooseCluster(schedule));
+  const cluster = await openTestCluster(withSpaceFor(schedule, chooseCluster(schedule)));
   const scene: Scene = {
     ...simulation,
     cluster,
@@ -46,6 +46,7 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   holdPromises(scene, client);
   const isFirst = /ClusterBootstrap|AdoptCluster/.test(scenario.machine) && scenario.deployedLater === undefined;
   const before = isFirst ? null : await prepare(scene, schedule);
+  scene.weather.databaseMiB = schedule.databaseMiB ?? 0;
   const stage = { scene, client, random: seeded(schedule.seed) };
   await scenario.story?.(stage);
   const first = hostsOf(scene).map(({ instanceId }) => instanceId);
@@ -119,11 +120,12 @@ async function discardedByResumption({ cluster }: Scene, { scenario, steps }: Sc
 }
 
 /** Waits for a cluster with an archive. Returns its record as JSON. */
-async function prepare(scene: Scene, { scenario, seed }: Schedule): Promise<string> {
+async function prepare(scene: Scene, schedule: Schedule): Promise<string> {
+  const { scenario, seed } = schedule;
   const { redeployed } = scenarios[scenario];
   const { cluster } = scene;
   await succeeds(cluster.ended(cluster.firstExecution));
-  if (redeployed) await deployCluster(cluster.localAws, await prepareTestCluster(redeployed));
+  if (redeployed) await deployCluster(cluster.localAws, await prepareTestCluster(withSpaceFor(schedule, redeployed)));
   await until(async () => ((await itemOf(cluster, 'backup'))?.last ? null : 'there is no backup'));
   if (seed === steadySeed) await awaitFixedStart();
   scene.watch.say('OPERATOR', 'has a cluster');

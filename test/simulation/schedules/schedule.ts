@@ -1,4 +1,5 @@
 /** A schedule is an operation, and the faults that occur during it. It repeats exactly. */
+import type { TestClusterOptions } from '../../cluster/support/cluster.ts';
 import { seeded } from '../random.ts';
 import { type FaultName, faultNames, faultsOf, tolerated } from './faults.ts';
 import { type ScenarioName, scenarios } from './scenarios.ts';
@@ -11,6 +12,8 @@ export interface Step {
 
 export interface Schedule {
   readonly scenario: ScenarioName;
+  /** The size that the database seems to have once the cluster exists. Absent: it is nearly empty. */
+  readonly databaseMiB?: number;
   /** Chooses latencies, leaders, and the instance and duration of each fault. */
   readonly seed: number;
   readonly steps: readonly Step[];
@@ -32,14 +35,23 @@ export function scheduleOf(seed: number, names: readonly ScenarioName[]): Schedu
   return { scenario, seed, steps: steps.sort((a, b) => a.at - b.at) };
 }
 
+/** Returns the options with space for the schedule's database. */
+export function withSpaceFor(
+  { databaseMiB }: Pick<Schedule, 'databaseMiB'>,
+  options: TestClusterOptions,
+): TestClusterOptions {
+  return databaseMiB ? { ...options, settings: { ...options.settings, quotaMiB: 8_192, dataVolumeGiB: 50 } } : options;
+}
+
 export function atEachState(scenario: ScenarioName, fault: FaultName): Schedule {
   return { scenario, seed: 1, steps: [{ fault, at: 'each' }] };
 }
 
 /** Returns the command that prints the trace of a schedule. */
-export function replayOf({ scenario, seed, steps }: Schedule): string {
+export function replayOf({ scenario, seed, steps, databaseMiB }: Schedule): string {
+  const size = databaseMiB ? ` --database ${databaseMiB}` : '';
   const faults = steps.map(({ fault, at }) => `${fault}@${at}`).join() || 'none';
-  return `npm run simulate -- --machine ${scenario} --seed ${seed} --faults '${faults}' --trace`;
+  return `npm run simulate -- --machine ${scenario} --seed ${seed} --faults '${faults}'${size} --trace`;
 }
 
 /** Parses the value of `--faults`. Throws RangeError with what is allowed. */
