@@ -1,4 +1,6 @@
 /** The v2 API of the simulated etcd: keys, members and statistics. */
+
+import { compareVersions } from '#model/versions/versions.ts';
 import type { EtcdDisk } from './etcdDisk.ts';
 import { type EtcdRequests, Refused } from './etcdRequests.ts';
 import type { V2Store } from './etcdV2Store.ts';
@@ -65,9 +67,10 @@ export function createV2Api(requests: EtcdRequests, store: V2Store, timeline: Ti
     return { status: 204 };
   }
 
-  function statistics({ node }: EtcdDisk): V2Answer {
+  function statistics({ node, version }: EtcdDisk): V2Answer {
     const id = node.data?.memberId ?? '';
-    const leader = requests.leaderOf(node) ?? '';
+    // Without a leader, a member names itself (measured with 3.2.32 and 3.3.27).
+    const leader = requests.leaderOf(node) ?? (compareVersions(version, '3.2.0') >= 0 ? id : '');
     const state = leader === id ? 'StateLeader' : 'StateFollower';
     return { status: 200, body: { name: node.instanceId, id, state, leaderInfo: { leader } } };
   }

@@ -155,9 +155,13 @@ export function createEtcdClient(options: EtcdClientOptions): EtcdClient {
         return { leaderId: nonZero(toHexId(leader)), isLearner: isLearner === true };
       }
       const stats = requireSuccess(await get('/v2/stats/self'), '/v2/stats/self') as {
+        id?: string;
         leaderInfo?: { leader?: string };
       };
-      return { leaderId: nonZero(trimZeros(stats.leaderInfo?.leader ?? '')), isLearner: false };
+      const named = stats.leaderInfo?.leader ?? '';
+      // A member that is cut off can name itself here.
+      const byRaft = dataApi === 'v3' && named === stats.id ? await readStatus().catch(() => null) : null;
+      return { leaderId: nonZero(byRaft === null ? trimZeros(named) : toHexId(byRaft.leader)), isLearner: false };
     },
     async alarms() {
       if (dataApi === 'v2') return [];

@@ -24,7 +24,8 @@ export interface ReportedProgress extends RaftProgress {
  * @throws Error if it does not answer
  */
 export async function readProgress(address: string, version: string): Promise<ReportedProgress> {
-  const progress = compareVersions(version, '3.4.0') < 0 ? await readByV2(address) : await readByV3(address, version);
+  const progress =
+    compareVersions(version, '3.4.0') < 0 ? await readOfOldRelease(address, version) : await readByV3(address, version);
   if (progress.memberId === '' || progress.clusterId === '' || !(progress.commit > 0 && progress.term > 0))
     throw new Error(`etcd at ${address} does not report its term and commit index`);
   return progress;
@@ -59,6 +60,19 @@ export function createProgressOfMember(ownAddress: string): (id: string) => Prom
       throw error;
     }
   };
+}
+
+/**
+ * The statistics of the v2 API never report a lost leader. They keep the last one, or name a follower that is cut off as
+ * the leader. The v3 API reports raft's own state.
+ */
+async function readOfOldRelease(address: string, version: string): Promise<ReportedProgress> {
+  const hasV3 = compareVersions(version, '3.0.0') >= 0;
+  const [byV2, byV3] = await Promise.all([
+    readByV2(address),
+    hasV3 ? readByV3(address, version).catch(() => null) : null,
+  ]);
+  return byV3?.memberId === byV2.memberId ? { ...byV2, leaderId: byV3.leaderId } : byV2;
 }
 
 /** Up to 3.3, etcd serves both APIs, and the v3 API only once all members support it. */
