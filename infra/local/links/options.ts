@@ -34,7 +34,7 @@ A cut drops packets silently. A change applies at once, also to open connections
   --json            prints the links as JSON
   --help            prints this text
 
-A delay needs two regions. For --cut and --heal, a PLACE is one of:
+A delay needs two regions, or peers as one place. For --cut and --heal, a PLACE is one of:
 
   a region          its instances, and the clients on this machine
   a zone            its instances

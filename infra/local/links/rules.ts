@@ -7,7 +7,7 @@ export interface Link {
   /** A region, a zone, an instance id, or one of places.ts. */
   readonly from: string;
   readonly to: string;
-  /** Delay in this direction. Always 0 unless both places are regions. */
+  /** Delay in this direction. Always 0 unless both places are regions, or one is `peers`. */
   readonly delayMs: number;
   /** Upper limit of the random extra delay (uniform distribution). */
   readonly jitterMs: number;
@@ -28,14 +28,20 @@ export interface Location {
 export const undisturbed: Pace = { delayMs: 0, jitterMs: 0, cut: false };
 
 /**
- * Returns the delay between two regions, and whether any link that covers both places is cut. An instance is never cut
- * off from itself.
+ * Returns the delay between two regions plus the longest towards `peers`, and whether any link that covers both places
+ * is cut. An instance is never cut off from itself.
  */
 export function paceBetween(links: readonly Link[], from: Location, to: Location): Pace {
   if (from.instance !== null && from.instance.instanceId === to.instance?.instanceId) return undisturbed;
   const between = from.region === to.region ? null : links.find((link) => isFrom(link, from.region, to.region));
-  const cut = links.some((link) => link.cut && isEnd(link.from, link.to, from) && isEnd(link.to, link.from, to));
-  return { delayMs: between?.delayMs ?? 0, jitterMs: between?.jitterMs ?? 0, cut };
+  const covering = links.filter((link) => isEnd(link.from, link.to, from) && isEnd(link.to, link.from, to));
+  const sum = (field: 'delayMs' | 'jitterMs'): number =>
+    (between?.[field] ?? 0) + Math.max(0, ...covering.filter(leadsToPeers).map((link) => link[field]));
+  return { delayMs: sum('delayMs'), jitterMs: sum('jitterMs'), cut: covering.some(({ cut }) => cut) };
+}
+
+function leadsToPeers({ from, to }: Pick<Link, 'from' | 'to'>): boolean {
+  return from === peers || to === peers;
 }
 
 /** Returns whether the calls from a location to a service of AWS are blocked. A call needs both directions. */
@@ -94,10 +100,10 @@ export function refusalOf(change: LinkChange, known: KnownPlaces): Refusal | nul
     if (value === undefined) continue;
     if (typeof value !== 'number' || !(value >= 0 && value <= longestMs))
       return { field, message: `is ${JSON.stringify(value)}; allowed: 0 to ${longestMs} milliseconds` };
-    if (value > 0 && !areTwoRegions(from, to, known))
+    if (value > 0 && !areTwoRegions(from, to, known) && !(known.hasProxies && leadsToPeers(change)))
       return {
         field,
-        message: `is ${value} from ${from} to ${to}; a delay is only possible between two regions`,
+        message: `is ${value} from ${from} to ${to}; a delay is only possible between two regions, or with proxies between a place and ${peers}`,
       };
   }
   if (cut !== undefined && typeof cut !== 'boolean')

@@ -138,3 +138,14 @@ test('all links are both directions between every two regions, and the other cha
   ]);
   expect(linksOf([ireland], [])).toEqual([]);
 });
+
+test('a delay towards the peers slows one direction of one instance, and not its clients', () => {
+  const slow = [link('i-a', 'peers', { delayMs: 200 })];
+  expect(paceBetween(slow, a, c).delayMs).toBe(200);
+  for (const [from, to] of [
+    [c, a],
+    [a, a],
+    [a, tool],
+  ] as const)
+    expect(paceBetween(slow, from, to).delayMs).toBe(0);
+});
