@@ -16,9 +16,13 @@ import { createDraining } from './dns/drain.ts';
 import type { AgentContext } from './ground/context.ts';
 import { noteProgressEveryMs } from './ground/progress.ts';
 import { type Duty, keepRunning } from './ground/runner.ts';
+import type { Observation } from './ground/view/observe.ts';
 import { freshMs } from './ground/view/shareObservations.ts';
 import { createWakeUp } from './ground/wakeUp.ts';
+import { createCutOffWatch } from './health/cutOffWatch.ts';
 import { createDiskWatch } from './health/diskWatch.ts';
+import { createMemberHealth } from './health/memberHealth.ts';
+import { createNetworkWatch } from './health/networkWatch.ts';
 import { createVolumeWatch, watchRootVolume, watchVolumeEveryMs } from './health/volumeWatch.ts';
 import { createLeadership } from './leadership/leadership.ts';
 import { createTakeover } from './leadership/takeoverDuties.ts';
@@ -41,11 +45,11 @@ import { createUserKeeping } from './users/users.ts';
 /** What the duties add to the description of the agent. */
 export type DutyState = Pick<
   Description,
-  'housekeeping' | 'dns' | 'foreignMembers' | 'latency' | 'archiveBehindMs' | 'data'
+  'housekeeping' | 'dns' | 'foreignMembers' | 'latency' | 'archiveBehindMs' | 'data' | 'diagnosis'
 >;
 
 /** Starts all duties. They run until the process ends. Returns a function that returns their state. */
-export function startDuties(context: AgentContext): () => DutyState {
+export function startDuties(context: AgentContext): (observation?: Observation) => DutyState {
   const { log, observe, transport, reports, backups, clock } = context;
   const leader = createLeaderWork(context);
   const leadership = createLeadership(context);
@@ -53,6 +57,9 @@ export function startDuties(context: AgentContext): () => DutyState {
   const metrics = createMetrics(context);
   const data = createDataWatch(context);
   const archiving = createArchiving(context, () => data.agreed);
+  const network = createNetworkWatch(context);
+  const cutOff = createCutOffWatch(context, archiving.ownSample);
+  const health = createMemberHealth(context, { disks, network, cutOff, ownSample: archiving.ownSample });
   const history = createHistoryWatch(context);
   const watchVolume = createVolumeWatch(context);
   const replaceOwn = createReplacement(context);
@@ -62,7 +69,12 @@ export function startDuties(context: AgentContext): () => DutyState {
   const wakeLeaderWork = createWakeUp();
   const takeover = createTakeover(
     context,
-    { ...archiving, isOnlyMember: () => leader.results.known?.members.length === 1 },
+    {
+      ...archiving,
+      diagnosis: health.diagnosis,
+      roundTripMs: () => network.state().roundTripMs,
+      isOnlyMember: () => leader.results.known?.members.length === 1,
+    },
     // An observation from before the takeover would show this member as a follower.
     () => void clock.sleep(freshMs + 1).then(wakeLeaderWork.ring),
   );
@@ -125,7 +137,13 @@ export function startDuties(context: AgentContext): () => DutyState {
       whileLeaving: true,
       async run() {
         const disk = await disks.round();
-        await leadership.round({ observation: await observe(), disk, known: leader.results.known });
+        await leadership.round({
+          observation: await observe(),
+          disk,
+          known: leader.results.known,
+          diagnosis: health.diagnosis(),
+          networkSlowForMs: network.state().slowForMs,
+        });
       },
     },
     { name: 'adoption', everyMs: 5_000, whileLeaving: true, run: leader.actForOldLeader },
@@ -212,12 +230,15 @@ export function startDuties(context: AgentContext): () => DutyState {
       readsVolume: true,
       run: async () => watchQuorum(await observe()),
     },
+    { name: 'health check', everyMs: 5_000, whileLeaving: true, run: health.check },
+    { name: 'examination', everyMs: 1_000, whileLeaving: true, run: health.examine },
+    { name: 'network', everyMs: 5_000, whileLeaving: true, run: network.round },
+    { name: 'cut off', everyMs: 1_000, whileLeaving: true, readsVolume: true, run: cutOff.round },
     {
       name: 'shedding',
       everyMs: 1_000,
       whileLeaving: true,
-      readsVolume: true,
-      run: createShedding(context, archiving.ownSample),
+      run: loggingWait('clients not shed yet', createShedding(context, health, cutOff)),
     },
     {
       name: 'resumption',
@@ -254,7 +275,8 @@ export function startDuties(context: AgentContext): () => DutyState {
   void leaveWhenTerminated(whileLeaving, leader.drain);
   for (const duty of duties) void keepRunning(duty, context, () => leaving);
   void keepPublishing(metrics, context);
-  return () => ({
+  return (observation) => ({
+    diagnosis: health.diagnosis(observation),
     housekeeping: leader.results.round,
     dns: leader.results.dns,
     foreignMembers: leader.results.foreignMembers,

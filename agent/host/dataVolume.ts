@@ -38,7 +38,7 @@ const mountUnit = 'var-lib-etcd.mount';
 /** XFS answers with EIO after a forced shutdown, and with EUCLEAN for damaged metadata. Node has no name for that. */
 const faultCodes = ['EIO', 'EROFS', 'ENXIO', 'ENODEV', 'Unknown system error -117'];
 /** Amazon Linux lets a request to EBS wait without an end (EBS user guide: NVMe I/O operation timeout). */
-const hangsAfterMs = 30_000;
+export const hangsAfterMs = 30_000;
 
 /** @param hasSystemd false on a developer's machine, where nothing is mounted */
 export function createDataVolume(layout: Pick<Layout, 'dataVolume' | 'fstab'>, hasSystemd = false): DataVolume {

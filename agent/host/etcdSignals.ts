@@ -4,7 +4,7 @@ import { type AgentEnvironment, layoutBelow } from './layout.ts';
 import { readPidFile } from './processes.ts';
 import { runProgram } from './program.ts';
 
-export type EtcdSignal = 'SIGKILL' | 'SIGSTOP' | 'SIGCONT';
+export type EtcdSignal = 'SIGKILL' | 'SIGQUIT' | 'SIGSTOP' | 'SIGCONT';
 type Host = Pick<AgentEnvironment, 'supervisor' | 'root'>;
 
 const bySystemd = (signal: EtcdSignal): readonly string[] => ['kill', `--signal=${signal}`, 'etcd.service'];
@@ -20,6 +20,16 @@ function pidOfChild({ root }: Host): number {
 export async function signalEtcd(host: Host, signal: EtcdSignal): Promise<void> {
   if (host.supervisor === 'systemd') await runProgram('systemctl', bySystemd(signal));
   else process.kill(pidOfChild(host), signal);
+}
+
+/**
+ * Makes etcd log the stacks of its goroutines, and exit. A stopped process does so once it is continued.
+ * @throws Error as `signalEtcd`
+ */
+export async function requestStacks(host: Host): Promise<void> {
+  await signalEtcd(host, 'SIGQUIT');
+  // It may have exited already.
+  await signalEtcd(host, 'SIGCONT').catch(() => undefined);
 }
 
 /**

@@ -13,6 +13,7 @@ import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
 import type { Start } from '#model/record/start.ts';
 import type { Allowance } from '#model/reports/logLimit.ts';
 import type { Sight } from '#model/rules/agentTrial.ts';
+import type { Diagnosis } from '#model/rules/diagnosis.ts';
 import type { Position } from '#model/rules/minority.ts';
 import type { CertificateFiles } from '#model/security/transport.ts';
 import type { CausedFailure, Description } from '../protocol.ts';
@@ -51,6 +52,10 @@ export function markersOnRoot(folder: string) {
     damagedLog: json<{ readonly memberId: string | null; readonly reason: string }>(folder, 'damaged-log.json'),
     /** The restart with which a member that is cut off has shed its clients; null once it has caught up. */
     shedding: json<Shedding | null>(folder, 'shedding.json'),
+    /** The last restart of an etcd that was hung or slow. */
+    sickRestart: json<SickRestart | null>(folder, 'sick-restart.json'),
+    /** The last process of etcd that has answered. Another one may still be loading its data. */
+    answeredPid: json<number | null>(folder, 'answered-pid.json'),
     /** Exists once an agent has stopped etcd to remove its member. Empty. */
     stoppedToLeave: line(folder, 'stopped-to-leave', ''),
     /** The last member has uploaded its data. While it exists, no agent starts etcd again. */
@@ -154,6 +159,17 @@ export interface Shedding {
   readonly others: Position;
   /** ISO 8601 */
   readonly at: string;
+}
+
+interface SickRestart {
+  /** Of the etcd that was to be stopped. */
+  readonly pid: number | null;
+  /** null once the member has served again. */
+  readonly diagnosis: Diagnosis | null;
+  /** Restarts in a row, for their back-off. */
+  readonly count: number;
+  /** Epoch milliseconds by AWS's clock. */
+  readonly atMs: number;
 }
 
 interface DrillNote extends CausedFailure {

@@ -89,7 +89,7 @@ export function systemdUnit(place: UnitPlace = {}): EtcdProcess {
       // An agent that was killed during a start has left it.
       rmSync(permit, { force: true });
       const state = await show();
-      if (state.isDown || state.pid === 0) return false;
+      if (state.pid === 0 || (state.isDown && !isInUnit(state.pid, unit))) return false;
       watch(state, performance.now());
       return true;
     },
@@ -118,6 +118,11 @@ export function systemdUnit(place: UnitPlace = {}): EtcdProcess {
       watch(state, startedAtMs);
     },
   };
+}
+
+/** systemd gives up on a process that outlives its kill, as one does that waits for a stalled volume. */
+function isInUnit(pid: number, unit: string): boolean {
+  return readStartTime(pid) !== null && (readIfThere(`/proc/${pid}/cgroup`) ?? '').includes(`/${unit}\n`);
 }
 
 /** Retries until systemd answers. Until then, it is unknown whether etcd runs. */

@@ -7,6 +7,7 @@ import type { DatabaseSize } from '#model/reports/metrics.ts';
 import type { AgentPhase } from '#model/reports/phase.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import type { ReasonCode } from '#model/reports/reasons.ts';
+import type { Diagnosis } from '#model/rules/diagnosis.ts';
 import type { HealthVerdict } from '#model/rules/health.ts';
 import type { Finding } from '#model/rules/housekeeping.ts';
 
@@ -57,6 +58,8 @@ export interface Description extends PhaseReport {
   /** Set until the member has restarted after an adoption with TLS. */
   readonly admitsOldPeers?: true | undefined;
   readonly health: HealthVerdict;
+  /** What the agent has found out about its member. Absent in agents of earlier releases. */
+  readonly diagnosis?: Diagnosis;
   /** Whether it answers linearizable reads, also while an alarm blocks writes: then it counts for the quorum. */
   readonly answersReads: boolean;
   /** Whether etcd itself reports that it has no leader. False if it does not answer; absent in agents of 1.0. */

@@ -10,7 +10,7 @@ import type { MemberParts } from './memberParts.ts';
 export interface Describer {
   describe(observation: Observation): Description;
   /** Adds the state of the duties to later descriptions. The agent answers before its duties have started. */
-  includeDuties(readState: () => DutyState): void;
+  includeDuties(readState: (observation: Observation) => DutyState): void;
 }
 
 const beforeDuties: DutyState = {
@@ -25,7 +25,7 @@ const beforeDuties: DutyState = {
 export function createDescriber(parts: MemberParts, agentVersion: string, readPhase: () => PhaseReport): Describer {
   const { identity, layout, supervisor, transport, tuning, reports, backups, disk } = parts;
   const userDataRevision = readJson<Pick<Description, 'userDataRevision'>>(layout.cluster)?.userDataRevision ?? 1;
-  let readDutyState = (): DutyState => beforeDuties;
+  let readDutyState: (observation: Observation) => DutyState = () => beforeDuties;
   return {
     includeDuties(readState) {
       readDutyState = readState;
@@ -50,7 +50,7 @@ export function createDescriber(parts: MemberParts, agentVersion: string, readPh
       seesNoLeader: observation.seesNoLeader === true,
       problems: reports.all(),
       database: observation.database,
-      ...readDutyState(),
+      ...readDutyState(observation),
       lastBackupAt: backups.lastAt,
       restoreTestedAt: backups.restoreTestedAt,
       holdsData: mayHoldMember(disk),

@@ -23,6 +23,7 @@ import { createOtherMembers } from '../duties/ground/view/otherMembers.ts';
 import { shareObservations } from '../duties/ground/view/shareObservations.ts';
 import { shareRegions } from '../duties/ground/view/shareRegions.ts';
 import { createTuning } from '../duties/settings/tuning.ts';
+import { requestStacks } from '../host/etcdSignals.ts';
 import type { AgentEnvironment } from '../host/layout.ts';
 import { chooseEtcdProcess } from '../host/supervisors.ts';
 
@@ -53,6 +54,7 @@ export function createMemberParts(basics: AgentBasics, environment: AgentEnviron
     etcd: chooseEtcdProcess(environment),
     state: layout.state,
     versionOf: getCommandVersion,
+    requestStacks: () => requestStacks(environment),
     isOfFlags: tuning.explainsExit,
     async beforeStart(command, cause) {
       const decision = await guard.decide(command, cause);

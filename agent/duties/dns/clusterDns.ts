@@ -19,6 +19,7 @@
 import { toDnsMembers } from '#model/dns/dnsRecords.ts';
 import { writesOldNames } from '#model/record/adoption.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
+import { listTooSlowForNames } from '#model/rules/shedding.ts';
 import { securePort } from '#model/security/transport.ts';
 import { isTerminating } from '../../clients/aws/group.ts';
 import type { Dns, DnsState, ReconcileFacts } from '../ground/services/dns.ts';
@@ -50,9 +51,10 @@ export function buildDnsFacts(
   const instances = regions.flatMap(({ group }) => group?.instances ?? []);
   const terminating = instances.filter(isTerminating);
   const going = new Set(terminating.map(({ instanceId }) => instanceId));
+  const tooSlow = listTooSlowForNames(members);
   // A member that has not started has no name.
-  const isHidden = ({ name, differs }: KnownMember) =>
-    name === '' || [drained, state.drained].includes(name) || differs;
+  const isHidden = ({ id, name, differs }: KnownMember) =>
+    name === '' || [drained, state.drained].includes(name) || differs || tooSlow.includes(id);
   const advertised = members.map((member) => (isHidden(member) ? { ...member, healthy: false } : member));
   const listed = members.map(({ name }) => name);
   const zone = { zoneId: hostedZone.id, zoneName: hostedZone.name, ttlSeconds: recordTtlSeconds };

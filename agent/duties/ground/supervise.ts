@@ -7,6 +7,7 @@ import type { EtcdCommand, EtcdProcess } from '../../host/etcdProcess.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import type { AgentBasics } from './basics.ts';
+import { endEtcd } from './endEtcd.ts';
 
 export interface Supervision {
   /** Starts since the agent first ran on this instance, and how many of them followed a crash. */
@@ -45,10 +46,10 @@ export interface Supervisor {
   keepRunning(command: EtcdCommand): Promise<Kept>;
   /**
    * Restarts etcd with the current command, or a changed one.
-   * @param graceMs after which etcd is killed; default: enough for its open requests
+   * @param change called while etcd is stopped
    * @throws Error as swap, and if etcd was stopped permanently or given up, so that nothing restarts
    */
-  restart(purpose: StopPurpose, change?: (current: EtcdCommand) => EtcdCommand, graceMs?: number): Promise<void>;
+  restart(purpose: StopPurpose, change?: (current: EtcdCommand) => EtcdCommand | Promise<EtcdCommand>): Promise<void>;
   /**
    * Stops etcd and keeps another command running instead. Resolves once it was started, or the start failed and is
    * retried with back-off.
@@ -59,7 +60,7 @@ export interface Supervisor {
   swap(purpose: StopPurpose, next: () => Promise<EtcdCommand | null>): Promise<void>;
   /** End of etcd's log since its last start. */
   lastOutput(): Promise<string>;
-  /** Stops etcd permanently. */
+  /** Stops etcd permanently. It does not wait for a process that outlives its kill. */
   stop(purpose: StopPurpose, graceMs: number): Promise<void>;
   /** Stops supervising. etcd keeps running. */
   leave(): void;
@@ -83,12 +84,13 @@ export interface Supervised {
   readonly versionOf: (command: EtcdCommand) => string;
   /** Called before each start. */
   readonly beforeStart: (command: EtcdCommand, cause: StartCause) => Promise<StartDecision>;
+  /** Makes a hung etcd log its stacks; absent: it is stopped without them. */
+  readonly requestStacks?: () => Promise<void>;
   /** Returns whether new flags caused this exit. It then counts as no failure, and etcd starts again at once. */
   readonly isOfFlags?: (lastOutput: string) => boolean;
 }
 
-/** etcd needs a second or two to hand over and to flush its data. */
-const restartGraceMs = 20_000;
+const killedWithinMs = 10_000;
 /** After a start of the agent, a release may be downloading, or the record may not answer. */
 const beginsWithinMs = 10_000;
 /** Pause between two checks whether etcd may start, while `beforeStart` answers `hold`. */
@@ -99,7 +101,7 @@ const requestedStart: StartCause = { meant: true, lastOutput: '', failures: 0 };
 
 export function createSupervisor(
   { log, clock }: Pick<AgentBasics, 'log' | 'clock'>,
-  { etcd, state, versionOf, beforeStart, isOfFlags }: Supervised,
+  { etcd, state, versionOf, beforeStart, isOfFlags, requestStacks }: Supervised,
 ): Supervisor {
   const first: Supervision = { starts: 0, crashes: 0, lastExit: null };
   const kept = keptNote(state === null ? null : markersOnRoot(state).supervision, first, log);
@@ -183,11 +185,7 @@ export function createSupervisor(
     giveUp(why);
   }
 
-  async function runSwap(
-    purpose: StopPurpose,
-    next: () => Promise<EtcdCommand | null>,
-    graceMs: number,
-  ): Promise<void> {
+  async function runSwap(purpose: StopPurpose, next: () => Promise<EtcdCommand | null>): Promise<void> {
     await awaitSupervision();
     const before = current;
     if (before === null || hasLeft) return;
@@ -195,7 +193,7 @@ export function createSupervisor(
     runNumber++;
     let command: EtcdCommand | null;
     try {
-      await stopEtcd(purpose, graceMs);
+      await stopEtcd(purpose);
       command = await next();
     } catch (error) {
       if (!hasLeft && etcd.pid() === null) await start(before, requestedStart);
@@ -219,27 +217,23 @@ export function createSupervisor(
     if (!inTime) throw new Error('the agent has not started etcd yet: try again');
   }
 
-  async function stopEtcd(purpose: StopPurpose, graceMs: number): Promise<void> {
+  async function stopEtcd(purpose: StopPurpose): Promise<void> {
     await starting.catch(() => {});
     if (etcd.pid() === null) return;
     log('etcd is stopped', { purpose });
     const exited = deferred();
     expectedExit = exited.resolve;
+    const printStacks = async () =>
+      requestStacks?.().catch(({ message }: Error) => log('stacks not requested', { error: message }, 'warn'));
     try {
-      await etcd.stop(graceMs);
-      // The exit is reported a moment after the process is gone.
-      await exited.resolved;
+      await endEtcd(purpose, { stop: etcd.stop, requestStacks: printStacks, exited: exited.resolved }, clock);
     } finally {
       expectedExit = null;
     }
   }
 
-  function swap(
-    purpose: StopPurpose,
-    next: () => Promise<EtcdCommand | null>,
-    graceMs = restartGraceMs,
-  ): Promise<void> {
-    const mine = swaps.then(() => runSwap(purpose, next, graceMs));
+  function swap(purpose: StopPurpose, next: () => Promise<EtcdCommand | null>): Promise<void> {
+    const mine = swaps.then(() => runSwap(purpose, next));
     swaps = mine.catch(() => undefined);
     return mine;
   }
@@ -262,16 +256,12 @@ export function createSupervisor(
       if (current !== null) begun.resolve();
       return { givenUp };
     },
-    async restart(purpose, change = (command) => command, graceMs = restartGraceMs) {
+    async restart(purpose, change = (command) => command) {
       let hasStopped = false;
-      await swap(
-        purpose,
-        async () => {
-          hasStopped = true;
-          return change(current as EtcdCommand);
-        },
-        graceMs,
-      );
+      await swap(purpose, async () => {
+        hasStopped = true;
+        return change(current as EtcdCommand);
+      });
       if (!hasStopped || hasLeft) throw new Error('etcd was not restarted: the agent no longer supervises it');
     },
     swap,
@@ -279,7 +269,7 @@ export function createSupervisor(
     async stop(purpose, graceMs) {
       log('etcd is stopped', { purpose });
       hasLeft = true;
-      await etcd.stop(graceMs);
+      await Promise.race([etcd.stop(graceMs), clock.sleep(graceMs + killedWithinMs)]);
     },
     leave() {
       hasLeft = true;

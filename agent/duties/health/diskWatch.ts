@@ -42,10 +42,14 @@ export interface DiskWatch {
   round(): Promise<DiskRound>;
   /** Latency of the last minute; null before the second round. */
   latency(): LatencyP99 | null;
+  /** The p99 that two rounds in a row have had, whatever the other disks do; null: it is not slow. */
+  slowFsyncMs(): number | null;
 }
 
 const timeoutMs = 1_500;
 const keptForMs = 60_000;
+/** Outlasts the restart of a slow member, so that its names do not return before it is measured again. */
+const measuredForMs = 180_000;
 
 const overHttp: LatencyAccess = {
   async latencies(address) {
@@ -72,6 +76,16 @@ export function createDiskWatch(
   let others = new Map<string, Latencies>();
   let slowSinceMs: number | null = null;
   let last: DiskRound = { slowForMs: 0, fsyncMs: null, fast: [] };
+  let measured = { fsyncMs: 0, lastingMs: 0, atMs: 0 };
+
+  /** One slow round can be a single fsync behind a snapshot. */
+  function noteFsync(fsyncMs: number | null): void {
+    if (fsyncMs === null) return;
+    // etcd's buckets double. A disk at the limit between two must not move names back and forth.
+    const isAlike = fsyncMs > slowFsyncMs && 2 * fsyncMs >= measured.lastingMs;
+    const lastingMs = Math.max(isAlike ? measured.lastingMs : 0, Math.min(measured.fsyncMs, fsyncMs));
+    measured = { fsyncMs, lastingMs, atMs: clock.monotonicMs() };
+  }
 
   /** Returns the latency since the last round, or since the member's start if it had no fsync since then. */
   async function readFsyncLatency(member: ListedMember): Promise<readonly [string, number | null] | null> {
@@ -98,6 +112,10 @@ export function createDiskWatch(
   }
 
   return {
+    slowFsyncMs() {
+      const isCurrent = clock.monotonicMs() - measured.atMs <= measuredForMs;
+      return isCurrent && measured.lastingMs > slowFsyncMs ? measured.lastingMs : null;
+    },
     latency() {
       const [oldest, newest] = [samples[0], samples.at(-1)];
       return oldest === undefined || newest === undefined || oldest === newest
@@ -113,6 +131,7 @@ export function createDiskWatch(
       samples = latencies === null ? recent : [...recent, { atMs: beganAtMs, latencies }];
       const own = before && latencies ? measureLatency(before.latencies, latencies) : noLatency;
       const { fsyncMs } = own;
+      noteFsync(fsyncMs);
       // Requests of a follower also wait for the leader and for a quorum, so only a leader's timeout counts.
       const timesOut = member?.isLeader === true && !status.readAndWrite.ok && isTimeout(status.readAndWrite.error);
       // Without an fsync, there is no new information.

@@ -5,7 +5,13 @@
 import { isAt } from '#model/dns/addresses.ts';
 import { describeSlowDisk } from '#model/reports/latency.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
-import { decideLeadership, type LeadershipFacts, slowAllowedMs } from '#model/rules/leadership.ts';
+import {
+  countMoves,
+  decideLeadership,
+  hasBeenSlow,
+  type LeadershipFacts,
+  slowAllowedMs,
+} from '#model/rules/leadership.ts';
 import { logChanges } from '../../host/log.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
@@ -13,7 +19,7 @@ import type { Observation } from '../ground/view/observe.ts';
 import type { DiskRound } from '../health/diskWatch.ts';
 import { handOver } from './handOver.ts';
 
-export interface LeadershipRound {
+export interface LeadershipRound extends Pick<LeadershipFacts, 'diagnosis' | 'networkSlowForMs'> {
   readonly observation: Observation;
   readonly disk: DiskRound;
   /** The state that another duty has just read; null: read it if necessary. */
@@ -31,12 +37,13 @@ export function createLeadership(context: AgentContext): Leadership {
   let awaySinceMs: number | null = null;
   let movedAtMs = Number.NEGATIVE_INFINITY;
   const logChange = logChanges(log);
+  let moves = 0;
   let refused = 0;
   /** Set while the disk is slow. It keeps the first values, so that the reported text does not change. */
   let slow: { readonly disk: DiskRound; movedTo: string | null } | null = null;
 
-  function report({ disk, observation }: LeadershipRound): void {
-    if (disk.slowForMs < slowAllowedMs) slow = null;
+  function report({ disk, observation, diagnosis }: LeadershipRound): void {
+    if (disk.slowForMs < slowAllowedMs || diagnosis?.cause === 'network') slow = null;
     else slow ??= { disk, movedTo: null };
     const leads = observation.member?.isLeader === true;
     const { instanceId: name } = identity;
@@ -47,8 +54,13 @@ export function createLeadership(context: AgentContext): Leadership {
   /**
    * Returns the members. Through a slow leader the others may seem not to answer; then the leader's own list is used.
    */
-  async function readMembers({ disk, known, observation }: LeadershipRound): Promise<Members | null> {
-    const mustKnow = disk.slowForMs >= slowAllowedMs;
+  async function readMembers({
+    disk,
+    known,
+    observation,
+    networkSlowForMs = 0,
+  }: LeadershipRound): Promise<Members | null> {
+    const mustKnow = hasBeenSlow({ slowForMs: disk.slowForMs, networkSlowForMs });
     const state = known ?? (mustKnow || inRegions > 1 ? (await readClusterView()).state : null);
     inRegions = state?.regions.length ?? inRegions;
     const version = observation.status.serverVersion;
@@ -77,6 +89,7 @@ export function createLeadership(context: AgentContext): Leadership {
     });
     refused = moved ? 0 : refused + 1;
     if (!moved) return;
+    moves++;
     if (slow !== null) slow.movedTo = successor.name;
     await record.audit({ what: `leadership moved to ${successor.name}`, why: reason });
   }
@@ -84,7 +97,7 @@ export function createLeadership(context: AgentContext): Leadership {
   return {
     async round(round) {
       report(round);
-      const { observation, disk } = round;
+      const { observation, disk, known: _, ...health } = round;
       const found = observation.member?.isLeader ? await readMembers(round) : null;
       const own = found?.members.find(
         ({ id, peerUrls }) => id === observation.member?.id || isAt(peerUrls, identity.address),
@@ -94,17 +107,23 @@ export function createLeadership(context: AgentContext): Leadership {
         return;
       }
       const nowMs = clock.monotonicMs();
-      const decision = decideLeadership({
+      const facts = {
+        ...health,
+        moves,
         ownId: own.id,
         ...found,
         slowForMs: disk.slowForMs,
         fast: disk.fast.map(({ member }) => member.id),
         awayForMs: awaySinceMs === null ? 0 : nowMs - awaySinceMs,
         sinceMoveMs: nowMs - movedAtMs,
-      });
+      };
+      const decision = decideLeadership(facts);
       logChange(decision.reason, 'leadership', { action: decision.action, reason: decision.reason });
       if (decision.action === 'stay') awaySinceMs = decision.away ? (awaySinceMs ?? nowMs) : null;
-      else await move(decision.to, decision.reason, decision.relieve, found.version);
+      else {
+        moves = countMoves(facts);
+        await move(decision.to, decision.reason, decision.relieve, found.version);
+      }
     },
   };
 }

@@ -1,6 +1,7 @@
 /** Writes the note by which the other agents know that this one can run the leader's duties. */
 import type { Sample } from '#model/data/markBook.ts';
 import { type PresenceRecord, presenceEveryMs } from '#model/record/presence.ts';
+import { type Diagnosis, isSick } from '#model/rules/diagnosis.ts';
 import { freeBytes } from '../../host/files.ts';
 import { logChanges } from '../../host/log.ts';
 import type { Archiving } from '../archive/archiving.ts';
@@ -13,12 +14,14 @@ export interface PresenceSources
   /** What this member has reported within the last seconds; null if it does not answer. */
   readonly ownSample: () => Sample | null;
   readonly isOnlyMember: () => boolean;
+  readonly diagnosis: () => Diagnosis;
+  readonly roundTripMs: () => number | null;
 }
 
 /** Rounds begin a little early or late, which must not delay a note by a whole round. */
 const toleranceMs = 500;
 
-/** Returns one round, to be called every second. A new role or a lost service is noted at once. */
+/** Returns one round, to be called every second. A new role, a sickness or a lost service is noted at once. */
 export function createPresenceNoting(context: AgentContext, sources: PresenceSources): () => Promise<void> {
   const { record, supervisor, clock, log } = context;
   const logChange = logChanges(log);
@@ -36,7 +39,9 @@ export function createPresenceNoting(context: AgentContext, sources: PresenceSou
     const leads = sample !== null && sample.leaderId === sample.memberId;
     const unreachable = sources.unreachable();
     const hasUnstoredPart = sources.hasUnstoredPart();
-    const news = `${leads} ${unreachable} ${hasUnstoredPart}`;
+    const diagnosis = sources.diagnosis();
+    const roundTripMs = sources.roundTripMs();
+    const news = `${isSick(diagnosis)} ${leads} ${unreachable} ${hasUnstoredPart}`;
     const atMs = clock.monotonicMs();
     if (noted?.news === news && atMs - noted.atMs < paceMs(leads) - toleranceMs) return;
     const progress = sample && { clusterId: sample.clusterId, term: sample.term, commit: sample.commit, leads };
@@ -46,6 +51,8 @@ export function createPresenceNoting(context: AgentContext, sources: PresenceSou
         ...(progress && { progress }),
         unreachable,
         hasUnstoredPart,
+        ...(diagnosis.condition !== 'serving' && { diagnosis }),
+        ...(roundTripMs !== null && { roundTripMs }),
         ...(coverage && { coverage }),
         ...measureFreeSpace(context),
       });

@@ -7,12 +7,14 @@ import { isCurrent } from '#model/data/coverage.ts';
 import type { Sample } from '#model/data/markBook.ts';
 import { type DutyService, type PresenceRecord, presenceEveryMs } from '#model/record/presence.ts';
 import type { LeadershipRecord } from '#model/record/record.ts';
+import type { Diagnosis } from '#model/rules/diagnosis.ts';
 import {
   countRecentTakeovers,
   isSilenceExcused,
   listTakeoverCauses,
   reachesMore,
   secondChoiceDelayMs,
+  showsDuties,
   whyTakeOver,
 } from '#model/rules/takeover.ts';
 import type { Archiving } from '../archive/archiving.ts';
@@ -25,6 +27,7 @@ export interface SilentLeaderSources
     Pick<Archiving, 'coverage' | 'adoptCoverage'> {
   /** What this member has reported within the last seconds; null if it does not answer. */
   readonly ownSample: () => Sample | null;
+  readonly diagnosis: () => Diagnosis;
 }
 
 /** What this agent has seen of one leader's agent without a break. Times are those of the monotonic clock. */
@@ -92,7 +95,7 @@ export function createSilentLeaderWatch(context: AgentContext, sources: SilentLe
     const presence = await record.readPresence(watch.leaderName);
     watch.hasGap ||= watch.readAtMs !== null && nowMs() - watch.readAtMs > longestGapMs;
     watch.readAtMs = nowMs();
-    if (presence === null || (presence.at !== watch.presence?.at && presence.progress?.leads))
+    if (presence === null || (presence.at !== watch.presence?.at && showsDuties(presence, sources.diagnosis())))
       watch.heardAtMs = nowMs();
     watch.presence = presence;
     if (presence?.coverage) sources.adoptCoverage(presence.coverage);

@@ -1,121 +1,102 @@
-/** Restarts etcd once if the other members commit without it, so that its clients move to them (model/rules/minority.ts). */
+/** Restarts an etcd that cannot serve, so that its clients move to the other members (model/rules/shedding.ts). */
 import { describeMissingEntries } from '#model/data/progress.ts';
-import type { Problem } from '#model/reports/problems.ts';
-import { decideMinorityStep, isFresh, type MinorityStep, type Position, type Sighting } from '#model/rules/minority.ts';
-import { type ReportedProgress, readProgress } from '../../clients/etcd/etcdProgress.ts';
+import { describeDiagnosis } from '#model/reports/diagnosisText.ts';
+import type { Diagnosis } from '#model/rules/diagnosis.ts';
+import { decideShedding, type SheddingPurpose } from '#model/rules/shedding.ts';
+import { whyNotStop } from '#model/rules/stopping.ts';
+import { hangsAfterMs } from '../../host/dataVolume.ts';
 import { readLogState } from '../../host/etcdLog.ts';
-import { keptNote } from '../../host/keptNote.ts';
-import { markersOnRoot, type Shedding } from '../../host/markers.ts';
+import { markersOnRoot } from '../../host/markers.ts';
 import type { AgentContext } from '../ground/context.ts';
+import type { CutOffWatch } from '../health/cutOffWatch.ts';
+import type { MemberHealth } from '../health/memberHealth.ts';
+import { toStopFacts } from './stopFacts.ts';
 
-/** @param readAtMs when the read began, by the monotonic clock */
-type Read = Omit<Sighting, 'ageMs'> & { readonly readAtMs: number };
+/** A stop can last as long as a volume hangs. By now the member answers no read, which prevents other stops. */
+const keepTurnMs = 5_000;
+/** Each attempt queries all members, which may be overloaded. */
+const attemptAgainMs = 2_000;
+/** Route 53 propagates a change within a minute (API reference: ChangeResourceRecordSets). */
+const namesMoveMs = 60_000;
+const watchQuorumEveryMs = 1_000;
+/** A view waits up to 3 s for a member that is down. */
+const viewWithinMs = 5_000;
 
-/** etcd would wait 7 s for its open streams, such as those that renew leases. No request on them can succeed. */
-const graceMs = 1_000;
-
-/**
- * Returns one round, to be called every second. It makes no request while the member follows its leader.
- * @param lastProgress what this member has reported within the last seconds; null if it does not answer
- */
+/** Returns one round, to be called every second. That returns why a restart waits; null if it is done, or none is due. */
 export function createShedding(
   context: AgentContext,
-  lastProgress: () => ReportedProgress | null,
-): () => Promise<void> {
-  const { identity, layout, record, supervisor, notes, disk, reports, clock, log } = context;
-  const note = keptNote(markersOnRoot(layout.state).shedding, null, log);
-  let unchanged = { state: '', sinceMs: 0 };
-  let reads: readonly Read[] = [];
-  /** The other instances, as first read while this member stands still. */
-  let instances: readonly string[] | null = null;
+  health: MemberHealth,
+  cutOff: CutOffWatch,
+): () => Promise<string | null> {
+  const { identity, layout, record, supervisor, notes, turns, volume, readClusterView, clock, log } = context;
 
-  /** If the noted process still runs, its agent ended before the restart, or could not stop it. */
-  const lastShedding = () => (note.value?.pid === supervisor.pid ? null : note.value);
-
-  function decide(progress: ReportedProgress | null): MinorityStep {
-    const { pid, version } = supervisor;
-    const nowMs = clock.monotonicMs();
-    reads = reads.filter(({ readAtMs }) => isFresh({ ageMs: nowMs - readAtMs }));
-    const sightings = reads.map((read) => ({ ...read, ageMs: nowMs - read.readAtMs }));
-    const shedAt = lastShedding()?.others ?? null;
-    if (progress === null || pid === null || version === null)
-      return decideMinorityStep({ own: null, sightings, shedAt });
-    const { clusterId, commit, leaderId } = progress;
-    const state = `${pid} ${commit} ${leaderId}`;
-    if (state !== unchanged.state) unchanged = { state, sinceMs: nowMs };
-    const own = { clusterId, commit, version, hasLeader: leaderId !== null, unchangedMs: nowMs - unchanged.sinceMs };
-    return decideMinorityStep({ own, sightings, shedAt });
+  async function readObstacle(purpose: SheddingPurpose): Promise<string | null> {
+    if (markersOnRoot(layout.state).drill.read()?.freeze?.hasEnded === false) return 'a drill has frozen etcd';
+    const facts = toStopFacts(await readClusterView('members'), identity.instanceId);
+    return whyNotStop(purpose, { ...facts, diagnosis: health.diagnosis() });
   }
 
-  /** A member that is cut off in its first seconds has not noted the voters yet, and its etcd may not list them. */
-  async function listOtherMembers(): Promise<readonly string[]> {
-    const voters = notes.voters();
-    if (voters !== null) return voters.filter((name) => name !== identity.instanceId);
-    const registration = disk.registration();
-    // A learner has no clients.
-    if (registration !== null && !registration.voter) return [];
-    instances ??= (await context.others([])).others.map(({ name }) => name);
-    return instances;
+  /** Clients would return at once while the names still point here. Any doubt about the quorum ends the wait. */
+  async function awaitNamesMoved(): Promise<void> {
+    const untilMs = clock.monotonicMs() + namesMoveMs;
+    while (clock.monotonicMs() < untilMs) {
+      await clock.sleep(watchQuorumEveryMs);
+      const late = clock.sleep(viewWithinMs).then(() => 'no view of the cluster');
+      if ((await Promise.race([readObstacle('slow'), late])) !== null) return;
+    }
   }
 
-  async function readOthers(): Promise<void> {
-    const members = await listOtherMembers();
-    const readAtMs = clock.monotonicMs();
-    const found = await Promise.all(
-      members.map(async (member): Promise<readonly Read[]> => {
-        // Without an answer there is no evidence. The duty `presence` reports that DynamoDB fails.
-        const presence = await record.readPresence(member).catch(() => null);
-        if (presence?.progress === undefined) return [];
-        const { clusterId, commit } = presence.progress;
-        return [{ member, clusterId, commit, notedAtMs: Date.parse(presence.at), readAtMs }];
-      }),
-    );
-    reads = [...reads, ...found.flat()];
-  }
-
-  /** Asks etcd again, because the partition may have ended since its last answer. */
-  async function shedIfStillCutOff(): Promise<void> {
-    const { pid, version } = supervisor;
-    if (pid === null || version === null) return;
-    const progress = await readProgress(identity.address, version).catch(() => null);
-    const step = decide(supervisor.pid === pid ? progress : null);
-    if (step.action === 'shed' && isLogWritten()) await shed(pid, step.others, progress?.commit);
-  }
-
-  /** A member also stands still while a write to its disk hangs. Killed then, it would seem to have lost entries. */
-  function isLogWritten(): boolean {
-    const end = readLogState(layout.dataDir, false);
-    return end !== null && describeMissingEntries(end, notes.progress()) === null;
-  }
-
-  async function shed(pid: number, others: Position, commit: number | undefined): Promise<void> {
-    log('shedding clients: the other members commit without this one', { commit, others: others.commit }, 'warn');
-    note.set({ pid, others, at: new Date(clock.awsMs()).toISOString() });
-    await supervisor.restart('cutOff', undefined, graceMs);
-    await record.audit({
-      what: `etcd on ${identity.instanceId} was restarted to end its client connections`,
-      why: `it stood at entry ${commit}, while the other members committed entry ${others.commit}`,
+  async function restart(purpose: SheddingPurpose, diagnosis: Diagnosis): Promise<void> {
+    const why = describeDiagnosis(identity.instanceId, diagnosis);
+    log('shedding clients', { why }, 'warn');
+    void record
+      .audit({ what: `etcd on ${identity.instanceId} was restarted to end its client connections`, why })
+      .catch((error: Error) => log('restart not in the audit trail', { error: error.message }, 'error'));
+    await supervisor.restart(purpose, async (command) => {
+      // A new process has free descriptors.
+      if (purpose === 'slow' && diagnosis.cause !== 'fileDescriptors') await awaitNamesMoved();
+      // The start guard reads the volume, which would block the agent until that counts as hanging.
+      if (purpose === 'stalledDisk') await Promise.race([volume.probe(), clock.sleep(hangsAfterMs + 1_000)]);
+      return command;
     });
   }
 
-  return async () => {
-    const shedding = lastShedding();
-    reports.set('shedding', shedding === null ? [] : [describeShedding(identity.instanceId, shedding)]);
-    const { action } = decide(lastProgress());
-    if (action === 'none') instances = null;
-    else if (action === 'caughtUp') {
-      note.set(null);
-      log('the member has caught up with the others again');
-    } else {
-      if (action === 'readRecord') await readOthers();
-      if (decide(lastProgress()).action === 'shed') await shedIfStillCutOff();
-    }
-  };
-}
+  /** Takes no turn: the member does not vote, and cannot query the others. */
+  async function shedCutOff(): Promise<string | null> {
+    if (volume.fault() !== null) return 'the data volume has a fault';
+    const others = await cutOff.confirm();
+    if (others === null) return null;
+    // Killed during a write, the member would seem to have lost entries.
+    const end = readLogState(layout.dataDir, false);
+    if (end === null || describeMissingEntries(end, notes.progress()) !== null) return 'the log is not written yet';
+    cutOff.noteShed(others);
+    await restart('cutOff', { condition: 'cutOff' });
+    return null;
+  }
 
-function describeShedding(instanceId: string, { at }: Shedding): Problem {
-  return {
-    text: `${instanceId} is cut off: the other members commit without it. Its agent restarted etcd at ${at} to move the clients to them, and etcd answers no request until it has a leader. Check the network between the members`,
-    heading: 'member-cut-off',
+  async function shedInTurn(purpose: SheddingPurpose): Promise<string | null> {
+    let restarted = Promise.resolve();
+    const taken = await turns.take<string | null>('shed clients', async (turn) => {
+      // The member must fail once more after the others have answered: until then, it may have waited for them.
+      const [obstacle] = await Promise.all([readObstacle(purpose), health.check()]);
+      const facts = health.sheddingFacts();
+      if (obstacle !== null || decideShedding(facts) !== purpose) return { changed: false, result: obstacle };
+      turn.check();
+      health.noteRestart(facts.diagnosis);
+      restarted = restart(purpose, facts.diagnosis);
+      await Promise.race([restarted, clock.sleep(keepTurnMs)]);
+      return { changed: false, result: null };
+    });
+    await restarted;
+    return taken.busy ?? taken.result;
+  }
+
+  return async () => {
+    const purpose = decideShedding(health.sheddingFacts());
+    if (purpose === null) return null;
+    if (purpose === 'cutOff') return shedCutOff();
+    const obstacle = (await readObstacle(purpose)) ?? (await shedInTurn(purpose));
+    if (obstacle !== null) await clock.sleep(attemptAgainMs);
+    return obstacle;
   };
 }

@@ -1,4 +1,5 @@
 /** The note by which an agent shows the others that it runs, and which services it reaches. Pure. */
+import type { Diagnosis } from '../rules/diagnosis.ts';
 
 /** The services that the leader's duties need besides DynamoDB, without which an agent writes no note at all. */
 export const dutyServices = ['s3', 'route53'] as const;
@@ -38,6 +39,10 @@ export interface PresenceRecord {
   readonly hasUnstoredPart?: boolean;
   /** How far the archive reaches. Only in the note of the leader's agent, and only if it knows. */
   readonly coverage?: Coverage;
+  /** Of its member. Absent while that serves, and with agents of earlier releases. */
+  readonly diagnosis?: Diagnosis;
+  /** To the nearest voter of its region. Measured only while its member's requests are slow. */
+  readonly roundTripMs?: number;
   /** Of its data volume. Absent if that has a fault. */
   readonly freeBytes?: number;
 }

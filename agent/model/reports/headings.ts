@@ -49,6 +49,7 @@ export const headings = [
   'maintenance-pending',
   'member-crash-looping',
   'member-cut-off',
+  'member-hung',
   'member-leaving',
   'member-missing',
   'member-not-gone',

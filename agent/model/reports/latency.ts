@@ -73,6 +73,11 @@ export const slowFsyncMs = 100;
  */
 const timesSlower = 10;
 
+/** Zones of a region are a few milliseconds apart. This is etcd's default interval of heartbeats. */
+export const slowRoundTripMs = 100;
+/** Far enough below that for a move of the leadership to help. */
+export const fastRoundTripMs = 30;
+
 export interface DiskFacts {
   readonly own: LatencyP99;
   /** Whether this member's own read and write timed out. An fsync in progress is in no histogram yet. */
@@ -110,8 +115,9 @@ export function describeSlowDisk({ name, fsyncMs, othersMs, leads, movedTo }: Sl
   const isSlow = fsyncMs !== null && fsyncMs > slowFsyncMs;
   const what = isSlow
     ? `the disk of ${name} is slow: fsync takes up to ${fsyncMs} ms (p99), that of other members ${othersMs} ms`
-    : `${name} does not answer its own requests in time, while fsync of other members takes ${othersMs} ms (p99): its disk may hang`;
+    : `${name} does not answer its own requests in time, while fsync of other members takes ${othersMs} ms (p99): the cause is not known`;
   const moved = movedTo === null ? '' : `; the leadership was moved to ${movedTo}`;
-  const effect = leads ? '; it is the leader, so every write waits for its disk' : moved;
+  const effect = leads ? `; it is the leader, so every write waits for ${isSlow ? 'its disk' : 'it'}` : moved;
+  if (!isSlow) return { text: `${what}${effect}`, heading: 'slow-requests' };
   return { text: `${what}${effect}. Replace the instance, or give its volume more throughput`, heading: 'slow-disk' };
 }

@@ -1,5 +1,6 @@
 /** The members of a running cluster: etcd's list, their health, and the state of their instances. */
 import type { AgentFault } from '../record/presence.ts';
+import type { Diagnosis } from './diagnosis.ts';
 import { type MemberState, quorum } from './membership.ts';
 
 export interface KnownMember {
@@ -29,6 +30,10 @@ export interface KnownMember {
   readonly relieved?: boolean;
   /** Why its agent could not run the leader's duties. Absent: no reason is known. */
   readonly agentFault?: AgentFault;
+  /** From the current note of its agent. Absent: it serves, there is no such note, or it is the reader's own member. */
+  readonly diagnosis?: Diagnosis;
+  /** From the same note. */
+  readonly roundTripMs?: number;
   /** Its data differs from that of the majority of the voters. */
   readonly differs?: boolean;
 }
@@ -60,7 +65,10 @@ export function selectOwnMembers(members: readonly KnownMember[]): readonly Know
 }
 
 /** Returns whether the other voters are a quorum without this member. */
-export function canPause(id: string | null, members: readonly KnownMember[]): boolean {
+export function canPause(
+  id: string | null,
+  members: readonly Pick<KnownMember, 'id' | 'isLearner' | 'healthy'>[],
+): boolean {
   const voters = members.filter(({ isLearner }) => !isLearner);
   return voters.filter((voter) => voter.healthy && voter.id !== id).length >= quorum(voters.length);
 }

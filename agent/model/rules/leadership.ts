@@ -4,9 +4,12 @@
  * 200 ms, etcd issue 11836). takeover.ts decides when a follower takes it. Pure.
  */
 
+import { fastRoundTripMs } from '../reports/latency.ts';
 import { compareVersions } from '../versions/versions.ts';
+import { type Diagnosis, isSick } from './diagnosis.ts';
 import { type KnownMember, nameMember, toMemberStates } from './knownMembers.ts';
 import { quorum } from './membership.ts';
+import { countRepetitions, mayRepeat, type Repetitions } from './repetitions.ts';
 import { chooseSuccessors, findQuorumRegion, moveLeaderFrom, type SuccessionFacts } from './successors.ts';
 
 export interface LeadershipFacts extends Pick<SuccessionFacts, 'drained'> {
@@ -19,6 +22,12 @@ export interface LeadershipFacts extends Pick<SuccessionFacts, 'drained'> {
   readonly slowForMs: number;
   /** Ids of those voters. */
   readonly fast: readonly string[];
+  /** Of this member; absent: unknown. */
+  readonly diagnosis?: Diagnosis;
+  /** Milliseconds for which its round trips within the region have been slow; absent: 0. */
+  readonly networkSlowForMs?: number;
+  /** How often this agent has moved the leadership, as `countMoves` returns it; absent: never. */
+  readonly moves?: number;
   /** Milliseconds for which this member has led although another one is preferred. */
   readonly awayForMs: number;
   /** Milliseconds since this agent last moved the leadership; infinite: never. */
@@ -37,6 +46,8 @@ export type LeadershipDecision =
 
 /** How long a disk must be slow. Snapshots and defragmentation make it slow for moments. */
 export const slowAllowedMs = 15_000;
+/** Spans three measurements, which begin a little early or late. */
+const slowNetworkAllowedMs = 9_000;
 /** How long a relieved member must not lead. Burst credits return sooner, but do not last. */
 export const relievedForMs = 600_000;
 /** How long a leader may be in the wrong region. A move right after an election would interrupt writes twice. */
@@ -50,16 +61,43 @@ export const betweenMovesMs = 120_000;
 export function decideLeadership(facts: LeadershipFacts): LeadershipDecision {
   const own = facts.members.find(({ id }) => id === facts.ownId);
   if (own === undefined) return stay('this member is not listed');
-  return facts.slowForMs >= slowAllowedMs ? decideForSlowDisk(facts, own) : decideForWrongLeader(facts, own);
+  const decision = hasBeenSlow(facts) ? decideForSlowLeader(facts, own) : decideForWrongLeader(facts, own);
+  // A leader with wrong data cannot be replaced before it has handed over.
+  if (decision.action === 'stay' || own.differs || mayRepeat(toRepetitions(facts))) return decision;
+  return { action: 'stay', reason: `${decision.reason}, but earlier moves have not helped`, away: !decision.relieve };
 }
 
-function decideForSlowDisk(facts: LeadershipFacts, own: KnownMember): LeadershipDecision {
-  const { fast, version, sinceMoveMs } = facts;
-  const why = `the disk of ${nameMember(own)} is slow, and it leads`;
-  const able = chooseSuccessors('slowLeader', { ...facts, leaderId: own.id }, ({ id }) => fast.includes(id));
+export function hasBeenSlow({
+  slowForMs,
+  networkSlowForMs = 0,
+}: Pick<LeadershipFacts, 'slowForMs' | 'networkSlowForMs'>): boolean {
+  return slowForMs >= slowAllowedMs || networkSlowForMs >= slowNetworkAllowedMs;
+}
+
+/** Returns the number of earlier moves that still count for the back-off. */
+export function countMoves(facts: LeadershipFacts): number {
+  return countRepetitions(toRepetitions(facts));
+}
+
+/** A cause that was not measured on this member may follow the leadership, so all members share the allowed moves. */
+function toRepetitions(facts: LeadershipFacts): Repetitions {
+  const sharers = hasBeenSlow(facts) && !isSick(facts.diagnosis) ? facts.members.length : 1;
+  return { count: facts.moves ?? 0, sinceMs: facts.sinceMoveMs / sharers };
+}
+
+function decideForSlowLeader(facts: LeadershipFacts, own: KnownMember): LeadershipDecision {
+  const { fast, version, sinceMoveMs, diagnosis } = facts;
+  const part = diagnosis?.cause === 'network' ? 'network' : 'disk';
+  const why = `${diagnosis?.cause === part ? `the ${part} of ` : ''}${nameMember(own)} is slow, and it leads`;
+  // Members of a second region are near each other, but far from the quorum.
+  const isFaster = ({ id, region, roundTripMs = Number.POSITIVE_INFINITY }: KnownMember): boolean =>
+    part === 'disk'
+      ? fast.includes(id)
+      : [own.region, findQuorumRegion(facts.members)].includes(region) && roundTripMs <= fastRoundTripMs;
+  const able = chooseSuccessors('slowLeader', { ...facts, leaderId: own.id }, isFaster);
   if (able.length === 0)
     return stay(
-      `${why}: no other voter has a fast disk, apart from those that lost the leadership recently or whose agent is silent`,
+      `${why}: no other voter has a fast ${part}, apart from those that lost the leadership recently or whose agent is silent`,
     );
   if (compareVersions(version, moveLeaderFrom) < 0)
     return stay(`${why}, and etcd ${version} cannot move the leadership`);

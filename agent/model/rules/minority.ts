@@ -56,7 +56,7 @@ export interface Sighting extends Position {
 }
 
 export interface MinorityFacts {
-  /** null: etcd does not run or does not answer, so it serves no clients either. */
+  /** null: etcd does not run or does not answer. diagnosis.ts then has other evidence. */
   readonly own: OwnPosition | null;
   readonly sightings: readonly Sighting[];
   /** The position of the others when this member last shed its clients; null: it has caught up since, or never did. */

@@ -2,6 +2,8 @@
  * Decides whether a member may stop, or stop serving. `purposes` lists all that can stop etcd: the supervisor
  * (duties/ground/supervise.ts) takes no request without one. Callers that have checks apply them in the turn. Pure.
  */
+
+import { type Diagnosis, isSick } from './diagnosis.ts';
 import { leastDrillMembers } from './drill.ts';
 import { canPause, isNewMember, type KnownMember, nameMember, selectOwnMembers } from './knownMembers.ts';
 import { quorum } from './membership.ts';
@@ -17,6 +19,8 @@ export interface StopFacts {
   readonly isAlone?: boolean;
   /** The cluster has had no leader for a minute, and this restart can remove the cause. */
   readonly mayRestoreLeader?: boolean;
+  /** Of this member. */
+  readonly diagnosis?: Diagnosis;
   readonly leaderId?: string | null;
   /** Ids of the instances that their groups terminate. */
   readonly terminating?: readonly string[];
@@ -65,6 +69,10 @@ const purposes = {
   drill: { checks: [whyNotAtFullStrength, whyNotLeading] },
   /** The others commit without this member (minority.ts), which cannot query them. */
   cutOff: { checks: [] },
+  /** These three are sick (shedding.ts), and may still vote. Differing data is no obstacle: they serve no client anyway. */
+  hung: { checks: [whyQuorumNeedsIt] },
+  stalledDisk: { checks: [whyQuorumNeedsIt] },
+  slow: { checks: [whyQuorumNeedsIt, whyOthersAreSickToo] },
   /** The member has not become healthy with new flags, and returns to the proven ones. */
   failedFlags: { checks: [] },
   /** RecoverCluster replaces the whole cluster. */
@@ -98,6 +106,17 @@ function whyQuorumNeedsIt(facts: ListedFacts): string | null {
 /** The only voter has no other way to restart than with an interruption. */
 function whyOthersAreNoQuorum(facts: ListedFacts): string | null {
   return listOtherVoters(facts).length === 0 ? null : whyQuorumNeedsIt(facts);
+}
+
+/**
+ * A slow member can still answer reads in time, so the notes of the agents decide. Others may only have waited for this
+ * member, but without a cause that was measured here, it is as likely that all are overloaded.
+ */
+function whyOthersAreSickToo({ ownId, members, diagnosis: own }: ListedFacts): string | null {
+  const isInDoubt = ({ diagnosis, agentFault }: KnownMember): boolean =>
+    agentFault === 'silent' || (isSick(own) ? isSick(diagnosis) : diagnosis !== undefined);
+  const sound = members.map((member) => (isInDoubt(member) ? { ...member, healthy: false } : member));
+  return canPause(ownId, sound) ? null : 'other members may be slow too';
 }
 
 function whyVoterIsDown(facts: ListedFacts): string | null {

@@ -3,6 +3,7 @@
  * each request. Pure.
  */
 import { compareVersions } from '../versions/versions.ts';
+import { isSick } from './diagnosis.ts';
 import { type KnownMember, nameMember } from './knownMembers.ts';
 import { quorum } from './membership.ts';
 
@@ -19,6 +20,7 @@ const hasAgent: Quality = ({ foreign }) => !foreign;
 const isNotSilent: Quality = ({ agentFault }) => agentFault !== 'silent';
 const reachesAws: Quality = ({ agentFault }) => agentFault === undefined;
 const isNotRelieved: Quality = ({ relieved }) => !relieved;
+const isNotSick: Quality = ({ diagnosis }) => !isSick(diagnosis);
 
 /** What a successor must have. The more urgent the move, the less that is. */
 const occasions = {
@@ -27,11 +29,11 @@ const occasions = {
   /** The leader's instance is terminated (mayLeave.ts). It cannot wait, and an election would choose no better. */
   termination: [isHealthy],
   /** The leader is slow (leadership.ts). Reads through it also time out at healthy followers. */
-  slowLeader: [hasAgent, isNotSilent, isNotRelieved],
+  slowLeader: [hasAgent, isNotSilent, isNotSick, isNotRelieved],
   /** The leader's data differs (leadership.ts). That is worse than a slow disk, and than a missing service. */
   wrongData: [isHealthy, hasAgent, isNotSilent],
   /** The leader was relieved, or is outside the region of the quorum (leadership.ts). */
-  betterLeader: [isHealthy, hasAgent, reachesAws, isNotRelieved],
+  betterLeader: [isHealthy, hasAgent, reachesAws, isNotSick, isNotRelieved],
   /** A follower's agent takes the leadership, because the leader's agent does no duties (takeover.ts). */
   takeover: [isHealthy, hasAgent],
   /** AdoptCluster moves it to the side that stays (adoptionSteps.ts). Old members have no agent. */
@@ -39,7 +41,7 @@ const occasions = {
 } as const satisfies Record<string, readonly Quality[]>;
 
 /** The most important first. */
-const preferences: readonly Quality[] = [isHealthy, hasAgent, isNotSilent, reachesAws, isNotRelieved];
+const preferences: readonly Quality[] = [isHealthy, hasAgent, isNotSilent, isNotSick, reachesAws, isNotRelieved];
 
 export interface SuccessionFacts {
   readonly members: readonly KnownMember[];

@@ -7,6 +7,7 @@
 import type { AgentReleaseRecord } from '../record/agentRelease.ts';
 import { type DutyService, dutyServices, type PresenceRecord, serviceTitles } from '../record/presence.ts';
 import type { DutiesRecord, LeadershipRecord } from '../record/record.ts';
+import type { Diagnosis } from './diagnosis.ts';
 import type { KnownMember } from './knownMembers.ts';
 import { relievedForMs } from './leadership.ts';
 import { chooseSuccessors } from './successors.ts';
@@ -42,6 +43,14 @@ export interface LeaderAgentFacts {
   readonly reachesMoreForMs: number;
   /** As `countRecentTakeovers`. */
   readonly takeovers: number;
+}
+
+/**
+ * Returns whether a new note ends the silence of the leader's agent. A slow etcd does not tell its agent in time that
+ * it leads, and a follower that is slow too would do no better.
+ */
+export function showsDuties({ progress, diagnosis }: PresenceRecord, ofFollower: Diagnosis): boolean {
+  return progress?.leads === true || (diagnosis?.condition === 'slow' && ofFollower.condition === 'slow');
 }
 
 /** Returns the rest of the sentence "the leader's agent ..."; null if that agent keeps its duties for now. */

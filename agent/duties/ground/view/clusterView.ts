@@ -3,7 +3,7 @@
 import { isAt, listClientAddresses } from '#model/dns/addresses.ts';
 import type { AdoptionRecord } from '#model/record/adoption.ts';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
-import { type AgentFault, findAgentFault } from '#model/record/presence.ts';
+import { findAgentFault } from '#model/record/presence.ts';
 import type { OutsideMembers } from '#model/record/record.ts';
 import type { TransportMode } from '#model/record/start.ts';
 import { getReasonCode, type ReasonCode } from '#model/reports/reasons.ts';
@@ -127,9 +127,17 @@ export function createClusterView(
   }
 
   /** Only the agents of other members are judged. */
-  async function readAgentFault(instanceId: string | null): Promise<AgentFault | null> {
-    if (instanceId === null || instanceId === identity.instanceId) return null;
-    return findAgentFault(await record.readPresence(instanceId), clock.awsMs());
+  async function readAgentNote(instanceId: string | null): Promise<Partial<KnownMember>> {
+    if (instanceId === null || instanceId === identity.instanceId) return {};
+    const presence = await record.readPresence(instanceId);
+    const agentFault = findAgentFault(presence, clock.awsMs());
+    if (agentFault === 'silent') return { agentFault };
+    const { diagnosis, roundTripMs } = presence ?? {};
+    return {
+      ...(agentFault && { agentFault }),
+      ...(diagnosis && { diagnosis }),
+      ...(roundTripMs !== undefined && { roundTripMs }),
+    };
   }
 
   async function readClusterView(need: Need): Promise<ClusterView> {
@@ -194,7 +202,7 @@ export function createClusterView(
         const isOld = member.name !== '' && adoption?.old.members.some(({ name }) => name === member.name);
         const instanceId = isOld ? null : findInstanceId(member, newMember, known);
         const { zone, region, instance, foreign } = await findInstance(member.id, instanceId, reading);
-        const agentFault = foreign ? null : await readAgentFault(instanceId);
+        const noted = foreign ? {} : await readAgentNote(instanceId);
         const { id, name, peerUrls, isLearner } = member;
         return {
           id,
@@ -207,7 +215,7 @@ export function createClusterView(
           instance,
           ...(foreign && { foreign }),
           ...(relieved.includes(name) && { relieved: true }),
-          ...(agentFault !== null && { agentFault }),
+          ...noted,
           ...(data?.findings.some(({ memberId }) => memberId === id) && { differs: true }),
         };
       }),

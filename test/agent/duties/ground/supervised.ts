@@ -40,6 +40,7 @@ export function supervised(state: string | null = null, pid: number | null = nul
     state,
     versionOf: ({ binary }) => binary,
     beforeStart: decide,
+    requestStacks: async () => void done.push('stacks'),
   });
   /** Ends etcd after each wait, and leaves 1 ms for a restart without back-off. */
   async function crash(afterMs = [0], how = 'exit 1'): Promise<void> {

@@ -197,3 +197,23 @@ test('an exit is logged as an error only in a crash loop', async () => {
   const levels = log.mock.calls.flatMap(([event, , level]) => (event === 'etcd ended' ? level : []));
   expect(levels).toEqual(['warn', 'warn', 'warn', 'warn', 'error']);
 });
+
+test('a hung etcd logs its stacks before it is stopped, and its end is no crash', async () => {
+  const { supervisor, done } = await running();
+  await resultAfter(5_000, supervisor.restart('hung'));
+  expect(done).toEqual(['stacks', 'stop', 'start old']);
+  expect(supervisor.supervision.crashes).toBe(0);
+});
+
+test('no etcd starts beside one that outlives its kill, and the start guard decides afterwards', async () => {
+  const { supervisor, etcd, done, decide, crash } = await running();
+  etcd.stop.mockImplementation(async () => void done.push('stop'));
+  const restarted = supervisor.restart('stalledDisk');
+  await pass(600_000);
+  decide.mockResolvedValue({ hold: 'its log lacks entries' });
+  await crash([0], 'SIGKILL');
+  await restarted;
+  expect(done).toEqual(['stop', 'stacks']);
+  expect(supervisor.whyNotStarted).toBe('its log lacks entries');
+  supervisor.leave();
+});

@@ -112,6 +112,7 @@ async function pass(seconds: number, isKnown = true): Promise<void> {
       await agents[name].leadership.round({
         observation: observationOf(name),
         disk,
+        ...(agents[name].watch.slowFsyncMs() !== null && { diagnosis: { condition: 'slow', cause: 'disk' } }),
         known: isKnown ? (await readClusterView()).state : null,
       });
     }

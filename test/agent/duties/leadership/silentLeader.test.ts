@@ -47,6 +47,8 @@ function follower(note: Partial<PresenceRecord> | 'silent') {
   });
   const sources: Parameters<typeof createTakeover>[1] = {
     ownSample: () => partly({ memberId: 'id-i-b', leaderId: 'id-i-a' }),
+    diagnosis: () => ({ condition: 'serving' }),
+    roundTripMs: () => null,
     isOnlyMember: () => false,
     hasUnstoredPart: () => world.hasUnstoredPart,
     coverage: () => coverage,

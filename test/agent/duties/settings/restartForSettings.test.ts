@@ -180,7 +180,7 @@ describe('an only member', () => {
       observe: async () => ({ status: { alarms: [], readAndWrite: { ok: true } } }),
       supervisor: {
         async restart(_purpose, change) {
-          started = change?.(command) ?? command;
+          started = await (change?.(command) ?? command);
         },
       },
       transport: { isStale: () => isStale },

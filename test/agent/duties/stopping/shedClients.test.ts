@@ -1,60 +1,115 @@
+/** The agent of i-1 with its duties for health and shedding, and a fake etcd. */
 import { mkdirSync } from 'node:fs';
 import { expect, jest, test } from '@jest/globals';
+import type { Thread } from '#model/process/threads.ts';
+import type { Condition } from '#model/rules/diagnosis.ts';
+import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
+import { markersOnRoot } from '../../../../agent/host/markers.ts';
 import { newFolder } from '../../../folders.ts';
 import { mockFunctionsOf } from '../../../jest/mocks.ts';
 import { partly } from '../../../partly.ts';
+import { knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';
+import { freeTurns } from '../freeTurns.ts';
 
 await mockFunctionsOf(
+  import.meta.resolve('../../../../agent/clients/etcd/etcdClient.ts'),
   import.meta.resolve('../../../../agent/clients/etcd/etcdProgress.ts'),
   import.meta.resolve('../../../../agent/host/etcdLog.ts'),
+  import.meta.resolve('../../../../agent/host/vitalSigns.ts'),
 );
+const { createEtcdClient } = await import('../../../../agent/clients/etcd/etcdClient.ts');
 const { readProgress } = await import('../../../../agent/clients/etcd/etcdProgress.ts');
-const { createShedding } = await import('../../../../agent/duties/stopping/shedClients.ts');
 const { readLogState } = await import('../../../../agent/host/etcdLog.ts');
+const { lacksDescriptors, readRewrittenFiles, readThreads } = await import('../../../../agent/host/vitalSigns.ts');
+const { createCutOffWatch } = await import('../../../../agent/duties/health/cutOffWatch.ts');
+const { createMemberHealth } = await import('../../../../agent/duties/health/memberHealth.ts');
+const { createShedding } = await import('../../../../agent/duties/stopping/shedClients.ts');
 
 const cutOff = { memberId: '1', clusterId: 'c', term: 2, commit: 100, revision: null, leaderId: null as string | null };
+const timeout = 'no answer within 1500 ms';
 
-/** The member i-1 stands still without a leader, while i-2 commits an entry a second. */
-function cutOffMember() {
+/** The member stands still without a leader, while i-2 commits an entry a second. */
+const usual = {
+  nowMs: 0,
+  lastIndex: 100,
+  /** null: it does not report its indexes. */
+  own: cutOff as typeof cutOff | null,
+  applies: false,
+  /** Of its health check; null: it passes. */
+  error: timeout as string | null,
+  answersLate: false,
+  serverVersion: '3.5.36' as string | null,
+  thread: (_nowMs: number): Omit<Thread, 'id'> => ({ state: 'S', switches: 0 }),
+  files: (_nowMs: number): string => '',
+  lacksDescriptors: false,
+  fsyncMs: null as number | null,
+  third: {} as Partial<KnownMember>,
+  isTurnFree: true,
+  voters: ['i-1', 'i-2'] as string[] | null,
+  registration: null as object | null,
+};
+type World = typeof usual;
+
+function sickMember(changes: Partial<World> = {}) {
   const layout = layoutBelow(newFolder());
   mkdirSync(layout.state, { recursive: true });
-  const world = {
-    nowMs: 0,
-    lastIndex: 100,
-    own: cutOff,
-    voters: ['i-1', 'i-2'] as string[] | null,
-    registration: null as object | null,
-  };
-  const supervisor = { pid: 7, version: '3.5.36', restart: jest.fn(async () => void supervisor.pid++) };
+  const world = { ...usual, ...changes };
+  const supervisor = { pid: 7, version: '3.5.36', restart: jest.fn(async (_purpose: string) => void supervisor.pid++) };
   const readPresence = jest.fn(async () => ({
     at: new Date(world.nowMs).toISOString(),
     progress: { clusterId: 'c', commit: 100 + world.nowMs / 1_000 },
   }));
-  jest.mocked(readProgress).mockImplementation(async () => world.own);
+  const timeOut = () => Promise.reject(new Error(world.error ?? timeout));
+  const index = async () => (world.applies ? world.nowMs : (world.own?.commit ?? timeOut()));
+  const probe = async () => (world.answersLate ? undefined : timeOut());
+  jest.mocked(createEtcdClient).mockReturnValue(partly({ raftIndex: index, appliedIndex: index, probe }));
+  jest.mocked(readProgress).mockImplementation(async () => world.own ?? timeOut());
   jest.mocked(readLogState).mockImplementation(() => partly({ ...cutOff, lastTerm: 2, lastIndex: world.lastIndex }));
+  jest.mocked(readThreads).mockImplementation(() => [{ id: '1', ...world.thread(world.nowMs) }]);
+  jest.mocked(readRewrittenFiles).mockImplementation(async () => world.files(world.nowMs));
+  jest.mocked(lacksDescriptors).mockImplementation(() => world.lacksDescriptors);
   const reports = createReports();
   const context = contextWith({
     identity: { instanceId: 'i-1', address: '10.0.0.1' },
-    clock: { monotonicMs: () => world.nowMs, awsMs: () => world.nowMs },
+    clock: { monotonicMs: () => world.nowMs, awsMs: () => world.nowMs, sleep: async () => {} },
     record: { readPresence, audit: async () => {} },
     notes: { voters: () => world.voters, progress: () => cutOff },
     disk: { registration: () => world.registration },
+    volume: { fault: () => null },
     others: async () => ({ others: [{ name: 'i-2' }] }),
+    turns: world.isTurnFree ? freeTurns() : { take: async () => ({ busy: 'i-2 restarts' }) },
+    readClusterView: async () => ({
+      state: { members: [knownMember('i-1'), knownMember('i-2'), knownMember('i-3', world.third)] },
+    }),
+    async observe() {
+      const { serverVersion, error } = world;
+      const readAndWrite = error === null ? ({ ok: true } as const) : ({ ok: false, error } as const);
+      return { pid: supervisor.pid, status: { serverVersion, readAndWrite } };
+    },
     ...{ layout, supervisor, reports },
   });
-  /** Runs a new agent for this long. */
-  async function runAgent(seconds: number): Promise<void> {
-    const round = createShedding(context, () => world.own);
-    for (let left = seconds; left > 0; left--, world.nowMs += 1_000) await round();
+  /** Runs a new agent for this long, and returns its last diagnosis. */
+  async function runAgent(seconds: number, roundMs = 1_000) {
+    const watch = createCutOffWatch(context, () => world.own);
+    const health = createMemberHealth(context, {
+      cutOff: watch,
+      ownSample: () => world.own,
+      disks: { slowFsyncMs: () => world.fsyncMs },
+      network: { state: () => ({ roundTripMs: null, slowForMs: 0 }) },
+    });
+    const rounds = [health.check, health.examine, watch.round, createShedding(context, health, watch)];
+    for (const untilMs = world.nowMs + seconds * 1_000; world.nowMs < untilMs; world.nowMs += roundMs)
+      for (const round of rounds) await round();
+    return health.diagnosis();
   }
-  return { world, restart: supervisor.restart, readPresence, reports, runAgent };
+  return { world, restart: supervisor.restart, readPresence, reports, runAgent, layout };
 }
 
 test('etcd is restarted once, also by the next agent, and the problem lasts until the member has caught up', async () => {
-  const { world, restart, reports, runAgent } = cutOffMember();
+  const { world, restart, reports, runAgent } = sickMember();
   await runAgent(10);
   expect(restart).toHaveBeenCalledTimes(1);
   await runAgent(60);
@@ -66,7 +121,7 @@ test('etcd is restarted once, also by the next agent, and the problem lasts unti
 });
 
 test('a restart that did not happen is made up for, and not reported', async () => {
-  const { restart, reports, runAgent } = cutOffMember();
+  const { restart, reports, runAgent } = sickMember();
   restart.mockRejectedValueOnce(new Error('etcd was not stopped'));
   await expect(runAgent(10)).rejects.toThrow('not stopped');
   await runAgent(1);
@@ -76,21 +131,21 @@ test('a restart that did not happen is made up for, and not reported', async () 
 });
 
 test('a member that has found its leader since its last answer keeps running', async () => {
-  const { restart, runAgent } = cutOffMember();
+  const { restart, runAgent } = sickMember();
   jest.mocked(readProgress).mockResolvedValue({ ...cutOff, leaderId: '2' });
   await runAgent(30);
   expect(restart).not.toHaveBeenCalled();
 });
 
 test('a member whose disk lacks a committed entry keeps running, so that its data is not set aside', async () => {
-  const { world, restart, runAgent } = cutOffMember();
+  const { world, restart, runAgent } = sickMember();
   world.lastIndex = 99;
   await runAgent(30);
   expect(restart).not.toHaveBeenCalled();
 });
 
 test('a member that follows its leader reads nothing', async () => {
-  const { world, readPresence, runAgent } = cutOffMember();
+  const { world, readPresence, runAgent } = sickMember();
   world.own = { ...cutOff, leaderId: '2' };
   await runAgent(6);
   expect(readPresence).not.toHaveBeenCalled();
@@ -100,8 +155,95 @@ test.each([
   ['a new voter is', { voter: true }, 1],
   ['a learner is not', {}, 0],
 ])('%s restarted, before it has noted the voters', async (_, registration, restarts) => {
-  const { world, restart, runAgent } = cutOffMember();
+  const { world, restart, runAgent } = sickMember();
   Object.assign(world, { voters: null, registration });
   await runAgent(10);
   expect(restart).toHaveBeenCalledTimes(restarts);
+});
+
+const inState = (state: string): Partial<World> => ({ own: null, thread: () => ({ state, switches: 0 }) });
+const growing = (nowMs: number): string => `tmp1 ${nowMs}`;
+const slow: Partial<World> = { own: null, applies: true };
+const withLeader = { ...cutOff, leaderId: '2' };
+
+test.each<[string, Partial<World>, string]>([
+  ['waits for a stalled disk', inState('D'), 'stalledDisk'],
+  ['waits for a stalled disk, and still reports its index', { ...inState('D'), own: withLeader }, 'stalledDisk'],
+  ['is stopped', inState('T'), 'hung'],
+  ['is in a deadlock', inState('S'), 'hung'],
+  ['is in a deadlock beside the file of an old transfer', { ...inState('S'), files: () => 'tmp1 5' }, 'hung'],
+  ['needs 2 s for an fsync', { ...slow, fsyncMs: 2_048 }, 'slow'],
+  ['has no file descriptors', { own: null, lacksDescriptors: true }, 'slow'],
+  ['is not heard by its leader', { own: withLeader }, 'cutOff'],
+])('an etcd that %s is restarted', async (_, changes, purpose) => {
+  const { restart, runAgent } = sickMember(changes);
+  await runAgent(15);
+  expect(restart.mock.calls.map(([given]) => given)).toEqual([purpose]);
+});
+
+test.each<[string, Partial<World>, Condition]>([
+  ['hashes, or waits for a core', inState('R'), 'catchingUp'],
+  ['hashes, which slows its disk', { ...inState('R'), fsyncMs: 1_024 }, 'catchingUp'],
+  ['reads from a saturated disk', { own: null, thread: (nowMs) => ({ state: 'D', switches: nowMs }) }, 'catchingUp'],
+  ['loads its database', { ...inState('R'), serverVersion: null }, 'catchingUp'],
+  ['has started, and waits for a leader', { ...inState('S'), serverVersion: null }, 'unknown'],
+  ['receives a snapshot', { own: withLeader, files: growing }, 'catchingUp'],
+  [
+    'loads its snapshot',
+    { ...inState('R'), own: withLeader, files: (ms) => growing(Math.min(ms, 5_000)) },
+    'catchingUp',
+  ],
+  ['defragments, while an fsync waits for that', { ...inState('D'), files: growing, fsyncMs: 8_192 }, 'catchingUp'],
+  ['answers late on a busy machine', { ...slow, answersLate: true }, 'slow'],
+  ['passes its health checks with a slow disk', { ...slow, error: null, fsyncMs: 1_024 }, 'slow'],
+  ['is overloaded like another', { ...slow, third: { diagnosis: { condition: 'slow' } } }, 'slow'],
+  ['rejects its agent', { own: null, error: 'permission denied' }, 'unknown'],
+  ['hangs while another member is down', { ...inState('T'), third: { healthy: false } }, 'hung'],
+  ['hangs while another agent has the turn', { ...inState('T'), isTurnFree: false }, 'hung'],
+  [
+    'is as slow as another',
+    { ...slow, fsyncMs: 2_048, third: { diagnosis: { condition: 'slow', cause: 'disk' } } },
+    'slow',
+  ],
+])('an etcd that %s keeps running', async (_, changes, condition) => {
+  const { restart, runAgent } = sickMember(changes);
+  expect(await runAgent(100)).toMatchObject({ condition });
+  expect(restart).not.toHaveBeenCalled();
+});
+
+test('an etcd that fails its clients without a measured cause gets a minute, and one restart', async () => {
+  const { restart, runAgent } = sickMember(slow);
+  expect(await runAgent(50)).toEqual({ condition: 'slow', isProgressing: true });
+  expect(restart).not.toHaveBeenCalled();
+  await runAgent(600);
+  expect(restart).toHaveBeenCalledTimes(1);
+});
+
+test('the time in which the agent has stood still is no evidence', async () => {
+  const { restart, runAgent } = sickMember(inState('T'));
+  await runAgent(300, 30_000);
+  expect(restart).not.toHaveBeenCalled();
+});
+
+test('the freeze of a drill is no hang', async () => {
+  const { restart, runAgent, layout } = sickMember(inState('T'));
+  markersOnRoot(layout.state).drill.write({ token: 1, causedAt: '', freeze: { hasEnded: false } });
+  await runAgent(60);
+  expect(restart).not.toHaveBeenCalled();
+});
+
+test('a later agent knows that a silent etcd has served before', async () => {
+  const { world, restart, runAgent } = sickMember(inState('S'));
+  await runAgent(2);
+  world.serverVersion = null;
+  await runAgent(15);
+  expect(restart).toHaveBeenCalledTimes(1);
+});
+
+test('restarts that do not help back off to one an hour, also for the next agent', async () => {
+  const { restart, runAgent } = sickMember(inState('T'));
+  await runAgent(3_600, 4_000);
+  restart.mockClear();
+  await runAgent(3 * 3_600, 4_000);
+  expect(restart).toHaveBeenCalledTimes(3);
 });

@@ -101,7 +101,15 @@ describe('a leader in another region', () => {
 
 /** `a` leads in the home region with a slow disk; the disks of `b` and `d` are fast. */
 const slow = (changes: Partial<LeadershipFacts> = {}) =>
-  decideLeadership(facts({ ownId: 'a', slowForMs: slowAllowedMs, fast: ['b', 'd'], ...changes }));
+  decideLeadership(
+    facts({
+      ownId: 'a',
+      slowForMs: slowAllowedMs,
+      fast: ['b', 'd'],
+      diagnosis: { condition: 'slow', cause: 'disk' },
+      ...changes,
+    }),
+  );
 const relieved = (...ids: string[]) => split.map((one) => (ids.includes(one.id) ? { ...one, relieved: true } : one));
 const successors = (decision: ReturnType<typeof decideLeadership>) =>
   decision.action === 'move' ? decision.to.map(({ id }) => id) : decision.reason;
@@ -256,4 +264,28 @@ describe('a member whose agent is silent', () => {
 test('a member that is about to restart does not get the leadership', () => {
   expect(successors(decideLeadership(facts({ drained: 'i-a' })))).toEqual(['b', 'c']);
   expect(successors(slow({ drained: 'i-b' }))).toEqual(['d']);
+});
+
+test.each<[string, Record<string, number>, unknown]>([
+  ['hands over to a member whose round trips are fast', { b: 400, c: 1, d: 1 }, ['c']],
+  ['stays if all in its region are slow', { b: 400, c: 400, d: 1 }, expect.stringContaining('no other voter')],
+  ['stays if the others have measured nothing', {}, expect.stringContaining('no other voter')],
+])('a leader with a slow network %s', (_, roundTripsMs, expected) => {
+  const members = split.map((one) =>
+    one.id in roundTripsMs ? { ...one, roundTripMs: Number(roundTripsMs[one.id]) } : one,
+  );
+  const diagnosis = { condition: 'slow', cause: 'network' } as const;
+  expect(successors(slow({ members, diagnosis, slowForMs: 0, networkSlowForMs: 15_000 }))).toEqual(expected);
+});
+
+test('a slow leader hands over to no member that is sick itself', () => {
+  const members = split.map((one) => ({ ...one, diagnosis: { condition: 'slow', cause: 'network' } as const }));
+  expect(slow({ members }).action).toBe('stay');
+});
+
+test('moves that do not help back off to one an hour, which all members share if no cause was measured', () => {
+  const hourMs = 3_600_000;
+  expect(slow({ moves: 9, sinceMoveMs: hourMs / 2 }).action).toBe('stay');
+  expect(slow({ moves: 9, sinceMoveMs: hourMs }).action).toBe('move');
+  expect(slow({ moves: 9, sinceMoveMs: hourMs, diagnosis: { condition: 'slow' } }).action).toBe('stay');
 });

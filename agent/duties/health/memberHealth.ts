@@ -1,0 +1,127 @@
+/** Collects the evidence for the diagnosis of this member (model/rules/diagnosis.ts). */
+import { classifyExit } from '#model/process/exits.ts';
+import type { Heading } from '#model/reports/headings.ts';
+import { isTimeout } from '#model/reports/latency.ts';
+import { type Condition, type Diagnosis, diagnose, type Evidence } from '#model/rules/diagnosis.ts';
+import { countRepetitions, type Repetitions } from '#model/rules/repetitions.ts';
+import type { SheddingFacts } from '#model/rules/shedding.ts';
+import { keptNote } from '../../host/keptNote.ts';
+import { markersOnRoot } from '../../host/markers.ts';
+import type { AgentContext } from '../ground/context.ts';
+import type { Observation } from '../ground/view/observe.ts';
+import type { CutOffWatch } from './cutOffWatch.ts';
+import type { DiskWatch } from './diskWatch.ts';
+import { type Examination, startExamination } from './examination.ts';
+import type { NetworkWatch } from './networkWatch.ts';
+
+export interface MemberHealth {
+  /** Makes a health check. Must be called every few seconds. */
+  check(): Promise<void>;
+  /** Must be called every second. */
+  examine(): void;
+  /** @param observation default: that of the last check */
+  diagnosis(observation?: Observation): Diagnosis;
+  sheddingFacts(): SheddingFacts;
+  /** Must be called before a restart of a hung or slow member. */
+  noteRestart(diagnosis: Diagnosis): void;
+}
+
+export interface HealthSources {
+  readonly disks: Pick<DiskWatch, 'slowFsyncMs'>;
+  readonly network: Pick<NetworkWatch, 'state'>;
+  readonly cutOff: Pick<CutOffWatch, 'leftBehind' | 'hasShed'>;
+  /** What this member has reported within the last seconds; null if it does not answer. */
+  readonly ownSample: () => object | null;
+}
+
+const damages: readonly Heading[] = ['data-volume-failed', 'disk-outdated', 'log-damaged'];
+
+export function createMemberHealth(context: AgentContext, sources: HealthSources): MemberHealth {
+  const { layout, supervisor, observe, reports, clock, log } = context;
+  const markers = markersOnRoot(layout.state);
+  const answeredPid = keptNote(markers.answeredPid, null, log);
+  const lastRestart = keptNote(markers.sickRestart, null, log);
+  let lastCheck: Observation | null = null;
+  let databaseBytes: number | null = null;
+  let examination: Examination | null = null;
+  let unchanged: { readonly condition: Condition; readonly sinceMs: number } = { condition: 'unknown', sinceMs: 0 };
+
+  const hasAnswered = (): boolean => supervisor.pid !== null && answeredPid.value === supervisor.pid;
+
+  function isDamaged(): boolean {
+    if (supervisor.crashLooping && classifyExit(supervisor.supervision.lastExit ?? '') === 'corrupt') return true;
+    return reports.all().some(({ heading }) => damages.includes(heading));
+  }
+
+  function findShedAs(): Diagnosis | null {
+    if (sources.cutOff.hasShed()) return { condition: 'cutOff' };
+    // If the noted process still runs, its agent ended before the restart, or could not stop it.
+    return lastRestart.value?.pid === supervisor.pid ? null : (lastRestart.value?.diagnosis ?? null);
+  }
+
+  function collectEvidence(observation = lastCheck): Evidence {
+    const status = observation?.pid === supervisor.pid ? observation.status : null;
+    const { roundTripMs, slowForMs } = sources.network.state();
+    return {
+      serves: status?.readAndWrite.ok === true,
+      isLearner: status?.learner === true,
+      hasAnswered: hasAnswered(),
+      isDamaged: isDamaged(),
+      leftBehind: sources.cutOff.leftBehind(),
+      shedAs: findShedAs(),
+      slowFsyncMs: sources.disks.slowFsyncMs(),
+      slowRoundTripMs: slowForMs > 0 ? roundTripMs : null,
+      databaseBytes,
+      findings: examination?.findings(supervisor.pid) ?? null,
+    };
+  }
+
+  function getRestarts(): Repetitions {
+    const { count = 0, atMs = 0 } = lastRestart.value ?? {};
+    return { count, sinceMs: Math.abs(clock.awsMs() - atMs) };
+  }
+
+  function sampleIfFailing(): void {
+    const { pid, version } = supervisor;
+    if (pid === null || version === null || lastCheck?.pid !== pid || lastCheck.status.readAndWrite.ok) {
+      examination = null;
+      return;
+    }
+    if (examination?.findings(pid) == null) examination = startExamination(context, pid);
+    // More patience changes nothing about a rejection.
+    const mayAnswer = hasAnswered() && isTimeout(lastCheck.status.readAndWrite.error);
+    examination.sample(mayAnswer ? { version, clusterVersion: lastCheck.status.clusterVersion } : null);
+  }
+
+  return {
+    async check() {
+      lastCheck = await observe();
+      databaseBytes = lastCheck.database?.bytes ?? databaseBytes;
+      if (lastCheck.status.serverVersion !== null) answeredPid.set(lastCheck.pid);
+      if (lastCheck.status.readAndWrite.ok) examination = null;
+    },
+    examine() {
+      if (sources.ownSample() !== null) answeredPid.set(supervisor.pid);
+      sampleIfFailing();
+      const evidence = collectEvidence();
+      const diagnosis = diagnose(evidence);
+      const { condition } = diagnosis;
+      if (condition === unchanged.condition) return;
+      unchanged = { condition, sinceMs: clock.monotonicMs() };
+      log('diagnosis', { ...diagnosis, findings: evidence.findings });
+      if (condition === 'serving' && lastRestart.value !== null)
+        lastRestart.set({ ...lastRestart.value, diagnosis: null });
+    },
+    diagnosis: (observation) => diagnose(collectEvidence(observation)),
+    sheddingFacts() {
+      const evidence = collectEvidence();
+      const diagnosis = diagnose(evidence);
+      const unchangedMs = diagnosis.condition === unchanged.condition ? clock.monotonicMs() - unchanged.sinceMs : 0;
+      return { ...evidence, diagnosis, unchangedMs, restarts: getRestarts() };
+    },
+    noteRestart({ isProgressing: _, ...diagnosis }) {
+      const count = countRepetitions(getRestarts()) + 1;
+      lastRestart.set({ pid: supervisor.pid, diagnosis, count, atMs: clock.awsMs() });
+    },
+  };
+}
