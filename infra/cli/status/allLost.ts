@@ -8,12 +8,12 @@ export function ofAllLost(facts: StatusFacts): Problem[] {
   const isRecovering = lock?.holder !== undefined && lock.purpose === 'RecoverCluster';
   if (isRecovering || silent.length > 0 || isUnread(facts, 'DynamoDB')) return [];
   const remaining = group.instances.filter(({ isTerminated }) => !isTerminated);
-  if (remaining.length === 0 || !remaining.every(waitsToJoin)) return [];
+  if (remaining.length === 0 || !remaining.every(({ agent }) => waitsToJoin(agent))) return [];
   const waiting = remaining.map(({ instanceId }) => instanceId).join(', ');
   const text = `all members are lost: the group has only instances without data (${waiting}), and they wait for you. Start the state machine RecoverCluster, first with {"dryRun": true}`;
   return [{ text, heading: 'all-members-lost' }];
 }
 
-function waitsToJoin({ agent }: InstanceFacts): boolean {
+export function waitsToJoin(agent: InstanceFacts['agent']): boolean {
   return (agent?.phase === 'joining' || agent?.phase === 'awaitingJoin') && agent.etcd.pid === null;
 }

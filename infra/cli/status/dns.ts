@@ -6,6 +6,7 @@ import { clusterDomain, type DnsFacts, type DnsMember, type RecordSet } from '#m
 import { findLastingNames } from '#model/dns/lastingRecords.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
+import { listTooSlowForNames } from '#model/rules/shedding.ts';
 import { securePort } from '#model/security/transport.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import type { DnsStatus, EndpointStatus, InstanceFacts } from './facts.ts';
@@ -25,12 +26,22 @@ export function dnsStatus(
   const how = servedBy(instances, facts.hasOldNames);
   // Members whose data differs from the majority have no client records.
   const odd = instances.flatMap(({ agent }) => agent?.data?.odd ?? []);
+  const agents = instances.flatMap(({ agent }) => agent ?? []);
+  // The leader's agent writes the names, and judges only the other members.
+  const tooSlow = listTooSlowForNames(
+    agents.map((agent) => ({
+      ...(!agent.member?.isLeader && agent),
+      id: agent.instanceId,
+      healthy: agent.answersReads,
+      isLearner: false,
+    })),
+  );
   const decide = (isServing: (agent: Description) => boolean) => {
     const serving = (agent: Description) => isServing(agent) && !odd.includes(agent.instanceId);
     // Names that share a member serve their clients, and the leader's agent spreads them within seconds.
     return decideDnsChanges({ ...facts, ...how, spreads: false, members: membersOf(instances, zone, serving) }, zone);
   };
-  const healthy = decide(({ answersReads }) => answersReads);
+  const healthy = decide(({ answersReads, instanceId }) => answersReads && !tooSlow.includes(instanceId));
   // The leader's agent may not have noticed yet that a member has just started or stopped answering.
   const answering = decide(({ member }) => member?.leaderId != null);
   const { verdict, desired, actual, taken, ...decision } = answering.verdict === 'inSync' ? answering : healthy;

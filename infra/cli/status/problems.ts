@@ -26,6 +26,7 @@ import { ofClients } from './clients.ts';
 import { dnsProblems } from './dns.ts';
 import { type InstanceFacts, isUnread, type StatusFacts } from './facts.ts';
 import { haltedUpgradeText } from './haltedUpgrade.ts';
+import { describeMissingQuorum, hasSlowQuorum, ofDamagedMajority, ofSickMembers, slowCluster } from './sickMembers.ts';
 import { withUserTrust } from './userTrust.ts';
 
 /** Part of the quota at which the alarm fires, too. */
@@ -72,6 +73,7 @@ function symptomsOf(facts: StatusFacts): readonly Symptom[] {
     ),
     ...withUserTrust(fromAgents, facts.userTrust),
     ...faultsOfAll(descriptions).filter(({ heading }) => reported.every((one) => one.heading !== heading)),
+    ...ofSickMembers(facts.group),
     ...ofCluster(facts),
     ...once(facts.group.instances.flatMap(notReached)),
     ...facts.group.instances.flatMap(ofInstance),
@@ -128,6 +130,9 @@ function ofCluster(facts: StatusFacts): Problem[] {
     running.find(({ member, foreignMembers = [] }) => member?.isLeader || foreignMembers.length > 0) ??
     running.find(({ member }) => member?.leaderId);
   if (leader === undefined) {
+    if (hasSlowQuorum(group, group.desired)) return [slowCluster];
+    const damaged = ofDamagedMajority(group);
+    if (damaged.length > 0) return damaged;
     const blindness = ofBlindAgents(group);
     if (blindness.length > 0) return blindness;
     return [...ofAllLost(facts), { text: withoutLeader(running, group), heading: 'no-leader' }];
@@ -168,7 +173,8 @@ function ofTransports(running: readonly Description[]): Problem[] {
 }
 
 /** Checks the leader's member list. */
-function ofMembership(leader: Description, { instances, desired }: StatusFacts['group']): Problem[] {
+function ofMembership(leader: Description, group: StatusFacts['group']): Problem[] {
+  const { instances, desired } = group;
   const { member, housekeeping, foreignMembers = [] } = leader;
   const listed = member?.members ?? [];
   const voters = listed.filter(({ isLearner }) => !isLearner);
@@ -182,10 +188,13 @@ function ofMembership(leader: Description, { instances, desired }: StatusFacts['
   const problems: Problem[] = dead.map(({ id, name }) => {
     return { text: `the member ${id} (${name}) has no instance in the Auto Scaling group`, heading: 'dead-member' };
   });
-  if (margin < 0 || (margin === 0 && voters.length >= 3)) {
+  if (margin < 0 && hasSlowQuorum(group, voters.length)) problems.push(slowCluster);
+  else if (margin < 0 || (margin === 0 && voters.length >= 3)) {
     // A member answers a linearizable read only with a quorum.
     const isUnseen = leader.answersReads && instances.some(({ agent }) => agent !== null && isBlind(agent));
-    const lost = isUnseen ? 'the cluster serves, but not all agents can see their members' : 'the quorum is lost';
+    const lost = isUnseen
+      ? 'the cluster serves, but not all agents can see their members'
+      : describeMissingQuorum(group, voters.length);
     const what = margin < 0 ? lost : 'if another member fails, the quorum is lost';
     problems.push({ text: `${healthy} of ${voters.length} voters are healthy: ${what}`, heading: 'quorum-at-risk' });
   }

@@ -1,5 +1,6 @@
 /** Formats the status as text. Pure. */
 import type { UpgradeRecord } from '#model/record/record.ts';
+import { conditionText, isTelling } from '#model/reports/diagnosisText.ts';
 import { phaseText, verdictText } from '#model/reports/phase.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { getAlarmName, listHealthReasons } from '#model/reports/reasons.ts';
@@ -94,10 +95,7 @@ export function cellsOf({ instanceId, zone, lifecycleState, address, agent }: In
   const place = { instance: instanceId, zone, address: address ?? '-', state: lifecycleState };
   if (agent === null)
     return { ...place, etcd: '-', serves: '-', role: '-', health: 'not reached', database: '', disk: '', agent: '' };
-  const verdict =
-    agent.health.verdict !== 'healthy' && ownReasons(agent).length === 0
-      ? 'reads only'
-      : verdictText[agent.health.verdict];
+  const verdict = describeHealth(agent);
   return {
     ...place,
     etcd: agent.etcd.version ?? '-',
@@ -135,6 +133,13 @@ function reasonsOf({ instanceId, agent, unreachable }: InstanceFacts): readonly 
   if (agent === null) return [`  ${instanceId}: ${unreachable}`];
   const phase = agent.phase === 'running' ? [] : [agent.reason];
   return [...phase, ...ownReasons(agent)].map((reason) => `  ${instanceId}: ${reason}`);
+}
+
+function describeHealth(agent: Description): string {
+  const { health, diagnosis } = agent;
+  if (health.verdict === 'healthy') return verdictText.healthy;
+  if (ownReasons(agent).length === 0) return 'reads only';
+  return `${verdictText[health.verdict]}${isTelling(diagnosis) ? ` (${conditionText[diagnosis.condition]})` : ''}`;
 }
 
 /** Returns the reasons without alarms of the whole cluster, which are listed as problems. */

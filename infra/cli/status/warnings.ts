@@ -3,12 +3,14 @@ import { describeShortfalls, shortfallsReportedMs } from '#model/rules/restoredC
 import { announceRestarts } from './adoption.ts';
 import { authWarnings } from './authWarnings.ts';
 import type { StatusFacts, Warning } from './facts.ts';
+import { warnOfSlowMembers } from './sickMembers.ts';
 import { warnOfSize } from './sizeWarnings.ts';
 import { recommendUpkeep } from './upkeepWarnings.ts';
 
 export function warningsOf(facts: StatusFacts): readonly Warning[] {
   return [
     ...authWarnings(facts),
+    ...warnOfSlowMembers(facts),
     ...announceRestarts(facts),
     ...ofLastStart(facts),
     ...ofMemberList(facts),

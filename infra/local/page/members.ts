@@ -1,8 +1,10 @@
 /** Combines an instance and its agent's status into a member. Pure. */
 
+import { conditionText, describeDiagnosis, isTelling } from '#model/reports/diagnosisText.ts';
 import { getAlarmName, listHealthReasons } from '#model/reports/reasons.ts';
 import { quorum } from '#model/rules/membership.ts';
 import type { Description } from '../../../agent/protocol.ts';
+import { waitsToJoin } from '../../cli/status/allLost.ts';
 import type { ClusterHealth, MemberView, UpkeepView } from './views.ts';
 
 export interface InstanceFacts {
@@ -30,9 +32,10 @@ export function memberView(instance: InstanceFacts, status: Description | { read
       fsyncMs: null,
     };
   }
-  const { member, health, database } = status;
+  const { member, health, database, diagnosis } = status;
   const self = member?.members.find(({ id }) => id === member.id);
-  const reasons = health.verdict === 'healthy' ? [] : health.reasons;
+  const found = isTelling(diagnosis) && !status.answersReads ? [describeDiagnosis(instanceId, diagnosis)] : [];
+  const reasons = health.verdict === 'healthy' ? [] : [...found, ...health.reasons];
   const alarms = listHealthReasons(health).flatMap((reason) => getAlarmName(reason) ?? []);
   return {
     ...place,
@@ -41,6 +44,9 @@ export function memberView(instance: InstanceFacts, status: Description | { read
     role: roleOf(status),
     health: health.verdict,
     reasons: status.phase === 'running' ? reasons : [status.reason, ...reasons].filter((reason) => reason !== ''),
+    ...(isTelling(diagnosis) && { condition: conditionText[diagnosis.condition] }),
+    ...(diagnosis?.isProgressing && { isProgressing: true }),
+    ...(waitsToJoin(status) && { waitsToJoin: true }),
     ...(alarms.length > 0 && { alarms }),
     serves: { transport: status.transport, certificateEndsAt: status.tls?.endsAt ?? null },
     database: database && { bytes: database.bytes, quotaBytes: database.quotaBytes },
@@ -101,9 +107,17 @@ export function clusterHealth(members: readonly MemberView[], upkeep: Partial<Up
     (healthy + unknown === voting.length || (!hasQuorum && healthy + unknown >= quorum(voting.length)))
   )
     return { verdict: 'unknown', summary: `${count}, no answer from ${unknown} agent${unknown === 1 ? '' : 's'}` };
-  if (hasQuorum) return { verdict: 'degraded', summary: `${count}, ${led}` };
-  const starting = members.every(({ health }) => health === 'converging' || health === 'unknown');
-  return starting
+  return hasQuorum ? { verdict: 'degraded', summary: `${count}, ${led}` } : judgeWithoutHealthyQuorum(voting, count);
+}
+
+function judgeWithoutHealthyQuorum(voting: readonly MemberView[], count: string): ClusterHealth {
+  const working = voting.filter(({ health, isProgressing }) => health === 'healthy' || isProgressing);
+  if (working.length >= quorum(voting.length)) return { verdict: 'degraded', summary: `${count}: the cluster is slow` };
+  if (voting.every(({ waitsToJoin }) => waitsToJoin))
+    return { verdict: 'down', summary: 'No instance has a member. If all members are lost, start RecoverCluster' };
+  const isStarting = ({ health, condition = conditionText.catchingUp, waitsToJoin }: MemberView): boolean =>
+    (health === 'converging' || health === 'unknown') && condition === conditionText.catchingUp && !waitsToJoin;
+  return voting.every(isStarting)
     ? { verdict: 'starting', summary: `${count} so far` }
     : { verdict: 'down', summary: `${count}: no quorum` };
 }

@@ -95,6 +95,12 @@ export interface MemberView {
   readonly version: string | null;
   readonly role: 'leader' | 'follower' | 'learner' | null;
   readonly health: 'healthy' | 'converging' | 'unhealthy' | 'unknown';
+  /** The word for its agent's diagnosis, such as `hung`. Absent: it serves, or nothing is known. */
+  readonly condition?: string;
+  /** It fails its health check only because it is slow. */
+  readonly isProgressing?: true;
+  /** It has no data, and waits for a cluster that exists already. */
+  readonly waitsToJoin?: true;
   /** Why the member is not healthy; otherwise empty. */
   readonly reasons: readonly string[];
   /** The alarms of etcd among the reasons; absent: none. */

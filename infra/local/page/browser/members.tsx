@@ -63,7 +63,7 @@ function Member({ member }: { member: MemberView }) {
         {member.name !== member.instanceId && <small>{member.instanceId}</small>}
       </th>
       <td data-label="Health">
-        <Mark status={healthStatus[member.health]} word={member.health} />
+        <Mark status={healthStatus[member.health]} word={member.condition ?? member.health} />
         {member.reasons.map((reason) => (
           <small key={reason}>{reason}</small>
         ))}

@@ -212,3 +212,17 @@ test('the page says that the instances wait for AdoptCluster, and then counts th
   const { foreign = [] } = upkeepView(Array(2).fill({ ...running, foreignMembers }), null, null);
   expect(clusterHealth([member(2), ...foreign.map(foreignView)]).summary).toBe('2 of 3 members healthy, leader old-b');
 });
+
+test.each<[string, Partial<Description>, string]>([
+  ['are lost', { phase: 'joining', etcd: { ...running.etcd, pid: null } }, 'down'],
+  ['hang', { diagnosis: { condition: 'hung' } }, 'down'],
+  ['are slow', { diagnosis: { condition: 'slow', cause: 'disk', measuredMs: 1_024, isProgressing: true } }, 'degraded'],
+  ['load their data', { diagnosis: { condition: 'catchingUp' } }, 'starting'],
+])('the verdict if all members %s', (_, changes, verdict) => {
+  const failing = { member: null, answersReads: false, health: { verdict: 'converging', reasons: ['late'] } } as const;
+  const view = memberView(
+    { instanceId: 'i-1', address: '', zone: '', state: 'running' },
+    { ...running, ...failing, ...changes },
+  );
+  expect(clusterHealth([view, view, view]).verdict).toBe(verdict);
+});
