@@ -1,6 +1,7 @@
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { readGroups, suspendProcesses } from '../aws/group.ts';
+import { readLock } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
 import type { GroupState } from '../shared/decide/group.ts';
 import { healthProblems, type MemberReport } from '../shared/decide/memberReports.ts';
@@ -9,7 +10,8 @@ import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { betweenStepsMs, describeMembers, retryTransientProblems } from '../shared/queryAgents.ts';
 import { findNextGroup, findRotatedGroup, listSettledInAllGroups, withGroup } from './decide/rotatedGroups.ts';
 import { listRemainingInstances } from './decide/rotationRecord.ts';
-import { decideRotationStep, isLate, type RotationStep } from './decide/rotationStep.ts';
+import { decideRotationStep, isLate, type RotationStep, type RotationStepFacts } from './decide/rotationStep.ts';
+import { findSickInstance, withoutInstance } from './decide/sickInstance.ts';
 import { stuckNamesProblems } from './decide/stuckNames.ts';
 import { restoreGroup } from './restoreGroup.ts';
 
@@ -20,6 +22,8 @@ import { restoreGroup } from './restoreGroup.ts';
 export const handler: Handler<'chooseInstance'> = async (input) => {
   await renewLease(input);
   const record = await readOwnRecord('rotation', input.token);
+  // An upgrade names instances too, but halts for a member that is not healthy.
+  const mayBeRemedy = record.instances.length === 1 && (await readLock())?.purpose === 'RotateInstances';
   const listProblems = (groups: readonly GroupState[], reports: readonly MemberReport[]): readonly string[] => {
     const hasMore = groups.some((group) => listRemainingInstances(record, group).length > 0);
     return [...healthProblems(reports), ...(hasMore ? stuckNamesProblems(record, reports) : [])];
@@ -29,10 +33,12 @@ export const handler: Handler<'chooseInstance'> = async (input) => {
     const reports = await describeMembers(listSettledInAllGroups(record, groups), input.execution);
     return { answer: { groups, reports }, passing: listProblems(groups, reports) };
   }, betweenStepsMs);
-  const problems = listProblems(groups, reports);
+  // Only after the retries: a member that misses one check is not sick.
+  const sick = mayBeRemedy ? findSickInstance(record, reports) : null;
+  const problems = listProblems(groups, withoutInstance(reports, sick));
   if (problems.length > 0)
     throw new Fault('MemberNotHealthy', `the rotation stopped before the next instance: ${problems.join('; ')}`);
-  const next = await chooseStepInAllGroups(groups, record, reports);
+  const next = await chooseStepInAllGroups(groups, record, { reports, sick });
   await writeOwnRecord(next.record);
   if (next.step === 'done') return { step: 'done', old: '', observer: '', known: [], remaining: 0, number: 0 };
   const { step, old, observer } = next;
@@ -54,13 +60,13 @@ export const handler: Handler<'chooseInstance'> = async (input) => {
 async function chooseStepInAllGroups(
   groups: readonly GroupState[],
   record: RotationRecord,
-  reports: readonly MemberReport[],
+  members: Pick<RotationStepFacts, 'reports' | 'sick'>,
 ): Promise<RotationStep> {
   const group = findRotatedGroup(record, groups);
   // The leader's agent resumes the processes if the lease expires.
   const missing = record.suspended.filter((process) => !group.suspendedProcesses.includes(process));
   const now = new Date().toISOString();
-  const next = decideRotationStep({ record, group, reports, now });
+  const next = decideRotationStep({ record, group, ...members, now });
   const other = next.step === 'done' && !isLate(record, now) ? findNextGroup(next.record, groups) : null;
   if (other === null) {
     await suspendProcesses(group.region, missing);
@@ -69,5 +75,5 @@ async function chooseStepInAllGroups(
   await restoreGroup(next.record, group);
   const moved = withGroup(next.record, other);
   await writeOwnRecord(moved);
-  return chooseStepInAllGroups(groups, moved, reports);
+  return chooseStepInAllGroups(groups, moved, members);
 }

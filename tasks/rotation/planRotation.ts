@@ -19,7 +19,10 @@ export const handler: Handler<'planRotation'> = async ({ execution, request }) =
       'InvalidInput',
       'newImage needs the setting maintenanceWindow. Without it, a deployment selects the newest image',
     );
-  const { facts, problems } = await readSettledFacts(() => readRotationFacts(execution), preflightProblems);
+  const { facts, problems } = await readSettledFacts(
+    () => readRotationFacts(execution),
+    (read) => preflightProblems(read, request),
+  );
   const all = [...problems.lasting, ...problems.passing];
   if (all.length > 0)
     throw new Fault(

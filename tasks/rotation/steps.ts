@@ -39,7 +39,8 @@ export const beginRotation: Handler<'beginRotation'> = async (input) => {
 };
 
 /**
- * Raises the desired capacity to one more than the cluster's members. Idempotent.
+ * Raises the desired capacity to one more than the cluster's members. The instance of a sick member is terminated instead,
+ * and the group launches its successor. Idempotent.
  * @throws Fault `PreflightFailed`
  */
 export const addInstance: Handler<'addInstance'> = async (input) => {
@@ -47,6 +48,14 @@ export const addInstance: Handler<'addInstance'> = async (input) => {
   const [record, groups] = await Promise.all([readOwnRecord('rotation', input.token), readGroups()]);
   const group = findRotatedGroup(record, groups);
   const wanted = clampCapacity(group, record.desiredCapacity) + 1;
+  if (record.current?.leavesFirst) {
+    const { old } = record.current;
+    // An earlier execution may have raised the capacity already.
+    if (stayingIds([group]).includes(old)) await terminateInGroup(group.region, old, group.desiredCapacity >= wanted);
+    const what = `terminated instance ${old}, whose member is not healthy`;
+    await audit({ at: new Date().toISOString(), who: input.execution, what, why: record.reason }, `replaced-${old}`);
+    return { desiredCapacity: wanted - 1 };
+  }
   if (wanted > group.maxSize)
     throw new Fault(
       'PreflightFailed',

@@ -97,7 +97,7 @@ export const replacementTasks: Permissions<
     'setCapacity',
     'terminateInstances',
   ],
-  addInstance: [...lockAccess, 'describeGroup', 'setCapacity'],
+  addInstance: [...lockAccess, 'describeGroup', 'setCapacity', 'terminateInstances'],
   awaitNewMember: commandAccess,
   awaitNewMemberHealth: commandAccess,
   terminateInstance: [...lockAccess, 'describeGroup', 'terminateInstances'],

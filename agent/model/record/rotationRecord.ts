@@ -51,6 +51,8 @@ export interface CurrentReplacement {
   /** Instances of the group before the new member was launched, which identify it. */
   readonly known: readonly string[];
   readonly newMember?: string;
+  /** The old member is sick, and leaves before the new one joins. */
+  readonly leavesFirst?: true;
   /** ISO 8601 */
   readonly beganAt: string;
 }

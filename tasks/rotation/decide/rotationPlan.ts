@@ -13,6 +13,7 @@ import {
   resumesRotation,
 } from './rotationRecord.ts';
 import { sortForRotation } from './rotationStep.ts';
+import { findSickInstance } from './sickInstance.ts';
 
 type Facts = Pick<PreflightFacts, 'lock' | 'holderEnded' | 'groups' | 'rotation' | 'reports'>;
 
@@ -55,6 +56,7 @@ export function buildRotationPlan(facts: Facts, request: CheckedRotation): Rotat
   const begin = { cluster: '', execution: '', token: 0, now: '', request, resumes };
   const record = buildFirstRecord(rotation, groups, begin);
   const leader = findLeader(reports);
+  const sick = findSickInstance(request, reports);
   const rotated = sortGroups(record, groups);
   const each = rotated.map((group) => ({ group, order: sortForRotation(record, group, leader) }));
   return {
@@ -63,7 +65,7 @@ export function buildRotationPlan(facts: Facts, request: CheckedRotation): Rotat
     resumedFrom: resumes ? record.beganAt : null,
     steps: [
       'take the lock of the cluster',
-      ...each.flatMap(({ group, order }) => describeSteps(group, order, leader, record)),
+      ...each.flatMap(({ group, order }) => describeSteps(group, order, { leader, sick }, record)),
       'release the lock',
     ],
   };
@@ -89,7 +91,7 @@ function describeInstance(
 function describeSteps(
   group: GroupState,
   order: readonly string[],
-  leader: string | null,
+  { leader, sick }: Record<'leader' | 'sick', string | null>,
   record: RotationRecord,
 ): readonly string[] {
   const recorded = group.region === record.region ? record.desiredCapacity : group.desiredCapacity;
@@ -97,9 +99,10 @@ function describeSteps(
   const place = `${group.name} in ${group.region}`;
   return [
     `suspend ${interfering.join(', ')} of the Auto Scaling group ${place}`,
-    ...order.map(
-      (id) =>
-        `${id}${id === leader ? ' (currently the leader)' : ''}: raise the desired capacity from ${wanted} to ${wanted + 1}, wait until the new member is healthy, terminate ${id}, wait until its member has left`,
+    ...order.map((id) =>
+      id === sick
+        ? `${id} (not healthy): terminate it first, wait until its member has left and its successor is healthy`
+        : `${id}${id === leader ? ' (currently the leader)' : ''}: raise the desired capacity from ${wanted} to ${wanted + 1}, wait until the new member is healthy, terminate ${id}, wait until its member has left`,
     ),
     `resume the suspended processes of ${place} and restore the desired capacity ${wanted}`,
   ];

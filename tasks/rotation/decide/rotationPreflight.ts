@@ -9,6 +9,7 @@ import { lockProblems } from '../../shared/decide/lock.ts';
 import { dataProblems, healthProblems, listProblems, type MemberReport } from '../../shared/decide/memberReports.ts';
 import { findRotatedGroup } from './rotatedGroups.ts';
 import { findSurplusInstance, listSettledInstances } from './rotationRecord.ts';
+import { findSickInstance, type NamedInstances, withoutInstance } from './sickInstance.ts';
 
 export interface PreflightFacts {
   /** Whether the bootstrap record marks the cluster as created. */
@@ -23,7 +24,7 @@ export interface PreflightFacts {
   readonly reports: readonly MemberReport[];
 }
 
-export function preflightProblems(facts: PreflightFacts): Problems {
+export function preflightProblems(facts: PreflightFacts, request: NamedInstances = { instances: 'all' }): Problems {
   const { created, holderEnded, reports } = facts;
   const lasting = [
     ...(created ? [] : ['the cluster is not marked as created: run ClusterBootstrap first']),
@@ -32,7 +33,7 @@ export function preflightProblems(facts: PreflightFacts): Problems {
     ...singleMemberProblems(reports),
     ...dataProblems(reports, holderEnded),
   ];
-  return { lasting, passing: memberProblems(facts) };
+  return { lasting, passing: memberProblems(facts, findSickInstance(request, reports)) };
 }
 
 /** Returns the rotation if this is its current group. */
@@ -72,11 +73,12 @@ function singleMemberProblems(reports: readonly MemberReport[]): string[] {
   return [`${only.instanceId} is the only member, and etcd ${version} cannot add another without risking its quorum`];
 }
 
-function memberProblems({ groups, rotation, reports }: PreflightFacts): readonly string[] {
+function memberProblems({ groups, rotation, reports }: PreflightFacts, sick: string | null): readonly string[] {
   const owed = rotation !== null && rotation.restoredAt === undefined;
   const surplus = findSurplusInstance(rotation, findRotatedGroup(rotation, groups));
   // The member of a terminating instance is listed until it has left. A resumed rotation waits for that.
   const leaving = owed && rotation.current !== undefined ? [rotation.current.old] : [];
-  const allowed = [...leaving, ...(surplus === null ? [] : [surplus])];
-  return [...healthProblems(reports), ...listProblems(reports, allowed)];
+  const allowed = [...leaving, surplus, sick].filter((name) => name !== null);
+  const checked = withoutInstance(reports, sick);
+  return [...healthProblems(checked), ...listProblems(checked, allowed)];
 }

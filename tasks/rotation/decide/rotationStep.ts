@@ -20,8 +20,10 @@ export type RotationStep =
 export interface RotationStepFacts {
   readonly record: RotationRecord;
   readonly group: GroupState;
-  /** One report for each instance that is not terminating and not new. All members are healthy. */
+  /** One report for each instance that is not terminating and not new. All members but `sick` are healthy. */
   readonly reports: readonly MemberReport[];
+  /** As `findSickInstance`. */
+  readonly sick?: string | null;
   /** ISO 8601 */
   readonly now: string;
 }
@@ -31,14 +33,14 @@ export const isLate = ({ until }: Pick<RotationRecord, 'until'>, now: string): b
   until !== undefined && now >= until;
 
 /** Chooses the next step from the current state, and returns the record for it. */
-export function decideRotationStep({ record, group, reports, now }: RotationStepFacts): RotationStep {
+export function decideRotationStep({ record, group, reports, sick = null, now }: RotationStepFacts): RotationStep {
   const { current } = record;
   const staying = stayingIds([group]);
   if (current !== undefined && !staying.includes(current.old)) {
     const { old } = current;
     const observer = chooseObserver(old, current.newMember, reports);
     if (listedNames(reports).includes(old)) return { step: 'leave', record, old, observer };
-    return decideRotationStep({ record: withReplacement(record, now), group, reports, now });
+    return decideRotationStep({ record: withReplacement(record, now), group, reports, sick, now });
   }
   const [old] = sortForRotation(record, group, findLeader(reports));
   const newMember = findSurplusInstance(record, group);
@@ -47,7 +49,13 @@ export function decideRotationStep({ record, group, reports, now }: RotationStep
   const leaving = listedNames(reports).filter((name) => !staying.includes(name));
   const known = [...listSettledInstances(record, group), ...leaving];
   const beganAt = current?.old === old ? current.beganAt : now;
-  const next = { old, known, beganAt, ...(newMember !== null && { newMember }) };
+  const next = {
+    old,
+    known,
+    beganAt,
+    ...(newMember !== null && { newMember }),
+    ...(old === sick && { leavesFirst: true as const }),
+  };
   return { step: 'replace', record: withCurrent(record, next), old, observer: chooseObserver(old, undefined, reports) };
 }
 

@@ -1,0 +1,36 @@
+/**
+ * A rotation of one named instance is the remedy for a sick member, so that member need not be healthy. It leaves before
+ * its successor joins: etcd adds no member, not even a learner, while one of three voters is down (etcdserver:
+ * mayAddMember). Its agent checks the quorum again before it leaves. Pure.
+ */
+import { isCrawling } from '#model/rules/diagnosis.ts';
+import { judgeSafety } from '#model/rules/membership.ts';
+import { healthProblems, type MemberReport } from '../../shared/decide/memberReports.ts';
+import type { CheckedRotation } from '../tasks.ts';
+
+export type NamedInstances = Pick<CheckedRotation, 'instances' | 'newImage' | 'until'>;
+
+/** Returns the instance that is exempt from the health checks; null: none. */
+export function findSickInstance(
+  { instances, newImage, until }: NamedInstances,
+  reports: readonly MemberReport[],
+): string | null {
+  // An image on trial may not boot, and a maintenance window repairs nothing.
+  if (instances === 'all' || instances.length !== 1 || newImage || until !== undefined) return null;
+  const named = reports.find(({ instanceId }) => instanceId === instances[0]);
+  // Without its agent, a member cannot leave.
+  if (named?.description == null) return null;
+  const { diagnosis } = named.description;
+  // With these, it can pass its own check and fail that of the other agents.
+  if (isHealthy(named) && !isCrawling(diagnosis) && diagnosis?.cause !== 'network') return null;
+  const members = reports.map((report) => ({ name: report.instanceId, healthy: isHealthy(report), learner: false }));
+  return judgeSafety(members, { kind: 'remove', name: named.instanceId }).verdict === 'safe' ? named.instanceId : null;
+}
+
+function isHealthy(report: MemberReport): boolean {
+  return healthProblems([report]).length === 0;
+}
+
+export function withoutInstance(reports: readonly MemberReport[], exempt: string | null): readonly MemberReport[] {
+  return reports.filter(({ instanceId }) => instanceId !== exempt);
+}
