@@ -1,8 +1,13 @@
 /** Gets what the hosts need from the internet, which they cannot reach later. */
+
+import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { releaseArchive } from '../../infra/local/etcd/archive.ts';
 import { progressPrinter } from '../../infra/local/etcd/progress.ts';
+import { goClient } from '../applications/goClient.ts';
+import { whyNoGo } from '../goProgram.ts';
+import { installPackage } from '../packages.ts';
 import { prepareImage } from './image.ts';
 
 export const etcd = { first: '3.5.36', next: '3.6.17' };
@@ -19,6 +24,9 @@ export function whyNoHosts(): string | null {
 
 export async function prepareHosts(say: (line: string) => void): Promise<void> {
   await prepareImage(say);
+  const missing = spawnSync('nft', ['--version']).error && installPackage('nftables', 'the test of lost packets');
+  if (missing) throw new Error(missing);
+  if (whyNoGo() === null) await goClient.install();
   const progress = progressPrinter(process.stderr);
   for (const version of Object.values(etcd))
     await releaseArchive(version, { onProgress: progress.show }).finally(() => progress.end());

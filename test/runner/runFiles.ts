@@ -52,5 +52,8 @@ async function runHosts(files: readonly string[], options: readonly string[]): P
   const refusal = whyNoHosts();
   if (refusal !== null) return failWith(refusal);
   await prepareHosts(say);
-  return runJest(files, ['--verbose', ...options], 1, runApart);
+  const counts: Count[] = [];
+  // Each file builds its own network.
+  for (const file of files) counts.push(await runJest([file], ['--verbose', ...options], 1, runApart));
+  return sumCounts(counts);
 }

@@ -9,6 +9,7 @@ import { type Link, type Location, paceBetween, undisturbed } from '../../infra/
 import type { Cluster } from './etcdCluster.ts';
 import type { Conditions, Program } from './node/machine.ts';
 import type { Weather } from './weather.ts';
+import { delayMs } from './weather.ts';
 
 /** @returns the conditions, and the program that gets the links of the local AWS in place of its proxies */
 export function createConditions(weather: Weather, clusters: readonly Cluster[]): [Conditions, Program] {
@@ -20,8 +21,13 @@ export function createConditions(weather: Weather, clusters: readonly Cluster[])
     const [near, far] = [locations.get(from), locations.get(to)];
     if (near === undefined || far === undefined) return undisturbed;
     const there = paceBetween(links, near, far);
+    const isDelayed = from !== to && [from, to].some((address) => weather.sickMembers.get(address) === 'delay');
     // A connection needs both directions.
-    return { ...there, cut: there.cut || paceBetween(links, far, near).cut };
+    return {
+      ...there,
+      delayMs: there.delayMs + (isDelayed ? delayMs : 0),
+      cut: there.cut || paceBetween(links, far, near).cut,
+    };
   }
 
   function configure({ configuration }: ToProxies): void {
@@ -48,6 +54,10 @@ export function createConditions(weather: Weather, clusters: readonly Cluster[])
     pace({ env }, place) {
       const [address, port] = place.split(':');
       return proxiedPorts.includes(Number(port)) ? pace(env.ETCD_AGENT_STATUS_ADDRESS, address) : undisturbed;
+    },
+    sicknessOf({ args }) {
+      const url = args.find((one) => one.startsWith('--initial-advertise-peer-urls='))?.split('=')[1];
+      return weather.sickMembers.get(URL.parse(url ?? '')?.hostname ?? '');
     },
     clockAheadMs: ({ env }) => weather.clockAheadMs.get(env.ETCD_AGENT_ROOT?.slice(-instanceIdLength) ?? '') ?? 0,
     isFull: (path) => [...weather.fullVolumes].some((volume) => `${path}/`.startsWith(`${volume}/`)),

@@ -7,6 +7,7 @@ import { eventually, openTestCluster, succeeds, type TestCluster, within } from 
 import { resolved } from '../cluster/support/dns.ts';
 import { upgrade } from '../cluster/support/executions.ts';
 import { leaderFirst, type Member, settled, terminate } from '../cluster/support/group.ts';
+import { hangEtcd } from '../cluster/support/instanceFaults.ts';
 import { clearLock, putItem } from '../cluster/support/record.ts';
 
 const recordTtlSeconds = 10;
@@ -94,9 +95,9 @@ test("under the lock of a halted operation, the clients' SRV record follows the 
     purpose: 'RollingUpgrade',
   });
   const isListed = async () => (await resolved(cluster)).client.includes(instanceId);
-  process.kill(status?.etcd.pid ?? Number.NaN, 'SIGSTOP');
+  const hung = hangEtcd(status?.etcd.pid ?? Number.NaN);
   await within(45_000, 'the record without the member', async () => !(await isListed()));
-  process.kill(status?.etcd.pid ?? Number.NaN, 'SIGCONT');
+  hung.end();
   await within(45_000, 'the record with the member', isListed);
   await clearLock(cluster);
 });

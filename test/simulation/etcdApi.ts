@@ -62,7 +62,8 @@ export function createEtcdApi({ etcd }: EtcdWorld, requests: EtcdRequests, store
     '/kv/deleterange': (disk, { key }) => write(disk, v3Requests.remove(key)),
     '/kv/compaction': (disk, { revision }) => write(disk, v3Requests.compact(Number(revision))),
     '/cluster/member/list': async (disk) => {
-      await quorum(disk.node);
+      // The list waits for no disk.
+      if (!(etcd.inSync(disk.node) && etcd.commits())) await quorum(disk.node);
       return { members: membersOf(disk) };
     },
     '/cluster/member/add': async (disk, { peerURLs, isLearner }) => {

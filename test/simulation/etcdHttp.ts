@@ -13,7 +13,7 @@ import type { V2Answer } from './etcdV2.ts';
 import type { SimulatedProcess } from './node/machine.ts';
 import { httpServer } from './node/messages.ts';
 import { epochMs } from './timeline.ts';
-import { slowSyncMs } from './weather.ts';
+import { crawlingSyncMs, delayMs, slowSyncMs } from './weather.ts';
 
 /** Gateways that these minors also serve under the path of the minor before. */
 const olderGateways = { '3.3': '/v3alpha', '3.4': '/v3beta' } as const;
@@ -23,10 +23,16 @@ const lateMs = 60_000;
 
 /** @throws Refused if the weather lets this read fail */
 export async function disturbRead({ world }: Cluster, { node }: EtcdDisk, path: string): Promise<void> {
+  const sickness = () => world.weather.sickMembers.get(node.address);
+  const wait = (ms: number) => new Promise<void>((wake) => world.timeline.after(ms, wake));
+  // A request and its answer are two packets.
+  if (sickness() === 'packetLoss' && world.random.chance(0.1)) await wait(delayMs);
+  // Health checks read on a new connection, which etcd cannot accept.
+  while (sickness() === 'noDescriptors' && path.endsWith('/kv/range')) await wait(1_000);
   const failing = [...world.weather.failingReads].find((one) => one.path.test(path));
   if (failing === undefined || node.isPrivate) return;
   if (failing.how === 'denied') throw new Refused('etcdserver: permission denied');
-  await new Promise<void>((wake) => world.timeline.after(lateMs, wake));
+  await wait(lateMs);
   throw new Refused('etcdserver: request timed out');
 }
 
@@ -41,13 +47,20 @@ export function clientServer(
   const secondsAt = (virtualMs: number) => Math.floor((epochMs + virtualMs) / 1000);
   const prefixes = [gatewayPrefix(version), olderGateways[parseMinor(version) as keyof typeof olderGateways]];
 
-  const syncs = { fast: 0, all: 0 };
+  const syncs = { fast: 0, slow: 0, all: 0 };
 
   /** Counts one fsync for each request. */
   function metrics(): string {
     syncs.all++;
-    if (!world.weather.slowDisks.has(node.instanceId)) syncs.fast++;
-    const buckets = Object.entries({ 0.002: syncs.fast, [slowSyncMs / 1000]: syncs.all, '+Inf': syncs.all });
+    const crawls = world.weather.sickMembers.get(node.address) === 'crawlingDisk';
+    if (!crawls) syncs.slow++;
+    if (!crawls && !world.weather.slowDisks.has(node.instanceId)) syncs.fast++;
+    const buckets = Object.entries({
+      0.002: syncs.fast,
+      [slowSyncMs / 1000]: syncs.slow,
+      [crawlingSyncMs / 1000]: syncs.all,
+      '+Inf': syncs.all,
+    });
     const lines = buckets.map(([le, count]) => `etcd_disk_wal_fsync_duration_seconds_bucket{le="${le}"} ${count}\n`);
     return `process_start_time_seconds ${secondsAt(node.startedAtMs)}\n${lines.join('')}`;
   }

@@ -29,6 +29,8 @@ export interface EtcdModel {
   /** Ids of all members that have ever run. */
   readonly ran: Set<string>;
   readonly leader: EtcdNode | null;
+  /** How often the leadership was moved on request. */
+  moves: number;
   /** When a member was last up, connected and in sync, by member id. */
   readonly lastWellMs: Map<string, number>;
   /** The instance that added its member, by member id. */
@@ -81,6 +83,7 @@ export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
     },
     nodes,
     clusterId: null,
+    moves: 0,
     history,
     ran: new Set(),
     lastWellMs,
@@ -304,6 +307,7 @@ export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
     const to = model.nodeOf(toId);
     if (leader !== from || to === undefined || !model.inSync(to) || !isVoter(to)) return false;
     settle();
+    model.moves++;
     lead(to);
     settle();
     return true;

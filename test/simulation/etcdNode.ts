@@ -33,6 +33,8 @@ export interface EtcdNode {
   pid: number | null;
   startedAtMs: number;
   starts: number;
+  /** How often an agent has stopped it. */
+  stops: number;
   paused: boolean;
   /** Whether a task or an agent has started it to restore data, at an address that clients do not know. */
   isPrivate: boolean;
@@ -54,6 +56,7 @@ export function createNode(instanceId: string, address: string): EtcdNode {
     pid: null,
     startedAtMs: 0,
     starts: 0,
+    stops: 0,
     paused: false,
     isPrivate: false,
     lastOutput: '',

@@ -121,10 +121,11 @@ function serve(owner: SimulatedProcess, cluster: Cluster, version: string, flag:
     owner.end(how === 'exit 0' ? 0 : 1, null);
   };
   owner.events.once('exit', (_, signal) => {
+    if (signal === 'SIGTERM' || signal === 'SIGQUIT') node.stops++;
     node.onExit = () => {};
     endEtcd(world, node, 'its process ended', '');
     // A killed etcd leaves a database that is older than the log.
-    if (tls.v3Api !== 'none' && signal !== 'SIGKILL') disk.save(cluster.keysAt(disk.last));
+    if (tls.v3Api !== 'none' && signal !== 'SIGKILL' && signal !== 'SIGQUIT') disk.save(cluster.keysAt(disk.last));
   });
   owner.events.on('paused', (paused: boolean) => {
     world.etcd.settle();

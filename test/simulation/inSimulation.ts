@@ -11,12 +11,13 @@ const realTimeoutMs = 900_000;
 
 /**
  * Registers the tests of a file. A file can call it once.
- * @param file path from the folder `test`
+ * @param file path from the folder `test`. If it exports `useSimulation`, that gets the weather and the model
  */
 export async function testInSimulation(file: string): Promise<void> {
   const packages = { '@jest/globals': simulateGlobals((work) => simulation.passTime(work)) };
   const simulation: Simulation = createSimulation({ seed: 1, keepTrace: process.env.TRACE !== undefined, packages });
-  simulation.load(await bundled(join(import.meta.dirname, '..', file)));
+  const { useSimulation } = simulation.load(await bundled(join(import.meta.dirname, '..', file)));
+  if (typeof useSimulation === 'function') useSimulation(simulation);
   globals.afterAll(() => {
     const { trace, violations } = simulation.watch;
     if (trace.length > 0) process.stdout.write(`${trace.join('\n')}\n`);

@@ -16,6 +16,18 @@ export interface ServiceWeather {
   partial: number;
 }
 
+export const sicknesses = [
+  'stalledDisk',
+  'crawlingDisk',
+  'stopped',
+  'deadlock',
+  'hashing',
+  'delay',
+  'packetLoss',
+  'noDescriptors',
+] as const;
+export type Sickness = (typeof sicknesses)[number];
+
 export interface Weather {
   readonly services: Readonly<Record<Service, ServiceWeather>>;
   /** Instance ids that do not reach AWS. */
@@ -37,6 +49,8 @@ export interface Weather {
   readonly mounts: Map<string, 'works' | 'fails'>;
   /** Ids of the instances whose data volume is slow. */
   readonly slowDisks: Set<string>;
+  /** By address. sickness.ts sets them. */
+  readonly sickMembers: Map<string, Sickness>;
   /** Ids of the instances on which etcd fails at each start, whatever its data. */
   readonly failingStarts: Set<string>;
   /** Reads that the members reject or do not answer, while they serve their other clients. */
@@ -53,6 +67,10 @@ export interface Weather {
 export const staleMs = 8_000;
 /** Duration of an fsync on a slow disk. */
 export const slowSyncMs = 512;
+/** On one that lets health checks time out. */
+export const crawlingSyncMs = 2_048;
+/** In each direction of a slow network, and Linux's shortest timeout before a lost packet is sent again. */
+export const delayMs = 200;
 
 export function clear(): ServiceWeather {
   return { error: 0, throttle: 0, drop: 0, lose: 0, stale: 0, partial: 0 };
@@ -71,6 +89,7 @@ export function createWeather(): Weather {
     nearQuota: null,
     mounts: new Map(),
     slowDisks: new Set(),
+    sickMembers: new Map(),
     failingStarts: new Set(),
     failingReads: new Set(),
     crash: null,

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { eventually, openTestCluster, succeeds, type TestCluster } from '../support/cluster.ts';
 import { keepEndpoints, startCli, startCommand } from '../support/commands.ts';
 import { withGroup } from '../support/group.ts';
+import { hangEtcd } from '../support/instanceFaults.ts';
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -53,7 +54,7 @@ test('the command finds a cluster by its stack, as on AWS', async () => {
 test('the command exits with 1 for an unhealthy member and names it, also as JSON', async () => {
   const [stopped] = (await cluster.members()).filter(({ status }) => status?.member?.isLeader === false);
   const pid = stopped?.status?.etcd.pid ?? 0;
-  process.kill(pid, 'SIGSTOP');
+  const hung = hangEtcd(pid);
   try {
     const seen = await status('--json');
     expect(seen.code).toBe(1);
@@ -65,7 +66,7 @@ test('the command exits with 1 for an unhealthy member and names it, also as JSO
     });
     expect(problems).toContainEqual({ heading: 'quorum-at-risk', text: expect.stringContaining('2 of 3') });
   } finally {
-    process.kill(pid, 'SIGCONT');
+    hung.end();
   }
 });
 

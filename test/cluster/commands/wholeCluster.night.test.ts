@@ -69,11 +69,14 @@ test('a lost quorum is one problem that names the missing members', async () => 
   try {
     const problems = await within(120_000, 'no leader', async () => {
       const found = await problemsNow(cluster);
-      return found[0]?.heading === 'no-leader' && found;
+      return found[0]?.heading === 'no-leader' && found.some(({ heading }) => heading === 'member-hung') && found;
     });
     for (const { instanceId } of stopped) expect(problems[0]?.text).toContain(instanceId);
     // The other problems are those of the stopped members.
-    expect(problems.slice(1).map(({ heading }) => heading)).toEqual(stopped.map(() => 'member-not-healthy'));
+    expect(problems.slice(1).map(({ heading }) => heading)).toEqual([
+      'member-hung',
+      ...stopped.map(() => 'member-not-healthy'),
+    ]);
   } finally {
     for (const pid of pids) process.kill(pid, 'SIGCONT');
   }

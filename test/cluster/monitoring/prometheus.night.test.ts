@@ -10,6 +10,7 @@ import { onTestFinished } from '../../jest/lifecycle.ts';
 import { ownAddress } from '../../loopback.ts';
 import { createdCluster, eventually, succeeds, type TestCluster } from '../support/cluster.ts';
 import { upgrade } from '../support/executions.ts';
+import { pause } from '../support/instanceFaults.ts';
 
 const docs = join(import.meta.dirname, '../../../docs/monitoring');
 const address = ownAddress(7);
@@ -82,10 +83,9 @@ test('Prometheus finds the members, each panel has data, and a failed member rai
   // A busy machine has slow disks.
   const alerts = async () => (await query('ALERTS{alertname!~"Slow.*"}')).map(({ metric }) => metric.alertname).sort();
   await eventually('no alert', async () => (await alerts()).length === 0);
-  const [{ status } = {}] = await cluster.members();
-  const pid = status?.etcd.pid as number;
-  process.kill(pid, 'SIGSTOP');
-  onTestFinished(() => void process.kill(pid, 'SIGCONT'));
+  const [{ instanceId = '' } = {}] = await cluster.members();
+  // With its agent, which would restart it.
+  onTestFinished((await pause(cluster.localAws, instanceId)).end);
   await eventually('two alerts', async () => `${await alerts()}` === 'MemberNotHealthy,QuorumAtRisk');
 });
 

@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { layoutBelow } from '../../../agent/host/layout.ts';
-import { readPidFile } from '../../../agent/host/processes.ts';
+import { readPidFile, readStartTime } from '../../../agent/host/processes.ts';
 import type { Machine } from '../../../infra/local/aws/ec2/machine.ts';
 import { killProcesses, processesOf, signalProcesses } from '../../../infra/local/aws/ec2/processes.ts';
 import type { LocalAws } from '../../../infra/local/aws/localAws.ts';
@@ -114,4 +114,11 @@ function machineOf(region: Region, instanceId: string): Machine {
 function empty(folder: string): void {
   mkdirSync(folder, { recursive: true });
   for (const entry of readdirSync(folder)) rmSync(join(folder, entry), { recursive: true, force: true });
+}
+
+/** Stops only etcd, with SIGSTOP. Its agent may restart it before the end. */
+export function hangEtcd(pid: number): { end(): void } {
+  const etcd = { pid, startTime: readStartTime(pid) ?? '' };
+  signalProcesses([etcd], 'SIGSTOP');
+  return { end: () => signalProcesses([etcd], 'SIGCONT') };
 }

@@ -2,6 +2,7 @@
 import type { EventEmitter } from 'node:events';
 import type { PassThrough } from 'node:stream';
 import type { Timeline } from '../timeline.ts';
+import type { Sickness } from '../weather.ts';
 import type { Chance } from './chance.ts';
 import type { Network, Wire } from './wire.ts';
 
@@ -47,6 +48,7 @@ export interface Conditions {
    * @param place `HOST:PORT`
    */
   pace(from: SimulatedProcess, place: string): { readonly delayMs: number; readonly cut: boolean };
+  sicknessOf(etcd: SimulatedProcess): Sickness | undefined;
   clockAheadMs(of: SimulatedProcess): number;
   /** Returns whether the volume of this path has no space left. */
   isFull(path: string): boolean;

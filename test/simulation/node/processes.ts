@@ -2,6 +2,7 @@
 import { EventEmitter } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { epochMs } from '../timeline.ts';
+import type { Sickness } from '../weather.ts';
 import { fault } from './fault.ts';
 import type { Machine, Program, SimulatedProcess } from './machine.ts';
 import { processObject } from './processObject.ts';
@@ -47,17 +48,29 @@ export function createMachine(
       if (path === '/proc' && operation === 'readdirSync') return [...processes.keys()].map(String);
       // The real table would make a run depend on this machine.
       if (path === '/proc/net/tcp') return '';
-      const [, pid, file = ''] = /^\/proc\/(\d+)\/(\w+)$/.exec(path) ?? [];
+      const [, pid, file = ''] = /^\/proc\/(\d+)\/([\w/]+)$/.exec(path) ?? [];
       if (pid === undefined) return undefined;
       const found = processes.get(Number(pid));
       if (!found?.alive) throw fault('ENOENT', 'open');
-      return procFile(found, file);
+      return vitalSigns(found, file) ?? procFile(found, file);
     },
     endIdle() {
       for (const owner of processes.values()) if (isIdle(owner)) owner.end(Number(owner.object.exitCode ?? 0), null);
     },
   };
   return machine;
+}
+
+/** The model pauses an etcd with these too, but the kernel would show another state. */
+const threadStates: Partial<Record<Sickness, string>> = { stalledDisk: 'D', deadlock: 'S', hashing: 'R' };
+
+/** A process has one thread and one file. */
+function vitalSigns(owner: SimulatedProcess, file: string): string | readonly string[] | undefined {
+  if (file === 'task' || file === 'fd') return ['1'];
+  if (file !== 'limits' && file !== 'task/1/status') return undefined;
+  const sickness = owner.machine.conditions.sicknessOf(owner);
+  if (file === 'limits') return `Max open files ${sickness === 'noDescriptors' ? 1 : 65_536}`;
+  return `State: ${owner.isPaused ? (threadStates[sickness ?? 'stopped'] ?? 'T') : 'S'}`;
 }
 
 function procFile({ pid, args, env, isPaused }: SimulatedProcess, file: string): string {

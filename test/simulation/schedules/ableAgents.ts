@@ -89,12 +89,15 @@ function canLead(scene: Scene, host: Host): boolean {
   return node === etcd.leader || (stays && etcd.memberOf(node)?.learner === false);
 }
 
-/** An agent whose reads etcd rejects is blind. */
+/** An agent whose reads etcd rejects, or answers too late, is blind. */
 function agentRuns({ machine, weather }: Scene, host: Host): boolean {
   const layout = layoutBelow(host.machine.root);
   const agent = readPidFile(join(layout.run, 'agent.pid'));
   const isStopped = agent !== null && String(machine.proc('readFileSync', `/proc/${agent.pid}/stat`)).includes(') T ');
-  const isBlind = weather.failingReads.size > 0 || weather.mounts.get(layout.dataVolume) === 'fails';
+  const isLate = [...weather.sickMembers.values()].some((one) =>
+    ['crawlingDisk', 'delay', 'noDescriptors'].includes(one),
+  );
+  const isBlind = isLate || weather.failingReads.size > 0 || weather.mounts.get(layout.dataVolume) === 'fails';
   return agent !== null && !isStopped && !isBlind;
 }
 

@@ -9,6 +9,8 @@ import { signalProcesses } from '../../../infra/local/aws/ec2/processes.ts';
 import { allOfAws } from '../../../infra/local/links/places.ts';
 import { crash, pause, wipe } from '../../cluster/support/instanceFaults.ts';
 import { logFileIn } from '../etcdDisk.ts';
+import { makeSick } from '../sickness.ts';
+import { sicknesses } from '../weather.ts';
 import { silenceNextCall } from './awsFaults.ts';
 import { disturb, type Fault, forMinutes, type Occasion } from './fault.ts';
 import { diskOf, doom, type Host, hostsOf, type Scene } from './scene.ts';
@@ -74,6 +76,16 @@ async function failsWhileIn(set: Set<string>, entry: string, host: Host, occasio
   set.delete(entry);
 }
 
+/** Lasts long enough for the agents to act, in most cases. */
+async function sicken(hosts: readonly Host[], occasion: Occasion): Promise<void> {
+  const { scene, random } = occasion;
+  const [sickness, forMs] = [random.pick(sicknesses), 2 * occasion.forMs];
+  strike(occasion, `${sickness}, for ${forMs} ms`);
+  await Promise.all(
+    hosts.map(({ address, machine }) => makeSick(scene.weather, { address, root: machine.root }, sickness, forMs)),
+  );
+}
+
 /** The faults of one instance. */
 export const ofHost = {
   agentCrashes(host, { say }) {
@@ -127,6 +139,7 @@ export const ofHost = {
     await sleep(forMs);
     scene.weather.slowDisks.delete(instanceId);
   },
+  memberIsSick: (host, occasion) => sicken([host], occasion),
   etcdFailsAtStart: (host, occasion) =>
     failsWhileIn(occasion.scene.weather.failingStarts, host.instanceId, host, occasion),
   async diskGoesBack(host, occasion) {
@@ -193,6 +206,7 @@ export const hostFaults = {
   connectionGoesSilent: onLeader((host, occasion) =>
     silenceNextCall(occasion, host, occasion.random.pick(['s3', 's3', 'dynamodb', 'route53', 'ec2'])),
   ),
+  allMembersAreSick: (occasion) => sicken(hostsOf(occasion.scene), occasion),
   etcdDeniesReads: ofEtcdReads('denied'),
   etcdReadsTimeOut: ofEtcdReads('late'),
   async regionIsCutOff(occasion) {

@@ -10,6 +10,7 @@ import {
 } from '../../cluster/support/cluster.ts';
 import { auditTrail, itemOf, itemsOf, lockOf } from '../../cluster/support/record.ts';
 import { seeded, steadySeed } from '../random.ts';
+import { remediesEnd } from '../sickness.ts';
 import type { Simulation } from '../simulatedMachine.ts';
 import { startClient } from './client.ts';
 import { checkEnd, narrateMachines } from './ending.ts';
@@ -40,7 +41,7 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
     doomed: new Set(),
     successes: new Set(),
   };
-  scene.checks.add(oneCluster(scene)).add(quorumKept(scene)).add(clientsCanWrite(scene));
+  scene.checks.add(oneCluster(scene)).add(quorumKept(scene)).add(remediesEnd(scene)).add(clientsCanWrite(scene));
   clocksIgnored(scene);
   const client = startClient(scene);
   holdPromises(scene, client);
