@@ -1,7 +1,7 @@
 /** What the product is for, with real etcd. `npm test` runs it, so it uses only the `mainReleases`, and needs no root. */
 import { expect, test } from '@jest/globals';
 import { readFolder, write } from '../../infra/local/rehearse/kv.ts';
-import { newest } from '../etcdVersions.ts';
+import { newest, releaseOfTwoThree } from '../etcdVersions.ts';
 import { onTestFinished } from '../jest/lifecycle.ts';
 import { dnsAgrees } from './support/afterScenario.ts';
 import { archived, restoredKeys, terminateThroughEc2 } from './support/archive.ts';
@@ -26,7 +26,7 @@ async function expectOrders(cluster: TestCluster, etcd: string, state: string) {
 }
 
 test('a cluster of etcd 2.3 is created, and upgraded to 3.0 while its clients write', async () => {
-  const etcd = process.env.ETCD_2_3 || '2.3.8';
+  const etcd = releaseOfTwoThree;
   const cluster = await createdCluster({ members: 3, etcd });
   onTestFinished(cluster.close);
   await writeOrders(cluster, etcd, 'new');

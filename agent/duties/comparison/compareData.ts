@@ -1,7 +1,7 @@
 /** Compares the data of all voters at one revision. */
 
 import { hashFileFromBytes } from '#model/data/hashRequests.ts';
-import { listDiffering } from '#model/data/memberData.ts';
+import { type DataVerdict, listDiffering } from '#model/data/memberData.ts';
 import { longestPlannedMs } from '#model/data/sharedComparison.ts';
 import { repeatDuring } from '../../host/repeatDuring.ts';
 import { noteComparison } from '../archive/doubts.ts';
@@ -49,9 +49,9 @@ const repeatAfterMs = 60_000;
  */
 export function withDataComparison(context: AgentContext, compare: CompareData = compareData): ReadClusterView {
   const { readClusterView, uploadReplaced, record, clock } = context;
-  let odd: readonly string[] = [];
+  /** A comparison without a verdict does not clear a difference. */
+  let known: DataVerdict | null = null;
   let nextAtMs = Number.NEGATIVE_INFINITY;
-  let hasDiffered = false;
   let firstAtMs: number | null = null;
   let isSaved = false;
   let failure: Error | null = null;
@@ -59,10 +59,11 @@ export function withDataComparison(context: AgentContext, compare: CompareData =
   async function compareNow(state: ClusterState): Promise<void> {
     firstAtMs ??= clock.monotonicMs();
     const { result } = await noteComparison(context, state.members, () => compare(state, context));
-    odd = result.verdict === 'majority' ? result.odd : [];
-    failure = result.verdict === 'split' && !isSaved ? await catchFailure(uploadReplaced) : null;
-    isSaved ||= result.verdict === 'split' && failure === null;
-    hasDiffered = result.verdict === 'unknown' ? hasDiffered : listDiffering(result).length > 0;
+    if (result.verdict !== 'unknown') known = result;
+    const isSplit = known?.verdict === 'split';
+    failure = isSplit && !isSaved ? await catchFailure(uploadReplaced) : null;
+    isSaved ||= isSplit && failure === null;
+    const hasDiffered = known !== null && listDiffering(known).length > 0;
     const mayTryAgain = result.verdict === 'unknown' && clock.monotonicMs() - firstAtMs < longestPlannedMs;
     nextAtMs = hasDiffered || mayTryAgain ? clock.monotonicMs() + repeatAfterMs : Number.POSITIVE_INFINITY;
   }
@@ -79,6 +80,7 @@ export function withDataComparison(context: AgentContext, compare: CompareData =
     }
     if (view.state === null) return view;
     if (failure !== null) throw failure;
+    const odd = known?.verdict === 'majority' ? known.odd : [];
     const members = view.state.members.map((member) =>
       odd.includes(member.id) ? { ...member, differs: true } : member,
     );

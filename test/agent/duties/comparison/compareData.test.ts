@@ -94,10 +94,10 @@ test('a member that leaves marks the members that differ, compares again while t
   jest.advanceTimersByTime(59_999);
   expect(await marks()).toEqual([undefined, true]);
   jest.advanceTimersByTime(1);
-  expect([await marks(), save.mock.calls]).toEqual([[undefined, undefined], []]);
+  expect([await marks(), save.mock.calls]).toEqual([[undefined, true], []]);
   compare.mockResolvedValue({ result: { verdict: 'split', between: ['id-a', 'id-b'] } });
   jest.advanceTimersByTime(60_000);
-  await read();
+  expect(await marks()).toEqual([undefined, undefined]);
   expect(save).toHaveBeenCalledTimes(1);
 });
 
