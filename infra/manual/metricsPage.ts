@@ -19,6 +19,11 @@ const groups = [
     text: 'These have the dimensions `Cluster` and `Member`, and are sent again with only `Cluster`.',
   },
   {
+    table: 'volumeMetrics',
+    title: 'Of the volumes',
+    text: 'Every agent sends these with the dimension `Cluster`. Its line in the log group has the instance in the field `Member`.',
+  },
+  {
     table: 'clusterMetrics',
     title: 'Of the cluster',
     text: "The leader's agent sends these with the dimension `Cluster`, so they are missing while there is no leader.",

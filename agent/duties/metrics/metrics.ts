@@ -5,12 +5,14 @@
 
 import { freemem, totalmem } from 'node:os';
 import { clientPort } from '#model/dns/addresses.ts';
+import type { ClusterSettings } from '#model/record/clusterSettings.ts';
+import { getLogGroupName } from '#model/reports/logLines.ts';
 import {
-  archiveValues,
   type ClusterMetric,
   clientMetric,
   clientRecords,
   clusterValues,
+  firstDeploymentMinutes,
   type MemberMetric,
   memberValues,
   metricRecord,
@@ -30,6 +32,7 @@ import type { Description } from '../../protocol.ts';
 import type { AgentContext } from '../ground/context.ts';
 import { readAuthState } from '../ground/view/authState.ts';
 import { createRequestRecords } from './requestRecords.ts';
+import { readVolumeValues } from './volumeValues.ts';
 
 export interface Metrics {
   /** Records the current leader and the connected hosts. Both are counted between two records. */
@@ -44,6 +47,8 @@ export interface Metrics {
 /** Short, so that a restart of the agent is visible soon. */
 const firstAfterMs = 5_000;
 const callTimeoutMs = 1_500;
+/** A record is due in the middle of its minute, and must arrive before CloudWatch evaluates that. */
+const readPatienceMs = 15_000;
 
 /** Publishes until the process ends. */
 export async function keepPublishing(metrics: Metrics, { clock, log }: AgentContext): Promise<never> {
@@ -65,6 +70,14 @@ export function createMetrics(context: AgentContext): Metrics {
   let connected: Set<string> | null = null;
   const knownHosts = new Set<string>();
   let clients: readonly CertifiedClient[] = [];
+  /** The last that were read. Without any, all metrics are sent. */
+  let settings: ClusterSettings | null = null;
+  const startedAtMs = clock.monotonicMs();
+
+  /** Returns undefined if a read fails or is late: alarms are needed most while other services of AWS are down. */
+  function awaitBriefly<Result>(read: Promise<Result>): Promise<Result | undefined> {
+    return Promise.race([read.catch(() => undefined), clock.sleep(readPatienceMs).then(() => undefined)]);
+  }
 
   function saw(leaderId: string | null): void {
     if (connected !== null)
@@ -78,7 +91,9 @@ export function createMetrics(context: AgentContext): Metrics {
   function ofMember(described: Description): Values<MemberMetric> {
     const { phase, etcd, member, answersReads, database, tls, latency } = described;
     saw(member?.leaderId ?? null);
+    const isYoung = clock.monotonicMs() - startedAtMs < firstDeploymentMinutes * 60_000;
     const values = memberValues({
+      isNew: phase === 'awaitingAdoption' || (isYoung && !described.holdsData),
       healthy: answersReads,
       phase,
       isLeader: member?.isLeader ?? false,
@@ -93,7 +108,11 @@ export function createMetrics(context: AgentContext): Metrics {
     leaderChanges = 0;
     starts.markReported(etcd.crashes);
     // `freemem` is MemAvailable of /proc/meminfo.
-    return { ...values, MemoryUsed: Math.round(100 * (1 - freemem() / totalmem())) };
+    return {
+      ...values,
+      ...readVolumeValues(layout, database),
+      MemoryUsed: Math.round(100 * (1 - freemem() / totalmem())),
+    };
   }
 
   /** While members serve both transports, DNS sends clients with TLS to another port (`securePort`). */
@@ -118,36 +137,29 @@ export function createMetrics(context: AgentContext): Metrics {
     dns,
     data,
     etcd,
-    member,
     archiveBehindMs,
     restoreTestedAt,
   }: Description): Promise<Values<ClusterMetric>> {
-    const { state } = await readClusterView();
-    if (state === null || member === null) return archiveValues(archiveBehindMs);
-    const [alarms, bootstrap, testFailed, lock] = await Promise.all([
-      allAlarms(identity.address, etcd.version ?? state.version),
-      record.readBootstrap().catch(() => null),
-      record.readRestoreTest().then(
-        (test) => test?.failure !== undefined,
-        () => undefined,
-      ),
-      record.readLock().then(
-        (item) => item ?? ('never taken' as const),
-        () => null,
-      ),
+    const [view, bootstrap, testFailed, lock] = await Promise.all([
+      awaitBriefly(readClusterView()),
+      awaitBriefly(record.readBootstrap()),
+      awaitBriefly(record.readRestoreTest().then((test) => test?.failure !== undefined)),
+      awaitBriefly(record.readLock().then((item) => item ?? ('never taken' as const))),
     ]);
+    const state = view?.state;
+    const version = etcd.version ?? state?.version;
     return clusterValues({
-      members: state.members,
-      wanted: sumWantedOrCurrent(state.regions, state.members),
-      versions: state.peers.map(({ version }) => version),
+      members: state?.members ?? null,
+      wanted: state ? sumWantedOrCurrent(state.regions, state.members) : 0,
+      versions: state?.peers.map((peer) => peer.version) ?? [],
       findings: housekeeping?.paused === null ? housekeeping.findings : null,
-      alarms,
+      alarms: version === undefined ? null : await allAlarms(identity.address, version),
       dns: dns?.verdict ?? null,
       differing: data == null ? null : data.odd.length + data.split.length,
       archiveBehindMs,
       testedAt: restoreTestedAt ?? bootstrap?.createdAt ?? null,
       testFailed,
-      lock,
+      lock: lock ?? null,
       nowMs: clock.awsMs(),
     });
   }
@@ -157,14 +169,13 @@ export function createMetrics(context: AgentContext): Metrics {
     return isEnforced === null ? null : { AuthNotEnforced: Number(!isEnforced) };
   }
 
-  /** After a failed read, it returns the previous result: without their metrics, the alarm would end. */
-  async function readClients(): Promise<readonly CertifiedClient[]> {
+  /** After a failed read, the previous result stays: without their metrics, the alarm would end. */
+  async function updateClients(): Promise<void> {
     try {
       clients = await record.readCertifiedClients();
     } catch (error) {
       log('client certificates not read', { reason: (error as Error).message }, 'warn');
     }
-    return clients;
   }
 
   return {
@@ -175,25 +186,27 @@ export function createMetrics(context: AgentContext): Metrics {
       const atMs = clock.awsMs();
       const { cluster, instanceId } = identity;
       const own = ofMember(described);
-      const settings = await record.readSettings().catch((error: Error) => error);
-      const known = settings instanceof Error ? null : settings;
-      const plain = settings instanceof Error ? {} : await plainClients(described, settings?.legacyNames !== undefined);
-      const only = known?.onlyMetrics;
-      const records = [metricRecord({ ...own, ...plain }, { cluster, member: instanceId, atMs }, only)];
-      const values = {
-        ...(described.member?.isLeader && (await ofCluster(described))),
-        ...(known?.auth === true && (await ofAuth(described))),
-      };
-      if (Object.keys(values).length > 0) records.push(metricRecord(values, { cluster, member: null, atMs }, only));
-      if (described.member?.isLeader && only?.includes(clientMetric) !== false)
-        records.push(...clientRecords(await readClients(), { cluster, atMs }));
-      records.push(...(await readRequestRecords(known, atMs)));
+      settings = (await awaitBriefly(record.readSettings())) ?? settings;
+      const only = settings?.onlyMetrics;
+      const leads = described.member?.isLeader === true;
+      const reportsClients = leads && only?.includes(clientMetric) !== false;
+      const [plain, ofLeader, auth, requests] = await Promise.all([
+        awaitBriefly(plainClients(described, settings?.legacyNames !== undefined)),
+        leads ? ofCluster(described) : null,
+        settings?.auth === true ? ofAuth(described) : null,
+        readRequestRecords(settings, atMs),
+        reportsClients && awaitBriefly(updateClients()),
+      ]);
+      const values = { ...ofLeader, ...auth };
+      const records = [
+        metricRecord({ ...own, ...plain }, { cluster, member: instanceId, atMs }, only),
+        ...(Object.keys(values).length > 0 ? [metricRecord(values, { cluster, member: null, atMs }, only)] : []),
+        ...(reportsClients ? clientRecords(clients, { cluster, atMs }) : []),
+        ...requests,
+      ];
       for (const one of records) log('metrics', one);
-      if (settings instanceof Error) throw settings;
-      const logGroup = settings?.logGroupName;
-      if (logGroup === undefined) return;
       const events = records.map((one) => ({ atMs, message: JSON.stringify(one) }));
-      await putLogEvents(aws, logGroup, instanceId, events);
+      await putLogEvents(aws, getLogGroupName(cluster), instanceId, events);
     },
   };
 }

@@ -17,6 +17,9 @@ export const metricNamespace = 'EtcdAppliance';
 /** Seconds between two records of an agent. */
 export const metricPeriodSeconds = 60;
 
+/** How long a new stack may take to have a cluster, before alarms report its absence. */
+export const firstDeploymentMinutes = 60;
+
 type Unit = 'Count' | 'Bytes' | 'Seconds' | 'Milliseconds' | 'Percent';
 
 /**
@@ -28,7 +31,7 @@ export const memberMetrics = {
   MemberHealthy: 'Count',
   /** 1 if the member is the leader. */
   IsLeader: 'Count',
-  /** 1 if the member knows a leader. */
+  /** 1 if the member knows a leader. A new instance without data omits the 0 in its first hour, and before an adoption. */
   HasLeader: 'Count',
   /** 1 if etcd has exited five times in a row, each time within a minute of its start. */
   CrashLooping: 'Count',
@@ -60,6 +63,14 @@ export const memberMetrics = {
   PeerRoundTripTime: 'Milliseconds',
   /** Hosts that were connected to the client port while it served plain HTTP. Only with the setting `legacyNames`. */
   PlainClients: 'Count',
+} as const satisfies Record<string, Unit>;
+
+/** Metrics of each instance with the dimension `Cluster` only, which costs less. */
+export const volumeMetrics = {
+  /** Free space of the data volume, less what the member needs there. It is negative if the volume is nearly full. */
+  DataVolumeSpare: 'Bytes',
+  /** Free space of the root volume. */
+  RootVolumeFree: 'Bytes',
 } as const satisfies Record<string, Unit>;
 
 /** Metrics of the cluster from the leader's agent, with the dimension `Cluster`. */
@@ -120,7 +131,7 @@ const authMetrics = {
 /** From the leader's agent, with the dimensions `Cluster` and `Client`: 1 while the newest certificate ends soon or has ended. */
 export const clientMetric = 'ClientCertificateEnding';
 
-export type MemberMetric = keyof typeof memberMetrics;
+export type MemberMetric = keyof typeof memberMetrics | keyof typeof volumeMetrics;
 export type ClusterMetric = keyof typeof clusterMetrics | keyof typeof authMetrics;
 
 /** Absent values are unknown, and omitted from the record. */
@@ -150,6 +161,8 @@ export interface MemberFacts {
   readonly phase: string;
   readonly isLeader: boolean;
   readonly leaderId: string | null;
+  /** Whether the cluster may not exist yet, so that a missing leader means nothing. */
+  readonly isNew?: boolean;
   readonly database: DatabaseSize | null;
   /** Since the last record. */
   readonly leaderChanges: number;
@@ -167,7 +180,7 @@ export function memberValues(facts: MemberFacts): Values<MemberMetric> {
   return {
     MemberHealthy: Number(facts.healthy),
     IsLeader: Number(facts.isLeader),
-    HasLeader: Number(facts.leaderId !== null),
+    ...((facts.leaderId !== null || !facts.isNew) && { HasLeader: Number(facts.leaderId !== null) }),
     CrashLooping: Number(phase === 'crashLooping'),
     WaitingToJoin: Number(phase === 'awaitingJoin' || phase === 'joining'),
     Leaving: Number(phase === 'leaving'),
@@ -184,7 +197,8 @@ export function memberValues(facts: MemberFacts): Values<MemberMetric> {
 }
 
 export interface ClusterMetricFacts {
-  readonly members: readonly KnownMember[];
+  /** null without a view of the cluster. */
+  readonly members: readonly KnownMember[] | null;
   readonly wanted: number;
   /** X.Y.Z of each member that answers. */
   readonly versions: readonly string[];
@@ -213,17 +227,9 @@ export interface ClusterMetricFacts {
 export function clusterValues(facts: ClusterMetricFacts): Values<ClusterMetric> {
   const { members, wanted, versions, findings, alarms, dns, differing } = facts;
   const corrupt = alarms?.filter((alarm) => alarm === 'CORRUPT').length ?? null;
-  const voters = members.filter(({ name, isLearner }) => name !== '' && !isLearner);
-  const listed = members.filter(({ isLearner }) => !isLearner).length;
-  const healthy = voters.filter((member) => member.healthy).length;
   const found = (kind: Finding['kind']) => new Set(findings?.filter((one) => one.kind === kind).map(subject)).size;
   return {
-    MembersWanted: wanted,
-    Voters: listed,
-    HealthyVoters: healthy,
-    Learners: members.length - listed,
-    QuorumMargin: healthy - quorum(listed),
-    MembersMissing: Math.max(0, wanted - voters.filter((member) => member.healthy && !member.foreign).length),
+    ...(members !== null && membershipValues(members, wanted)),
     ...(findings !== null && {
       DeadMembers: found('deadMember'),
       LateNewMembers: found('lateNewMember'),
@@ -235,7 +241,7 @@ export function clusterValues(facts: ClusterMetricFacts): Values<ClusterMetric> 
     ...((differing !== null || corrupt) && { DifferingMembers: Math.max(differing ?? 0, corrupt ?? 0) }),
     ...(versions.length > 0 && { VersionSkew: new Set(versions).size - 1 }),
     ...(dns !== null && { DnsNotOurs: Number(dns === 'notOurs'), DnsUnknown: Number(dns === 'unknown') }),
-    ...archiveValues(facts.archiveBehindMs),
+    ...(facts.archiveBehindMs !== null && { ArchiveBehind: Math.round(facts.archiveBehindMs / 1000) }),
     ...(facts.testedAt !== null && {
       RestoreUntestedFor: Math.round((facts.nowMs - Date.parse(facts.testedAt)) / 1000),
     }),
@@ -244,9 +250,18 @@ export function clusterValues(facts: ClusterMetricFacts): Values<ClusterMetric> 
   };
 }
 
-/** An unknown lag has no value, so that the alarm keeps its state. */
-export function archiveValues(behindMs: number | null): Values<ClusterMetric> {
-  return behindMs === null ? {} : { ArchiveBehind: Math.round(behindMs / 1000) };
+function membershipValues(members: readonly KnownMember[], wanted: number): Values<ClusterMetric> {
+  const voters = members.filter(({ name, isLearner }) => name !== '' && !isLearner);
+  const listed = members.filter(({ isLearner }) => !isLearner).length;
+  const healthy = voters.filter((member) => member.healthy).length;
+  return {
+    MembersWanted: wanted,
+    Voters: listed,
+    HealthyVoters: healthy,
+    Learners: members.length - listed,
+    QuorumMargin: healthy - quorum(listed),
+    MembersMissing: Math.max(0, wanted - voters.filter((member) => member.healthy && !member.foreign).length),
+  };
 }
 
 /** Counts a member once, even with two findings. */
@@ -275,6 +290,7 @@ export function metricRecord(
   const { cluster, member, atMs } = place;
   const units: Readonly<Record<string, Unit>> = {
     ...memberMetrics,
+    ...volumeMetrics,
     ...clusterMetrics,
     ...authMetrics,
     ...requestMetrics,
@@ -282,14 +298,17 @@ export function metricRecord(
   const metrics = Object.keys(values)
     .filter((name) => only?.includes(name) ?? true)
     .map((name) => ({ Name: name, Unit: units[name] }));
-  const dimensions = member === null || only !== undefined ? [['Cluster']] : [['Cluster', 'Member'], ['Cluster']];
+  const byDimensions = Map.groupBy(
+    metrics,
+    ({ Name }) => member !== null && only === undefined && !(Name in volumeMetrics),
+  );
+  const CloudWatchMetrics = [...byDimensions].map(([isByMember, Metrics]) => ({
+    Namespace: metricNamespace,
+    Dimensions: isByMember ? [['Cluster', 'Member'], ['Cluster']] : [['Cluster']],
+    Metrics,
+  }));
   return {
-    ...(metrics.length > 0 && {
-      _aws: {
-        Timestamp: atMs,
-        CloudWatchMetrics: [{ Namespace: metricNamespace, Dimensions: dimensions, Metrics: metrics }],
-      },
-    }),
+    ...(metrics.length > 0 && { _aws: { Timestamp: atMs, CloudWatchMetrics } }),
     Cluster: cluster,
     ...(member !== null && { Member: member }),
     ...values,

@@ -32,7 +32,6 @@ let root: string;
 let records: Fields[];
 let called: { target: string; input: Fields }[];
 let answers: (Error | null)[];
-let logGroupName: string | undefined;
 let viewReads: number;
 let description: Description;
 
@@ -41,7 +40,6 @@ beforeEach(() => {
   records = [];
   called = [];
   answers = [];
-  logGroupName = '/etcd-appliance/etcd';
   viewReads = 0;
   description = {
     ...identity,
@@ -50,7 +48,17 @@ beforeEach(() => {
   };
 });
 
-function start(more: object = {}): Metrics {
+const fails = () => Promise.reject(new Error('throttled'));
+const hangs = () => new Promise<never>(() => {});
+const withoutTable = (read: () => Promise<never>) => ({
+  readSettings: read,
+  readLock: read,
+  readBootstrap: read,
+  readRestoreTest: read,
+  readCertifiedClients: read,
+});
+
+function start({ record, ...more }: Fields & { readonly record?: object } = {}): Metrics {
   const aws = awsAnswering(async (_service, target, input) => {
     called.push({ target, input: { ...input } });
     const answer = answers.shift() ?? null;
@@ -62,8 +70,8 @@ function start(more: object = {}): Metrics {
       identity,
       layout: layoutBelow(root),
       aws,
-      clock: { awsMs: () => 600_000 },
-      record: { readSettings: async () => (logGroupName === undefined ? {} : { logGroupName }) },
+      clock: { awsMs: () => 600_000, sleep: hangs },
+      record: { ...withoutTable(fails), readSettings: async () => ({}), ...record },
       readClusterView: async () => {
         viewReads++;
         return { state: null, reason: 'no member answers a linearizable read' };
@@ -126,12 +134,6 @@ test('the log gets the record even if CloudWatch rejects it', async () => {
   answers = [new AwsCallError('AccessDeniedException', 'no')];
   await expect(start().publish()).rejects.toThrow('AccessDeniedException: no');
   expect(records).toHaveLength(1);
-});
-
-test('without a log group in the settings, only the log gets the record', async () => {
-  logGroupName = undefined;
-  await start().publish();
-  expect([records.length, called.length]).toEqual([1, 0]);
 });
 
 test('leader changes are counted between two records, also brief ones', async () => {
@@ -197,7 +199,6 @@ test('the lifetime of the certificates is reported in seconds, also if the disk 
   expect(last()).toMatchObject({ CertificateLifeLeft: 60, IsLeader: 0 });
 });
 
-const fails = () => Promise.reject(new Error('throttled'));
 const findings = [{ kind: 'deadMember', text: 'i-2 is dead' }];
 test.each<[string, object, object, Fields]>([
   [
@@ -242,9 +243,50 @@ test('the leader publishes the alarms that its etcd reports', async () => {
   expect(last().NoSpaceAlarms).toBe(1);
 });
 
-test('the log gets the record even if the settings cannot be read', async () => {
-  await expect(start({ record: { readSettings: fails } }).publish()).rejects.toThrow('throttled');
-  expect([records.length, called]).toEqual([1, []]);
+test.each([
+  ['fail', fails],
+  ['hang', hangs],
+])('CloudWatch gets the records while the reads of DynamoDB %s', async (_, read) => {
+  description = { ...description, member: { isLeader: true, leaderId: 'a' }, archiveBehindMs: 90_000 } as Description;
+  await start({ record: withoutTable(read), readClusterView: read, clock: { sleep: async () => {} } }).publish();
+  expect(JSON.stringify(called)).toMatch(/PutLogEvents.*HasLeader.*ArchiveBehind/);
+});
+
+test('a failed read of the settings adds no metric that they exclude', async () => {
+  const readSettings = jest
+    .fn()
+    .mockResolvedValueOnce({ onlyMetrics: ['HasLeader'] })
+    .mockImplementation(fails);
+  const metrics = start({ record: { readSettings } });
+  for (const _ of [1, 2]) await metrics.publish();
+  expect(last()).toMatchObject({ _aws: { CloudWatchMetrics: [{ Metrics: [{ Name: 'HasLeader' }] }] } });
+});
+
+test.each([
+  ['awaitingBootstrap', false, 20, undefined],
+  ['awaitingBootstrap', false, 90, 0],
+  ['awaitingAdoption', false, 90, undefined],
+  ['starting', true, 0, 0],
+])('in the phase %s, with data %s, HasLeader after %i minutes is %s', async (phase, holdsData, minutes, value) => {
+  description = { ...description, member: null, phase, holdsData } as Description;
+  let nowMs = 0;
+  const metrics = start({ clock: { monotonicMs: () => nowMs, sleep: hangs } });
+  nowMs = minutes * 60_000;
+  await metrics.publish();
+  expect(last().HasLeader).toBe(value);
+});
+
+test('a nearly full data volume has no spare space, and one that fails hides no other metric', async () => {
+  let failing = '';
+  replace(fs, 'statfsSync', (path: string) => {
+    if (path === failing) throw new Error('EIO');
+    return { bavail: 1_000, bsize: 4_096 };
+  });
+  await start().publish();
+  expect(last().DataVolumeSpare).toBeLessThan(0);
+  failing = layoutBelow(root).dataVolume;
+  await start().publish();
+  expect([last().DataVolumeSpare, last().RootVolumeFree]).toEqual([undefined, 4_096_000]);
 });
 
 test('the first agent reports the crashes of etcd before its first record', async () => {
@@ -303,7 +345,7 @@ test('the leader publishes a metric for each client whose certificate ends, also
   const states = { valid: {}, endsSoon: {}, ended: {}, dismissed: { state: 'ended', dismissed: true } };
   const clients = Object.entries(states).map(([name, more]) => ({ name, state: name, notAfter: 'then', ...more }));
   const readCertifiedClients = jest.fn().mockResolvedValueOnce(clients).mockImplementationOnce(fails);
-  const metrics = start({ record: { readSettings: async () => ({ logGroupName }), readCertifiedClients } });
+  const metrics = start({ record: { readCertifiedClients } });
   await metrics.publish();
   description = { ...description, member: { isLeader: true } } as Description;
   readCertifiedClients.mockResolvedValue([]);

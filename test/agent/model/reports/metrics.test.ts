@@ -117,7 +117,7 @@ describe('a cluster', () => {
     const members = Array.from({ length: wanted }, (_, index) => member(index + 1, { healthy: index >= silent }));
     return { wanted, members };
   };
-  const fourth = (more: Partial<KnownMember>) => ({ members: [...three.members, member(4, more)] });
+  const fourth = (more: Partial<KnownMember>) => ({ members: [...(three.members ?? []), member(4, more)] });
   const freed = { cluster: 'etcd', item: 'lock', token: 3 } as const;
   const takenAt = '2026-01-01T00:58:30Z';
   test.each<[string, Partial<ClusterMetricFacts>, object]>([
