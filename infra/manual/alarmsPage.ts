@@ -79,10 +79,7 @@ function describeAlarms(alarms: readonly Alarm[]): readonly string[] {
     alarms.map(({ node }) => formatCode(node.id)).join(', '),
     formatSentence(problem),
     formatDelay(first),
-    alarms
-      .flatMap(({ metric }) => listMetricNames(metric))
-      .map(formatCode)
-      .join(', '),
+    [...new Set(alarms.flatMap(({ metric }) => listMetricNames(metric)))].map(formatCode).join(', '),
     `[${heading}](runbook.md#${heading})`,
   ];
 }

@@ -2,8 +2,10 @@
 
 import type { LockRecord } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { metricRecord } from '#model/reports/metrics.ts';
 import { freed } from '#model/rules/lockRules.ts';
 import { environment } from '../aws/environment.ts';
+import { hasEnded } from '../aws/executions.ts';
 import { audit, readLock, replaceLock } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
 import { explain } from './decide/explanation.ts';
@@ -28,6 +30,7 @@ export const takeLock: Handler<'takeLock'> = async (request) => {
     if (await replaceLock(before, after)) {
       if (before?.token !== after.token)
         await auditTaken(execution, purpose, new Date(nowMs).toISOString(), before, after);
+      if (lock?.holder !== undefined && lock.token !== after.token) await endAlarmOfHalt(cluster, execution, nowMs);
       return { token: after.token };
     }
     // Another execution changed the lock in the meantime. The next attempt reads it again.
@@ -38,6 +41,16 @@ export const takeLock: Handler<'takeLock'> = async (request) => {
       );
   }
 };
+
+/**
+ * Publishes that the lock has a new holder, as a line of the function's log. That ends the alarm of the halt, so that
+ * another halt notifies again (infra/cdk/monitoring/alarms.ts).
+ */
+async function endAlarmOfHalt(cluster: string, execution: string, atMs: number): Promise<void> {
+  // The task of a stopped execution can still run, and has then left another halt.
+  if (await hasEnded(execution).catch(() => true)) return;
+  process.stdout.write(`${JSON.stringify(metricRecord({ LockHeldFor: 0 }, { cluster, member: null, atMs }))}\n`);
+}
 
 async function auditTaken(
   who: string,

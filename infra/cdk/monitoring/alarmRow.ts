@@ -17,8 +17,8 @@ export interface Row {
   /** With it, the periods need not be consecutive, but lie within this many. */
   readonly withinPeriods?: number;
   /**
-   * `ignore` keeps the state, because metrics from the leader's agent are missing if the cluster has no leader. `fine`:
-   * no remaining member has the problem. `breaching`: missing data is the problem.
+   * The default `ignore` keeps the state: a problem does not end because the agents are silent. `fine`: the metric
+   * exists only during the problem. `breaching`: missing data is the problem.
    */
   readonly missing?: 'ignore' | 'fine' | 'breaching';
 }

@@ -2,14 +2,7 @@
 
 import { Aspects, Duration, Stack } from 'aws-cdk-lib';
 import type { IAutoScalingGroup } from 'aws-cdk-lib/aws-autoscaling';
-import {
-  Alarm,
-  ComparisonOperator,
-  type IMetric,
-  MathExpression,
-  Metric,
-  TreatMissingData,
-} from 'aws-cdk-lib/aws-cloudwatch';
+import { Alarm, ComparisonOperator, type IMetric, Metric, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
 import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions';
 import { FilterPattern, MetricFilter } from 'aws-cdk-lib/aws-logs';
 import { Topic } from 'aws-cdk-lib/aws-sns';
@@ -21,6 +14,8 @@ import { type RefusingMachine, refusedStates } from '../../../workflows/request.
 import { type Machines, machinesLog } from '../operations/machines.ts';
 import { type AlarmSettings, alarmText } from './alarmText.ts';
 import { createClusterAlarms } from './clusterAlarms.ts';
+import { agentMetric, calculate } from './metrics.ts';
+import { addWarmUp } from './missingData.ts';
 
 const period = Duration.minutes(1);
 const failStateMetric = 'FailStateEntered';
@@ -45,10 +40,15 @@ export function createHomeAlarms(
 
 function createBootstrapAlarms(scope: Construct, settings: AlarmSettings, machine: StateMachine): void {
   const ended = {
-    ClusterBootstrapFailed: failures(settings, 'ClusterBootstrap', machine),
-    ClusterBootstrapTimedOut: machine.metricTimedOut({ period }),
+    ClusterBootstrapFailed: countFailures(settings, 'ClusterBootstrap', machine),
+    ClusterBootstrapTimedOut: countAll(machine.metricTimedOut()),
   };
-  alarmAtOnce(scope, ended, alarmText(scope, settings, 'the cluster was not created', 'bootstrap-failed'));
+  createHaltAlarms(
+    scope,
+    settings,
+    ended,
+    alarmText(scope, settings, 'the cluster was not created', 'bootstrap-failed'),
+  );
 }
 
 /**
@@ -61,14 +61,23 @@ export function createGroupAlarm(
   group: IAutoScalingGroup,
   members: number,
 ): void {
-  new Alarm(scope, 'InstancesMissing', {
-    metric: new Metric({
+  const ofGroup = (metricName: string): Metric =>
+    new Metric({
       namespace: 'AWS/AutoScaling',
-      metricName: 'GroupInServiceInstances',
+      metricName,
       dimensionsMap: { AutoScalingGroupName: group.autoScalingGroupName },
       statistic: 'Minimum',
       period,
-    }),
+    });
+  const serving = ofGroup('GroupInServiceInstances');
+  // MultiregionMigration lowers a group's capacity without a deployment. MetricsMissing still counts all members.
+  const withMoved = calculate(
+    'Instances in service, or moved to the other region',
+    `IF(serving < desired, serving, ${members})`,
+    { serving, desired: ofGroup('GroupDesiredCapacity') },
+  );
+  const alarm = new Alarm(scope, 'InstancesMissing', {
+    metric: settings.regions === undefined ? serving : withMoved,
     threshold: members,
     evaluationPeriods: 10,
     comparisonOperator: ComparisonOperator.LESS_THAN_THRESHOLD,
@@ -80,6 +89,7 @@ export function createGroupAlarm(
       'instances-missing',
     ),
   });
+  addWarmUp(alarm, { endsWithData: true });
 }
 
 /** Creates one alarm for all that is overdue. A step of Maintenance that fails raises the alarm of its own machine. */
@@ -146,44 +156,60 @@ function createOperationAlarms(
     const machine = machines[name as keyof typeof operations];
     if (machine === undefined) continue;
     const ended = {
-      [`${name}Failed`]: failures(settings, name as RefusingMachine, machine),
-      [`${name}TimedOut`]: machine.metricTimedOut({ period }),
-      [`${name}Aborted`]: machine.metricAborted({ period }),
+      [`${name}Failed`]: countFailures(settings, name as RefusingMachine, machine),
+      [`${name}TimedOut`]: countAll(machine.metricTimedOut()),
+      [`${name}Aborted`]: countAll(machine.metricAborted()),
     };
-    alarmAtOnce(scope, ended, alarmText(scope, settings, problem, heading));
+    createHaltAlarms(scope, settings, ended, alarmText(scope, settings, problem, heading));
   }
+}
+
+/** Metric math for a number of executions in each minute. */
+interface Count {
+  readonly expression: string;
+  readonly metrics: Readonly<Record<string, IMetric>>;
+}
+
+function countAll(ended: IMetric): Count {
+  return { expression: 'FILL(ended, 0)', metrics: { ended } };
 }
 
 /**
  * Returns the failed executions, without those that refused their request. It subtracts the refusals, so that a lost
  * log event causes a false alarm, and never a missing one.
  */
-function failures(settings: AlarmSettings, name: RefusingMachine, machine: StateMachine): IMetric {
+function countFailures(settings: AlarmSettings, name: RefusingMachine, machine: StateMachine): Count {
   const refused = new Metric({
     namespace: namespaceOf(settings),
     metricName: failStateMetric,
     dimensionsMap: { State: refusedStates[name] },
     statistic: 'Sum',
   });
-  return new MathExpression({
-    expression: 'failed - FILL(refused, 0)',
-    usingMetrics: { failed: machine.metricFailed(), refused: refused },
-    label: 'Failed executions, without refused requests',
-    period,
-  });
+  return { expression: 'FILL(failed, 0) - FILL(refused, 0)', metrics: { failed: machine.metricFailed(), refused } };
 }
 
-/** Creates alarms that start after a single such execution. */
-function alarmAtOnce(scope: Construct, metrics: Readonly<Record<string, IMetric>>, alarmDescription: string): void {
-  for (const [id, metric] of Object.entries(metrics)) {
+/**
+ * Creates alarms that start after a single such execution. They end once a leader's agent reports a free lock, or a task
+ * takes it over. The minutes in between have no data point, so the alarm keeps its state. A held lock alone, as in a
+ * pause, starts none.
+ */
+function createHaltAlarms(
+  scope: Construct,
+  { cluster }: AlarmSettings,
+  counts: Readonly<Record<string, Count>>,
+  alarmDescription: string,
+): void {
+  const held = agentMetric(cluster, 'LockHeldFor', 'Minimum');
+  for (const [id, { expression, metrics }] of Object.entries(counts)) {
+    const isDecided = `((${expression}) > 0) OR (FILL(held, 1) == 0)`;
     new Alarm(scope, id, {
-      metric,
+      metric: calculate('Executions that ended badly', `IF(${isDecided}, ${expression})`, { ...metrics, held }),
       threshold: 1,
-      // A refusal's data point must not hide an earlier failure that CloudWatch receives late.
+      // The data point of a free lock must not hide an earlier failure that CloudWatch receives late.
       evaluationPeriods: 5,
       datapointsToAlarm: 1,
       comparisonOperator: ComparisonOperator.GREATER_THAN_OR_EQUAL_TO_THRESHOLD,
-      treatMissingData: TreatMissingData.NOT_BREACHING,
+      treatMissingData: TreatMissingData.IGNORE,
       alarmDescription,
     });
   }

@@ -2,19 +2,13 @@
  * The alarms of the setting `clientAlarms`. A planned move of the leadership fails the requests in flight, so each alarm
  * needs several minutes. docs/monitoring/alerts.yml has the same limits.
  */
-import { Duration } from 'aws-cdk-lib';
-import { type IMetric, MathExpression } from 'aws-cdk-lib/aws-cloudwatch';
-import { metricPeriodSeconds } from '#model/reports/metrics.ts';
 import type { Settings } from '../settings/settings.ts';
 import type { Row } from './alarmRow.ts';
-import { agentMetric } from './metrics.ts';
+import { agentMetric, calculate } from './metrics.ts';
+import { fillWhileAgentsReport } from './missingData.ts';
 
 export function hasClientAlarms({ clientAlarms, cloudWatch }: Settings): boolean {
   return clientAlarms && cloudWatch !== 'minimal';
-}
-
-function calculate(label: string, expression: string, usingMetrics: Record<string, IMetric>): IMetric {
-  return new MathExpression({ label, expression, usingMetrics, period: Duration.seconds(metricPeriodSeconds) });
 }
 
 export function clientAlarmRows(cluster: string): readonly Row[] {
@@ -29,7 +23,6 @@ export function clientAlarmRows(cluster: string): readonly Row[] {
         requests: agentMetric(cluster, 'Requests', 'Sum'),
       }),
       periods: 5,
-      missing: 'fine',
     },
     {
       id: 'FailedProposals',
@@ -38,32 +31,33 @@ export function clientAlarmRows(cluster: string): readonly Row[] {
       metric: agentMetric(cluster, 'FailedProposals', 'Sum'),
       threshold: 5,
       periods: 5,
-      missing: 'fine',
     },
     {
       id: 'FrequentElections',
       problem: 'the leader has changed in 4 of 15 minutes, without an operation',
       heading: 'frequent-elections',
       // An upgrade moves the leadership in each of its hops.
-      metric: calculate('Changes of the leader, without operations', 'changes * (1 - FILL(locked, 0))', {
-        changes: agentMetric(cluster, 'LeaderChanges', 'Average'),
-        locked: agentMetric(cluster, 'LockHeld', 'Maximum'),
-      }),
+      metric: calculate(
+        'Changes of the leader, without operations',
+        'IF(changes > 0, changes * (1 - FILL(locked, 0)), 0)',
+        {
+          changes: agentMetric(cluster, 'LeaderChanges', 'Average'),
+          locked: agentMetric(cluster, 'LockHeld', 'Maximum'),
+        },
+      ),
       // Agents can report one change in different minutes. It counts in the minute in which most of them do.
       threshold: 0.51,
       periods: 4,
       withinPeriods: 15,
-      missing: 'fine',
     },
     {
       id: 'SlowRequests',
       problem: 'requests to a member have taken more than 500 ms (p99) for 10 minutes',
       heading: 'slow-requests',
-      metric: agentMetric(cluster, 'RequestTime', 'Maximum'),
+      metric: fillWhileAgentsReport(cluster, agentMetric(cluster, 'RequestTime', 'Maximum'), 0),
       // The value is the upper limit of a bucket, and this bucket begins at 500 or 512 ms.
       threshold: 1_000,
       periods: 10,
-      missing: 'fine',
     },
   ];
 }

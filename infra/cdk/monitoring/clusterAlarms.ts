@@ -1,9 +1,7 @@
 /** Alarms for the metrics of the agents, one row each. Each has a heading in docs/runbook.md. */
-import { Duration } from 'aws-cdk-lib';
-import { Alarm, ComparisonOperator, type IMetric, MathExpression, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
+import { Alarm, ComparisonOperator, type IMetric, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
 import type { Construct } from 'constructs';
 import { untestedAfterSeconds } from '#model/data/backups.ts';
-import { slowFsyncMs } from '#model/reports/latency.ts';
 import { clientMetric } from '#model/reports/metrics.ts';
 import { lateShare } from '#model/security/certificates.ts';
 import { clientEndsHeading } from '#model/security/clientCertificates.ts';
@@ -11,7 +9,9 @@ import type { Settings } from '../settings/settings.ts';
 import type { Row } from './alarmRow.ts';
 import { type AlarmSettings, alarmText } from './alarmText.ts';
 import { clientAlarmRows, hasClientAlarms } from './clientAlarms.ts';
-import { agentMetric, endingClientsMetric } from './metrics.ts';
+import { instanceAlarmRows } from './instanceAlarms.ts';
+import { agentMetric, calculate, endingClientsMetric } from './metrics.ts';
+import { addWarmUp, fillWhileAgentsReport, whenZeroOrStopped } from './missingData.ts';
 
 const missingData = {
   ignore: TreatMissingData.IGNORE,
@@ -22,8 +22,8 @@ const missingData = {
 /** Returns all alarms, for the dashboard. */
 export function createClusterAlarms(scope: Construct, settings: AlarmSettings): readonly Alarm[] {
   return chosenRows(settings).map(
-    ({ id, problem, heading, metric, is = 'at least', threshold = 1, periods, withinPeriods, missing = 'ignore' }) =>
-      new Alarm(scope, id, {
+    ({ id, problem, heading, metric, is = 'at least', threshold = 1, periods, withinPeriods, missing = 'ignore' }) => {
+      const alarm = new Alarm(scope, id, {
         metric,
         threshold,
         evaluationPeriods: withinPeriods ?? periods,
@@ -34,7 +34,11 @@ export function createClusterAlarms(scope: Construct, settings: AlarmSettings): 
             : ComparisonOperator.GREATER_THAN_OR_EQUAL_TO_THRESHOLD,
         treatMissingData: missingData[missing],
         alarmDescription: alarmText(scope, settings, problem, heading),
-      }),
+      });
+      // The home region sends data long before the stack of a second one exists.
+      if (missing === 'breaching') addWarmUp(alarm, { endsWithData: settings.regions === undefined });
+      return alarm;
+    },
   );
 }
 
@@ -64,6 +68,8 @@ export function listMetricNames(metric: IMetric): readonly string[] {
 
 function rows({ cluster, members, certificateDays, auth }: Settings): readonly Row[] {
   const of = (...metric: AgentMetric) => agentMetric(cluster, ...metric);
+  // A deployment of a new release restarts each agent once.
+  const tooManyRestarts = Math.max(5, members + 2);
   return [
     // One or two members never tolerate a failure. If the quorum itself is lost, `NoLeader` starts: only the leader's
     // agent publishes this metric.
@@ -81,11 +87,9 @@ function rows({ cluster, members, certificateDays, auth }: Settings): readonly R
         ]),
     {
       id: 'NoLeader',
-      problem: 'no member has a leader',
+      problem: 'no member has a leader, or all agents are silent',
       heading: 'no-leader',
-      metric: of('HasLeader', 'Maximum'),
-      is: 'below',
-      periods: 3,
+      ...whenZeroOrStopped(of('HasLeader', 'Maximum')),
     },
     {
       id: 'MemberMissing',
@@ -100,7 +104,6 @@ function rows({ cluster, members, certificateDays, auth }: Settings): readonly R
       heading: 'member-waiting-to-join',
       metric: of('WaitingToJoin', 'Maximum'),
       periods: 15,
-      missing: 'fine',
     },
     {
       id: 'NewMemberLate',
@@ -116,7 +119,6 @@ function rows({ cluster, members, certificateDays, auth }: Settings): readonly R
       metric: of('Leaving', 'Maximum'),
       // Fires before the lifecycle hook times out and the group terminates the instance.
       periods: 10,
-      missing: 'fine',
     },
     {
       id: 'DeadMember',
@@ -157,33 +159,22 @@ function rows({ cluster, members, certificateDays, auth }: Settings): readonly R
       id: 'DatabaseNearQuota',
       problem: 'the database is at 80 % of its quota',
       heading: 'database-near-quota',
-      metric: new MathExpression({
-        expression: '100 * size / quota',
-        usingMetrics: { size: of('DatabaseSize', 'Maximum'), quota: of('DatabaseQuota', 'Minimum') },
-        label: 'Database, percent of its quota',
-        period: Duration.minutes(1),
+      metric: calculate('Database, percent of its quota', '100 * size / quota', {
+        size: of('DatabaseSize', 'Maximum'),
+        quota: of('DatabaseQuota', 'Minimum'),
       }),
       threshold: 80,
       periods: 5,
     },
-    {
-      id: 'MemoryLow',
-      problem: 'an instance has used 90 % of its memory for 3 minutes',
-      heading: 'memory-low',
-      metric: of('MemoryUsed', 'Maximum'),
-      threshold: 90,
-      periods: 3,
-      missing: 'fine',
-    },
+    ...instanceAlarmRows(cluster),
     {
       id: 'CertificatesNotRenewed',
       problem: `the certificates of a member have ${100 * lateShare} % of their lifetime left, although they are renewed at half`,
       heading: 'certificates-not-renewed',
-      metric: of('CertificateLifeLeft', 'Minimum'),
+      metric: fillWhileAgentsReport(cluster, of('CertificateLifeLeft', 'Minimum'), certificateDays * 86_400),
       is: 'below',
       threshold: certificateDays * 86_400 * lateShare,
       periods: 5,
-      missing: 'fine',
     },
     {
       id: 'ClientCertificateEnds',
@@ -207,49 +198,19 @@ function rows({ cluster, members, certificateDays, auth }: Settings): readonly R
           } as const,
         ]),
     {
-      id: 'DiskSlow',
-      problem: `fsync of a member's disk has taken more than ${slowFsyncMs} ms (p99) for 5 minutes`,
-      heading: 'slow-disk',
-      metric: of('FsyncTime', 'Maximum'),
-      threshold: slowFsyncMs,
-      periods: 5,
-      missing: 'fine',
-    },
-    {
-      id: 'CommitSlow',
-      problem: "a commit of a member's database has taken more than 250 ms (p99) for 10 minutes",
-      heading: 'slow-disk',
-      metric: of('CommitTime', 'Maximum'),
-      threshold: 250,
-      periods: 10,
-      missing: 'fine',
-    },
-    {
-      id: 'PeersSlow',
-      // Regions may be 200 ms apart.
-      problem: 'the round trip between two members has taken more than 400 ms (p99) for 10 minutes',
-      heading: 'slow-network',
-      metric: of('PeerRoundTripTime', 'Maximum'),
-      threshold: 400,
-      periods: 10,
-      missing: 'fine',
-    },
-    {
       id: 'MemberCrashLooping',
       problem: 'etcd exits repeatedly',
       heading: 'member-crash-looping',
       metric: of('CrashLooping', 'Maximum'),
       periods: 2,
-      missing: 'fine',
     },
     {
       id: 'AgentRestarting',
-      problem: 'agents have restarted five times in 15 minutes',
+      problem: `agents have restarted ${tooManyRestarts} times in 15 minutes`,
       heading: 'agent-restarting',
       metric: of('AgentRestarts', 'Sum', 900),
-      threshold: 5,
+      threshold: tooManyRestarts,
       periods: 1,
-      missing: 'fine',
     },
     {
       id: 'ArchiveLate',
@@ -258,6 +219,12 @@ function rows({ cluster, members, certificateDays, auth }: Settings): readonly R
       metric: of('ArchiveBehind', 'Maximum'),
       threshold: 60,
       periods: 1,
+    },
+    {
+      id: 'ArchiveUnknown',
+      problem: "no leader's agent has reported the archive's lag for 3 minutes, so it may lack writes",
+      heading: 'archive-late',
+      ...whenZeroOrStopped(of('ArchiveBehind', 'SampleCount')),
     },
     {
       id: 'RestoreTestFailed',

@@ -1,6 +1,6 @@
 /** The agents' metrics: their log group, and their names for alarms and the dashboard. */
 import { Duration, RemovalPolicy } from 'aws-cdk-lib';
-import { MathExpression, Metric } from 'aws-cdk-lib/aws-cloudwatch';
+import { type IMetric, MathExpression, Metric } from 'aws-cdk-lib/aws-cloudwatch';
 import { LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs';
 import type { Construct } from 'constructs';
 import {
@@ -36,6 +36,11 @@ export function agentMetric(
     statistic,
     period: Duration.seconds(periodSeconds),
   });
+}
+
+/** Returns the result of metric math for each minute. */
+export function calculate(label: string, expression: string, usingMetrics: Record<string, IMetric>): IMetric {
+  return new MathExpression({ label, expression, usingMetrics, period: Duration.seconds(metricPeriodSeconds) });
 }
 
 /**

@@ -18,6 +18,7 @@ export function alarmsToExpect(
     InstancesMissing: isLong && failure === 'terminate',
     MetricsMissing: isLong && failure === 'terminate',
     NoLeader: breaches(writeGap, 3),
+    ArchiveUnknown: breaches(writeGap, 3),
     ArchiveLate: archiveLag >= 60,
   };
   return Object.entries(raised).flatMap(([id, isRaised]) => (isRaised ? [id] : []));

@@ -13,7 +13,7 @@ import { pass, skipPausesOfTasks } from './clock.ts';
 
 export const [home, second] = ['eu-west-1', 'eu-north-1'];
 export const three = ['i-1', 'i-2', 'i-3'];
-/** Returns the ARN of an execution. Step Functions reports its name as its status. */
+/** Returns the ARN of an execution. Step Functions reports its name as its status, and `own` as running. */
 export const executionThat = (is: string) => `arn:aws:states:${home}:123456789012:execution:etcd-Operation:${is}`;
 export const held = { execution: executionThat('own'), token: 3, leaseSeconds: 60 };
 /** Requests that change something, in their order, since the start of the last task. */
@@ -72,7 +72,8 @@ function prepare(region: LocalRegion): void {
     ssm.operations,
     runCommand((id) => instancesIn(region.name).get(id) !== null),
   );
-  const DescribeExecution = ({ executionArn = '' }) => describedExecution(executionArn, executionArn.split(':').at(-1));
+  const DescribeExecution = ({ executionArn = '' }) =>
+    describedExecution(executionArn, executionArn.replace(/:own$/, ':RUNNING').split(':').at(-1));
   Object.assign(states.operations, { DescribeExecution });
   for (const [name, operation] of Object.entries(autoscaling.operations)) {
     const observed: typeof operation = async (input, caller) => {

@@ -322,7 +322,8 @@ describe('the stacks', () => {
 
   test('name existing headings of the runbook in their alarms', () => {
     const alarms = propertiesOf(stacks.other, 'AWS::CloudWatch::Alarm');
-    expect(alarms).toEqual([expect.objectContaining({ MetricName: 'GroupInServiceInstances', Threshold: 2 })]);
+    expect(alarms).toEqual([expect.objectContaining({ Threshold: 2 })]);
+    expect(JSON.stringify(alarms)).toContain('GroupInServiceInstances');
     for (const { AlarmDescription } of alarms)
       expect(runbookAnchors).toContain(/#([a-z-]+)/.exec(JSON.stringify(AlarmDescription))?.[1]);
     expect(runbookAnchors).toContain('region-needed');
