@@ -4,6 +4,7 @@ import type { DrillReport } from '../../../tasks/drill/tasks.ts';
 import { readDrillReport } from '../drill/report.ts';
 import { reportSummary } from '../drill/text.ts';
 import { output } from '../shared/outputs.ts';
+import { startAndEndAlarm } from './alarm.ts';
 import { awaitEvents, awaitMetrics } from './arrivals.ts';
 import { useAsClient } from './client.ts';
 import { awaitHealthy, awaitSuccess, type Cluster, operate, readMemberIds, start, states } from './cluster.ts';
@@ -40,6 +41,7 @@ export function stepsOf(cluster: Cluster, hasPassed: (name: string) => boolean):
       run: () => useAsClient(cluster),
     },
     { name: 'metrics', run: () => awaitMetrics(cluster) },
+    { name: 'alarm', run: () => startAndEndAlarm(cluster, cluster.plan.cluster) },
     {
       name: 'events',
       skip: () => !['window', 'rotate', 'upgrade'].some(hasPassed) && 'no operation has passed',

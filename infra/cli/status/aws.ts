@@ -3,6 +3,7 @@
  * the environment, as for any AWS tool.
  */
 import { AutoScalingClient, paginateDescribeAutoScalingGroups } from '@aws-sdk/client-auto-scaling';
+import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { EC2Client, paginateDescribeInstances } from '@aws-sdk/client-ec2';
 import { paginateListExecutions, SFNClient } from '@aws-sdk/client-sfn';
@@ -10,7 +11,8 @@ import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import { clusterTag } from '../../../agent/protocol.ts';
 import { readItem } from '../../../tasks/aws/items.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
-import type { ExecutionFacts, GroupFacts } from './facts.ts';
+import { readAlarms } from '../shared/alarms.ts';
+import type { ExecutionFacts, GroupFacts, StatusFacts } from './facts.ts';
 import { unknownState } from './problems.ts';
 
 /** @throws Error if the group does not exist */
@@ -61,6 +63,23 @@ interface GroupInstance {
 
 export function readSettings(TableName: string, cluster: string): Promise<ClusterSettings | null> {
   return readItem(new DynamoDBClient({}), TableName, cluster, 'settings');
+}
+
+/** Never throws: an operator's policy may lack the permission. */
+export async function readAlarmsOn(
+  cluster: string,
+  regions: readonly string[],
+): Promise<NonNullable<StatusFacts['alarms']>> {
+  const unread: { region: string; reason: string }[] = [];
+  const readIn = async (region: string) => {
+    try {
+      return await readAlarms(new CloudWatchClient({ region }), cluster, 'ALARM');
+    } catch (error) {
+      unread.push({ region, reason: `cloudwatch:DescribeAlarms failed with ${(error as Error).name}` });
+      return [];
+    }
+  };
+  return { on: (await Promise.all(regions.map(readIn))).flat(), unread };
 }
 
 /** Returns the newest executions first. */

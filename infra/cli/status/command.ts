@@ -17,9 +17,9 @@ import { warningsOf } from './warnings.ts';
 
 const usage = `Usage: ${commandLine('status')} [options]
 
-Shows the state of a cluster: instances, members, lock, DNS, suspended processes and latest executions.
+Shows the state of a cluster: instances, members, lock, DNS, alarms, suspended processes and latest executions.
 It queries each member through Systems Manager. '${commandLine('policy')} read' prints the permissions.
-Exit code: 0 if there are no problems, 1 if there are, 2 for invalid options. Warnings do not change it.
+Exit code: 0 if there are no problems, 1 if there are, 2 for invalid options. Warnings and alarms do not change it.
 
 ${clusterUsage}
 `;

@@ -10,6 +10,7 @@ import type { BootstrapRecord, LockRecord, RegionChangeRecord, UpgradeRecord } f
 import type { Problem } from '#model/reports/problems.ts';
 import type { CertifiedClient } from '#model/security/clientCertificates.ts';
 import type { Description } from '../../../agent/protocol.ts';
+import type { ClusterAlarm } from '../shared/clusterAlarm.ts';
 
 export interface StatusFacts {
   readonly cluster: string;
@@ -52,6 +53,11 @@ export interface StatusFacts {
   readonly backupSizes?: BackupSizes;
   /** What the item `auth` says about etcd's users. Absent unless the setting `auth` is true. */
   readonly userTrust?: UserTrust;
+  /** The alarms of CloudWatch that are on, and the regions in which they could not be read. */
+  readonly alarms?: {
+    readonly on: readonly ClusterAlarm[];
+    readonly unread: readonly { readonly region: string; readonly reason: string }[];
+  };
   readonly dns: DnsStatus;
   /** All clients that ever got a certificate, or why they could not be read. */
   readonly clients: readonly CertifiedClient[] | { readonly unknown: string };

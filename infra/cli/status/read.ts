@@ -24,7 +24,7 @@ import { describeUnlikelyPrefixes } from '../../../tasks/input/unlikelyKeys.ts';
 import { readStop } from '../../../tasks/maintenance/stops.ts';
 import { type Outputs, output, useForTasks } from '../shared/outputs.ts';
 import { describeAgent } from './agent.ts';
-import { groupFacts, lastExecutions, readSettings, taggedInstances } from './aws.ts';
+import { groupFacts, lastExecutions, readAlarmsOn, readSettings, taggedInstances } from './aws.ts';
 import { dnsStatus } from './dns.ts';
 import type { DnsStatus, InstanceFacts, StatusFacts } from './facts.ts';
 import { userTrustOf } from './userTrust.ts';
@@ -43,6 +43,7 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
   const settings = await read('DynamoDB', () => readSettings(table, cluster), null);
   const regions = settings?.regions?.map(({ region }) => region) ?? [process.env.AWS_REGION ?? ''];
   process.env.REGIONS = regions.join();
+  const alarms = readAlarmsOn(cluster, regions);
   const [
     [bootstrap, recordedLock, upgrade, regionChange, dormant, adoption, restoreTest, maintenance],
     found,
@@ -105,6 +106,7 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
     ...(settings && selectAdvisedSettings(settings)),
     ...sizes,
     ...(auth && { userTrust: userTrustOf(auth) }),
+    alarms: await alarms,
     dns: await readDns(cluster, regions, settings, instances),
     clients: await readCertifiedClients().catch(({ name, message }: Error) => ({ unknown: `${name}: ${message}` })),
     executions: executions.flat(),

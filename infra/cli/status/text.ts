@@ -9,6 +9,7 @@ import { stopText } from '../../../tasks/maintenance/decide/stops.ts';
 import { nextWindow } from '../../../tasks/maintenance/decide/window.ts';
 import { fixesAfter } from '../../cdk/members/revisions.ts';
 import { archiveState, bytesText, countText, durationText, table } from '../shared/text.ts';
+import { describeAlarmsOn, summarizeAlarms } from './alarms.ts';
 import { clientLines } from './clients.ts';
 import { differences } from './dns.ts';
 import { type EndpointStatus, type InstanceFacts, isUnread, type StatusFacts } from './facts.ts';
@@ -23,6 +24,7 @@ export function statusText(facts: StatusFacts, problems: readonly Problem[]): st
   const terminated = group.instances.flatMap(({ instanceId, isTerminated }) => (isTerminated ? instanceId : []));
   return [
     ...(problems.length === 0 ? ['No problems found.'] : problems.flatMap(problemLines)),
+    ...describeAlarmsOn(facts).flatMap(({ text, heading }) => [`Alarm: ${text}`, `  docs/runbook.md#${heading}`]),
     ...warningsOf(facts).flatMap(({ text, page }) => [`Warning: ${text}`, `  ${page}`]),
     '',
     titleLine(facts),
@@ -73,6 +75,7 @@ export function clusterLines(facts: StatusFacts): readonly string[] {
     ...(dns.verdict === 'inSync' ? [] : differences(dns).map((line) => `           ${line}`)),
     `Archive    ${archiveText(group.instances)}`,
     `Auth       ${describeAuth(facts)}`,
+    ...(facts.alarms === undefined ? [] : [`Alarms     ${summarizeAlarms(facts.alarms)}`]),
     `Suspended  ${suspended.length === 0 ? 'no process of the group' : suspended.join(', ')}`,
     '',
     ...maintenanceLines(facts),

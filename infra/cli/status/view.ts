@@ -5,6 +5,7 @@ import { inCommandWords, type Typed } from '../operations/advice.ts';
 import { type Outcome, paragraphs, sentence, wrapped } from '../shared/form.ts';
 import { commandLine } from '../shared/options.ts';
 import { table } from '../shared/text.ts';
+import { describeAlarmsOn } from './alarms.ts';
 import type { InstanceFacts, StatusFacts } from './facts.ts';
 import { cellsOf, clusterLines, describeResult, memberRemarks, titleLine } from './text.ts';
 import { warningsOf } from './warnings.ts';
@@ -34,6 +35,12 @@ export function statusOutcome(facts: StatusFacts, problems: readonly Problem[], 
       section(
         'Warnings',
         warnings.flatMap(({ text, page }) => item('  - ', text, page)),
+      ),
+      section(
+        'Alarms that are on. They end some minutes after their cause',
+        describeAlarmsOn(facts).flatMap(({ text, heading }) =>
+          item('  - ', text, `${commandLine('runbook')} ${heading}`),
+        ),
       ),
       section(
         'Problems, the most urgent first',

@@ -1,6 +1,7 @@
 /** Reads the cluster for the page, through the Step Functions API and the agents' status endpoints. */
 import type { EventEmitter } from 'node:events';
 import { get } from 'node:http';
+import { CloudWatchClient, type CloudWatchClientConfig } from '@aws-sdk/client-cloudwatch';
 import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
 import { paginateListObjectsV2, S3Client, type S3ClientConfig } from '@aws-sdk/client-s3';
 import {
@@ -21,10 +22,11 @@ import { readItem } from '../../../tasks/aws/items.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { describeArchive } from '../../cli/backups/objects.ts';
 import { backupsText } from '../../cli/backups/text.ts';
+import { readAlarms } from '../../cli/shared/alarms.ts';
 import { type InstanceFacts, memberView } from './members.ts';
 import type { Change, PageSource, StatesCalls } from './source.ts';
 import { upkeepView } from './upkeep.ts';
-import type { MemberView } from './views.ts';
+import type { MemberView, UpkeepView } from './views.ts';
 
 /** The part of the local AWS that the page uses. */
 export interface WatchedAws {
@@ -87,7 +89,8 @@ export function sourceOfLocalAws(localAws: WatchedAws, statusDeadlineMs = usualD
       const description = holder === undefined ? null : calls.DescribeExecution({ executionArn: holder });
       // The holder is not an execution if the record was edited by hand.
       const status = await description?.then((answer) => answer.status ?? null).catch(() => null);
-      return upkeepView(described, lock, status ?? null, await backups.oldest());
+      const alarms = await readAlarmsOn(config, localAws);
+      return { ...upkeepView(described, lock, status ?? null, await backups.oldest()), ...(alarms && { alarms }) };
     },
     restorable: backups.text,
     onChange(listener) {
@@ -96,6 +99,20 @@ export function sourceOfLocalAws(localAws: WatchedAws, statusDeadlineMs = usualD
       return () => localAws.context.events.off('change', forward);
     },
   };
+}
+
+/** Returns undefined during the deployment, and if a region does not answer. */
+async function readAlarmsOn(
+  config: CloudWatchClientConfig,
+  { outputs, links }: WatchedAws,
+): Promise<UpkeepView['alarms']> {
+  const { ClusterName: cluster } = outputs;
+  if (cluster === undefined) return undefined;
+  const reads = links.regions().map((region) => {
+    const client = new CloudWatchClient({ ...config, region });
+    return readAlarms(client, cluster, 'ALARM').finally(() => client.destroy());
+  });
+  return (await Promise.all(reads).catch(() => undefined))?.flat();
 }
 
 /** Requests the status from an instance's agent, unless the instance is not running. */

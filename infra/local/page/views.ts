@@ -1,4 +1,5 @@
 /** The types of the page's JSON API. The server and the browser share this file, so it contains types only. */
+import type { ClusterAlarm } from '../../cli/shared/clusterAlarm.ts';
 
 /** Status of a state; `waiting`: not entered yet, `caught`: failed, and a Catch continued the execution. */
 export type StateStatus = 'waiting' | 'running' | 'succeeded' | 'failed' | 'caught' | 'aborted';
@@ -114,6 +115,8 @@ export interface MemberView {
 }
 
 export interface UpkeepView {
+  /** The alarms of CloudWatch that are on. Absent if unknown. */
+  readonly alarms?: readonly ClusterAlarm[];
   /** Absent: the instances do not wait for AdoptCluster. */
   readonly awaitsAdoption?: true;
   /** Members that this cluster did not start. Absent: none. */

@@ -111,6 +111,7 @@ test('a whole run with a preset passes, measures AWS, leaves nothing, and does n
       'drill freeze',
       'drill terminate',
       'restore',
+      'alarm',
       'events',
       'clean up',
     ]),

@@ -1,6 +1,7 @@
 /** The page: the cluster's health, its members, its executions, and the steps of one execution. */
 import { useEffect, useState } from 'preact/hooks';
 import type { ExecutionSummary, LinksView, MembersView, StateMachineView } from '../views.ts';
+import { Alarms } from './alarms.tsx';
 import { getJson, watch } from './api.ts';
 import { Execution, NoExecution } from './execution.tsx';
 import { Executions } from './executions.tsx';
@@ -47,6 +48,7 @@ export function Page() {
         <MemberStrip members={members?.members ?? []} />
       </header>
       <main>
+        <Alarms alarms={members?.upkeep.alarms ?? []} />
         <div class="columns">
           <div class="side">
             <Executions list={executions.value?.executions ?? null} error={executions.error} shown={shown} />

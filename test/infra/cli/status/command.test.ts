@@ -43,3 +43,17 @@ test('a prefix that is probably not meant is a warning on standard error, and no
   expect([code, stdout]).toEqual([0, (await runStatus({}, 'pipe')).stdout]);
   expect(stderr).toContain('/shop/*');
 });
+
+test.each(['pipe', 'terminal'] as const)(
+  'alarms, read or not, are shown in a %s and keep the exit code',
+  async (where) => {
+    const on = [{ id: 'DiskSlow', name: 'n', problem: 'a disk is slow', heading: 'slow-disk', since: healthy.at }];
+    const { code, text } = await runStatus(
+      { alarms: { on, unread: [{ region: 'eu-west-2', reason: 'denied' }] } },
+      where,
+    );
+    expect(code).toBe(0);
+    expect(text).toMatch(/DiskSlow.*a disk is slow.*slow-disk/s);
+    expect(text).toMatch(/eu-west-2.*denied/);
+  },
+);

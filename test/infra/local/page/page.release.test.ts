@@ -95,6 +95,9 @@ describeInChromium('the page in Chromium', (see) => {
     await upkeep.getByText('The bucket has no backup yet.').waitFor();
     const holder = 'arn:aws:states:eu-west-1:123456789012:execution:etcd-night-RotateInstances:monday';
     rehearsal.setUpkeep({
+      alarms: [
+        { id: 'DeadMember', name: 'n', problem: 'not removed', heading: 'dead-member', since: '2026-01-01T00:00:00Z' },
+      ],
       lock: { held: { holder, purpose: 'rotation', takenAt: '2026-01-01T00:00:00.000Z', status: 'RUNNING' } },
       dns: { verdict: 'notOurs', reason: 'another cluster has the names' },
       housekeeping: { paused: null, findings: ['2 of 3 members', 'the instance of i-3 is gone'] },
@@ -103,6 +106,7 @@ describeInChromium('the page in Chromium', (see) => {
     rehearsal.setMembers([member(1), member(2, { database: { bytes: 1.7 * 1024 ** 3, quotaBytes: 2 * 1024 ** 3 } })]);
     await upkeep.getByText('rotation: etcd-night-RotateInstances monday').waitFor();
     await upkeep.getByText('another cluster has the names').waitFor();
+    await page.getByLabel('Alarms').getByText('DeadMember').waitFor();
     await upkeep.getByText('2 found').waitFor();
     await upkeep.getByText('the instance of i-3 is gone').waitFor();
     await page
