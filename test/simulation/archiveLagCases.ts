@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import { createEtcdMembership } from '../../agent/clients/etcd/etcdMembership.ts';
 import { write } from '../../infra/local/rehearse/kv.ts';
-import { evaluateAlarm } from '../cluster/support/alarms.ts';
+import { listAlarms } from '../cluster/support/alarms.ts';
 import { restoredKeys } from '../cluster/support/archive.ts';
 import { createdCluster, eventually, type TestCluster } from '../cluster/support/cluster.ts';
 import { leaderFirst, type Member, settled } from '../cluster/support/group.ts';
@@ -117,7 +117,7 @@ test('the takeovers end if all parts get 403, and the first agent that stores it
   expect(await countTakeovers()).toBe(2);
   await expectLagSince(writtenMs, 1);
   expect((await readLeader()).status?.problems.map(({ heading }) => heading)).toContain('archive-late');
-  expect(await evaluateAlarm(cluster, 'ArchiveLate')).toMatchObject({ hasFired: true });
+  expect(listAlarms(cluster)).toContain('ArchiveLate');
   disturbances[0]?.remove();
   await sleep(20_000);
   expect((await readLeader()).instanceId).toBe(members[0].instanceId);

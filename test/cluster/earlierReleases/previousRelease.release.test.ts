@@ -9,6 +9,7 @@ import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { lastingTypes } from '../../infra/cdk/synthesized.ts';
 import { expectLabelled } from '../../jest/expectations.ts';
 import { onTestFinished, testIf } from '../../jest/lifecycle.ts';
+import { listAlarms } from '../support/alarms.ts';
 import { startClients } from '../support/clients.ts';
 import { createdCluster, eventually, prepareTestCluster, succeeds } from '../support/cluster.ts';
 import { keepEndpoints, startCli } from '../support/commands.ts';
@@ -55,4 +56,7 @@ testIf(previous !== '')('a deployment over the previous release keeps the cluste
   await clients.wereServed();
   await expectUpgraded(cluster, '3.5.36', 3);
   await eventually('the archive can be restored', () => succeeds(testRestore(cluster, {})));
+  await eventually('the alarms are evaluated', async () => listAlarms(cluster, 'OK').includes('ArchiveUnknown'));
+  // The restore tests above are repeated until the archive has its first backup.
+  expect(listAlarms(cluster).filter((id) => id !== 'RestoreTestFailed')).toEqual([]);
 });

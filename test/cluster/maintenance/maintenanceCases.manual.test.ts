@@ -7,7 +7,6 @@ import { metricNamespace } from '#model/reports/metrics.ts';
 import { historyOf } from '../../../infra/cli/executions/follow.ts';
 import { startedExecution } from '../../../infra/cli/executions/nested.ts';
 import { imagesOf } from '../../../infra/local/aws/ec2/images.ts';
-import { createMetrics } from '../../../infra/local/aws/logs/metrics.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import {
   createdCluster,
@@ -58,8 +57,13 @@ function overdue(): unknown {
     MetricName: overdueMetric,
     Dimensions: [{ Name: 'Cluster', Value: 'etcd' }],
   };
-  const period = { StartTime: new Date(0), EndTime: new Date(Date.now() + 1), Period: 86_400, Statistics: ['Maximum'] };
-  const { GetMetricStatistics } = createMetrics(cluster.localAws.context).operations;
+  const period = {
+    StartTime: new Date(Date.now() - dayMs / 2),
+    EndTime: new Date(Date.now() + 1),
+    Period: 86_400,
+    Statistics: ['Maximum'],
+  };
+  const { GetMetricStatistics } = cluster.localAws.services.cloudWatch.operations;
   return GetMetricStatistics?.({ ...metric, ...period }, { accessKeyId: '', arn: '' });
 }
 

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
-import { evaluateAlarm, readMinutes, statisticOf } from '../support/alarms.ts';
+import { countBreaches, readMinutes } from '../support/alarms.ts';
 import { startClients, underUpgrade } from '../support/clients.ts';
 import { createdCluster, prepareTestCluster, succeeds, type TestCluster, within } from '../support/cluster.ts';
 import { runRotation, upgrade } from '../support/executions.ts';
@@ -18,15 +18,14 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.close());
 
-const readBreaches = () => Promise.all(alarms.map(async (id) => (await evaluateAlarm(cluster, id)).breaches));
-const countMinutesWith = async (metric: string) =>
-  (await readMinutes(cluster)).filter((records) => statisticOf(records, metric, 'Maximum') > 0).length;
+const readBreaches = () => alarms.map((id) => countBreaches(cluster, id));
+const countMinutesWith = (metric: string) => readMinutes(cluster, metric, 'Maximum').filter(Boolean).length;
 
 test('the setting reaches a running cluster without a restart of etcd', async () => {
   const readProcesses = async () => (await cluster.members()).map(({ status }) => status?.etcd.pid);
   const before = await readProcesses();
   await deployCluster(cluster.localAws, await prepareTestCluster({ ...options, settings: { clientAlarms: true } }));
-  await within(150_000, 'requests are counted', async () => (await countMinutesWith('Requests')) > 0);
+  await within(150_000, 'requests are counted', async () => countMinutesWith('Requests') > 0);
   expect(await readProcesses()).toEqual(before);
 });
 
@@ -37,16 +36,16 @@ test('upgrades and a rotation under load stay far from the five minutes of an al
   await settled(cluster, 3);
   await clients.wereServed();
   await sleep(60_000);
-  expect(await countMinutesWith('RequestTime')).toBeGreaterThan(0);
+  expect(countMinutesWith('RequestTime')).toBeGreaterThan(0);
   // Each of the three moves of the leadership may fail the requests in flight.
-  expect(Math.max(...(await readBreaches()))).toBeLessThanOrEqual(3);
+  expect(Math.max(...readBreaches())).toBeLessThanOrEqual(3);
 });
 
 test('without a quorum, both alarms have a minute above their limit', async () => {
-  const before = await readBreaches();
+  const before = readBreaches();
   const [, ...followers] = leaderFirst(await cluster.members());
   for (const { instanceId } of followers) onTestFinished((await pause(cluster.localAws, instanceId)).end);
   await within(150_000, 'both limits are exceeded', async () =>
-    (await readBreaches()).every((breaches, index) => breaches > (before[index] ?? 0)),
+    readBreaches().every((breaches, index) => breaches > (before[index] ?? 0)),
   );
 });

@@ -1,7 +1,7 @@
 /** The alarm for frequent elections tells failures from operations. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test } from '@jest/globals';
-import { evaluateAlarm, readMinutes, statisticOf } from '../support/alarms.ts';
+import { countBreaches, listAlarms, readMinutes } from '../support/alarms.ts';
 import { createdCluster, succeeds, type TestCluster } from '../support/cluster.ts';
 import { upgrade } from '../support/executions.ts';
 import { leaderFirst, settled } from '../support/group.ts';
@@ -15,9 +15,11 @@ test('an upgrade over many minors changes the leader in many minutes, and raises
   cluster = await createdCluster({ members: 3, etcd: '3.2.32', settings });
   await succeeds(upgrade(cluster, { to: '3.7.4', pauseBetweenMembersSeconds: 15 }));
   await sleep(120_000);
-  const minutes = (await readMinutes(cluster)).slice(-15);
-  expect(minutes.filter((records) => statisticOf(records, 'LeaderChanges', 'Average') > 0.5).length).toBeGreaterThan(3);
-  expect(await evaluateAlarm(cluster, 'FrequentElections')).toMatchObject({ hasFired: false });
+  expect(
+    readMinutes(cluster, 'LeaderChanges', 'Average', 15).filter((changes) => changes > 0.5).length,
+  ).toBeGreaterThan(3);
+  expect(countBreaches(cluster, 'FrequentElections')).toBeLessThan(4);
+  expect(listAlarms(cluster)).toEqual([]);
 });
 
 test('the fourth leader that stalls raises the alarm', async () => {
@@ -29,7 +31,7 @@ test('the fourth leader that stalls raises the alarm', async () => {
     await sleep(5_000);
     stall.end();
     await sleep(115_000);
-    fired.push((await evaluateAlarm(cluster, 'FrequentElections')).hasFired);
+    fired.push(listAlarms(cluster).includes('FrequentElections'));
   }
   expect(fired).toEqual([false, false, false, true]);
 });

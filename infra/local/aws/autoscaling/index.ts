@@ -27,6 +27,7 @@ export interface AutoScaling extends Service {
   group(name: string): Group | null;
   /** Returns the name of the instance's group, or null. */
   groupOf(instanceId: string): string | null;
+  countInService(name: string): number;
   /** Sets how long the zones of a group at rest stay unbalanced. */
   rebalanceAfter(delayMs: number): void;
   start(): void;
@@ -46,6 +47,8 @@ export function createAutoScaling(context: LocalContext, options: AutoScalingOpt
     },
     group: (name) => groups.get(name),
     groupOf: (instanceId) => capacity.members.get(instanceId)?.group ?? null,
+    countInService: (name) =>
+      capacity.members.all().filter((one) => one.group === name && one.lifecycleState === 'InService').length,
     rebalanceAfter: capacity.rebalanceAfter,
     start: capacity.start,
     stop: capacity.stop,

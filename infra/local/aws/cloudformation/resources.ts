@@ -24,6 +24,16 @@ export function createdResources(context: LocalContext): readonly StoredResource
   return resourceTable(context).all();
 }
 
+/** Returns a function that returns the resources of one type, without parsing the others. */
+export function createResourceReader(context: LocalContext): (type: string) => readonly StoredResource[] {
+  const { database } = context;
+  // Creates the table.
+  resourceTable(context);
+  database.exec("CREATE INDEX IF NOT EXISTS cloudformation_types ON cloudformation_resources (document ->> 'type')");
+  const ofType = database.prepare("SELECT document FROM cloudformation_resources WHERE document ->> 'type' = ?");
+  return (type) => ofType.all(type).map(({ document }) => JSON.parse(String(document)));
+}
+
 /** Older folders only have `type`. */
 type Retained = Partial<Pick<StoredResource, 'type' | 'stackName' | 'logicalId' | 'physicalId'>>;
 

@@ -102,6 +102,7 @@ const actions: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     'FilterLogEvents',
     'PutLogEvents',
   ),
+  monitoring: onAnything('cloudwatch', 'DescribeAlarms'),
   route53: route53Actions,
   secretsmanager: onResource(
     'secretsmanager',

@@ -1,7 +1,4 @@
-/**
- * CloudWatch Logs: groups, streams and lines. Not supported: log queries, and metrics,
- * which CloudWatch extracts from the lines.
- */
+/** CloudWatch Logs: groups, streams and lines. Not supported: log queries. */
 import type { DatabaseSync } from 'node:sqlite';
 import { documents } from '../wire/documents.ts';
 import { AwsError, type LocalContext, type Service } from '../wire/service.ts';
@@ -12,7 +9,11 @@ export interface Logs extends Service {
   deleteLogGroup(name: string): void;
   /** Appends one line, as Lambda and Step Functions do. */
   writeLog(group: string, stream: string, message: string): void;
+  /** Calls the listener for each stored and each later line that begins with the prefix. */
+  subscribe(prefix: string, listener: Listener): void;
 }
+
+type Listener = (message: string) => void;
 
 interface PutLogEvents {
   readonly logGroupName?: string;
@@ -80,6 +81,7 @@ export function createLogs(context: LocalContext): Logs {
         if (stream.group === name) streams.delete(streamId(stream.group, stream.name));
       lines.remove(name);
     },
+    subscribe: lines.subscribe,
     writeLog: (group, stream, message) => lines.append(group, stream, Date.now(), message),
   };
 }
@@ -96,10 +98,17 @@ function linesIn(database: DatabaseSync) {
     'SELECT * FROM logs_lines WHERE log_group = ? AND at >= ? AND instr(stream, ?) = 1 ORDER BY at, number LIMIT ?',
   );
   const remove = database.prepare('DELETE FROM logs_lines WHERE log_group = ?');
+  const beginningWith = database.prepare('SELECT message FROM logs_lines WHERE instr(message, ?) = 1 ORDER BY number');
+  const prefixes = new Map<Listener, string>();
   return {
+    subscribe(prefix: string, listener: Listener): void {
+      for (const { message } of beginningWith.all(prefix)) listener(String(message));
+      prefixes.set(listener, prefix);
+    },
     append(group: string, stream: string, atMs: number, message: string): void {
       append.run(group, stream, atMs, message);
       prune.run(group, keptLines);
+      for (const [listener, prefix] of prefixes) if (message.startsWith(prefix)) listener(message);
     },
     of: (group: string, { startTime = 0, logStreamNamePrefix = '', limit = keptLines }: Filter) =>
       some.all(group, startTime, logStreamNamePrefix, limit).map((row) => ({

@@ -35,6 +35,7 @@ export function providersOf(
   return {
     ...names,
     ...dashboards(services.dashboardOwners, context.region),
+    'AWS::CloudWatch::Alarm': services.cloudWatch.alarmProvider,
     ...networkProviders(vpcs, services.peerings),
     ...compute({ network, subnets: vpcs.subnets, autoscaling, lambda, account, findCode, dnsServer, functionMiB }),
     ...dns(services.route53.zones),

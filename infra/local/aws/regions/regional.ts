@@ -5,6 +5,7 @@ import { type CloudFormation, createCloudFormation } from '../cloudformation/api
 import { type CustomResources, createCustomResources } from '../cloudformation/customResources.ts';
 import { restoreIdentity } from '../cloudformation/providers/identity.ts';
 import { createdResources } from '../cloudformation/resources.ts';
+import { type CloudWatch, createCloudWatch } from '../cloudwatch/index.ts';
 import { createDynamoDb, type DynamoDb } from '../dynamodb/index.ts';
 import { createStreams, type Streams } from '../dynamodb/streams.ts';
 import { createEc2, type Ec2, type Ec2Options } from '../ec2/index.ts';
@@ -20,7 +21,6 @@ import { requestsOf } from '../iam/requests.ts';
 import { createKms, type Kms } from '../kms/index.ts';
 import { createLambda, type Lambda } from '../lambda/index.ts';
 import { createLogs, type Logs } from '../logs/index.ts';
-import { createMetrics } from '../logs/metrics.ts';
 import { oldImage } from '../predecessor/appliance.ts';
 import { createOldMachine } from '../predecessor/machine.ts';
 import { inItsRegion } from '../s3/elsewhere.ts';
@@ -43,6 +43,7 @@ export interface RegionalServices {
   readonly kms: Kms;
   readonly lambda: Lambda;
   readonly logs: Logs;
+  readonly cloudWatch: CloudWatch;
   readonly states: StepFunctions;
   readonly cloudformation: CloudFormation;
   readonly customResources: CustomResources;
@@ -115,6 +116,7 @@ export async function openRegional(
       return lambda.invoke(FunctionName, payload);
     },
   });
+  const cloudWatch = createCloudWatch(context, logs, autoscaling);
   const customResources = createCustomResources(context, lambda);
   const streams = createStreams(context, lambda);
   const cloudformation = createCloudFormation(context, { objects: s3.store, parameterValue: ssm.parameters.value });
@@ -137,6 +139,7 @@ export async function openRegional(
       kms,
       lambda,
       logs,
+      cloudWatch,
       states,
       customResources,
       eventBus,
@@ -156,7 +159,7 @@ export async function openRegional(
         lambda,
         shared.account.quotas,
         logs,
-        createMetrics(context),
+        cloudWatch,
         createSecrets(context),
         eventBus,
         elb,
@@ -168,12 +171,20 @@ export async function openRegional(
 }
 
 /** Starts the processes and executions that were running when the local AWS was closed. */
-export async function startRegional({ states, ec2, autoscaling, events, elb }: RegionalServices): Promise<void> {
+export async function startRegional({
+  states,
+  ec2,
+  autoscaling,
+  events,
+  elb,
+  cloudWatch,
+}: RegionalServices): Promise<void> {
   await elb.start();
   states.start();
   await ec2.start();
   autoscaling.start();
   events.start();
+  cloudWatch.start();
 }
 
 /** Stops all processes of the region. Running executions keep their state. */
@@ -185,8 +196,9 @@ export async function stopRegional({
   events,
   streams,
   elb,
+  cloudWatch,
 }: RegionalServices): Promise<void> {
-  for (const service of [events, streams, elb]) service.stop();
+  for (const service of [events, streams, elb, cloudWatch]) service.stop();
   await autoscaling.stop();
   await states.stop();
   lambda.stop();

@@ -1,4 +1,4 @@
-/** Tables, buckets, parameters, documents, logs, alarms and state machines. */
+/** Tables, buckets, parameters, documents, logs and state machines. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   CreateTableCommand,
@@ -100,11 +100,6 @@ export function data(parts: DataParts): Providers {
       (request) => text(request.properties, 'LogGroupName') ?? `/${generatedName(request)}`,
       (name) => ({ Arn: `${logs.createLogGroup(name)}:*` }),
       logs.deleteLogGroup,
-    ),
-    'AWS::CloudWatch::Alarm': written(
-      (request) => nameOf(request, 'AlarmName'),
-      (name) => ({ Arn: arn('cloudwatch', `alarm:${name}`) }),
-      () => undefined,
     ),
     'AWS::StepFunctions::StateMachine': {
       async create(request) {
