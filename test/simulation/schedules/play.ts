@@ -12,6 +12,7 @@ import { auditTrail, itemOf, itemsOf, lockOf } from '../../cluster/support/recor
 import { seeded, steadySeed } from '../random.ts';
 import { remediesEnd } from '../sickness.ts';
 import type { Simulation } from '../simulatedMachine.ts';
+import { holdAlarmInvariants } from './alarmInvariants.ts';
 import { startClient } from './client.ts';
 import { checkEnd, narrateMachines } from './ending.ts';
 import { type FaultName, tolerated } from './faults.ts';
@@ -45,6 +46,7 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   clocksIgnored(scene);
   const client = startClient(scene);
   holdPromises(scene, client);
+  holdAlarmInvariants(scene, client, scenario, schedule.steps.length);
   const isFirst = /ClusterBootstrap|AdoptCluster/.test(scenario.machine) && scenario.deployedLater === undefined;
   const before = isFirst ? null : await prepare(scene, schedule);
   scene.weather.databaseMiB = schedule.databaseMiB ?? 0;

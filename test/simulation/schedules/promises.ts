@@ -51,7 +51,7 @@ function archiveKeepsUp(scene: Scene, client: Client): () => void {
 }
 
 /** Returns a function that returns the last entry that the bucket can restore; null before the cluster's first backup. */
-function followArchive(scene: Scene): () => number | null {
+export function followArchive(scene: Scene): () => number | null {
   const { store } = scene.cluster.localAws.services.s3;
   const { put } = store;
   let keys: string[] = [];

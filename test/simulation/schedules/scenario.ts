@@ -13,6 +13,8 @@ export interface Scenario {
   readonly redeployed?: TestClusterOptions;
   /** What happens before the operation. */
   readonly story?: Story;
+  /** Whether it has only planned work, which must raise no alarm. Default: if it has no story. */
+  readonly isPlanned?: boolean;
   /** What the story deploys. */
   readonly deployedLater?: TestClusterOptions;
   /** Executions before that of the request, which enter the states for failures. */

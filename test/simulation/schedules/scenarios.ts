@@ -1,11 +1,13 @@
 /** The operations that schedules run. Together they start every state machine. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { besideOld } from '../../cluster/support/adoption.ts';
 import { authorityName, pemsIn } from '../../cluster/support/authority.ts';
 import { clientIdentity } from '../../cluster/support/clientIdentity.ts';
 import { agentIdentity } from '../../cluster/support/instanceFiles.ts';
 import { foundLongAgo, publishImage } from '../../cluster/support/maintenance.ts';
 import { gatheredAtHome, spread } from '../../cluster/support/regionMembers.ts';
+import * as alarmStories from './alarmStories.ts';
 import * as old from './oldCluster.ts';
 import * as redriven from './redriveStories.ts';
 import type { Detour, Scenario } from './scenario.ts';
@@ -126,6 +128,7 @@ const operations = {
     calls: 50,
     starts: 6,
     detours: [...abandoned('Trust both authorities'), { input: {} }],
+    isPlanned: true,
     story: ({ scene }) => clientIdentity(scene.cluster).then(() => {}),
     reached: (members, _, deployed) =>
       members
@@ -163,6 +166,8 @@ const operations = {
   },
   'AdoptCluster/3.4': {
     ...adoption('3.4.15'),
+    // After its rollback, the stack has no leader (docs/adopting.md).
+    isPlanned: false,
     hasDryRun: true,
     calls: 60,
     detours: [
@@ -268,14 +273,38 @@ const redrives = {
 } satisfies Record<string, Scenario>;
 export const redriveNames = Object.keys(redrives) as readonly ScenarioName[];
 
+const minimal = { ...cluster, settings: { ...settings, cloudWatch: 'minimal' } };
+const reduced = { ...cluster, settings: { ...settings, cloudWatch: 'reduced' } };
+
+/** Problems and planned waits that last long enough for alarms. */
+const alarms = {
+  'alarms/allInstancesHang': { ...restoreTest, cluster: minimal, story: alarmStories.allInstancesHang },
+  'alarms/quorumAndTableFail': { ...restoreTest, cluster: minimal, story: alarmStories.quorumAndTableFail },
+  'alarms/tableFails': { ...restoreTest, cluster: reduced, story: alarmStories.tableFails },
+  'alarms/archiverHangs': {
+    ...restoreTest,
+    cluster: { ...cluster, etcd: '3.2.32' },
+    story: alarmStories.archiverHangs,
+  },
+  'alarms/upgradeIsStopped': {
+    ...restoreTest,
+    cluster: reduced,
+    story: alarmStories.upgradeIsStopped,
+    hasInstantDns: true,
+  },
+  'alarms/newStackWaits': { ...adoption('2.3.8'), story: () => sleep(300_000), isPlanned: true },
+} satisfies Record<string, Scenario>;
+export const alarmNames = Object.keys(alarms) as readonly ScenarioName[];
+
 /** A scenario with a transcript. */
 export type RecordedName = keyof typeof operations | keyof typeof safety | keyof typeof quick;
-export type ScenarioName = RecordedName | keyof typeof redrives | 'year';
+export type ScenarioName = RecordedName | keyof typeof redrives | keyof typeof alarms | 'year';
 export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   ...operations,
   ...safety,
   ...quick,
   ...redrives,
+  ...alarms,
   year: { ...restoreTest, cluster: patched, story: year, deployedLater: redeployed },
 };
 export const operationNames = Object.keys(operations) as readonly RecordedName[];
