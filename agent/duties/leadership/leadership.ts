@@ -67,7 +67,14 @@ export function createLeadership(context: AgentContext): Leadership {
     if (version === null) return null;
     if (state !== null) return { members: state.members, drained: state.drained ?? null, version };
     const ownId = observation.member?.id ?? null;
-    return mustKnow && ownId !== null ? { members: listMembersWithFastDisks(ownId, disk), version } : null;
+    if (!mustKnow || ownId === null) return null;
+    return { members: await Promise.all(listMembersWithFastDisks(ownId, disk).map(addNotedDiagnosis)), version };
+  }
+
+  /** The view is also missing if all members are sick. A record that does not answer must not keep a slow leader. */
+  async function addNotedDiagnosis(member: KnownMember): Promise<KnownMember> {
+    const presence = member.name === '' ? null : await record.readPresence(member.name).catch(() => null);
+    return presence?.diagnosis === undefined ? member : { ...member, diagnosis: presence.diagnosis };
   }
 
   async function move(successors: readonly KnownMember[], reason: string, relieve: boolean, version: string) {

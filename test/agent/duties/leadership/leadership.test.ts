@@ -77,6 +77,7 @@ function agentOf(name: Name, more: Partly<AgentContext> = {}) {
   const context = contextWith({
     identity: { address: name, instanceId: `i-${name}` },
     record: {
+      readPresence: async () => null,
       audit: async ({ what }) => void audited.push(what),
       relieve: async () => void Object.assign(relievedAtMs, { [name]: nowMs }),
     },
@@ -157,7 +158,8 @@ describe('a leader whose disk takes 700 ms', () => {
 
   test('tries each member in its own list, 15 s apart, if neither the cluster nor the record answers', async () => {
     const audit = async ({ what }: { what: string }) => void audited.push(what);
-    const record = { audit, relieve: () => Promise.reject(new Error('throttled')) };
+    const throttled = () => Promise.reject(new Error('throttled'));
+    const record = { audit, relieve: throttled, readPresence: throttled };
     agents.a = agentOf('a', { record, readClusterView: async () => ({ state: null, reason: 'no answer' }) });
     unreachable = ['b'];
     await pass(30, false);
