@@ -228,7 +228,12 @@ export function startDuties(context: AgentContext): (observation?: Observation) 
       everyMs: 10_000,
       whileLeaving: true,
       readsVolume: true,
-      run: async () => watchQuorum(await observe()),
+      async run() {
+        const observation = await observe();
+        // It reads the log of a member that fails. On a stalled volume, that would block the agent before it sheds.
+        if (observation.pid !== null && !observation.status.readAndWrite.ok) await context.volume.probe();
+        await watchQuorum(observation);
+      },
     },
     { name: 'health check', everyMs: 5_000, whileLeaving: true, run: health.check },
     { name: 'examination', everyMs: 1_000, whileLeaving: true, run: health.examine },
