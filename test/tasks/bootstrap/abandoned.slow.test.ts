@@ -61,7 +61,14 @@ test('new instances form the cluster when all instances of the record are termin
   // The group lists them until their lifecycle hooks are completed.
   const listed = documents<object>(aws.localAws.context.database, 'autoscaling_instances');
   for (const instanceId of [unknown, known])
-    listed.put(instanceId, { instanceId, group: 'etcd-etcd', lifecycleState: 'Terminating:Wait', launchTemplate: {} });
+    listed.put(instanceId, {
+      instanceId,
+      group: 'etcd-etcd',
+      lifecycleState: 'Terminating:Wait',
+      zone: 'eu-west-1a',
+      health: 'Healthy',
+      launchTemplate: {},
+    });
   await putItem(aws, 'bootstrap', old);
   const [found, pauses] = await withPauses(async () => [await read({}), await membersAfterWriting()]);
   expect(found).toEqual([{ state: 'absent', members: [], names: [], etcdVersion: null }, [another]]);
