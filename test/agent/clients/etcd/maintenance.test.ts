@@ -44,15 +44,24 @@ describe('the progress of a member', () => {
   const v3 = { header, leader: '161', raftIndex: '9', raftTerm: '2', raftAppliedIndex: '7' };
   const progress = { memberId: 'a1', clusterId: 'c0', term: 2, commit: 9 };
 
-  test.each(['StateLeader', 'StateFollower'])('in %s comes from the v2 API up to 3.3', async (state) => {
+  test.each(['StateLeader', 'StateFollower'])('in %s comes from the v2 API up to 2.3', async (state) => {
     const headers = { 'x-etcd-cluster-id': '0c0', 'x-raft-term': '2', 'x-raft-index': '9', 'x-etcd-index': '5' };
     const { requests } = httpReplies([200, '', headers], { id: '0a1', state, leaderInfo: { leader: '0a2' } });
-    expect(await readProgress(address, '3.3.27')).toEqual({
+    expect(await readProgress(address, '2.3.8')).toEqual({
       ...progress,
       leaderId: state === 'StateLeader' ? 'a1' : 'a2',
       revision: null,
     });
     expect(requests).toEqual(['HEAD /v2/keys/', 'GET /v2/stats/self']);
+  });
+
+  test.each<[string, Reply, string | null]>([
+    ['knows no leader', { ...v3, leader: undefined }, null],
+    ['is not available yet', down, 'a1'],
+  ])('of 3.3 that calls itself the leader, while its v3 API %s', async (_, reply, leaderId) => {
+    const headers = { 'x-etcd-cluster-id': '0c0', 'x-raft-term': '2', 'x-raft-index': '9' };
+    httpReplies([200, '', headers], { id: '0a1', state: 'StateLeader', leaderInfo: { leader: '0a1' } }, reply);
+    expect(await readProgress(address, '3.3.27')).toEqual({ ...progress, leaderId, revision: null });
   });
 
   test.each([
