@@ -13,6 +13,11 @@ export function read(path: string, range?: { start: number; end: number }): Read
   return createReadStream(path, { ...range, highWaterMark });
 }
 
+/** A stream can also yield text. */
+async function* readBytes(body: Readable): AsyncGenerator<Uint8Array> {
+  for await (const chunk of body) yield typeof chunk === 'string' ? Buffer.from(chunk) : chunk;
+}
+
 /**
  * Writes to a temporary name first, so that an interrupted upload leaves no object.
  * @param hashes updated with all bytes
@@ -22,7 +27,7 @@ export async function write(path: string, body: Readable, hashes: readonly Hash[
   let size = 0;
   const file = await open(`${path}.part`, 'w');
   try {
-    for await (const chunk of splitIntoParts(body, chunkBytes)) {
+    for await (const chunk of splitIntoParts(readBytes(body), chunkBytes)) {
       for (const hash of hashes) hash.update(chunk);
       size += chunk.length;
       await file.writeFile(chunk);
