@@ -91,6 +91,7 @@ test('a whole run keeps its results when it is interrupted, and continues with w
   const whole = 'test/run.ts --whole --maxWorkers=1 test/whole/';
   writeTest('whole/a_passes', checkSign(1, 'plus'));
   writeTest('whole/b_fails', checkSign(1, 'minus'));
+  // A sample for the runner, which must not count a skipped file as passed.
   writeTest('whole/c_skips', `test.skip('needs root', () => {});`);
   const hang = `process.getBuiltinModule('fs').writeFileSync('hangs', ''); return new Promise(() => {});`;
   writeTest('whole/d_hangs', `test('hangs', () => { ${hang} });`);

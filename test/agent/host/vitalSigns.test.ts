@@ -18,7 +18,7 @@ function start(script: string): number {
 const sampleTwice = (pid: number) =>
   addThreadSample(addThreadSample(noThreads, readThreads(pid), 0), readThreads(pid), 1_000);
 
-test('a process that computes, one that sleeps and one that is stopped are told apart', async () => {
+test('distinguishes a process that computes, one that sleeps and one that is stopped', async () => {
   const [computing, sleeping] = [start('while :; do :; done'), start('exec sleep 600')];
   await waitFor(() => expect(sampleTwice(computing)).toMatchObject({ isBusy: true, stoppedMs: 0 }));
   process.kill(computing, 'SIGSTOP');
