@@ -86,6 +86,12 @@ export const entered: Readonly<Record<string, Advance>> = {
   [stateNames.upgradeByOneHop]: (progress, { atMs, data }) => {
     const { hop, done, remaining, members } = data.next as NextHop;
     const { kind, from, to } = hop;
+    const halted = currentHop(progress);
+    // A redrive enters the hop again, and repeats the member at which it has halted.
+    if (halted?.to === to) {
+      const upgraded = halted.members.filter(({ endedAtMs }) => endedAtMs !== null);
+      return { ...inHop(progress, () => ({ members: upgraded })), remaining };
+    }
     const begun = { kind, from, to, number: done + 1, of: done + remaining, size: members.length, beganAtMs: atMs };
     return { ...progress, remaining, hops: [...progress.hops, { ...begun, endedAtMs: null, members: [] }] };
   },

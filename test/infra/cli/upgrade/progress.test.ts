@@ -185,3 +185,25 @@ test('the line of a member says that it is downgraded', () => {
   const { lines } = new SimulatedUpgrade().begun().hop(down, 0, 1).member(names[0], '3.5.36', 300, 5);
   expect(lines.join('\n')).toContain(`${names[0]}: downgrade`);
 });
+
+describe('after a redrive', () => {
+  const redriven = () =>
+    new SimulatedUpgrade()
+      .begun()
+      .hop(patch, 0, 2)
+      .member(first, '3.5.36', 800, 5)
+      .step('entered', 'Upgrade the member', { next: { member: second } })
+      .step('entered', 'Upgrade halted with the lock held')
+      .step('entered', 'Receive the redrive', {}, 3_600);
+
+  test('the halted hop continues, and the halt does not count as the time of a member', () => {
+    const { progress, lines } = redriven().hop(patch, 0, 2).member(second, '3.5.36', 700, 5);
+    expect(progress.hops.map(({ members }) => members.map(({ member }) => member))).toEqual([[first, second]]);
+    expect(lines.slice(-2)).toEqual([expect.stringContaining('2 of 3'), expect.stringContaining('about 30 s left')]);
+  });
+
+  test('another hop begins with its first member', () => {
+    const { progress } = redriven().hop(minor, 1, 1);
+    expect(progress.hops.at(-1)).toMatchObject({ to: minor.to, members: [] });
+  });
+});
