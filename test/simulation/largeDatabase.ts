@@ -34,7 +34,9 @@ export async function stallEtcd(
   if (!owner.alive) return;
   if (!node.isPrivate) watch.count(`stalls for ${work}`);
   owner.machine.signal(owner.pid, 'SIGSTOP');
+  owner.isComputing = true;
   await passTime(cluster, getDurationMs(cluster, work));
+  owner.isComputing = false;
   if (owner.alive) owner.machine.signal(owner.pid, 'SIGCONT');
 }
 

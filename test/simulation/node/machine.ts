@@ -27,6 +27,8 @@ export interface SimulatedProcess {
   /** Emits `exit`, `close`, and `message` for its parent, and `paused` with a boolean. */
   readonly events: EventEmitter;
   readonly isPaused: boolean;
+  /** Its pause stands for a long computation, so the kernel shows it as running. */
+  isComputing?: boolean;
   /** Stops and continues it, as SIGSTOP and SIGCONT do. */
   pause(paused: boolean): void;
   /** Runs code of the program. An error ends the process. */
