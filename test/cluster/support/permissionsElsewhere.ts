@@ -82,10 +82,6 @@ export const elsewhere: readonly { readonly of: RegExp; readonly why: string }[]
     why: 'Executions of an earlier release: test/cluster/earlierReleases/haltedUpgrade.release.test.ts.',
   },
   {
-    of: /^UpgradeTasksRole\w* states:DescribeExecution on \S*-Maintenance:/,
-    why: 'A patch release that Maintenance installs: test/cluster/maintenance/maintenanceCases.manual.test.ts.',
-  },
-  {
     of: /^SchedulesRole\w* states:StartExecution /,
     why: 'Rules start these machines every day: test/infra/local/aws/events/events.test.ts, test/simulation/schedules/year.ts.',
   },
