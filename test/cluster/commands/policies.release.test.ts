@@ -135,10 +135,26 @@ test('only the operating policy stops an operation, and releases its lock', asyn
   expect(refusedTo('operator')).toEqual([]);
 });
 
-test.each(['reader', 'operator'])('the commands above have used each action of the %s', (role) => {
+/** No command calls these. test/infra/cli/policies.test.ts has their resources. */
+const ofConsoles = [
+  'cloudwatch:DescribeAlarmHistory',
+  'cloudwatch:GetDashboard',
+  'cloudwatch:GetMetricData',
+  'cloudwatch:ListDashboards',
+  'states:DescribeStateMachine',
+  'states:DescribeStateMachineForExecution',
+  'states:ListStateMachineAliases',
+  'states:ListStateMachineVersions',
+  'states:ListStateMachines',
+  'states:ListTagsForResource',
+  'states:RedriveExecution',
+];
+
+test.each(['reader', 'operator'])('the commands above or the consoles use each action of the %s', (role) => {
   const used = [...access.needed('reader'), ...access.needed(role)];
   const unused = (cluster.localAws.services.roles.statementsOf(role) ?? []).flatMap((statement) =>
     statement.actions.filter((action) => !used.some((one) => applies({ ...statement, actions: [action] }, one))),
   );
-  expect(unused).toEqual([]);
+  // Only the console lists the executions of the internal machines, which have a statement of their own.
+  expect(unused.filter((action) => !ofConsoles.includes(action))).toEqual(['states:ListExecutions']);
 });
