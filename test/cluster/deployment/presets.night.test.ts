@@ -1,4 +1,5 @@
 /** Moves a cluster of release 1.0 to a preset, as docs/accounts.md says. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { CloudWatchClient, GetMetricStatisticsCommand } from '@aws-sdk/client-cloudwatch';
 import { expect, test } from '@jest/globals';
 import { type MemberMetric, metricNamespace } from '#model/reports/metrics.ts';
@@ -47,7 +48,9 @@ test('a preset is refused while the cluster runs, and keeps the data of one that
   await updateGroup(cluster, { MinSize: 0, DesiredCapacity: 0 });
   await gone(cluster, old.instanceId, 300_000);
   await deploy({ preset: 'development' });
-  const since = new Date();
+  // CloudWatch rounds the start down to its minute, in which the old member may have sent all metrics.
+  const since = new Date(Math.ceil(Date.now() / 60_000) * 60_000);
+  await sleep(Number(since) - Date.now());
   await updateGroup(cluster, { MinSize: 1, DesiredCapacity: 1 });
   const [{ address, instanceId }] = (await settled(cluster, 1, 300_000)) as [Member];
   expect((await readFolder(address, etcd, 'kept')).get('kept/one')).toBe('value');
