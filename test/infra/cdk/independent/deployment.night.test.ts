@@ -38,6 +38,13 @@ function withoutMetricMath({ Type, Properties: { Metrics, ...alarm }, ...others 
   return { Type, Properties: Metrics === undefined ? alarm : { ...alarm, ...metric }, ...others };
 }
 
+/** A preflight that refuses tries this size on its own function. Unlike Lambda, ministack then kills the invocation. */
+function withoutSizeTrial(resource: Resource): Resource {
+  if (resource.Type !== 'Custom::Preflight') return resource;
+  const { RecoveryMemoryMiB: _, ...Properties } = resource.Properties;
+  return { ...resource, Properties };
+}
+
 /** ministack has no SSM parameter with the newest image. */
 const image = 'ami-0c2023a1b2c3d4e5f';
 const region = 'eu-west-1';
@@ -86,7 +93,7 @@ const region = 'eu-west-1';
     let working: string;
     beforeAll(async () => {
       synthesized = await synthesizedAssembly({ image });
-      failing = appWith(synthesized, withoutMissingTypes);
+      failing = appWith(synthesized, (one) => withoutSizeTrial(withoutMissingTypes(one)));
       // Other settings give the template another hash. The CDK uploads each hash once.
       working = appWith(await synthesizedAssembly({ image, recordTtlSeconds: 30 }), (one) =>
         withoutMetricMath(withoutMissingTypes(one)),
