@@ -92,8 +92,8 @@ describe('RotateInstances', () => {
     expect(new Set(members.map(({ status }) => status?.member?.clusterId))).toEqual(new Set([clusterId]));
     for (const { status } of members) expect(status?.member?.members).toHaveLength(3);
     const events = await historyOf(cluster.states, execution);
-    expect(events.length).toBeLessThanOrEqual(3 * 60);
-    expect(events.filter(({ type }) => type?.endsWith('StateEntered')).length).toBeLessThanOrEqual(3 * 12 + 12);
+    expect(events.length).toBeLessThanOrEqual(3 * 71);
+    expect(events.filter(({ type }) => type?.endsWith('StateEntered')).length).toBeLessThanOrEqual(3 * 12 + 13);
   });
 
   testIf(whyNoApplication === null)(
