@@ -1,8 +1,9 @@
 /** A maintenance window with real etcd, and what the commands show of it. The simulation has the other cases. */
 import { expect, test } from '@jest/globals';
+import { overdueMetric } from '#model/record/maintenanceRecord.ts';
 import { sceneOf, steps } from '../../applications/steps.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
-import { createdCluster } from '../support/cluster.ts';
+import { createdCluster, within } from '../support/cluster.ts';
 import { keepEndpoints, startCli } from '../support/commands.ts';
 import { settled } from '../support/group.ts';
 import { dayMs, publishImage } from '../support/maintenance.ts';
@@ -23,6 +24,13 @@ test('a cluster reports its old image, gets a window, and replaces the image wit
   const traffic = startTraffic({ cluster, etcd: options.etcd });
   await steps.find(({ name }) => name === 'maintenance')?.run(sceneOf(cluster, options, []));
   await expectNoLoss(traffic, options.etcd, await settled(cluster, 3));
+  // The status also shows the alarm, which CloudWatch evaluates once a minute.
+  const { cloudWatch } = cluster.localAws.services;
+  await within(60_000, 'the alarm of overdue maintenance ends', async () =>
+    cloudWatch
+      .describeAlarms()
+      .some(({ MetricName, StateValue }) => MetricName === overdueMetric && StateValue === 'OK'),
+  );
   const { stdout } = await run('status');
   expect(stdout).toContain('window daily');
   expect(stdout).not.toContain('overdue');
