@@ -22,7 +22,8 @@ export function parseClientCounts(metrics: string, version: string): ClientCount
       .reduce((total, line) => total + Number(line.slice(line.lastIndexOf(' '))), 0);
   // The first only counts /v2/keys. The second is that of 3.0.
   const received = /^(etcd_http_received_total|etcd_grpc_requests_total|grpc_server_started_total)\{/;
-  const ofClients = /\{method=|grpc_service="(etcdserverpb\.(KV|Watch|Lease)|v3\w+\.\w+)"/;
+  // Agents read the leader's raft index with HEAD, several times a second. Before 3.3, an old member stays the leader.
+  const ofClients = /\{method="(?!HEAD")|grpc_service="(etcdserverpb\.(KV|Watch|Lease)|v3\w+\.\w+)"/;
   const isCheck = getMinorFacts(version).dataApi === 'v2' ? /method="QGET"/ : /grpc_method="Range"/;
   const keepAlive = /grpc_method="LeaseKeepAlive"/;
   const linearizableReads = sum(received, isCheck);

@@ -1,7 +1,7 @@
 /** Rehearses AdoptCluster under load, and computes its figures. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { StartExecutionCommand } from '@aws-sdk/client-sfn';
-import type { AdoptionPlan } from '../../../tasks/adoption/tasks.ts';
+import { DescribeExecutionCommand, StartExecutionCommand } from '@aws-sdk/client-sfn';
+import type { AdoptionPlan, AdoptionReport } from '../../../tasks/adoption/tasks.ts';
 import { stateNames } from '../../../workflows/stateNames.ts';
 import { followExecution, historyOf } from '../../cli/executions/follow.ts';
 import type { Screen } from '../../cli/shared/screen.ts';
@@ -57,7 +57,9 @@ export async function adoptUnderLoad(
     .map(({ state, atMs }, index) => ({ state, fromMs: atMs, untilMs: entered[index + 1]?.atMs ?? atMs }))
     .filter(({ fromMs, untilMs }) => untilMs - fromMs >= 1_000)
     .map((step) => ({ ...step, ...figuresOf(clients.record, step) }));
-  const problem = problemOf(ended.cause ?? entered.at(-1)?.state ?? '', clients.lost);
+  const { output = '{}' } = await states.send(new DescribeExecutionCommand({ executionArn }));
+  const { declined } = JSON.parse(output) as Partial<AdoptionReport>;
+  const problem = problemOf(ended.cause ?? declined ?? entered.at(-1)?.state ?? '', clients.lost);
   const tookMs = whole.untilMs - whole.fromMs;
   const what = `${members} members of etcd ${from}`;
   return {
@@ -73,7 +75,7 @@ export async function adoptUnderLoad(
   };
 }
 
-/** @param end the cause of a failure, or the last state */
+/** @param end the cause of a failure, why the confirmation was declined, or the last state */
 function problemOf(end: string, lost: ClientsResult['lost']): string | null {
   if (end !== stateNames.clusterAdopted) return end;
   if (lost === null) return 'a member could not be read at the end';

@@ -135,6 +135,11 @@ describe('the requests of clients', () => {
     });
   });
 
+  test.each(['2.3.8', '3.2.32'])('of a leader with etcd %s, whose raft index the agents sample', (version) => {
+    const metrics = 'etcd_http_received_total{method="HEAD"} 489\netcd_http_received_total{method="GET"} 2';
+    expect(parseClientCounts(metrics, version).requests).toBe(2);
+  });
+
   test('of etcd 3.4, without the calls that only agents make', () => {
     const grpc = (name: string, service: string, method: string, count: number) =>
       `grpc_server_${name}_total{grpc_method="${method}",grpc_service="etcdserverpb.${service}"} ${count}`;
