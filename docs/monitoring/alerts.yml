@@ -87,7 +87,7 @@ groups:
       # In an idle cluster, a single request would be 1 %, so ten in a minute are needed too.
       - alert: FailedRequests
         expr: |
-          (sum by (cluster) (rate(grpc_server_handled_total{job="etcd", grpc_type="unary", grpc_service=~"etcdserverpb.(KV|Lease)", grpc_code=~"Unavailable|DeadlineExceeded|ResourceExhausted|Internal|DataLoss|Unknown"}[2m])) >= 10 / 60)
+          (sum by (cluster) (rate(grpc_server_handled_total{job="etcd", grpc_type="unary", grpc_service=~"etcdserverpb.(KV|Lease)", grpc_code=~"Unavailable|DeadlineExceeded|ResourceExhausted|Internal|DataLoss|Unknown|Canceled"}[2m])) >= 10 / 60)
           / sum by (cluster) (rate(grpc_server_handled_total{job="etcd", grpc_type="unary", grpc_service=~"etcdserverpb.(KV|Lease)"}[2m])) >= 0.01
         for: 5m
         labels:

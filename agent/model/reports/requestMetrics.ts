@@ -29,8 +29,11 @@ export interface RequestCounts {
 
 /** Other requests, such as those for locks, wait on purpose. Streams end with an error whenever a member stops. */
 const forData = /^(?!.*grpc_type="\w+_stream").*grpc_service="etcdserverpb\.(KV|Lease)"/;
-/** etcd returns `Unknown` for a request that its client has abandoned, and `ResourceExhausted` for a full database. */
-const ofCluster = /grpc_code="(Unavailable|DeadlineExceeded|ResourceExhausted|Internal|DataLoss|Unknown)"/;
+/**
+ * A request that its client has abandoned is `Unknown`, or `Canceled` in newer releases. A full database gives
+ * `ResourceExhausted`.
+ */
+const ofCluster = /grpc_code="(Unavailable|DeadlineExceeded|ResourceExhausted|Internal|DataLoss|Unknown|Canceled)"/;
 
 interface Sample {
   readonly name: string;

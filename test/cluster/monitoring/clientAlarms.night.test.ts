@@ -1,6 +1,8 @@
 /** The alarms for failed requests and proposals, with real etcd under load. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { write } from '../../../infra/local/rehearse/kv.ts';
+import { startOpenLoop } from '../../../infra/local/rehearse/openLoop.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { countBreaches, readMinutes } from '../support/alarms.ts';
@@ -43,8 +45,13 @@ test('upgrades and a rotation under load stay far from the five minutes of an al
 
 test('without a quorum, both alarms have a minute above their limit', async () => {
   const before = readBreaches();
-  const [, ...followers] = leaderFirst(await cluster.members());
+  const [leader, ...followers] = leaderFirst(await cluster.members());
   for (const { instanceId } of followers) onTestFinished((await pause(cluster.localAws, instanceId)).end);
+  // The client gives up before etcd does.
+  const writing = startOpenLoop({ everyMs: 500 }, () =>
+    write(leader.address, '3.7.4', 'key', 'x', 2_000).catch(() => {}),
+  );
+  onTestFinished(writing.stop);
   await within(150_000, 'both limits are exceeded', async () =>
     readBreaches().every((breaches, index) => breaches > (before[index] ?? 0)),
   );

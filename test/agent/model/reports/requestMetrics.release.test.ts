@@ -57,6 +57,18 @@ test.each(started('2.1.1', ...ladder))('etcd %s counts the writes that fail with
     expect(compareRequestCounts(before, await readCounts()).RequestTime).toBeGreaterThan(1_000);
 });
 
+test.each(started(...ladder.slice(ladder.indexOf('3.4.15'))))(
+  'etcd %s counts a read that its client gives up',
+  async (version) => {
+    await measureHealthy(version);
+    await loseQuorum(version);
+    const before = await readCounts();
+    await expect(read(address, version, 'key', 2_000)).rejects.toThrow();
+    await eventually('the end of the read', async () => (await readCounts()).requests > before.requests);
+    expect(compareRequestCounts(before, await readCounts()).FailedRequests).toBe(1);
+  },
+);
+
 test.each(started(...ladder.slice(ladder.indexOf('3.1.20'))))(
   'with extensive metrics, etcd %s measures its requests',
   async (version) => {
