@@ -68,7 +68,8 @@ export function createLeadership(context: AgentContext): Leadership {
     if (state !== null) return { members: state.members, drained: state.drained ?? null, version };
     const ownId = observation.member?.id ?? null;
     if (!mustKnow || ownId === null) return null;
-    return { members: await Promise.all(listMembersWithFastDisks(ownId, disk).map(addNotedDiagnosis)), version };
+    const listed = listMembersWithFastDisks({ id: ownId, name: identity.instanceId }, disk);
+    return { members: await Promise.all(listed.map(addNotedDiagnosis)), version };
   }
 
   /** The view is also missing if all members are sick. A record that does not answer must not keep a slow leader. */
@@ -137,10 +138,13 @@ export function createLeadership(context: AgentContext): Leadership {
 
 type Members = Pick<LeadershipFacts, 'members' | 'drained' | 'version'>;
 
-function listMembersWithFastDisks(ownId: string, { fast }: DiskRound): readonly KnownMember[] {
+function listMembersWithFastDisks(
+  leader: Pick<KnownMember, 'id' | 'name'>,
+  { fast }: DiskRound,
+): readonly KnownMember[] {
   const place = { instance: 'unknown', zone: null, region: null } as const;
   const answering = fast.map(({ member: one }) => ({ ...one, ...place, healthy: true }));
-  const own = { id: ownId, name: '', peerUrls: [], isLearner: false, healthy: true };
+  const own = { ...leader, peerUrls: [], isLearner: false, healthy: true };
   return [{ ...own, ...place }, ...answering];
 }
 
