@@ -58,9 +58,12 @@ export function createCopies({
       if (newest !== undefined && needed() !== null) note.write(newest);
     },
     freeSpace(bytes) {
+      const isFree = (): boolean => (freeBytes(dataVolume) ?? bytes) >= bytes;
+      // On a stalled volume, the listing can block the agent.
+      if (isFree()) return [];
       const deleted: string[] = [];
       for (const name of spare()) {
-        if ((freeBytes(dataVolume) ?? bytes) >= bytes) break;
+        if (isFree()) break;
         rmSync(pathOf(name), { recursive: true, force: true });
         deleted.push(name);
       }

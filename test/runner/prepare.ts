@@ -40,6 +40,8 @@ export async function installCheckers(): Promise<void> {
     if (!pythonToolMissing(tool)) say(`${tool}: ${await installPythonTool(tool)}`);
   const strace = spawnSync('strace', ['-V']).error && installPackage('strace', 'the tests of slow disks');
   if (strace) say(strace);
+  const xfs = spawnSync('mkfs.xfs', ['-V']).error && installPackage('xfsprogs', 'the tests of stalled disks');
+  if (xfs) say(xfs);
   const prometheus = spawnSync('promtool', ['--version']).error && installPackage('prometheus', 'the tests of metrics');
   if (prometheus) say(prometheus);
 }

@@ -77,6 +77,11 @@ export function createFlagTrial({ identity, layout, record, reports, log, clock 
   /** Whether the last exit was blamed on unproven flags, and etcd has not been healthy without them yet. */
   let isSuspicion = false;
 
+  /** Only a trial needs the size of the data. On a stalled volume, reading it can block the agent. */
+  function measureStartLimitMs({ trying }: FlagFacts): number {
+    return stepTimeoutMs(startWithinMs, trying === null ? 0 : dataSize(layout.dataDir));
+  }
+
   return {
     know,
     due(version) {
@@ -123,7 +128,7 @@ export function createFlagTrial({ identity, layout, record, reports, log, clock 
       if (version === undefined) return;
       const facts = buildFacts(version);
       reports.set('flags', listFlagProblems(facts));
-      const withinMs = stepTimeoutMs(startWithinMs, dataSize(layout.dataDir));
+      const withinMs = measureStartLimitMs(facts);
       const step = decideFlagStep({
         ...facts,
         healthy,

@@ -34,6 +34,14 @@ test('without copies there is nothing to delete', () => {
   expect([copies.freeSpace(all), copies.kept(), copies.reclaimable()]).toEqual([[], null, 0]);
 });
 
+test('a volume with enough space is not read, since it may have stalled', () => {
+  setAside(first, second);
+  replace(fs, 'readdirSync', () => {
+    throw new Error('the volume was read');
+  });
+  expect(createCopies(layout).freeSpace(1)).toEqual([]);
+});
+
 test('the first copy since the member was a healthy voter is kept, for any needed space', () => {
   setAside(first, second, third);
   const copies = createCopies(layout);

@@ -2,7 +2,7 @@
  * Data volumes that can stall as EBS does. Each is a loop device whose file is in a second file system. While that one
  * is frozen, writes reach the page cache, and a sync waits in the kernel, where no signal ends it.
  */
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,8 @@ export interface StallingVolumes {
 }
 
 export function whyNoStalledVolumes(): string | null {
-  return process.getuid?.() === 0 && existsSync('/dev/loop-control') ? null : 'loop devices need root';
+  if (process.getuid?.() !== 0 || !existsSync('/dev/loop-control')) return 'loop devices need root';
+  return spawnSync('mkfs.xfs', ['-V']).status === 0 ? null : 'mkfs.xfs is missing (apt-get install xfsprogs)';
 }
 
 export function createStallingVolumes(): StallingVolumes {
@@ -27,8 +28,9 @@ export function createStallingVolumes(): StallingVolumes {
 
   function mountNew(file: string, size: string, target: string): void {
     mkdirSync(target, { recursive: true });
-    execFileSync('mkfs.ext4', ['-q', '-E', 'lazy_journal_init=1', file, size]);
-    execFileSync('mount', ['-o', 'loop,noinit_itable', file, target]);
+    // As on an instance (userData.ts). The file system decides which calls wait for a stalled disk.
+    execFileSync('mkfs.xfs', ['-q', '-d', `file,name=${file},size=${size}`]);
+    execFileSync('mount', ['-o', 'loop,noatime', file, target]);
     mounted.push(target);
   }
 
