@@ -38,8 +38,10 @@ export async function* compressStream(
 
 /** Returns one member, whose checksum covers all of the block. */
 export function compressBlock(block: Buffer): Promise<Buffer> {
-  // Each chunk is a round trip to a thread.
-  return promisify(gzip)(block, { ...chooseOptions(block), chunkSize: Math.max(block.length >> 2, sample.bytes) });
+  const options = chooseOptions(block);
+  // Each chunk is a round trip to a thread, and several are copied into one.
+  const expectedBytes = options === uncompressed ? block.length : block.length >> 2;
+  return promisify(gzip)(block, { ...options, chunkSize: expectedBytes + constants.Z_DEFAULT_CHUNK });
 }
 
 function chooseOptions(block: Buffer): ZlibOptions {

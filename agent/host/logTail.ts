@@ -38,8 +38,11 @@ export interface LogTail {
   peek(commit: number): Promise<readonly LogRecord[]>;
 }
 
-/** The rest stays on the disk until the next call. */
-const readBytes = 8 * 1024 * 1024;
+/**
+ * The rest stays on the disk until the next call. With the chunk that exceeds this, the entries still fit into one
+ * request to S3 (awsObjects.ts), instead of four.
+ */
+export const readBytes = 6 * 1024 * 1024;
 /** Read from the disk at a time. */
 const chunkBytes = 1024 * 1024;
 

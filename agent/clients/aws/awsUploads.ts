@@ -91,7 +91,10 @@ export async function uploadContent(
   try {
     const { value: first = Buffer.alloc(0) } = await parts.next();
     if (first.length === partBytes) await putInParts(first, parts);
-    else requireStored(await aws.call('s3', 'PutObject', { ...place, ...about, ...withChecksum(first) }, timeLeft()));
+    else {
+      const object = { ...place, ...about, ...withChecksum(first, whole.copy().digest('base64')) };
+      requireStored(await aws.call('s3', 'PutObject', object, timeLeft()));
+    }
     return { bytes, sha256: whole.digest('hex') };
   } finally {
     await parts.return(undefined);
@@ -99,6 +102,6 @@ export async function uploadContent(
 }
 
 /** Locked objects also need the name of the algorithm (S3 API reference: PutObject). */
-function withChecksum(Body: Buffer) {
-  return { Body, ChecksumAlgorithm: 'SHA256', ChecksumSHA256: hash('sha256', Body, 'base64') } as const;
+function withChecksum(Body: Buffer, ChecksumSHA256: string = hash('sha256', Body, 'base64')) {
+  return { Body, ChecksumAlgorithm: 'SHA256', ChecksumSHA256 } as const;
 }

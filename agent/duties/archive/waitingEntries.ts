@@ -4,6 +4,7 @@ import type { MarkBook } from '#model/data/markBook.ts';
 import { isOfClients } from '#model/formats/archive.ts';
 import type { LogRecord } from '#model/formats/wal.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
+import { readBytes } from '../../host/logTail.ts';
 import type { LeaderProgress, OpenedArchive } from './openArchive.ts';
 
 /** The archive that this leader writes, and the entries that it lacks. Times are epoch milliseconds. */
@@ -25,7 +26,7 @@ const clientsWaitMs = 2_000;
 /** Longest time for which other entries wait. Health checks and elections alone cause few requests to S3. */
 const othersWaitMs = 600_000;
 /** A part is stored at once when it has this size. */
-const fullPartBytes = 8 * 1024 * 1024;
+const fullPartBytes = readBytes;
 
 /** Returns the state of an archive that was just opened. */
 export function withNothingWaiting(opened: OpenedArchive, nowMs: number): ArchiveInProgress {

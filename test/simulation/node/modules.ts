@@ -52,6 +52,8 @@ export function surroundingsOf(owner: SimulatedProcess): Surroundings {
     },
     crypto: { ...crypto, ...owner.machine.chance.crypto },
     zlib: unthreadedZlib,
+    // All simulated processes share one heap.
+    v8: { setFlagsFromString: () => {} },
     module: { createRequire: () => require },
   };
   const require = (name: string) => modules[name.replace(/^node:/, '')] ?? packages[name] ?? realRequire(name);
