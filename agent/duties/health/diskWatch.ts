@@ -124,7 +124,9 @@ export function createDiskWatch(
     },
     async round() {
       const beganAtMs = clock.monotonicMs();
-      const [observation, latencies] = await Promise.all([observe(), access.latencies(identity.address)]);
+      const observation = await observe();
+      // After the health check, like those of the other voters. Otherwise its fsync would count a round later than theirs.
+      const latencies = await access.latencies(identity.address);
       const { status, member } = observation;
       const before = samples.at(-1);
       const recent = samples.filter(({ atMs }) => beganAtMs - atMs <= keptForMs);

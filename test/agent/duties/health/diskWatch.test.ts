@@ -18,8 +18,14 @@ async function watched(
   const listed = [...'abcl'].map((id) => ({ id, name: id, peerUrls: [`http://${id}:2380`], isLearner: id === 'l' }));
   const readAndWrite = error === '' ? ({ ok: true } as const) : ({ ok: false, error } as const);
   const observation = { status: { serverVersion, readAndWrite }, member: { id: 'a', isLeader } };
+  /** In an idle cluster, only the health check causes fsyncs. */
+  async function observe() {
+    await Promise.resolve();
+    synced.push(...Object.entries(disks));
+    return observation;
+  }
   const watch = createDiskWatch(
-    contextWith({ identity: { address: 'a' }, observe: async () => observation, clock: { monotonicMs: () => nowMs } }),
+    contextWith({ identity: { address: 'a' }, observe, clock: { monotonicMs: () => nowMs } }),
     {
       async latencies(name) {
         const fsync = new Map([4, 100, 1_024, Number.POSITIVE_INFINITY].map((bound) => [bound, upTo(name, bound)]));
@@ -31,7 +37,6 @@ async function watched(
   let last = '';
   for (disks of rounds) {
     nowMs += 5_000;
-    synced.push(...Object.entries(disks));
     const { slowForMs, fast } = await watch.round();
     last = [slowForMs, ...fast.map(({ member, fsyncMs }) => `${member.id}: ${fsyncMs}`)].join(', ');
   }
@@ -49,6 +54,7 @@ test.each<[string, Disks[], string, object?]>([
   ['100 ms are not slow', [fast, { ...slow, a: 100 }], '0'],
   ['a fast round resets the time', [fast, slow, fast, slow], '5000, b: 4'],
   ['a round in which all disks are slow resets the time', [fast, slow, { a: 700, b: 700 }, slow], '5000, b: 4'],
+  ['a pause of all disks is not held against this one afterwards', [fast, slow, { a: 700, b: 700 }, fast], '0'],
   ['a round without an fsync changes nothing', [fast, slow, { ...slow, a: 0 }], '5000, b: 4'],
   ['a round without metrics changes nothing', [fast, slow, { b: 4 }], '5000, b: 4'],
   ['a voter without a new fsync counts with its earlier ones', [fast, slow, { ...slow, b: 0 }], '10000, b: 4'],
