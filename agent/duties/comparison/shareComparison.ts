@@ -2,7 +2,7 @@
  * Lets one agent at a time compare a large database, under the claim in the item `comparison`. An operation or a leaving
  * member that finds a running comparison, such as the routine one of the leader's agent, takes its result.
  */
-import type { DataVerdict } from '#model/data/memberData.ts';
+import { type DataVerdict, listDiffering } from '#model/data/memberData.ts';
 import { type ComparisonRecord, isRunning, plannedComparisonMs } from '#model/data/sharedComparison.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { repeatDuring } from '../../host/repeatDuring.ts';
@@ -37,7 +37,7 @@ export const compareOrShare: CompareLarge = async (access, state, databaseBytes)
   async function takeStep(): Promise<DataComparison | null> {
     const recorded = await record.readComparison();
     const { token = 0, result, beganMs = 0 } = recorded ?? {};
-    if (token > firstToken && result !== undefined && result.verdict !== 'unknown')
+    if (token > firstToken && result !== undefined && isConclusive(result, state))
       return { result, agreed: null, slowestMs: 0, beganMs };
     // The members can have changed during the wait, or during the first attempt.
     const compare = async () => compareFiles(access, (await readClusterView()).state ?? state, limits);
@@ -55,6 +55,13 @@ export const compareOrShare: CompareLarge = async (access, state, databaseBytes)
     }
   return withoutVerdict(reason);
 };
+
+/** An agreement says nothing about a member that was down when its comparison began. */
+function isConclusive(result: DataVerdict, { members }: ClusterState): boolean {
+  if (listDiffering(result).length > 0) return true;
+  const voters = members.filter(({ healthy, isLearner }) => healthy && !isLearner);
+  return result.verdict === 'majority' && voters.every(({ id }) => result.agreeing.includes(id));
+}
 
 /** The routine comparison. It keeps its distance from that of another agent, which may have counted as a confirmation. */
 export const compareUnlessJustDone: CompareLarge = async (access, state, databaseBytes) => {

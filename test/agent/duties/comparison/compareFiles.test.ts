@@ -135,6 +135,16 @@ test.each<[string, NonNullable<Surroundings['ofOther']>, object]>([
     (ms) => (ms < 200_000 ? running(ms) : ended),
     { result: oddThird, beganMs: -5, attempts: 0 },
   ],
+  [
+    'repeats one that began while a member was down',
+    (ms) => (ms < 20_000 ? running(ms) : { ...ended, result: { ...oddThird, odd: [] } }),
+    { result: allAgree, attempts: 1 },
+  ],
+  [
+    'takes an agreement of all members',
+    (ms) => (ms < 20_000 ? running(ms) : { ...ended, result: { ...oddThird, agreeing: ['1', '2', '3'], odd: [] } }),
+    { result: allAgree, attempts: 0 },
+  ],
   ['does not trust one that has ended before', () => ended, { result: allAgree, attempts: 1 }],
   ['replaces one whose agent has died', () => running(30_000), { result: allAgree, attempts: 1 }],
   ['outlasts a failed read', (ms) => (ms === 5_000 ? fail('throttled') : running(30_000)), { result: allAgree }],
