@@ -12,6 +12,7 @@ import { field } from '#model/formats/protobuf.ts';
 import { logName } from '#model/formats/walFile.ts';
 import { createArchiver } from '../../../../agent/duties/archive/archiver.ts';
 import { createHeldLog } from '../../../../agent/duties/archive/heldLog.ts';
+import { readBytes } from '../../../../agent/host/logTail.ts';
 import { followLog, parsePartKeys } from '../../../../tasks/recovery/decide/archivedState.ts';
 import { newFolder } from '../../../folders.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
@@ -99,7 +100,8 @@ function member(valueBytes: number) {
 }
 
 test('a burst is read ahead by one part, and a total loss at any moment finds no gap', async () => {
-  const { world, held, bucket, archive, hasAllEntries } = member(1_000_000);
+  // Nine entries fill a part.
+  const { world, held, bucket, archive, hasAllEntries } = member(Math.round(readBytes / 8.5));
   const use = jest.spyOn(held, 'use');
   const hasRead = (file: number) => use.mock.calls.some(([name]) => Number.parseInt(name, 16) === file);
   const gaps: unknown[] = [];
