@@ -39,22 +39,24 @@ export function createNetworkWatch({ identity, observe, readClusterView, clock }
     neighbours = { memberList, addresses: near.flatMap((member) => listClientAddresses(member).slice(0, 1)) };
   }
 
-  /** Returns the shortest time in which any of them answers a request that needs no disk and no quorum. */
-  async function measureShortest(addresses: readonly string[]): Promise<number> {
-    let shortestMs = Number.POSITIVE_INFINITY;
-    for (let left = attempts; left > 0 && shortestMs > fastRoundTripMs; left--) {
-      const beganAtMs = clock.monotonicMs();
-      await Promise.any(addresses.map((address) => readEtcdVersion(address, timeoutMs)));
-      shortestMs = Math.min(shortestMs, clock.monotonicMs() - beganAtMs);
-    }
-    return shortestMs;
+  /** Returns the time in which the first of them answers a request that needs no disk and no quorum. */
+  async function measureAnswer(addresses: readonly string[]): Promise<number> {
+    const beganAtMs = clock.monotonicMs();
+    await Promise.any(addresses.map((address) => readEtcdVersion(address, timeoutMs)));
+    return clock.monotonicMs() - beganAtMs;
   }
 
-  /** Subtracts the time of this member's own answer, by which a busy instance delays both. */
+  /** Subtracts the time of this member's own answer at the same moment: a busy instance delays both. */
   async function measureRoundTrip(): Promise<number> {
-    const nearestMs = await measureShortest(neighbours.addresses);
-    const ownMs = nearestMs > fastRoundTripMs ? await measureShortest([identity.address]) : 0;
-    return Math.max(0, Math.round(nearestMs - ownMs));
+    let shortestMs = Number.POSITIVE_INFINITY;
+    for (let left = attempts; left > 0 && shortestMs > fastRoundTripMs; left--) {
+      const [nearestMs, ownMs] = await Promise.all([
+        measureAnswer(neighbours.addresses),
+        measureAnswer([identity.address]),
+      ]);
+      shortestMs = Math.min(shortestMs, nearestMs - ownMs);
+    }
+    return Math.max(0, Math.round(shortestMs));
   }
 
   return {
