@@ -14,7 +14,7 @@ const usualSeeds = 26;
 const usage = `Usage: npm run simulate -- [OPTIONS]
 
 Runs the synthesized state machines, the functions and the agents in virtual time, with a model of etcd. Faults occur
-during an operation, and an operator completes it as the runbook describes. A schedule takes up to a minute.
+during an operation, and an operator completes it as the runbook describes. A schedule takes about a minute.
 
   --seeds N        number of random schedules (${usualSeeds})
   --from N         first seed (1)
