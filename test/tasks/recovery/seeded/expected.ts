@@ -33,6 +33,12 @@ export function isInArchive(history: History, to: RestorePoint | null, lost?: st
   });
 }
 
+/** Returns whether only its description shows that a backup has no write which the log lacks. */
+export function isAheadOfRecord({ record }: History, key: string): boolean {
+  const { from = 0, beganMs = 0 } = parseBackupKey(key) ?? {};
+  return from > record.last.index && (record.quietUntil ?? '') < new Date(beganMs).toISOString();
+}
+
 function isBefore({ objects }: History, backup: ArchivedBackupKey, to: RestorePoint | null): boolean {
   if (to === null) return true;
   if (typeof to === 'string') return backup.atMs <= Date.parse(to);

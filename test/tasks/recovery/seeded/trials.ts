@@ -12,7 +12,7 @@ import { clearRecord, ms, record } from '../../localCluster.ts';
 import { offerRelease, put, remove, useLocalArchive } from '../localArchive.ts';
 import type { SeenState } from './clients.ts';
 import { backupDamages, type Damage, parseDescription, partDamages } from './damage.ts';
-import { isInArchive, listBackups, listEdges, listParts, listRightStates } from './expected.ts';
+import { isAheadOfRecord, isInArchive, listBackups, listEdges, listParts, listRightStates } from './expected.ts';
 import { type History, type HistoryOptions, playHistory, shuffle } from './history.ts';
 import { type Restored, ways } from './ways.ts';
 
@@ -87,7 +87,10 @@ async function runTrial(history: History, trial: Trial, random: Random): Promise
 /** Returns what is wrong with a refusal, or null. */
 function judgeRefusal(history: History, { to, damage }: Trial, { name, message }: Error): string | null {
   if (name !== 'PreflightFailed') return `it failed with ${name}: ${message}`;
-  if (isInArchive(history, to, damage?.key)) return `the archive has the state, but: ${message}`;
+  // Nothing that can be read then proves the newest state complete, so the operator has to decide.
+  const isUnproven =
+    to === null && damage?.kind === 'a description that is cut short' && isAheadOfRecord(history, damage.key);
+  if (!isUnproven && isInArchive(history, to, damage?.key)) return `the archive has the state, but: ${message}`;
   if (damage === undefined || !isInArchive(history, to)) return null;
   // Nothing shows that a deleted description has existed.
   const hasCause =
