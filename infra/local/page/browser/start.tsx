@@ -50,6 +50,7 @@ export function StartForm({ machines, started }: Props) {
         {(described) => (
           <select
             {...described}
+            value={machine?.stateMachineArn ?? ''}
             disabled={machines.length === 0}
             onChange={(event) => {
               setChosen(event.currentTarget.value);

@@ -31,6 +31,11 @@ describeInChromium('an operator on the page', (see) => {
     await page.locator('.executions a[aria-current]').getByText('mine').waitFor();
   });
 
+  see('is shown the state machine that the form would start', async ({ page, until }) => {
+    await until(`document.querySelector('textarea')?.value.includes('"to"')`);
+    expect(await page.getByLabel('State machine').inputValue()).toBe(machineCalled('RollingUpgrade'));
+  });
+
   see('stops an execution after a confirmation, and redrives it', async ({ page, rehearsal, stateIs }) => {
     half(rehearsal, rehearsal.start('first'));
     await page.getByRole('button', { name: 'Stop…' }).click();
