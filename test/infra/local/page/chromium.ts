@@ -35,6 +35,8 @@ export interface VisitOptions extends BrowserContextOptions {
   readonly machine?: object;
   readonly regions?: readonly string[];
   readonly cluster?: string;
+  /** Leaves the window empty. Requests of an opened page can reach the server even after the page was closed. */
+  readonly blank?: boolean;
 }
 
 /** A test of the page, which is opened at 1280 x 900 by default. Everything is closed after the body. */
@@ -56,7 +58,7 @@ export function describeInChromium(title: string, tests: (see: See) => void): vo
 async function visit(
   browser: Browser,
   body: (stage: Stage) => Promise<void>,
-  { machine, regions, cluster = 'etcd', ...options }: VisitOptions = {},
+  { machine, regions, cluster = 'etcd', blank = false, ...options }: VisitOptions = {},
 ): Promise<void> {
   const rehearsal = rehearse(machine, regions);
   rehearsal.setMembers([member(1), member(2), member(3)]);
@@ -73,7 +75,7 @@ async function visit(
     const faults: string[] = [];
     page.on('console', (message) => message.type() === 'error' && faults.push(message.text()));
     page.on('pageerror', (error) => faults.push(error.message));
-    await page.goto(server.urlWithToken);
+    if (!blank) await page.goto(server.urlWithToken);
     await body({
       page,
       rehearsal,

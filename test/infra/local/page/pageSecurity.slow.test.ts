@@ -75,28 +75,26 @@ describeInChromium('the page', (see) => {
     expect(faults).toEqual([]);
   });
 
-  see('is not available to pages of another origin', async ({ page, rehearsal, url }) => {
-    const stranger = await strangersPage(url);
-    try {
-      const before = rehearsal.calls.length;
-      const other = await page.context().newPage();
-      await other.goto('about:blank');
-      await page.close(); // it sends requests too
-      const calls = rehearsal.calls.length;
-      expect(calls).toBeGreaterThanOrEqual(before);
-      const statuses: number[] = [];
-      other.on('response', (answer) => void (answer.url().startsWith(url) && statuses.push(answer.status())));
-      await other.goto(`http://127.0.0.1:${(stranger.address() as AddressInfo).port}/`);
-      await other.getByText('done: fetch refused, post refused, events refused').waitFor();
-      await other.getByRole('button', { name: 'send' }).click();
-      await other.waitForURL(`${url}api/executions`);
-      expect(rehearsal.calls.slice(calls)).toEqual([]);
-      expect(new Set(statuses)).toEqual(new Set([403]));
-    } finally {
-      stranger.close();
-      stranger.closeAllConnections();
-    }
-  });
+  see(
+    'is not available to pages of another origin',
+    async ({ page, rehearsal, url }) => {
+      const stranger = await strangersPage(url);
+      try {
+        const statuses: number[] = [];
+        page.on('response', (answer) => void (answer.url().startsWith(url) && statuses.push(answer.status())));
+        await page.goto(`http://127.0.0.1:${(stranger.address() as AddressInfo).port}/`);
+        await page.getByText('done: fetch refused, post refused, events refused').waitFor();
+        await page.getByRole('button', { name: 'send' }).click();
+        await page.waitForURL(`${url}api/executions`);
+        expect(rehearsal.calls).toEqual([]);
+        expect(new Set(statuses)).toEqual(new Set([403]));
+      } finally {
+        stranger.close();
+        stranger.closeAllConnections();
+      }
+    },
+    { blank: true },
+  );
 });
 
 /** Another port of the same address: the same site for the browser, but not trusted. */
