@@ -20,5 +20,13 @@ test.each([
   const content = randomBytes(bytes);
   await objects.putObject('base/a b', content);
   await objects.copyFrom('etcd-test', 'base/a b', 'data/copy', bytes, 5 * mebibyte);
+  await objects.putObject('base/a b', Buffer.from('replaced'));
   expect((await objects.getObject('data/copy')).equals(content)).toBe(true);
+});
+
+test('a copy in parts has only the bytes that they name', async () => {
+  const content = randomBytes(7 * mebibyte);
+  await objects.putObject('base/long', content);
+  await objects.copyFrom('etcd-test', 'base/long', 'data/short', 6 * mebibyte, 5 * mebibyte);
+  expect((await objects.getObject('data/short')).equals(content.subarray(0, 6 * mebibyte))).toBe(true);
 });

@@ -8,7 +8,13 @@ import { splitIntoParts } from '../../../../agent/host/parts.ts';
 /** Each read and each write is a round trip to a thread. */
 const chunkBytes = 1024 ** 2;
 
-export function read(path: string, range?: { start: number; end: number }): Readable {
+/** Both ends count. */
+export interface Range {
+  readonly start: number;
+  readonly end: number;
+}
+
+export function read(path: string, range?: Range): Readable {
   const highWaterMark = Math.min(chunkBytes, statSync(path).size + 1);
   return createReadStream(path, { ...range, highWaterMark });
 }

@@ -83,8 +83,8 @@ async function putPart(
     throw new AwsError('InvalidArgument', 'Part number must be an integer between 1 and 10000, inclusive');
   const source = await copySource(store, request);
   if (source !== null) {
-    const range = rangeOf(String(request.headers['x-amz-copy-source-range'] ?? ''), source.size) ?? undefined;
-    const { md5 } = await uploads.put(upload, number, store.read(source, range));
+    const range = rangeOf(String(request.headers['x-amz-copy-source-range'] ?? ''), source.size);
+    const { md5 } = await uploads.copy(upload, number, source, range ?? undefined);
     return xml(response, `<CopyPartResult><ETag>&quot;${md5}&quot;</ETag></CopyPartResult>`);
   }
   const headerNames = [request.headers['x-amz-trailer'], ...Object.keys(request.headers)];

@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { AwsError } from '../wire/service.ts';
 import { verified } from './checksums.ts';
+import type { Range } from './files.ts';
 import type { DescribedObject, ObjectStore, StoredObject } from './store.ts';
 
 export async function onObject(
@@ -40,11 +41,6 @@ async function get(
 /** Ignores the error of a client that closed the connection early. */
 function unlessClosed(error: NodeJS.ErrnoException): void {
   if (error.code !== 'ERR_STREAM_PREMATURE_CLOSE') throw error;
-}
-
-interface Range {
-  readonly start: number;
-  readonly end: number;
 }
 
 /** Writes the status and headers of the response. */

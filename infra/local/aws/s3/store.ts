@@ -3,7 +3,7 @@
  * store is open.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import { mkdirSync, rmSync } from 'node:fs';
+import { linkSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { BucketPolicy } from '../iam/bucketPolicy.ts';
@@ -47,6 +47,13 @@ export interface ReplicationRule {
 
 type Tags = Readonly<Record<string, string>>;
 
+interface AboutObject {
+  readonly contentType?: string;
+  readonly metadata?: Record<string, string>;
+  /** The entity tag of an object from parts. */
+  readonly partsEtag?: string;
+}
+
 export interface ObjectStore {
   /**
    * Creates a bucket, by default in the home region. Does nothing if it exists there.
@@ -64,13 +71,9 @@ export interface ObjectStore {
   hasBucket(bucket: string): boolean;
   /** Returns the region of a bucket, or null if it does not exist. */
   regionOf(bucket: string): string | null;
-  /** @param about `partsEtag` is the entity tag of an object from parts */
-  put(
-    bucket: string,
-    key: string,
-    body: Readable,
-    about?: { contentType?: string; metadata?: Record<string, string>; partsEtag?: string },
-  ): Promise<StoredObject>;
+  put(bucket: string, key: string, body: Readable, about?: AboutObject): Promise<StoredObject>;
+  /** As `put`, for the content of a file of this store. The object shares that file, which never changes. */
+  putLinked(bucket: string, key: string, path: string, about: Required<AboutObject>): Promise<StoredObject>;
   get(bucket: string, key: string): StoredObject | null;
   tagsOf(bucket: string, key: string): Tags;
   /** Replaces all tags. They last until the object is replaced or deleted. */
@@ -129,6 +132,30 @@ export function createObjectStore(context: LocalContext): ObjectStore {
   const copiesOf = (bucket: string, key: string) =>
     (replication.get(bucket) ?? []).filter(({ prefix, to }) => key.startsWith(prefix) && hasBucket(to));
   const tagTable = documents<Tags>(database, 's3_object_tags');
+  async function recordObject(
+    bucket: string,
+    { key, file, size, etag }: Pick<StoredObject, 'key' | 'file' | 'size' | 'etag'>,
+    about: AboutObject,
+  ): Promise<StoredObject> {
+    const before = get(bucket, key);
+    database
+      .prepare('INSERT OR REPLACE INTO s3_objects VALUES (?, ?, ?, ?, ?, ?, ?, ?)')
+      .run(
+        bucket,
+        key,
+        file,
+        size,
+        etag,
+        about.contentType ?? 'binary/octet-stream',
+        Date.now(),
+        JSON.stringify(about.metadata ?? {}),
+      );
+    if (before !== null) rmSync(before.file, { force: true });
+    store.setTags(bucket, key, {});
+    const stored = get(bucket, key) as StoredObject;
+    for (const { to } of copiesOf(bucket, key)) await store.put(to, key, read(stored.file), about);
+    return stored;
+  }
   const store: ObjectStore = {
     hasBucket,
     regionOf,
@@ -168,24 +195,13 @@ export function createObjectStore(context: LocalContext): ObjectStore {
       const file = randomUUID();
       const md5 = createHash('md5');
       const size = await write(join(folder, file), body, about.partsEtag === undefined ? [md5] : []);
-      const before = get(bucket, key);
-      database
-        .prepare('INSERT OR REPLACE INTO s3_objects VALUES (?, ?, ?, ?, ?, ?, ?, ?)')
-        .run(
-          bucket,
-          key,
-          file,
-          size,
-          about.partsEtag ?? md5.digest('hex'),
-          about.contentType ?? 'binary/octet-stream',
-          Date.now(),
-          JSON.stringify(about.metadata ?? {}),
-        );
-      if (before !== null) rmSync(before.file, { force: true });
-      store.setTags(bucket, key, {});
-      const stored = get(bucket, key) as StoredObject;
-      for (const { to } of copiesOf(bucket, key)) await store.put(to, key, read(stored.file), about);
-      return stored;
+      return recordObject(bucket, { key, file, size, etag: about.partsEtag ?? md5.digest('hex') }, about);
+    },
+    async putLinked(bucket, key, path, about) {
+      requireBucket(bucket);
+      const file = randomUUID();
+      linkSync(path, join(folder, file));
+      return recordObject(bucket, { key, file, size: statSync(path).size, etag: about.partsEtag }, about);
     },
     delete(bucket, key) {
       const object = get(bucket, key);

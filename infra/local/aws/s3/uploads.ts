@@ -1,13 +1,13 @@
 /** Multipart uploads, one document each. The parts are files below DIR/s3 until the upload is completed or aborted. */
 import { createHash, type Hash, randomUUID } from 'node:crypto';
-import { rmSync } from 'node:fs';
+import { linkSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { documents } from '../wire/documents.ts';
 import { AwsError, type LocalContext } from '../wire/service.ts';
 import { type Completed, chosen, composed, type NamedPart, type Part } from './composition.ts';
-import { read, write } from './files.ts';
-import { noSuchBucket, type ObjectStore } from './store.ts';
+import { type Range, read, write } from './files.ts';
+import { noSuchBucket, type ObjectStore, type StoredObject } from './store.ts';
 
 export interface Upload {
   readonly id: string;
@@ -16,9 +16,15 @@ export interface Upload {
   /** ISO 8601 */
   readonly initiated: string;
   readonly about: AboutUpload;
-  readonly parts: readonly (Part & { readonly file: string })[];
+  readonly parts: readonly StoredPart[];
   /** The resulting object; null while the upload is pending. */
   readonly completed: Completed | null;
+}
+
+interface StoredPart extends Part {
+  readonly file: string;
+  /** The file of a copied part is a hard link to that of its source, and the part has this range of it. */
+  readonly copied?: { readonly source: string; readonly range: Range };
 }
 
 export interface AboutUpload {
@@ -41,6 +47,11 @@ export interface Uploads {
    * @throws AwsError `NoSuchUpload`, or the error of the body
    */
   put(upload: Upload, number: number, body: Readable, ofBody?: Hash): Promise<Part>;
+  /**
+   * As `put`, for the content of an object. A range is not read unless its SHA-256 is needed: on AWS, a copy does not
+   * load the instances either. Its entity tag is then not the MD5 of its bytes.
+   */
+  copy(upload: Upload, number: number, source: StoredObject, range?: Range): Promise<Part>;
   /**
    * Creates the object from the parts. A repeated call returns the same result. Throws AwsError as S3 does.
    * @param onAccepted called when the request is valid, before the parts are copied
@@ -70,7 +81,20 @@ export function createUploads({ folder, database }: LocalContext, store: ObjectS
   const removeFiles = ({ parts }: Pick<Upload, 'parts'>) => {
     for (const { file } of parts) rmSync(file, { force: true });
   };
-  return {
+  function addPart({ id, bucket, key }: Upload, part: StoredPart): Part {
+    try {
+      // Throws if the upload was completed or aborted in the meantime.
+      const upload = find(id, bucket, key);
+      const isSame = (one: Part) => one.number === part.number;
+      table.put(id, { ...upload, parts: [...upload.parts.filter((one) => !isSame(one)), part] });
+      removeFiles({ parts: upload.parts.filter(isSame) });
+      return part;
+    } catch (error) {
+      rmSync(part.file, { force: true });
+      throw error;
+    }
+  }
+  const uploads: Uploads = {
     find,
     create(bucket, key, about) {
       if (!store.hasBucket(bucket)) throw noSuchBucket(bucket);
@@ -80,23 +104,21 @@ export function createUploads({ folder, database }: LocalContext, store: ObjectS
       return upload;
     },
     list: (bucket) => table.all().filter((upload) => upload.bucket === bucket && upload.completed === null),
-    async put({ id, bucket, key, about }, number, body, ofBody) {
+    async put(upload, number, body, ofBody) {
       const file = join(folder, 's3', randomUUID());
       const md5 = createHash('md5');
-      const ofCopy = ofBody === undefined && about.withSha256 ? createHash('sha256') : undefined;
+      const ofCopy = ofBody === undefined && upload.about.withSha256 ? createHash('sha256') : undefined;
       const size = await write(file, body, ofCopy ? [md5, ofCopy] : [md5]);
       const part = { number, size, md5: md5.digest('hex'), sha256: (ofBody ?? ofCopy)?.digest('base64') ?? '' };
-      try {
-        // Throws if the upload was completed or aborted in the meantime.
-        const upload = find(id, bucket, key);
-        const isSame = (one: Part) => one.number === number;
-        table.put(id, { ...upload, parts: [...upload.parts.filter((one) => !isSame(one)), { ...part, file }] });
-        removeFiles({ parts: upload.parts.filter(isSame) });
-        return part;
-      } catch (error) {
-        rmSync(file, { force: true });
-        throw error;
-      }
+      return addPart(upload, { ...part, file });
+    },
+    async copy(upload, number, source, range) {
+      if (upload.about.withSha256 || range === undefined) return uploads.put(upload, number, store.read(source, range));
+      const file = join(folder, 's3', randomUUID());
+      linkSync(source.file, file);
+      const md5 = createHash('md5').update(`${source.etag} ${range.start}-${range.end}`).digest('hex');
+      const size = range.end - range.start + 1;
+      return addPart(upload, { number, size, md5, sha256: '', file, copied: { source: source.file, range } });
     },
     async complete(id, bucket, key, named, onAccepted) {
       const upload = known(id, bucket, key);
@@ -105,7 +127,10 @@ export function createUploads({ folder, database }: LocalContext, store: ObjectS
       const parts = chosen(upload.parts, named, withSha256);
       const completed = composed(parts, withSha256);
       onAccepted();
-      await store.put(bucket, key, Readable.from(joined(parts)), { contentType, metadata, partsEtag: completed.etag });
+      const about = { contentType, metadata, partsEtag: completed.etag };
+      const whole = findWholeFile(parts);
+      if (whole === null) await store.put(bucket, key, Readable.from(joined(parts)), about);
+      else await store.putLinked(bucket, key, whole, about);
       table.put(id, { ...upload, parts: [], completed });
       removeFiles(upload);
       return completed;
@@ -115,6 +140,7 @@ export function createUploads({ folder, database }: LocalContext, store: ObjectS
       removeFiles(upload);
     },
   };
+  return uploads;
 }
 
 function noSuchUpload(): AwsError {
@@ -124,5 +150,16 @@ function noSuchUpload(): AwsError {
 }
 
 async function* joined(parts: Upload['parts']): AsyncGenerator<Buffer> {
-  for (const { file } of parts) yield* read(file);
+  for (const { file, copied } of parts) yield* read(file, copied?.range);
+}
+
+/** Returns the file of the parts if they copy all of one object, in order. */
+function findWholeFile(parts: Upload['parts']): string | null {
+  const [first] = parts;
+  let bytes = 0;
+  for (const { copied, size } of parts) {
+    if (copied?.range.start !== bytes || copied.source !== first?.copied?.source) return null;
+    bytes += size;
+  }
+  return first !== undefined && statSync(first.file).size === bytes ? first.file : null;
 }
