@@ -5,6 +5,8 @@ import { type Readable, Transform, type Writable } from 'node:stream';
 import { finished, pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { unpackTar } from 'modern-tar/fs';
+import { awaitAll } from './awaitAll.ts';
+import { noteBulkTransfer } from './bulkHeap.ts';
 
 /** Each chunk is a round trip to a thread, for zlib and again for the file. */
 const chunkBytes = 1024 ** 2;
@@ -35,8 +37,7 @@ export async function unpackVerified(content: Readable, folder: string, sha256: 
   // The unpacker is ended also after an error. Destroyed, it would not wait for its calls, and could create the folder
   // again after the caller has deleted it.
   const piped = pipeVerified(content, sha256, [gunzip, tar], { end: false }).finally(() => tar.end());
-  for (const result of await Promise.allSettled([piped, finished(tar)]))
-    if (result.status === 'rejected') throw result.reason;
+  await awaitAll([piped, finished(tar)]);
 }
 
 async function pipeVerified(
@@ -54,7 +55,24 @@ async function pipeVerified(
       done(null, chunk);
     },
   });
-  await pipeline([content, hashing, ...to], options);
+  await pipeline([content, createChunkJoiner(), hashing, ...to], options);
   const actual = hash.digest('hex');
   if (actual !== sha256) throw new Error(`its SHA-256 is ${actual}, expected ${sha256}`);
+}
+
+/** A socket yields at most 64 KiB at a time. */
+function createChunkJoiner(): Transform {
+  const held: Buffer[] = [];
+  let heldBytes = 0;
+  return new Transform({
+    transform(chunk: Buffer, _encoding, done) {
+      held.push(chunk);
+      heldBytes += chunk.length;
+      if (heldBytes < chunkBytes) return done();
+      noteBulkTransfer();
+      heldBytes = 0;
+      done(null, Buffer.concat(held.splice(0)));
+    },
+    flush: (done) => done(null, Buffer.concat(held)),
+  });
 }
