@@ -114,13 +114,41 @@ function openNewestCommit(file: number, database: string): Commit {
   };
 }
 
-function* readBucket({ root, page }: Commit, bucket: string, after?: Buffer): Generator<BucketValue> {
+function* readBucket(commit: Commit, bucket: string, after?: Buffer): Generator<BucketValue> {
+  const top = findTopPage(commit, bucket);
+  if (top !== null) for (const values of readLeaves(top, commit.page, after)) yield* values;
+}
+
+function findTopPage({ root, page }: Commit, bucket: string): PlacedBytes | null {
   const found = [...readLeaves(page(root), page)].flat().find(({ key }) => String(key) === bucket);
-  if (found === undefined) return;
+  if (found === undefined) return null;
   const id = found.value.readBigUInt64LE(0);
   // A small bucket has its only page in its value.
   const inline = { bytes: found.value.subarray(headBytes), at: found.at + headBytes };
-  for (const values of readLeaves(id === 0n ? inline : page(id), page, after)) yield* values;
+  return id === 0n ? inline : page(id);
+}
+
+/**
+ * Returns the revision that `etcdutl snapshot status` reports, without reading the whole file. etcd must be stopped.
+ * Throws like `readBucketValues`.
+ */
+export function readLastRevision(database: string): number {
+  const file = openSync(database, 'r');
+  try {
+    const commit = openNewestCommit(file, database);
+    const top = findTopPage(commit, 'key');
+    // Each key of this bucket begins with its revision, big-endian.
+    return top === null ? 0 : Number(readLastLeaf(top, commit.page).at(-1)?.key.readBigUInt64BE() ?? 0);
+  } finally {
+    closeSync(file);
+  }
+}
+
+function readLastLeaf(top: PlacedBytes, page: Commit['page']): readonly BucketValue[] {
+  const { bytes } = top;
+  if (bytes.readUInt16LE(8) !== pageKinds.branch) return [...readLeaves(top, page)].flat();
+  const lastElement = bytes.readUInt16LE(10) * headBytes;
+  return readLastLeaf(page(bytes.readBigUInt64LE(lastElement + 8)), page);
 }
 
 /**

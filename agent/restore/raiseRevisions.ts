@@ -1,15 +1,14 @@
 /** Raises the revisions of restored data above those that clients have seen. */
-import { execFile } from 'node:child_process';
 import { rename, rm } from 'node:fs/promises';
-import { promisify } from 'node:util';
 import { clientPort } from '#model/dns/addresses.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { healthPrefix, v2Folder } from '../clients/etcd/etcdClient.ts';
 import { exchange } from '../clients/http.ts';
+import { awaitAll } from '../host/awaitAll.ts';
 import { runProgram } from '../host/program.ts';
 import { v2KeysInSnapshot } from '../host/v2Snapshot.ts';
-import { getDatabasePath } from './database.ts';
+import { getDatabasePath, readLastRevision } from './database.ts';
 import type { StoppedMember } from './runAlone.ts';
 
 export interface RestoredMember {
@@ -45,14 +44,15 @@ export async function raiseRevisions(
 ): Promise<void> {
   const { name, dataDir, peerUrl, clusterToken } = member;
   const database = getDatabasePath(dataDir);
-  const { stdout } = await promisify(execFile)(etcdutl, ['snapshot', 'status', database, '--write-out=json']);
-  const { revision } = JSON.parse(stdout) as { revision: number };
+  const revision = readLastRevision(database);
   if (least !== null && revision < least)
     throw new Error(`the database ends at revision ${revision}, and the log at ${least}`);
   const snapshot = `${dataDir}.snapshot`;
   await rename(database, snapshot);
   await rm(dataDir, { recursive: true });
-  await runProgram(etcdutl, [
+  // `status` checks the pages of the whole file, which `restore` does not. Each of them has a core.
+  const checked = runProgram(etcdutl, ['snapshot', 'status', snapshot]);
+  const restored = runProgram(etcdutl, [
     // A checksum that is computed here would only read the same file twice more.
     ...['snapshot', 'restore', snapshot, '--skip-hash-check'],
     ...[`--name=${name}`, `--data-dir=${dataDir}`, `--initial-cluster=${name}=${peerUrl}`],
@@ -60,7 +60,7 @@ export async function raiseRevisions(
     // With compacted history, the watches of old clients restart (etcd: disaster recovery).
     ...[`--bump-revision=${Math.max(1, to - revision)}`, '--mark-compacted'],
   ]);
-  await rm(snapshot);
+  await awaitAll([checked, restored]).finally(() => rm(snapshot));
 }
 
 const callTimeoutMs = 10_000;

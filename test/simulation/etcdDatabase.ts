@@ -1,18 +1,20 @@
 /**
- * The v3 database of a simulated etcd: three small pages of bbolt with the index of the last applied entry, which agents
- * read and raise (agent/restore/database.ts), then the keys as a line of JSON. In a snapshot, its SHA-256 follows.
+ * The v3 database of a simulated etcd: three small pages of bbolt with the last revision and the last applied entry,
+ * which agents read (agent/restore/database.ts), then the keys as a line of JSON. In a snapshot, its SHA-256 follows.
  */
 import { readFileSync } from 'node:fs';
 import { readBucketValues } from '../../agent/restore/database.ts';
 import type { SavedKeys } from './etcdV3Store.ts';
 
-export const pageBytes = 128;
+export const pageBytes = 256;
 
 /** @param firstIndex as in the cluster */
 export function databaseOf({ index, ...keys }: SavedKeys, firstIndex: number): Buffer {
-  const applied = Buffer.alloc(8);
-  applied.writeBigUInt64BE(BigInt(firstIndex + index));
-  const root = leaf('meta', Buffer.concat([Buffer.alloc(16), leaf('consistent_index', applied)]));
+  const inlineBucket = (page: Buffer) => Buffer.concat([Buffer.alloc(16), page]);
+  const root = leafOfAll([
+    ['key', inlineBucket(leaf(encodeNumber(keys.revision), Buffer.alloc(0)))],
+    ['meta', inlineBucket(leaf('consistent_index', encodeNumber(firstIndex + index)))],
+  ]);
   const pages = [meta(), meta(), root].map((page) => Buffer.concat([page], pageBytes));
   return Buffer.concat([...pages, Buffer.from(`${JSON.stringify(keys)}\n`)]);
 }
@@ -39,10 +41,25 @@ export function meta(root = 2, transaction = 0): Buffer {
 }
 
 /** A page with one key. */
-export function leaf(key: string, value: Buffer): Buffer {
-  const head = Buffer.alloc(32);
-  head.writeUInt16LE(2, 8);
-  head.writeUInt16LE(1, 10);
-  for (const [at, number] of [16, key.length, value.length].entries()) head.writeUInt32LE(number, 20 + 4 * at);
-  return Buffer.concat([head, Buffer.from(key), value]);
+export function leaf(key: string | Buffer, value: Buffer): Buffer {
+  return leafOfAll([[key, value]]);
+}
+
+function leafOfAll(pairs: readonly (readonly [key: string | Buffer, value: Buffer])[]): Buffer {
+  let page = Buffer.alloc(16 * (1 + pairs.length));
+  page.writeUInt16LE(2, 8);
+  page.writeUInt16LE(pairs.length, 10);
+  for (const [index, [key, value]] of pairs.entries()) {
+    const element = 16 * (1 + index);
+    for (const [at, number] of [page.length - element, key.length, value.length].entries())
+      page.writeUInt32LE(number, element + 4 + 4 * at);
+    page = Buffer.concat([page, Buffer.from(key), value]);
+  }
+  return page;
+}
+
+function encodeNumber(number: number): Buffer {
+  const bytes = Buffer.alloc(8);
+  bytes.writeBigUInt64BE(BigInt(number));
+  return bytes;
 }

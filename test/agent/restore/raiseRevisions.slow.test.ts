@@ -4,6 +4,7 @@ import { peerUrl } from '#model/dns/addresses.ts';
 import { callEtcd } from '../../../agent/clients/etcd/etcdCall.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { exchange } from '../../../agent/clients/http.ts';
+import { getDatabasePath, readLastRevision } from '../../../agent/restore/database.ts';
 import { prepareNewCluster } from '../../../agent/restore/newCluster.ts';
 import {
   chooseRaisingRelease,
@@ -29,12 +30,15 @@ test.each(started('3.5.36', ...(isAll ? others : [])))('etcd %s', async (version
   const address = ownAddress(1);
   const first = await startEtcd(version, address, folder);
   await eventually('a write', () => write(address, version, 'kept', 'yes').then(() => true), 60_000);
+  // More than a page of the database.
+  for (let at = 0; at < 40; at++) await write(address, version, `filler-${at}`, 'x'.repeat(1_000));
   await first.kill();
   const { dataDir } = first;
   const member = { name: memberName, version, dataDir, peerUrl: peerUrl(address) };
   await prepareNewCluster({ ...member, clusterId: 'abcdef01' });
   const least = await runAlone(await resolveEtcd(version), member, 60_000, (at) => writeProbeKey(at, version));
   const etcdutl = await resolveEtcdutl(chooseRaisingRelease(version) ?? '');
+  expect(readLastRevision(getDatabasePath(dataDir))).toBe(least);
   const fresh = { ...member, clusterToken: 'new' };
   await expect(raiseRevisions(etcdutl, fresh, { to, least: least + 1 })).rejects.toThrow('the database ends at');
   await raiseRevisions(etcdutl, fresh, { to, least });

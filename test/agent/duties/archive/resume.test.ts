@@ -22,6 +22,7 @@ import { explainExit, NotLoaded } from '../../../../agent/restore/loadFailures.t
 import { newFolder } from '../../../folders.ts';
 import { fakeOnly } from '../../../jest/time.ts';
 import { partly } from '../../../partly.ts';
+import { databaseOf } from '../../../simulation/etcdDatabase.ts';
 import { answerRequests, replace } from '../../host/builtins.ts';
 import { writeIn } from '../../host/logRecords.ts';
 import { contextWith } from '../context.ts';
@@ -268,19 +269,20 @@ test.each([{ claim: { instanceId: 'i-2' } }, { resumedAt: 'Monday' }])(
  * @param etcd `written`: the revision of a write; 0: auth rejects it
  * @returns the releases, etcd's time limit, its requests after the first read, the call of etcdutl, and the reports
  */
-async function raised(data: object, { v2Keys = [] as object[], written = 40, hasEtcdutl = true, fails = false } = {}) {
+async function raised(data: object, { v2Keys = [] as object[], written = 40, hasEtcdutl = true, fails = '' } = {}) {
   const { step, end, world, restore, layout, install, reports, disk } = instance({ data });
   fakeOnly(['setTimeout']);
   restore.mockImplementation(async (_, { dataDir }) => {
-    for (const name of ['snap/db', 'wal/0.wal']) truncateSync(writeIn(dataDir, name, ''), 5_000_000);
+    const files = { 'snap/db': databaseOf({ index: 1, revision: 40, compacted: 0, keys: [] }, 0), 'wal/0.wal': '' };
+    for (const [name, content] of Object.entries(files)) truncateSync(writeIn(dataDir, name, content), 5_000_000);
   });
   const done: string[] = [];
   const called = join(newFolder(), 'called');
-  const restores = fails ? 'exit 1' : `mkdir -p ${layout.dataVolume}/restore/data; echo "$*" > ${called}`;
+  const restores = `mkdir -p ${layout.dataVolume}/restore/data; echo "$*" > ${called}`;
   install.mockImplementation(async (version) => {
     done.push(`install ${version}`);
     mkdirSync(join(layout.releases, version), { recursive: true });
-    const script = `#!/bin/sh\nif [ $2 = status ]; then echo '{"revision":40}'; else ${restores}; fi\n`;
+    const script = `#!/bin/sh\nif [ $2 = '${fails}' ]; then exit 1; elif [ $2 = restore ]; then ${restores}; fi\n`;
     if (hasEtcdutl) writeFileSync(join(layout.releases, version, 'etcdutl'), script, { mode: 0o755 });
     return 'etcd';
   });
@@ -345,6 +347,6 @@ test('the agent begins to pass exactly a million revisions', async () => {
   expect(await raised({ passesRevisions: 1_000_000 }, { written: 0 })).toMatch(/put, reported: .*user name is empty$/);
 });
 
-test('the cluster also starts if etcdutl fails after the unpacked data was deleted', async () => {
-  expect(await raised(to, { fails: true })).toMatch(/reported: .*etcdutl: exit 1: $/);
+test.each(['status', 'restore'])('the cluster also starts if `etcdutl snapshot %s` fails', async (fails) => {
+  expect(await raised(to, { fails })).toMatch(/reported: .*etcdutl: exit 1: $/);
 });
