@@ -10,8 +10,9 @@ import { auditTrail, itemOf } from '../../cluster/support/record.ts';
 import { ladder } from '../../etcdVersions.ts';
 import { startGoLoad, type TimedRequest } from '../../goLoad/load.ts';
 import { makeDailyBackupDue, until } from '../latency.ts';
+import { agentPids } from '../processes.ts';
 import { describeRatioInterval, poolQuantiles, type Round } from '../ratios.ts';
-import { withoutAgents } from '../scheduling.ts';
+import { lowerCpuWeight, withoutAgents } from '../scheduling.ts';
 import { findFollower, longestWaitMs, measureSeconds, run, type Scene, type Step } from './scene.ts';
 
 const requestsPerSecond = 40;
@@ -90,6 +91,7 @@ export const rotateInstances: Step = async (scene) => {
 /** Alternates periods of the same length with and without the agents. The first one has the daily backup. */
 export const compareLatency: Step = async (scene) => {
   const { cluster, rate, seconds } = scene;
+  lowerCpuWeight([process.pid, ...agentPids(cluster)]);
   const recordTimes = async (work: () => Promise<unknown>) =>
     (await recordRequests(cluster, rate, work)).map(({ tookMs }) => tookMs);
   const rounds: Round[] = [];

@@ -22,7 +22,6 @@ import type { LargeOptions, Scene, Step } from './scene.ts';
 
 /** In their order. The bulk load always comes first. */
 const steps: Readonly<Record<string, Step>> = {
-  latency: compareLatency,
   backup: backUp,
   test: testBackup,
   restore: restoreKey,
@@ -31,6 +30,8 @@ const steps: Readonly<Record<string, Step>> = {
   loss: loseFollower,
   rotation: rotateInstances,
   recover: recoverFromLoss,
+  // The last one, because it gives the agents and the local AWS the lower CPU weight of EC2 for good.
+  latency: compareLatency,
 };
 /** `small` runs the chosen ones of these on an empty cluster too, as their baseline. */
 const operations = ['upgrade', 'rotation'];
@@ -56,6 +57,8 @@ function refuseImpossible({ members }: LargeOptions, sizesMiB: readonly number[]
   const unknown = chosen.find((name) => !stepNames.includes(name));
   if (unknown !== undefined) throw new Error(`--steps has '${unknown}'; allowed: ${stepNames.join()}`);
   if (members < 3 && chosen.includes('loss')) throw new Error("--steps has 'loss', which needs --members 3 or more");
+  if (sizesMiB.length > 1 && chosen.includes('latency'))
+    throw new Error("--steps has 'latency', which needs a single one of --sizes");
   if (!sizesMiB.every((size) => size >= 1 && size < largestQuotaMiB))
     throw new Error(`--sizes is '${sizesMiB}'; allowed: 1 to ${largestQuotaMiB - 1}`);
   // Each member has its database and its log. The rest is for the bucket, and for one backup or restore under way.
