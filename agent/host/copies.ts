@@ -4,7 +4,7 @@
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { freeBytes, listFolder, measureFolder } from './files.ts';
+import { isFree, listFolder, measureFolder } from './files.ts';
 import type { Layout } from './layout.ts';
 import { markersOnRoot } from './markers.ts';
 
@@ -58,12 +58,11 @@ export function createCopies({
       if (newest !== undefined && needed() !== null) note.write(newest);
     },
     freeSpace(bytes) {
-      const isFree = (): boolean => (freeBytes(dataVolume) ?? bytes) >= bytes;
       // On a stalled volume, the listing can block the agent.
-      if (isFree()) return [];
+      if (isFree(dataVolume, bytes)) return [];
       const deleted: string[] = [];
       for (const name of spare()) {
-        if (isFree()) break;
+        if (isFree(dataVolume, bytes)) break;
         rmSync(pathOf(name), { recursive: true, force: true });
         deleted.push(name);
       }

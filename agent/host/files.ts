@@ -141,3 +141,8 @@ export function readJson<T>(path: string): T | null {
     throw error;
   }
 }
+
+/** Returns whether the volume has so many free bytes. An unknown amount counts as enough, so that nothing is deleted. */
+export function isFree(folder: string, bytes: number): boolean {
+  return (freeBytes(folder) ?? bytes) >= bytes;
+}

@@ -3,7 +3,7 @@
 import { whyNoSpaceToDefragment } from '#model/data/fragmentation.ts';
 import { formatMebibytes, spaceToRun } from '#model/data/volumeSpace.ts';
 import { type Copies, createCopies } from '../../host/copies.ts';
-import { freeBytes, measureFolder } from '../../host/files.ts';
+import { freeBytes, isFree, measureFolder } from '../../host/files.ts';
 import type { Layout } from '../../host/layout.ts';
 import type { AgentContext } from '../ground/context.ts';
 import { isLearnerData } from '../ground/disk.ts';
@@ -45,7 +45,7 @@ export function createVolumeSpace(
     const needed = spaceToRun(database.bytes);
     freeSpace(needed);
     const lack = whyNoSpaceToDefragment(identity.instanceId, database, freeBytes(layout.dataVolume));
-    report(isFree(layout, needed) ? null : needed, lack !== null);
+    report(isFree(layout.dataVolume, needed) ? null : needed, lack !== null);
   }
 
   /**
@@ -58,7 +58,7 @@ export function createVolumeSpace(
     const database = await readLargestDatabaseBytes(state, etcd);
     const needed = spaceToRun(Math.max(0, database - measureFolder(`${layout.dataDir}/member/snap`)));
     freeSpace(needed);
-    const lacks = !isFree(layout, needed);
+    const lacks = !isFree(layout.dataVolume, needed);
     report(lacks ? spaceToRun(database) : null);
     if (confirmations.confirmed(memberId, lacks)) await withdraw(memberId, context);
   }
@@ -73,11 +73,7 @@ export function createVolumeSpace(
 
 /** Returns whether etcd can write its next log file. */
 export function hasSpaceToRun(layout: Pick<Layout, 'dataVolume'>): boolean {
-  return isFree(layout, spaceToRun(0));
-}
-
-function isFree({ dataVolume }: Pick<Layout, 'dataVolume'>, bytes: number): boolean {
-  return (freeBytes(dataVolume) ?? bytes) >= bytes;
+  return isFree(layout.dataVolume, spaceToRun(0));
 }
 
 /** Describes the copy that must stay. */
