@@ -4,17 +4,17 @@
  */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, statfsSync, symlinkSync } from 'node:fs';
+import { statfsSync } from 'node:fs';
 import { cpus, tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { requireSuccess } from '../../agent/clients/etcd/etcdAnswers.ts';
 import { callEtcd } from '../../agent/clients/etcd/etcdCall.ts';
 import { createEtcdClient } from '../../agent/clients/etcd/etcdClient.ts';
-import { createdCluster, type TestCluster } from '../cluster/support/cluster.ts';
+import type { TestCluster } from '../cluster/support/cluster.ts';
 import { itemOf, setInRecord } from '../cluster/support/record.ts';
 import { errorsOf, startGoLoad, type TimedRequest } from '../goLoad/load.ts';
+import { withBucketInMemory } from './bucketInMemory.ts';
 import { type MachineLoad, sampleMachineLoad } from './machineLoad.ts';
 import { printHeader } from './operation.ts';
 import { agentPids, etcdPids, mostMiB } from './processes.ts';
@@ -50,24 +50,11 @@ export async function reportLatencyOfClients(options: LatencyOptions): Promise<v
   if (statfsSync(tmpdir()).type === tmpfsMagic)
     throw new Error(`${tmpdir()} is in memory; set TMPDIR to a folder on a disk, such as /var/tmp`);
   const { version, members, seconds } = options;
-  // On AWS, the bucket does not share the members' disk.
-  const objects = mkdtempSync('/dev/shm/etcd-appliance-objects-');
-  try {
-    const cluster = await createdCluster({
-      members,
-      etcd: version,
-      tls: true,
-      settings: { compareDataSeconds: seconds, compareDataMiB: 0, quotaMiB: 8192, dataVolumeGiB: 40 },
-      opened({ context }) {
-        rmSync(join(context.folder, 's3'), { recursive: true });
-        symlinkSync(objects, join(context.folder, 's3'));
-      },
-    });
+  const settings = { compareDataSeconds: seconds, compareDataMiB: 0, quotaMiB: 8192, dataVolumeGiB: 40 };
+  await withBucketInMemory({ members, etcd: version, tls: true, settings }, async (cluster) => {
     const [{ address = '' } = {}] = await cluster.localAws.instances();
-    await measure({ ...options, cluster, member: { address, version, timeoutMs: 120_000 } }).finally(cluster.close);
-  } finally {
-    rmSync(objects, { recursive: true });
-  }
+    await measure({ ...options, cluster, member: { address, version, timeoutMs: 120_000 } });
+  });
 }
 
 async function measure(scene: Scene): Promise<void> {

@@ -11,7 +11,7 @@ import { reportArchiveCost, reportSnapshots } from './archiveCost.ts';
 import { reportAudit } from './audit.ts';
 import { reportBackupSize } from './backupSize.ts';
 import { bootBare } from './bare.ts';
-import { reportLarge, stepNames } from './large/index.ts';
+import { reportLarge, stepNames, usualSteps } from './large/index.ts';
 import { reportLatencyOfClients } from './latency.ts';
 import { median } from './median.ts';
 import { measureMemory } from './memory.ts';
@@ -35,7 +35,7 @@ const { values } = parseArgs({
     rate: { type: 'string', default: '200' },
     members: { type: 'string', default: '3' },
     weights: { type: 'string', default: 'equal,ec2' },
-    steps: { type: 'string', default: stepNames.join() },
+    steps: { type: 'string', default: usualSteps.join() },
     hours: { type: 'string', default: '1,10' },
     only: {
       type: 'string',
@@ -64,7 +64,7 @@ const usage = `Usage: npm run bench -- [--etcd X.Y.Z] [--rounds N] [--memory-min
   overhead the same latency during a defragmentation and a join, with 100 and 1,000 MiB of data
   audit    top and history for --hours (1,10) of 1,000 writes a second, beside a download of the same objects
   large    only on request: a bulk load of each of --sizes (1000), and then these --steps, beside etcd's own tools:
-           ${stepNames.join()}
+           ${stepNames.join()} (all but latency)
 `;
 
 async function main(): Promise<void> {

@@ -108,12 +108,21 @@ export const compareLatency: Step = async (scene) => {
     rounds.push({ measured, baseline });
     await findFollower(scene);
   }
+  const ofPairs = rounds.map((round) => poolQuantiles([round], 0.99));
+  return [
+    describeQuantiles(rounds),
+    ...(rounds.length > 1 ? [`without the backup: ${describeQuantiles(rounds.slice(1))}`] : []),
+    `p99 of each pair: ${ofPairs.map(({ measured, baseline }) => `${measured.toFixed(0)}/${baseline.toFixed(0)}`).join(' ')}`,
+  ].join('; ');
+};
+
+function describeQuantiles(rounds: readonly Round[]): string {
   const figures = Object.entries({ p99: 0.99, 'p99.9': 0.999 }).map(([name, share]) => {
     const { measured, baseline } = poolQuantiles(rounds, share);
     return `${name} ${measured.toFixed(1)} ms against ${baseline.toFixed(1)}: ${(measured / baseline).toFixed(2)} times (${describeRatioInterval(rounds, share)})`;
   });
-  return figures.join('; ');
-};
+  return figures.join(', ');
+}
 
 async function awaitDailyBackup(cluster: TestCluster): Promise<void> {
   const at = new Date().toISOString();

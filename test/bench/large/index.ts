@@ -7,6 +7,7 @@ import { freeBytes } from '../../../agent/host/files.ts';
 import { repeatDuring } from '../../../agent/host/repeatDuring.ts';
 import { createdCluster, type TestCluster } from '../../cluster/support/cluster.ts';
 import { itemOf } from '../../cluster/support/record.ts';
+import { withBucketInMemory } from '../bucketInMemory.ts';
 import { printHeader } from '../operation.ts';
 import { agentPids, mostMiB } from '../processes.ts';
 import {
@@ -36,6 +37,8 @@ const steps: Readonly<Record<string, Step>> = {
 /** `small` runs the chosen ones of these on an empty cluster too, as their baseline. */
 const operations = ['upgrade', 'rotation'];
 export const stepNames = ['load', ...Object.keys(steps), 'small'];
+/** The latency needs memory for the bucket. */
+export const usualSteps = stepNames.filter((name) => name !== 'latency');
 
 export async function reportLarge(
   options: LargeOptions,
@@ -74,12 +77,13 @@ async function runSteps(
   selected: readonly (readonly [string, Step])[],
 ): Promise<void> {
   const settings = { quotaMiB: largestQuotaMiB, dataVolumeGiB: 50 };
-  const cluster = await createdCluster({ members: options.members, etcd: options.version, tls: true, settings });
-  try {
+  const wanted = { members: options.members, etcd: options.version, tls: true, settings };
+  async function printSteps(cluster: TestCluster): Promise<void> {
     for (const [name, step] of selected) await printStep({ ...options, cluster, sizeMiB }, name, step);
-  } finally {
-    await cluster.close();
   }
+  if (selected.some(([name]) => name === 'latency')) return withBucketInMemory(wanted, printSteps);
+  const cluster = await createdCluster(wanted);
+  await printSteps(cluster).finally(cluster.close);
 }
 
 /** The seconds and the CPU time are those of the whole step, with its baseline. */
