@@ -1,5 +1,5 @@
 /** Reads the end of the write-ahead log in a data directory. etcd may be stopped. */
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   type EntryPlace,
@@ -73,16 +73,17 @@ const chunkBytes = 4 * 1024 * 1024;
  */
 function readWritten(path: string): Buffer {
   const zeros = Buffer.alloc(chunkBytes);
-  const chunks: Buffer[] = [];
   const file = openSync(path, 'r');
   try {
-    for (let zeroBytes = 0; ; ) {
-      const chunk = Buffer.allocUnsafe(chunkBytes);
-      const bytes = readSync(file, chunk);
-      chunks.push(chunk.subarray(0, bytes));
+    // Only the part that is read takes memory. Joined chunks would take it twice.
+    const content = Buffer.allocUnsafe(fstatSync(file).size);
+    for (let readBytes = 0, zeroBytes = 0; ; ) {
+      const chunk = content.subarray(readBytes, readBytes + chunkBytes);
+      const bytes = chunk.length === 0 ? 0 : readSync(file, chunk);
+      readBytes += bytes;
       zeroBytes = zeros.equals(chunk) ? zeroBytes + bytes : 0;
       // Fewer zeros can be the value of a key.
-      if (bytes === 0 || zeroBytes > largestRequestBytes) return Buffer.concat(chunks);
+      if (bytes === 0 || zeroBytes > largestRequestBytes) return content.subarray(0, readBytes);
     }
   } finally {
     closeSync(file);
