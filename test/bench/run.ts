@@ -35,6 +35,7 @@ const { values } = parseArgs({
     rate: { type: 'string', default: '200' },
     members: { type: 'string', default: '3' },
     weights: { type: 'string', default: 'equal,ec2' },
+    'no-baselines': { type: 'boolean', default: false },
     steps: { type: 'string', default: usualSteps.join() },
     hours: { type: 'string', default: '1,10' },
     only: {
@@ -65,6 +66,7 @@ const usage = `Usage: npm run bench -- [--etcd X.Y.Z] [--rounds N] [--memory-min
   audit    top and history for --hours (1,10) of 1,000 writes a second, beside a download of the same objects
   large    only on request: a bulk load of each of --sizes (1000), and then these --steps, beside etcd's own tools:
            ${stepNames.join()} (all but latency)
+           --no-baselines leaves out those tools, which saves time and disk
 `;
 
 async function main(): Promise<void> {
@@ -99,7 +101,12 @@ const sizes = (usual: string) => (values.sizes ?? usual).split(',').map(Number);
 
 function reportLargeCluster(rounds: number): Promise<void> {
   const [members, seconds, rate] = [Number(values.members), Number(values.seconds), Number(values.rate)];
-  return reportLarge({ version: values.etcd, members, rounds, seconds, rate }, sizes('1000'), values.steps.split(','));
+  const hasBaselines = !values['no-baselines'];
+  return reportLarge(
+    { version: values.etcd, members, rounds, seconds, rate, hasBaselines },
+    sizes('1000'),
+    values.steps.split(','),
+  );
 }
 
 async function reportStalls(): Promise<void> {

@@ -41,7 +41,8 @@ export function countKeys(scene: Scene): Promise<number> {
 }
 
 /** Returns the seconds of each part. The file stays in its bucket. */
-export function measureBareBackup(scene: Scene): Promise<Record<string, number>> {
+export async function measureBareBackup(scene: Scene): Promise<Record<string, number>> {
+  if (!scene.hasBaselines) return {};
   scene.cluster.localAws.services.s3.store.createBucket(place.Bucket);
   return inFolder(scene, async (folder) => {
     const etcdctl = await prepareEtcdctl(scene, folder);
@@ -52,6 +53,7 @@ export function measureBareBackup(scene: Scene): Promise<Record<string, number>>
 
 /** Returns the seconds of each part, up to the first write. */
 export async function measureBareRestore(scene: Scene): Promise<Record<string, number>> {
+  if (!scene.hasBaselines) return {};
   if (!scene.cluster.localAws.services.s3.store.hasBucket(place.Bucket)) await measureBareBackup(scene);
   const { version } = await findFollower(scene);
   const etcdutl = await resolveEtcdutl(version);

@@ -9,6 +9,8 @@ import type { ClientJob } from './clientProcess.ts';
 export interface LargeOptions {
   readonly version: string;
   readonly members: number;
+  /** Whether backups and restores are also made with etcd's own tools. */
+  readonly hasBaselines: boolean;
   /** For the latency: pairs of periods, the least length of one, and requests a second. */
   readonly rounds: number;
   readonly seconds: number;
@@ -50,5 +52,6 @@ export async function measureSeconds(work: () => Promise<unknown>): Promise<numb
 export function describeAgainst(seconds: number, baseline: Readonly<Record<string, number>>): string {
   const sum = Object.values(baseline).reduce((all, one) => all + one, 0);
   const parts = Object.entries(baseline).map(([name, one]) => `${name} ${one.toFixed(1)} s`);
+  if (parts.length === 0) return `${seconds.toFixed(1)} s`;
   return `${seconds.toFixed(1)} s, which is ${(seconds / sum).toFixed(2)} times ${parts.join(' + ')}`;
 }
