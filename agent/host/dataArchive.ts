@@ -10,6 +10,7 @@ import { unpackVerified } from './checksums.ts';
 import { parseSnapshotName, snapshotFiles } from './etcdFiles.ts';
 import { listLogFiles } from './etcdLog.ts';
 import { listFolder } from './files.ts';
+import { followLog } from './followLog.ts';
 import { compressStream } from './gzip.ts';
 import type { Layout } from './layout.ts';
 import { LogDamage } from './logDamage.ts';
@@ -18,9 +19,6 @@ import { createVerifiedLog, findDamageIn, readVerifiedSnapshot } from './verifie
 
 /** etcd's v3 database, as a stream. */
 export type Database = Omit<TarFile, 'name'>;
-
-/** Bytes of the database after which new files of the log are opened. */
-const openLogEvery = 1024 ** 2;
 
 /**
  * `needed`: only the raft snapshot from which a restore starts, and the files of the log from its entry on, all verified.
@@ -88,16 +86,19 @@ async function* readMemberFiles(
     await closeExcept(log, isNeededLog);
     yield* needed === null ? readUnverified(raftSnapshots, 'snap') : readVerifiedSnapshots(raftSnapshots);
 
+    const unbrokenFrom = needed?.firstLogFile || newestAtBeginning;
+    async function openUnbrokenLog(): Promise<void> {
+      await openLog();
+      requireSequence([...log.keys()].filter((name) => name >= unbrokenFrom));
+    }
     const sent = await snapshot?.();
     if (sent !== undefined)
-      yield { name: 'member/snap/db', bytes: sent.bytes, content: followingLog(sent.content, openLog) };
+      yield { name: 'member/snap/db', bytes: sent.bytes, content: followLog(sent.content, openUnbrokenLog) };
     else
       for (const name of listFolder(snapFolder).filter((one) => databaseName.test(one)))
         yield* readFileIfThere(join(snapFolder, name), `member/snap/${name}`);
 
-    await openLog();
-    const unbrokenFrom = needed?.firstLogFile || newestAtBeginning;
-    requireSequence([...log.keys()].filter((name) => name >= unbrokenFrom));
+    await openUnbrokenLog();
     if (needed === null) return yield* readUnverified(log, 'wal');
     const coverage = yield* readVerifiedLog(log, appliedIndex);
     const newSnapshots = snapshotFiles(dataDir).filter((path) => !foundSnapshots.includes(basename(path)));
@@ -147,17 +148,6 @@ function requireBeginning(coverage: LogCoverage, packed: readonly string[], late
   if (selectContinued([...packed, ...later]).length > 0)
     throw new Error('the log continues a raft snapshot that was not complete when the backup began');
   throw new LogDamage(`neither member/wal nor an intact raft snapshot has the entry ${unbrokenAfter}`);
-}
-
-/** Yields the database, and opens new files of the log meanwhile: under load, etcd begins and deletes some. */
-async function* followingLog(content: Database['content'], openLog: () => Promise<void>): Database['content'] {
-  let bytes = 0;
-  for await (const chunk of content) {
-    yield chunk;
-    bytes += chunk.length;
-    if (bytes >= openLogEvery) await openLog();
-    bytes %= openLogEvery;
-  }
 }
 
 /** Opens a file and adds it by its name, unless it is open already or etcd has deleted it. */

@@ -8,6 +8,7 @@ import { beforeEach, expect, test } from '@jest/globals';
 import { hashFileContent, hashStream, saveVerified } from '../../../agent/host/checksums.ts';
 import { archiveMember, packTar, unpackMember } from '../../../agent/host/dataArchive.ts';
 import { newFolder } from '../../folders.ts';
+import { waitFor } from '../../jest/time.ts';
 import { logName, snapName, writeIn } from './logRecords.ts';
 
 let dataDir: string;
@@ -67,6 +68,32 @@ test('a file of the log that begins and ends while etcd sends the database is in
   }
   const files = await unpacked(archiveMember(dataDir, async () => ({ bytes, content: content() })));
   expect(files[second]).toBe('between');
+});
+
+test('such a file is also in the archive if no byte of the database arrives meanwhile', async () => {
+  writeIn(dataDir, first, 'early');
+  async function* content() {
+    const path = writeIn(dataDir, second, 'between');
+    await waitFor(() => expect(openFiles()).toHaveLength(2));
+    rmSync(path);
+    writeIn(dataDir, `wal/${logName(2)}`, 'late');
+    yield Buffer.from('sent');
+  }
+  const files = await unpacked(archiveMember(dataDir, async () => ({ bytes: 4, content: content() })));
+  expect([files[second], openFiles()]).toEqual(['between', []]);
+});
+
+test('an archive that has missed a file of the log fails before the rest of the database is read', async () => {
+  writeIn(dataDir, first, 'early');
+  const [mebibytes, mebibyte] = [20, Buffer.alloc(1024 ** 2)];
+  let sent = 0;
+  async function* content() {
+    writeIn(dataDir, `wal/${logName(2)}`, 'late');
+    for (; sent < mebibytes; sent++) yield mebibyte;
+  }
+  const archive = archiveMember(dataDir, async () => ({ bytes: mebibytes * mebibyte.length, content: content() }));
+  await expect(buffer(archive)).rejects.toThrow(logName(2));
+  expect(sent).toBeLessThan(mebibytes);
 });
 
 test('a log with a missing file fails the archive', async () => {
