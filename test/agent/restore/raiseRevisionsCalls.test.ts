@@ -9,6 +9,7 @@ import {
   raiseRevisions,
 } from '../../../agent/restore/raiseRevisions.ts';
 import { newFolder } from '../../folders.ts';
+import { databaseOf } from '../../simulation/etcdDatabase.ts';
 import { answerRequests } from '../host/builtins.ts';
 import { writeIn, writeSnapshot } from '../host/logRecords.ts';
 
@@ -17,13 +18,14 @@ test('data from 3.2 on is raised by etcdutl 3.5.36, and from 3.6 on by its own r
   expect(releases).toEqual([null, '3.5.36', '3.5.36', '3.6.0']);
 });
 
-/** The database ends at revision 40. */
+const content = databaseOf({ index: 1, revision: 40, compacted: 0, keys: [] }, 0);
+
 function setUp() {
   const folder = newFolder();
   const [etcdutl, dataDir] = [join(folder, 'etcdutl'), join(folder, 'data')];
-  const script = `[ "$2" = status ] && echo '{"revision":40}' || { cat "$3"; echo "$*"; } > ${folder}/restored`;
+  const script = `[ "$2" = status ] || { cat "$3"; echo "$*"; } > ${folder}/restored`;
   writeFileSync(etcdutl, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-  const database = writeIn(dataDir, 'snap/db', 'keys');
+  const database = writeIn(dataDir, 'snap/db', content);
   const member = { name: 'i-1', dataDir, peerUrl: 'http://a', clusterToken: 'new' };
   const raise = (to: number, least: number | null) => raiseRevisions(etcdutl, member, { to, least });
   return { folder, dataDir, database, raise };
@@ -36,7 +38,7 @@ test.each([
   const { folder, dataDir, raise } = setUp();
   await raise(to, least);
   expect(readFileSync(join(folder, 'restored'), 'latin1')).toBe(
-    `keyssnapshot restore ${dataDir}.snapshot --skip-hash-check ` +
+    `${content.toString('latin1')}snapshot restore ${dataDir}.snapshot --skip-hash-check ` +
       `--name=i-1 --data-dir=${dataDir} --initial-cluster=i-1=http://a --initial-advertise-peer-urls=http://a ` +
       `--initial-cluster-token=new --bump-revision=${bump} --mark-compacted\n`,
   );
@@ -46,7 +48,7 @@ test.each([
 test('a database that lacks a write is rejected and stays unchanged', async () => {
   const { database, raise } = setUp();
   await expect(raise(100, 41)).rejects.toThrow('the database ends at revision 40, and the log at 41');
-  expect(readFileSync(database, 'utf8')).toBe('keys');
+  expect(readFileSync(database)).toEqual(content);
 });
 
 const v2 = 'PUT http://a:2379/v2/keys/_etcd-appliance/health/revisions value=';
