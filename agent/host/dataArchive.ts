@@ -8,7 +8,7 @@ import { parseLogName } from '#model/formats/wal.ts';
 import type { LogCoverage } from '#model/formats/walChecks.ts';
 import { unpackVerified } from './checksums.ts';
 import { parseSnapshotName, snapshotFiles } from './etcdFiles.ts';
-import { listLogFiles } from './etcdLog.ts';
+import { listLogFilesInThread } from './etcdLog.ts';
 import { listFolder } from './files.ts';
 import { followLog } from './followLog.ts';
 import { compressStream } from './gzip.ts';
@@ -74,7 +74,8 @@ async function* readMemberFiles(
   let needed: NeededFiles | null = null;
   const isNeededLog = (name: string) => needed === null || name >= needed.firstLogFile;
   async function openLog(): Promise<void> {
-    for (const name of listLogFiles(logFolder).filter(isNeededLog)) await addOpened(log, join(logFolder, name));
+    const names = await listLogFilesInThread(logFolder);
+    for (const name of names.filter(isNeededLog)) await addOpened(log, join(logFolder, name));
   }
   try {
     await openLog();

@@ -14,7 +14,7 @@ import {
   recordKinds,
 } from '#model/formats/wal.ts';
 import { largestRequestBytes } from '#model/process/flags.ts';
-import { listFolder } from './files.ts';
+import { listFolder, listFolderInThread } from './files.ts';
 
 export interface LogState {
   /** Lower-case hex without leading zeros. */
@@ -61,9 +61,16 @@ export function readLogState(dataDir: string, verifiesAll = true): LogState | nu
 
 /** Returns the names of the log's files, oldest first; empty if there is no such folder. */
 export function listLogFiles(folder: string): string[] {
-  return listFolder(folder)
-    .filter((name) => parseLogName(name) !== null)
-    .sort();
+  return selectLogFiles(listFolder(folder));
+}
+
+/** Does the same as `listLogFiles`, for long work during which the volume can stall. */
+export async function listLogFilesInThread(folder: string): Promise<string[]> {
+  return selectLogFiles(await listFolderInThread(folder));
+}
+
+function selectLogFiles(names: readonly string[]): string[] {
+  return names.filter((name) => parseLogName(name) !== null).sort();
 }
 
 const chunkBytes = 4 * 1024 * 1024;

@@ -114,9 +114,21 @@ export function listFolder(folder: string): string[] {
   try {
     return readdirSync(folder);
   } catch (error) {
-    if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return [];
+    if (isMissingFolder(error)) return [];
     throw error;
   }
+}
+
+/** Does the same as `listFolder` in a thread, so that a stalled volume does not block the agent. */
+export function listFolderInThread(folder: string): Promise<string[]> {
+  return readdir(folder).catch((error: unknown) => {
+    if (isMissingFolder(error)) return [];
+    throw error;
+  });
+}
+
+function isMissingFolder(error: unknown): boolean {
+  return ['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '');
 }
 
 /**

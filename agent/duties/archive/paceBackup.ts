@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { parseLogName } from '#model/formats/wal.ts';
-import { listLogFiles } from '../../host/etcdLog.ts';
+import { listLogFilesInThread } from '../../host/etcdLog.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 
 /** A small backup ends before clients notice it. */
@@ -28,22 +28,22 @@ export async function* paceBackup(
   { clock, layout }: Pick<AgentBasics, 'clock' | 'layout'>,
   isHurried: () => boolean,
 ): AsyncGenerator<Buffer> {
-  const firstLogNumber = readNewestLogNumber(layout.dataDir);
-  const hasLogGrown = () => readNewestLogNumber(layout.dataDir) - firstLogNumber > mostNewLogFiles;
+  const firstLogNumber = await readNewestLogNumber(layout.dataDir);
+  const hasLogGrown = async () => (await readNewestLogNumber(layout.dataDir)) - firstLogNumber > mostNewLogFiles;
   let sentBytes = 0;
   let workBeganMs = clock.monotonicMs();
   for await (const block of blocks) {
     const workMs = clock.monotonicMs() - workBeganMs;
     yield block;
     sentBytes += block.length;
-    if (sentBytes > unpacedBytes && !isHurried() && !hasLogGrown())
+    if (sentBytes > unpacedBytes && !isHurried() && !(await hasLogGrown()))
       await clock.sleep(Math.min(pausePerWork * workMs, longestPauseMs));
     workBeganMs = clock.monotonicMs();
   }
 }
 
 /** Returns the sequence number of the newest file of the write-ahead log. */
-function readNewestLogNumber(dataDir: string): number {
-  const newest = listLogFiles(join(dataDir, 'member', 'wal')).at(-1);
+async function readNewestLogNumber(dataDir: string): Promise<number> {
+  const newest = (await listLogFilesInThread(join(dataDir, 'member', 'wal'))).at(-1);
   return parseLogName(newest ?? '')?.sequence ?? 0;
 }

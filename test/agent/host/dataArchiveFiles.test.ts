@@ -1,6 +1,6 @@
 /** The files in the archive of a member. dataArchive.slow.test.ts starts real etcd from such an archive. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import fs, { mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
@@ -9,6 +9,7 @@ import { hashFileContent, hashStream, saveVerified } from '../../../agent/host/c
 import { archiveMember, packTar, unpackMember } from '../../../agent/host/dataArchive.ts';
 import { newFolder } from '../../folders.ts';
 import { waitFor } from '../../jest/time.ts';
+import { replace } from './builtins.ts';
 import { logName, snapName, writeIn } from './logRecords.ts';
 
 let dataDir: string;
@@ -94,6 +95,20 @@ test('an archive that has missed a file of the log fails before the rest of the 
   const archive = archiveMember(dataDir, async () => ({ bytes: mebibytes * mebibyte.length, content: content() }));
   await expect(buffer(archive)).rejects.toThrow(logName(2));
   expect(sent).toBeLessThan(mebibytes);
+});
+
+test('a volume that stalls while etcd sends the database does not block the agent', async () => {
+  writeIn(dataDir, first, 'early');
+  const bytes = 4 * 1024 ** 2;
+  async function* content() {
+    replace(fs, 'readdirSync', () => {
+      throw new Error('the main thread waits for the volume');
+    });
+    writeIn(dataDir, second, 'between');
+    yield Buffer.alloc(bytes);
+  }
+  const input = await buffer(archiveMember(dataDir, async () => ({ bytes, content: content() })));
+  expect(execFileSync('tar', ['-tz'], { input, encoding: 'utf8' })).toContain(second);
 });
 
 test('a log with a missing file fails the archive', async () => {

@@ -1,10 +1,12 @@
 /** How long the backups of the duty pause, in simulated time. Their data is a log of etcd 2.3 that does not compress. */
 import { randomBytes } from 'node:crypto';
+import fs from 'node:fs';
 import { expect, test } from '@jest/globals';
 import { createBackups } from '../../../../agent/duties/archive/backups.ts';
 import { paceBackup } from '../../../../agent/duties/archive/paceBackup.ts';
 import { newFolder } from '../../../folders.ts';
 import { startEtcdStub } from '../../etcdStub.ts';
+import { replace } from '../../host/builtins.ts';
 import { entry, hardState, logName, metadata, writeIn } from '../../host/logRecords.ts';
 import { logFile } from '../../logFile.ts';
 import { healthyMember } from '../../model/members.ts';
@@ -63,6 +65,13 @@ test('the pauses end under heavy writes, but not at the first new file of the lo
     if (number === 201) writeIn(dataDir, `wal/${logName(9)}`, '');
   }
   expect(await pausedMs({ afterBlock })).toBe(await pausedMs({ blocks: 200 }));
+});
+
+test('the pace is set without calls that block the agent on a stalled volume', async () => {
+  replace(fs, 'readdirSync', () => {
+    throw new Error('the main thread waits for the volume');
+  });
+  expect(await pausedMs({ blocks: 20 })).toBeGreaterThan(0);
 });
 
 const incompressible = logFile(
