@@ -1,4 +1,4 @@
-/** Maintenance in unusual clusters, and when it fails. */
+/** Maintenance that runs out of time, or is disturbed. */
 import { testInSimulation } from './inSimulation.ts';
 
 await testInSimulation('cluster/maintenance/maintenanceCases.manual.test.ts');

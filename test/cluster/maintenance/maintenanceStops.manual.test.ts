@@ -1,0 +1,79 @@
+/** What an operator has stopped or taken back, no window repeats. */
+
+import { StopExecutionCommand } from '@aws-sdk/client-sfn';
+import { expect, test } from '@jest/globals';
+import { historyOf } from '../../../infra/cli/executions/follow.ts';
+import { startedExecution } from '../../../infra/cli/executions/nested.ts';
+import { succeeds, type TestCluster } from '../support/cluster.ts';
+import { entered, upgrade } from '../support/executions.ts';
+import { settled } from '../support/group.ts';
+import { foundLongAgo, maintain, publishImage, runningImages, startMaintenance } from '../support/maintenance.ts';
+import { lockOf } from '../support/record.ts';
+import { createCluster, expectAtRest, patching, readVersions } from './maintainedCluster.ts';
+
+const inWindow = { ...patching, maintenanceWindow: 'daily 23:59-23:58' };
+
+/** Stops this execution or the one below it of that machine, with an error of the operator's own, as the console offers. */
+async function stopBelow(cluster: TestCluster, executionArn: string, machine: string): Promise<void> {
+  if (executionArn.includes(`-${machine}:`))
+    return void (await cluster.states.send(new StopExecutionCommand({ executionArn, error: 'Harm' })));
+  const nested = (await historyOf(cluster.states, executionArn)).flatMap((event) => startedExecution(event) ?? []);
+  return stopBelow(cluster, nested.at(-1) ?? '', machine);
+}
+
+async function expectIdleWindow(cluster: TestCluster): Promise<void> {
+  const before = await lockOf(cluster);
+  const { output } = await succeeds(maintain(cluster, { scheduled: true }));
+  expect(JSON.parse(output ?? '').waitsFor[0]).toContain("until an operator runs 'maintain'");
+  expect(await lockOf(cluster)).toEqual(before);
+}
+
+test.each([
+  ['RollingUpgrade', 'Pause before the next member'],
+  ['UpgradeHop', 'Pause before the next member'],
+  ['Maintenance', 'Pause before the next member'],
+  ['RollingUpgrade', 'Plan the upgrade'],
+  ['Maintenance', 'Plan the upgrade'],
+])('after a stop of %s at "%s", only an operator repeats the patch', async (machine, state) => {
+  const cluster = await createCluster(inWindow);
+  await foundLongAgo(cluster, '3.5.36');
+  const execution = await startMaintenance(cluster, { scheduled: true });
+  await entered(cluster, execution, state);
+  await stopBelow(cluster, execution, machine);
+  const end = machine === 'Maintenance' ? { status: 'ABORTED' } : { error: 'MaintenanceStopped' };
+  expect(await cluster.ended(execution)).toMatchObject(end);
+  await expectIdleWindow(cluster);
+  await settled(cluster, 3);
+  if (state !== 'Plan the upgrade') await succeeds(upgrade(cluster, { action: 'rollBack' }));
+  await expectIdleWindow(cluster);
+  expect(await readVersions(cluster)).toEqual(Array(3).fill('3.5.31'));
+
+  await succeeds(maintain(cluster, {}));
+  expect(await readVersions(cluster)).toEqual(Array(3).fill('3.5.36'));
+  const image = publishImage(cluster.localAws);
+  await succeeds(maintain(cluster, { scheduled: true }));
+  expect(runningImages(cluster)).toEqual(Array(3).fill(image));
+});
+
+test('a stopped rotation ends it with the group restored', async () => {
+  const cluster = await createCluster(inWindow);
+  const before = runningImages(cluster);
+  publishImage(cluster.localAws);
+  const execution = await startMaintenance(cluster, { scheduled: true });
+  await entered(cluster, execution, 'Wait until a new member has joined');
+  await stopBelow(cluster, execution, 'RotateInstances');
+  expect(await cluster.ended(execution)).toMatchObject({ error: 'MaintenanceStopped' });
+  await expectAtRest(cluster);
+  await settled(cluster, 3, 300_000);
+  await expectIdleWindow(cluster);
+  expect(runningImages(cluster)).toEqual(before);
+});
+
+test('no window installs a patch again that an operator has taken back', async () => {
+  const cluster = await createCluster(inWindow);
+  await foundLongAgo(cluster, '3.5.36');
+  await succeeds(maintain(cluster, { scheduled: true }));
+  await succeeds(upgrade(cluster, { to: '3.5.31' }));
+  await expectIdleWindow(cluster);
+  expect(await readVersions(cluster)).toEqual(Array(3).fill('3.5.31'));
+});
