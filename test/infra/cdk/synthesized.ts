@@ -100,7 +100,8 @@ export interface Statement {
 
 /** Returns the policy's logical id and the statement for each statement with a matching action. */
 export function allowing(template: Template, action: RegExp): readonly (readonly [string, Statement])[] {
-  return ofType(template, 'AWS::IAM::Policy').flatMap(([id, { Properties }]) =>
+  const policies = [...ofType(template, 'AWS::IAM::Policy'), ...ofType(template, 'AWS::IAM::ManagedPolicy')];
+  return policies.flatMap(([id, { Properties }]) =>
     (Properties.PolicyDocument.Statement as readonly Statement[])
       .filter(({ Action }) => [Action].flat().some((one) => action.test(one)))
       .map((statement) => [id, statement] as const),

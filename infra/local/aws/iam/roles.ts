@@ -20,7 +20,7 @@ export interface Roles {
   putRole(name: string, properties: Properties): void;
   deleteRole(name: string): void;
   /**
-   * @param properties of an `AWS::IAM::Policy`
+   * @param properties of an `AWS::IAM::Policy`, or of an `AWS::IAM::ManagedPolicy` that names its roles
    * @throws TypeError as putRole
    */
   putPolicy(id: string, properties: Properties): void;

@@ -19,6 +19,13 @@ export function identity(roles: Roles, account: string): Providers {
       roles.deleteRole,
     ),
     'AWS::IAM::Policy': written(generatedName, roles.putPolicy, roles.deletePolicy),
+    // The CDK moves statements there if it estimates that a role's inline policy is too long. `Ref` gives the ARN:
+    // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-iam-managedpolicy.html
+    'AWS::IAM::ManagedPolicy': written(
+      (request) => `arn:aws:iam::${account}:policy/${nameOf(request, 'ManagedPolicyName')}`,
+      roles.putPolicy,
+      roles.deletePolicy,
+    ),
   };
 }
 
@@ -29,6 +36,6 @@ export function restoreIdentity(
 ): void {
   for (const { type, physicalId, properties } of made) {
     if (type === 'AWS::IAM::Role') roles.putRole(physicalId, properties);
-    else if (type === 'AWS::IAM::Policy') roles.putPolicy(physicalId, properties);
+    else if (type === 'AWS::IAM::Policy' || type === 'AWS::IAM::ManagedPolicy') roles.putPolicy(physicalId, properties);
   }
 }

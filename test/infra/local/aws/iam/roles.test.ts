@@ -29,10 +29,10 @@ describe('the statements of a role', () => {
     expect(() => createRoles().putRole('task', { ManagedPolicyArns })).toThrow('AdministratorAccess');
   });
 
-  test('are those of the stacks, also after a restart', () => {
+  test.each(['AWS::IAM::Policy', 'AWS::IAM::ManagedPolicy'])('keep an %s of a stack after a restart', (type) => {
     const roles = createRoles();
     restoreIdentity(roles, [
-      { type: 'AWS::IAM::Policy', physicalId: 'attached', properties: inline('task') },
+      { type, physicalId: 'attached', properties: inline('task') },
       { type: 'AWS::IAM::Role', physicalId: 'task', properties: {} },
       { type: 'AWS::S3::Bucket', physicalId: 'bucket', properties: {} },
     ]);
