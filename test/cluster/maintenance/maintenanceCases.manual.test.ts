@@ -1,24 +1,43 @@
 /** Maintenance that runs out of time, or is disturbed. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
-import { succeeds } from '../support/cluster.ts';
+import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
+import { succeeds, type TestCluster } from '../support/cluster.ts';
 import { entered, rotate, stopAt } from '../support/executions.ts';
 import { groupOf, settled } from '../support/group.ts';
 import { foundLongAgo, maintain, publishImage, runningImages, startMaintenance } from '../support/maintenance.ts';
 import { lockOf } from '../support/record.ts';
 import { createCluster, emergencyImage, expectAtRest, inSeconds, patching, readVersions } from './maintainedCluster.ts';
 
+/** Runs Maintenance, whose time ends during the given state: its task answers only then. */
+async function maintainUntilState(cluster: TestCluster, state: string) {
+  const { lambda } = cluster.localAws.services;
+  const { invoke } = lambda;
+  const { until } = inSeconds(45);
+  lambda.invoke = async (name, event) => {
+    const result = await invoke(name, event);
+    if ((event as TaskEvent).state === state) await sleep(Math.max(0, Date.parse(until) - Date.now()));
+    return result;
+  };
+  try {
+    return await maintain(cluster, { until });
+  } finally {
+    lambda.invoke = invoke;
+  }
+}
+
 test('it begins no member after its time, frees the lock, and continues later', async () => {
   const cluster = await createCluster(patching);
   const image = publishImage(cluster.localAws);
-  const { output } = await succeeds(maintain(cluster, inSeconds(5)));
+  const { output } = await succeeds(maintainUntilState(cluster, 'Choose the next instance'));
   expect(JSON.parse(output ?? '').steps).toHaveLength(1);
   expect(runningImages(cluster).filter((one) => one === image)).toHaveLength(1);
   await expectAtRest(cluster);
   await settled(cluster, 3);
 
   await foundLongAgo(cluster, '3.5.36');
-  expect(await maintain(cluster, inSeconds(2))).toMatchObject({ error: 'TimeIsUp' });
+  expect(await maintainUntilState(cluster, 'Choose the next member')).toMatchObject({ error: 'TimeIsUp' });
   expect(await readVersions(cluster)).toEqual(['3.5.31', '3.5.31', '3.5.36']);
   await expectAtRest(cluster);
 
@@ -64,13 +83,7 @@ test('it does not begin the only member after its time', async () => {
   const cluster = await createCluster(patching, { members: 1 });
   await foundLongAgo(cluster, '3.5.36');
   const before = await groupOf(cluster);
-  cluster.localAws.services.disturbances.add({
-    service: 'dynamodb',
-    event: /beginUpgrade/,
-    kind: 'delay',
-    delayMs: 2_000,
-  });
-  expect(await maintain(cluster, inSeconds(6))).toMatchObject({ error: 'TimeIsUp' });
+  expect(await maintainUntilState(cluster, 'Begin the upgrade')).toMatchObject({ error: 'TimeIsUp' });
   expect([await readVersions(cluster), await groupOf(cluster)]).toEqual([['3.5.31'], before]);
   expect((await lockOf(cluster))?.holder).toBeUndefined();
 });
