@@ -33,7 +33,10 @@ test('no instance is lost or left over, and the group reaches its capacity', asy
       return settled(small, 2);
     }, 30_000);
     expect(documents<LifecycleAction>(small.localAws.context.database, 'autoscaling_actions').all()).toEqual([]);
-    const disks = readdirSync(join(small.folder, 'instances')).sort();
+    // The program of smallAws.ts records a shutdown beside the disk, so that the record outlives it.
+    const disks = readdirSync(join(small.folder, 'instances'))
+      .filter((name) => !name.endsWith('.shutdowns'))
+      .sort();
     expect(disks).toEqual(running(small).sort());
     await small.localAws.close();
     expect(disks.flatMap((disk) => processesOf(join(small.folder, 'instances', disk)))).toEqual([]);
