@@ -50,7 +50,7 @@ export const elsewhere: readonly { readonly of: RegExp; readonly why: string }[]
     why: 'A recovery while another operation holds the lock: test/cluster/recovery/totalLoss.night.test.ts.',
   },
   {
-    of: /^(Upgrade|Rotation|Tls)TasksRole\w* states:DescribeExecution on \S*-Drill:\*$/,
+    of: /^(Upgrade|Rotation|Tls|Regions)TasksRole\w* states:DescribeExecution on \S*-Drill:\*$/,
     why: 'An operation after a stopped drill, which needs three members: test/simulation/drills.ts.',
   },
   {
