@@ -1,7 +1,11 @@
 /** jest's `testEnvironment`: the globals of the worker's own process, and this project's rules for hooks and tables. */
+import { join, relative } from 'node:path';
 import type { EnvironmentContext } from '@jest/environment';
 import type { Circus } from '@jest/types';
-import { needsOwnProcess } from '../suites.ts';
+import { isSimulated, needsOwnProcess } from '../suites.ts';
+import { createLogKeeper } from './failureLogs.ts';
+
+const project = join(import.meta.dirname, '../..');
 
 /** jest replaces these for each file, and expects them to end with a sandbox. */
 const { console } = globalThis;
@@ -36,6 +40,8 @@ export default class ProcessEnvironment {
   async setup(): Promise<void> {
     // The tests have no source maps, and long traces slow down the simulation.
     Object.assign(Error, { prepareStackTrace, stackTraceLimit });
+    // A simulation repeats exactly.
+    if (!isSimulated(relative(project, this.#testPath))) onTestEvent(createLogKeeper(this.#testPath));
   }
 
   handleTestEvent(event: Circus.Event, state: Circus.State): void {

@@ -114,3 +114,16 @@ test('a whole run keeps its results when it is interrupted, and continues with w
   expect(await run(whole)).toMatchObject({ code: 0, stdout: '2 passed, 0 failed, 1 skipped\n' });
   expect(await run(whole, { SKIPS: 'fail' })).toMatchObject({ code: 1, stdout: '0 passed, 1 failed, 1 skipped\n' });
 });
+
+test.each([true, false])('the logs of a cluster are kept only after a failure: fails %s', async (fails) => {
+  const logs = ['instances/i-1/var/log/etcd/etcd.log', 'regions/other/instances/i-2/var/log/etcd-agent/agent.log'];
+  for (const log of logs) writeFile(`cluster/${log}`, 'a line');
+  const name = `logs-${fails}`;
+  const holding = `import { holdLogs } from './jest/failureLogs.ts';\ntest('closes', () => holdLogs('cluster'));`;
+  writeTest(name, `${holding}\ntest('later', () => expect(${fails}).toBe(false));`);
+  onTestFinished(() => rmSync(join(checkout, `test/${name}.test.ts`)));
+  expect(await run(`${jestScript} ${name}`)).toMatchObject({ code: fails ? 1 : 0 });
+  expect(logs.filter((log) => existsSync(join(checkout, 'test-output/logs', name, 'cluster', log)))).toEqual(
+    fails ? logs : [],
+  );
+});

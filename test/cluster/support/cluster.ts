@@ -16,6 +16,7 @@ import {
   prepareCluster,
   setRoundTrip,
 } from '../../../infra/local/start/deploy.ts';
+import { holdLogs } from '../../jest/failureLogs.ts';
 import { poll } from '../../jest/poll.ts';
 import { clientIdentity } from './clientIdentity.ts';
 
@@ -169,6 +170,7 @@ function testCluster(
     presentToEtcd(null);
     states.destroy();
     await localAws.close();
+    holdLogs(folder);
     rmSync(folder, { recursive: true, force: true });
   }
   return {
