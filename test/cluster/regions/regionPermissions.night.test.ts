@@ -8,6 +8,7 @@ import type { GrantedStatement } from '../../../infra/local/aws/iam/roles.ts';
 import { setRoundTrip } from '../../../infra/local/start/deploy.ts';
 import { eventually, openTestCluster, succeeds, type TestCluster, testRegions } from '../support/cluster.ts';
 import { runRotation, stopAt, upgrade } from '../support/executions.ts';
+import { maintain } from '../support/maintenance.ts';
 import { expectPlaced } from '../support/multiregion.ts';
 import { invoke } from '../support/permissionScenario.ts';
 import {
@@ -100,6 +101,8 @@ describe('a cluster in two regions', () => {
   test('is upgraded', async () => {
     await succeeds(upgrade(cluster, { to: '3.5.36' }));
   });
+
+  test('looks for new images in both regions', () => succeeds(maintain(cluster, { dryRun: true })));
 
   test('runs the tasks that follow failures', async () => {
     const member = await remoteInstance();
