@@ -65,8 +65,10 @@ describe('the signer, for an instance of the cluster', () => {
     const own = `DNS:${member.instanceId}.etcd.etcd.internal`;
     const root = new X509Certificate(body.trusted[0]);
     const leaf = (use: string) => new X509Certificate(body.certificates[use].certificate);
-    expect(leaf('server').subjectAltName).toBe(`${own}, DNS:etcd.etcd.internal, IP Address:${member.address}`);
-    expect(leaf('peer').subjectAltName).toBe(`${own}, IP Address:${member.address}, IP Address:127.0.0.1`);
+    const endpoints = [1, 2, 3].map((number) => `DNS:endpoint-${number}.etcd.etcd.internal`).join(', ');
+    const addresses = `IP Address:${member.address}, IP Address:127.0.0.1`;
+    expect(leaf('server').subjectAltName).toBe(`${own}, DNS:etcd.etcd.internal, ${endpoints}, ${addresses}`);
+    expect(leaf('peer').subjectAltName).toBe(`${own}, ${addresses}`);
     expect(leaf('client').subjectAltName).toBeUndefined();
     expect(certificateUses.map((use) => leaf(use).subject ?? null)).toEqual([
       null,
