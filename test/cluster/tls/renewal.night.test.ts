@@ -17,6 +17,10 @@ import { startedSince, startsOf } from '../support/upgrade.ts';
 const days = 6 / 1_440;
 const renewedWithinMs = 150_000;
 
+function shortenCertificates(template: string): string {
+  return template.replaceAll(/(?<="CERTIFICATE_DAYS": ?")[^"]+/g, String(days));
+}
+
 async function untilRenewed(cluster: TestCluster, identity: TlsIdentity): Promise<void> {
   const addresses = (await cluster.members()).map(({ address }) => address);
   const serials = () =>
@@ -33,8 +37,7 @@ test.each([
   ['3.5.36', 2],
   ['3.7.4', 2],
 ])('etcd %s serves during %d renewals of its certificate', async (etcd, times) => {
-  const revised = (template: string) => template.replaceAll('"CERTIFICATE_DAYS": "7"', `"CERTIFICATE_DAYS": "${days}"`);
-  const cluster = await createdCluster({ members: 3, etcd, settings: { tls: true }, revised });
+  const cluster = await createdCluster({ members: 3, etcd, settings: { tls: true }, revised: shortenCertificates });
   try {
     const identity = await clientIdentity(cluster);
     // A halted operation can keep the lock for longer than the certificates live.
