@@ -93,14 +93,19 @@ test('a whole run keeps its results when it is interrupted, and continues with w
   writeTest('whole/b_fails', checkSign(1, 'minus'));
   // A sample for the runner, which must not count a skipped file as passed.
   writeTest('whole/c_skips', `test.skip('needs root', () => {});`);
-  const hang = `process.getBuiltinModule('fs').writeFileSync('hangs', ''); return new Promise(() => {});`;
+  // Like a cluster, the timer keeps the worker alive without jest.
+  const hang = `setInterval(() => {}, 1_000);
+    process.getBuiltinModule('fs').symlinkSync('/proc/' + process.pid + '/exe', 'hangs');
+    return new Promise(() => {});`;
+  const workerRuns = () => existsSync(join(checkout, 'hangs'));
   writeTest('whole/d_hangs', `test('hangs', () => { ${hang} });`);
   onTestFinished(() => rmSync(join(checkout, 'test/whole'), { recursive: true }));
 
   const first = start(whole);
-  await waitUntil(() => existsSync(join(checkout, 'hangs')));
+  await waitUntil(workerRuns);
   first.child.kill('SIGTERM');
   expect(await first.ended).toMatchObject({ code: 1 });
+  expect(workerRuns()).toBe(false);
   const left = await run('test/runner/left.ts');
   expect(left.code).toBe(1);
   expect(left.stdout.match(/^.*whole\/\w+/gm)).toEqual([

@@ -54,6 +54,7 @@ async function runHosts(files: readonly string[], options: readonly string[]): P
   await prepareHosts(say);
   const counts: Count[] = [];
   // Each file builds its own network.
-  for (const file of files) counts.push(await runJest([file], ['--verbose', ...options], 1, runApart));
+  for (const file of files)
+    if (!isInterrupted()) counts.push(await runJest([file], ['--verbose', ...options], 1, runApart));
   return sumCounts(counts);
 }

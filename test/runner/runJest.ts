@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
-import { killProcesses, processesOf } from '../../infra/local/aws/ec2/processes.ts';
+import { findProcessesWith, killAll, killProcesses, processesOf } from '../../infra/local/aws/ec2/processes.ts';
 import { type Count, noTests, say } from './count.ts';
 
 export const project = join(import.meta.dirname, '../..');
@@ -29,6 +29,7 @@ export async function runJest(
   start: Start,
 ): Promise<Count> {
   if (files.length === 0) return noTests;
+  if (isInterrupted()) return { ...noTests, failed: 1 };
   return inTemporaryFolder(async (folder, env) => {
     const [list, report] = [join(folder, 'files.txt'), join(folder, 'report.json')];
     writeFileSync(list, files.map((file) => join(project, file)).join('\n'));
@@ -77,11 +78,20 @@ export async function inTemporaryFolder<Result>(
   const folder = mkdtempSync(join(tmpdir(), 'tests-'));
   // Saves two thirds of the time that each command of the project needs to load its TypeScript.
   const NODE_COMPILE_CACHE = join(project, '.cache', 'compiled');
-  return work(folder, { ...process.env, TMPDIR: folder, NODE_COMPILE_CACHE }).finally(() => endLeftovers(folder));
+  const interrupt = (): void => interruption.abort();
+  process.on('SIGINT', interrupt).on('SIGTERM', interrupt);
+  try {
+    return await work(folder, { ...process.env, TMPDIR: folder, NODE_COMPILE_CACHE });
+  } finally {
+    await endLeftovers(folder);
+    process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
+  }
 }
 
 /** Ends agents and etcd servers that a failed test left running, since they outlive their parent. */
 async function endLeftovers(folder: string): Promise<void> {
+  // jest's workers outlive a jest that got a signal, and the local AWS in them would start new agents.
+  await killAll(() => findProcessesWith('TMPDIR', folder));
   const left = processesOf(folder).length;
   if (left > 0) say(`${left} processes were still running after the tests; they are ended now`);
   await killProcesses(folder);
@@ -94,15 +104,9 @@ const interruption = new AbortController();
 export const isInterrupted = (): boolean => interruption.signal.aborted;
 
 function runProgram(program: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
-  if (isInterrupted()) return Promise.resolve(1);
-  const interrupt = (): void => interruption.abort();
-  process.on('SIGINT', interrupt).on('SIGTERM', interrupt);
   return new Promise((resolve) => {
     const child = spawn(program, args, { cwd: project, env, stdio: 'inherit', signal: interruption.signal });
     child.once('error', (error) => say(error.message));
-    child.once('close', (code) => {
-      process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
-      resolve(code ?? 1);
-    });
+    child.once('close', (code) => resolve(code ?? 1));
   });
 }

@@ -11,24 +11,37 @@ import { type ProcessIdentity, readStartTime } from '../../../../agent/host/proc
  * count.
  */
 export function processesOf(root: string): readonly ProcessIdentity[] {
+  return findProcesses((pid) => rootOf(pid, [root]) !== null);
+}
+
+/** Returns the processes that were started with this value of an environment variable. */
+export function findProcessesWith(variable: string, value: string): readonly ProcessIdentity[] {
+  return findProcesses((pid) => read(pid, 'environ').includes(`${variable}=${value}`));
+}
+
+function findProcesses(matches: (pid: number) => boolean): readonly ProcessIdentity[] {
   const found: ProcessIdentity[] = [];
   for (const entry of readdirSync('/proc')) {
     const pid = Number(entry);
-    if (!Number.isInteger(pid) || pid < 2 || pid === process.pid || rootOf(pid, [root]) === null) continue;
+    if (!Number.isInteger(pid) || pid < 2 || pid === process.pid || !matches(pid)) continue;
     const startTime = readStartTime(pid);
     if (startTime !== null) found.push({ pid, startTime });
   }
   return found;
 }
 
+export function killProcesses(root: string): Promise<void> {
+  return killAll(() => processesOf(root));
+}
+
 /**
  * Sends SIGKILL to all processes until none is left, because a process may start another one in the meantime. Returns
  * once they have exited: until then, they have neither a command line nor an environment, but still their sockets.
  */
-export async function killProcesses(root: string): Promise<void> {
+export async function killAll(find: () => readonly ProcessIdentity[]): Promise<void> {
   const killed = new Map<number, ProcessIdentity>();
   for (;;) {
-    for (const one of processesOf(root)) killed.set(one.pid, one);
+    for (const one of find()) killed.set(one.pid, one);
     if (killed.size === 0) return;
     signalProcesses([...killed.values()], 'SIGKILL');
     await new Promise((resolve) => setTimeout(resolve, 10));
