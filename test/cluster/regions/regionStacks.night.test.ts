@@ -131,6 +131,8 @@ describe('two regions', () => {
     granted = inBoth
       .flatMap(grantsOf)
       .filter(({ role, action }) => role.startsWith('DeployTasksRole') && connecting.test(action))
+      // AWS's public parameters name images.
+      .filter(({ resource }) => !resource.includes(':parameter/aws/service/'))
       .map((grant) => {
         const statements = localAws.services.roles.statementsOf(grant.roleName) ?? [];
         return { ...grant, needed: () => isNeeded(grant, statements, recording.needed(grant.roleName)) };
