@@ -12,6 +12,8 @@ export interface Attempt {
   readonly offeredAtMs: number;
   readonly endedAtMs: number;
   readonly acknowledged: boolean;
+  /** Why it failed. */
+  readonly error?: string;
 }
 
 export interface LoadRecord {

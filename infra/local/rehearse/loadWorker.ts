@@ -9,6 +9,11 @@ import { startOpenLoop } from './openLoop.ts';
 
 const timeoutMs = 5_000;
 const stateIntervalMs = 250;
+/**
+ * The writes that are still sent after a pause of this thread. Each needs a TLS connection of its own. On a busy machine,
+ * opening more takes longer than the pause, so that each burst causes a larger one, until all writes time out.
+ */
+const mostLateWrites = 5;
 
 let shown: TlsIdentity | undefined;
 const { everyMs, target: firstTarget } = workerData as LoadOptions;
@@ -46,17 +51,15 @@ async function attempt(): Promise<void> {
   const { addresses, version } = target;
   const address = addresses[offered % addresses.length] ?? '';
   const key = `${loadFolder}/${offered++}`;
-  const isAcknowledged = await write(address, version, key, key, timeoutMs).then(
-    () => true,
-    (error: Error) => {
-      if (/ECONNRESET|EPIPE|socket hang up/.test(error.message)) cut++;
-      return false;
-    },
+  const error = await write(address, version, key, key, timeoutMs).then(
+    () => null,
+    ({ message }: Error) => message,
   );
   const endedAtMs = now();
-  attempts.push({ offeredAtMs, endedAtMs, acknowledged: isAcknowledged });
-  if (!isAcknowledged) {
+  attempts.push({ offeredAtMs, endedAtMs, acknowledged: error === null, ...(error !== null && { error }) });
+  if (error !== null) {
     failed++;
+    if (/ECONNRESET|EPIPE|socket hang up/.test(error)) cut++;
     return;
   }
   acknowledged.push(key);
@@ -90,5 +93,5 @@ parentPort?.on('message', (message: ToLoad) => {
   target = aimedAt(message.target);
   void loop.settled().then(() => send({ aimed: message.aim }));
 });
-const loop = startOpenLoop({ everyMs }, attempt);
+const loop = startOpenLoop({ everyMs, longestDelayMs: mostLateWrites * everyMs }, attempt);
 sendState();

@@ -46,10 +46,11 @@ test.each([
     const addresses = (await cluster.members()).map(({ address }) => address);
     const load = await startLoad({ target: { addresses, version: etcd, identity }, everyMs: 20 });
     for (let time = 0; time < times; time++) await untilRenewed(cluster, identity);
-    const { offered, failed } = await load.stop();
+    const { offered, failed, record } = await load.stop();
+    const errors = [...new Set(record.attempts.flatMap(({ error }) => error ?? []))];
     expect(offered).toBeGreaterThan(500);
     const restarts = await startedSince(cluster, before);
-    if (getMinorFacts(etcd).tls.reloads) expect([failed, restarts]).toEqual([0, [0, 0, 0]]);
+    if (getMinorFacts(etcd).tls.reloads) expect([failed, errors, restarts]).toEqual([0, [], [0, 0, 0]]);
     // Each member restarts, which fails its pending writes.
     else expect([failed < offered / 20, restarts]).toEqual([true, [1, 1, 1]]);
     for (const { status } of await cluster.members()) expect(status?.health).toEqual({ verdict: 'healthy' });
