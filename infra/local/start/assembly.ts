@@ -1,7 +1,17 @@
 /** Synthesizes the cloud assembly for given settings in a child process, once per state of the sources. */
 import { spawn } from 'node:child_process';
-import { createHash, randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+} from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { isPackaged, userCache } from '../../package/packaged.ts';
@@ -32,9 +42,12 @@ export async function synthesizedAssembly(settings: Readonly<Record<string, unkn
     utimesSync(folder, new Date(), new Date());
     return folder;
   }
-  const fresh = `${folder}.${randomUUID()}`;
-  mkdirSync(fresh, { recursive: true });
+  mkdirSync(join(folder, '..'), { recursive: true });
+  // A random name from `node:crypto` would use the seed of a simulation, whose course would then depend on this cache.
+  const temporary = mkdtempSync(`${folder}.`);
+  const fresh = join(temporary, 'assembly');
   try {
+    mkdirSync(fresh);
     mkdirSync(join(bundles, '..'), { recursive: true });
     await synthesize(fresh, settings, bundles);
     renameSync(fresh, folder);
@@ -43,7 +56,7 @@ export async function synthesizedAssembly(settings: Readonly<Record<string, unkn
     // Two concurrent starts synthesize the same assembly: the second one uses the result of the first.
     if (!existsSync(join(folder, 'manifest.json'))) throw error;
   } finally {
-    rmSync(fresh, { recursive: true, force: true });
+    rmSync(temporary, { recursive: true, force: true });
   }
   return folder;
 }
