@@ -9,7 +9,8 @@ export interface Followed {
   stop(): void;
 }
 
-const firstAnswerMs = 30_000;
+/** The leader's agent needs a round to send the records, and Route 53 up to 60 s to serve them (propagation.ts). */
+const firstAnswerMs = 90_000;
 const askAgainMs = 100;
 
 const everyMs = 1_000;
@@ -18,7 +19,7 @@ const everyMs = 1_000;
  * Resolves the members each time the records expire, rather than before each operation.
  * @param domain of the cluster, as clients pass it to `--discovery-srv`
  * @param onAnswer called after each answer with members
- * @throws Error if there are no records within 30 s
+ * @throws Error if there are no records within `firstAnswerMs`
  */
 export async function followDns(
   server: Pick<DnsServer, 'address' | 'port'>,
