@@ -24,6 +24,8 @@ test('an upgrade over many minors changes the leader in many minutes, and raises
 
 test('the fourth leader that stalls raises the alarm', async () => {
   cluster = await createdCluster({ members: 3, etcd: '3.5.36', settings });
+  // Each agent also reports at its start. These records halve the average of the cluster's first minute.
+  await sleep(60_000);
   const fired: boolean[] = [];
   for (const _election of [1, 2, 3, 4]) {
     const [leader] = leaderFirst(await settled(cluster, 3));
