@@ -1,34 +1,12 @@
-/**
- * Recoveries that are refused, stopped at each of their states and started again, or begun while members are lost or
- * join.
- */
+/** Recoveries that are stopped at each of their states, and started again. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { mostLostWrites } from '#model/record/dormant.ts';
-import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
-import { createMemberNotes } from '../../../agent/duties/ground/memberNotes.ts';
-import { historyOf } from '../../../infra/cli/executions/follow.ts';
-import { read, readFolder, write } from '../../../infra/local/rehearse/kv.ts';
 import { calledTasks } from '../../workflows/definitions.ts';
-import { dnsAgrees } from '../support/afterScenario.ts';
-import {
-  archived,
-  countAt,
-  damaged,
-  etcd,
-  flipByte,
-  loseQuorum,
-  partDeleted,
-  terminateThroughEc2,
-  writeAll,
-} from '../support/archive.ts';
-import { createdCluster, eventually, succeeds, type TestCluster } from '../support/cluster.ts';
-import { recover, recovered, startRecovery, stopAt } from '../support/executions.ts';
-import { gone, leaderFirst, type Member, rejoined, settled, terminate, updateGroup } from '../support/group.ts';
-import { loadDisk, savedDisk } from '../support/instanceFaults.ts';
-import { layoutOf } from '../support/instanceFiles.ts';
-import { delayTask, holdLambdaOf } from '../support/lambdas.ts';
-import { clearLock, itemOf, lockOf, putItem, setInRecord } from '../support/record.ts';
-import { type RecordedState, recordWrites } from './recordedWrites.ts';
+import { archived, countAt, etcd, loseQuorum, terminateThroughEc2, writeAll } from '../support/archive.ts';
+import { createdCluster, eventually, type TestCluster } from '../support/cluster.ts';
+import { recovered, startRecovery, stopAt } from '../support/executions.ts';
+import { gone, type Member, settled, updateGroup } from '../support/group.ts';
+import { delayTask } from '../support/lambdas.ts';
+import { clearLock, lockOf } from '../support/record.ts';
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -37,15 +15,6 @@ beforeAll(async () => {
   await archived(cluster);
 });
 afterAll(() => cluster?.close());
-
-async function anotherBackup(): Promise<void> {
-  await setInRecord(cluster, 'backup', 'last.at', new Date(0).toISOString());
-  const { at: before } = (await itemOf(cluster, 'backup'))?.last ?? {};
-  await eventually('another backup', async () => {
-    const { at } = (await itemOf(cluster, 'backup'))?.last ?? {};
-    return at !== undefined && at !== before;
-  });
-}
 
 const called = calledTasks('RecoverCluster');
 const at = (wanted: string) => called.findIndex(({ task }) => task === wanted);
@@ -60,70 +29,6 @@ async function stopped(state: string, input: object): Promise<void> {
   expect(await stopAt(cluster, await startRecovery(cluster, input), state)).toMatchObject({ status: 'ABORTED' });
 }
 
-test('of two operators who restore at once, one is refused', async () => {
-  const [{ address = '' } = {}] = await cluster.members();
-  const [restored] = (await recordWrites(address, etcd, 'both', 2)) as readonly [RecordedState];
-  const to = { revision: restored.revision };
-  await archived(cluster);
-  const ends = await Promise.all([0, 1].map(() => recover(cluster, { to, confirm: 'etcd' })));
-  expect(ends.map(({ status }) => status).sort()).toEqual(['FAILED', 'SUCCEEDED']);
-  const refused = ends.find(({ status }) => status === 'FAILED');
-  expect(refused?.cause).toMatch(/holds? the (operation )?lock|has held the operation lock|another recovery has ended/);
-  const [member] = await settled(cluster, 3, 300_000);
-  expect(await readFolder(member?.address ?? '', etcd, 'both')).toEqual(restored.keys);
-  expect(await countAt(cluster, 'deleted')).toEqual([50, 50, 50]);
-});
-
-test('a recovery is refused while a member does not answer, since it may have newer writes', async () => {
-  const to = await archived(cluster);
-  const [{ instanceId = '' } = {}] = await cluster.members();
-  const agent = cluster.localAws.services.ec2.machine(instanceId)?.agentPid() ?? 0;
-  process.kill(agent, 'SIGSTOP');
-  const { cause } = await recover(cluster, { to, confirm: 'etcd' }).finally(() => process.kill(agent, 'SIGCONT'));
-  expect(cause).toContain(`${instanceId} may hold newer data, and its agent does not answer`);
-});
-
-test('a recovery is refused if EC2 does not answer, or if the archive does not have the time', async () => {
-  const { disturbances } = cluster.localAws.services;
-  const caller = /RecoverCluster|Recovery/;
-  const silent = disturbances.add({ service: 'ec2', operation: 'DescribeInstances', kind: 'error', caller });
-  const { cause } = await recover(cluster, { to: '2026-01-01T00:00Z', confirm: 'etcd' }).finally(silent.remove);
-  expect(cause).toContain('the instances cannot be listed, so members may still run');
-  expect(silent.applied).toBeGreaterThan(0);
-  const at = async (to: string) => (await recover(cluster, { to, confirm: 'etcd' })).cause;
-  expect(await at('2026-01-01T00:00Z')).toContain('the archive has no state from 2026-01-01T00:00:00.000Z or before');
-  expect(await at('2100-01-01T00:00Z')).toContain('is in the future');
-});
-
-test('without the data of the last backup, the one before and the log since restore the same state', async () => {
-  await writeAll(cluster, 'older', 10);
-  await anotherBackup();
-  const to = await archived(cluster);
-  const { store } = cluster.localAws.services.s3;
-  const { key = '' } = (await itemOf(cluster, 'backup'))?.last ?? {};
-  store.delete(cluster.outputs.BucketName ?? '', key);
-  const { output, cause } = await recover(cluster, { to, confirm: 'etcd', dryRun: true });
-  expect([cause, output]).toEqual([undefined, expect.stringContaining('the archive until')]);
-});
-
-test('after a total loss, a damaged archive is refused; confirmed, it has the writes before the first damaged part', async () => {
-  await writeAll(cluster, 'whole', 20);
-  await archived(cluster);
-  await anotherBackup();
-  await archived(cluster);
-  await archived(cluster);
-  await terminateThroughEc2(cluster, await cluster.members());
-  const repair = await partDeleted(cluster);
-  expect((await recover(cluster, {})).cause).toContain('the archived log lacks the entry');
-  await repair();
-  damaged(cluster, 'base', flipByte);
-  damaged(cluster, 'log', flipByte);
-  expect((await recover(cluster, {})).cause).toMatch(/the object log\/\S+ in the bucket is damaged/);
-  const { source, damagedObject } = await recovered(cluster, { confirm: 'etcd' });
-  expect([source, damagedObject]).toEqual(['archive', expect.stringMatching(/^log\//)]);
-  expect(await countAt(cluster, 'whole')).toEqual([20, 20, 20]);
-});
-
 test.each(['Begin the recovery', 'Choose the data', 'Wait for the new cluster'])(
   'after a total loss, a recovery that is stopped at "%s" is completed by the next one',
   async (state) => {
@@ -136,81 +41,6 @@ test.each(['Begin the recovery', 'Choose the data', 'Wait for the new cluster'])
   },
 );
 
-test('two of three members are lost: the cluster continues with all writes of the third one', async () => {
-  await writeAll(cluster, 'last', 100);
-  const [member] = (await cluster.members()) as [Member];
-  const { instanceId: kept, address } = member;
-  await eventually('the last write', async () => (await read(address, etcd, 'last/99')) === 'v99');
-  await loseQuorum(cluster, member);
-  const old = await savedDisk(cluster.localAws, kept);
-  // EC2 omits half of the instances in each answer: the last member must not count as terminated.
-  const partial = { service: 'ec2', operation: 'DescribeInstances', kind: 'partialPage' } as const;
-  const omitting = cluster.localAws.services.disturbances.add({ ...partial, caller: /Recover/ });
-  const { cause } = await recover(cluster, {}).finally(omitting.remove);
-  expect(cause).toContain('the instances cannot be listed, so members may still run');
-  const { source } = await recovered(cluster);
-  expect(source).toBe(kept);
-  expect(await countAt(cluster, 'last')).toEqual([100, 100, 100]);
-  expect(await countAt(cluster, 'deleted')).toEqual([50, 50, 50]);
-
-  // A member of the old cluster comes back with its disk: it neither serves nor joins under its old id.
-  const [leader, one] = leaderFirst(await settled(cluster, 3));
-  await write(leader.address, etcd, 'new', 'yes');
-  await loadDisk(cluster.localAws, old, one.instanceId);
-  await rejoined(one);
-  const members = await settled(cluster, 3, 300_000);
-  await dnsAgrees(cluster, members);
-  for (const { address } of members) expect(await read(address, etcd, 'new')).toBe('yes');
-});
-
-test('a last member that its group terminates leaves its data, and the cluster continues with higher revisions', async () => {
-  await writeAll(cluster, 'left', 20);
-  const [member] = (await cluster.members()) as [Member];
-  const revisionAt = ({ address }: Pick<Member, 'address'>) =>
-    createEtcdClient({ address, version: etcd, timeoutMs: 10_000 }).revision();
-  await eventually('the last write', async () => (await read(member.address, etcd, 'left/19')) === 'v19');
-  const before = (await revisionAt(member)) ?? 0;
-  // It leaves only if it knows the other voters.
-  const notes = createMemberNotes(layoutOf(cluster, member.instanceId).state);
-  await eventually('its note of the voters', async () => notes.voters()?.length === 3);
-  await loseQuorum(cluster, member);
-  await terminate(cluster, member.instanceId);
-  await gone(cluster, member.instanceId, 300_000);
-  expect(await countAt(cluster, 'left')).toEqual([20, 20, 20]);
-  const [first] = (await cluster.members()) as [Member];
-  expect(await revisionAt(first)).toBeGreaterThan(before + mostLostWrites);
-});
-
-test('a member that joins while a recovery has begun is not terminated before its data is stored', async () => {
-  await writeAll(cluster, 'joined', 10);
-  const to = await archived(cluster);
-  const held = holdLambdaOf(cluster.localAws, 'terminateMembers');
-  const execution = await startRecovery(cluster, { to, confirm: 'etcd' });
-  await eventually('all data is stored', async () => held.reached, 120_000);
-  const known = new Set((await cluster.members()).map(({ instanceId }) => instanceId));
-  await updateGroup(cluster, { MaxSize: 4, DesiredCapacity: 4 });
-  const joined = await eventually('a fourth instance', async () =>
-    (await cluster.members()).find(({ instanceId, status }) => !known.has(instanceId) && status !== null),
-  );
-  // As if it had joined before the others stopped.
-  await putItem(cluster, {
-    cluster: 'etcd',
-    item: `started#${joined.instanceId}`,
-    claim: 'a',
-    zone: '',
-    claimedAt: '',
-  });
-  held.release();
-  await succeeds(cluster.ended(execution));
-  const begun = (await historyOf(cluster.states, execution)).filter(
-    ({ stateEnteredEventDetails }) => stateEnteredEventDetails?.name === 'Begin the recovery',
-  );
-  expect(begun).toHaveLength(2);
-  expect((await cluster.members()).map(({ instanceId }) => instanceId)).not.toContain(joined.instanceId);
-  await updateGroup(cluster, { MaxSize: 3, DesiredCapacity: 3 });
-  await settled(cluster, 3, 300_000);
-});
-
 test('the data of the last member is not forgotten if the recovery halts and the member is lost', async () => {
   await writeAll(cluster, 'kept', 50);
   const [member] = (await cluster.members()) as [Member];
@@ -222,20 +52,6 @@ test('the data of the last member is not forgotten if the recovery halts and the
   const { source, stored } = await recovered(cluster);
   expect([source, stored.map(({ member }) => member)]).toEqual([kept, [kept]]);
   expect(await countAt(cluster, 'kept')).toEqual([50, 50, 50]);
-});
-
-test('a cluster without members starts with an earlier state, which can be undone', async () => {
-  const to = await archived(cluster);
-  await writeAll(cluster, 'last night', 10);
-  const all = await cluster.members();
-  await updateGroup(cluster, { MinSize: 0, DesiredCapacity: 0 });
-  for (const { instanceId } of all) await gone(cluster, instanceId, 300_000);
-  const restore = recovered(cluster, { to, confirm: 'etcd' });
-  await updateGroup(cluster, { MinSize: 3, DesiredCapacity: 3 });
-  await restore;
-  expect(await countAt(cluster, 'last night')).toEqual([0, 0, 0]);
-  await recovered(cluster, { action: 'undo', confirm: 'etcd' });
-  expect(await countAt(cluster, 'last night')).toEqual([10, 10, 10]);
 });
 
 test('a restore that follows an unfinished one can be undone', async () => {
