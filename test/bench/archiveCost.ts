@@ -68,7 +68,8 @@ export async function reportArchiveCost(etcd: string, rounds: number): Promise<v
         times.push({ measured: archived, baseline: alone });
       }
       archiver.end();
-      const seconds = (2 * rounds * periodMs) / 1_000;
+      // A busy machine sends fewer writes than the rate, so the length of the periods would give too low a price.
+      const seconds = times.flatMap(({ measured }) => measured).length / rate;
       const cost =
         partsPerSecond * monthSeconds * (prices.putRequest + prices.itemWrite) +
         ((storedBytes / seconds) * keptDays * daySeconds * prices.gigabyteMonth) / 1e9;
