@@ -19,10 +19,11 @@ export async function reportDelay(etcd: string): Promise<void> {
     await isArchived(cluster);
     let behindMs = 0;
     const watch = setInterval(async () => {
-      behindMs = Math.max(behindMs, await behind(cluster).catch(() => 0));
+      behindMs = Math.max(behindMs, (await readLagMs(cluster).catch(() => null)) ?? 0);
     }, 500);
-    const p99Ms = await p99Of({ addresses: members.map(({ address }) => address), version: etcd }, everyMs);
-    clearInterval(watch);
+    const { identity } = cluster;
+    const target = { addresses: members.map(({ address }) => address), version: etcd, ...(identity && { identity }) };
+    const p99Ms = await p99Of(target, everyMs).finally(() => clearInterval(watch));
     process.stdout.write(
       `\nUnder 100 writes a second, the archive was at most ${(behindMs / 1000).toFixed(1)} s behind (p99 of writes: ${p99Ms.toFixed(1)} ms)\n`,
     );
@@ -37,15 +38,16 @@ async function isArchived(cluster: TestCluster): Promise<void> {
     'the archive',
     async () => {
       const hasBackup = (await cluster.members()).some(({ status }) => status?.lastBackupAt != null);
-      return hasBackup && (await behind(cluster)) === 0;
+      return hasBackup && (await readLagMs(cluster)) === 0;
     },
     300_000,
   );
 }
 
-async function behind(cluster: TestCluster): Promise<number> {
+/** Returns null if the lag is unknown. */
+async function readLagMs(cluster: TestCluster): Promise<number | null> {
   const [leader] = leaderFirst(await cluster.members());
-  return leader?.status?.archiveBehindMs ?? 0;
+  return leader?.status?.archiveBehindMs ?? null;
 }
 
 /** Loses all instances of a cluster with so much data, and measures RecoverCluster until the first member serves. */

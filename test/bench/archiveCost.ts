@@ -146,11 +146,16 @@ export async function p99Of(...load: Parameters<typeof timesOf>): Promise<number
   return p99(await timesOf(...load));
 }
 
-/** Returns the durations of the writes in a period, in milliseconds. */
+/**
+ * Returns the durations of the writes in a period, in milliseconds.
+ * @throws Error if a write fails, since its duration would say nothing about etcd or the archive
+ */
 async function timesOf(target: Parameters<typeof startLoad>[0]['target'], everyMs: number): Promise<readonly number[]> {
   const load = await startLoad({ target, everyMs });
   await sleep(periodMs);
   const { attempts } = (await load.stop()).record;
+  const failed = attempts.filter(({ acknowledged }) => !acknowledged);
+  if (failed.length > 0) throw new Error(`${failed.length} of ${attempts.length} writes failed: ${failed[0]?.error}`);
   return attempts.map(({ offeredAtMs, endedAtMs }) => endedAtMs - offeredAtMs);
 }
 
