@@ -3,7 +3,7 @@ import type { RegionChangeRecord } from '#model/record/record.ts';
 import type { Handler } from '../operations.ts';
 import { renewLease } from '../shared/lease.ts';
 import { readOwnRecord } from '../shared/operationRecord.ts';
-import { createLeastCapacity, findUnjoinedInstances } from './decide/unjoined.ts';
+import { findUnjoinedInstances } from './decide/unjoined.ts';
 import { endRegionChange } from './finishRegionChange.ts';
 import { readMembership, terminateUnjoined } from './terminateUnjoined.ts';
 
@@ -31,7 +31,7 @@ async function removeUnjoined(execution: string, record: RegionChangeRecord): Pr
   });
   const cleanUp = async () => {
     const { groups, listed } = await readMembership(execution);
-    await terminateUnjoined(findUnjoinedInstances(groups, listed, createLeastCapacity(record)), isLate);
+    await terminateUnjoined(findUnjoinedInstances(groups, listed, record), isLate);
   };
   try {
     // An unreachable region must not prevent the operator from abandoning the change.

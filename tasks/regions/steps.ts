@@ -14,7 +14,7 @@ import { requireResumable } from '../shared/redrive.ts';
 import { buildBegunChange } from './decide/regionChange.ts';
 import { buildRedrivenRequest } from './decide/regionRequest.ts';
 import { judgeRoundTrips, restartsTimeoutMs, withoutShortening } from './decide/timing.ts';
-import { createLeastCapacity, findUnjoinedInstances } from './decide/unjoined.ts';
+import { findUnjoinedInstances } from './decide/unjoined.ts';
 import { readMembership, terminateUnjoined } from './terminateUnjoined.ts';
 
 /**
@@ -113,7 +113,7 @@ export const disableRegion: Handler<'disableRegion'> = async (input) => {
       'RegionsTooFar',
       `members have moved already: ${home} has ${current.home} instead of ${from.home}, and ${second} has ${current.second} instead of ${from.second}. They stay there`,
     );
-  const { terminate } = findUnjoinedInstances(membership.groups, membership.listed, createLeastCapacity(record));
+  const { terminate } = findUnjoinedInstances(membership.groups, membership.listed, record);
   // An instance that has measured is running, so there is no unused capacity to lower.
   await terminateUnjoined({ terminate: terminate.filter(({ region }) => region === second), lower: [] });
   return { members: current };

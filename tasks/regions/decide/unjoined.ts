@@ -14,17 +14,20 @@ export interface UnjoinedInstances {
 
 /**
  * Returns as many instances as the desired capacities exceed the members. Lost members count, because they will be
- * replaced.
+ * replaced. A member that has just left is not listed, so its successor looks like an instance of the change. Therefore
+ * the cluster and each region keep the size that they have throughout the change, and the home region keeps the quorum.
+ * @param groups of all regions, the home region first
  * @param listed names in the member lists, including lost members
- * @param least minimum capacity of a region. A member that has just left is not listed, but it will be replaced too
  */
 export function findUnjoinedInstances(
   groups: readonly GroupState[],
   listed: readonly string[],
-  least: (region: string) => number,
+  { home, from, to }: Pick<RegionChangeRecord, 'home' | 'from' | 'to'>,
 ): UnjoinedInstances {
   const wanted = groups.reduce((sum, { desiredCapacity }) => sum + desiredCapacity, 0);
-  let surplus = wanted - listed.length;
+  const leastInTotal = Math.min(from.home + from.second, to.home + to.second);
+  let surplus = wanted - Math.max(listed.length, leastInTotal);
+  let keptElsewhere = 0;
   const terminate: { region: string; instanceId: string }[] = [];
   const lower: { region: string; capacity: number }[] = [];
   // The second region first, because the home region has the quorum.
@@ -32,21 +35,16 @@ export function findUnjoinedInstances(
     const { region, desiredCapacity } = group;
     const staying = stayingInstances(group);
     const unjoined = staying.filter(({ instanceId }) => !listed.includes(instanceId));
-    const most = Math.max(0, Math.min(surplus, desiredCapacity - least(region)));
+    const leastOfChange = Math.min(countMembersAt(from, home, region), countMembersAt(to, home, region));
+    const least = region === home ? Math.max(leastOfChange, keptElsewhere + 1) : leastOfChange;
+    const most = Math.max(0, Math.min(surplus, desiredCapacity - least));
     const going = unjoined.slice(0, most);
     const missing = Math.min(most - going.length, Math.max(0, desiredCapacity - staying.length));
+    const capacity = desiredCapacity - going.length - missing;
     surplus -= going.length + missing;
+    keptElsewhere += capacity;
     terminate.push(...going.map(({ instanceId }) => ({ region, instanceId })));
-    if (missing > 0) lower.push({ region, capacity: desiredCapacity - going.length - missing });
+    if (missing > 0) lower.push({ region, capacity });
   }
   return { terminate, lower };
-}
-
-/** Returns the minimum capacity of a region, whether the change completes or rolls back. */
-export function createLeastCapacity({
-  home,
-  from,
-  to,
-}: Pick<RegionChangeRecord, 'home' | 'from' | 'to'>): (region: string) => number {
-  return (region) => Math.min(countMembersAt(from, home, region), countMembersAt(to, home, region));
 }

@@ -2,22 +2,29 @@
 
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { createLeastCapacity, findUnjoinedInstances } from '../../../../tasks/regions/decide/unjoined.ts';
+import {
+  applyMove,
+  hasQuorumAtHome,
+  listMoves,
+  whyLayoutIsRefused,
+} from '../../../../tasks/regions/decide/regionLayout.ts';
+import { findUnjoinedInstances } from '../../../../tasks/regions/decide/unjoined.ts';
 import { forAll } from '../../../forAll.ts';
 import { groupIn } from './regionFacts.ts';
 
 const three = ['i-1', 'i-2', 'i-3'];
-const none = () => 0;
+/** It begins so small that its sizes protect no instance. */
+const growth = { home: 'home', from: { home: 1, second: 0 }, to: { home: 4, second: 3 } };
 
 test('an instance that took part only in measurements is terminated', () => {
-  expect(findUnjoinedInstances([groupIn('home', three), groupIn('away', ['i-9'])], three, none)).toEqual({
+  expect(findUnjoinedInstances([groupIn('home', three), groupIn('away', ['i-9'])], three, growth)).toEqual({
     terminate: [{ region: 'away', instanceId: 'i-9' }],
     lower: [],
   });
 });
 
 test('capacity without an instance is lowered', () => {
-  expect(findUnjoinedInstances([groupIn('home', three), groupIn('away', [], 1)], three, none)).toEqual({
+  expect(findUnjoinedInstances([groupIn('home', three), groupIn('away', [], 1)], three, growth)).toEqual({
     terminate: [],
     lower: [{ region: 'away', capacity: 0 }],
   });
@@ -25,7 +32,7 @@ test('capacity without an instance is lowered', () => {
 
 test('capacity is lowered by the terminated and the missing instances of each region', () => {
   const groups = [groupIn('home', three, 4), groupIn('away', ['i-8', 'i-9'], 3)];
-  expect(findUnjoinedInstances(groups, [...three, 'i-8'], none)).toEqual({
+  expect(findUnjoinedInstances(groups, [...three, 'i-8'], growth)).toEqual({
     terminate: [{ region: 'away', instanceId: 'i-9' }],
     lower: [
       { region: 'away', capacity: 1 },
@@ -33,7 +40,7 @@ test('capacity is lowered by the terminated and the missing instances of each re
     ],
   });
   const full = [groupIn('home', [...three, 'i-4']), groupIn('away', ['i-8'])];
-  expect(findUnjoinedInstances(full, [...three, 'i-8'], none)).toEqual({
+  expect(findUnjoinedInstances(full, [...three, 'i-8'], growth)).toEqual({
     terminate: [{ region: 'home', instanceId: 'i-4' }],
     lower: [],
   });
@@ -41,16 +48,25 @@ test('capacity is lowered by the terminated and the missing instances of each re
 
 test('the replacement of a lost member stays', () => {
   const groups = [groupIn('home', ['i-1', 'i-2', 'i-4']), groupIn('away', [])];
-  expect(findUnjoinedInstances(groups, three, none)).toEqual({ terminate: [], lower: [] });
+  expect(findUnjoinedInstances(groups, three, growth)).toEqual({ terminate: [], lower: [] });
 });
 
 test('the replacement of a member that left meanwhile stays, also before it has started', () => {
-  const least = createLeastCapacity({ home: 'home', from: { home: 3, second: 0 }, to: { home: 3, second: 1 } });
+  const change = { home: 'home', from: { home: 3, second: 0 }, to: { home: 3, second: 1 } };
   for (const home of [groupIn('home', ['i-1', 'i-2', 'i-4']), groupIn('home', ['i-1', 'i-2'], 3)])
-    expect(findUnjoinedInstances([home, groupIn('away', ['i-9'])], ['i-1', 'i-2'], least)).toEqual({
+    expect(findUnjoinedInstances([home, groupIn('away', ['i-9'])], ['i-1', 'i-2'], change)).toEqual({
       terminate: [{ region: 'away', instanceId: 'i-9' }],
       lower: [],
     });
+});
+
+test.each([
+  ['leave two members', { home: 3, second: 0 }, ['i-1', 'i-2'], ['i-9'], ['i-1', 'i-2']],
+  ['take the quorum from the home region', { home: 3, second: 2 }, three, ['i-8', 'i-9'], ['i-1', 'i-2', 'i-8', 'i-9']],
+])('an instance that joins again stays, if its end would %s', (_, to, home, away, listed) => {
+  const change = { home: 'home', from: { home: 2, second: 1 }, to };
+  const groups = [groupIn('home', home), groupIn('away', away)];
+  expect(findUnjoinedInstances(groups, listed, change)).toEqual({ terminate: [], lower: [] });
 });
 
 test('no member is terminated, and the groups lose only their surplus', () => {
@@ -60,7 +76,7 @@ test('no member is terminated, and the groups lose only their surplus', () => {
     const [home, away] = [names.slice(0, split), names.slice(split)];
     const listed = [...names.slice(0, cut), ...Array.from({ length: others }, (_, index) => `lost-${index}`)];
     const groups = [groupIn('home', home), groupIn('away', away, away.length + more)];
-    const { terminate, lower } = findUnjoinedInstances(groups, listed, none);
+    const { terminate, lower } = findUnjoinedInstances(groups, listed, growth);
     for (const { instanceId } of terminate) expect(listed).not.toContain(instanceId);
     const surplus = Math.max(0, names.length + more - listed.length);
     const missing = lower.reduce((sum, { region, capacity }) => {
@@ -71,5 +87,29 @@ test('no member is terminated, and the groups lose only their surplus', () => {
       return sum + (group?.desiredCapacity ?? 0) - gone - capacity;
     }, 0);
     expect(terminate.length + missing).toBeLessThanOrEqual(surplus);
+  });
+});
+
+test('a member that has left at any point of a change costs neither the size nor the quorum of the home region', () => {
+  const layouts = fc
+    .record({ home: fc.integer({ min: 1, max: 7 }), second: fc.nat(3) })
+    .filter((layout) => whyLayoutIsRefused(layout) === null);
+  const listNames = (region, length) => Array.from({ length }, (_, index) => `${region}-${index}`);
+  forAll(layouts, layouts, fc.nat(6), fc.nat(), fc.boolean(), (from, to, done, left, hasLaunched) => {
+    const moves = listMoves(from, to);
+    const joined = moves.slice(0, done).reduce(applyMove, from);
+    const launched = hasLaunched && moves[done]?.what === 'add' ? applyMove(joined, moves[done]) : joined;
+    const members = [...listNames('home', joined.home), ...listNames('second', joined.second)];
+    const groups = ['home', 'second'].map((region) => groupIn(region, listNames(region, launched[region])));
+    const listed = members.toSpliced(left % members.length, 1);
+
+    const { terminate } = findUnjoinedInstances(groups, listed, { home: 'home', from, to });
+
+    const after = terminate.reduce(
+      (layout, { region }) => applyMove(layout, { what: 'remove', where: region }),
+      launched,
+    );
+    expect(after.home + after.second).toBeGreaterThanOrEqual(Math.min(from.home + from.second, to.home + to.second));
+    expect(hasQuorumAtHome(after)).toBe(true);
   });
 });
