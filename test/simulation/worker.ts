@@ -20,17 +20,21 @@ const resourceLimits = { maxYoungGenerationSizeMb: 192 };
 export function createWorker(folder: string): (job: Job, keepTrace?: boolean) => Promise<Outcome> {
   let worker: Worker | undefined;
   let [count, heapBytes] = [0, 0];
+  /** The job of a test that has timed out still runs, and the next job would get its outcome. */
+  let isBusy = false;
   return async (job, keepTrace = false) => {
-    if (count++ % jobsOfThread === 0 || heapBytes > largestHeapBytes || worker === undefined) {
+    if (count++ % jobsOfThread === 0 || heapBytes > largestHeapBytes || isBusy || worker === undefined) {
       await worker?.terminate();
       const env = { ...process.env, TMPDIR: folder };
       worker = new Worker(new URL(import.meta.url), { env, execArgv: ['--no-deprecation'], resourceLimits });
     }
+    isBusy = true;
     worker.ref();
     worker.postMessage({ job, keepTrace });
     const [outcome] = await once(worker, 'message');
     heapBytes = (await worker.getHeapStatistics()).used_heap_size;
     worker.unref();
+    isBusy = false;
     return outcome;
   };
 }
