@@ -43,6 +43,8 @@ export async function calm(scene: Scene): Promise<void> {
  */
 export async function complete(stage: Stage, scenario: Operation, failed: string | null, first: readonly string[]) {
   const { scene } = stage;
+  /** Kinds of failure that a resumption has only repeated. Each further one would wait minutes for the same timeout. */
+  const repeated = new Set<string>();
   for (let [failure, left, faults] = [failed, attempts, 0]; ; left--) {
     await calm(scene);
     if (faults !== scene.faults) [left, faults] = [attempts, scene.faults];
@@ -52,8 +54,27 @@ export async function complete(stage: Stage, scenario: Operation, failed: string
       if (scenario.reached?.(members, first, scene.cluster) ?? (failure === null || seen.isRecovered)) return;
     }
     if (left < 0) throw new Error(`the runbook does not complete the operation: ${failure ?? 'it has no result'}`);
-    failure = await tryAgain(stage, scenario, seen, left);
+    const kind = getKindOfFailure(failure);
+    const resumes = left > 1 && !(repeated.has(kind) && hasLostMember(scene));
+    failure = await tryAgain(stage, scenario, seen, { left, resumes });
+    if (seen.holder !== undefined && resumes && getKindOfFailure(failure) === kind) repeated.add(kind);
   }
+}
+
+function getKindOfFailure(failure: string | null): string {
+  return failure?.replaceAll(/i-[0-9a-f]+/g, 'INSTANCE') ?? '';
+}
+
+/** Returns whether the data of a member is lost, for which the runbook says to abandon the operation. */
+function hasLostMember({ serving, doomed }: Scene): boolean {
+  return serving?.world.etcd.members().some(({ id }) => doomed.has(id)) ?? false;
+}
+
+interface Attempt {
+  /** Number of attempts that are left. */
+  readonly left: number;
+  /** Whether a halted operation is resumed. Otherwise it is abandoned. */
+  readonly resumes: boolean;
 }
 
 type Situation = Awaited<ReturnType<typeof situationOf>>;
@@ -71,10 +92,14 @@ async function situationOf(scene: Scene, { machine }: Operation, failure: string
 
 /**
  * Repairs what the runbook names, and runs one more execution.
- * @param left number of attempts that are left
  * @returns as `failureOf`
  */
-async function tryAgain(stage: Stage, scenario: Operation, seen: Situation, left: number): Promise<string | null> {
+async function tryAgain(
+  stage: Stage,
+  scenario: Operation,
+  seen: Situation,
+  { left, resumes }: Attempt,
+): Promise<string | null> {
   const { scene } = stage;
   const { machine, request } = scenario;
   if (!seen.exists && /bootstrap-member-missing|disk that no longer exists/.test(seen.failure ?? ''))
@@ -86,7 +111,7 @@ async function tryAgain(stage: Stage, scenario: Operation, seen: Situation, left
   if (seen.holder.includes(':maintenance-')) return execute(scene, machine, request);
   const halted = seen.purpose === machine ? scenario : scenarios['RotateInstances/3.5'];
   // Only a later execution with the request shows the result.
-  return (await unhalt(scene, halted, left > 1)) ?? 'it had halted';
+  return (await unhalt(scene, halted, resumes)) ?? 'it had halted';
 }
 
 /** docs/runbook.md#bootstrap-member-missing. No client uses a cluster before it is created. */
