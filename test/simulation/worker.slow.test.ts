@@ -2,7 +2,7 @@ import { tmpdir } from 'node:os';
 import { expect, test } from '@jest/globals';
 import { createWorker } from './worker.ts';
 
-async function traceAfterTimeout(timedOutSeed, seed) {
+async function traceAfterTimeout(timedOutSeed: number, seed: number) {
   const run = createWorker(tmpdir());
   void run({ seed: timedOutSeed }, true);
   await new Promise(setImmediate);

@@ -94,19 +94,19 @@ test('a member that has left at any point of a change costs neither the size nor
   const layouts = fc
     .record({ home: fc.integer({ min: 1, max: 7 }), second: fc.nat(3) })
     .filter((layout) => whyLayoutIsRefused(layout) === null);
-  const listNames = (region, length) => Array.from({ length }, (_, index) => `${region}-${index}`);
+  const listNames = (region: string, length: number) => Array.from({ length }, (_, index) => `${region}-${index}`);
   forAll(layouts, layouts, fc.nat(6), fc.nat(), fc.boolean(), (from, to, done, left, hasLaunched) => {
     const moves = listMoves(from, to);
     const joined = moves.slice(0, done).reduce(applyMove, from);
     const launched = hasLaunched && moves[done]?.what === 'add' ? applyMove(joined, moves[done]) : joined;
     const members = [...listNames('home', joined.home), ...listNames('second', joined.second)];
-    const groups = ['home', 'second'].map((region) => groupIn(region, listNames(region, launched[region])));
+    const groups = (['home', 'second'] as const).map((region) => groupIn(region, listNames(region, launched[region])));
     const listed = members.toSpliced(left % members.length, 1);
 
     const { terminate } = findUnjoinedInstances(groups, listed, { home: 'home', from, to });
 
     const after = terminate.reduce(
-      (layout, { region }) => applyMove(layout, { what: 'remove', where: region }),
+      (layout, { region }) => applyMove(layout, { what: 'remove', where: region === 'home' ? 'home' : 'second' }),
       launched,
     );
     expect(after.home + after.second).toBeGreaterThanOrEqual(Math.min(from.home + from.second, to.home + to.second));
