@@ -1,5 +1,6 @@
 /** Reads the size of the database in an archive of a member's data, without unpacking it. */
-import { Readable } from 'node:stream';
+import { pipeline, type Readable } from 'node:stream';
+import { ReadableStream as WebStream } from 'node:stream/web';
 import { createGunzip } from 'node:zlib';
 import { createTarDecoder } from 'modern-tar';
 
@@ -10,7 +11,9 @@ import { createTarDecoder } from 'modern-tar';
  */
 export async function readDatabaseBytes(content: Readable): Promise<number> {
   try {
-    const tar = Readable.toWeb(content.compose(createGunzip())) as ReadableStream<Uint8Array>;
+    // The decoder rejects a chunk that arrives after the loop has ended. `Readable.toWeb` would pass that error to a
+    // stream which may have no listener any more, and so end the process. Earlier errors reach the loop.
+    const tar = WebStream.from(pipeline(content, createGunzip(), () => {})) as ReadableStream<Uint8Array>;
     for await (const { header, body } of tar.pipeThrough(createTarDecoder())) {
       if (header.name === 'member/snap/db') return header.size;
       if (header.name.startsWith('member/wal/')) break;
