@@ -12,7 +12,7 @@ import { createTarDecoder } from 'modern-tar';
 export async function readDatabaseBytes(content: Readable): Promise<number> {
   try {
     // The decoder rejects a chunk that arrives after the loop has ended. `Readable.toWeb` would pass that error to a
-    // stream which may have no listener any more, and so end the process. Earlier errors reach the loop.
+    // stream which may no longer have a listener, and so end the process. Earlier errors reach the loop.
     const tar = WebStream.from(pipeline(content, createGunzip(), () => {})) as ReadableStream<Uint8Array>;
     for await (const { header, body } of tar.pipeThrough(createTarDecoder())) {
       if (header.name === 'member/snap/db') return header.size;

@@ -18,7 +18,7 @@ function packFile(name: string, bytes: number): Buffer {
   }
 }
 
-// The rest of a small archive is on its way when the reader stops. An error that nobody handles would end the function.
+// The rest of a small archive arrives after the reader has stopped. An unhandled error would end the function.
 test.each([100, 12_000, 20_000, 40_000, 70_000, 300_000])('the reader stops cleanly before %d bytes', async (bytes) => {
   expect(await readDatabaseBytes(Readable.from([packFile('member/snap/db', bytes)]))).toBe(bytes);
   expect(await readDatabaseBytes(Readable.from([packFile('member/wal/0.wal', bytes)]))).toBe(0);
