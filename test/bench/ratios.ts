@@ -17,6 +17,7 @@ export function poolQuantiles(rounds: readonly Round[], share: number): Record<k
 
 /** Returns the 95 % interval of the ratio. Bootstraps whole rounds, since the requests of one depend on each other. */
 export function describeRatioInterval(rounds: readonly Round[], share: number): string {
+  if (rounds.length < 2) return 'unknown with one round';
   const ratios = Array.from({ length: 1_000 }, () => {
     const drawn = rounds.map(() => rounds[Math.floor(Math.random() * rounds.length)] as Round);
     const { measured, baseline } = poolQuantiles(drawn, share);
