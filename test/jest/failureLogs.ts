@@ -10,11 +10,14 @@ const tests = join(import.meta.dirname, '..');
 /** The variable with the folder of the running file's logs. A test file can have its own copy of this module. */
 const folderVariable = 'TEST_LOGS';
 
-/** Holds the logs of a local cluster's instances until the result of the test file is known. */
+/** The local AWS keeps the functions' logs (table `logs_lines`) and the executions' histories in `aws.sqlite`. */
+const logFiles = ['{,regions/*/}instances/*/var/log/*/{agent,etcd}.log', '{,regions/*/}aws.{log,sqlite,sqlite-wal}'];
+
+/** Holds the logs of a local cluster until the result of the test file is known. */
 export function holdLogs(clusterFolder: string): void {
   const heldLogs = process.env[folderVariable];
   if (heldLogs === undefined) return;
-  for (const log of globSync('{,regions/*/}instances/*/var/log/*/{agent,etcd}.log', { cwd: clusterFolder }))
+  for (const log of globSync(logFiles, { cwd: clusterFolder }))
     cpSync(join(clusterFolder, log), join(heldLogs, basename(clusterFolder), log));
 }
 
@@ -30,7 +33,7 @@ export function createLogKeeper(testPath: string): (event: Circus.Event) => void
     if (hasFailed && existsSync(heldLogs)) {
       const output = join(tests, '../test-output/logs', relative(tests, testPath).replace(/\.test\.ts$/, ''));
       cpSync(heldLogs, output, { recursive: true });
-      process.stderr.write(`The logs of the instances are in ${output}\n`);
+      process.stderr.write(`The logs of the clusters are in ${output}\n`);
     }
     rmSync(heldLogs, { recursive: true, force: true });
   };

@@ -121,7 +121,12 @@ test('a whole run keeps its results when it is interrupted, and continues with w
 });
 
 test.each([true, false])('the logs of a cluster are kept only after a failure: fails %s', async (fails) => {
-  const logs = ['instances/i-1/var/log/etcd/etcd.log', 'regions/other/instances/i-2/var/log/etcd-agent/agent.log'];
+  const logs = [
+    'instances/i-1/var/log/etcd/etcd.log',
+    'regions/other/instances/i-2/var/log/etcd-agent/agent.log',
+    'aws.log',
+    'regions/other/aws.sqlite',
+  ];
   for (const log of logs) writeFile(`cluster/${log}`, 'a line');
   const name = `logs-${fails}`;
   const holding = `import { holdLogs } from './jest/failureLogs.ts';\ntest('closes', () => holdLogs('cluster'));`;
