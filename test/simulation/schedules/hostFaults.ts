@@ -146,11 +146,12 @@ export const ofHost = {
     const { dataDir, state } = layoutBelow(host.machine.root);
     const [disk, file] = [diskOf(occasion.scene, host), logFileIn(dataDir)];
     if (!disk?.node.data || !existsSync(file)) return;
-    const [data, { last }, log] = [disk.node.data, disk, readFileSync(file)];
-    await sleep(5_000);
+    const [data, lastIndex, log] = [disk.node.data, disk.firstIndex + disk.last, readFileSync(file)];
+    // Without clients, the log grows every five seconds, and the agent notes an entry within three more.
+    await sleep(8_000);
     // The agent only detects the loss of entries that it has noted.
     const noted = existsSync(file) ? createMemberNotes(state).progress() : null;
-    if (noted?.memberId !== data.memberId || noted.commit <= last || !doom(occasion.scene, [host])) return;
+    if (noted?.memberId !== data.memberId || noted.commit <= lastIndex || !doom(occasion.scene, [host])) return;
     strike(occasion);
     data.forgot = true;
     writeFileSync(file, log);
