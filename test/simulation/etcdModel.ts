@@ -41,6 +41,11 @@ export interface EtcdModel {
   sameSide(a: string, b: string): boolean;
   /** Whether the node is up, connected to the leader and in sync with it. */
   inSync(node: EtcdNode): boolean;
+  /**
+   * A member knows the leader from its first message, also while it catches up (etcd-io/raft: `stepFollower`). A process
+   * reports that only once it has been in sync.
+   */
+  reportsLeader(node: EtcdNode): boolean;
   /** The moment up to which this node knows writes to be committed. Moments stand for log indexes. */
   committedAt(node: EtcdNode): number;
   commits(): boolean;
@@ -96,6 +101,10 @@ export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
     memberOf: ({ data }) => model.members().find(({ id }) => id === data?.memberId),
     sameSide: (a, b) => (weather.sides.get(a) ?? 0) === (weather.sides.get(b) ?? 0),
     inSync: (node) => runs(node) && node.syncedAtMs <= timeline.nowMs && connectedToLeader(node),
+    reportsLeader(node) {
+      const hasBeenInSync = (node.data?.wholeUntilMs ?? -1) > node.startedAtMs;
+      return hasBeenInSync ? connectedToLeader(node) : model.inSync(node);
+    },
     committedAt(node) {
       const wholeUntilMs = node.data?.wholeUntilMs ?? 0;
       return model.inSync(node) && model.commits() ? timeline.nowMs : Math.min(wholeUntilMs, lastCommitMs);

@@ -128,7 +128,7 @@ export function createRequests(
       return memberId;
     },
     listed: ({ data }) => etcd.history[(data?.applied ?? 1) - 1] ?? [],
-    leaderOf: (node) => (etcd.inSync(node) ? (etcd.leader?.data?.memberId ?? null) : null),
+    leaderOf: (node) => (etcd.reportsLeader(node) ? (etcd.leader?.data?.memberId ?? null) : null),
     get clusterVersion() {
       return clusterVersion;
     },
