@@ -4,7 +4,7 @@ import type { InvokeResult } from '../../../infra/local/aws/lambda/index.ts';
 import type { Operation } from '../../../infra/local/aws/wire/service.ts';
 import { eventOf } from '../../cluster/support/lambdas.ts';
 import { type Call, disturb, type Fault, forMinutes, type Moment, type Occasion } from './fault.ts';
-import type { Host } from './scene.ts';
+import type { Host, Scene } from './scene.ts';
 
 export const exited: InvokeResult = {
   payload: { errorType: 'Runtime.ExitError', errorMessage: 'Runtime exited without providing a reason' },
@@ -84,13 +84,28 @@ const ofReads =
     return disturb({ ...moment, forMs }, { ...effect, service, operation, probability, seed: random.below(1_000) });
   };
 
-/** The next call of an agent to a service gets no answer, and has no effect. Its other connections work. */
-export function silenceNextCall({ scene, say }: Occasion, { instanceId }: Host, service: string): void {
-  say(`${instanceId} ${service}`);
+/** The agents and services whose silent call is still to come, or has not been repeated yet. */
+const silences = new WeakMap<Scene, Set<string>>();
+/** The agent repeats a silent call after 2 s. */
+const repeatedWithinMs = 2_500;
+
+/**
+ * The next call of an agent to a service gets no answer, and has no effect. Its other connections work, also that of
+ * the repetition. `leaderIsCutFromAws` silences all of them.
+ */
+export async function silenceNextCall({ scene, say }: Occasion, { instanceId }: Host, service: string): Promise<void> {
+  const target = `${instanceId} ${service}`;
+  const silenced = silences.get(scene) ?? new Set();
+  if (silenced.has(target)) return;
+  silences.set(scene, silenced.add(target));
+  say(target);
   const { disturbances } = scene.cluster.localAws.services;
   const nextCall = { service, caller: new RegExp(instanceId), times: 1 };
   disturbances.add({ ...nextCall, kind: 'delay', delayMs: 900_000 });
-  disturbances.add({ ...nextCall, kind: 'drop' });
+  const dropped = disturbances.add({ ...nextCall, kind: 'drop' });
+  while (dropped.applied === 0) await sleep(500);
+  await sleep(repeatedWithinMs);
+  silenced.delete(target);
 }
 
 export const awsFaults = {

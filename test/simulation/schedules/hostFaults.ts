@@ -204,9 +204,10 @@ export const hostFaults = {
     // The local AWS forgets the links of a terminated instance.
     if (links.refusal({ ...link, cut: false }) === null) await links.set({ ...link, cut: false });
   }),
-  connectionGoesSilent: onLeader((host, occasion) =>
-    silenceNextCall(occasion, host, occasion.random.pick(['s3', 's3', 'dynamodb', 'route53', 'ec2'])),
-  ),
+  connectionGoesSilent: onLeader((host, occasion) => {
+    // The agent may never call that service again.
+    void silenceNextCall(occasion, host, occasion.random.pick(['s3', 's3', 'dynamodb', 'route53', 'ec2']));
+  }),
   allMembersAreSick: (occasion) => sicken(hostsOf(occasion.scene), occasion),
   etcdDeniesReads: ofEtcdReads('denied'),
   etcdReadsTimeOut: ofEtcdReads('late'),

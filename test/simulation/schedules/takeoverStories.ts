@@ -91,7 +91,7 @@ export const briefFaults: Story = (stage) =>
     // Until then, the limit is that of a new leader.
     await sleep(30_000);
     for (const service of ['s3', 'dynamodb', 's3', 'route53']) {
-      silenceNextCall(occasion(stage, 'connectionGoesSilent', 0), leader, service);
+      void silenceNextCall(occasion(stage, 'connectionGoesSilent', 0), leader, service);
       await sleep(15_000);
     }
     ofHost.agentCrashes(leader, occasion(stage, 'agentCrashes', 0));
