@@ -9,6 +9,12 @@ import type { AgentContext } from '../ground/context.ts';
 /** @param readAtMs when the read began, by the monotonic clock */
 type Read = Omit<Sighting, 'ageMs'> & { readonly readAtMs: number };
 
+/**
+ * A longer gap between two reports is a hang of etcd or of the instance. The member was not cut off during it, and the
+ * quorum may need it while it catches up.
+ */
+const longestGapMs = 3_000;
+
 export interface CutOffWatch {
   /** Must be called every second. It makes no request while the member follows its leader. */
   round(): Promise<void>;
@@ -26,6 +32,7 @@ export function createCutOffWatch(context: AgentContext, lastProgress: () => Rep
   const { identity, layout, record, supervisor, notes, disk, reports, clock, log } = context;
   const note = keptNote(markersOnRoot(layout.state).shedding, null, log);
   let unchanged = { state: '', sinceMs: 0 };
+  let reportedAtMs = 0;
   let reads: readonly Read[] = [];
   /** The other instances, as first read while this member stands still. */
   let instances: readonly string[] | null = null;
@@ -43,7 +50,8 @@ export function createCutOffWatch(context: AgentContext, lastProgress: () => Rep
       return decideMinorityStep({ own: null, sightings, shedAt });
     const { clusterId, commit, leaderId } = progress;
     const state = `${pid} ${commit} ${leaderId}`;
-    if (state !== unchanged.state) unchanged = { state, sinceMs: nowMs };
+    if (state !== unchanged.state || nowMs - reportedAtMs > longestGapMs) unchanged = { state, sinceMs: nowMs };
+    reportedAtMs = nowMs;
     const own = { clusterId, commit, version, hasLeader: leaderId !== null, unchangedMs: nowMs - unchanged.sinceMs };
     return decideMinorityStep({ own, sightings, shedAt });
   }
