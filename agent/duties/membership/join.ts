@@ -178,6 +178,7 @@ function decide({ identity, disk, mode }: Joiner, state: ClusterState, restarted
     restartedBy,
     terminating: state.group.instances.filter(isTerminating).map(({ instanceId }) => instanceId),
     leaderId: state.leaderId,
+    joinsOldCluster: state.adoption?.phase === 'joining',
   });
 }
 

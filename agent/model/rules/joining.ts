@@ -31,6 +31,8 @@ export interface JoinFacts {
   readonly leaderId?: string | null;
   /** Instances that the group of the new member's region terminates. */
   readonly terminating?: readonly string[];
+  /** Whether an adoption adds the first members to the old ones. */
+  readonly joinsOldCluster?: boolean;
 }
 
 export type JoinDecision =
@@ -68,8 +70,9 @@ export function decideJoin(facts: JoinFacts): JoinDecision {
   // A member that answers is alive, even if AWS reports that its instance is gone.
   if (stillAnswering !== undefined)
     return wait(`${nameMember(stillAnswering)} answers, although EC2 reports that its instance is gone`);
-  // A foreign member that never starts, or is never promoted, must not block the recovery of this cluster.
-  const newMember = own.find(isNewMember);
+  // A foreign member that never starts, or is never promoted, must not block the recovery of this cluster. An
+  // adoption can wait: an old member whose list is outdated cannot start, and would remain as a voter that is down.
+  const newMember = (facts.joinsOldCluster ? members : own).find(isNewMember);
   if (newMember !== undefined) return wait(`${nameMember(newMember)} is joining, and only one member joins at a time`);
   const membersInRegion = countMembersIn(self.region, members);
   if (membersInRegion > wanted || (membersInRegion === wanted && !waitsForSuccessor(facts)))

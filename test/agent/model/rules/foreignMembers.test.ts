@@ -74,6 +74,16 @@ describe('a new member', () => {
   test('is not blocked by a foreign member that never started', () =>
     expect(join([...ours.slice(1), foreign('', { id: 'id-x', healthy: false })]).action).toBe('add'));
 
+  test.each(['2.3.8', '3.5.36'])('of an adoption waits while an old member of etcd %s joins', (version) => {
+    const old = [foreign('x'), foreign('y'), foreign('z')];
+    const adoption = { joinsOldCluster: true, version };
+    expect(join([...old, foreign('', { id: 'id-w', ...down })], adoption)).toMatchObject({
+      action: 'wait',
+      reason: expect.stringContaining('id-w'),
+    });
+    expect(join([...old, foreign('w')], adoption).action).toBe('add');
+  });
+
   test('joins as a voter next to a foreign learner, since etcd allows one, if the quorum permits it', () => {
     const learner = foreign('x', { isLearner: true, healthy: false });
     expect(join([...ours.slice(1), learner])).toMatchObject({ action: 'add', asLearner: false });
