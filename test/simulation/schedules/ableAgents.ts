@@ -33,6 +33,7 @@ export function followAbility(scene: Scene, services: readonly string[]): () => 
     isAble: false,
   };
   let changedAtMs = 0;
+  let skippedMs = 0;
 
   function noteLeader(leaderId: string | undefined): void {
     const isAble = ableSinceMs.has(leaderId ?? '');
@@ -60,6 +61,9 @@ export function followAbility(scene: Scene, services: readonly string[]): () => 
   }
 
   return () => {
+    // No agent runs in the days that a story skips on the calendar.
+    if (skippedMs !== scene.machine.timeline.skippedMs) ableSinceMs.clear();
+    skippedMs = scene.machine.timeline.skippedMs;
     const hosts = hostsOf(scene);
     const able = hosts.filter(
       (host) => canLead(scene, host) && agentRuns(scene, host) && reaches(scene, host, services),
