@@ -18,6 +18,8 @@ export interface Ability {
 }
 
 const settledAfterMs = 30_000;
+/** A takeover that has backed off comes later than that, and the new leader's agent then needs the archive's usual time. */
+const afterTakeoverMs = 5_000;
 const backOffMemoryMs = 600_000;
 
 /**
@@ -33,13 +35,15 @@ export function followAbility(scene: Scene, services: readonly string[]): () => 
     isAble: false,
   };
   let changedAtMs = 0;
+  let takenOverAtMs = 0;
   let skippedMs = 0;
 
   function noteLeader(leaderId: string | undefined): void {
     const isAble = ableSinceMs.has(leaderId ?? '');
     // A takeover does not restart the time: it is the product's answer to the failure.
     const isTakeover = before.leaderId !== undefined && !before.isAble && isAble;
-    if (!isTakeover && (before.leaderId !== leaderId || before.isAble !== isAble)) {
+    if (isTakeover) takenOverAtMs = Date.now();
+    else if (before.leaderId !== leaderId || before.isAble !== isAble) {
       changedAtMs = Date.now();
       if (leaderId !== undefined && !isAble) failuresAtMs.push(changedAtMs);
     }
@@ -55,7 +59,7 @@ export function followAbility(scene: Scene, services: readonly string[]): () => 
     const sinceMs = Math.max(firstAbleMs, changedAtMs);
     return {
       sinceMs,
-      moves: nowMs - Math.max(sinceMs, leaderAbleSinceMs) < settledAfterMs,
+      moves: nowMs - Math.max(sinceMs, leaderAbleSinceMs) < settledAfterMs || nowMs - takenOverAtMs < afterTakeoverMs,
       backsOff: failuresAtMs.filter((atMs) => nowMs - atMs < backOffMemoryMs).length > 2,
     };
   }
