@@ -9,6 +9,9 @@ import type { AgentContext } from '../ground/context.ts';
 /** @param readAtMs when the read began, by the monotonic clock */
 type Read = Omit<Sighting, 'ageMs'> & { readonly readAtMs: number };
 
+/** @param atMs when etcd answered, by `Clock.preciseMs` */
+type Report = ReportedProgress & { readonly atMs: number };
+
 /**
  * A longer gap between two reports is a hang of etcd or of the instance. The member was not cut off during it, and the
  * quorum may need it while it catches up.
@@ -28,7 +31,7 @@ export interface CutOffWatch {
 }
 
 /** @param lastProgress what this member has reported within the last seconds; null if it does not answer */
-export function createCutOffWatch(context: AgentContext, lastProgress: () => ReportedProgress | null): CutOffWatch {
+export function createCutOffWatch(context: AgentContext, lastProgress: () => Report | null): CutOffWatch {
   const { identity, layout, record, supervisor, notes, disk, reports, clock, log } = context;
   const note = keptNote(markersOnRoot(layout.state).shedding, null, log);
   let unchanged = { state: '', sinceMs: 0 };
@@ -40,7 +43,7 @@ export function createCutOffWatch(context: AgentContext, lastProgress: () => Rep
   /** If the noted process still runs, its agent ended before the restart, or could not stop it. */
   const lastShedding = () => (note.value?.pid === supervisor.pid ? null : note.value);
 
-  function decide(progress: ReportedProgress | null): MinorityStep {
+  function decide(progress: Report | null): MinorityStep {
     const { pid, version } = supervisor;
     const nowMs = clock.monotonicMs();
     reads = reads.filter(({ readAtMs }) => isFresh({ ageMs: nowMs - readAtMs }));
@@ -48,10 +51,10 @@ export function createCutOffWatch(context: AgentContext, lastProgress: () => Rep
     const shedAt = lastShedding()?.others ?? null;
     if (progress === null || pid === null || version === null)
       return decideMinorityStep({ own: null, sightings, shedAt });
-    const { clusterId, commit, leaderId } = progress;
+    const { clusterId, commit, leaderId, atMs } = progress;
     const state = `${pid} ${commit} ${leaderId}`;
-    if (state !== unchanged.state || nowMs - reportedAtMs > longestGapMs) unchanged = { state, sinceMs: nowMs };
-    reportedAtMs = nowMs;
+    if (state !== unchanged.state || atMs - reportedAtMs > longestGapMs) unchanged = { state, sinceMs: nowMs };
+    reportedAtMs = atMs;
     const own = { clusterId, commit, version, hasLeader: leaderId !== null, unchangedMs: nowMs - unchanged.sinceMs };
     return decideMinorityStep({ own, sightings, shedAt });
   }
@@ -104,7 +107,8 @@ export function createCutOffWatch(context: AgentContext, lastProgress: () => Rep
       const { pid, version } = supervisor;
       if (pid === null || version === null) return null;
       const progress = await readProgress(identity.address, version).catch(() => null);
-      const step = decide(supervisor.pid === pid ? progress : null);
+      if (progress === null || supervisor.pid !== pid) return null;
+      const step = decide({ ...progress, atMs: clock.preciseMs() });
       return step.action === 'shed' ? step.others : null;
     },
     noteShed(others) {

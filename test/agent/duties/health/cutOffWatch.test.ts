@@ -15,7 +15,7 @@ type Hanging = 'nothing' | 'etcd' | 'the instance';
 /** Watches a member that stands still while another one commits. */
 function watchMember(leaderId: string | null) {
   let nowMs = 0;
-  let answers = true;
+  let answeredAtMs = 0;
   const context = partly<AgentContext>({
     identity: { instanceId: 'i-1' },
     layout: { state },
@@ -28,11 +28,13 @@ function watchMember(leaderId: string | null) {
     },
   });
   const progress = partly<ReportedProgress>({ clusterId: 'c', commit: 1, leaderId });
-  const watch = createCutOffWatch(context, () => (answers ? progress : null));
+  // The agent keeps the last answer for some seconds.
+  const lastAnswer = () => (nowMs - answeredAtMs <= 5_000 ? { ...progress, atMs: answeredAtMs } : null);
+  const watch = createCutOffWatch(context, lastAnswer);
   async function passSeconds(seconds: number, hanging: Hanging) {
-    answers = hanging === 'nothing';
     for (let second = 0; second < seconds; second++) {
       nowMs += 1_000;
+      if (hanging === 'nothing') answeredAtMs = nowMs;
       if (hanging !== 'the instance') await watch.round();
     }
   }

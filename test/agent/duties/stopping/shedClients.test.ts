@@ -74,7 +74,12 @@ function sickMember(changes: Partial<World> = {}) {
   const reports = createReports();
   const context = contextWith({
     identity: { instanceId: 'i-1', address: '10.0.0.1' },
-    clock: { monotonicMs: () => world.nowMs, awsMs: () => world.nowMs, sleep: async () => {} },
+    clock: {
+      monotonicMs: () => world.nowMs,
+      awsMs: () => world.nowMs,
+      preciseMs: () => world.nowMs,
+      sleep: async () => {},
+    },
     record: { readPresence, audit: async () => {} },
     notes: { voters: () => world.voters, progress: () => cutOff },
     disk: { registration: () => world.registration },
@@ -93,7 +98,7 @@ function sickMember(changes: Partial<World> = {}) {
   });
   /** Runs a new agent for this long, and returns its last diagnosis. */
   async function runAgent(seconds: number, roundMs = 1_000) {
-    const watch = createCutOffWatch(context, () => world.own);
+    const watch = createCutOffWatch(context, () => world.own && { ...world.own, atMs: world.nowMs });
     const health = createMemberHealth(context, {
       cutOff: watch,
       ownSample: () => world.own,
