@@ -1,7 +1,8 @@
+import type { Sample } from '#model/data/markBook.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import type { Evidence } from '#model/rules/diagnosis.ts';
 import { decideMinorityStep, isFresh, type MinorityStep, type Position, type Sighting } from '#model/rules/minority.ts';
-import { type ReportedProgress, readProgress } from '../../clients/etcd/etcdProgress.ts';
+import { readProgress } from '../../clients/etcd/etcdProgress.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot, type Shedding } from '../../host/markers.ts';
 import type { AgentContext } from '../ground/context.ts';
@@ -9,8 +10,7 @@ import type { AgentContext } from '../ground/context.ts';
 /** @param readAtMs when the read began, by the monotonic clock */
 type Read = Omit<Sighting, 'ageMs'> & { readonly readAtMs: number };
 
-/** @param atMs when etcd answered, by `Clock.preciseMs` */
-type Report = ReportedProgress & { readonly atMs: number };
+type Report = Omit<Sample, 'tookMs'>;
 
 /**
  * A longer gap between two reports is a hang of etcd or of the instance. The member was not cut off during it, and the
