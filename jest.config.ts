@@ -55,6 +55,8 @@ const config: Config = {
   coverageDirectory: 'test-output/coverage',
   // With a limit, even a single file runs in a worker, so that no test changes jest's own process.
   workerIdleMemoryLimit: '1GB',
+  // In ms. With the default of 500, jest reports a leak if a large worker is only slow to end on a busy machine.
+  workerGracefulExitTimeout: 5_000,
   // Concurrent tests mostly wait for etcd.
   maxConcurrency: 10,
   watchman: false,
