@@ -1,6 +1,6 @@
 /** CloudWatch Logs: groups, streams and lines. Not supported: log queries. */
 import type { DatabaseSync } from 'node:sqlite';
-import { documents } from '../wire/documents.ts';
+import { atomically, documents } from '../wire/documents.ts';
 import { AwsError, type LocalContext, type Service } from '../wire/service.ts';
 
 export interface Logs extends Service {
@@ -14,6 +14,11 @@ export interface Logs extends Service {
 }
 
 type Listener = (message: string) => void;
+
+interface Line {
+  readonly atMs: number;
+  readonly message: string;
+}
 
 interface PutLogEvents {
   readonly logGroupName?: string;
@@ -63,10 +68,9 @@ export function createLogs(context: LocalContext): Logs {
           const why = 'Log events in a single PutLogEvents request must be in chronological order.';
           throw new AwsError('InvalidParameterException', why);
         }
-        for (const { timestamp = 0, message = '' } of logEvents) {
-          context.checks?.logLine(group, message);
-          lines.append(group, logStreamName, timestamp, message);
-        }
+        const added = logEvents.map(({ timestamp = 0, message = '' }) => ({ atMs: timestamp, message }));
+        for (const { message } of added) context.checks?.logLine(group, message);
+        lines.append(group, logStreamName, added);
         return {};
       },
       FilterLogEvents: (filter: Filter) => ({ events: lines.of(known(filter.logGroupName), filter) }),
@@ -82,7 +86,7 @@ export function createLogs(context: LocalContext): Logs {
       lines.remove(name);
     },
     subscribe: lines.subscribe,
-    writeLog: (group, stream, message) => lines.append(group, stream, Date.now(), message),
+    writeLog: (group, stream, message) => lines.append(group, stream, [{ atMs: Date.now(), message }]),
   };
 }
 
@@ -105,10 +109,14 @@ function linesIn(database: DatabaseSync) {
       for (const { message } of beginningWith.all(prefix)) listener(String(message));
       prefixes.set(listener, prefix);
     },
-    append(group: string, stream: string, atMs: number, message: string): void {
-      append.run(group, stream, atMs, message);
-      prune.run(group, keptLines);
-      for (const [listener, prefix] of prefixes) if (message.startsWith(prefix)) listener(message);
+    append(group: string, stream: string, added: readonly Line[]): void {
+      atomically(database, () => {
+        for (const { atMs, message } of added) append.run(group, stream, atMs, message);
+        // Reads the whole group. Once for each line, it would outlast the agents' timeout, and they would send all again.
+        prune.run(group, keptLines);
+      });
+      for (const { message } of added)
+        for (const [listener, prefix] of prefixes) if (message.startsWith(prefix)) listener(message);
     },
     of: (group: string, { startTime = 0, logStreamNamePrefix = '', limit = keptLines }: Filter) =>
       some.all(group, startTime, logStreamNamePrefix, limit).map((row) => ({
