@@ -70,7 +70,8 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   const starts = startsOf(scene) - startsBefore;
   const isGentle = schedule.steps.every(({ fault }) => tolerated.includes(fault) || fault === 'operatorStops');
   const extra = starts - (scenario.starts ?? starts);
-  if (isGentle && (extra < 0 || extra > (await discardedByResumption(scene, schedule))))
+  const saved = isResumed(schedule) ? (scenario.savesOnResume ?? 0) : 0;
+  if (isGentle && (extra < -saved || extra > (await discardedByResumption(scene, schedule))))
     throw new Error(`members have started etcd ${starts} times, not ${scenario.starts} times`);
   await checkEnd(scene, client, before);
   if (scenario.cluster.etcd.startsWith('3.')) await until(() => sleep(5_000).then(client.lostInArchive));
@@ -115,9 +116,13 @@ function startsOf({ serving }: Scene): number {
   return serving?.world.etcd.nodes.reduce((sum, { starts }) => sum + starts, 0) ?? 0;
 }
 
+function isResumed({ steps }: Schedule): boolean {
+  return steps.some(({ fault }) => fault === 'operatorStops');
+}
+
 /** Counts the new instances that a resumption has terminated. */
-async function discardedByResumption({ cluster }: Scene, { scenario, steps }: Schedule): Promise<number> {
-  if (!scenarios[scenario].discardsOnResume || !steps.some(({ fault }) => fault === 'operatorStops')) return 0;
+async function discardedByResumption({ cluster }: Scene, schedule: Schedule): Promise<number> {
+  if (!scenarios[schedule.scenario].discardsOnResume || !isResumed(schedule)) return 0;
   return (await auditTrail(cluster)).filter(({ after }) => (after as Partial<Restoration> | undefined)?.terminate)
     .length;
 }

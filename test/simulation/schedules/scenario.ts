@@ -37,6 +37,8 @@ export interface Scenario {
   readonly calls: number;
   /** How often members start etcd for it, also if it is stopped or a tolerated fault occurs. */
   readonly starts?: number;
+  /** How many of these starts a resumption can find unnecessary. */
+  readonly savesOnResume?: number;
   /** Whether a resumption terminates an unfinished new instance, which may have started etcd (docs/internals/design.md). */
   readonly discardsOnResume?: boolean;
   /**

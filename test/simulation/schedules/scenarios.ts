@@ -98,6 +98,8 @@ const operations = {
     ...upgrade('3.4.15', { to: '3.6.17', v2Keys: 'delete' }, 70),
     detours: abandoned('Back up the member'),
     starts: 12,
+    // Once one member serves the v2 API, a new plan deletes the keys through it, and does not turn it on in the others.
+    savesOnResume: 2,
   },
   'RollingUpgrade/replace': {
     ...upgrade('3.5.36', { to: '3.6.17', strategy: 'replace' }, 70),
