@@ -13,7 +13,9 @@ const plannedShardSeconds = 25 * 60;
 export function estimateSeconds(file: string): number {
   const kind = kindOf(file);
   if (kind === 'fast') return 0.5;
-  return knownSeconds[file] ?? (kind === 'slow' && !hasCluster(file) ? 15 : 300);
+  if (kind === 'slow') return knownSeconds[file] ?? (hasCluster(file) ? 300 : 15);
+  // Many long files take over ten minutes, so at most two without a recorded time share a shard.
+  return knownSeconds[file] ?? plannedShardSeconds / 2;
 }
 
 /** As if the files ran one after the other. */
