@@ -5,19 +5,19 @@ import { handler as restoreGroup } from '../rotation/restoreGroup.ts';
 import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
 import * as underLock from '../shared/underLock.ts';
 import { warnOfClients } from '../shared/warnOfClients.ts';
-import { handler as checkClone } from './checkClone.ts';
-import { handler as checkRecovered } from './checkRecovered.ts';
+import { handler as removeExpired } from './archive/removeExpired.ts';
+import { handler as checkClone } from './clones/checkClone.ts';
+import { handler as restoreClone } from './clones/restoreClone.ts';
+import { handler as checkRecovered } from './cluster/checkRecovered.ts';
+import * as members from './cluster/members.ts';
+import { handler as storeRecoveredData } from './cluster/storeRecoveredData.ts';
 import { keysInput } from './decide/keysRequest.ts';
 import { recoveryInput } from './decide/recoveryRequest.ts';
-import { beginInvocation, type Invocation } from './functionTime.ts';
-import * as keys from './keys.ts';
-import * as members from './members.ts';
-import { handler as planRecovery } from './planRecovery.ts';
-import { handler as removeExpired } from './removeExpired.ts';
-import * as backups from './requestBackup.ts';
-import { handler as restoreClone } from './restoreClone.ts';
-import { handler as storeRecoveredData } from './storeRecoveredData.ts';
-import { handler as testRestore } from './testRestore.ts';
+import * as keys from './keys/keys.ts';
+import { handler as planRecovery } from './planning/planRecovery.ts';
+import { beginInvocation, type Invocation } from './restoring/functionTime.ts';
+import * as backups from './testing/requestBackup.ts';
+import { handler as testRestore } from './testing/testRestore.ts';
 
 const tasks: HandlersOf<'recovery'> = {
   ...underLock,

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { recordKinds } from '#model/formats/wal.ts';
-import type { ChosenState } from '../../../tasks/recovery/chooseState.ts';
+import type { ChosenState } from '../../../tasks/recovery/choosing/chooseState.ts';
 import { deadlines, replace } from '../../agent/host/builtins.ts';
 import { message } from '../../protobuf.ts';
 import { at, deny, execution, fault, localAws, ms, record } from '../localCluster.ts';
@@ -12,17 +12,17 @@ import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import { backup, bucket, exists, part, put, remove, shortArchive, useLocalArchive } from './localArchive.ts';
 
 useLocalArchive();
-let archive: typeof import('../../../tasks/recovery/archive.ts');
-let points: typeof import('../../../tasks/recovery/chooseState.ts');
-let leftOut: typeof import('../../../tasks/recovery/leftOut.ts');
-let keys: typeof import('../../../tasks/recovery/keys.ts');
+let archive: typeof import('../../../tasks/recovery/archive/archive.ts');
+let points: typeof import('../../../tasks/recovery/choosing/chooseState.ts');
+let leftOut: typeof import('../../../tasks/recovery/planning/leftOut.ts');
+let keys: typeof import('../../../tasks/recovery/keys/keys.ts');
 let getObject: typeof import('../../../tasks/aws/objects.ts').getObject;
 beforeAll(async () => {
   ({ getObject } = await import('../../../tasks/aws/objects.ts'));
-  archive = await import('../../../tasks/recovery/archive.ts');
-  points = await import('../../../tasks/recovery/chooseState.ts');
-  leftOut = await import('../../../tasks/recovery/leftOut.ts');
-  keys = await import('../../../tasks/recovery/keys.ts');
+  archive = await import('../../../tasks/recovery/archive/archive.ts');
+  points = await import('../../../tasks/recovery/choosing/chooseState.ts');
+  leftOut = await import('../../../tasks/recovery/planning/leftOut.ts');
+  keys = await import('../../../tasks/recovery/keys/keys.ts');
 });
 
 const stateAt = (to: string | null) => points.findState(to, { bucket }) as Promise<ChosenState>;

@@ -213,7 +213,7 @@ test.each([
 test('a doubtful backup is used only if no other one has the state, and both cases warn', async () => {
   const sound = await shortArchive();
   const { key } = await doubtfulBackup(20, 11);
-  const { findState } = await import('../../../tasks/recovery/chooseState.ts');
+  const { findState } = await import('../../../tasks/recovery/choosing/chooseState.ts');
   const points = [null, at(15), { revision: 25 }];
   for (const to of points)
     expect(await findState(to)).toMatchObject({ backup: { key: sound.key }, warnings: naming(key) });

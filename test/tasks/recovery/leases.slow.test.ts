@@ -30,15 +30,15 @@ import {
 
 const temporary = useLocalArchive();
 const version = '3.5.36';
-let planRecovery: typeof import('../../../tasks/recovery/planRecovery.ts').handler;
-let store: typeof import('../../../tasks/recovery/storeRecoveredData.ts').handler;
-let restoreClone: typeof import('../../../tasks/recovery/restoreClone.ts').handler;
+let planRecovery: typeof import('../../../tasks/recovery/planning/planRecovery.ts').handler;
+let store: typeof import('../../../tasks/recovery/cluster/storeRecoveredData.ts').handler;
+let restoreClone: typeof import('../../../tasks/recovery/clones/restoreClone.ts').handler;
 /** The data of a real member with leases of 100 seconds, 20 minutes and a day. */
 let content: Buffer;
 beforeAll(async () => {
-  ({ handler: planRecovery } = await import('../../../tasks/recovery/planRecovery.ts'));
-  ({ handler: store } = await import('../../../tasks/recovery/storeRecoveredData.ts'));
-  ({ handler: restoreClone } = await import('../../../tasks/recovery/restoreClone.ts'));
+  ({ handler: planRecovery } = await import('../../../tasks/recovery/planning/planRecovery.ts'));
+  ({ handler: store } = await import('../../../tasks/recovery/cluster/storeRecoveredData.ts'));
+  ({ handler: restoreClone } = await import('../../../tasks/recovery/clones/restoreClone.ts'));
   const binary = join(temporary, 'etcd-releases', version, 'etcd');
   rmSync(binary);
   symlinkSync(await resolveEtcd(version), binary);

@@ -4,11 +4,11 @@ import { deny, execution, fault, lock, member, now, one, record, three, two } fr
 import { part, shortArchive, useLocalArchive } from './localArchive.ts';
 
 useLocalArchive();
-let handler: typeof import('../../../tasks/recovery/planRecovery.ts').handler;
-let beginRecovery: typeof import('../../../tasks/recovery/members.ts').beginRecovery;
+let handler: typeof import('../../../tasks/recovery/planning/planRecovery.ts').handler;
+let beginRecovery: typeof import('../../../tasks/recovery/cluster/members.ts').beginRecovery;
 beforeAll(async () => {
-  ({ handler } = await import('../../../tasks/recovery/planRecovery.ts'));
-  ({ beginRecovery } = await import('../../../tasks/recovery/members.ts'));
+  ({ handler } = await import('../../../tasks/recovery/planning/planRecovery.ts'));
+  ({ beginRecovery } = await import('../../../tasks/recovery/cluster/members.ts'));
 });
 const all = [one, two, three];
 beforeEach(async () => {

@@ -37,15 +37,15 @@ import {
 } from './localArchive.ts';
 
 useLocalArchive();
-let tasks: typeof import('../../../tasks/recovery/members.ts');
-let checkRecovered: typeof import('../../../tasks/recovery/checkRecovered.ts').handler;
-let keys: typeof import('../../../tasks/recovery/keys.ts');
-let find: typeof import('../../../tasks/recovery/findInstances.ts');
+let tasks: typeof import('../../../tasks/recovery/cluster/members.ts');
+let checkRecovered: typeof import('../../../tasks/recovery/cluster/checkRecovered.ts').handler;
+let keys: typeof import('../../../tasks/recovery/keys/keys.ts');
+let find: typeof import('../../../tasks/recovery/cluster/findInstances.ts');
 beforeAll(async () => {
-  find = await import('../../../tasks/recovery/findInstances.ts');
-  tasks = await import('../../../tasks/recovery/members.ts');
-  ({ handler: checkRecovered } = await import('../../../tasks/recovery/checkRecovered.ts'));
-  keys = await import('../../../tasks/recovery/keys.ts');
+  find = await import('../../../tasks/recovery/cluster/findInstances.ts');
+  tasks = await import('../../../tasks/recovery/cluster/members.ts');
+  ({ handler: checkRecovered } = await import('../../../tasks/recovery/cluster/checkRecovered.ts'));
+  keys = await import('../../../tasks/recovery/keys/keys.ts');
 });
 
 const plan = { ...request, cluster: 'etcd', members: [], archived: null, folder: null, steps: [] };

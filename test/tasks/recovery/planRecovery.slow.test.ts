@@ -26,10 +26,10 @@ import {
 } from './localArchive.ts';
 
 useLocalArchive();
-let handler: typeof import('../../../tasks/recovery/planRecovery.ts').handler;
+let handler: typeof import('../../../tasks/recovery/planning/planRecovery.ts').handler;
 let objects: Awaited<ReturnType<typeof shortArchive>>;
 beforeAll(async () => {
-  ({ handler } = await import('../../../tasks/recovery/planRecovery.ts'));
+  ({ handler } = await import('../../../tasks/recovery/planning/planRecovery.ts'));
 });
 beforeEach(async () => {
   objects = await shortArchive();

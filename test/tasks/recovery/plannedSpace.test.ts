@@ -1,6 +1,6 @@
 /** Data that is too large for the volume: which recoveries are refused, and which only get a warning. */
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
-import { planSpace } from '../../../tasks/recovery/dataChecks.ts';
+import { planSpace } from '../../../tasks/recovery/planning/dataChecks.ts';
 import { stubVariable, unstubVariables } from '../../environment.ts';
 import { partly } from '../../partly.ts';
 

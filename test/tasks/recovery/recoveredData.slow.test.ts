@@ -20,13 +20,13 @@ import {
 } from './localArchive.ts';
 
 useLocalArchive();
-let store: typeof import('../../../tasks/recovery/storeRecoveredData.ts').handler;
-let restoreClone: typeof import('../../../tasks/recovery/restoreClone.ts').handler;
-let storeRecovered: typeof import('../../../tasks/recovery/recoveredData.ts').storeRecovered;
+let store: typeof import('../../../tasks/recovery/cluster/storeRecoveredData.ts').handler;
+let restoreClone: typeof import('../../../tasks/recovery/clones/restoreClone.ts').handler;
+let storeRecovered: typeof import('../../../tasks/recovery/restoring/recoveredData.ts').storeRecovered;
 beforeAll(async () => {
-  ({ handler: store } = await import('../../../tasks/recovery/storeRecoveredData.ts'));
-  ({ handler: restoreClone } = await import('../../../tasks/recovery/restoreClone.ts'));
-  ({ storeRecovered } = await import('../../../tasks/recovery/recoveredData.ts'));
+  ({ handler: store } = await import('../../../tasks/recovery/cluster/storeRecoveredData.ts'));
+  ({ handler: restoreClone } = await import('../../../tasks/recovery/clones/restoreClone.ts'));
+  ({ storeRecovered } = await import('../../../tasks/recovery/restoring/recoveredData.ts'));
 });
 
 type Objects = Awaited<ReturnType<typeof shortArchive>>;

@@ -8,11 +8,11 @@ import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import { archived, backup, storedData, useLocalArchive } from './localArchive.ts';
 
 useLocalArchive();
-let tasks: typeof import('../../../tasks/recovery/requestBackup.ts');
-let testRestore: typeof import('../../../tasks/recovery/testRestore.ts').handler;
+let tasks: typeof import('../../../tasks/recovery/testing/requestBackup.ts');
+let testRestore: typeof import('../../../tasks/recovery/testing/testRestore.ts').handler;
 beforeAll(async () => {
-  tasks = await import('../../../tasks/recovery/requestBackup.ts');
-  ({ handler: testRestore } = await import('../../../tasks/recovery/testRestore.ts'));
+  tasks = await import('../../../tasks/recovery/testing/requestBackup.ts');
+  ({ handler: testRestore } = await import('../../../tasks/recovery/testing/testRestore.ts'));
 });
 
 /** Returns whether a healthy follower replaces a backup of an hour ago. */

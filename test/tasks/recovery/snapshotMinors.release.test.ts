@@ -39,8 +39,8 @@ async function fileOf(version: string, alarms: Readonly<Record<string, string>>,
 }
 
 async function restored(file: Buffer, version: string, acceptCorrupt = false) {
-  const { importSnapshot } = await import('../../../tasks/recovery/importSnapshot.ts');
-  const { convertCopyToStoredData } = await import('../../../tasks/recovery/recoveredData.ts');
+  const { importSnapshot } = await import('../../../tasks/recovery/restoring/importSnapshot.ts');
+  const { convertCopyToStoredData } = await import('../../../tasks/recovery/restoring/recoveredData.ts');
   await linkRelease(releases, version);
   const url = `s3://${bucket}/${await put('snapshots/etcd.db', file)}`;
   const { data, contents } = await importSnapshot(url, { version, isSecure: true, acceptCorrupt }, 'data/file.tar.gz');

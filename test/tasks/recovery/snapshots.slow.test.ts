@@ -68,7 +68,7 @@ async function saved(version: string, hasAuth = false): Promise<Buffer> {
 describe('a snapshot file', () => {
   const url = `s3://${bucket}/snapshots/etcd.db`;
   async function imported(content: Buffer, version = '3.5.36', isSecure = true) {
-    const { importSnapshot } = await import('../../../tasks/recovery/importSnapshot.ts');
+    const { importSnapshot } = await import('../../../tasks/recovery/restoring/importSnapshot.ts');
     await put('snapshots/etcd.db', content);
     return importSnapshot(url, { version, isSecure }, 'data/imported.tar.gz');
   }
@@ -124,7 +124,7 @@ describe('a snapshot file', () => {
         name: 'PreflightFailed',
         message: expect.stringMatching(cause),
       });
-    const { importSnapshot } = await import('../../../tasks/recovery/importSnapshot.ts');
+    const { importSnapshot } = await import('../../../tasks/recovery/restoring/importSnapshot.ts');
     const missing = importSnapshot(`${url}.old`, { version: '3.5.36', isSecure: true }, null);
     await expect(missing).rejects.toThrow(/etcd.db.old cannot be restored: it does not exist/);
   });

@@ -80,7 +80,7 @@ describe('a snapshot file', () => {
   });
 
   test('that is no database is refused without reading its end', async () => {
-    const { receiveSnapshot } = await import('../../../tasks/recovery/snapshotFile.ts');
+    const { receiveSnapshot } = await import('../../../tasks/recovery/restoring/snapshotFile.ts');
     const packed = gzipSync(Buffer.alloc(mebibyte));
     let sent = 0;
     // A gzip file can have any number of members.
@@ -167,7 +167,7 @@ describe('an archived state', () => {
 });
 
 test('a function that runs out of storage names the setting, and does not blame the data', async () => {
-  const { withWorkspace } = await import('../../../tasks/recovery/workspace.ts');
+  const { withWorkspace } = await import('../../../tasks/recovery/restoring/workspace.ts');
   const { writeFile } = await import('node:fs/promises');
   await expect(withWorkspace(() => writeFile('/dev/full', 'x'))).rejects.toMatchObject(refusal(/recoveryStorageMiB/));
 });

@@ -21,11 +21,11 @@ import {
 } from './localArchive.ts';
 
 const temporary = useLocalArchive({ RESTORE_DAYS: '2', BACKUP_DAYS: '5' });
-let testRestore: typeof import('../../../tasks/recovery/testRestore.ts').handler;
-let removeExpired: typeof import('../../../tasks/recovery/removeExpired.ts').handler;
+let testRestore: typeof import('../../../tasks/recovery/testing/testRestore.ts').handler;
+let removeExpired: typeof import('../../../tasks/recovery/archive/removeExpired.ts').handler;
 beforeAll(async () => {
-  ({ handler: testRestore } = await import('../../../tasks/recovery/testRestore.ts'));
-  ({ handler: removeExpired } = await import('../../../tasks/recovery/removeExpired.ts'));
+  ({ handler: testRestore } = await import('../../../tasks/recovery/testing/testRestore.ts'));
+  ({ handler: removeExpired } = await import('../../../tasks/recovery/archive/removeExpired.ts'));
 });
 
 /** The test has passed all checks of the archive. */

@@ -11,10 +11,10 @@ import { withPauses } from '../pauses.ts';
 import * as local from './localArchive.ts';
 
 local.useLocalArchive();
-let points: typeof import('../../../tasks/recovery/chooseState.ts');
+let points: typeof import('../../../tasks/recovery/choosing/chooseState.ts');
 let getObject: typeof import('../../../tasks/aws/objects.ts').getObject;
 beforeAll(async () => {
-  points = await import('../../../tasks/recovery/chooseState.ts');
+  points = await import('../../../tasks/recovery/choosing/chooseState.ts');
   ({ getObject } = await import('../../../tasks/aws/objects.ts'));
 });
 const place = { clusterToken: 'etcd', archive: local.archive, atMs: ms(0), member: 'i-1' };

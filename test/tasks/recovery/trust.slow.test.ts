@@ -13,18 +13,18 @@ beforeEach(async () => {
 
 type To = string | null;
 async function readKeys(to: To, put = true) {
-  const { readKeys } = await import('../../../tasks/recovery/keys.ts');
+  const { readKeys } = await import('../../../tasks/recovery/keys/keys.ts');
   return readKeys({ execution, request: { prefix: 'a', to, put } });
 }
 async function recover(to: To) {
-  const { handler } = await import('../../../tasks/recovery/planRecovery.ts');
+  const { handler } = await import('../../../tasks/recovery/planning/planRecovery.ts');
   return handler({ execution, request: { action: 'recover', to, confirm: to && 'etcd', stopped: [], dryRun: false } });
 }
 async function clone(to: To) {
   stubVariable('RESTORE_FROM', JSON.stringify({ to: to ?? undefined }));
-  return (await import('../../../tasks/recovery/restoreClone.ts')).handler({ execution });
+  return (await import('../../../tasks/recovery/clones/restoreClone.ts')).handler({ execution });
 }
-const testRestore = async () => (await import('../../../tasks/recovery/testRestore.ts')).handler({});
+const testRestore = async () => (await import('../../../tasks/recovery/testing/testRestore.ts')).handler({});
 
 // The archive has the log until entry 30 at second 20.
 const further = { ...archived, last: { index: 40 }, at: at(50) };

@@ -16,7 +16,7 @@ import type { ClusterState } from '../../../../agent/duties/ground/view/clusterV
 import { getDatabasePath } from '../../../../agent/restore/database.ts';
 import { hashOfDatabase } from '../../../../agent/restore/databaseHash.ts';
 import { write } from '../../../../infra/local/rehearse/kv.ts';
-import { readRestoredHash } from '../../../../tasks/recovery/restoredHash.ts';
+import { readRestoredHash } from '../../../../tasks/recovery/testing/restoredHash.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';
 import { started } from '../../../etcdVersions.ts';
 import { isAll } from '../../../inAll.ts';

@@ -24,12 +24,12 @@ export interface Restored extends Contents {
 /** Tasks create their clients when they are loaded, which must follow the start of the local AWS. */
 const loadTasks = async () => ({
   ...(await import('../../../../tasks/aws/objects.ts')),
-  ...(await import('../../../../tasks/recovery/keys.ts')),
-  ...(await import('../../../../tasks/recovery/members.ts')),
-  plan: (await import('../../../../tasks/recovery/planRecovery.ts')).handler,
-  choose: (await import('../../../../tasks/recovery/storeRecoveredData.ts')).handler,
-  check: (await import('../../../../tasks/recovery/checkRecovered.ts')).handler,
-  clone: (await import('../../../../tasks/recovery/restoreClone.ts')).handler,
+  ...(await import('../../../../tasks/recovery/keys/keys.ts')),
+  ...(await import('../../../../tasks/recovery/cluster/members.ts')),
+  plan: (await import('../../../../tasks/recovery/planning/planRecovery.ts')).handler,
+  choose: (await import('../../../../tasks/recovery/cluster/storeRecoveredData.ts')).handler,
+  check: (await import('../../../../tasks/recovery/cluster/checkRecovered.ts')).handler,
+  clone: (await import('../../../../tasks/recovery/clones/restoreClone.ts')).handler,
 });
 
 /** The bucket `key` has each change under its revision of 17 bytes, and a deletion has one byte more. */

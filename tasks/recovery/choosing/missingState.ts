@@ -1,0 +1,39 @@
+/** Explains why the archive does not have a requested state. */
+import { type ArchivedBackupKey, parsePartKey } from '#model/formats/archive.ts';
+import { Fault } from '#model/reports/faults.ts';
+import type { UsableArchive } from '../archive/usableArchive.ts';
+import { type ArchivedState, followLog, getLastArchivedIndex, parseBackupKeys } from '../decide/archivedState.ts';
+import { describeDamage } from '../decide/backupChoice.ts';
+
+/**
+ * Refuses a state whose archive has no usable backup. One of an earlier archive would give another state.
+ * @param newest the backup that the state would have used
+ * @throws Fault `PreflightFailed`
+ */
+export async function refuseWithoutBackup(newest: ArchivedBackupKey, archive: UsableArchive): Promise<never> {
+  const earlier = parseBackupKeys(await archive.listBackupKeys()).findLast(
+    (backup) => backup.archive !== newest.archive && backup.atMs < newest.atMs,
+  );
+  let alternative = '';
+  if (earlier !== undefined) {
+    const { atMs } = followLog(earlier, await archive.listPartsSince(earlier, null), null);
+    alternative = `, or set "to": "${new Date(Math.max(atMs, earlier.atMs)).toISOString()}" to omit the later writes`;
+  }
+  throw new Fault(
+    'PreflightFailed',
+    `each backup for this state is missing or damaged in the bucket: ${describeDamage(archive.listSkipped())}. Restore the previous version of a deleted or replaced object${alternative}`,
+  );
+}
+
+/** Returns a sentence for each cause that ends a state early; none if nothing later was archived. */
+export async function describeEndOfLog(state: ArchivedState, archive: UsableArchive): Promise<readonly string[]> {
+  const lastIndex = getLastArchivedIndex(state);
+  const record = await archive.readRecord();
+  const hasGap = state.endsAtGap || (record?.id === state.backup.archive && record.last.index > lastIndex);
+  const damagedParts = archive.damaged?.filter(({ key }) => parsePartKey(key) !== null) ?? [];
+  const unusable = [...archive.listSkipped(), ...damagedParts];
+  return [
+    ...(hasGap ? [`The archived log lacks the entry ${lastIndex + 1}`] : []),
+    ...(unusable.length > 0 ? [`The restore cannot use ${describeDamage(unusable)}`] : []),
+  ];
+}

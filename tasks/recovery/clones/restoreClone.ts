@@ -1,0 +1,253 @@
+import type { LeaseChoice } from '#model/data/leases.ts';
+import { type DataSize, whyVolumeIsTooSmall } from '#model/data/volumeSpace.ts';
+import { type DormantRecord, isDormant, type StoredData } from '#model/record/dormant.ts';
+import type { Damage } from '#model/record/recoveryRecord.ts';
+import { Fault } from '#model/reports/faults.ts';
+import { clonesPrefix, getSourceName, isRejectedClone } from '#model/rules/recovery.ts';
+import { bucketKeys } from '../../../agent/protocol.ts';
+import { environment, recoveryLimits } from '../../aws/environment.ts';
+import {
+  isDeleted,
+  readBootstrap,
+  readDormant,
+  readLock,
+  readMembershipTurn,
+  readRecovering,
+} from '../../aws/record.ts';
+import type { Handler } from '../../operations.ts';
+import { writeOwnRecord } from '../../shared/operationRecord.ts';
+import { handler as storeRelease } from '../../shared/storeRelease.ts';
+import { readDescription, readStateRelease } from '../archive/archive.ts';
+import { readLeastSize } from '../archive/backupSize.ts';
+import { avoidDamage, DamagedObject, describeRejectedBackup } from '../archive/damage.ts';
+import { findLastEntry } from '../choosing/chooseState.ts';
+import { findTrustedState } from '../choosing/trustedState.ts';
+import { findAlarmRefusal } from '../decide/alarmPlan.ts';
+import { getArchiveLeaseRule } from '../decide/clientEffects.ts';
+import { describeDoubt, type ReplayDifference } from '../decide/replay.ts';
+import { findReplayDifference, replaysQuickly } from '../restoring/compareReplay.ts';
+import { importSnapshot } from '../restoring/importSnapshot.ts';
+import {
+  chooseRecoveryNumber,
+  convertCopyToStoredData,
+  prepareArchivedData,
+  storeRecovered,
+} from '../restoring/recoveredData.ts';
+import { type Contents, type StateToRestore, testState } from '../restoring/restored.ts';
+
+/** The setting `restoreFrom`. */
+export interface CloneSource {
+  /** Absent: this cluster returns after its stack was deleted. */
+  readonly bucket?: string;
+  /** ISO 8601. Absent: the newest state. */
+  readonly to?: string;
+  readonly leases?: LeaseChoice;
+  readonly acceptCorrupt?: boolean;
+  /** URL of a snapshot file, and the release X.Y.Z of the new cluster. Absent: the data is that of an archive. */
+  readonly snapshot?: string;
+  readonly etcdVersion?: string;
+}
+
+/**
+ * Stores archived data for the new instances, which then start the cluster with it: that of another cluster for a new
+ * one, or its own data after the stack was deleted. Can be repeated, and then replaces a backup that the new members
+ * have rejected. Changes nothing while the cluster exists.
+ * @returns the etcd release of the data, and whether the instances start with stored data
+ * @throws Fault `PreflightFailed` if the archive does not have the state, or the cluster cannot start with it
+ */
+export const handler: Handler<'restoreClone'> = async ({ execution }) => {
+  const [bootstrap, dormant, wasDeleted, membershipTurn] = await Promise.all([
+    readBootstrap(),
+    readDormant(),
+    isDeleted(),
+    readMembershipTurn(),
+  ]);
+  const store = (known: readonly Damage[]) => avoidDamage((damaged) => storeSource(execution, dormant, damaged), known);
+  if (isDormant(dormant) && isRejectedClone(dormant)) {
+    const { clonedBy, damaged = [] } = (await readRecovering()) ?? {};
+    const rejected = describeRejectedBackup(getSourceName(dormant.data));
+    return store([...damaged, rejected]).catch((error: Error) => {
+      if (!(error instanceof Fault) || clonedBy === execution) throw error;
+      // Another execution tries the rejected backups again, because the operator can have removed the cause.
+      return store([]);
+    });
+  }
+  // An earlier attempt has stored the data, or the cluster had no members when its stack was deleted.
+  if (isDormant(dormant)) {
+    if (wasDeleted || bootstrap === null) await refuseOtherState(dormant.data);
+    return { etcdVersion: dormant.data.etcdVersion, isRestored: true };
+  }
+  // Members that this cluster did not start still serve, and the new instances join them.
+  const hasForeignMembers = membershipTurn?.outside !== undefined;
+  if (bootstrap !== null && (!wasDeleted || hasForeignMembers))
+    return { etcdVersion: bootstrap.etcdVersion, isRestored: false };
+  return store([]);
+};
+
+/** @throws DamagedObject if it finds another one */
+async function storeSource(
+  execution: string,
+  dormant: DormantRecord | null,
+  damaged: readonly Damage[],
+): ReturnType<Handler<'restoreClone'>> {
+  const source = readCloneSource();
+  const { bucket, to = null, leases, acceptCorrupt } = source;
+  const { until, revision, prepareData } = await (source.snapshot === undefined
+    ? prepareFromArchive(source, damaged)
+    : prepareFromSnapshot(source.snapshot, source, execution));
+  const [lock, lastRecovery] = await Promise.all([readLock(), readRecovering()]);
+  const number = chooseRecoveryNumber(lastRecovery, revision);
+  const folder = `${clonesPrefix}${number}/`;
+  const data = await prepareData(folder);
+  const why = 'ClusterBootstrap';
+  const now = new Date().toISOString();
+  // The clone counts as a recovery, so that a later one raises the revisions further.
+  await writeOwnRecord({
+    cluster: environment('CLUSTER'),
+    item: 'recovering',
+    token: lock?.token ?? 0,
+    folder,
+    to,
+    until,
+    number,
+    writes: 0,
+    laterWrites: 0,
+    newestUntil: now,
+    from: null,
+    members: [],
+    differing: [],
+    dormantToken: dormant?.token ?? 0,
+    endedAt: now,
+    clonedBy: execution,
+    ...(damaged.length > 0 && { damaged }),
+  });
+  const { etcdVersion } = await storeRecovered({
+    data,
+    leases,
+    acceptCorrupt,
+    folder,
+    number,
+    laterWrites: 0,
+    newestUntil: now,
+    from: null,
+    before: dormant,
+    who: execution,
+    why,
+    bucket,
+  });
+  return { etcdVersion, isRestored: true };
+}
+
+const readCloneSource = (): CloneSource => JSON.parse(environment('RESTORE_FROM'));
+
+/**
+ * @throws Fault `PreflightFailed` if the setting asks for a file, or for a time of this cluster, that the data is not
+ */
+async function refuseOtherState({ member }: StoredData): Promise<void> {
+  const { snapshot, bucket, to } = readCloneSource();
+  const isOtherTime = bucket === undefined && to !== undefined && to !== (await readRecovering())?.to;
+  if (!isOtherTime && (snapshot === undefined || snapshot === member)) return;
+  throw new Fault(
+    'PreflightFailed',
+    `restoreFrom asks for ${snapshot ?? to}, but the cluster has stored other data, with which it starts. Set restoreFrom to {"cluster": "${environment('CLUSTER')}"}, and restore that state with RecoverCluster`,
+  );
+}
+
+interface PreparedSource {
+  /** Raft index of the last entry to restore; null: all entries. */
+  readonly until: number | null;
+  readonly revision: number | null;
+  /**
+   * Returns the description of the data, and stores its log.
+   * @param folder in the cluster's bucket, for its log
+   */
+  prepareData(folder: string): Promise<StoredData>;
+}
+
+/**
+ * Returns why the data does not fit on the volume, or null. The quota is not checked: a clone replaces no member, and
+ * the agents raise and report a quota that is too small.
+ */
+function findVolumeRefusal(size: DataSize): string | null {
+  const limits = recoveryLimits();
+  return limits && whyVolumeIsTooSmall(size, limits.dataVolumeGiB);
+}
+
+async function prepareFromArchive(
+  { bucket, to: given, acceptCorrupt }: CloneSource,
+  damaged: readonly Damage[],
+): Promise<PreparedSource> {
+  const to = given ?? null;
+  const source = `the bucket ${bucket ?? environment('BUCKET')} in the setting restoreFrom`;
+  const state = await findTrustedState(to, { bucket, damaged }).catch((error: Error) => {
+    if (error instanceof Fault) throw error;
+    const help =
+      error.name === 'AccessDenied'
+        ? '. If another account owns the bucket, add this account to the setting archiveReaders there'
+        : '';
+    throw new Fault('PreflightFailed', `${source} cannot be read: ${error.message}${help}`);
+  });
+  if (state === null) {
+    const missing = to === null ? 'no backup yet' : `no backup from ${to} or before: set a later time`;
+    throw new Fault('PreflightFailed', `${source} has ${missing}`);
+  }
+  const until = await findLastEntry(state);
+  const { revision, ...backup } = await readDescription(state.backup.key, bucket);
+  const { contents, difference } = (await testClone(state, until)) ?? {};
+  const refusal =
+    findVolumeRefusal(contents?.size ?? (await readLeastSize(backup, bucket))) ??
+    findAlarmRefusal(contents?.alarms ?? [], acceptCorrupt);
+  if (refusal !== null) throw new Fault('PreflightFailed', `the data in ${source} cannot be restored: ${refusal}`);
+  // A clone replaces no data, so a replay that differs is only reported.
+  const leasesAndDoubt = {
+    revokesLeases: getArchiveLeaseRule(state, to),
+    ...(difference && { doubt: describeDoubt(difference) }),
+  };
+  const prepareData = async (folder: string) => ({
+    ...(await prepareArchivedData(state, until, folder)),
+    ...leasesAndDoubt,
+  });
+  return { until, revision, prepareData };
+}
+
+async function prepareFromSnapshot(
+  url: string,
+  { etcdVersion = '', acceptCorrupt }: CloneSource,
+  execution: string,
+): Promise<PreparedSource> {
+  const sizeRefusal = (databaseBytes: number) => findVolumeRefusal({ databaseBytes, logBytes: 0 });
+  const target = { version: etcdVersion, isSecure: environment('TLS') === 'true', sizeRefusal, acceptCorrupt };
+  const key = bucketKeys.passing(`${execution.split(':').at(-1)}.tar.gz`);
+  const { data, revision } = await importSnapshot(url, target, key);
+  return {
+    until: null,
+    revision,
+    prepareData: async () => ({ ...convertCopyToStoredData(data), revokesLeases: { stateAt: null } }),
+  };
+}
+
+interface TestedClone {
+  readonly contents: Contents;
+  readonly difference: ReplayDifference | null;
+}
+
+/**
+ * Restores the archived state in this function, before any instance starts with it. A clone can replace a cluster in a
+ * lost region, so a long test is skipped, and one that this function cannot run is only logged.
+ * @param until raft index of the last entry; null: all entries
+ * @returns null if the state was not tested
+ * @throws DamagedObject
+ */
+async function testClone(archived: StateToRestore, until: number | null): Promise<TestedClone | null> {
+  const state = { ...archived, isOptional: true };
+  try {
+    if (!(await replaysQuickly(state))) return null;
+    await storeRelease({ version: await readStateRelease(state, state.bucket) });
+    const contents = await testState(state, until);
+    return { contents, difference: await findReplayDifference(state, until, contents.revision) };
+  } catch (error) {
+    if (error instanceof DamagedObject) throw error;
+    console.warn(`the archived state was not tested: ${(error as Error).message}`);
+    return null;
+  }
+}

@@ -1,0 +1,100 @@
+/** Reads what a recovery needs to know about the instances and the record, whatever the request is. */
+
+import type { LogEndRecord } from '#model/record/recoveryRecord.ts';
+import { Fault } from '#model/reports/faults.ts';
+import { createAuthReader } from '../../../agent/host/authParts.ts';
+import { readCertifiedClients } from '../../aws/authorityRecord.ts';
+import { environment } from '../../aws/environment.ts';
+import {
+  read,
+  readAdoption,
+  readArchive,
+  readBootstrap,
+  readData,
+  readDormant,
+  readLogEnd,
+  readRecovering,
+  readSettings,
+  readTransport,
+} from '../../aws/record.ts';
+import { lockProblems } from '../../shared/decide/lock.ts';
+import type { MemberReport } from '../../shared/decide/memberReports.ts';
+import { readLockFacts } from '../../shared/lockHolder.ts';
+import type { RecordedAuth } from '../decide/authPlan.ts';
+import type { PhaseFacts } from '../decide/recoveryPhase.ts';
+import { listAdoptionObstacles, listDifferingMembers, type RecoveryFacts } from '../decide/recoveryPlan.ts';
+import { decideServing, type Serving } from '../decide/serving.ts';
+import { readCopies } from './copies.ts';
+import { findForeignMembers, findInstances } from './findInstances.ts';
+
+export type ClusterFacts = PhaseFacts &
+  Pick<RecoveryFacts, 'instances' | 'isUnwanted' | 'operationObstacles' | 'logEnds' | 'differing' | 'foreign'>;
+
+/** @throws Fault `PreflightFailed` if the instances cannot be listed; Error if the record cannot be read */
+export async function readCluster(execution: string): Promise<ClusterFacts> {
+  const foundInstances = await findInstances(execution).catch((error: Error) => {
+    const cause = `the instances cannot be listed, so members may still run. Repair that, then start the recovery again: ${error.message}`;
+    throw new Fault('PreflightFailed', cause);
+  });
+  const { reports } = foundInstances;
+  const [recovering, dormant, { lock, holderEnded }, archive] = await Promise.all([
+    readRecovering(),
+    readDormant(),
+    readLockFacts(execution),
+    readArchive(),
+  ]);
+  const logEndRecords = await readCurrentLogEnds(reports);
+  const memberNames = [
+    ...reports.flatMap(({ description }) => description?.member?.members.map(({ name }) => name) ?? []),
+    ...[...logEndRecords.values()].flatMap(({ voters }) => voters),
+  ];
+  return {
+    ...foundInstances,
+    cluster: environment('CLUSTER'),
+    serving: decideServing(reports, [...logEndRecords.values()]),
+    recovering,
+    copies: recovering === null ? [] : await readCopies(recovering),
+    dormant,
+    lock,
+    archive,
+    operationObstacles: [...lockProblems({ lock, holderEnded }), ...listAdoptionObstacles(await readAdoption())],
+    logEnds: new Map([...logEndRecords].map(([member, { lastIndex }]) => [member, lastIndex])),
+    differing: listDifferingMembers(await readData()),
+    foreign: await findForeignMembers(memberNames, archive?.clusterId),
+  };
+}
+
+/**
+ * An agent records the end of its log repeatedly while it has no quorum. An older record belongs to an earlier loss.
+ */
+const logEndValidMs = 60_000;
+
+/** Returns the recent items `log#<member>`, by the name of the member. */
+async function readCurrentLogEnds(reports: readonly MemberReport[]): Promise<ReadonlyMap<string, LogEndRecord>> {
+  const logEndRecords = reports.map(async ({ instanceId }) => {
+    const end = await readLogEnd(instanceId);
+    return end !== null && Date.now() - Date.parse(end.readAt) < logEndValidMs ? [[instanceId, end] as const] : [];
+  });
+  return new Map((await Promise.all(logEndRecords)).flat());
+}
+
+/** Returns whether the members serve. Reads their items `log#<member>` only if their reports leave that open. */
+export async function readServing(reports: readonly MemberReport[]): Promise<Serving> {
+  const serving = decideServing(reports, []);
+  return serving.verdict === 'unknown'
+    ? decideServing(reports, [...(await readCurrentLogEnds(reports)).values()])
+    : serving;
+}
+
+/** Reads the settings and records of auth. A failure to list the client certificates does not stop a recovery. */
+export async function readAuthFacts(): Promise<RecordedAuth> {
+  const readAuth = createAuthReader(read);
+  const [settings, auth, bootstrap, transport, clients] = await Promise.all([
+    readSettings(),
+    readAuth(),
+    readBootstrap(),
+    readTransport(),
+    readCertifiedClients().catch(() => null),
+  ]);
+  return { settings, auth, bootstrap, transport, clients };
+}

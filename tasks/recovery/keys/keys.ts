@@ -1,0 +1,156 @@
+/** The tasks of RestoreKeys. */
+import { createWriteStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { Fault } from '#model/reports/faults.ts';
+import { getMinorFacts, needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
+import { keysOf } from '../../../agent/clients/etcd/etcdKeys.ts';
+import { bucketKeys } from '../../../agent/protocol.ts';
+import { appendChecksum, getDatabasePath } from '../../../agent/restore/database.ts';
+import { hasV2Keys } from '../../../agent/restore/raiseRevisions.ts';
+import { clusterInstances } from '../../aws/instances.ts';
+import { startCommand } from '../../aws/runCommand.ts';
+import type { Handler } from '../../operations.ts';
+import { describeRunning } from '../../shared/queryAgents.ts';
+import { avoidDamage } from '../archive/damage.ts';
+import { type ChosenState, findLastEntry } from '../choosing/chooseState.ts';
+import { findTrustedState } from '../choosing/trustedState.ts';
+import { hasStarted } from '../cluster/findInstances.ts';
+import type { ArchivedState } from '../decide/archivedState.ts';
+import { describeMissingState, holdsData } from '../decide/recoveryPlan.ts';
+import { findReplayDifference, judgeReplay } from '../restoring/compareReplay.ts';
+import {
+  locateData,
+  type RestoredEtcd,
+  readRestoredRevision,
+  withRestoredData,
+  withRestoredEtcd,
+} from '../restoring/restored.ts';
+import { largestUploadBytes, uploadFile } from '../restoring/workspace.ts';
+import type { CheckedKeys, ExportedSnapshot, RestoredKeys } from '../tasks.ts';
+
+/**
+ * Reads keys from the archive, and stores them in the bucket in the format of `etcdctl get --write-out=json`, or
+ * all of them as a snapshot file.
+ * @throws Fault `PreflightFailed` if the archive does not have the whole state, the keys are too many, or they
+ * would be written although the replay differs from the members
+ */
+export const readKeys: Handler<'readKeys'> = async ({ execution, request }) => {
+  const { to, put, dryRun } = request;
+  // A late archive is no obstacle for a plain read of keys: it reports the time of its state, and changes nothing.
+  const behindMs = to === null && (put || dryRun || 'snapshot' in request) ? await readBehindMs(execution) : undefined;
+  return avoidDamage(async (damaged) => {
+    const state = await findTrustedState(to, { behindMs, damaged });
+    if (state === null) throw new Fault('PreflightFailed', describeMissingState(to));
+    return exportState(state, request, execution.split(':').at(-1) ?? '');
+  });
+};
+
+async function exportState(
+  state: ChosenState,
+  request: CheckedKeys,
+  executionName: string,
+): Promise<RestoredKeys | ExportedSnapshot> {
+  const { put, dryRun } = request;
+  const until = await findLastEntry(state);
+  const at = new Date(state.atMs).toISOString();
+  const compareReplay = async (revision?: number | null) => {
+    const mayDiffer = !put || dryRun === true || request.ignore?.includes('replay') === true;
+    const difference = await findReplayDifference(state, until, revision);
+    const warnings = [...state.warnings, ...judgeReplay(difference, state, mayDiffer)];
+    return warnings.length > 0 && { warnings };
+  };
+  if ('snapshot' in request) {
+    const file = bucketKeys.passing(`${executionName}.db`);
+    return { object: file, ...(await exportSnapshot(state, until, file)), at, ...(await compareReplay()) };
+  }
+  const range = 'key' in request ? { key: request.key } : { prefix: request.prefix };
+  const object = bucketKeys.passing(`${executionName}.json`);
+  let keys = 0;
+  async function* formatKeys(etcd: RestoredEtcd): AsyncGenerator<string> {
+    yield '{"kvs":[';
+    for await (const page of keysOf(etcd, range))
+      for (const key of page) {
+        // etcdctl prints these as numbers, which can be too large for JSON.stringify.
+        const line = JSON.stringify(key).replaceAll(/"(\w+_revision|version|lease)":"(\d+)"/g, '"$1":$2');
+        yield `${keys++ === 0 ? '' : ','}\n${line}`;
+      }
+    yield `\n],"count":${keys}}\n`;
+  }
+  const revision = await withRestoredEtcd(state, until, async (etcd) => {
+    if (getMinorFacts(etcd.version).dataApi !== 'v3')
+      throw new Fault('PreflightFailed', `etcd ${etcd.version} has only the v2 API: restore the whole cluster instead`);
+    const restored = await readRestoredRevision(etcd);
+    // The keys can be larger than the memory.
+    const file = join(etcd.folder, 'keys.json');
+    await pipeline(formatKeys(etcd), createWriteStream(file));
+    const { size } = await stat(file);
+    if (size > largestUploadBytes)
+      throw new Fault('PreflightFailed', 'the keys have more than 5 GB: use a longer prefix');
+    await uploadFile(object, file);
+    return restored;
+  });
+  return { object, keys, at, ...(await compareReplay(revision)) };
+}
+
+/** Returns how long writes have waited for their upload according to the leader's agent. */
+async function readBehindMs(execution: string): Promise<number | 'unknown'> {
+  const reports = await describeRunning(await clusterInstances(), execution);
+  const reported = reports.flatMap(({ description }) => description?.archiveBehindMs ?? []);
+  if (reported.length > 0) return Math.max(...reported);
+  // No agent archives without a leader, or while the leader's agent restarts.
+  if (reports.some(holdsData)) return 'unknown';
+  // The leader can be among the members whose agent does not answer.
+  const silent = reports.filter(({ description }) => description === null);
+  const areMembers = await Promise.all(silent.map(({ instanceId }) => hasStarted(instanceId)));
+  return areMembers.includes(true) ? 'unknown' : 0;
+}
+
+/**
+ * Starts to write or compare the keys through a member.
+ * @throws Fault `PreflightFailed` if none accepts writes
+ */
+export const putKeys: Handler<'putKeys'> = async ({ execution, object, request = {}, taskToken }) => {
+  const reports = await describeRunning(await clusterInstances(), execution);
+  const member = reports.find(({ description }) => description?.health.verdict === 'healthy');
+  if (member === undefined) throw new Fault('PreflightFailed', 'no member accepts writes: see etcd-appliance status');
+  const id = `${execution.split(':').at(-1)}/put-keys/${member.instanceId}`;
+  const { onlyMissing, withLeases, dryRun, ignore = [] } = request;
+  // An agent of 1.0 rejects these fields, so it never writes in a dry run, and still accepts a plain `put`.
+  const input = {
+    object,
+    ...(onlyMissing && { onlyMissing }),
+    ...(withLeases && { withLeases }),
+    ...(dryRun && { dryRun }),
+    ...(ignore.includes('space') && { ignore: ['space'] as const }),
+  };
+  return startCommand(member.instanceId, { command: 'putKeys', id, input, taskToken });
+};
+
+/**
+ * Stores the database of a state in the bucket, with its users and with auth as it was.
+ * @param until raft index of the last entry; null: all entries
+ * @throws Fault `PreflightFailed` if such a file cannot hold the state
+ */
+async function exportSnapshot(state: ArchivedState, until: number | null, object: string) {
+  const { data } = await locateData(state, until);
+  const { version } = data;
+  const createRefusal = (why: string) => new Fault('PreflightFailed', `no snapshot file was written: ${why}`);
+  if (getMinorFacts(version).dataApi === 'v2')
+    throw createRefusal(`etcd ${version} has only the v2 API, whose keys it cannot hold`);
+  // The store has its v2 keys also while the members do not serve them.
+  const v2Api = needsV2Flag(version);
+  return withRestoredData({ ...data, v2Api, keepsAuth: true }, async ({ run, dataDir }) => {
+    // The database has all entries of the log once etcd has applied them, and has stopped.
+    if (await run(async (address) => servesV2Api(version, v2Api) && hasV2Keys(address, dataDir)))
+      throw createRefusal('the state has keys of the v2 API, which it cannot hold. Clone the cluster instead');
+    const database = getDatabasePath(dataDir);
+    await appendChecksum(database);
+    const { size: bytes } = await stat(database);
+    if (bytes > largestUploadBytes)
+      throw createRefusal('the database has more than 5 GB. Run etcdctl snapshot save on a clone');
+    await uploadFile(object, database);
+    return { bytes, etcdVersion: version };
+  });
+}

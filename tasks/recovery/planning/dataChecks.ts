@@ -1,0 +1,118 @@
+/** Checks the data that a recovery will probably choose, before any member is stopped: its alarms, replay and size. */
+
+import { type DataSize, spaceToRestore } from '#model/data/volumeSpace.ts';
+import { Fault } from '#model/reports/faults.ts';
+import { functionMemoryBytes, recoveryLimits } from '../../aws/environment.ts';
+import { readDescription } from '../archive/archive.ts';
+import { readLeastSize } from '../archive/backupSize.ts';
+import { DamagedObject } from '../archive/damage.ts';
+import { describeAlarmSteps, findAlarmRefusal, listReportedAlarms } from '../decide/alarmPlan.ts';
+import type { ArchivedState } from '../decide/archivedState.ts';
+import type { Outlook } from '../decide/clientEffects.ts';
+import {
+  calculateSpace,
+  type DataSpace,
+  describeSpace,
+  findFitRefusal,
+  ignoreHint,
+  listFitWarnings,
+} from '../decide/dataFit.ts';
+import { estimateMemoryToRestore } from '../decide/functionMemory.ts';
+import type { RecoveryFacts } from '../decide/recoveryPlan.ts';
+import { findReplayDifference, judgeReplay, replaysQuickly } from '../restoring/compareReplay.ts';
+import type { RecoveryPlan } from '../tasks.ts';
+import type { Origin, TestedState } from './outlook.ts';
+
+/**
+ * Returns etcd's alarms in the data, and the steps of the plan for them.
+ * @param outlook null if the data is chosen already
+ * @throws Fault `PreflightFailed` if the data is marked as corrupt, and the request does not accept that
+ */
+export function planAlarms(
+  { cluster, request: { to, acceptCorrupt }, from, reports }: RecoveryFacts,
+  outlook: Outlook | null,
+): Pick<RecoveryPlan, 'acceptCorrupt' | 'alarms' | 'steps'> {
+  const isOfMembers = outlook !== null && to === null && from === null;
+  const alarms = outlook?.alarms ?? (isOfMembers ? listReportedAlarms(reports) : []);
+  const refusal = findAlarmRefusal(alarms, acceptCorrupt);
+  if (refusal !== null) throw new Fault('PreflightFailed', `cluster ${cluster} was not changed: ${refusal}`);
+  return {
+    ...(acceptCorrupt && { acceptCorrupt }),
+    ...(alarms.length > 0 && { alarms }),
+    steps: describeAlarmSteps(alarms),
+  };
+}
+
+/**
+ * Compares the replay of the archived state with the revisions that the members had. Returns warnings for the plan.
+ * @param origin null if the data is chosen already
+ * @throws DamagedObject; Fault as judgeReplay
+ */
+export async function checkPlannedReplay(
+  { request, archived, isContinued }: RecoveryFacts,
+  tested: TestedState,
+  origin: Origin | null,
+): Promise<readonly string[]> {
+  if (archived === null || !origin?.isOfArchive || tested.isUntested) return [];
+  const revision = tested.revision ?? origin.revision;
+  const { dryRun, ignore = [] } = request;
+  async function compare(state: ArchivedState) {
+    const isCheap = tested.contents !== undefined || dryRun || (await replaysQuickly(state));
+    return isCheap
+      ? findReplayDifference({ ...state, isOptional: tested.contents === undefined }, tested.until, revision)
+      : 'only a dry run replays so much data';
+  }
+  const result = await compare(archived).catch((error: Error) => {
+    if (error instanceof DamagedObject) throw error;
+    return error.message;
+  });
+  if (typeof result === 'string') return [`the archived state was not compared with the members' revisions: ${result}`];
+  // The members of a recovery that is continued are stopped already.
+  return judgeReplay(result, archived, dryRun || isContinued || ignore.includes('replay'));
+}
+
+export interface PlannedSpace {
+  /** Fields of the plan. Empty if the size is unknown. */
+  readonly fields: { readonly space?: DataSpace };
+  readonly steps: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+type SpaceFacts = Pick<RecoveryFacts, 'cluster' | 'request' | 'from' | 'reports' | 'archived' | 'isContinued'>;
+
+/**
+ * Compares the size of the data with the quota and the volumes of the new members. A recovery of the newest state, and
+ * one that has begun, only get warnings: the cluster may be down.
+ * @param outlook null: the data is already chosen
+ * @throws Fault `PreflightFailed` if an earlier state does not fit on the volume
+ */
+export async function planSpace(facts: SpaceFacts, outlook: Outlook | null): Promise<PlannedSpace> {
+  const { cluster, request, from, isContinued } = facts;
+  const limits = recoveryLimits();
+  const size = limits && outlook && (outlook.size ?? (await estimateLeastSize(facts)));
+  if (limits === null || size === null) return { fields: {}, steps: [], warnings: [] };
+  const mayRefuse = (request.to !== null || from !== null) && !isContinued && !request.ignore?.includes('space');
+  const refusal = mayRefuse ? findFitRefusal(size, limits, ['volume']) : null;
+  if (refusal !== null)
+    throw new Fault('PreflightFailed', `cluster ${cluster} was not changed: ${refusal}. ${ignoreHint}`);
+  const warnings = listFitWarnings(size, limits);
+  if (size.databaseBytes === 0) return { fields: {}, steps: [], warnings };
+  const memory = {
+    functionMemoryNeededBytes: estimateMemoryToRestore(size),
+    functionMemoryBytes: functionMemoryBytes(),
+  };
+  const space = { ...calculateSpace(size, limits), ...(outlook?.size && memory) };
+  return { fields: { space }, steps: [describeSpace(space)], warnings };
+}
+
+/** Returns a lower bound for the size of data that was not restored; null if there is none. */
+async function estimateLeastSize({ request, from, reports, archived }: SpaceFacts): Promise<DataSize | null> {
+  if (from !== null) return findSmallest(await Promise.all(from.map((copy) => readLeastSize(copy))));
+  const databaseSizes = reports.flatMap(({ description }) => description?.database?.bytes ?? []);
+  if (request.to === null && databaseSizes.length > 0)
+    return { databaseBytes: Math.max(...databaseSizes), logBytes: 0 };
+  return archived && readDescription(archived.backup.key).then(readLeastSize, () => null);
+}
+
+const findSmallest = (sizes: readonly DataSize[]): DataSize | null =>
+  sizes.toSorted((a, b) => spaceToRestore(a) - spaceToRestore(b))[0] ?? null;

@@ -1,0 +1,246 @@
+/** The task that plans a recovery. It stops no member, and its result is the output of a dry run. */
+import type { Damage } from '#model/record/recoveryRecord.ts';
+import { Fault } from '#model/reports/faults.ts';
+import { chooseRaisingRelease } from '../../../agent/restore/raiseRevisions.ts';
+import type { Handler } from '../../operations.ts';
+import { handler as storeRelease } from '../../shared/storeRelease.ts';
+import { avoidDamage } from '../archive/damage.ts';
+import { findState } from '../choosing/chooseState.ts';
+import { readFlaw } from '../choosing/trustedState.ts';
+import { type ClusterFacts, readAuthFacts, readCluster } from '../cluster/readCluster.ts';
+import { planAuth } from '../decide/authPlan.ts';
+import { countLeases, describeClientEffects } from '../decide/clientEffects.ts';
+import {
+  findWaitingData,
+  listLeaseRefusals,
+  listRelativeTimeRefusals,
+  type ResolvedRequest,
+  resolveRequest,
+} from '../decide/recoveryPhase.ts';
+import {
+  holdsData,
+  isOlderThanLastStart,
+  listOldMembers,
+  listRecoveryRefusals,
+  type RecoveryFacts,
+} from '../decide/recoveryPlan.ts';
+import { describeRecoverySteps } from '../decide/recoverySteps.ts';
+import { findSnapshotUrl } from '../decide/snapshotRules.ts';
+import type { ImportedSnapshot } from '../restoring/importSnapshot.ts';
+import { chooseRecoveryNumber } from '../restoring/recoveredData.ts';
+import type { CheckedRecovery, RecoveryPlan } from '../tasks.ts';
+import { checkPlannedReplay, planAlarms, planSpace } from './dataChecks.ts';
+import {
+  countWritesAfter,
+  estimateLaterWrites,
+  findEarlierState,
+  findNewestUntilMs,
+  readWritesPerSecond,
+} from './leftOut.ts';
+import { readOutlook, readReleaseDespiteDamage } from './outlook.ts';
+import { importRequestedSnapshot, testRequestedState } from './testedState.ts';
+
+/**
+ * Returns what would be recovered. Without another time in the request, it continues a halted recovery.
+ * @throws Fault `PreflightFailed` with all reasons against it
+ */
+export const handler: Handler<'planRecovery'> = async ({ execution, request: typedRequest }) => {
+  const clusterFacts = await readCluster(execution);
+  const resolved = await resolveRecovery(typedRequest, clusterFacts);
+  return avoidDamage((damaged) => buildPlan(typedRequest, clusterFacts, resolved, damaged));
+};
+
+/** @throws DamagedObject if a test finds another one */
+async function buildPlan(
+  typedRequest: CheckedRecovery,
+  clusterFacts: ClusterFacts,
+  { recovery, snapshot }: ResolvedRecovery,
+  damaged: readonly Damage[],
+): Promise<RecoveryPlan> {
+  const { cluster, reports, serving, dormant } = clusterFacts;
+  const { request, continued, isChosen, from } = recovery;
+  const { verified, ...archiveFacts } = await readArchiveFacts(recovery, clusterFacts, damaged);
+  const { archived } = archiveFacts;
+  const facts: RecoveryFacts = {
+    ...clusterFacts,
+    ...recovery,
+    ...archiveFacts,
+    isContinued: continued !== null,
+    dormant: findWaitingData(dormant),
+    hasStart: dormant !== null,
+  };
+
+  const refusals = [
+    ...listRelativeTimeRefusals(typedRequest, clusterFacts),
+    ...listLeaseRefusals(recovery),
+    ...listRecoveryRefusals(facts),
+  ];
+  if (refusals.length > 0)
+    throw new Fault('PreflightFailed', `cluster ${cluster} was not changed: ${refusals.join('; ')}`);
+
+  // The releases are stored now, because the old members are terminated before a new one downloads its release.
+  if (!isChosen && !request.dryRun)
+    for (const version of await listNeededReleases(facts)) await storeRelease({ version });
+
+  // These checks throw if the new cluster could not serve with the data.
+  const tested = await testRequestedState(recovery, archived, reports, snapshot);
+  const outlook = isChosen ? null : await readOutlook(facts, clusterFacts, tested);
+  const { steps: alarmSteps, ...alarmFields } = planAlarms(facts, outlook);
+  const replayWarnings = await checkPlannedReplay(facts, tested, outlook);
+  const space = await planSpace(facts, outlook);
+
+  const { to, leases } = request;
+  const nowMs = Date.now();
+  const leaseCounts = outlook && countLeases(outlook, nowMs);
+  const auth = outlook && planAuth({ ...(await readAuthFacts()), outlook, file: snapshot });
+  const warnings = [
+    ...(typedRequest.isRelative
+      ? [`the same input means a later time when it is started again. For this state, use "to": "${to}"`]
+      : []),
+    ...((from === null && archived?.warnings) || []),
+    ...(tested.warnings ?? []),
+    ...replayWarnings,
+    ...(auth?.warnings ?? []),
+    ...space.warnings,
+  ];
+  return {
+    cluster,
+    to,
+    until: tested.until,
+    members: listOldMembers(facts),
+    ...(serving.verdict === 'unknown' && { mayServe: serving.members }),
+    archived: archived && { at: new Date(archived.atMs).toISOString(), base: archived.backup.key },
+    from,
+    ...chooseRecordedValues(recovery, clusterFacts, facts, snapshot),
+    ...(await countRecordedWrites(recovery, clusterFacts, facts, tested.until)),
+    ...chooseFallbackValues(typedRequest, recovery, facts, archived?.damaged),
+    ...verified,
+    ...(leases !== undefined && { leases }),
+    ...alarmFields,
+    ...(leaseCounts !== null && { leaseCounts }),
+    ...space.fields,
+    steps: [
+      ...describeRecoverySteps(facts),
+      ...alarmSteps,
+      ...space.steps,
+      ...(auth?.steps ?? []),
+      ...(outlook === null ? [] : describeClientEffects(outlook, nowMs)),
+    ],
+    ...(warnings.length > 0 && { warnings }),
+  };
+}
+
+interface ResolvedRecovery {
+  readonly recovery: ResolvedRequest;
+  readonly snapshot: ImportedSnapshot | null;
+}
+
+/**
+ * Returns whether the request continues the halted recovery or begins a new one, and the snapshot file that a new one
+ * restores.
+ */
+async function resolveRecovery(typedRequest: CheckedRecovery, clusterFacts: ClusterFacts): Promise<ResolvedRecovery> {
+  const snapshot = await importRequestedSnapshot(typedRequest, clusterFacts);
+  const recovery = resolveRequest(typedRequest, clusterFacts, snapshot?.checksum);
+  // A halted recovery has stored its own copy of the same file.
+  if (snapshot === null || recovery.continued !== null) return { recovery, snapshot: null };
+  return { recovery: { ...recovery, from: [snapshot.data] }, snapshot };
+}
+
+/** Returns the values for the item `recovering`. A recovery that is continued keeps its own. */
+function chooseRecordedValues(
+  { request, continued, from }: ResolvedRequest,
+  { recovering }: ClusterFacts,
+  facts: RecoveryFacts,
+  snapshot: ImportedSnapshot | null,
+): Pick<RecoveryPlan, 'number' | 'newestUntil' | 'folder'> {
+  const undone = from !== null && snapshot === null ? recovering : null;
+  return {
+    number: continued?.number ?? chooseRecoveryNumber(recovering, snapshot?.revision ?? null),
+    newestUntil: continued?.newestUntil ?? new Date(findNewestUntilMs(request, facts.archived, undone)).toISOString(),
+    folder: continued?.folder ?? null,
+  };
+}
+
+/**
+ * Returns what the choice of the data needs if a backup is damaged. A halted recovery continues without a confirmation,
+ * so only a typed one accepts a loss, and only one that this plan or the halt has named.
+ */
+function chooseFallbackValues(
+  typedRequest: CheckedRecovery,
+  { request, continued, from }: ResolvedRequest,
+  { cluster, flaw }: RecoveryFacts,
+  damaged: readonly Damage[] = [],
+): Pick<RecoveryPlan, 'damaged' | 'acceptsLoss'> {
+  const isNewest = request.to === null && from === null;
+  const isConfirmed = typedRequest.confirm === cluster && (flaw !== null || continued !== null);
+  const acceptsLoss = isNewest && (isConfirmed || continued?.acceptsLoss === true);
+  return { ...(damaged.length > 0 && { damaged }), ...(acceptsLoss && { acceptsLoss }) };
+}
+
+/**
+ * Returns how many writes the archive has, and how many of them follow the restored state. Both numbers are of the same
+ * moment. The writes since then are added once the members have stopped.
+ */
+async function countRecordedWrites(
+  { continued }: ResolvedRequest,
+  { archive }: ClusterFacts,
+  facts: RecoveryFacts,
+  until: number | null,
+): Promise<Pick<RecoveryPlan, 'writes' | 'laterWrites'>> {
+  if (continued !== null) return { writes: continued.writes, laterWrites: continued.laterWrites };
+  if (archive === null) return { writes: 0, laterWrites: 0 };
+  const { writes } = archive;
+  const exactCount =
+    until === null || facts.archived === null ? null : await countWritesAfter(writes, facts.archived, until);
+  return { writes, laterWrites: exactCount ?? facts.laterWrites ?? 0 };
+}
+
+/** Reads what the archive has of the requested state. */
+async function readArchiveFacts(
+  { request: { to, dryRun }, from, copies, isChosen }: ResolvedRequest,
+  { reports, recovering, dormant, archive: archiveRecord }: ClusterFacts,
+  damaged: readonly Damage[],
+) {
+  const hasMemberData = from !== null || copies.length > 0 || reports.some(holdsData);
+  const listedState = await findState(to, { damaged, isOptional: to === null && hasMemberData });
+  const isOnlySource = to === null && !hasMemberData && !isChosen && findWaitingData(dormant) === null;
+  const isSinceLastStart = !isOlderThanLastStart(listedState, { resumedAt: dormant?.resumedAt });
+  // If the archive is the only source, its objects are checked: the state ends before a damaged one.
+  const isVerified = isOnlySource && isSinceLastStart;
+  const verifies = dryRun ? 'fully' : 'quickly';
+  const archived = isVerified ? await findState(null, { damaged, verifies }) : listedState;
+  const flaw = to === null && archived !== null ? await readFlaw(archived, archiveRecord) : null;
+  // A snapshot file has no place in the archive's log.
+  const earlierState = findSnapshotUrl(from) === null ? findEarlierState(from, archived, recovering, to) : null;
+  return {
+    archived,
+    verified: isVerified && archived !== null ? { verifiedBackup: archived.backup.key } : {},
+    // The flaw `replaced` is no obstacle: the data with which the last recovery started is a source as well.
+    flaw: flaw?.kind === 'incomplete' ? flaw : null,
+    archivedIndex: isSinceLastStart ? archiveRecord?.last.index : undefined,
+    newestAt: archiveRecord?.at ?? null,
+    laterWrites: archiveRecord && (await estimateLaterWrites(archiveRecord.writes, earlierState, to)),
+    writesPerSecond: await readWritesPerSecond(archived),
+  };
+}
+
+/** Returns the etcd releases that can have written the chosen data, and those that raise its revisions. */
+async function listNeededReleases({
+  request,
+  from,
+  copies,
+  reports,
+  archived,
+}: Pick<RecoveryFacts, 'request' | 'from' | 'copies' | 'reports' | 'archived'>): Promise<ReadonlySet<string>> {
+  const runningVersions = from === null ? reports.map(({ description }) => description?.etcd.version) : [];
+  const versions = [
+    ...(from ?? copies).map(({ etcdVersion }) => etcdVersion),
+    ...runningVersions,
+    from === null && archived !== null ? await readReleaseDespiteDamage(archived) : null,
+  ];
+  const writingReleases = versions.filter((version) => version != null);
+  // A recovery of the newest state must not depend on the releases that raise revisions: the cluster is down.
+  const raisingReleases = request.to === null && from === null ? [] : writingReleases.map(chooseRaisingRelease);
+  return new Set([...writingReleases, ...raisingReleases.filter((version) => version !== null)]);
+}

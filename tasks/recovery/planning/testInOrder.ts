@@ -1,0 +1,45 @@
+/** Tests the data that a recovery can use, in the order in which the recovery tries it. */
+import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
+import { Fault } from '#model/reports/faults.ts';
+import { DamagedObject } from '../archive/damage.ts';
+import { rankCopies } from '../decide/recoveryPlan.ts';
+import { type Contents, testStoredData } from '../restoring/restored.ts';
+
+export interface DataTest {
+  /** The member whose data it is, or `archive`. */
+  readonly source: string;
+  /** Restores the data, and returns what it holds. */
+  readonly run: () => Promise<Contents>;
+}
+
+export interface TestRules {
+  /** Returns whether an error counts against the data. After any other one, the data stays untested. */
+  readonly isRejection: (error: Error) => boolean;
+  readonly describeRefusal: (rejections: string) => string;
+}
+
+export function listCopyTests(copies: readonly StoredMemberData[]): readonly DataTest[] {
+  return rankCopies(copies).map(({ member, key, sha256, etcdVersion, v2Api }) => ({
+    source: member,
+    run: () => testStoredData({ key, sha256, etcdVersion, v2Api }),
+  }));
+}
+
+/**
+ * Returns the contents of the first data that takes a write, or why this function cannot test it; null without tests.
+ * @throws DamagedObject; Fault `PreflightFailed` if all data is rejected
+ */
+export async function testInOrder(tests: readonly DataTest[], rules: TestRules): Promise<Contents | string | null> {
+  if (tests.length === 0) return null;
+  const rejections: string[] = [];
+  for (const { source, run } of tests)
+    try {
+      return await run();
+    } catch (error) {
+      if (error instanceof DamagedObject) throw error;
+      const { message } = error as Error;
+      if (!rules.isRejection(error as Error)) return message;
+      rejections.push(`${source}: ${message}`);
+    }
+  throw new Fault('PreflightFailed', rules.describeRefusal(rejections.join('; ')));
+}

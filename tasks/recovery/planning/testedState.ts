@@ -1,0 +1,130 @@
+/** Restores the requested data in this function: the members that still serve are stopped only if it takes a write. */
+
+import type { RestorePoint } from '#model/record/recoveryRecord.ts';
+import { Fault } from '#model/reports/faults.ts';
+import { clusterTransport } from '#model/security/transport.ts';
+import { compareVersions } from '#model/versions/versions.ts';
+import { bucketKeys } from '../../../agent/protocol.ts';
+import { MachineUnfit } from '../../../agent/restore/loadFailures.ts';
+import { recoveryLimits } from '../../aws/environment.ts';
+import { readBackup, readBootstrap, readTransport } from '../../aws/record.ts';
+import { readClusterToken, verifyBackup, verifyBackupQuickly, verifyParts } from '../archive/archive.ts';
+import { DamagedObject } from '../archive/damage.ts';
+import { type ChosenState, findLastEntry } from '../choosing/chooseState.ts';
+import type { ClusterFacts } from '../cluster/readCluster.ts';
+import { findFitRefusal, ignoreHint } from '../decide/dataFit.ts';
+import type { ResolvedRequest } from '../decide/recoveryPhase.ts';
+import { describeRestorePoint, holdsData, type RecoveryFacts } from '../decide/recoveryPlan.ts';
+import { replaysQuickly } from '../restoring/compareReplay.ts';
+import { type ImportedSnapshot, importSnapshot } from '../restoring/importSnapshot.ts';
+import { testState } from '../restoring/restored.ts';
+import { FunctionTooSmall } from '../restoring/workspace.ts';
+import type { CheckedRecovery } from '../tasks.ts';
+import type { TestedState } from './outlook.ts';
+import { listCopyTests, type TestRules, testInOrder } from './testInOrder.ts';
+
+/**
+ * Tests the data of an earlier state, and returns its last entry. The newest state is not tested: the cluster is down,
+ * and the members' data is not in the bucket yet.
+ * @throws DamagedObject; Fault `PreflightFailed`
+ */
+export async function testRequestedState(
+  { request, continued, from }: ResolvedRequest,
+  state: ChosenState | null,
+  reports: RecoveryFacts['reports'],
+  snapshot: ImportedSnapshot | null,
+): Promise<TestedState> {
+  // A recovery that is continued has tested its data before it stopped the members.
+  if (continued !== null) return { until: continued.until ?? null };
+  if (snapshot !== null) return { until: null, contents: snapshot.contents };
+  const hasMembers = reports.some(holdsData);
+  if (request.to !== null && state !== null) return testEarlierState({ ...request, to: request.to }, state, hasMembers);
+  const contents = from !== null && hasMembers ? await testInOrder(listCopyTests(from), rulesOfUndo) : null;
+  if (typeof contents !== 'string') return { until: null, ...(contents && { contents }) };
+  return { until: null, warnings: [describeUntested('the replaced data', contents)] };
+}
+
+/** Members still serve, so every failure counts, except that the function is too small: the instances can be larger. */
+const rulesOfUndo: TestRules = {
+  isRejection: (error) => !isFunctionTooSmall(error),
+  describeRefusal: (rejections) => `the replaced data cannot be restored, so nothing was changed: ${rejections}`,
+};
+
+const describeUntested = (data: string, why: string): string =>
+  `${data} was not tested, so its alarms are unknown: ${why.slice(0, 300)}`;
+
+/**
+ * The test protects the members that hold data. Without them, the new member is the first to load a large state. The
+ * entry of a revision is known only from a replay, so only a time can name an untested state.
+ */
+async function testEarlierState(
+  { to, dryRun, ignore = [] }: CheckedRecovery & { readonly to: RestorePoint },
+  state: ChosenState,
+  hasMembers: boolean,
+): Promise<TestedState> {
+  const name = `the archived state of ${describeRestorePoint(to)}`;
+  const isTime = typeof to === 'string';
+  const mayStayUntested = isTime && !hasMembers;
+
+  async function leaveUntested(why: string): Promise<TestedState> {
+    await (hasMembers || dryRun ? verifyBackup : verifyBackupQuickly)(state.backup);
+    await verifyParts(state.parts);
+    const warning = `${describeUntested(name, why)}. Its replay was not compared with the members' revisions`;
+    return { until: await findLastEntry(state), isUntested: true, warnings: [warning] };
+  }
+
+  function refuse(error: Error): never {
+    if (error instanceof DamagedObject) throw error;
+    const wayOut = `To restore it without a test, ${isTime ? '' : 'name it by its time, and '}add "ignore": ["test"]`;
+    const cause = isFunctionTooSmall(error) ? `${error.message}. ${wayOut}` : error.message;
+    throw new Fault('PreflightFailed', `${name} cannot be restored from the backup ${state.backup.key}: ${cause}`);
+  }
+
+  if (ignore.includes('test')) return leaveUntested('the request ignores the test');
+  if (mayStayUntested && !dryRun && !(await replaysQuickly(state)))
+    return leaveUntested('no member has data to protect, and only a dry run loads so much data');
+  const until = await findLastEntry(state).catch((error: Error) =>
+    isFunctionTooSmall(error) ? refuse(error) : Promise.reject(error),
+  );
+  try {
+    return { until, contents: await testState(state, until), ...(!isTime && to) };
+  } catch (error) {
+    return mayStayUntested && error instanceof FunctionTooSmall ? leaveUntested(error.message) : refuse(error as Error);
+  }
+}
+
+/** Returns whether an error shows a lack of storage, of memory or of time (agent/restore/runAlone.ts). */
+function isFunctionTooSmall(error: Error): boolean {
+  const signs = /ENOSPC|was ended by SIG|did not apply the restored log within/i;
+  return error instanceof FunctionTooSmall || error instanceof MachineUnfit || signs.test(error.message);
+}
+
+/**
+ * Converts and tests the snapshot file of a request. Returns null if the request names none.
+ * @throws Fault `PreflightFailed` as `importSnapshot`
+ */
+export async function importRequestedSnapshot(
+  { snapshot, confirm, dryRun, ignore, acceptCorrupt }: CheckedRecovery,
+  { cluster, reports, dormant }: ClusterFacts,
+): Promise<ImportedSnapshot | null> {
+  if (snapshot === undefined) return null;
+  const [bootstrap, transport, backup] = await Promise.all([readBootstrap(), readTransport(), readBackup()]);
+  const [oldestRunning] = reports.flatMap(({ description }) => description?.etcd.version ?? []).sort(compareVersions);
+  const version =
+    oldestRunning ?? backup?.last?.etcdVersion ?? dormant?.data.etcdVersion ?? bootstrap?.etcdVersion ?? '';
+  const { settled, moving } = clusterTransport(bootstrap, transport);
+  // The converted file is stored beside the copies of the members, and expires with them.
+  const place = {
+    clusterToken: await readClusterToken(),
+    atMs: Date.now(),
+    operation: 'recover-cluster',
+    member: 'file',
+  };
+  const key = dryRun || confirm !== cluster ? null : bucketKeys.backup(place);
+  const limits = ignore?.includes('space') ? null : recoveryLimits();
+  function sizeRefusal(databaseBytes: number): string | null {
+    const refusal = limits && findFitRefusal({ databaseBytes, logBytes: 0 }, limits, ['quota', 'volume']);
+    return refusal && `${refusal}. ${ignoreHint}`;
+  }
+  return importSnapshot(snapshot, { version, isSecure: settled === 'tls' && !moving, sizeRefusal, acceptCorrupt }, key);
+}

@@ -1,0 +1,105 @@
+/** Compares the revision of a restored state with those that the members have reported. It reads no keys. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { joinTimelines, type Timeline } from '#model/data/timeline.ts';
+import type { LogPartKey, Mark } from '#model/formats/archive.ts';
+import { Fault } from '#model/reports/faults.ts';
+import { readArchive } from '../../aws/record.ts';
+import { inParallel } from '../../shared/parallel.ts';
+import {
+  limitPartsInMemory,
+  listPartsSince,
+  readDescription,
+  readTimeline,
+  smallBackupBytes,
+} from '../archive/archive.ts';
+import { ignoreDamage } from '../archive/damage.ts';
+import { followLog, getLastArchivedIndex } from '../decide/archivedState.ts';
+import { describeReplayWarning, findDifference, findPauses, type ReplayDifference } from '../decide/replay.ts';
+import { readRestoredRevision, type StateToRestore, withRestoredEtcd } from './restored.ts';
+
+/** Returns whether the comparison is so quick that even a cluster that is down can wait for it. */
+export async function replaysQuickly({ backup, bucket }: StateToRestore): Promise<boolean> {
+  const { bytes } = await readDescription(backup.key, bucket);
+  return bytes <= smallBackupBytes;
+}
+
+/** Parts of the log before a state that are searched for pauses in the writes: a minute of a busy cluster. */
+const partsBefore = 30;
+/** Parts after the state in which its last pause can continue. */
+const partsAfter = 3;
+
+/**
+ * Returns how the replay differs; null if it does not, or the archive cannot tell, as before etcd 3.4. If the revision
+ * differs, it restores earlier states too. That deletes other restored data, so the caller must not have any open.
+ * @param until raft index of the last restored entry; null: all entries
+ * @param revision of that state; null for the v2 API. Absent: it is restored here
+ * @throws Error as withRestoredEtcd
+ */
+export async function findReplayDifference(
+  state: StateToRestore,
+  until: number | null,
+  revision?: number | null,
+): Promise<ReplayDifference | null> {
+  const lastIndex = until ?? getLastArchivedIndex(state);
+  const searchedParts = state.parts.filter(({ first }) => first <= lastIndex).slice(-partsBefore);
+  const [oldestPart] = searchedParts;
+  if (revision === null || oldestPart === undefined || lastIndex <= state.backup.upTo) return null;
+  const replayUntil = async (index: number) => Number(await withRestoredEtcd(state, index, readRestoredRevision));
+  const firstIndex = Math.max(oldestPart.first - 1, state.backup.upTo);
+  const timelineBefore = await readJoinedTimeline(searchedParts, state.bucket);
+  const [newestPause] = findPauses(timelineBefore, firstIndex, lastIndex);
+  if (newestPause === undefined) return null;
+  const restoredRevision = revision ?? (await replayUntil(lastIndex));
+  if (newestPause.isRestored && newestPause.revision === restoredRevision) return null;
+  // Damage after the state is no reason against it.
+  const timelineAfter = await readTimelineAfter(state, searchedParts.at(-1) ?? oldestPart).catch(ignoreDamage);
+  const timeline = timelineAfter === null ? timelineBefore : joinTimelines([timelineBefore, timelineAfter]);
+  const pauses = findPauses(timeline, firstIndex, lastIndex);
+  return findDifference(pauses, async ({ isRestored, index }) => (isRestored ? restoredRevision : replayUntil(index)));
+}
+
+/**
+ * Returns the warning for a restore whose replay differs, or none.
+ * @param mayDiffer whether the restore changes nothing, or the operator has accepted a difference
+ * @throws Fault `PreflightFailed` instead of the warning, unless it may differ
+ */
+export function judgeReplay(
+  difference: ReplayDifference | null,
+  { backup }: StateToRestore,
+  mayDiffer: boolean,
+): readonly string[] {
+  if (difference === null) return [];
+  const warning = describeReplayWarning(difference, backup.atMs);
+  if (mayDiffer) return [warning];
+  throw new Fault('PreflightFailed', `nothing was changed: ${warning}`);
+}
+
+async function readJoinedTimeline(parts: readonly LogPartKey[], bucket?: string): Promise<Timeline> {
+  const read = (part: LogPartKey) => readTimeline(part, bucket);
+  const timelines: Timeline[] = [];
+  for await (const timeline of inParallel(parts, limitPartsInMemory(8), read)) timelines.push(timeline);
+  return joinTimelines(timelines);
+}
+
+/**
+ * After the last write, the record says within this time that the cluster is quiet (agent/duties/archive/archiver.ts).
+ */
+const quietRecordedWithinMs = 25_000;
+
+/**
+ * Returns what the archive knows after a part. A pause at the end of a part continues in the next one, or in the
+ * record.
+ */
+async function readTimelineAfter({ backup, bucket }: StateToRestore, part: LogPartKey): Promise<Timeline> {
+  for (; ; await sleep(1_000)) {
+    const archiveRecord = await readArchive();
+    const { parts } = followLog(backup, await listPartsSince(backup, null, bucket), null);
+    const laterParts = parts.filter(({ last }) => last > part.last).slice(0, partsAfter);
+    const { id, last, quietUntil = '', quietRevision: revision } = archiveRecord ?? {};
+    const lastPart = laterParts.at(-1) ?? part;
+    const isQuietRecorded = id === backup.archive && last?.index === lastPart.last && revision !== undefined;
+    const marks: Mark[] = isQuietRecorded ? [{ index: lastPart.last, atMs: Date.parse(quietUntil), revision }] : [];
+    if (isQuietRecorded || laterParts.length > 0 || Date.now() - part.atMs > quietRecordedWithinMs)
+      return joinTimelines([await readJoinedTimeline(laterParts, bucket), { marks, writes: [], elections: [] }]);
+  }
+}

@@ -1,0 +1,167 @@
+/** Converts a file of `etcdctl snapshot save` to the data of a member, from which a new cluster starts. */
+import { execFile } from 'node:child_process';
+import { createWriteStream } from 'node:fs';
+import { rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { sizeText } from '#model/data/volumeSpace.ts';
+import { peerUrl } from '#model/dns/addresses.ts';
+import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
+import { Fault } from '#model/reports/faults.ts';
+import { parseMinor } from '#model/versions/versions.ts';
+import { createEtcdAuth } from '../../../agent/clients/etcd/etcdAuth.ts';
+import { readEtcdVersion } from '../../../agent/clients/etcd/etcdClient.ts';
+import { addAgentUser } from '../../../agent/clients/etcd/etcdUsers.ts';
+import { hashFileContent } from '../../../agent/host/checksums.ts';
+import { archiveMember } from '../../../agent/host/dataArchive.ts';
+import { readLogState } from '../../../agent/host/etcdLog.ts';
+import { runProgram } from '../../../agent/host/program.ts';
+import { NotLoaded } from '../../../agent/restore/loadFailures.ts';
+import { prepareNewCluster } from '../../../agent/restore/newCluster.ts';
+import { chooseRaisingRelease } from '../../../agent/restore/raiseRevisions.ts';
+import { runAlone } from '../../../agent/restore/runAlone.ts';
+import { environment } from '../../aws/environment.ts';
+import { openObject } from '../../aws/objects.ts';
+import { findAlarmRefusal } from '../decide/alarmPlan.ts';
+import { calculateLargestFileBytes, storageRemedy } from '../decide/dataFit.ts';
+import {
+  findTargetRefusal,
+  parseSnapshotUrl,
+  type SnapshotFacts,
+  type SnapshotTarget,
+} from '../decide/snapshotRules.ts';
+import { proveWrite } from './proveWrite.ts';
+import { type Contents, readDatabaseContents } from './restored.ts';
+import { receiveSnapshot, UnusableFile } from './snapshotFile.ts';
+import { createClusterId, largestUploadBytes, runMs, uploadFile, type Workspace, withWorkspace } from './workspace.ts';
+
+export interface ImportedSnapshot extends SnapshotFacts {
+  /** Its `member` is the URL of the file. */
+  readonly data: StoredMemberData;
+  readonly revision: number;
+  readonly contents: Contents;
+}
+
+/**
+ * Verifies the file, loads it with the cluster's release, and proves that it takes a write. If it has auth on, the
+ * agents' user is added.
+ * @param key where the data is stored in the cluster's bucket; null: nowhere
+ * @throws Fault `PreflightFailed` if the cluster cannot start with this file
+ */
+export async function importSnapshot(
+  url: string,
+  target: SnapshotTarget,
+  key: string | null,
+): Promise<ImportedSnapshot> {
+  try {
+    return await withWorkspace((workspace) => convertSnapshot(url, target, key, workspace));
+  } catch (error) {
+    if (!(error instanceof UnusableFile || error instanceof NotLoaded)) throw error;
+    throw new Fault('PreflightFailed', `${url} cannot be restored: ${error.message}`);
+  }
+}
+
+async function convertSnapshot(url: string, target: SnapshotTarget, key: string | null, workspace: Workspace) {
+  const { version } = target;
+  const file = join(workspace.folder, 'snapshot.db');
+  const dataDir = join(workspace.folder, 'data');
+  const packed = join(workspace.folder, 'data.tar.gz');
+  const facts = await receiveSnapshot(await openSnapshot(url), file, createSizeChecks(target, workspace.freeBytes()));
+  const contents = readDatabaseContents(file);
+  const refusal = findTargetRefusal(facts, target) ?? findAlarmRefusal(contents.alarms, target.acceptCorrupt);
+  if (refusal !== null) throw new UnusableFile(refusal);
+  const etcdutl = await workspace.tool(chooseRaisingRelease(version) ?? version, 'etcdutl');
+  const { stdout } = await promisify(execFile)(etcdutl, ['snapshot', 'status', file, '--write-out=json']).catch(
+    rejectForEtcdutl,
+  );
+  const { revision } = JSON.parse(stdout) as { revision: number };
+  await runProgram(etcdutl, ['snapshot', 'restore', file, `--data-dir=${dataDir}`]).catch(rejectForEtcdutl);
+  await rm(file);
+  const member = { name: 'restored', version, dataDir };
+  const cluster = { clusterId: createClusterId(), peerUrl: peerUrl('127.0.0.1'), withoutAuth: facts.hasAuth };
+  await prepareNewCluster({ ...member, ...cluster, clearsCorrupt: contents.alarms.includes('CORRUPT') });
+  const binary = await workspace.install(version);
+  await runAlone(binary, member, runMs, async (address) => {
+    await awaitClusterVersion(address, version, facts);
+    if (!facts.hasAuth) return;
+    // Auth is off only in this etcd, which no client can reach.
+    await addAgentUser({ address, version }, async () => ({}));
+    await createEtcdAuth({ address, version }).switchTo(true);
+  });
+  const { lastTerm = 0, lastIndex = 0 } = readLogState(dataDir) ?? {};
+  const size = await pack(dataDir, packed);
+  // The data is packed already, so the test write does not reach the cluster.
+  await prepareNewCluster({ ...member, ...cluster, clusterId: createClusterId() });
+  await runAlone(binary, member, runMs, (address) => proveWrite(address, version).catch(rejectFile));
+  if (key !== null) await uploadFile(key, packed);
+  const stored = {
+    key: key ?? '',
+    bytes: size,
+    sha256: await hashFileContent(packed),
+    snapshotChecksum: facts.checksum,
+  };
+  const data = { ...stored, member: url, etcdVersion: version, v2Api: false, log: { lastTerm, lastIndex } };
+  return { ...facts, data, revision, contents };
+}
+
+function createSizeChecks({ sizeRefusal }: SnapshotTarget, storageBytes: number) {
+  const largest = calculateLargestFileBytes(storageBytes);
+  const limit = `the function has storage for two copies of ${sizeText(largest)}: ${storageRemedy}, or compact and defragment the source`;
+  const describeExcess = (bytes: number, size: string) =>
+    bytes > largest ? `unpacked, it has ${size}, and ${limit}` : null;
+  return {
+    declared: (bytes: number) => sizeRefusal?.(bytes) ?? describeExcess(bytes, sizeText(bytes)),
+    unpacked: (bytes: number) => describeExcess(bytes, `more than ${sizeText(largest)}`),
+  };
+}
+
+/** Packs a data directory into a file, and returns its size in bytes. */
+async function pack(dataDir: string, file: string): Promise<number> {
+  await pipeline(archiveMember(dataDir), createWriteStream(file, { mode: 0o600 }));
+  const { size } = await stat(file);
+  if (size > largestUploadBytes) throw new UnusableFile('its data has more than 5 GB. Compact and defragment it first');
+  return size;
+}
+
+function rejectFile({ message }: Error): never {
+  throw new UnusableFile(message);
+}
+
+function rejectForEtcdutl(error: Error): never {
+  throw new UnusableFile(`etcdutl rejects it: ${error.message.slice(-500)}`);
+}
+
+/** Opens the file in S3. Without the permission to list its bucket, S3 answers `AccessDenied` for a missing object. */
+async function openSnapshot(url: string) {
+  const place = parseSnapshotUrl(url);
+  if (place === null) throw new UnusableFile('it is not the URL of an object in S3');
+  return openObject(place.key, place.bucket).catch((error: Error) => {
+    if (!['NoSuchKey', 'NoSuchBucket', 'AccessDenied', 'InvalidObjectState'].includes(error.name)) throw error;
+    const readable = `s3://${environment('BUCKET')}/snapshots/`;
+    throw new UnusableFile(
+      `it does not exist, or may not be read (${error.name}). Files below ${readable} may be read`,
+    );
+  });
+}
+
+/** etcd decides its cluster version every 4 s (etcdserver: monitorVersionInterval). */
+const versionAttempts = 60;
+const versionPauseMs = 250;
+
+/**
+ * Waits until etcd has raised the cluster version in the data to its own minor. From 3.5 on, it raises that by one
+ * minor only, and would keep the version of an older file for ever.
+ */
+async function awaitClusterVersion(address: string, version: string, file: SnapshotFacts): Promise<void> {
+  for (let attempt = 0; attempt < versionAttempts; attempt++) {
+    const { cluster } = await readEtcdVersion(address, 5_000);
+    if (cluster !== null && parseMinor(cluster) === parseMinor(version)) return;
+    await sleep(versionPauseMs);
+  }
+  const minor = parseMinor(file.version ?? '');
+  throw new UnusableFile(
+    `etcd ${version} does not upgrade data of ${minor}. Use a cluster with ${minor}, and upgrade it`,
+  );
+}

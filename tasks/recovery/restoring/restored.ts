@@ -1,0 +1,227 @@
+/** Restores a state of the archive in a temporary folder, and runs a separate etcd with it. */
+import { join } from 'node:path';
+import type { LastBackup } from '#model/data/backups.ts';
+import { type DataSize, sizeOfBackup, sizeText } from '#model/data/volumeSpace.ts';
+import { peerUrl } from '#model/dns/addresses.ts';
+import { listAlarmNames } from '#model/formats/alarms.ts';
+import type { LogPartKey } from '#model/formats/archive.ts';
+import type { LogRecord } from '#model/formats/wal.ts';
+import { Fault } from '#model/reports/faults.ts';
+import { getMinorFacts, needsV2Flag } from '#model/versions/minors.ts';
+import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
+import { dataSize, logSize } from '../../../agent/host/etcdFiles.ts';
+import { readStoredAlarms } from '../../../agent/restore/alarms.ts';
+import { getDatabasePath, readDeclaredBytes, readLeases, readUsers } from '../../../agent/restore/database.ts';
+import { NotLoaded } from '../../../agent/restore/loadFailures.ts';
+import { runAlone } from '../../../agent/restore/runAlone.ts';
+import {
+  openStored,
+  restoreStored,
+  type StoredContent,
+  type StoredDataKeys,
+} from '../../../agent/restore/storedData.ts';
+import { functionMemoryBytes } from '../../aws/environment.ts';
+import { openObject } from '../../aws/objects.ts';
+import { inParallel } from '../../shared/parallel.ts';
+import { limitPartsInMemory, readDescription, readPart, readStateRelease, rethrowMissing } from '../archive/archive.ts';
+import { DamagedObject } from '../archive/damage.ts';
+import type { ArchivedState } from '../decide/archivedState.ts';
+import { storageRemedy } from '../decide/dataFit.ts';
+import { describeMemoryShortage, isLogTooLarge } from '../decide/functionMemory.ts';
+import { getTimeLeftMs, requireEndInTime } from './functionTime.ts';
+import { proveWrite } from './proveWrite.ts';
+import { createClusterId, FunctionTooSmall, runMs, withWorkspace } from './workspace.ts';
+
+export interface StateToRestore extends Pick<ArchivedState, 'backup' | 'parts'> {
+  /** The bucket with the archive. Default: the cluster's bucket. */
+  readonly bucket?: string | undefined;
+  /** Whether the task also succeeds without it. It is then not restored if the function may run out of memory. */
+  readonly isOptional?: boolean | undefined;
+}
+
+export interface RestoredEtcd extends Pick<RestoredData, 'lastIndex'> {
+  /** Serves plain HTTP, without auth. */
+  readonly address: string;
+  /** X.Y.Z */
+  readonly version: string;
+  /** Deleted afterwards. */
+  readonly folder: string;
+  /** Of the backup that was restored. */
+  readonly description: LastBackup;
+}
+
+/**
+ * Restores a state with the release that wrote it, and deletes it once `use` has ended.
+ * @param until raft index of the last entry; null: all entries
+ * @throws as withRestoredData
+ */
+export async function withRestoredEtcd<Result>(
+  state: StateToRestore,
+  until: number | null,
+  use: (etcd: RestoredEtcd) => Promise<Result>,
+): Promise<Result> {
+  const { description, data } = await locateData(state, until);
+  const { version } = data;
+  return withRestoredData(data, ({ run, folder, lastIndex }) =>
+    run((address) => use({ address, version, folder, lastIndex, description })),
+  );
+}
+
+const callMs = 60_000;
+
+/**
+ * Returns the revision of restored data; null for the v2 API. Call it right after etcd's start: the leases of the data
+ * expire, and that raises the revision.
+ */
+export function readRestoredRevision({
+  address,
+  version,
+}: Pick<RestoredEtcd, 'address' | 'version'>): Promise<number | null> {
+  return createEtcdClient({ address, version, timeoutMs: callMs }).revision();
+}
+
+/** What a plan tells about data. */
+export interface Contents {
+  /** The TTL of each lease, in seconds. */
+  readonly ttls: readonly number[];
+  /** The roles of each user, by name. */
+  readonly users: ReadonlyMap<string, readonly string[]>;
+  /** Names of etcd's alarms. */
+  readonly alarms: readonly string[];
+  /** Absent for the v2 API. */
+  readonly size?: DataSize;
+  /** Set if etcd has run with the data. Null for the v2 API. */
+  readonly revision?: number | null;
+}
+
+/**
+ * @param database of a stopped etcd, or a snapshot file
+ * @param logBytes of the log beside it
+ */
+export function readDatabaseContents(database: string, logBytes = 0): Contents {
+  const size = { databaseBytes: readDeclaredBytes(database), logBytes };
+  const alarms = listAlarmNames(readStoredAlarms(database));
+  return { ttls: readLeases(database).map(({ ttlSeconds }) => ttlSeconds), users: readUsers(database), alarms, size };
+}
+
+/** Restores a state as `withRestoredEtcd` does, and proves that it takes a write. */
+export async function testState(state: StateToRestore, until: number | null): Promise<Contents> {
+  return testData((await locateData(state, until)).data);
+}
+
+/** Restores the stored data of a member, and proves that it takes a write. It is optional, as in `StateToRestore`. */
+export function testStoredData(stored: StoredDataKeys): Promise<Contents> {
+  const open = () => openStored(stored, (key) => openObject(key));
+  return testData({ version: stored.etcdVersion, v2Api: stored.v2Api, isOptional: true, open });
+}
+
+function testData(data: RestorableData): Promise<Contents> {
+  return withRestoredData(data, async ({ run, dataDir }) => {
+    // The database has all leases, users and alarms once etcd has applied the log.
+    const revision = await run(async (address) => {
+      const restored = await readRestoredRevision({ address, version: data.version });
+      await proveWrite(address, data.version);
+      return restored;
+    });
+    if (getMinorFacts(data.version).dataApi === 'v2') return { ttls: [], users: new Map(), alarms: [], revision };
+    return { ...readDatabaseContents(getDatabasePath(dataDir), logSize(dataDir)), revision };
+  });
+}
+
+interface RestorableData extends Pick<StateToRestore, 'isOptional'> {
+  readonly version: string;
+  readonly v2Api: boolean;
+  /** Absent: auth is disabled in the restored data, so that its keys can be read. */
+  readonly keepsAuth?: true;
+  /** What the data takes at least. Absent: unknown. */
+  readonly leastSize?: DataSize;
+  /** Key of the archive's backup. Absent: the data is not that of the archive. */
+  readonly base?: string;
+  readonly open: () => Promise<StoredContent>;
+}
+
+/** Returns the description of a state's backup, and how to download the state. */
+export async function locateData(
+  state: StateToRestore,
+  until: number | null,
+): Promise<{ readonly description: LastBackup; readonly data: RestorableData }> {
+  const { parts, bucket, isOptional } = state;
+  const base = state.backup.key;
+  const description = await readDescription(base, bucket);
+  const version = await readStateRelease(state, bucket);
+  const open = async () => ({
+    data: requireEndInTime(await openObject(description.key, bucket).catch(rethrowMissing(base)), description.bytes),
+    sha256: description.sha256,
+    ...(parts.length > 0 && { entries: readEntries(parts, bucket) }),
+    ...(until !== null && { until }),
+  });
+  const v2Api = description.v2Api && needsV2Flag(version);
+  return { description, data: { version, v2Api, leastSize: sizeOfBackup(description), isOptional, base, open } };
+}
+
+interface RestoredData {
+  readonly folder: string;
+  readonly dataDir: string;
+  /** Raft index of the last restored entry; null if the backup was restored as it is. */
+  readonly lastIndex: number | null;
+  /** Runs etcd with the data until `use` has ended. */
+  readonly run: <Result>(use: (address: string) => Promise<Result>) => Promise<Result>;
+}
+
+/**
+ * Restores data in a temporary folder, and deletes it once `use` has ended.
+ * @throws DamagedObject for damaged data of the archive, and NotLoaded for other damaged data; FunctionTooSmall
+ */
+export function withRestoredData<Result>(
+  { version, v2Api, keepsAuth, leastSize, isOptional, base, open }: RestorableData,
+  use: (restored: RestoredData) => Promise<Result>,
+): Promise<Result> {
+  return withWorkspace(async ({ folder, install, freeBytes }) => {
+    const binary = await install(version);
+    const needed = leastSize === undefined ? 0 : leastSize.databaseBytes + leastSize.logBytes;
+    if (needed > freeBytes())
+      throw new FunctionTooSmall(
+        `the data takes at least ${sizeText(needed)}, and the function has ${sizeText(freeBytes())} of free storage: ${storageRemedy}`,
+      );
+    // The backup can have files of the log that the restore drops.
+    if (leastSize !== undefined) checkMemory({ ...leastSize, logBytes: 0 }, isOptional);
+    const dataDir = join(folder, 'data');
+    const isV3 = getMinorFacts(version).dataApi === 'v3';
+    const member = { version, dataDir, peerUrl: peerUrl('127.0.0.1'), withoutAuth: isV3 && !keepsAuth };
+    const lastIndex = await restoreStored(await open(), { ...member, clusterId: createClusterId() });
+    const started = { name: 'restored', ...member, v2Api };
+    const size = { databaseBytes: dataSize(dataDir), logBytes: logSize(dataDir) };
+    const shortage = checkMemory(size, isOptional);
+    function addShortage(error: Error): never {
+      if (shortage === null || error instanceof Fault || error instanceof NotLoaded) throw error;
+      throw new Error(`${shortage}. ${error.message}`, { cause: error });
+    }
+    return use({
+      folder,
+      dataDir,
+      lastIndex,
+      run: (useEtcd) => runAlone(binary, started, Math.min(runMs, getTimeLeftMs()), useEtcd).catch(addShortage),
+    });
+  }).catch((error: Error) => {
+    if (!(error instanceof NotLoaded) || base === undefined) throw error;
+    // Parts have checksums of their own, so any other damage is in the backup.
+    throw error.cause instanceof DamagedObject ? error.cause : new DamagedObject(base, error);
+  });
+}
+
+/**
+ * Returns why the function may run out of memory; null if the estimate fits. A function that does can end with its whole
+ * task, which no handler catches.
+ * @throws FunctionTooSmall if that is certain, or the restore is not worth the risk
+ */
+function checkMemory(size: DataSize, isOptional = false): string | null {
+  const shortage = describeMemoryShortage(size, functionMemoryBytes());
+  if (shortage !== null && (isOptional || isLogTooLarge(size, functionMemoryBytes())))
+    throw new FunctionTooSmall(shortage);
+  return shortage;
+}
+
+async function* readEntries(parts: readonly LogPartKey[], bucket?: string): AsyncGenerator<readonly LogRecord[]> {
+  for await (const { entries } of inParallel(parts, limitPartsInMemory(32), (part) => readPart(part, bucket)))
+    yield entries;
+}

@@ -1,0 +1,49 @@
+/** The tasks of TestRestore that make a backup due: after a failed test, and for an operator. */
+import { isDormant } from '#model/record/dormant.ts';
+import { Fault } from '#model/reports/faults.ts';
+import { environment } from '../../aws/environment.ts';
+import { putBackupRequest, putRestoreTest, readBackup, readDormant, readRestoreTest } from '../../aws/record.ts';
+import type { Handler } from '../../operations.ts';
+import { explain } from '../../shared/decide/explanation.ts';
+import { describeIgnoredFields, restoreTestInput } from '../decide/restoreTestRequest.ts';
+
+/** Characters of the cause in the record. This keeps the status short, and the execution has the whole cause. */
+const longestCause = 500;
+
+/**
+ * Records a failed test until one succeeds, and requests a backup. That does not depend on the objects that the test
+ * has read.
+ */
+export const recordFailedTest: Handler<'recordFailedTest'> = async ({ failure }) => {
+  const at = new Date().toISOString();
+  const [cause = ''] = explain(failure).cause.split(' (runbook: ');
+  const before = await readRestoreTest();
+  const failed = { at, cause: cause.slice(0, longestCause) };
+  await putRestoreTest({ ...before, cluster: environment('CLUSTER'), item: 'restore-test', failure: failed });
+  await putBackupRequest(at);
+  return { at };
+};
+
+/** Agents read the request every 10 s. The rest allows for an election, or a restart of the agent. */
+const beginsWithinMs = 120_000;
+
+/** @throws Fault `InvalidInput`; `PreflightFailed` if the cluster has no members */
+export const requestBackup: Handler<'requestBackup'> = async ({ request }) => {
+  const warnings = describeIgnoredFields(request);
+  if (!restoreTestInput.read(request).backup) return { isAwaited: false, ...(warnings.length > 0 && { warnings }) };
+  if (isDormant(await readDormant()))
+    throw new Fault('PreflightFailed', 'the cluster has no members that can make a backup. Its data is in the bucket');
+  const requestedAt = new Date().toISOString();
+  await putBackupRequest(requestedAt);
+  return { isAwaited: true, requestedAt, untilMs: Date.now() + beginsWithinMs };
+};
+
+/** @throws Fault `BackupFailed` if no member is making the backup */
+export const checkBackup: Handler<'checkBackup'> = async ({ backup: { requestedAt = '', untilMs = 0 } }) => {
+  const { last, busyUntilMs = 0 } = (await readBackup()) ?? {};
+  if (last !== undefined && last.at >= requestedAt) return { isAwaited: false, requestedAt, key: last.key };
+  const nowMs = Date.now();
+  if (nowMs < busyUntilMs) return { isAwaited: true, requestedAt, untilMs: nowMs + beginsWithinMs };
+  if (nowMs <= untilMs) return { isAwaited: true, requestedAt, untilMs };
+  throw new Fault('BackupFailed', `no member has made the backup that was requested at ${requestedAt}. It stays due`);
+};
