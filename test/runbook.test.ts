@@ -32,12 +32,9 @@ test('each heading has the impact and what to do, and then at most a check and t
   expect(sections.filter((section) => !complete.test(partsOf(section)))).toEqual([]);
 });
 
-/** These pages only keep released links working. */
-const movedPages = pages.filter((page) => textOf(page).startsWith('This page has moved'));
-
 test.each(['docs', 'docs/internals'])('the index of %s lists every page', (folder) => {
   const index = `${folder}/README.md`;
-  const listed = pages.filter((page) => dirname(page) === folder && page !== index && !movedPages.includes(page));
+  const listed = pages.filter((page) => dirname(page) === folder && page !== index);
   expect(listed.filter((page) => !textOf(index).includes(`](${basename(page)})`))).toEqual([]);
 });
 
@@ -48,8 +45,12 @@ describe('links resolve', () => {
     return !existsSync(join(project, path)) || (anchor !== undefined && !anchorsIn(textOf(path)).includes(anchor));
   }
 
-  test('in the alarms, errors and pages of earlier releases', () => {
-    expect(textOf('test/releasedLinks.txt').trim().split('\n').filter(isBroken)).toEqual([]);
+  test('in the alarms, errors and pages of earlier releases, unless updating.md says where the page is now', () => {
+    const [, moved = ''] = textOf('docs/updating.md').split('## Pages that have moved');
+    const movedPages = inlineCodeIn(moved).map((name) => `docs/${name}`);
+    const isOfMovedPage = (link: string) => movedPages.some((page) => link.startsWith(page));
+    const broken = textOf('test/releasedLinks.txt').trim().split('\n').filter(isBroken);
+    expect(broken.filter((link) => !isOfMovedPage(link))).toEqual([]);
   });
 
   test('in the sources', () => {
@@ -62,7 +63,6 @@ describe('links resolve', () => {
       link.startsWith('#') ? page + link : join(dirname(page), link),
     );
     expect(links.filter(isBroken)).toEqual([]);
-    expect(links.filter((link) => movedPages.some((moved) => link.startsWith(moved)))).toEqual([]);
   });
 });
 

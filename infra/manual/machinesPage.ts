@@ -44,8 +44,8 @@ The graphs are those of three members in one region. ClusterBootstrap has more s
 /** The page that says when and how to use each machine. */
 const guides: Readonly<Record<OperatorMachine, string>> = {
   RollingUpgrade: '[upgrades](upgrades.md)',
-  RotateInstances: '[replacing instances](upgrades.md#replacing-instances)',
-  Maintenance: '[maintenance](upgrades.md#maintenance)',
+  RotateInstances: '[replacing instances](maintenance.md#replacing-instances)',
+  Maintenance: '[maintenance](maintenance.md)',
   RecoverCluster: '[recover to an earlier time](backup-and-restore.md#recover-to-an-earlier-time)',
   RestoreKeys: '[restore some keys](backup-and-restore.md#restore-some-keys)',
   TestRestore: '[backups](backup-and-restore.md#backups)',

@@ -43,7 +43,7 @@ const groups = [
 const others = `### Other metrics
 
 - \`${clientMetric}\` is 1 for each client whose certificate [ends soon](certificates.md#warnings) or has ended. It has the dimensions \`Cluster\` and \`Client\`.
-- \`${overdueMetric}\` counts the [overdue findings](upgrades.md#what-is-pending) of the daily check. It has the dimension \`Cluster\`.
+- \`${overdueMetric}\` counts the [overdue findings](maintenance.md#what-is-pending) of the daily check. It has the dimension \`Cluster\`.
 - \`FailStateEntered\`, in the namespace \`${metricNamespace}/CLUSTER\`, counts the failed executions by their last state. The alarms of operations use it to ignore refused requests.`;
 
 function readSources(): string {

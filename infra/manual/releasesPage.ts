@@ -8,7 +8,7 @@ import { formatSentence, formatTable, joinParagraphs } from './markdown.ts';
 
 const introduction = `## Which etcd to run
 
-A new cluster gets etcd ${defaultEtcdVersion}, unless you set \`etcdVersion\`. For production, run the newest patch release of ${minors.at(-2)} or ${minors.at(-1)}: the etcd project maintains its two newest minors. [Maintenance](upgrades.md#what-is-pending) reports when yours falls behind.
+A new cluster gets etcd ${defaultEtcdVersion}, unless you set \`etcdVersion\`. For production, run the newest patch release of ${minors.at(-2)} or ${minors.at(-1)}: the etcd project maintains its two newest minors. [Maintenance](maintenance.md#what-is-pending) reports when yours falls behind.
 
 The appliance runs every minor from ${minors[0]} to ${minors.at(-1)}, so that it can [adopt](adopting.md) an old cluster and [upgrade](upgrades.md) it. It also runs patch releases that are newer than those below. A newer minor needs [an update of the appliance](updating.md).`;
 
@@ -23,7 +23,7 @@ const tools = `## Node, the CDK and Linux
 | the construct and the command | Node 20 (from ${manifest.engines.node.replace('>=', '')}), 22 and 24 |
 | the CDK | \`aws-cdk-lib\` ${manifest.peerDependencies['aws-cdk-lib'].replace('^', '')} and later, and \`cdk-nag\` 2 and 3 |
 | a local cluster | Linux and macOS, on x64 and arm64 |
-| the instances | Amazon Linux 2023, or an [image](upgrades.md#images) that derives from it, on \`x86_64\` and \`arm64\` |
+| the instances | Amazon Linux 2023, or an [image](maintenance.md#images) that derives from it, on \`x86_64\` and \`arm64\` |
 
 ## The appliance itself
 
@@ -64,7 +64,6 @@ function describeHop(minor: Minor): readonly (readonly string[])[] {
   return (Object.keys(requirements) as (keyof HopFacts)[]).flatMap((name) => {
     const fact = facts[name];
     if (fact === undefined) return [];
-    const source = fact.source.replace(' (docs/design.md)', '');
-    return [[minor, requirements[name](fact.value), formatSentence(fact.reason), source]];
+    return [[minor, requirements[name](fact.value), formatSentence(fact.reason), fact.source]];
   });
 }

@@ -31,7 +31,7 @@ export interface Sourced<Value> {
   readonly source: string;
 }
 
-const oldEntries = 'measured by upgrading through all minors with real binaries (docs/design.md)';
+const oldEntries = 'measured by upgrading through all minors with real binaries';
 
 const downgrade = {
   value: true,

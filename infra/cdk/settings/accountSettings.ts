@@ -31,7 +31,7 @@ export const regionFields = {
       // CloudFormation reads the parameter before it resolves any token.
       v.check((text) => !(isToken(text) && String(text).startsWith('/')), image),
     ),
-    'Image of the instances. It must derive from Amazon Linux 2023, with a root volume of at most 16 GiB. [Maintenance](upgrades.md#images) brings a new image to the members. Default: the newest Amazon Linux 2023',
+    'Image of the instances. It must derive from Amazon Linux 2023, with a root volume of at most 16 GiB. [Maintenance](maintenance.md#images) brings a new image to the members. Default: the newest Amazon Linux 2023',
   ),
   volumeKeyArn: setting(
     resource(/^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key\/[\w-]{1,64}$/, 'the ARN of a KMS key'),

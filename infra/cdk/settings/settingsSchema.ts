@@ -251,7 +251,7 @@ const certificateFields = {
 const operationFields = {
   maintenanceWindow: setting(
     windowText,
-    'When [Maintenance](upgrades.md#maintenance) replaces instances that have an old image or a scheduled event of EC2. Default: none',
+    'When [Maintenance](maintenance.md) replaces instances that have an old image or a scheduled event of EC2. Default: none',
   ),
   patchEtcd: setting(
     boolean,

@@ -199,7 +199,7 @@ function rotationLines(instances: readonly InstanceFacts[]): readonly string[] {
   if (behind.length === 0) return [];
   return [
     `Launched by an earlier release: ${behind.map(({ instanceId }) => instanceId).join(', ')}`,
-    'Only RotateInstances brings these fixes (docs/upgrades.md#replacing-instances):',
+    'Only RotateInstances brings these fixes (docs/maintenance.md#replacing-instances):',
     ...new Set(behind.flatMap(({ lacks }) => lacks.map((fix) => `  ${fix}`))),
     '',
   ];

@@ -31,7 +31,7 @@ export const rotationInput = machineInput({
     until: field(time(), 'Begins no instance after this time, and succeeds. Default: no limit'),
     newImage: field(
       boolean,
-      'Tries the [newest image](upgrades.md#images) first. Needs `maintenanceWindow`. Default: false',
+      'Tries the [newest image](maintenance.md#images) first. Needs `maintenanceWindow`. Default: false',
     ),
     dryRun,
     pauseBetweenMembersSeconds,

@@ -27,7 +27,7 @@ export const maintenanceView: View<MaintenanceReport, MaintenanceReport> = {
       undo: [
         ...(replaces ? ['A terminated instance does not come back.'] : []),
         ...(patches ? [`'${typed('upgrade')}' can return to the earlier patch release.`] : []),
-        'To pause the windows, see docs/upgrades.md#stop-the-maintenance.',
+        'To pause the windows, see docs/maintenance.md#stop-the-maintenance.',
       ],
     };
   },
@@ -60,7 +60,7 @@ function nothingToDo({ pending }: MaintenanceReport, cluster: string): Outcome {
   return {
     details: paragraphs(
       labelledLines([['Checked', ['The image, the release of etcd, events that EC2 has scheduled, and the zones.']]]),
-      listLines('Pending, but not work that this command does now (docs/upgrades.md#maintenance)', pending),
+      listLines('Pending, but not work that this command does now (docs/maintenance.md)', pending),
     ),
     result: `Nothing to do: no instance of cluster ${cluster} is due to be replaced or patched.`,
   };
