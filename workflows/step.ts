@@ -1,5 +1,5 @@
 /** States that call a task. The compiler checks names and inputs of tasks against `tasks/operations.ts`. */
-import { Duration } from 'aws-cdk-lib';
+import { Duration, Token } from 'aws-cdk-lib';
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
 import {
@@ -171,6 +171,7 @@ function renderPaths(payload: object): Record<string, unknown> {
   return Object.fromEntries(entries);
 }
 
+/** The result of `JsonPath.format` is a token, whose text also begins with `$`. The CDK renders that by itself. */
 function isPath(value: unknown): value is string {
-  return typeof value === 'string' && value.startsWith('$');
+  return typeof value === 'string' && value.startsWith('$') && !Token.isUnresolved(value);
 }

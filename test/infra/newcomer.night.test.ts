@@ -26,6 +26,7 @@ test('npm ci, then npx cdk synth and npx etcd-appliance', () => {
   expect(type('npm', 'ci')).toEqual({ status: 0, stderr: '' });
   expect(type('npx', 'cdk', 'synth', '--quiet')).toEqual({ status: 0, stderr: '' });
   expect(existsSync(join(checkout, 'cdk.out', 'etcd-etcd.template.json'))).toBe(true);
+  expect(existsSync(join(checkout, 'cdk.out', 'error.txt'))).toBe(false);
   expect(type('npx', 'etcd-appliance', 'start', '--help')).toEqual({ status: 0, stderr: '' });
   // Only `npm pack` needs the build.
   expect(existsSync(join(checkout, 'dist'))).toBe(false);
