@@ -23,7 +23,7 @@ import { clusterTag } from '../../../agent/protocol.ts';
 import { overlap } from '../../../tasks/input/ipv4Blocks.ts';
 import { acceptFinding } from '../operations/wildcards.ts';
 import { oldMemberBlocks } from '../settings/adoptionSettings.ts';
-import { overlapping, type Place, type TwoRegions } from '../settings/regions.ts';
+import { describeOverlap, type Place, type TwoRegions } from '../settings/regions.ts';
 import { refusal } from '../settings/settingFields.ts';
 import type { Settings } from '../settings/settings.ts';
 import { ClosedGroup } from './closedGroup.ts';
@@ -164,7 +164,7 @@ export function clientsOf(blocks: readonly string[], groupIds: readonly string[]
 export function connectNetworks([home, other]: TwoRegions, atHome: Network, elsewhere: Network): void {
   const [homeBlock, block] = [blockOf(atHome, home), blockOf(elsewhere, other)];
   if (homeBlock !== null && block !== null && overlap(homeBlock, block))
-    throw overlapping(`regions.1.${other.vpcId === undefined ? 'cidr' : 'vpcId'}`, block, homeBlock);
+    throw refusal(describeOverlap(`regions.1.${other.vpcId === undefined ? 'cidr' : 'vpcId'}`, block, homeBlock));
   admitMembersOf(elsewhere, other.region, atHome);
   admitMembersOf(atHome, home.region, elsewhere);
 }

@@ -2,7 +2,7 @@
 import { isIPv4 } from 'node:net';
 import * as v from 'valibot';
 import { domainName, zoneId } from '../../../tasks/input/readers.ts';
-import { ipv4Blocks, names, orToken, refusal, resource, setting } from './settingFields.ts';
+import { ipv4Blocks, names, orToken, resource, setting } from './settingFields.ts';
 import { isToken } from './tokens.ts';
 
 const url = 'a client URL with its port, such as http://10.0.1.5:2379';
@@ -82,14 +82,12 @@ interface Combined {
   readonly restoreFrom?: unknown;
 }
 
-/** @throws Fault `InvalidInput` if other settings contradict those of an adoption */
-export function refuseWithAdoption(settings: Combined): void {
+/** Yields the settings that contradict those of an adoption, as the checks of contradictions.ts do. */
+export function* findAdoptionProblems(settings: Combined): Generator<string> {
   const other = (['regions', 'restoreFrom'] as const).find((name) => settings[name] !== undefined);
   if (settings.adopt !== undefined && other !== undefined)
-    throw refusal(`adopt and ${other} are both set; allowed: one of them. Add a second region after the adoption`);
+    yield `adopt and ${other} are both set; allowed: one of them. Add a second region after the adoption`;
   const own = `${settings.cluster}.${settings.hostedZone.name}`;
   if (settings.legacyNames?.domain === own)
-    throw refusal(
-      `legacyNames.domain is ${own}, the domain of the new members; allowed: another name in cluster or hostedZone`,
-    );
+    yield `legacyNames.domain is ${own}, the domain of the new members; allowed: another name in cluster or hostedZone`;
 }

@@ -5,6 +5,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { findNearest } from '../../../tasks/input/readers.ts';
 import { readSmallFile } from '../../package/smallFile.ts';
 import { settingNames, wordOf } from './refusal.ts';
+import { refuseAll } from './settingFields.ts';
 import { isPlainObject, settingsFromContext } from './settings.ts';
 
 type Values = Readonly<Record<string, unknown>>;
@@ -17,8 +18,7 @@ const own = 'etcd-appliance';
  * @throws Fault `InvalidInput`
  */
 export function settingsOfApp(context: Values, file = 'cdk.json'): Values {
-  if (existsSync(file)) refuseBesideContext(readObject(file));
-  refuseInContext(context);
+  refuseAll([...findBesideContext(existsSync(file) ? readObject(file) : {}), ...findInContext(context)]);
   return settingsFromContext(context);
 }
 
@@ -31,8 +31,10 @@ export function settingsInFile(file: string): Values {
   const code = app === 'node app.mjs' && existsSync(ofInit) ? readSmallFile(ofInit) : String(app);
   // Any other app may have its own keys with the names of settings.
   const isOwnApp = /etcd-appliance\/app|infra\/app\.ts/.test(code);
-  refuseBesideContext(isOwnApp ? content : { [own]: content[own] });
-  if (isOwnApp) refuseInContext(context);
+  refuseAll([
+    ...findBesideContext(isOwnApp ? content : { [own]: content[own] }),
+    ...findInContext(isOwnApp ? context : {}),
+  ]);
   return settingsFromContext(context);
 }
 
@@ -53,16 +55,17 @@ function readObject(file: string): Values {
   return content;
 }
 
-function refuseBesideContext({ context: _, tags: __, ...others }: Values): void {
+function* findBesideContext({ context: _, tags: __, ...others }: Values): Generator<string> {
   // `tags` is also an option of the CDK.
   for (const [key, value] of Object.entries(others))
-    if (value !== undefined && isForSettings(key, value)) throw misplaced(`"${key}" beside "context" in cdk.json`, key);
+    if (value !== undefined && isForSettings(key, value))
+      yield describeMisplaced(`"${key}" beside "context" in cdk.json`, key);
 }
 
-function refuseInContext(context: Values): void {
+function* findInContext(context: Values): Generator<string> {
   for (const [key, value] of Object.entries(context)) {
     const isRight = key === own || key.startsWith(`${own}.`) || key === `${own}:bundles`;
-    if (!isRight && isForSettings(key, value)) throw misplaced(`the context key "${key}"`, key);
+    if (!isRight && isForSettings(key, value)) yield describeMisplaced(`the context key "${key}"`, key);
   }
 }
 
@@ -83,10 +86,7 @@ function settingNamed(key: string): string | undefined {
   return settingNames.find((name) => wordOf(name) === wordOf(key));
 }
 
-function misplaced(what: string, key: string): Fault {
+function describeMisplaced(what: string, key: string): string {
   const name = settingNamed(key.split(/[.:/]/).at(-1) ?? '') ?? 'NAME';
-  return new Fault(
-    'InvalidInput',
-    `${what} has no effect; write {"context": {"${own}": {"${name}": VALUE}}} in cdk.json, or -c ${own}.${name}=VALUE`,
-  );
+  return `${what} has no effect; write {"context": {"${own}": {"${name}": VALUE}}} in cdk.json, or -c ${own}.${name}=VALUE`;
 }

@@ -3,9 +3,8 @@
  * reaches another flag, and no value has a meaning for systemd. Pure.
  */
 
-import { type Flags, type SettableFlag, settableFlags, splitFlag } from '#model/process/flags.ts';
-import type { Fault } from '#model/reports/faults.ts';
-import { refusal } from './settingFields.ts';
+import { type Flags, type SettableFlag, settableFlags } from '#model/process/flags.ts';
+import { formatProblem, refuseAll } from './settingFields.ts';
 
 type Entry = readonly [name: string, value: string];
 
@@ -42,18 +41,33 @@ const values = {
   boolean: [/^(true|false)$/, 'true or false'],
 } as const;
 
-/** @throws Fault `InvalidInput` with the flag, and why it is refused */
-export function parseEtcdFlags(given: readonly string[] | Readonly<Record<string, unknown>>): Flags {
+type GivenFlags = readonly string[] | Readonly<Record<string, unknown>>;
+
+/** @throws Fault `InvalidInput` with each flag that is refused, and why */
+export function parseEtcdFlags(given: GivenFlags): Flags {
+  refuseAll(findRefusedFlags(given).map(formatProblem));
+  return readEntries(given).map(([name, value]) => `${findSettable(name)?.[0]}=${value}`);
+}
+
+/** Returns a sentence for each flag that is refused. */
+export function findRefusedFlags(given: GivenFlags): readonly string[] {
+  const entries = readEntries(given);
+  const names = entries.flatMap(([name]) => findSettable(name)?.[0] ?? []);
+  const twice = names.filter((name, index) => names.indexOf(name) !== index);
+  const reasons = [
+    ...entries.map((entry) => ({ name: entry[0], why: whyRefused(entry) })),
+    ...twice.map((name) => ({ name, why: 'it is given twice' })),
+  ];
+  return reasons.flatMap(({ name, why }) =>
+    why === null ? [] : `etcdFlags has ${JSON.stringify(name)}, which is refused: ${why}`,
+  );
+}
+
+function readEntries(given: GivenFlags): readonly Entry[] {
   const entries = Array.isArray(given)
     ? given.map(entryOf)
     : Object.entries(given).map(([name, value]): Entry => [name, textOf(value)]);
-  const flags = entries
-    .flatMap((entry) => (keyOf(entry[0]) === 'featuregates' ? entry[1].split(',').map(entryOf) : [entry]))
-    .map(checked);
-  const names = flags.map((flag) => splitFlag(flag)[0]);
-  const twice = names.find((name, index) => names.indexOf(name) !== index);
-  if (twice !== undefined) throw refusedFlag(twice, 'it is given twice');
-  return flags;
+  return entries.flatMap((entry) => (keyOf(entry[0]) === 'featuregates' ? entry[1].split(',').map(entryOf) : [entry]));
 }
 
 function textOf(value: unknown): string {
@@ -74,16 +88,17 @@ function keyOf(name: string): string {
     .replace(/^(etcd)?(experimental)?/, '');
 }
 
-function checked([given, value]: Entry): string {
-  const key = keyOf(given);
-  const found = [...settableFlags].find(([name]) => keyOf(name) === key);
-  if (found === undefined)
-    throw refusedFlag(given, whyReserved(key) ?? `etcd has no such flag; allowed: ${otherNames()}`);
-  const [name, { setting, value: kind }] = found;
-  if (kind === undefined) throw refusedFlag(given, `use the setting ${setting}`);
+function findSettable(given: string): readonly [name: string, flag: SettableFlag] | undefined {
+  return [...settableFlags].find(([name]) => keyOf(name) === keyOf(given));
+}
+
+function whyRefused([given, value]: Entry): string | null {
+  const found = findSettable(given);
+  if (found === undefined) return whyReserved(keyOf(given)) ?? `etcd has no such flag; allowed: ${otherNames()}`;
+  const [, { setting, value: kind }] = found;
+  if (kind === undefined) return `use the setting ${setting}`;
   const allowed = allowedInstead(kind, value);
-  if (allowed !== null) throw refusedFlag(given, `its value is ${JSON.stringify(value)}; allowed: ${allowed}`);
-  return `${name}=${value}`;
+  return allowed === null ? null : `its value is ${JSON.stringify(value)}; allowed: ${allowed}`;
 }
 
 function whyReserved(key: string): string | undefined {
@@ -99,8 +114,4 @@ function allowedInstead(kind: NonNullable<SettableFlag['value']>, value: string)
 
 function otherNames(): string {
   return [...settableFlags].flatMap(([name, { value }]) => (value === undefined ? [] : [name])).join(', ');
-}
-
-function refusedFlag(name: string, why: string): Fault {
-  return refusal(`etcdFlags has ${JSON.stringify(name)}, which is refused: ${why}`);
 }

@@ -4,8 +4,8 @@ import { httpPort } from '#model/dns/addresses.ts';
 import { describeUnfitFlags, type Flags, largestRequestBytes } from '#model/process/flags.ts';
 import { boolean, choice, whole } from '../../../tasks/input/readers.ts';
 import { duration } from '../../../tasks/input/timeReaders.ts';
-import { parseEtcdFlags } from './etcdFlags.ts';
-import { names, refusal, setting } from './settingFields.ts';
+import { findRefusedFlags, parseEtcdFlags } from './etcdFlags.ts';
+import { names, setting } from './settingFields.ts';
 
 /** Members have ECDSA keys, and HTTP/2 requires this cipher (RFC 7540, 9.2.2). Any two lists then share a suite. */
 const neededSuite = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256';
@@ -118,24 +118,22 @@ interface WithFlags extends FlagSettings {
   readonly regions?: unknown;
 }
 
-/** @throws Fault `InvalidInput` for flags that contradict other settings or do not fit `etcdVersion` */
-export function refuseFlags(settings: WithFlags): void {
+/** Yields the flags that are refused, contradict other settings or do not fit `etcdVersion`, as contradictions.ts does. */
+export function* findFlagProblems(settings: WithFlags): Generator<string> {
   const { etcdVersion, cipherSuites, adopt } = settings;
   const compactions = (['compactionHours', 'compactionMinutes', 'compactionRevisions'] as const)
     .filter((name) => settings[name] !== undefined)
     .map((name) => `${name} is ${settings[name]}`);
-  if (compactions.length > 1) throw refusal(`${compactions.join(', and ')}; allowed: one of them`);
+  if (compactions.length > 1) yield `${compactions.join(', and ')}; allowed: one of them`;
   if (adopt !== undefined && cipherSuites?.map(suiteName).includes(suiteOfOldMembers) === false)
-    throw refusal(
-      `adopt is set, but cipherSuites lacks ${suiteOfOldMembers}: new members could not connect to old ones with RSA keys; allowed: a list with it, until the adoption is finished`,
-    );
+    yield `adopt is set, but cipherSuites lacks ${suiteOfOldMembers}: new members could not connect to old ones with RSA keys; allowed: a list with it, until the adoption is finished`;
   // The security groups and the preflights open and check only etcd's usual ports for other networks.
   const across = (['adopt', 'regions'] as const).find((name) => settings[name] !== undefined);
   if (settings.separateHttpPort && across !== undefined)
-    throw refusal(`separateHttpPort is true, and ${across} is set; allowed: one of them`);
-  const unfit = describeUnfitFlags(etcdVersion, flagsOf(settings));
+    yield `separateHttpPort is true, and ${across} is set; allowed: one of them`;
+  const refused = findRefusedFlags(settings.etcdFlags ?? []);
+  yield* refused;
+  const unfit = describeUnfitFlags(etcdVersion, flagsOf({ ...settings, ...(refused.length > 0 && { etcdFlags: [] }) }));
   if (unfit.length > 0)
-    throw refusal(
-      `etcdVersion is ${etcdVersion}, but ${unfit.join(', and ')}; allowed: settings that this release has. After an upgrade, set etcdVersion to the release that runs`,
-    );
+    yield `etcdVersion is ${etcdVersion}, but ${unfit.join(', and ')}; allowed: settings that this release has. After an upgrade, set etcdVersion to the release that runs`;
 }

@@ -1,6 +1,5 @@
-/** Turns the issues of the settings' schema into a message with the field, the cause and the nearest right form. Pure. */
+/** Turns the issues of the settings' schema into lines with the field, the cause and the nearest right form. Pure. */
 import type * as v from 'valibot';
-import { Fault } from '#model/reports/faults.ts';
 import { findNearest, formatValue } from '../../../tasks/input/readers.ts';
 import { schema } from './settingsSchema.ts';
 import { isToken } from './tokens.ts';
@@ -34,15 +33,37 @@ const synonyms: readonly (readonly [words: RegExp, setting: string])[] = [
   [/^(size|count|nodes|replicas|instances)$/, 'members'],
 ];
 
-export function refusalOf(issues: readonly [v.BaseIssue<unknown>, ...v.BaseIssue<unknown>[]]): Fault {
+type Issue = v.BaseIssue<unknown>;
+
+/** Returns a line for each issue, with the unknown settings first. */
+export function describeIssues(issues: readonly Issue[]): readonly string[] {
+  const unknown = issues.filter(isUnknownField);
   // A misspelled field is also the cause of a missing one.
-  const issue = issues.find(({ expected }) => expected === 'never') ?? issues[0];
-  const keys = issue.path?.map(({ key }) => String(key)) ?? [];
-  return new Fault('InvalidInput', `${['etcd-appliance', ...keys].join('.')} ${problemOf(issue, keys)}`);
+  const isExplained = (issue: Issue): boolean =>
+    issue.input === undefined && unknown.some((one) => parentOf(one).join() === parentOf(issue).join());
+  const others = issues.filter((issue) => !isUnknownField(issue) && !isExplained(issue));
+  const line = (keys: readonly string[], problem: string): string =>
+    `${['etcd-appliance', ...keys].join('.')} ${problem}`;
+  return [
+    ...unknown.flatMap(listUnknownFields).map((keys) => line(keys, `is not a setting; ${alternativesTo(keys)}`)),
+    ...others.map((issue) => line(keysOf(issue), problemOf(issue, keysOf(issue)))),
+  ];
 }
 
-function problemOf({ type, expected, input, message }: v.BaseIssue<unknown>, keys: readonly string[]): string {
-  if (expected === 'never') return `is not a setting; ${alternativesTo(keys)}`;
+const isUnknownField = ({ expected }: Issue): boolean => expected === 'never';
+const keysOf = ({ path }: Issue): readonly string[] => path?.map(({ key }) => String(key)) ?? [];
+const parentOf = (issue: Issue): readonly string[] => keysOf(issue).slice(0, -1);
+
+/** Returns the paths of all unknown fields of the issue's object. valibot reports only the first one. */
+function listUnknownFields(issue: Issue): readonly (readonly string[])[] {
+  const parent = parentOf(issue);
+  const known = fieldsOf(parent.reduce<Shape | undefined>(below, schema));
+  const given = Object.keys(issue.path?.at(-1)?.input ?? {});
+  const unknown = known.length === 0 ? [] : given.filter((key) => !known.includes(key));
+  return [keysOf(issue), ...unknown.slice(1).map((key) => [...parent, key])];
+}
+
+function problemOf({ type, expected, input, message }: Issue, keys: readonly string[]): string {
   if (isToken(input)) {
     const field = keys.findLast((key) => !/^\d+$/.test(key)) ?? '';
     const why = String(input).startsWith('#')

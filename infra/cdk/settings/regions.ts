@@ -1,10 +1,8 @@
 /** Checks the setting `regions`, which contains the two regions of a cluster. The home region is first. */
 
-import type { Fault } from '#model/reports/faults.ts';
 import { overlap } from '../../../tasks/input/ipv4Blocks.ts';
 import { mostMembers } from '../../../tasks/regions/decide/regionLayout.ts';
-import { refuseOtherRegion, refuseSubnetsAlone } from './contradictions.ts';
-import { refusal } from './settingFields.ts';
+import { findOtherRegions, findSubnetsAlone } from './contradictions.ts';
 import { isOfOtherRegion } from './tokens.ts';
 
 /** Default address ranges of new VPCs in the home region and in the second region. */
@@ -49,74 +47,80 @@ export interface GivenRegion extends Existing {
 }
 
 /**
- * Adds the defaults. Checks the two regions in combination, and with the settings that only apply to a single region.
+ * Adds the defaults.
+ * @param given two regions, the home region first
+ * @param zones default number of zones
+ */
+export function twoRegions(given: readonly GivenRegion[], zones: Zones): TwoRegions {
+  const withDefaults = (one: GivenRegion, index: number): Region => ({
+    ...one,
+    cidr: one.cidr ?? defaultBlocks[index === 0 ? 0 : 1],
+    zones: one.zones ?? zones,
+  });
+  return given.map(withDefaults) as [Region, Region];
+}
+
+/**
+ * Checks the two regions in combination, and with the settings that only apply to a single region, as
+ * contradictions.ts does.
  * @param given two regions, the home region first
  * @param settings all settings
- * @throws Fault `InvalidInput`, with the field and the allowed values
  */
-export function twoRegions(
+export function* findRegionProblems(
   given: readonly GivenRegion[],
   settings: Readonly<Record<string, unknown>> & {
     readonly zones: Zones;
     readonly tls: boolean;
     readonly alarmTopicArn?: string | undefined;
   },
-): TwoRegions {
+): Generator<string> {
   for (const field of ['members', 'cidr', 'vpcId', 'subnetIds', 'image', 'volumeKeyArn']) {
     if (settings[field] !== undefined) {
       const where = given.map((_, index) => `etcd-appliance.regions.${index}.${field}`).join(' and ');
-      throw refusal(
-        `${field} only applies to a cluster in one region; with etcd-appliance.regions, set ${where} instead`,
-      );
+      yield `${field} only applies to a cluster in one region; with etcd-appliance.regions, set ${where} instead`;
     }
   }
-  const [home, other] = given.map((one, index) => placed(one, index, settings.zones)) as [Region, Region];
+  for (const [index, region] of given.entries()) yield* findProblemsWithin(region, index);
+  const [home, other] = twoRegions(given, settings.zones);
   if (home.region === other.region)
-    throw refusal(`regions.1.region is ${other.region}, which is also the home region; allowed: another region`);
+    yield `regions.1.region is ${other.region}, which is also the home region; allowed: another region`;
   if (home.members === 0)
-    throw refusal(`regions.0.members is 0; allowed: 1 to ${mostMembers}, because the first region is the home region`);
+    yield `regions.0.members is 0; allowed: 1 to ${mostMembers}, because the first region is the home region`;
   const most = mostMembers - home.members;
   if (other.members > most) {
     const allowed = `allowed: 0 to ${most}, because a cluster has at most ${mostMembers} members and the home region has ${home.members}`;
-    throw refusal(`regions.1.members is ${other.members}; ${allowed}`);
+    yield `regions.1.members is ${other.members}; ${allowed}`;
   }
   const known = home.vpcId === undefined && other.vpcId === undefined;
-  if (known && overlap(home.cidr, other.cidr)) throw overlapping('regions.1.cidr', other.cidr, home.cidr);
-  if (!settings.tls) refuseExistingVpcs([home, other]);
-  refuseOtherRegion(home.region, { alarmTopicArn: settings.alarmTopicArn });
-  return [home, other];
+  if (known && overlap(home.cidr, other.cidr)) yield describeOverlap('regions.1.cidr', other.cidr, home.cidr);
+  if (!settings.tls) yield* findExistingVpcs([home, other]);
+  yield* findOtherRegions(home.region, { alarmTopicArn: settings.alarmTopicArn });
 }
 
 /** @param field name of the setting, below `etcd-appliance` */
-export function overlapping(field: string, block: string, homeBlock: string): Fault {
-  return refusal(
-    `${field} is ${block}, which overlaps ${homeBlock} of the home region; allowed: another address range`,
-  );
+export function describeOverlap(field: string, block: string, homeBlock: string): string {
+  return `${field} is ${block}, which overlaps ${homeBlock} of the home region; allowed: another address range`;
 }
 
-/** @param zones default number of zones */
-function placed(given: GivenRegion, index: number, zones: Zones): Region {
+function* findProblemsWithin(given: GivenRegion, index: number): Generator<string> {
   const { vpcId, volumeKeyArn } = given;
   const odd = (['cidr', 'zones'] as const).find((field) => given[field] !== undefined);
   if (odd !== undefined && vpcId !== undefined)
-    throw refusal(
-      `regions.${index}.${odd} only applies to a new VPC, but vpcId is ${vpcId}; allowed: only one of them`,
-    );
-  refuseSubnetsAlone(given, `regions.${index}.`);
+    yield `regions.${index}.${odd} only applies to a new VPC, but vpcId is ${vpcId}; allowed: only one of them`;
+  yield* findSubnetsAlone(given, `regions.${index}.`);
   if (isOfOtherRegion(volumeKeyArn, given.region))
-    throw refusal(`regions.${index}.volumeKeyArn is ${volumeKeyArn}; allowed: a key of ${given.region}`);
-  return { ...given, cidr: given.cidr ?? defaultBlocks[index === 0 ? 0 : 1], zones: given.zones ?? zones };
+    yield `regions.${index}.volumeKeyArn is ${volumeKeyArn}; allowed: a key of ${given.region}`;
 }
 
 /**
- * Refuses existing VPCs without TLS. Security groups cannot refer to groups in another region, so they allow the whole
+ * Finds existing VPCs without TLS. Security groups cannot refer to groups in another region, so they allow the whole
  * subnets of the other region's members. In an existing VPC, these subnets may contain other hosts, which could access
  * etcd without a certificate.
  */
-function refuseExistingVpcs(regions: TwoRegions): void {
+function* findExistingVpcs(regions: TwoRegions): Generator<string> {
   for (const [index, { vpcId }] of regions.entries())
     if (vpcId !== undefined) {
       const why = 'whose other hosts in the same subnets could access the members of the other region without TLS';
-      throw refusal(`regions.${index}.vpcId is ${vpcId}, ${why}; allowed: a new VPC, or etcd-appliance.tls true`);
+      yield `regions.${index}.vpcId is ${vpcId}, ${why}; allowed: a new VPC, or etcd-appliance.tls true`;
     }
 }

@@ -9,7 +9,23 @@ type Schema = v.GenericSchema;
 
 /** @param text a sentence that starts with the name of a setting */
 export function refusal(text: string): Fault {
-  return new Fault('InvalidInput', `etcd-appliance.${text}`);
+  return new Fault('InvalidInput', formatProblem(text));
+}
+
+/** @param text a sentence that starts with the name of a setting */
+export function formatProblem(text: string): string {
+  return `etcd-appliance.${text}`;
+}
+
+/** A long list can have hundreds of wrong items, which would push the other problems off the screen. */
+const mostProblemsShown = 20;
+
+/** @throws Fault `InvalidInput` with a line for each problem, unless there is none */
+export function refuseAll(problems: readonly string[]): void {
+  const lines = [...new Set(problems)];
+  const hidden = lines.splice(mostProblemsShown).length;
+  if (hidden > 0) lines.push(`and ${hidden} more`);
+  if (lines.length > 0) throw new Fault('InvalidInput', lines.join('\n'));
 }
 
 /**

@@ -5,14 +5,14 @@
 import * as v from 'valibot';
 import { Fault } from '#model/reports/faults.ts';
 import { firstWithTls, getMinorFacts, servesTls } from '#model/versions/minors.ts';
-import { refuseWithAdoption } from './adoptionSettings.ts';
-import { refuseContradictions, refuseCopyAtHome, refuseLoadBalancer, refuseSubnetsAlone } from './contradictions.ts';
-import { refuseFlags } from './flagSettings.ts';
+import { findAdoptionProblems } from './adoptionSettings.ts';
+import { findContradictions, findCopyAtHome, findLoadBalancerProblems, findSubnetsAlone } from './contradictions.ts';
+import { findFlagProblems } from './flagSettings.ts';
 import { architectureOf } from './instanceTypes.ts';
 import { defaultsOf } from './presets.ts';
-import { refusalOf } from './refusal.ts';
-import { defaultBlocks, type Place, type TwoRegions, twoRegions } from './regions.ts';
-import { refusal } from './settingFields.ts';
+import { describeIssues, settingNames } from './refusal.ts';
+import { defaultBlocks, findRegionProblems, type Place, type TwoRegions, twoRegions } from './regions.ts';
+import { formatProblem, refusal, refuseAll } from './settingFields.ts';
 import { schema } from './settingsSchema.ts';
 
 /** The settings as an operator writes them. */
@@ -40,36 +40,63 @@ export function returns({ cluster, restoreFrom }: Pick<Settings, 'cluster' | 're
 
 /**
  * Checks the settings and adds the defaults.
- * @throws Fault `InvalidInput`, with the field and the allowed values
+ * @throws Fault `InvalidInput`, with a line for each wrong setting: the field and the allowed values
  */
 export function parseSettings(raw: unknown): Settings {
+  refuseAll(findProblems(raw));
   const read = readWithPreset(raw);
   const { members, cidr, zones, vpcId, subnetIds, image, volumeKeyArn, regions: given, instanceType, ...single } = read;
-  const defragmentFromMiB = single.defragmentFromMiB ?? Math.min(100, Math.floor(single.quotaMiB / 2));
+  const defragmentFromMiB = chooseDefragmentFrom(read);
   const settings = { ...single, defragmentFromMiB, ...(instanceType !== undefined && { instanceType }) };
-  refuseUnfit(settings);
-  refuseContradictions(settings);
-  refuseFlags(read);
-  refuseLoadBalancer(read);
-  refuseWithAdoption(read);
-  refuseCopyAtHome(settings.copyRegion, given?.[0]?.region);
-  if (instanceType !== undefined) refuseArchitecture(instanceType, settings.architecture);
   if (given === undefined) {
     const existing = { vpcId, subnetIds, image, volumeKeyArn };
-    refuseSubnetsAlone(existing);
     const home = { members: members ?? 3, cidr: cidr ?? defaultBlocks[0], zones, ...existing };
     return { ...settings, members: home.members, home };
   }
-  const regions = twoRegions(given, read);
+  const regions = twoRegions(given, zones);
   const [home, other] = regions;
   return { ...settings, members: home.members + other.members, home, regions };
 }
 
 /** Checks each setting by itself, and adds the constant defaults. Throws `InvalidInput`. */
 export function readFields(raw: unknown): Given {
-  const parsed = v.safeParse(schema, withoutUndefined(raw ?? {}), { abortPipeEarly: true });
-  if (!parsed.success) throw refusalOf(parsed.issues);
-  return parsed.output;
+  const { issues = [], output } = parseFields(raw);
+  refuseAll(describeIssues(issues));
+  return output as Given;
+}
+
+function parseFields(raw: unknown): v.SafeParseResult<typeof schema> {
+  return v.safeParse(schema, withoutUndefined(raw ?? {}), { abortPipeEarly: true });
+}
+
+/** Returns a line for each invalid setting, and then for each contradiction among the others. */
+function findProblems(raw: unknown): readonly string[] {
+  const { issues = [] } = parseFields(raw);
+  if (issues.length === 0) return [...findCombinedProblems(readWithPreset(raw))].map(formatProblem);
+  const invalid = describeIssues(issues);
+  // Also the settings that misspelled names probably stand for.
+  const named = [...invalid.join('\n').matchAll(/etcd-appliance\.(\w+)/g)].map(([, name = '']) => name);
+  // The preset decides the defaults of other settings.
+  if (!isPlainObject(raw) || named.includes('preset')) return invalid;
+  const valid = Object.entries(raw).filter(([name]) => settingNames.includes(name) && !named.includes(name));
+  // The omitted settings have their defaults here, so a contradiction with one of them may not exist.
+  const isCertain = (problem: string): boolean => !problem.split(/\W+/).some((word) => named.includes(word));
+  const combined = [...findCombinedProblems(readWithPreset(Object.fromEntries(valid)))];
+  return [...invalid, ...combined.filter(isCertain).map(formatProblem)];
+}
+
+function* findCombinedProblems(read: Given): Generator<string> {
+  yield* findPlatformProblems(read);
+  yield* findContradictions({ ...read, defragmentFromMiB: chooseDefragmentFrom(read) });
+  yield* findFlagProblems(read);
+  yield* findLoadBalancerProblems(read);
+  yield* findAdoptionProblems(read);
+  yield* findCopyAtHome(read.copyRegion, read.regions?.[0]?.region);
+  yield* read.regions === undefined ? findSubnetsAlone(read) : findRegionProblems(read.regions, read);
+}
+
+function chooseDefragmentFrom({ defragmentFromMiB, quotaMiB }: Given): number {
+  return defragmentFromMiB ?? Math.min(100, Math.floor(quotaMiB / 2));
 }
 
 function readWithPreset(raw: unknown): Given {
@@ -93,22 +120,13 @@ export function isPlainObject(value: unknown): value is Readonly<Record<string, 
   return (Object.getPrototypeOf(value)?.constructor?.name ?? 'Object') === 'Object';
 }
 
-function refuseUnfit({ architecture, etcdVersion, tls }: Pick<Given, 'architecture' | 'etcdVersion' | 'tls'>): void {
+function* findPlatformProblems({ architecture, etcdVersion, instanceType, tls }: Given): Generator<string> {
   if (architecture === 'arm64' && !getMinorFacts(etcdVersion).arm64)
-    throw refusal(
-      `architecture is arm64, but etcd ${etcdVersion} has no supported arm64 release; allowed: x86_64, or etcd 3.4 and later`,
-    );
+    yield `architecture is arm64, but etcd ${etcdVersion} has no supported arm64 release; allowed: x86_64, or etcd 3.4 and later`;
   if (tls && !servesTls(etcdVersion))
-    throw refusal(
-      `tls is true, but etcd ${etcdVersion} does not support TLS; allowed: false, or etcd ${firstWithTls} and later`,
-    );
-}
-
-function refuseArchitecture(instanceType: string, architecture: Given['architecture']): void {
-  if (architectureOf(instanceType) !== architecture)
-    throw refusal(
-      `instanceType is ${instanceType}, which is not ${architecture}; choose another type, or change etcd-appliance.architecture`,
-    );
+    yield `tls is true, but etcd ${etcdVersion} does not support TLS; allowed: false, or etcd ${firstWithTls} and later`;
+  if (instanceType !== undefined && architectureOf(instanceType) !== architecture)
+    yield `instanceType is ${instanceType}, which is not ${architecture}; choose another type, or change etcd-appliance.architecture`;
 }
 
 /**

@@ -15,21 +15,20 @@ const limits = {
 } as const;
 const throughput = { least: 125, most: 2_000, perIops: 0.25 } as const;
 
-/** Returns which setting is invalid and what is allowed, or null. */
-export function volumeProblem({ volumeType, dataVolumeGiB, volumeIops, volumeThroughput }: DataVolume): string | null {
+/** Yields which setting is invalid and what is allowed, as the checks of contradictions.ts do. */
+export function* findVolumeProblems(volume: DataVolume): Generator<string> {
+  const { volumeType, dataVolumeGiB, volumeIops, volumeThroughput } = volume;
   const { leastIops, mostIops, iopsPerGiB, leastGiB } = limits[volumeType];
-  const volume = `a volume of type ${volumeType} with ${dataVolumeGiB} GiB`;
-  if (dataVolumeGiB < leastGiB)
-    return `dataVolumeGiB is ${dataVolumeGiB}, but volumeType is ${volumeType}; allowed: ${leastGiB} GiB or more`;
   const most = Math.max(leastIops, Math.min(mostIops, iopsPerGiB * dataVolumeGiB));
-  if (volumeIops === undefined ? volumeType !== 'gp3' : volumeIops < leastIops || volumeIops > most)
-    return `volumeIops is ${volumeIops ?? 'missing'}; allowed for ${volume}: ${leastIops} to ${most}`;
-  if (volumeThroughput === undefined) return null;
-  if (volumeType !== 'gp3')
-    return `volumeThroughput is ${volumeThroughput}, but volumeType is ${volumeType}; allowed: none, or volumeType gp3`;
-  const iops = volumeIops ?? leastIops;
+  if (dataVolumeGiB < leastGiB)
+    yield `dataVolumeGiB is ${dataVolumeGiB}, but volumeType is ${volumeType}; allowed: ${leastGiB} GiB or more`;
+  else if (volumeIops === undefined ? volumeType !== 'gp3' : volumeIops < leastIops || volumeIops > most)
+    yield `volumeIops is ${volumeIops ?? 'missing'}; allowed with volumeType ${volumeType} and dataVolumeGiB ${dataVolumeGiB}: ${leastIops} to ${most}`;
+  if (volumeThroughput === undefined) return;
+  const iops = Math.max(volumeIops ?? leastIops, leastIops);
   const mostThroughput = Math.min(throughput.most, Math.floor(iops * throughput.perIops));
-  return volumeThroughput >= throughput.least && volumeThroughput <= mostThroughput
-    ? null
-    : `volumeThroughput is ${volumeThroughput}; allowed with ${iops} IOPS: ${throughput.least} to ${mostThroughput}`;
+  if (volumeType !== 'gp3')
+    yield `volumeThroughput is ${volumeThroughput}, but volumeType is ${volumeType}; allowed: none, or volumeType gp3`;
+  else if (volumeThroughput < throughput.least || volumeThroughput > mostThroughput)
+    yield `volumeThroughput is ${volumeThroughput}; allowed with volumeIops ${iops}: ${throughput.least} to ${mostThroughput}`;
 }

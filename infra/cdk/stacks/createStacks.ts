@@ -4,8 +4,9 @@ import type { Construct } from 'constructs';
 import { Fault } from '#model/reports/faults.ts';
 import { stackNames } from '../names.ts';
 import { connectNetworks } from '../network/network.ts';
-import { refuseCopyAtHome, refuseOtherRegion } from '../settings/contradictions.ts';
+import { findCopyAtHome, findOtherRegions } from '../settings/contradictions.ts';
 import type { TwoRegions } from '../settings/regions.ts';
+import { formatProblem, refuseAll } from '../settings/settingFields.ts';
 import type { Settings } from '../settings/settings.ts';
 import { ClusterStack, type ClusterStackProps } from './clusterStack.ts';
 import { PeeringStack } from './peeringStack.ts';
@@ -28,10 +29,10 @@ export function createStacks(stage: Stage, props: Props): Stacks {
 }
 
 function inOneRegion(stage: Stage, props: Props): ClusterStack {
-  const { cluster, home, alarmTopicArn, adopt } = props.settings;
+  const { cluster, home, alarmTopicArn, adopt, copyRegion } = props.settings;
   const arns = { volumeKeyArn: home.volumeKeyArn, alarmTopicArn, 'adopt.secretArn': adopt?.secretArn };
-  refuseOtherRegion(props.env.region, arns);
-  refuseCopyAtHome(props.settings.copyRegion, props.env.region);
+  const { region } = props.env;
+  refuseAll([...findOtherRegions(region, arns), ...findCopyAtHome(copyRegion, region)].map(formatProblem));
   return new ClusterStack(stage, stackNames.home(cluster), props);
 }
 

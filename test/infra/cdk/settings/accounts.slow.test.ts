@@ -3,7 +3,7 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { App, Stack } from 'aws-cdk-lib';
 import { createNetwork } from '../../../../infra/cdk/network/network.ts';
-import { refuseOtherRegion } from '../../../../infra/cdk/settings/contradictions.ts';
+import { findOtherRegions } from '../../../../infra/cdk/settings/contradictions.ts';
 import { parseSettings } from '../../../../infra/cdk/settings/settings.ts';
 import { launched, propertiesOf, synthesized, type Template } from '../synthesized.ts';
 import { demandingAccount } from './demandingAccount.ts';
@@ -28,13 +28,13 @@ test.each<[object, string]>([
   [{ subnetIds: ['subnet-12345678'] }, 'subnetIds is subnet-12345678, but vpcId is missing; allowed: both, or neither'],
   [{ vpcId: 'vpc-12345678', subnetIds: [] }, 'subnetIds is []; allowed: a list of subnet ids'],
   [{ volumeType: 'gp2' }, 'volumeType is "gp2"; allowed: gp3, io1 or io2'],
-  [{ volumeType: 'io2' }, 'volumeIops is missing; allowed for a volume of type io2 with 20 GiB: 100 to 20000'],
+  [{ volumeType: 'io2' }, 'volumeIops is missing; allowed with volumeType io2 and dataVolumeGiB 20: 100 to 20000'],
   [
     { volumeType: 'io1', volumeIops: 2000 },
-    'volumeIops is 2000; allowed for a volume of type io1 with 20 GiB: 100 to 1000',
+    'volumeIops is 2000; allowed with volumeType io1 and dataVolumeGiB 20: 100 to 1000',
   ],
-  [{ volumeIops: 2999 }, 'volumeIops is 2999; allowed for a volume of type gp3 with 20 GiB: 3000 to 10000'],
-  [{ volumeThroughput: 800 }, 'volumeThroughput is 800; allowed with 3000 IOPS: 125 to 750'],
+  [{ volumeIops: 2999 }, 'volumeIops is 2999; allowed with volumeType gp3 and dataVolumeGiB 20: 3000 to 10000'],
+  [{ volumeThroughput: 800 }, 'volumeThroughput is 800; allowed with volumeIops 3000: 125 to 750'],
   [
     { volumeType: 'io2', volumeIops: 500, volumeThroughput: 200 },
     'volumeThroughput is 200, but volumeType is io2; allowed: none, or volumeType gp3',
@@ -50,10 +50,10 @@ test('an existing hosted zone allows more tags', () => {
 
 test('a key or a topic of another region is refused once the region is known', () => {
   const arns = { volumeKeyArn: key, alarmTopicArn: undefined };
-  expect(() => refuseOtherRegion('eu-central-1', arns)).toThrow(
-    `etcd-appliance.volumeKeyArn is ${key}, but the cluster is deployed in eu-central-1; allowed: an ARN of eu-central-1`,
-  );
-  for (const region of [undefined, 'eu-west-1']) expect(() => refuseOtherRegion(region, arns)).not.toThrow();
+  expect([...findOtherRegions('eu-central-1', arns)]).toEqual([
+    `volumeKeyArn is ${key}, but the cluster is deployed in eu-central-1; allowed: an ARN of eu-central-1`,
+  ]);
+  for (const region of [undefined, 'eu-west-1']) expect([...findOtherRegions(region, arns)]).toEqual([]);
 });
 
 test('each of two regions has its own image, key and subnets', () => {
