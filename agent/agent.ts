@@ -71,6 +71,7 @@ async function run(environment: AgentEnvironment, layout: Layout, log: Log): Pro
   void logs.keepSending();
 
   const parts = createMemberParts(basics, environment);
+  parts.crashLog.noteAgentStart(followsCrash);
   const readPhase = () => deriveReportedPhase(phases.entered(), parts.supervisor, parts.guard);
   const describer = createDescriber(parts, version, readPhase);
   const describe = async () => describer.describe(await parts.observe());

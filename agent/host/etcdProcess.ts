@@ -3,6 +3,7 @@
  * both implementations share.
  */
 import { buildEtcdArguments, type MemberSpec } from '#model/process/arguments.ts';
+import type { ExitFacts } from '#model/process/crashes.ts';
 import type { Variables } from '#model/process/memory.ts';
 
 export interface EtcdCommand {
@@ -40,7 +41,7 @@ export function limitOutput(output: string): string {
   return lines.slice(-outputLimit.lines - 1).join('\n');
 }
 
-export interface EtcdExitReport {
+export interface EtcdExitReport extends Pick<ExitFacts, 'residentBytes' | 'isOomKill'> {
   /** Milliseconds of the monotonic clock. For an etcd that an earlier agent started: when this agent found it. */
   readonly startedAtMs: number;
   readonly exitedAtMs: number;

@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import type { RaftProgress } from '#model/data/progress.ts';
 import type { MemberSpec } from '#model/process/arguments.ts';
+import type { Crash } from '#model/process/crashes.ts';
 import type { FlagFacts, FlagsRecord } from '#model/process/flagTrial.ts';
 import type { EtcdTuning } from '#model/process/tuning.ts';
 import type { StoredData } from '#model/record/dormant.ts';
@@ -81,6 +82,7 @@ export function markersOnRoot(folder: string) {
     /** Counters for the status and the metrics. */
     supervision: json<Omit<Description['etcd'], 'pid' | 'version'>>(folder, 'supervision.json'),
     starts: json<Starts>(folder, 'starts.json'),
+    crashes: json<NotedCrashes>(folder, 'crashes.json'),
     /** How far each log is in CloudWatch, and what its rate limit still allows. */
     sentLogs: json<Readonly<Record<string, Allowance & { readonly cursor: string }>>>(folder, 'sent-logs.json'),
   };
@@ -196,6 +198,18 @@ export interface NotedFlags extends Pick<FlagFacts, 'wanted' | 'trying' | 'refus
   readonly version?: string;
   /** Starts of that release with the wanted flags, before they were proven. */
   readonly trials: number;
+}
+
+interface NotedCrashes {
+  /** Oldest first. */
+  readonly etcd: readonly Crash[];
+  readonly agent: readonly Crash[];
+  /** The number of etcd's starts when its last exit was noted. */
+  readonly endedRun: number;
+  /** Fencing token of the last drill whose kill was not counted. */
+  readonly drillToken: number | null;
+  /** Processes that Linux had killed for memory when the agent last started; null: unknown. */
+  readonly oomKills: number | null;
 }
 
 interface Starts {

@@ -43,11 +43,21 @@ export function readStartTime(pid: number): string | null {
 /** Node has no call that waits for another's process. */
 const watchEveryMs = 200;
 
-/** Calls the listener once when a process that is not a child of this one is gone. Without a start time, it is. */
-export function whenGone(pid: number, startTime: string | null, listener: () => void): void {
+/** Linux takes the memory of a killed process away before the process is gone. */
+const rememberedSizes = 5;
+
+/**
+ * Calls the listener once when a process that is not a child of this one is gone. Without a start time, it is.
+ * @returns a function that returns the most bytes that the process had in its last second; undefined: unknown
+ */
+export function whenGone(pid: number, startTime: string | null, listener: () => void): () => number | undefined {
+  let sizes: readonly number[] = [];
   const watch = setInterval(() => {
     try {
-      if (startTime !== null && readStartTime(pid) === startTime) return;
+      if (startTime !== null && readStartTime(pid) === startTime) {
+        sizes = [...sizes, readResidentBytes(pid) ?? []].flat().slice(-rememberedSizes);
+        return;
+      }
     } catch {
       // A shortage of file descriptors: unknown.
       return;
@@ -55,6 +65,27 @@ export function whenGone(pid: number, startTime: string | null, listener: () => 
     clearInterval(watch);
     listener();
   }, watchEveryMs).unref();
+  return () => (sizes.length === 0 ? undefined : Math.max(...sizes));
+}
+
+/** Returns the memory of a process that Linux cannot drop, so without mapped files such as a database; null: unknown. */
+export function readResidentBytes(pid: number): number | null {
+  const kibibytes = readNumber(`/proc/${pid}/status`, /^RssAnon:\s+(\d+) kB/m);
+  return kibibytes === null ? null : kibibytes * 1024;
+}
+
+/** Returns how many processes Linux has killed for memory since its boot; null: unknown. */
+export function countOomKills(): number | null {
+  return readNumber('/proc/vmstat', /^oom_kill (\d+)/m);
+}
+
+function readNumber(file: string, line: RegExp): number | null {
+  try {
+    const digits = line.exec(readFileSync(file, 'latin1'))?.[1];
+    return digits === undefined ? null : Number(digits);
+  } catch {
+    return null;
+  }
 }
 
 /** Returns the arguments of a process; empty if there is none. */

@@ -2,9 +2,18 @@
 import { spawn } from 'node:child_process';
 import { closeSync, fstatSync, mkdirSync, openSync, readdirSync, readSync, renameSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { unknownExit } from '#model/process/crashes.ts';
 import { type EtcdExitReport, type EtcdProcess, etcdVariables, limitOutput, outputLimit } from './etcdProcess.ts';
 import { readIfThere, writeDurably } from './files.ts';
-import { endProcess, type ProcessIdentity, readArguments, readPidFile, readStartTime, whenGone } from './processes.ts';
+import {
+  endProcess,
+  type ProcessIdentity,
+  readArguments,
+  readPidFile,
+  readResidentBytes,
+  readStartTime,
+  whenGone,
+} from './processes.ts';
 
 /** Size at which the next start begins a new file, in bytes. */
 const largestLog = 50 * 1024 ** 2;
@@ -17,9 +26,9 @@ export function supervisedChild(pidFile: string, logFile: string): EtcdProcess {
 
   const note = ({ pid, startTime }: ProcessIdentity) => writeDurably(pidFile, `${pid} ${startTime} ${runBeginsAt}\n`);
 
-  function ended(startedAtMs: number, how: string): void {
+  function ended(startedAtMs: number, how: string, residentBytes: number | undefined): void {
     current = null;
-    for (const listener of listeners) listener({ startedAtMs, exitedAtMs: performance.now(), how });
+    for (const listener of listeners) listener({ startedAtMs, exitedAtMs: performance.now(), how, residentBytes });
   }
 
   return {
@@ -36,7 +45,7 @@ export function supervisedChild(pidFile: string, logFile: string): EtcdProcess {
       current = found;
       note(found);
       const foundAtMs = performance.now();
-      whenGone(found.pid, found.startTime, () => ended(foundAtMs, 'exit status unknown: no agent was watching'));
+      const lastSize = whenGone(found.pid, found.startTime, () => ended(foundAtMs, unknownExit, lastSize()));
       return true;
     },
     async start({ binary, arguments: args, variables }) {
@@ -61,7 +70,9 @@ export function supervisedChild(pidFile: string, logFile: string): EtcdProcess {
       // If the agent is killed before this line is written, the next one finds etcd by its data directory.
       current = { pid, startTime: readStartTime(pid) ?? '' };
       note(current);
-      child.once('exit', (code, signal) => ended(startedAtMs, signal ?? `exit ${code}`));
+      // Node reports the exit of a child, so the watch is only of use where the size can be read.
+      const lastSize = readResidentBytes(pid) === null ? null : whenGone(pid, current.startTime, () => {});
+      child.once('exit', (code, signal) => ended(startedAtMs, signal ?? `exit ${code}`, lastSize?.()));
       child.unref();
     },
   };

@@ -41,21 +41,22 @@ export function systemdUnit(place: UnitPlace = {}): EtcdProcess {
   function watch(state: UnitState, startedAtMs: number): void {
     current = state.pid;
     last = state;
-    whenGone(state.pid, readStartTime(state.pid), async () => {
+    const lastSize = whenGone(state.pid, readStartTime(state.pid), async () => {
       const exitedAtMs = performance.now();
-      const how = await retryUntilAnswered(howItEnded);
+      const { how, isOomKill } = await retryUntilAnswered(howItEnded);
       current = null;
-      for (const listener of listeners) listener({ startedAtMs, exitedAtMs, how });
+      for (const listener of listeners)
+        listener({ startedAtMs, exitedAtMs, how, isOomKill, residentBytes: lastSize() });
     });
   }
 
-  async function howItEnded(): Promise<string> {
+  async function howItEnded(): Promise<UnitState> {
     const state = await show();
-    if (state.isDown) return state.how;
+    if (state.isDown) return state;
     // Waits until systemd has seen the exit. Also ends a run that an operator began with a unit of 1.0, which has no
     // condition: the agent must not examine the data of a running etcd.
     await run('systemctl', 'stop', unit);
-    return (await show()).how;
+    return show();
   }
 
   return {
@@ -141,13 +142,15 @@ interface UnitState {
   /** Of the last run; 0: unknown. */
   readonly pid: number;
   readonly how: string;
+  /** Whether Linux has killed the last run for memory (systemd.service(5): OOMPolicy). */
+  readonly isOomKill: boolean;
   /** Whether systemd failed before the program ran. That says nothing about etcd's data. */
   readonly isNotExecuted: boolean;
   /** systemd's id of the last run; null if it knows none. */
   readonly invocation: string | null;
 }
 
-const properties = 'ActiveState,ExecMainPID,ExecMainCode,ExecMainStatus,InvocationID';
+const properties = 'ActiveState,ExecMainPID,ExecMainCode,ExecMainStatus,InvocationID,Result';
 
 function parseUnitState(shown: string): UnitState {
   const value = (name: string) => new RegExp(`^${name}=(.*)$`, 'm').exec(shown)?.[1] ?? '';
@@ -156,6 +159,7 @@ function parseUnitState(shown: string): UnitState {
     isDown: ['inactive', 'failed'].includes(value('ActiveState')),
     pid: Number(value('ExecMainPID')),
     how: exitText(code, status),
+    isOomKill: value('Result') === 'oom-kill',
     // systemd.exec(5): Process Exit Codes.
     isNotExecuted: code === 1 && status >= 200 && status <= 245,
     invocation: value('InvocationID') || null,

@@ -1,5 +1,6 @@
 /** What an agent reports about its member, and how its commands ended. */
 
+import type { RecentCrashes } from '#model/process/crashes.ts';
 import type { TransportMode } from '#model/record/start.ts';
 import type { FaultName } from '#model/reports/faults.ts';
 import type { LatencyP99 } from '#model/reports/latency.ts';
@@ -38,6 +39,8 @@ export interface Description extends PhaseReport {
     readonly crashes: number;
     readonly lastExit: string | null;
   };
+  /** Of the last day, without drills and requested stops; null: none. Absent in agents of earlier releases. */
+  readonly recentCrashes?: { readonly etcd: RecentCrashes | null; readonly agent: RecentCrashes | null };
   readonly member: {
     readonly id: string | null;
     readonly clusterId: string | null;

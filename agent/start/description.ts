@@ -40,6 +40,7 @@ export function createDescriber(parts: MemberParts, agentVersion: string, readPh
       knowsDrills: true,
       ...readPhase(),
       etcd: { pid: observation.pid, version: supervisor.version, ...supervisor.supervision },
+      recentCrashes: parts.crashLog.recent(),
       member: observation.member,
       transport: transport.own(),
       tls: transport.state(),

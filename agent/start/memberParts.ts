@@ -13,6 +13,7 @@ import { withOldNames } from '../duties/dns/oldNames.ts';
 import { withTargets } from '../duties/dns/targets.ts';
 import type { AgentBasics } from '../duties/ground/basics.ts';
 import type { AgentContext } from '../duties/ground/context.ts';
+import { type CrashLog, createCrashLog } from '../duties/ground/crashLog.ts';
 import { createDisk } from '../duties/ground/disk.ts';
 import { createMemberNotes } from '../duties/ground/memberNotes.ts';
 import { createMembershipTurns } from '../duties/ground/membershipTurns.ts';
@@ -32,6 +33,7 @@ type ForReading = 'readClusterView' | 'others' | 'observe';
 
 export interface MemberParts extends AgentBasics, Pick<AgentContext, ForDuties | ForReading> {
   readonly guard: StartGuard;
+  readonly crashLog: CrashLog;
   readonly oldAccess: ReturnType<typeof createOldAccess>;
   /** As `observe`, but returns the last observation if a new one takes longer than this. */
   readonly observeWithin: (patienceMs: number) => Promise<Observation>;
@@ -50,12 +52,14 @@ export function createMemberParts(basics: AgentBasics, environment: AgentEnviron
   const notes = createMemberNotes(layout.state);
   const hostChecks = createHostChecks(basics, environment.listenAddress ?? identity.address);
   const guard = createStartGuard({ ...basics, disk, notes, readClusterView, turns }, hostChecks);
+  const crashLog = createCrashLog(basics);
   const supervisor = createSupervisor(basics, {
     etcd: chooseEtcdProcess(environment),
     state: layout.state,
     versionOf: getCommandVersion,
     requestStacks: () => requestStacks(environment),
     isOfFlags: tuning.explainsExit,
+    crashLog,
     async beforeStart(command, cause) {
       const decision = await guard.decide(command, cause);
       if (!('binary' in decision)) return decision;
@@ -80,6 +84,7 @@ export function createMemberParts(basics: AgentBasics, environment: AgentEnviron
     transport,
     tuning,
     guard,
+    crashLog,
     supervisor,
     readClusterView,
     others: createOtherMembers(basics, readRegions),

@@ -24,6 +24,11 @@ const groups = [
     text: 'Every agent sends these with the dimension `Cluster`. Its line in the log group has the instance in the field `Member`.',
   },
   {
+    table: 'crashMetrics',
+    title: 'Of crashes',
+    text: 'Every agent sends these in the same way as those of the volumes.',
+  },
+  {
     table: 'clusterMetrics',
     title: 'Of the cluster',
     text: "The leader's agent sends these with the dimension `Cluster`, so they are missing while there is no leader.",

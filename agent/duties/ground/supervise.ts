@@ -1,5 +1,6 @@
 /** Keeps etcd running: restarts it with back-off after it ended, and reports a crash loop. */
-import { findExitReason } from '#model/process/exits.ts';
+import { totalmem } from 'node:os';
+import { type ExitFacts, whyEtcdEnded } from '#model/process/crashes.ts';
 import { type EtcdExit, keepsFailing, listFailedRuns, planNextStart } from '#model/process/restarts.ts';
 import type { StopPurpose } from '#model/rules/stopping.ts';
 import { deferred } from '../../host/deferred.ts';
@@ -7,6 +8,7 @@ import type { EtcdCommand, EtcdProcess } from '../../host/etcdProcess.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import type { AgentBasics } from './basics.ts';
+import type { CrashLog } from './crashLog.ts';
 import { endEtcd } from './endEtcd.ts';
 
 export interface Supervision {
@@ -88,7 +90,10 @@ export interface Supervised {
   readonly requestStacks?: () => Promise<void>;
   /** Returns whether new flags caused this exit. It then counts as no failure, and etcd starts again at once. */
   readonly isOfFlags?: (lastOutput: string) => boolean;
+  readonly crashLog?: CrashLog;
 }
+
+type Ending = Pick<ExitFacts, 'how' | 'residentBytes' | 'isOomKill'>;
 
 const killedWithinMs = 10_000;
 /** After a start of the agent, a release may be downloading, or the record may not answer. */
@@ -101,7 +106,7 @@ const requestedStart: StartCause = { meant: true, lastOutput: '', failures: 0 };
 
 export function createSupervisor(
   { log, clock }: Pick<AgentBasics, 'log' | 'clock'>,
-  { etcd, state, versionOf, beforeStart, isOfFlags, requestStacks }: Supervised,
+  { etcd, state, versionOf, beforeStart, isOfFlags, requestStacks, crashLog }: Supervised,
 ): Supervisor {
   const first: Supervision = { starts: 0, crashes: 0, lastExit: null };
   const kept = keptNote(state === null ? null : markersOnRoot(state).supervision, first, log);
@@ -145,20 +150,25 @@ export function createSupervisor(
     } catch (error) {
       if (!isCurrent()) return;
       const nowMs = clock.monotonicMs();
-      void handleExit(command, { startedAtMs: nowMs, exitedAtMs: nowMs }, `not started: ${(error as Error).message}`);
+      const how = `not started: ${(error as Error).message}`;
+      void handleExit(command, { startedAtMs: nowMs, exitedAtMs: nowMs }, { how });
     }
   }
 
-  async function handleExit(command: EtcdCommand, exit: EtcdExit, how: string): Promise<void> {
+  async function readExitFacts(ending: Ending): Promise<ExitFacts> {
+    return { ...ending, lastOutput: await etcd.lastOutput().catch(() => ''), memoryBytes: totalmem() };
+  }
+
+  async function handleExit(command: EtcdCommand, exit: EtcdExit, ending: Ending): Promise<void> {
     if (hasLeft) return;
     const endedRunNumber = runNumber;
     const before = exits;
     exits = [...exits, exit].slice(-rememberedExits);
     const next = planNextStart(exits);
     crashLooping = next.crashLooping;
-    const lastOutput = await etcd.lastOutput().catch(() => '');
-    // A signal from outside leaves no reason in the log.
-    const why = how.startsWith('exit ') ? findExitReason(lastOutput) : null;
+    const facts = await readExitFacts(ending);
+    const { how, lastOutput } = facts;
+    const why = whyEtcdEnded(facts);
     const lastExit = `${how} at ${new Date(clock.epochMs()).toISOString()}${why === null ? '' : `: ${why}`}`;
     kept.set({ ...kept.value, crashes: kept.value.crashes + 1, lastExit });
     log(
@@ -171,6 +181,7 @@ export function createSupervisor(
       crashLooping = false;
       return start(command, requestedStart);
     }
+    crashLog?.noteExit(kept.value.starts, facts);
     await clock.sleep(next.delayMs);
     if (!hasLeft && endedRunNumber === runNumber)
       await start(command, { meant: false, lastOutput, failures: listFailedRuns(exits).length });
@@ -238,10 +249,10 @@ export function createSupervisor(
     return mine;
   }
 
-  etcd.onExit(({ startedAtMs, exitedAtMs, how }) => {
+  etcd.onExit(({ startedAtMs, exitedAtMs, ...ending }) => {
     if (expectedExit !== null) expectedExit();
     else if (current !== null)
-      void handleExit(current, { startedAtMs, exitedAtMs, failed: /^exit [1-9]/.test(how) }, how);
+      void handleExit(current, { startedAtMs, exitedAtMs, failed: /^exit [1-9]/.test(ending.how) }, ending);
   });
 
   return {
@@ -252,7 +263,10 @@ export function createSupervisor(
         giveUp = resolve;
       });
       if (await etcd.adopt(command.dataDir)) log('etcd runs already', { pid: etcd.pid(), version });
-      else await start(command, { ...requestedStart, meant: false });
+      else {
+        await crashLog?.noteAbsence(kept.value.starts, (how) => readExitFacts({ how }));
+        await start(command, { ...requestedStart, meant: false });
+      }
       if (current !== null) begun.resolve();
       return { givenUp };
     },

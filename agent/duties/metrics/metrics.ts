@@ -5,6 +5,7 @@
 
 import { freemem, totalmem } from 'node:os';
 import { clientPort } from '#model/dns/addresses.ts';
+import { countForAlarm } from '#model/process/crashes.ts';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import { getLogGroupName } from '#model/reports/logLines.ts';
 import {
@@ -111,6 +112,8 @@ export function createMetrics(context: AgentContext): Metrics {
     return {
       ...values,
       ...readVolumeValues(layout, database),
+      RecentEtcdCrashes: countForAlarm(described.recentCrashes?.etcd, clock.epochMs()),
+      RecentAgentCrashes: countForAlarm(described.recentCrashes?.agent, clock.epochMs()),
       MemoryUsed: Math.round(100 * (1 - freemem() / totalmem())),
     };
   }

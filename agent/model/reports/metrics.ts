@@ -73,6 +73,14 @@ export const volumeMetrics = {
   RootVolumeFree: 'Bytes',
 } as const satisfies Record<string, Unit>;
 
+/** Metrics of each instance for the alarms on faults that return, also with the dimension `Cluster` only. */
+export const crashMetrics = {
+  /** Crashes of etcd in the last 24 hours, or 0 from an hour after the last one. Drills and requested stops do not count. */
+  RecentEtcdCrashes: 'Count',
+  /** Crashes of the agent in the last 24 hours, or 0 from an hour after the last one. */
+  RecentAgentCrashes: 'Count',
+} as const satisfies Record<string, Unit>;
+
 /** Metrics of the cluster from the leader's agent, with the dimension `Cluster`. */
 export const clusterMetrics = {
   /** Desired capacity of the groups of all regions. */
@@ -131,7 +139,7 @@ const authMetrics = {
 /** From the leader's agent, with the dimensions `Cluster` and `Client`: 1 while the newest certificate ends soon or has ended. */
 export const clientMetric = 'ClientCertificateEnding';
 
-export type MemberMetric = keyof typeof memberMetrics | keyof typeof volumeMetrics;
+export type MemberMetric = keyof typeof memberMetrics | keyof typeof volumeMetrics | keyof typeof crashMetrics;
 export type ClusterMetric = keyof typeof clusterMetrics | keyof typeof authMetrics;
 
 /** Absent values are unknown, and omitted from the record. */
@@ -291,6 +299,7 @@ export function metricRecord(
   const units: Readonly<Record<string, Unit>> = {
     ...memberMetrics,
     ...volumeMetrics,
+    ...crashMetrics,
     ...clusterMetrics,
     ...authMetrics,
     ...requestMetrics,
@@ -300,7 +309,7 @@ export function metricRecord(
     .map((name) => ({ Name: name, Unit: units[name] }));
   const byDimensions = Map.groupBy(
     metrics,
-    ({ Name }) => member !== null && only === undefined && !(Name in volumeMetrics),
+    ({ Name }) => member !== null && only === undefined && !(Name in volumeMetrics || Name in crashMetrics),
   );
   const CloudWatchMetrics = [...byDimensions].map(([isByMember, Metrics]) => ({
     Namespace: metricNamespace,

@@ -2,6 +2,7 @@
 import { Alarm, ComparisonOperator, type IMetric, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
 import type { Construct } from 'constructs';
 import { untestedAfterSeconds } from '#model/data/backups.ts';
+import { crashesThatAlarm } from '#model/process/crashes.ts';
 import { clientMetric } from '#model/reports/metrics.ts';
 import { lateShare } from '#model/security/certificates.ts';
 import { clientEndsHeading } from '#model/security/clientCertificates.ts';
@@ -199,17 +200,25 @@ function rows({ cluster, members, certificateDays, auth }: Settings): readonly R
         ]),
     {
       id: 'MemberCrashLooping',
-      problem: 'etcd exits repeatedly',
+      problem: `etcd exits repeatedly, or has crashed ${crashesThatAlarm} times in a day on all members together`,
       heading: 'member-crash-looping',
-      metric: of('CrashLooping', 'Maximum'),
+      // Each agent reports once a minute, so the sum is that of the members. Those of earlier releases send no crashes.
+      metric: calculate('etcd crashes repeatedly', `looping >= 1 OR crashes >= ${crashesThatAlarm}`, {
+        looping: of('CrashLooping', 'Maximum'),
+        crashes: of('RecentEtcdCrashes', 'Sum'),
+      }),
       periods: 2,
     },
     {
       id: 'AgentRestarting',
-      problem: `agents have restarted ${tooManyRestarts} times in 15 minutes`,
+      problem: `agents have restarted ${tooManyRestarts} times in 15 minutes, or one has crashed ${crashesThatAlarm} times in a day`,
       heading: 'agent-restarting',
-      metric: of('AgentRestarts', 'Sum', 900),
-      threshold: tooManyRestarts,
+      metric: calculate(
+        'Agents restart repeatedly',
+        `restarts >= ${tooManyRestarts} OR crashes >= ${crashesThatAlarm}`,
+        { restarts: of('AgentRestarts', 'Sum', 900), crashes: of('RecentAgentCrashes', 'Maximum', 900) },
+        900,
+      ),
       periods: 1,
     },
     {

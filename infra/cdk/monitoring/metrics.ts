@@ -38,9 +38,14 @@ export function agentMetric(
   });
 }
 
-/** Returns the result of metric math for each minute. */
-export function calculate(label: string, expression: string, usingMetrics: Record<string, IMetric>): IMetric {
-  return new MathExpression({ label, expression, usingMetrics, period: Duration.seconds(metricPeriodSeconds) });
+/** Returns the result of metric math for each period, by default a minute. */
+export function calculate(
+  label: string,
+  expression: string,
+  usingMetrics: Record<string, IMetric>,
+  periodSeconds: number = metricPeriodSeconds,
+): IMetric {
+  return new MathExpression({ label, expression, usingMetrics, period: Duration.seconds(periodSeconds) });
 }
 
 /**

@@ -2,6 +2,7 @@
 import { describeShortfalls, shortfallsReportedMs } from '#model/rules/restoredCluster.ts';
 import { announceRestarts } from './adoption.ts';
 import { authWarnings } from './authWarnings.ts';
+import { warnOfCrashes } from './crashWarnings.ts';
 import type { StatusFacts, Warning } from './facts.ts';
 import { warnOfSlowMembers } from './sickMembers.ts';
 import { warnOfSize } from './sizeWarnings.ts';
@@ -9,6 +10,7 @@ import { recommendUpkeep } from './upkeepWarnings.ts';
 
 export function warningsOf(facts: StatusFacts): readonly Warning[] {
   return [
+    ...warnOfCrashes(facts),
     ...authWarnings(facts),
     ...warnOfSlowMembers(facts),
     ...announceRestarts(facts),

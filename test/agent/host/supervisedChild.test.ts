@@ -34,6 +34,14 @@ test('the output is the last 2 MiB of the last run, also for the next agent', as
   expect(await supervisedChild(pidFile, logFile).lastOutput()).toBe('of an earlier agent\n');
 });
 
+test('the exit of a killed process has its last size', async () => {
+  const { etcd, run } = setUp();
+  const sizes: (number | undefined)[] = [];
+  etcd.onExit(({ residentBytes }) => void sizes.push(residentBytes));
+  await run('held=$(printf %20000000s end); sleep 1; kill -9 $$');
+  expect(sizes[0]).toBeGreaterThan(20_000_000);
+});
+
 test('a log above 50 MiB is renamed at the next start', async () => {
   const { logFile, run } = setUp();
   await run('');

@@ -1,6 +1,6 @@
 /** What only the supervisor with systemd does. supervisors.test.ts has what both do. */
 import { execFileSync } from 'node:child_process';
-import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { readStartTime } from '../../../agent/host/processes.ts';
@@ -58,6 +58,19 @@ test('an exit is reported once systemd answers again', async () => {
   rmSync(join(folder, 'broken'));
   await reported();
   expect(exits).toEqual(['SIGKILL']);
+});
+
+test("an exit has systemd's verdict that Linux killed etcd for memory", async () => {
+  const { folder, etcd, calls, reported } = await running();
+  const verdicts: unknown[] = [];
+  etcd.onExit(({ isOomKill }) => void verdicts.push(isOomKill));
+  writeFileSync(join(folder, 'broken'), '');
+  process.kill(etcd.pid() ?? Number.NaN, 'SIGKILL');
+  await waitUntil(() => readFileSync(join(folder, 'state'), 'utf8').includes('=failed'), patiently);
+  appendFileSync(join(folder, 'state'), 'Result=oom-kill\n');
+  rmSync(join(folder, 'broken'));
+  await reported();
+  expect([verdicts, calls().at(-1)]).toEqual([[true], expect.stringMatching(/--property=.*Result/)]);
 });
 
 test('a unit that a power cut has emptied is written again', async () => {

@@ -10,7 +10,7 @@ export const old: EtcdCommand = { binary: 'old', arguments: [], dataDir: '/data'
 export const pass = (ms: number) => jest.advanceTimersByTimeAsync(ms);
 
 /** @param pid of an etcd that runs already */
-export function supervised(state: string | null = null, pid: number | null = null) {
+export function supervised(state: string | null = null, pid: number | null = null, more: Partial<Supervised> = {}) {
   if (!areTimersFake()) useTimersWithSleep();
   const done: string[] = [];
   let startedAtMs = 0;
@@ -41,6 +41,7 @@ export function supervised(state: string | null = null, pid: number | null = nul
     versionOf: ({ binary }) => binary,
     beforeStart: decide,
     requestStacks: async () => void done.push('stacks'),
+    ...more,
   });
   /** Ends etcd after each wait, and leaves 1 ms for a restart without back-off. */
   async function crash(afterMs = [0], how = 'exit 1'): Promise<void> {

@@ -1,5 +1,5 @@
 /** Calculates the monthly cost of a cluster in one region from its template. */
-import { clusterMetrics, memberMetrics, metricRecord, volumeMetrics } from '#model/reports/metrics.ts';
+import { clusterMetrics, crashMetrics, memberMetrics, metricRecord, volumeMetrics } from '#model/reports/metrics.ts';
 import { requestMetrics } from '#model/reports/requestMetrics.ts';
 import { launched, type Properties, propertiesOf, type Template } from '../synthesized.ts';
 import { hoursPerMonth, instancePrices, prices } from './prices.ts';
@@ -37,9 +37,9 @@ export function seriesOf(template: Template): readonly string[] {
   const { Members, OnlyMetrics, ClientAlarms } = propertiesOf(template, 'Custom::ClusterSettings')[0] ?? {};
   const members = Array.from({ length: Number(Members) }, (_, index) => `i-${index}`);
   const series = [null, ...members].flatMap((member) => {
-    const names = Object.keys(member === null ? clusterMetrics : { ...memberMetrics, ...volumeMetrics }).filter(
-      (one) => one !== 'PlainClients',
-    );
+    const names = Object.keys(
+      member === null ? clusterMetrics : { ...memberMetrics, ...volumeMetrics, ...crashMetrics },
+    ).filter((one) => one !== 'PlainClients');
     const values = Object.fromEntries(names.map((name) => [name, 0]));
     const line: Properties = metricRecord(values, { cluster: 'etcd', member, atMs: 0 }, OnlyMetrics?.split(','));
     return line._aws.CloudWatchMetrics.flatMap(({ Dimensions, Metrics }: Properties) =>

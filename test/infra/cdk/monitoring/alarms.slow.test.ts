@@ -12,6 +12,7 @@ const allReport: Minute = { MemberHealthy: [1, 1, 1] };
 type Row = [id: string, metric: string, fine: Minute[string], bad: Minute[string], minutes: number, others?: Minute];
 const rows: readonly Row[] = [
   ['AgentRestarting', 'AgentRestarts', 0, 1, 5],
+  ['AgentRestarting', 'RecentAgentCrashes', [2, 2, 2], [0, 3], 1, { AgentRestarts: 0 }],
   ['ArchiveLate', 'ArchiveBehind', 59, 60, 1],
   ['ArchiveUnknown', 'ArchiveBehind', 0, [], 3],
   ['AuthNotEnforced', 'AuthNotEnforced', 0, [0, 1], 2],
@@ -33,6 +34,8 @@ const rows: readonly Row[] = [
   ['LockHeldForHours', 'LockHeldFor', 3 * 3_600, 4 * 3_600, 1],
   ['MaintenanceOverdue', 'MaintenanceOverdue', 0, 1, 5],
   ['MemberCrashLooping', 'CrashLooping', 0, [0, 1], 2],
+  ['MemberCrashLooping', 'RecentEtcdCrashes', [0, 0, 2], [0, 0, 3], 2, { CrashLooping: 0 }],
+  ['MemberCrashLooping', 'RecentEtcdCrashes', [0, 1, 1], [1, 1, 1], 2, { CrashLooping: 0 }],
   ['MemberLeaving', 'Leaving', 0, [0, 1], 10],
   ['MemberMissing', 'MembersMissing', 0, 1, 10],
   ['MemberWaitingToJoin', 'WaitingToJoin', 0, [0, 1], 15],
