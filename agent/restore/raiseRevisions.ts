@@ -19,14 +19,17 @@ export interface RestoredMember {
   readonly clusterToken: string;
 }
 
+/** The etcdutl of earlier releases lacks the flags. */
+const firstThatRaises = '3.5.36';
+
 /**
- * Returns the release whose etcdutl raises the revisions of data of this version; null if none does. Releases before
- * 3.5.36 and 3.6 lack the flags. Their servers load the result from 3.2 on (measured:
+ * Returns the release whose etcdutl raises the revisions of data of this version; null if none does. That is the data's
+ * own release if possible, because the bucket has it. Earlier servers load the result from 3.2 on (measured:
  * test/agent/restore/raiseRevisions.slow.test.ts).
  */
 export function chooseRaisingRelease(version: string): string | null {
   if (compareVersions(version, '3.2.0') < 0) return null;
-  return compareVersions(version, '3.6.0') < 0 ? '3.5.36' : version;
+  return compareVersions(version, firstThatRaises) < 0 ? firstThatRaises : version;
 }
 
 /**
