@@ -1,7 +1,7 @@
 /** The releases of etcd that tests start. A missing binary takes a minute to build. */
 
 /** The releases of a test that upgrades through every minor, after 2.0.0, 2.0.5 and 2.1.1. */
-export const ladder = ['2.2.5', '2.3.8', '3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.36', '3.6.17', '3.7.4'];
+export const ladder = ['2.2.5', '2.3.8', '3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.37', '3.6.18', '3.7.5'];
 export const newest = ladder.at(-1) ?? '';
 
 /** All that `npm test` needs. */
@@ -11,8 +11,10 @@ export const mainReleases: readonly string[] = ['2.3.8', '3.0.17', newest];
 export const releaseOfTwoThree = process.env.ETCD_2_3 || '2.3.8';
 
 /** One release for each relevant difference. */
-const everyday = ['2.3.8', '3.4.15', '3.5.31', '3.5.36', newest];
-const others = ['2.0.0', '2.0.5', '2.1.1', '3.6.0', releaseOfTwoThree, ...ladder];
+const everyday = ['2.3.8', '3.4.15', '3.5.31', '3.5.37', newest];
+/** The defaults of earlier commits. The etcdutl of 3.5.36 also raises the revisions of older data. */
+const formerDefaults = ['3.5.36', '3.6.17'];
+const others = ['2.0.0', '2.0.5', '2.1.1', '3.6.0', releaseOfTwoThree, ...formerDefaults, ...ladder];
 
 /** The releases of this run; `npm run test:all` also has the others. */
 export const etcdVersions: readonly string[] =

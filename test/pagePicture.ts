@@ -12,7 +12,7 @@ import { findChromium } from './chromium.ts';
 
 const project = join(import.meta.dirname, '..');
 const picture = join(project, 'docs/page.png');
-const [from, to] = ['3.5.36', '3.6.17'];
+const [from, to] = ['3.5.37', '3.6.18'];
 const timeoutMs = 600_000;
 
 function run(program: string, ...args: readonly string[]): ChildProcess {

@@ -47,7 +47,7 @@ test('top names who floods, history names who deleted, and its command brings th
   if (why !== null) throw new Error(`Kubernetes cannot use the local DNS: ${why}`);
   await installApiServer();
   const users = { ...usersOf('Kubernetes'), importer: { readWrite: ['/jobs/'] }, cleaner: { root: true } };
-  const cluster = await createdCluster({ members: 3, etcd: '3.5.36', settings: { tls: true, auth: true, users } });
+  const cluster = await createdCluster({ members: 3, etcd: '3.5.37', settings: { tls: true, auth: true, users } });
   onTestFinished(() => cluster.close());
   const address = (await cluster.members())[0]?.address ?? '';
   const [url, importer] = [clientUrl(address, true), await clientIdentity(cluster, 'importer')];

@@ -16,7 +16,7 @@ import { startLoad } from './load.ts';
 import { announce, expectUndisturbed, saveLogs, setCluster } from './moving.ts';
 import { createReader, recipeOf } from './recipes.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 const testWithDns = testIf((await whyNoDiscovery()) === null);
 let cluster: TestCluster;
 

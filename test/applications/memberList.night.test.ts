@@ -35,7 +35,7 @@ beforeAll(async () => {
   if (why !== null) throw new Error(`the applications cannot use the local DNS: ${why}`);
   for (const { install } of [goClient, ...followers]) await install();
   const users = Object.assign({}, ...followers.map(({ name }) => usersOf(name)));
-  const options = { members: 3, etcd: '3.5.36', settings: { tls: true, auth: true, users, advertiseNames: false } };
+  const options = { members: 3, etcd: '3.5.37', settings: { tls: true, auth: true, users, advertiseNames: false } };
   cluster = await createdCluster(options);
   logs = keepLogs(cluster);
   keepEndpoints(cluster);

@@ -12,7 +12,7 @@ import { announce, saveLogs } from './moving.ts';
 import { type PatroniNode, patroni, sectionOf, startPatroni } from './patroni.ts';
 import { createReader, recipeOf, usersOf } from './recipes.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 
 async function readStart({ address }: PatroniNode): Promise<string> {
   const answer = await fetch(`http://${address}:8008/patroni`);

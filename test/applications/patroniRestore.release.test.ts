@@ -51,7 +51,7 @@ test('a restore to before a switchover makes no second primary, loses no row, an
   const program = patroni({ failsafe_mode: true });
   await program.install();
   const settings = { tls: true, auth: true, users: usersOf(program.name) };
-  const cluster = await createdCluster({ members: 3, etcd: '3.5.36', settings });
+  const cluster = await createdCluster({ members: 3, etcd: '3.5.37', settings });
   onTestFinished(() => cluster.close());
   const before = await etcdctlOf(cluster);
   await eventually('auth is on', async () => (await before('auth', 'status')).includes('Status: true'));

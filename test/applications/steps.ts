@@ -26,7 +26,7 @@ import { cutFromPeers } from '../cluster/support/partitions.ts';
 import { connectionsTo } from '../loopback.ts';
 import type { Load } from './load.ts';
 
-export const releases = { from: '3.5.36', to: '3.6.17' } as const;
+export const releases = { from: '3.5.37', to: '3.6.18' } as const;
 
 export interface Scene {
   readonly cluster: TestCluster;

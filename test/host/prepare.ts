@@ -10,7 +10,7 @@ import { whyNoGo } from '../goProgram.ts';
 import { installPackage } from '../packages.ts';
 import { prepareImage } from './image.ts';
 
-export const etcd = { first: '3.5.36', next: '3.6.17' };
+export const etcd = { first: '3.5.37', next: '3.6.18' };
 
 /** Has the console of each host of the last run, with its journal. */
 export const consoles = join(import.meta.dirname, '../../test-output/host');

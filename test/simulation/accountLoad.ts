@@ -20,7 +20,7 @@ beforeAll(async () => {
   const settings = { recordTtlSeconds: 20 };
   cluster = await createdCluster({
     members: 3,
-    etcd: '3.5.36',
+    etcd: '3.5.37',
     links: true,
     settings,
     beforeBoot: () => sleep(bootMs),

@@ -11,7 +11,7 @@ import { createdCluster, sdkOptions, type TestCluster } from '../cluster/support
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await createdCluster({ members: 1, etcd: '3.5.36', settings: { cloudWatch: 'minimal' } });
+  cluster = await createdCluster({ members: 1, etcd: '3.5.37', settings: { cloudWatch: 'minimal' } });
   const { endpoint, credentials, region } = sdkOptions(cluster.localAws);
   Object.assign(process.env, {
     AWS_ENDPOINT_URL: endpoint,

@@ -11,7 +11,7 @@ import { backedUp } from '../cluster/support/maintenance.ts';
 import { cutFromAws } from '../cluster/support/partitions.ts';
 import { auditTrail, causeArchiveGap } from '../cluster/support/record.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 /** The probe of S3 is not among the parts, so it succeeds. */
 const uploads = { parts: /^PUT .*\/log\/(?!probe)/, backups: /^(PUT|POST) .*\/base\// } as const;
 const faults = {

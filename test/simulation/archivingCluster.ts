@@ -106,7 +106,7 @@ export function archivingCluster(random: Random) {
     void everySecond(() => {
       const leading = marking.leading();
       working++;
-      return archiver.round(leading && { ...leading, version: '3.5.36' }).finally(pause);
+      return archiver.round(leading && { ...leading, version: '3.5.37' }).finally(pause);
     });
     return () => {
       isAlive = false;

@@ -65,7 +65,7 @@ test('a name that is asked before it exists is known soon after', async () => {
 });
 
 test('in an upgrade, each member stops a TTL after DNS has lost it', async () => {
-  const seconds = await absentBeforeStop(await allOffered(), succeeds(upgrade(cluster, { to: '3.5.36' })));
+  const seconds = await absentBeforeStop(await allOffered(), succeeds(upgrade(cluster, { to: '3.5.37' })));
   expect(Math.min(...seconds)).toBeGreaterThan(recordTtlSeconds);
 });
 
@@ -105,5 +105,5 @@ test("under the lock of a halted operation, the clients' SRV record follows the 
 test('an upgrade succeeds while Route 53 is down', async () => {
   await allOffered();
   const outage = cluster.localAws.services.disturbances.add({ service: 'route53', kind: 'drop' });
-  await succeeds(upgrade(cluster, { to: '3.6.17' })).finally(outage.remove);
+  await succeeds(upgrade(cluster, { to: '3.6.18' })).finally(outage.remove);
 });

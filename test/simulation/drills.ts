@@ -312,7 +312,7 @@ describe('a stopped drill', () => {
     await drill(cluster, { failure: 'crash' });
     expect(await lockOf(cluster)).toMatchObject({ purpose: 'Drill' });
     expect((await upgrade(cluster, { action: 'resume' })).cause).toContain('no halted upgrade');
-    await succeeds(upgrade(cluster, { to: '3.5.36' }));
+    await succeeds(upgrade(cluster, { to: '3.5.37' }));
     expect((await lockOf(cluster))?.holder).toBeUndefined();
   });
 });

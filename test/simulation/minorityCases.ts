@@ -12,7 +12,7 @@ import { setAsideBy } from '../cluster/support/instanceFiles.ts';
 import { cutFromAws, cutFromPeers } from '../cluster/support/partitions.ts';
 import { clearLock, lockOf, putItem } from '../cluster/support/record.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 /** Clients have no failed request after 30 s. A request that was sent just before the restart has 10 s. */
 const shedsWithinMs = 20_000;
 /** Long enough for several restarts, and shorter than the time after which a hung agent is killed. */

@@ -24,7 +24,7 @@ export function useSimulation(given: Simulation): void {
 }
 
 /** Each test has a cluster of its own, since remedies back off. */
-async function open(etcd = '3.5.36'): Promise<void> {
+async function open(etcd = '3.5.37'): Promise<void> {
   cluster = await createdCluster({ members: 3, etcd, links: true });
   await sleep(10_000);
   const [leader, follower, third] = leaderFirst(await settled(cluster, 3));
@@ -140,7 +140,7 @@ test('a follower of 3.3 that is cut off sheds its clients, although its statisti
 });
 
 test.each<[string, Sickness]>([
-  ['3.5.36', 'crawlingDisk'],
+  ['3.5.37', 'crawlingDisk'],
   ['3.3.27', 'stalledDisk'],
 ])('a rotation replaces the named member of %s: %s', async (etcd, sickness) => {
   await open(etcd);

@@ -30,7 +30,7 @@ interface SimulationResult extends Outcome {
 }
 
 /** Versions with and without learners, and with and without the rejection of adds while a voter is down. */
-export const versions = ['2.3.8', '3.0.17', '3.3.27', '3.4.45', '3.5.16', '3.5.36', '3.7.4'];
+export const versions = ['2.3.8', '3.0.17', '3.3.27', '3.4.45', '3.5.16', '3.5.37', '3.7.5'];
 const bootstrapMs = 5 * 60_000;
 const meanGapMs = 7_000;
 /** An abandoned hook takes 15 minutes, and joining after it some more. */

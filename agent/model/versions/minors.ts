@@ -91,9 +91,9 @@ const table: Readonly<Record<Minor, MinorFacts>> = {
   '3.2': { ...upTo33, latestPatch: '3.2.32', gatewayPrefix: '/v3alpha', tls: tls32 },
   '3.3': { ...upTo33, latestPatch: '3.3.27', gatewayPrefix: '/v3beta', tls: tls33 },
   '3.4': { ...from34, latestPatch: '3.4.45', enableV2: true },
-  '3.5': { ...from34, latestPatch: '3.5.36', enableV2: true },
-  '3.6': { ...from34, latestPatch: '3.6.17', enableV2: false },
-  '3.7': { ...from34, latestPatch: '3.7.4', enableV2: false },
+  '3.5': { ...from34, latestPatch: '3.5.37', enableV2: true },
+  '3.6': { ...from34, latestPatch: '3.6.18', enableV2: false },
+  '3.7': { ...from34, latestPatch: '3.7.5', enableV2: false },
 };
 
 /**

@@ -33,7 +33,7 @@ import { cidr, names, orToken, resource, setting, size } from './settingFields.t
 const longestName = 28;
 
 /** Of a minor that the etcd project maintains. Only a new cluster gets it. */
-export const defaultEtcdVersion = '3.6.17';
+export const defaultEtcdVersion = '3.6.18';
 
 /** Also given for each of two regions. */
 const vpcFields = {

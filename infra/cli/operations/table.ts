@@ -76,7 +76,7 @@ export const operations = {
     synopsis: '--to X.Y.Z',
     about: `Upgrades etcd, ${minors[0]} to ${minors.at(-1)}, one minor and one member at a time. From 3.7 and 3.6, it can go back as far as 3.5.\nA halted or paused upgrade holds the lock until you resume, roll back or abandon it.`,
     options: {
-      to: { field: 'to', argument: 'X.Y.Z', text: 'target release, such as 3.6.17, 3.6 or latest' },
+      to: { field: 'to', argument: 'X.Y.Z', text: 'target release, such as 3.6.18, 3.6 or latest' },
       'dry-run': dryRun,
       strategy: {
         field: 'strategy',

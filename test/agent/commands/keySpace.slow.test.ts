@@ -29,7 +29,7 @@ function keysFilling(share: number, valueBytes = usualBytes, prefix = '/app/'): 
   return Array.from({ length }, (_, at) => ({ key: base64(`${prefix}${String(at).padStart(6, '0')}`), value }));
 }
 
-describe.each(isAll ? ['3.3.27', '3.5.36', '3.7.4'] : ['3.5.36'])('etcd %s', (version) => {
+describe.each(isAll ? ['3.3.27', '3.5.37', '3.7.5'] : ['3.5.37'])('etcd %s', (version) => {
   const place = { address, version };
   const client = createEtcdClient({ ...place, timeoutMs: 30_000 });
   let server: EtcdServer;

@@ -32,7 +32,7 @@ const lines = Object.entries(archived).map(
   ([key, [value, lease]]) => `{"key":"${base64(key)}","value":"${base64(value)}"${lease ? `,"lease":${lease}` : ''}}`,
 );
 
-describe.each(isAll ? ['3.4.15', '3.5.36', '3.7.4'] : ['3.5.36'])('etcd %s', (version) => {
+describe.each(isAll ? ['3.4.15', '3.5.37', '3.7.5'] : ['3.5.37'])('etcd %s', (version) => {
   const place = { address, version };
   const call = async (path: string, body: object) =>
     requireSuccess(await calls.callGateway({ ...place, path, body, timeoutMs: 30_000 }), path);

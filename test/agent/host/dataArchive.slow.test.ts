@@ -19,7 +19,7 @@ import { isAll } from '../../inAll.ts';
 import { ownAddress } from '../../loopback.ts';
 import { startEtcd } from '../etcdServer.ts';
 
-const others = ['2.0.5', '3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.36', '3.6.17'];
+const others = ['2.0.5', '3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.37', '3.6.18'];
 
 test.each(started('2.3.8', newest, ...(isAll ? others : [])))('etcd %s', async (version) => {
   const isV3 = !version.startsWith('2.');

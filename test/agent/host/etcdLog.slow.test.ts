@@ -6,7 +6,7 @@ import { newest, started } from '../../etcdVersions.ts';
 import { ownAddress } from '../../loopback.ts';
 import { memberName, startEtcd } from '../etcdServer.ts';
 
-const versions = started('2.3.8', '3.5.36', newest, '2.0.5', '3.0.17', '3.4.15', '3.6.17');
+const versions = started('2.3.8', '3.5.37', newest, '2.0.5', '3.0.17', '3.4.15', '3.6.18');
 
 describe('a real log', () => {
   test.each(versions)('of etcd %s', async (version) => {

@@ -24,7 +24,7 @@ async function withValues(version: string, count: number, bytes: number) {
 
 test('a value of zeros is not taken for the end of the log, and reaches the archive', async () => {
   const bytes = largestRequestBytes - 100;
-  const { place, server } = await withValues('3.5.36', 1, bytes);
+  const { place, server } = await withValues('3.5.37', 1, bytes);
   const index = (await createEtcdClient({ ...place, timeoutMs: 60_000 }).raftIndex()) ?? 0;
   expect(readLogState(server.dataDir, false)?.lastIndex).toBeGreaterThanOrEqual(index);
   const tail = createLogTail(server.dataDir, 1);

@@ -10,7 +10,7 @@ import { newFolder } from '../../folders.ts';
 import { ownAddress } from '../../loopback.ts';
 import { memberName, startEtcd } from '../etcdServer.ts';
 
-const versions = started('3.4.15', '3.5.36', '3.6.17', newest);
+const versions = started('3.4.15', '3.5.37', '3.6.18', newest);
 
 test.concurrent.each(versions)('etcd %s fails with the reason, and not at its timeout', async (version) => {
   const address = ownAddress(1 + versions.indexOf(version));

@@ -18,7 +18,7 @@ import { newest, started } from '../../etcdVersions.ts';
 import { isAll } from '../../inAll.ts';
 import { ownAddress } from '../../loopback.ts';
 
-const others = ['2.0.5', '3.0.17', '3.4.15', '3.5.36', '3.6.17'];
+const others = ['2.0.5', '3.0.17', '3.4.15', '3.5.37', '3.6.18'];
 const versions = started('2.3.8', newest, ...(isAll ? others : []));
 
 let folder: string;
@@ -109,7 +109,7 @@ test.each(versions)('etcd %s', async (version) => {
 });
 
 test('a learner with all entries continues as a voter', async () => {
-  const version = '3.5.36';
+  const version = '3.5.37';
   const [voter = '', learner = ''] = names;
   const first = await start(voter, version, addressOf(voter), [voter]);
   await eventually('a first write', () => isWritten(addressOf(voter), version, 'k0', 'v0'), 60_000);

@@ -23,9 +23,9 @@ import { ownAddress } from '../../loopback.ts';
 import { memberName, startEtcd } from '../etcdServer.ts';
 
 const to = 3_000_000_000_000;
-const others = ['3.2.32', '3.3.27', '3.4.15', '3.6.17', newest];
+const others = ['3.2.32', '3.3.27', '3.4.15', '3.6.18', newest];
 
-test.each(started('3.5.36', ...(isAll ? others : [])))('etcd %s', async (version) => {
+test.each(started('3.5.37', ...(isAll ? others : [])))('etcd %s', async (version) => {
   const folder = newFolder();
   const address = ownAddress(1);
   const first = await startEtcd(version, address, folder);

@@ -11,7 +11,7 @@ import { isAll } from '../../inAll.ts';
 import { ownAddress } from '../../loopback.ts';
 import { startEtcd } from '../etcdServer.ts';
 
-const others = ['3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.36', '3.6.17'];
+const others = ['3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.37', '3.6.18'];
 
 test.each(started(newest, ...(isAll ? others : [])))('etcd %s', async (version) => {
   const folder = newFolder();

@@ -56,8 +56,8 @@ test('every operation works on an adopted cluster, and the old names follow its 
   await adopted(cluster, confirmed);
   await adopted(cluster, { action: 'finish' });
   await deployWithoutAdopt(cluster);
-  await succeeds(upgrade(cluster, { to: '3.5.36' }));
-  await expectUpgraded(cluster, '3.5.36', 3);
+  await succeeds(upgrade(cluster, { to: '3.5.37' }));
+  await expectUpgraded(cluster, '3.5.37', 3);
 
   await succeeds(migrate(cluster, { to: 'both' }));
   const [member] = await cluster.members();

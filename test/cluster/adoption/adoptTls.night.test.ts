@@ -81,7 +81,7 @@ test('with a cross-signed CA and a password, neither the old members nor their c
 });
 
 test('with a client certificate, a rollback deletes the user of the agents, and a second attempt succeeds', async () => {
-  const { old, cluster, setSecret, newCa } = await besideOldTls('3.5.36');
+  const { old, cluster, setSecret, newCa } = await besideOldTls('3.5.37');
   await old.trust(newCa);
   await setSecret({ certificate: old.root.certificate, key: old.root.key });
   const state = () => Promise.all([old.etcdctl('user', 'list'), old.etcdctl('member', 'list')]);

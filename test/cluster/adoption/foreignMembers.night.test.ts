@@ -11,7 +11,7 @@ import { kill } from '../support/commands.ts';
 import { recover } from '../support/executions.ts';
 import { gone, type Member, replace, settled, terminate, updateGroup } from '../support/group.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 let cluster: TestCluster;
 const running = new Map<string, ChildProcess>();
 const initialClusters = new Map<string, readonly string[]>();

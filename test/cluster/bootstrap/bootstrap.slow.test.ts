@@ -15,8 +15,8 @@ const sizes: readonly [members: number, etcd: string][] = [
   [1, '2.3.8'],
   [5, '2.3.8'],
   [5, '3.4.15'],
-  [1, '3.7.4'],
-  [5, '3.7.4'],
+  [1, '3.7.5'],
+  [5, '3.7.5'],
 ];
 
 describe('ClusterBootstrap', () => {
@@ -43,7 +43,7 @@ describe('ClusterBootstrap', () => {
   );
 
   test('two executions at once create one cluster, and a third one succeeds', async () => {
-    cluster = await openTestCluster({ members: 3, etcd: '3.5.36' });
+    cluster = await openTestCluster({ members: 3, etcd: '3.5.37' });
     const input = { cluster: cluster.outputs.ClusterName };
     await Promise.all([succeeds(cluster.ended(cluster.firstExecution)), succeeds(bootstrap(cluster, input))]);
     const clusterIds = (await cluster.members()).map(({ status }) => status?.member?.clusterId);
@@ -54,7 +54,7 @@ describe('ClusterBootstrap', () => {
 
   // All invalid inputs: test/tasks/bootstrap/decide/bootstrap.test.ts.
   testInAll('fails with an invalid input and names the field', async () => {
-    cluster = await openTestCluster({ members: 1, etcd: '3.5.36' });
+    cluster = await openTestCluster({ members: 1, etcd: '3.5.37' });
     const end = await bootstrap(cluster, { cluster: 'etcd', members: 3 });
     expect(end).toMatchObject({ status: 'FAILED', error: 'InvalidInput', cause: expect.stringContaining('members') });
     expect(end.cause).toContain('docs/runbook.md#invalid-input');

@@ -19,7 +19,7 @@ import {
 import { bootstrap } from '../support/executions.ts';
 import { type Member, rejoined } from '../support/group.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 let cluster: TestCluster;
 
 afterEach(() => cluster?.close());

@@ -15,10 +15,10 @@ let cluster: TestCluster;
 
 afterEach(() => cluster?.close());
 
-test.each(['2.3.8', '3.3.27', '3.7.4'])(
+test.each(['2.3.8', '3.3.27', '3.7.5'])(
   'the cluster recovers from a killed etcd %s, a power cut and a termination',
   async (etcd) => {
-    cluster = await createdCluster({ members: 3, etcd, tls: etcd === '3.7.4' });
+    cluster = await createdCluster({ members: 3, etcd, tls: etcd === '3.7.5' });
     const watch = await watchMembers(cluster, etcd);
     const [killed, lost] = await settled(cluster, 3);
     const traffic = startTraffic({ cluster, etcd });

@@ -11,7 +11,7 @@ import { checkLastingNames } from '../support/dns.ts';
 import { gone, settled, terminate, updateGroup } from '../support/group.ts';
 import { assemblyOf, lastOfOneZero } from '../support/olderSources.ts';
 
-const options = { members: 3, etcd: '3.5.36', tls: true };
+const options = { members: 3, etcd: '3.5.37', tls: true };
 const domain = 'etcd.etcd.internal';
 const ofOperator = { Name: `${domain}.`, Type: 'A' as const, TTL: 60, ResourceRecords: [{ Value: '127.0.0.99' }] };
 let cluster: TestCluster;

@@ -11,7 +11,7 @@ import { type EtcdDiscovery, openEtcdDiscovery, whyNoDiscovery } from '../suppor
 import { leaderFirst, type Member, replace, settled } from '../support/group.ts';
 import { layoutOf } from '../support/instanceFiles.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 const why = await whyNoDiscovery();
 if (why !== null) process.stderr.write(`The discovery of etcd's own programs is not tested: ${why}\n`);
 let cluster: TestCluster;

@@ -12,7 +12,7 @@ import { keepEndpoints, problemsNow } from '../support/commands.ts';
 import { leaderFirst, type Member, settled, terminate } from '../support/group.ts';
 import { itemOf } from '../support/record.ts';
 
-const version = '3.5.36';
+const version = '3.5.37';
 let cluster: TestCluster;
 let members: readonly [Member, Member, Member, ...Member[]];
 

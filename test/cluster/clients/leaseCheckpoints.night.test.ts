@@ -15,8 +15,8 @@ import { eventually } from '../support/cluster.ts';
 
 const leaseSeconds = 3_600;
 const cases = [
-  { version: '3.5.36', checkpoints: false },
-  ...['3.5.36', '3.6.17', '3.7.4'].map((version) => ({ version, checkpoints: true })),
+  { version: '3.5.37', checkpoints: false },
+  ...['3.5.37', '3.6.18', '3.7.5'].map((version) => ({ version, checkpoints: true })),
 ].map((one, index) => ({ ...one, addresses: [ownAddress(2 * index + 1), ownAddress(2 * index + 2)] }));
 
 test.concurrent.each(cases)(

@@ -9,7 +9,7 @@ import { gone, terminate } from '../support/group.ts';
 import { expectUpgraded, threeHealthy } from '../support/upgrade.ts';
 
 test('during an upgrade and a replacement, few writes fail and none is lost', async () => {
-  const [from, to] = ['3.5.36', '3.6.17'];
+  const [from, to] = ['3.5.37', '3.6.18'];
   const settings = { loadBalancer: true, endpointServicePrincipals: ['arn:aws:iam::210987654321:root'] };
   const cluster = await createdCluster({ members: 3, etcd: from, tls: true, settings });
   onTestFinished(cluster.close);

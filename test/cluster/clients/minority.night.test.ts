@@ -27,10 +27,10 @@ const cases = (
     ['3.2.32', 'leader', {}],
     ['3.3.27', 'follower', {}],
     ['3.4.15', 'leader', {}],
-    ['3.5.36', 'follower', {}],
-    ['3.5.36', 'unheard follower', {}],
-    ['3.6.17', 'follower', { separateHttpPort: true }],
-    ['3.7.4', 'leader', {}],
+    ['3.5.37', 'follower', {}],
+    ['3.5.37', 'unheard follower', {}],
+    ['3.6.18', 'follower', { separateHttpPort: true }],
+    ['3.7.5', 'leader', {}],
   ] as const
 ).filter(([etcd]) => started(etcd).length > 0);
 

@@ -12,7 +12,7 @@ import { layoutOf } from '../support/instanceFiles.ts';
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await createdCluster({ members: 3, etcd: '3.5.36', settings: { preset: 'small' } });
+  cluster = await createdCluster({ members: 3, etcd: '3.5.37', settings: { preset: 'small' } });
   keepEndpoints(cluster);
 });
 afterAll(() => cluster?.close());

@@ -13,7 +13,7 @@ import { auditTrail, lockOf } from '../support/record.ts';
 let cluster: TestCluster;
 let env: NodeJS.ProcessEnv;
 beforeAll(async () => {
-  cluster = await createdCluster({ members: 1, etcd: '3.5.36', tls: true });
+  cluster = await createdCluster({ members: 1, etcd: '3.5.37', tls: true });
   keepEndpoints(cluster);
   const bin = join(cluster.folder, 'bin');
   mkdirSync(bin);
@@ -62,9 +62,9 @@ test('backup makes one, which backups and list show', async () => {
   expect(await stdoutOf('backup')).toMatch(/^Restore tested/);
   expect((await jsonOf('backups')).periods).not.toEqual([]);
   const { clusters } = await jsonOf('list');
-  expect(clusters).toMatchObject([{ cluster: 'etcd', stack: 'etcd-etcd', versions: ['3.5.36'], health: 'healthy' }]);
+  expect(clusters).toMatchObject([{ cluster: 'etcd', stack: 'etcd-etcd', versions: ['3.5.37'], health: 'healthy' }]);
   expect(Date.parse(clusters[0].lastBackupAt)).toBeGreaterThan(before);
-  expect(await stdoutOf('list')).toMatch(/etcd-etcd .* 3\.5\.36 .* ago +healthy/);
+  expect(await stdoutOf('list')).toMatch(/etcd-etcd .* 3\.5\.37 .* ago +healthy/);
 });
 
 test('restore checks its file before it writes, and asks only on a terminal', async () => {

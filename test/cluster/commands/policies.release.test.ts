@@ -23,7 +23,7 @@ let reading: OperatorPolicy;
 let reader: Credentials;
 let operator: Credentials;
 beforeAll(async () => {
-  cluster = await createdCluster({ members: [2, 1], etcd: '3.5.36', tls: true });
+  cluster = await createdCluster({ members: [2, 1], etcd: '3.5.37', tls: true });
   const printed = async (name: OperatorAccess): Promise<OperatorPolicy> =>
     JSON.parse(await stdoutOf(cluster.localAws.credentials, `policy ${name}`));
   reading = await printed('read');
@@ -81,7 +81,7 @@ test('the reading policy allows every command that changes nothing', async () =>
   expect([group.instances, dns.verdict, unread]).toMatchObject([[answering, answering, answering], 'inSync', []]);
   expect(await stdoutOf(reader, 'list')).toMatch(/etcd-etcd .* ago +healthy/);
   const [{ address = '' } = {}] = await cluster.localAws.instances();
-  await write(address, '3.5.36', '/written', 'x');
+  await write(address, '3.5.37', '/written', 'x');
   await eventually('the write', async () => (await stdoutOf(reader, 'history --prefix /')).includes('/written'));
   const watch = `bootstrap --watch ${cluster.firstExecution}`;
   for (const line of ['logs', 'backups', 'top', 'users', 'etcdctl', 'policy read', watch]) await stdoutOf(reader, line);

@@ -18,7 +18,7 @@ let own: TestCluster;
 let before: Awaited<ReturnType<typeof inAccount>>;
 
 export async function createOwnCluster(): Promise<TestCluster> {
-  own = await createdCluster({ members: 1, etcd: '3.5.36', tls: true });
+  own = await createdCluster({ members: 1, etcd: '3.5.37', tls: true });
   keepEndpoints(own);
   bootstrapCdk(own.localAws);
   own.localAws.services.autoscaling.rebalanceAfter(0);

@@ -8,7 +8,7 @@ import { hangEtcd } from '../support/instanceFaults.ts';
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await openTestCluster({ members: 3, etcd: '3.5.36', tls: true });
+  cluster = await openTestCluster({ members: 3, etcd: '3.5.37', tls: true });
   keepEndpoints(cluster);
 });
 afterAll(() => cluster?.close());
@@ -28,7 +28,7 @@ test('the command exits with 0 for a healthy cluster and shows its state', async
     return seen.code === 0 ? seen.stdout : Promise.reject(new Error(seen.stdout + seen.stderr));
   });
   for (const { instanceId } of await cluster.localAws.instances()) expect(stdout).toContain(instanceId);
-  expect(stdout.match(/3\.5\.36 {2}TLS +(leader|follower) +healthy/g)).toHaveLength(3);
+  expect(stdout.match(/3\.5\.37 {2}TLS +(leader|follower) +healthy/g)).toHaveLength(3);
   expect(stdout).toMatch(/Lock +free/);
   // Three addresses, three services, the marker, and the four lasting names with their markers.
   expect(stdout).toMatch(/DNS +in sync, 15 records/);
@@ -95,5 +95,5 @@ test('the command names services that do not answer and shows the rest', async (
   expect(stdout).toMatch(/^the executions could not be read from Step Functions: AccessDenied/m);
   expect(stdout).toMatch(/^eu-west-1 does not answer for its Auto Scaling group: /m);
   expect(stdout).toMatch(/^Lock +not known$/m);
-  expect(stdout.match(/3\.5\.36 {2}TLS +(leader|follower) +healthy/g)).toHaveLength(3);
+  expect(stdout.match(/3\.5\.37 {2}TLS +(leader|follower) +healthy/g)).toHaveLength(3);
 });

@@ -6,7 +6,7 @@ import { createdCluster, type TestCluster, within } from '../support/cluster.ts'
 import { keepEndpoints, problemsNow } from '../support/commands.ts';
 import { settled } from '../support/group.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 let cluster: TestCluster;
 let address: string;
 

@@ -9,10 +9,10 @@ import { synthesizedAssembly } from '../../../infra/local/start/assembly.ts';
 import manifest from '../../../package.json' with { type: 'json' };
 import { createdCluster, eventually, type TestCluster } from '../support/cluster.ts';
 
-const settings = { members: 3, etcdVersion: '3.5.36', recordTtlSeconds: 1, tls: false };
+const settings = { members: 3, etcdVersion: '3.5.37', recordTtlSeconds: 1, tls: false };
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await createdCluster({ members: 3, etcd: '3.5.36' });
+  cluster = await createdCluster({ members: 3, etcd: '3.5.37' });
 });
 afterAll(() => cluster?.close());
 

@@ -12,7 +12,7 @@ import { describeGroup, updateGroup } from '../support/group.ts';
 import { assemblyOf, lastOfOneZero } from '../support/olderSources.ts';
 
 const name = 'etcd-etcd';
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 const settings = { members: 1, etcdVersion: etcd, tls: false, recordTtlSeconds: 1 };
 let cluster: TestCluster;
 let oneZero: string;

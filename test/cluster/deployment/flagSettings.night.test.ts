@@ -11,7 +11,7 @@ import { restoreKeys, upgrade } from '../support/executions.ts';
 import { gone, settled, terminate } from '../support/group.ts';
 import { itemOf } from '../support/record.ts';
 
-const options = { members: 3, etcd: '3.6.17', tls: true };
+const options = { members: 3, etcd: '3.6.18', tls: true };
 /** A number, but too large for etcd. */
 const refused = (streams: number) => ({ etcdFlags: { 'max-concurrent-streams': streams } });
 const good = {
@@ -62,7 +62,7 @@ test('members run with the last flags that etcd accepted', async () => {
   expect((await restoredKeys(cluster, { prefix: 'large', to })).get('large')?.length).toBe(large.length);
   await succeeds(restoreKeys(cluster, { prefix: 'large', to, put: true }));
 
-  const { error, cause } = await upgrade(cluster, { to: '3.5.36' });
+  const { error, cause } = await upgrade(cluster, { to: '3.5.37' });
   expect([error, cause]).toEqual(['UpgradeNotPossible', expect.stringContaining('warning-unary-request-duration')]);
 
   await deploy(refused(2 ** 41));

@@ -6,7 +6,7 @@ import { tuningArguments } from '#model/process/tuning.ts';
 import { type AgentSettings, agentSettings } from '#model/record/clusterSettings.ts';
 import { resolveEtcd } from '../../../infra/local/etcd/resolve.ts';
 
-test.each(['2.0.5', '2.1.1', '2.3.8', '3.0.17', '3.2.32', '3.3.27', '3.4.15', '3.5.36', '3.6.17', '3.7.4'])(
+test.each(['2.0.5', '2.1.1', '2.3.8', '3.0.17', '3.2.32', '3.3.27', '3.4.15', '3.5.37', '3.6.18', '3.7.5'])(
   'the agent uses only flags that etcd %s supports',
   async (version) => {
     const timing = { heartbeatIntervalMs: 150, electionTimeoutMs: 1500 };

@@ -11,7 +11,7 @@ import { createdCluster, prepareTestCluster, sdkOptions, type TestCluster, withi
 import { gone, type Member, settled, updateGroup } from '../support/group.ts';
 import { assemblyOf, lastOfOneZero } from '../support/olderSources.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 
 async function valuesOf(cluster: TestCluster, StartTime: Date, MetricName: MemberMetric, more = {}) {
   const Dimensions = Object.entries({ Cluster: 'etcd', ...more }).map(([Name, Value]) => ({ Name, Value }));

@@ -9,7 +9,7 @@ import { createdCluster, eventually, type TestCluster, within } from '../support
 import { layoutOf } from '../support/instanceFiles.ts';
 import { archiveIn, setInRecord } from '../support/record.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 let cluster: TestCluster;
 
 afterEach(() => cluster?.close());

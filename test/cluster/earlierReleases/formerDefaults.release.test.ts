@@ -7,7 +7,7 @@ import { onTestFinished } from '../../jest/lifecycle.ts';
 import { createdCluster, succeeds } from '../support/cluster.ts';
 import { groupOf, settled } from '../support/group.ts';
 import { backedUp, maintain, publishImage, runningImages } from '../support/maintenance.ts';
-import { assemblyOf, lastOfFormatTwo } from '../support/olderSources.ts';
+import { assemblyOf, lastOfFormatTwo, lastWithOlderPatch } from '../support/olderSources.ts';
 
 const settings = { tls: false, recordTtlSeconds: 1 };
 
@@ -37,4 +37,22 @@ test('a deployment keeps the dashboard, the kernel and etcd of an older stack, a
   await backedUp(cluster);
   await succeeds(maintain(cluster, {}));
   expect(runningImages(cluster)).toEqual(Array(3).fill(newKernel));
+});
+
+test('a newer default patch restarts no member, and a new instance gets the release that the others run', async () => {
+  const cluster = await createdCluster({
+    members: 3,
+    etcd: '3.6.17',
+    assembly: assemblyOf(lastWithOlderPatch, settings),
+  });
+  onTestFinished(cluster.close);
+  const { localAws } = cluster;
+  const processes = async () => (await settled(cluster, 3, 300_000)).map(({ status }) => status?.etcd.pid);
+  const before = await processes();
+
+  await localAws.deploy(await synthesizedAssembly(settings));
+  expect(await processes()).toEqual(before);
+  await localAws.services.ec2.lose((await groupOf(cluster)).instances[0] ?? '');
+  const members = await settled(cluster, 3, 300_000);
+  expect(members.map(({ status }) => status?.etcd.version)).toEqual(Array(3).fill('3.6.17'));
 });

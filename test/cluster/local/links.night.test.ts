@@ -7,7 +7,7 @@ import { connects } from '../../loopback.ts';
 import { createdCluster, eventually, type TestCluster, testRegions } from '../support/cluster.ts';
 import { cutFromAws, cutFromPeers } from '../support/partitions.ts';
 
-const version = '3.5.36';
+const version = '3.5.37';
 const [home] = testRegions;
 let cluster: TestCluster;
 afterEach(() => cluster?.close());

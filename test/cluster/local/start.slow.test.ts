@@ -21,7 +21,7 @@ import { cdkJsonWith, dataFolder, interrupt, npmStart, ready, runPrinted } from 
 const screenshots = join(import.meta.dirname, '../../../test-output/page');
 const executable = chromiumOrInstall();
 if (executable === null) reportSkippedPart('Chromium shows the bootstrap');
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 
 afterEach(() => presentToEtcd(null));
 

@@ -10,7 +10,7 @@ import { dayMs, publishImage } from '../support/maintenance.ts';
 import { expectNoLoss, startTraffic } from '../support/traffic.ts';
 
 test('a cluster reports its old image, gets a window, and replaces the image without losing a write', async () => {
-  const options = { members: 3, etcd: '3.6.17' };
+  const options = { members: 3, etcd: '3.6.18' };
   const cluster = await createdCluster({
     ...options,
     opened: (aws) => publishImage(aws, { atMs: Date.now() - 40 * dayMs }),

@@ -36,27 +36,27 @@ test('it begins no member after its time, frees the lock, and continues later', 
   await expectAtRest(cluster);
   await settled(cluster, 3);
 
-  await foundLongAgo(cluster, '3.5.36');
+  await foundLongAgo(cluster, '3.5.37');
   expect(await maintainUntilState(cluster, 'Choose the next member')).toMatchObject({ error: 'TimeIsUp' });
-  expect(await readVersions(cluster)).toEqual(['3.5.31', '3.5.31', '3.5.36']);
+  expect(await readVersions(cluster)).toEqual(['3.5.31', '3.5.31', '3.5.37']);
   await expectAtRest(cluster);
 
   await succeeds(maintain(cluster, {}));
   await settled(cluster, 3);
   expect([await readVersions(cluster), runningImages(cluster)]).toEqual([
-    Array(3).fill('3.5.36'),
+    Array(3).fill('3.5.37'),
     Array(3).fill(image),
   ]);
 });
 
 test('it completes a patch during which an instance is lost', async () => {
   const cluster = await createCluster(patching);
-  await foundLongAgo(cluster, '3.5.36');
+  await foundLongAgo(cluster, '3.5.37');
   const execution = await startMaintenance(cluster, {});
   await entered(cluster, execution, 'Install the release');
   await cluster.localAws.services.ec2.lose((await groupOf(cluster)).instances[0] ?? '');
   await succeeds(cluster.ended(execution));
-  expect(await readVersions(cluster)).toEqual(Array(3).fill('3.5.36'));
+  expect(await readVersions(cluster)).toEqual(Array(3).fill('3.5.37'));
   await expectAtRest(cluster);
 });
 
@@ -81,7 +81,7 @@ test('it frees the lock of its own stopped rotation, but not that of an operator
 
 test('it does not begin the only member after its time', async () => {
   const cluster = await createCluster(patching, { members: 1 });
-  await foundLongAgo(cluster, '3.5.36');
+  await foundLongAgo(cluster, '3.5.37');
   const before = await groupOf(cluster);
   expect(await maintainUntilState(cluster, 'Begin the upgrade')).toMatchObject({ error: 'TimeIsUp' });
   expect([await readVersions(cluster), await groupOf(cluster)]).toEqual([['3.5.31'], before]);

@@ -36,7 +36,7 @@ test.each([
   ['Maintenance', 'Plan the upgrade'],
 ])('after a stop of %s at "%s", only an operator repeats the patch', async (machine, state) => {
   const cluster = await createCluster(inWindow);
-  await foundLongAgo(cluster, '3.5.36');
+  await foundLongAgo(cluster, '3.5.37');
   const execution = await startMaintenance(cluster, { scheduled: true });
   await entered(cluster, execution, state);
   await stopBelow(cluster, execution, machine);
@@ -49,7 +49,7 @@ test.each([
   expect(await readVersions(cluster)).toEqual(Array(3).fill('3.5.31'));
 
   await succeeds(maintain(cluster, {}));
-  expect(await readVersions(cluster)).toEqual(Array(3).fill('3.5.36'));
+  expect(await readVersions(cluster)).toEqual(Array(3).fill('3.5.37'));
   const image = publishImage(cluster.localAws);
   await succeeds(maintain(cluster, { scheduled: true }));
   expect(runningImages(cluster)).toEqual(Array(3).fill(image));
@@ -71,7 +71,7 @@ test('a stopped rotation ends it with the group restored', async () => {
 
 test('no window installs a patch again that an operator has taken back', async () => {
   const cluster = await createCluster(inWindow);
-  await foundLongAgo(cluster, '3.5.36');
+  await foundLongAgo(cluster, '3.5.37');
   await succeeds(maintain(cluster, { scheduled: true }));
   await succeeds(upgrade(cluster, { to: '3.5.31' }));
   await expectIdleWindow(cluster);

@@ -9,7 +9,7 @@ import { createdCluster, eventually, sdkOptions, type TestCluster, within } from
 let cluster: TestCluster;
 let logs: CloudWatchLogsClient;
 beforeAll(async () => {
-  cluster = await createdCluster({ members: 3, etcd: '3.5.36' });
+  cluster = await createdCluster({ members: 3, etcd: '3.5.37' });
   logs = new CloudWatchLogsClient(sdkOptions(cluster.localAws));
 });
 afterAll(async () => {

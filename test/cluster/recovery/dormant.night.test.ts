@@ -8,7 +8,7 @@ import { gone, type Member, settled, updateGroup } from '../support/group.ts';
 import { itemOf, setInRecord } from '../support/record.ts';
 import { lostAt, startTraffic } from '../support/traffic.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 const keys = Array.from({ length: 1_354 }, (_, index) => `kept/${index}`);
 let cluster: TestCluster;
 

@@ -42,7 +42,7 @@ const during: Readonly<Record<string, (cluster: TestCluster) => Promise<string |
     return null;
   },
   async 'during an upgrade'(cluster) {
-    const execution = await startUpgrade(cluster, { to: '3.7.4' });
+    const execution = await startUpgrade(cluster, { to: '3.7.5' });
     await entered(cluster, execution, 'Upgrade the member');
     return execution;
   },

@@ -7,7 +7,7 @@ import { listed } from '../../../tasks/aws/pages.ts';
 import { createdCluster, eventually, type TestCluster, testRegions } from '../support/cluster.ts';
 import { cutLink } from '../support/regionMembers.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 const cutMs = 600_000;
 
 async function cutEachMember({ localAws }: TestCluster, instanceIds: readonly string[]): Promise<void> {

@@ -10,7 +10,7 @@ import { createdCluster, succeeds, type TestCluster } from '../support/cluster.t
 import { entered, rotate } from '../support/executions.ts';
 import { settled } from '../support/group.ts';
 
-const etcd = '3.6.17';
+const etcd = '3.6.18';
 const stack = 'etcd-etcd';
 const settings = { recordTtlSeconds: 1, restoreFrom: { cluster: 'etcd' } };
 let cluster: TestCluster;

@@ -9,7 +9,7 @@ import { recovered } from '../support/executions.ts';
 import { gone, leaderFirst, settled } from '../support/group.ts';
 import { cutPower, pause } from '../support/instanceFaults.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await createdCluster({ members: 5, etcd });

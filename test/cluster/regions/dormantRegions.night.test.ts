@@ -6,7 +6,7 @@ import { expectPlaced } from '../support/multiregion.ts';
 import { itemOf } from '../support/record.ts';
 import { lostAt, startTraffic, type Traffic, type TrafficResult } from '../support/traffic.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 const [home, away] = testRegions;
 let cluster: TestCluster;
 beforeAll(async () => {

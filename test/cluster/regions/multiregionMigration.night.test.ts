@@ -17,7 +17,7 @@ import {
 } from './regionNetworks.ts';
 
 test.each<[string, number, number]>([
-  ['3.5.36', 5, 80],
+  ['3.5.37', 5, 80],
   ['2.3.8', 5, 25],
 ])(
   'MultiregionMigration to a second region and back loses no write and no voter (etcd %s, %i members, %i ms)',
@@ -27,7 +27,7 @@ test.each<[string, number, number]>([
 describe('MultiregionMigration of three members', () => {
   let cluster: TestCluster;
   beforeAll(async () => {
-    cluster = await createWithRegions([3, 0], '3.5.36', 25);
+    cluster = await createWithRegions([3, 0], '3.5.37', 25);
   });
   afterAll(() => cluster?.close());
 

@@ -8,12 +8,12 @@ import { changeRegions, spread } from '../support/regionMembers.ts';
 import { createWithRegions, spreadAndGather, stopRegionChangeAt } from './regionChanges.ts';
 
 test('MultiregionMigration to a second region and back loses no write and no voter', () =>
-  spreadAndGather('3.5.36', 3, 25));
+  spreadAndGather('3.5.37', 3, 25));
 
 describe('MultiregionMigration of three members', () => {
   let cluster: TestCluster;
   beforeAll(async () => {
-    cluster = await createWithRegions([3, 0], '3.5.36', 25);
+    cluster = await createWithRegions([3, 0], '3.5.37', 25);
   });
   afterAll(() => cluster?.close());
 
@@ -37,6 +37,6 @@ describe('MultiregionMigration of three members', () => {
     expect((await lockOf(cluster))?.holder).toBeDefined();
     await succeeds(changeRegions(cluster, { action: 'resume' }));
     await expectPlaced(cluster, [2, 1]);
-    await expectAdvertised(cluster, '3.5.36', [cluster.outputs.DiscoveryDomain ?? '']);
+    await expectAdvertised(cluster, '3.5.37', [cluster.outputs.DiscoveryDomain ?? '']);
   });
 });

@@ -9,7 +9,7 @@ import { missingForTiming } from '../support/record.ts';
 import { changeRegions, gatheredAtHome, spread } from '../support/regionMembers.ts';
 import { sampleVoters } from '../support/sampling.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 const [home, away] = testRegions;
 const stacks = { home: 'etcd-etcd', other: `etcd-etcd-${away}`, peering: 'etcd-etcd-peering' } as const;
 const common = { recordTtlSeconds: 1, tls: true };

@@ -10,7 +10,7 @@ import { startRegisters } from '../support/registers.ts';
 
 /** Longer than the two checks of a silent member, 5 s apart, and several rounds of housekeeping. */
 const cutMs = 60_000;
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 const [home, away] = testRegions;
 let cluster: TestCluster;
 beforeAll(async () => {

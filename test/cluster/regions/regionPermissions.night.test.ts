@@ -99,7 +99,7 @@ describe('a cluster in two regions', () => {
     succeeds(runRotation(cluster, { reason: 'new image', instances: [await remoteInstance()] })));
 
   test('is upgraded', async () => {
-    await succeeds(upgrade(cluster, { to: '3.5.36' }));
+    await succeeds(upgrade(cluster, { to: '3.5.37' }));
   });
 
   test('looks for new images in both regions', () => succeeds(maintain(cluster, { dryRun: true })));

@@ -6,7 +6,7 @@ import { recovered } from '../support/executions.ts';
 import { expectPlaced } from '../support/multiregion.ts';
 import { membersByRegion } from '../support/regionMembers.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await createdCluster({ members: [2, 1], etcd, roundTripMs: 25 });

@@ -118,7 +118,7 @@ describe('two regions', () => {
     );
     await deployCluster(localAws, prepared);
     expect(destinations(await routesInto(central))).not.toEqual(destinations(before));
-    await deployCluster(localAws, await prepareCluster({ etcd: '3.5.36' }, { ...settings, connectionRevision: 2 }));
+    await deployCluster(localAws, await prepareCluster({ etcd: '3.5.37' }, { ...settings, connectionRevision: 2 }));
     expect(destinations(await routesInto(central))).toEqual(destinations(before));
   });
 

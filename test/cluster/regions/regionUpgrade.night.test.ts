@@ -29,8 +29,8 @@ function watchLeader(): { stop(): Promise<number> } {
 
 describe('RollingUpgrade in two regions', () => {
   test.each<[readonly [number, number], string, string]>([
-    [[2, 1], '3.5.36', '3.6.17'],
-    [[4, 1], '3.5.36', '3.6.17'],
+    [[2, 1], '3.5.37', '3.6.18'],
+    [[4, 1], '3.5.37', '3.6.18'],
     [[4, 1], '2.3.8', '3.0.17'],
   ])('upgrades %j members from %s to %s under load, with the leader in the home region', async (members, from, to) => {
     await created(members, from);
@@ -46,7 +46,7 @@ describe('RollingUpgrade in two regions', () => {
 });
 
 test('RotateInstances replaces the instances of both regions with TLS, the home region last', async () => {
-  await created([2, 1], '3.5.36', true);
+  await created([2, 1], '3.5.37', true);
   const before = (await membersByRegion(cluster)).map((members) => members.map(({ instanceId }) => instanceId));
   const end = await succeeds(runRotation(cluster, { reason: 'new image' }));
   await expectPlaced(cluster, [2, 1]);

@@ -4,7 +4,7 @@ import { createdCluster, type TestCluster, testRegions, within } from '../suppor
 import { ranked, resolved } from '../support/dns.ts';
 import { type Member, replace } from '../support/group.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 const [home, away] = testRegions;
 let cluster: TestCluster;
 

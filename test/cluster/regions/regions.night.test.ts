@@ -15,7 +15,7 @@ describe('ClusterBootstrap in two regions', () => {
     [[3, 2], 25],
     [[4, 1], 80],
   ])('creates a cluster led from the home region (%j members, round trip %i ms)', async (members, roundTripMs) => {
-    cluster = await createdCluster({ members, etcd: '3.5.36', roundTripMs });
+    cluster = await createdCluster({ members, etcd: '3.5.37', roundTripMs });
     const zones = (await cluster.members()).map(({ status }) => status?.zone.slice(0, -1));
     expect([home, away].map((region) => zones.filter((zone) => zone === region).length)).toEqual(members);
     await within(120_000, 'one leader, in the home region', async () => {
@@ -27,7 +27,7 @@ describe('ClusterBootstrap in two regions', () => {
   });
 
   test('keeps the timing and restarts no member in a second execution', async () => {
-    cluster = await createdCluster({ members: [2, 1], etcd: '3.5.36', roundTripMs: 10 });
+    cluster = await createdCluster({ members: [2, 1], etcd: '3.5.37', roundTripMs: 10 });
     const before = await timingOf(cluster);
     expect(before).toMatchObject({ writtenBy: cluster.firstExecution });
     await setRoundTrip(cluster.localAws, 200);

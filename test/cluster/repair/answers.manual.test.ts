@@ -12,7 +12,7 @@ import { cutPower, pause } from '../support/instanceFaults.ts';
 import { type MemberWatch, watchMembers } from '../support/memberLists.ts';
 import { startRegisters } from '../support/registers.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 let cluster: TestCluster;
 let watch: MemberWatch;
 

@@ -9,7 +9,7 @@ import { layoutBelow } from '../../../agent/host/layout.ts';
 import { createdCluster, eventually, type TestCluster } from '../support/cluster.ts';
 import { leaderFirst, settled } from '../support/group.ts';
 
-const version = '3.5.36';
+const version = '3.5.37';
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await createdCluster({ members: 3, etcd: version });

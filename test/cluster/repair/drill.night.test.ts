@@ -8,7 +8,7 @@ import { stop } from '../support/executions.ts';
 import { settled } from '../support/group.ts';
 import { lockOf } from '../support/record.ts';
 
-describe.each(['2.3.8', '3.5.36'])('etcd %s', (etcd) => {
+describe.each(['2.3.8', '3.5.37'])('etcd %s', (etcd) => {
   let cluster: TestCluster;
   beforeAll(async () => {
     cluster = await createdCluster({ members: 3, etcd });

@@ -18,7 +18,7 @@ async function readLasting(): Promise<object> {
 }
 
 test('a freeze needs consent, ends by itself, and writes no key', async () => {
-  cluster = await createdCluster({ members: 3, etcd: '3.5.36', tls: true });
+  cluster = await createdCluster({ members: 3, etcd: '3.5.37', tls: true });
   keepEndpoints(cluster);
   const before = await readLasting();
   expect(await startCli(cluster, 'drill freeze').ended).toMatchObject({ code: 2 });

@@ -19,7 +19,7 @@ if (why !== null) process.stderr.write(`Slow disks are not tested: ${why}\n`);
 let cluster: TestCluster;
 let slow: SlowDisk | null = null;
 beforeAll(async () => {
-  cluster = await createdCluster({ members: 3, etcd: '3.5.36', tls: true });
+  cluster = await createdCluster({ members: 3, etcd: '3.5.37', tls: true });
 });
 afterAll(async () => {
   await slow?.end();

@@ -16,7 +16,7 @@ import { startRegisters } from '../support/registers.ts';
 import { concluded } from './randomExecutions.ts';
 import { operationsOf } from './randomOperations.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 const seeds = chooseSeeds([1, 2], 1);
 const settleMs = 150_000;
 

@@ -8,8 +8,8 @@ import { lockOf } from '../support/record.ts';
 
 const requests = {
   RollingUpgrade: [
-    { to: '3.6.17' },
-    { to: '3.6.17', strategy: 'replace' },
+    { to: '3.6.18' },
+    { to: '3.6.18', strategy: 'replace' },
     ...['resume', 'rollBack', 'abandon'].map((action) => ({ action })),
   ],
   RotateInstances: [{ reason: 'chance' }],

@@ -7,7 +7,7 @@ import { settled, updateGroup } from '../support/group.ts';
 import { watchMembers } from '../support/memberLists.ts';
 import { expectNoLoss, startTraffic } from '../support/traffic.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 let cluster: TestCluster;
 
 afterEach(() => cluster?.close());

@@ -39,7 +39,7 @@ const watchedMs = 60_000;
 const writesInRow = 400;
 
 export async function openMatrixCluster(options: Partial<TestClusterOptions> = {}): Promise<TestCluster> {
-  const cluster = await createdCluster({ members: 3, etcd: '3.5.36', tls: true, ...options });
+  const cluster = await createdCluster({ members: 3, etcd: '3.5.37', tls: true, ...options });
   onTestFinished(cluster.close);
   return cluster;
 }

@@ -11,7 +11,7 @@ import { auditTrail } from '../support/record.ts';
 import { startRegisters } from '../support/registers.ts';
 import { expectNoLoss, startTraffic, type TrafficOptions } from '../support/traffic.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 let cluster: TestCluster;
 
 afterEach(() => cluster?.close());

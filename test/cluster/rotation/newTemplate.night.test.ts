@@ -17,7 +17,7 @@ import { describeGroup, groupOf, stayingMembers } from '../support/group.ts';
 import { archiveIn, lockOf, rotationOf } from '../support/record.ts';
 import { sampleVoters } from '../support/sampling.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 let cluster: TestCluster;
 
 const leader = async () => (await cluster.members()).find(({ status }) => status?.member?.isLeader)?.instanceId ?? '';

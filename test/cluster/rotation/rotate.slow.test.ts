@@ -11,11 +11,11 @@ let cluster: TestCluster;
 afterEach(() => cluster.close());
 
 const clusters: [number, string][] = [
-  [1, '3.5.36'],
+  [1, '3.5.37'],
   [3, '2.3.8'],
-  [5, '3.5.36'],
+  [5, '3.5.37'],
   [3, '3.3.27'],
-  [3, '3.7.4'],
+  [3, '3.7.5'],
 ];
 
 test.each(isAll ? clusters : clusters.slice(0, 1))('replaces all %i instances with etcd %s', async (size, version) => {

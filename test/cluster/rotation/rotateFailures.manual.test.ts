@@ -9,7 +9,7 @@ import { groupOf } from '../support/group.ts';
 import { type LastingFault, pause } from '../support/instanceFaults.ts';
 import { clearLock, lockOf, rotationOf } from '../support/record.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 const suspended = ['AZRebalance', 'AlarmNotification', 'InstanceRefresh', 'ReplaceUnhealthy', 'ScheduledActions'];
 let cluster: TestCluster;
 let booted: number;

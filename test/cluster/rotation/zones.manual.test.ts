@@ -47,14 +47,14 @@ test('Maintenance does all its work although the group rebalances at once after 
   const { autoscaling, ec2 } = cluster.localAws.services;
   autoscaling.rebalanceAfter(0);
   await backedUp(cluster);
-  await foundLongAgo(cluster, '3.5.36');
+  await foundLongAgo(cluster, '3.5.37');
   const NotBefore = new Date(Date.now() + 86_400_000).toISOString();
   ec2.announce(await instanceOfLastZone(), { events: [{ Code: 'system-reboot', Description: 'reboot', NotBefore }] });
   const image = publishImage(cluster.localAws);
   await succeeds(maintain(cluster, {}));
   await expectBalance();
   const versions = (await cluster.members()).map(({ status }) => status?.etcd.version);
-  expect([versions, runningImages(cluster)]).toEqual([Array(3).fill('3.5.36'), Array(3).fill(image)]);
+  expect([versions, runningImages(cluster)]).toEqual([Array(3).fill('3.5.37'), Array(3).fill(image)]);
 });
 
 test('without a window, the group replaces an instance at the time of its reboot', async () => {

@@ -11,7 +11,7 @@ import { layoutOf, setAsideBy } from '../support/instanceFiles.ts';
 import { type MemberWatch, watchMembers } from '../support/memberLists.ts';
 import { setInRecord } from '../support/record.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 let cluster: TestCluster;
 let watch: MemberWatch;
 

@@ -14,7 +14,7 @@ import { type MemberWatch, watchMembers } from '../support/memberLists.ts';
 import { expectNoLoss, startTraffic } from '../support/traffic.ts';
 import { type DataVolume, mountDataVolume, whyNoDataVolumes } from './dataVolumes.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 /** Enough for the two log files of 64 MB that etcd creates first, and a small database. */
 const volumeMiB = 256;
 const why = whyNoDataVolumes();

@@ -10,7 +10,7 @@ import { leaderFirst, type Member, rejoined, settled } from '../support/group.ts
 import { itemOf } from '../support/record.ts';
 import { damage, right } from './damagedValue.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 let cluster: TestCluster;
 let members: readonly Member[];
 const leader = () => ({ address: members[0]?.address ?? '', version: etcd, timeoutMs: 30_000 });

@@ -11,7 +11,7 @@ import { layoutOf } from '../support/instanceFiles.ts';
 import { itemOf, setInRecord } from '../support/record.ts';
 import { damage, right } from './damagedValue.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 let cluster: TestCluster;
 
 beforeAll(async () => {

@@ -15,7 +15,7 @@ import { settled } from '../support/group.ts';
 import { leaderChanges } from '../support/instanceFiles.ts';
 
 const settings = { quotaMiB: 128, minimumHistoryMinutes: 1, defragmentAbovePercent: 100, separateHttpPort: true };
-const options = { members: 3, etcd: '3.5.36', tls: true, settings };
+const options = { members: 3, etcd: '3.5.37', tls: true, settings };
 let cluster: TestCluster;
 
 beforeAll(async () => {

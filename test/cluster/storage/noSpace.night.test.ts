@@ -7,7 +7,7 @@ import { keepEndpoints, problemsNow } from '../support/commands.ts';
 import { settled, terminate } from '../support/group.ts';
 import { putItem, setInRecord } from '../support/record.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 const quotaMiB = 24;
 const quotaBytes = quotaMiB * 1024 ** 2;
 let cluster: TestCluster;

@@ -13,7 +13,7 @@ import { createdCluster, statusOf, type TestCluster, within } from '../support/c
 import { leaderFirst, type Member, rejoined, settled } from '../support/group.ts';
 import { layoutOf, setAsideBy } from '../support/instanceFiles.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 const hangMs = 60_000;
 let cluster: TestCluster;
 

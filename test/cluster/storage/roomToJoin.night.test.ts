@@ -9,7 +9,7 @@ import { delayNewMembers } from '../support/instanceFaults.ts';
 import { layoutOf } from '../support/instanceFiles.ts';
 import { type DataVolume, mountDataVolume, whyNoDataVolumes } from './dataVolumes.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 const why = whyNoDataVolumes();
 const tried = why === null ? test : test.skip;
 let cluster: TestCluster;

@@ -13,7 +13,7 @@ import { gone, type Member, settled } from './group.ts';
 import { itemOf } from './record.ts';
 
 /** Release of the clusters. */
-export const etcd = '3.5.36';
+export const etcd = '3.5.37';
 
 export async function writeAll(cluster: TestCluster, folder: string, count: number): Promise<void> {
   const [{ address = '' } = {}] = await cluster.members();

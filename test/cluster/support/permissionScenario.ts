@@ -77,7 +77,7 @@ const rotation: Step = async (cluster) => {
 const maintenance: Step = async (cluster) => {
   await backedUp(cluster);
   await settled(cluster, 1);
-  await foundLongAgo(cluster, '3.5.36');
+  await foundLongAgo(cluster, '3.5.37');
   await stopAt(cluster, await startMaintenance(cluster, {}), 'Choose the next hop');
   publishImage(cluster.localAws);
   await stopAt(cluster, await startMaintenance(cluster, {}), 'Plan the rotation');
@@ -88,10 +88,10 @@ const maintenance: Step = async (cluster) => {
 
 /** Upgrades with both strategies, each with a stop and a resume. */
 const upgrades: Step = async (cluster) => {
-  const replacing = await startUpgrade(cluster, { to: '3.6.17', strategy: 'replace' });
+  const replacing = await startUpgrade(cluster, { to: '3.6.18', strategy: 'replace' });
   await stopAt(cluster, replacing, 'Install the release');
   await succeeds(upgrade(cluster, { action: 'resume' }));
-  await stopAt(cluster, await startUpgrade(cluster, { to: '3.7.4' }), 'Upgrade by one hop');
+  await stopAt(cluster, await startUpgrade(cluster, { to: '3.7.5' }), 'Upgrade by one hop');
   await succeeds(upgrade(cluster, { action: 'resume' }));
 };
 
@@ -138,7 +138,7 @@ const refusedDrill: Step = async (cluster) => {
 const failures: Step = async (cluster, recording) => {
   const [member] = await cluster.members();
   const name = member?.instanceId ?? '';
-  const hop = { kind: 'patch', from: '3.7.4', to: '3.7.4', clusterVersion: '9.9.0', snapshotCount: 0, v2Api: false };
+  const hop = { kind: 'patch', from: '3.7.5', to: '3.7.5', clusterVersion: '9.9.0', snapshotCount: 0, v2Api: false };
   // An invalid token. Sending the result needs the permission anyway.
   const taskToken = 'A'.repeat(128);
   const [execution, leaseSeconds] = [cluster.firstExecution, 60];

@@ -24,7 +24,7 @@ export async function openSeparateAws(
   settings: Readonly<Record<string, unknown>> = { tls: false },
 ): Promise<SeparateAws> {
   const folder = mkdtempSync(join(tmpdir(), 'own-home-'));
-  const prepared = await prepareCluster({ etcd: '3.5.36' }, { recordTtlSeconds: 1, ...settings });
+  const prepared = await prepareCluster({ etcd: '3.5.37' }, { recordTtlSeconds: 1, ...settings });
   const localAws = await openLocalAws({ folder });
   const states = new SFNClient(sdkOptions(localAws));
   const pause = () => new Promise<void>((resolve) => setTimeout(resolve, 250));

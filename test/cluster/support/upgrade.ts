@@ -18,7 +18,7 @@ export const createdWith = (
 /** Returns the first of two releases that not every member runs. */
 export async function otherRelease(cluster: TestCluster): Promise<string> {
   const members = await cluster.members();
-  const releases = ['3.5.31', '3.5.36'];
+  const releases = ['3.5.31', '3.5.37'];
   return releases.find((version) => members.some(({ status }) => status?.etcd.version !== version)) ?? '';
 }
 

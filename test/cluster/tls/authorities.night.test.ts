@@ -7,7 +7,7 @@ import { clientIdentity } from '../support/clientIdentity.ts';
 import { openTestCluster, type TestCluster } from '../support/cluster.ts';
 import { auditTrail, putItem } from '../support/record.ts';
 
-const size = { members: 1, etcd: '3.5.36' };
+const size = { members: 1, etcd: '3.5.37' };
 const holder = 'arn:aws:states:eu-west-1:123456789012:execution:etcd-etcd-RotateCertificateAuthority:test';
 const held = { execution: holder, token: 7, leaseSeconds: 60 };
 let cluster: TestCluster;

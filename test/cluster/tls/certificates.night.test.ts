@@ -28,7 +28,7 @@ beforeAll(async () => {
   // Instances without agents, so that only this test requests certificates.
   cluster = await openTestCluster({
     members: 3,
-    etcd: '3.5.36',
+    etcd: '3.5.37',
     beforeBoot() {
       throw new Error('no agent here');
     },

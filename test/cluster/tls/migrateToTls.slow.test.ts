@@ -31,7 +31,7 @@ async function underLoad(cluster: TestCluster, etcd: string, to: string): Promis
 }
 
 /** `npm run test:all` adds a 2.x, which serves TLS and HTTP on different ports. */
-const versions = ['3.5.36', ...(isAll ? ['2.3.8'] : [])];
+const versions = ['3.5.37', ...(isAll ? ['2.3.8'] : [])];
 
 test.each(versions)('etcd %s migrates to both transports, then to TLS only, without losing a write', async (etcd) => {
   const cluster = await createdWith(etcd, 3);

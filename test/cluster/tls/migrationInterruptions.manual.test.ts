@@ -16,7 +16,7 @@ import { expectServing, startedSince, startsOf } from '../support/upgrade.ts';
 let cluster: TestCluster;
 beforeAll(async () => {
   const settings = { tls: false, memberHealthyTimeoutSeconds: 30 };
-  cluster = await createdCluster({ members: 3, etcd: '3.5.36', settings });
+  cluster = await createdCluster({ members: 3, etcd: '3.5.37', settings });
 });
 afterAll(() => cluster?.close());
 afterEach(() => cluster.localAws.services.disturbances.removeAll());

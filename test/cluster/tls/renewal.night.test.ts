@@ -34,8 +34,8 @@ async function untilRenewed(cluster: TestCluster, identity: TlsIdentity): Promis
 test.each([
   ['3.1.20', 1],
   ['3.2.32', 2],
-  ['3.5.36', 2],
-  ['3.7.4', 2],
+  ['3.5.37', 2],
+  ['3.7.5', 2],
 ])('etcd %s serves during %d renewals of its certificate', async (etcd, times) => {
   const cluster = await createdCluster({ members: 3, etcd, settings: { tls: true }, revised: shortenCertificates });
   try {

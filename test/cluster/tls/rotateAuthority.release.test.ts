@@ -9,7 +9,7 @@ import { rotateAuthority, startAuthorityRotation, stopAt } from '../support/exec
 import { lockOf } from '../support/record.ts';
 import { expectNoLoss, startTraffic, type Traffic } from '../support/traffic.ts';
 
-const size = { members: 3, etcd: '3.5.36' };
+const size = { members: 3, etcd: '3.5.37' };
 const settings = { tls: true };
 let cluster: TestCluster;
 let app: TlsIdentity;

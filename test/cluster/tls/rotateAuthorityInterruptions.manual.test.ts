@@ -101,7 +101,7 @@ function delay({ task }: State): void {
 }
 
 describe('RotateCertificateAuthority under load', () => {
-  const etcd = '3.5.36';
+  const etcd = '3.5.37';
   beforeAll(() => create(etcd));
   afterAll(() => end(etcd));
 
@@ -160,7 +160,7 @@ describe('RotateCertificateAuthority under load', () => {
 });
 
 describe('RotateCertificateAuthority', () => {
-  test.each(['3.1.20', '3.3.27', '3.7.4'])(
+  test.each(['3.1.20', '3.3.27', '3.7.5'])(
     'completes with etcd %s, which then rejects the old client',
     async (etcd) => {
       await create(etcd);

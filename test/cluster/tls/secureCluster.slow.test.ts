@@ -155,8 +155,8 @@ test('etcd identifies users by their certificate and limits them to their role, 
 });
 
 testInAll('RollingUpgrade works over TLS with authentication enabled', async () => {
-  await succeeds(upgrade(cluster, { to: '3.5.36' }));
-  await expectUpgraded(cluster, '3.5.36', 3);
+  await succeeds(upgrade(cluster, { to: '3.5.37' }));
+  await expectUpgraded(cluster, '3.5.37', 3);
   const [{ address = '' } = {}] = await settled(cluster, 3);
   for (const { instanceId } of await cluster.members())
     expect((await versionAt(address, identityOf(instanceId))).status).toBe(200);
@@ -168,7 +168,7 @@ testInAll('RollingUpgrade works over TLS with authentication enabled', async () 
 testInAll('RotateInstances works with authentication enabled', async () => {
   const [first] = await cluster.members();
   await succeeds(runRotation(cluster, { reason: 'users', instances: [first?.instanceId] }));
-  await expectUpgraded(cluster, '3.5.36', 3);
+  await expectUpgraded(cluster, '3.5.37', 3);
 });
 
 test('no private key, credential or token is in any file, log or record', async () => {

@@ -15,21 +15,21 @@ interface Downgrade {
 }
 
 export async function expectDownAndBack({ size, tls, fault }: Downgrade): Promise<void> {
-  const cluster = await createdWith('3.7.4', size, 180, { tls });
+  const cluster = await createdWith('3.7.5', size, 180, { tls });
   onTestFinished(cluster.close);
   const servers = sampleRunning(cluster);
-  const clients = await startClients(cluster, underUpgrade('3.5.36'));
-  const { struck, report } = await upgradeWithFaults(cluster, '3.5.36', faults[fault]);
-  const hops = ['3.7.4', '3.6.17'].map((from) => `${from}: Upgrade member 1 of ${size}`);
-  expect(struck).toEqual(expect.arrayContaining([...hops, '3.5.36: Release the lock']));
+  const clients = await startClients(cluster, underUpgrade('3.5.37'));
+  const { struck, report } = await upgradeWithFaults(cluster, '3.5.37', faults[fault]);
+  const hops = ['3.7.5', '3.6.18'].map((from) => `${from}: Upgrade member 1 of ${size}`);
+  expect(struck).toEqual(expect.arrayContaining([...hops, '3.5.37: Release the lock']));
   // After a stop at the last state, a new upgrade reports that nothing is left to do.
   if (fault !== 'the execution is stopped')
-    expect(report).toMatchObject({ from: '3.7.4', hops: [{ to: '3.6.17' }, { to: '3.5.36' }] });
-  await expectUpgraded(cluster, '3.5.36', size);
+    expect(report).toMatchObject({ from: '3.7.5', hops: [{ to: '3.6.18' }, { to: '3.5.37' }] });
+  await expectUpgraded(cluster, '3.5.37', size);
   // The newest backup is still one of 3.6.
   await succeeds(testRestore(cluster, {}));
-  await succeeds(upgrade(cluster, { to: '3.7.4' }));
+  await succeeds(upgrade(cluster, { to: '3.7.5' }));
   await clients.wereServed();
   expect((await servers.stop()).fewest).toBeGreaterThanOrEqual(size - 1);
-  await expectUpgraded(cluster, '3.7.4', size);
+  await expectUpgraded(cluster, '3.7.5', size);
 }

@@ -8,7 +8,7 @@ import { createdCluster, type TestCluster } from '../support/cluster.ts';
 import { replace, settled } from '../support/group.ts';
 import { layoutOf } from '../support/instanceFiles.ts';
 
-const etcd = '3.5.36';
+const etcd = '3.5.37';
 /** Module that simulates GitHub in the processes of the tasks. */
 const github = join(tmpdir(), `github-${process.pid}.mjs`);
 let cluster: TestCluster;
@@ -54,7 +54,7 @@ test('a new member installs the release from the bucket', async () => {
   await replace(cluster, first?.instanceId ?? '');
   const members = await settled(cluster, 3);
   expect(members.map(({ instanceId }) => instanceId)).not.toContain(first?.instanceId);
-  const source = expect.stringMatching(/^s3:\/\/.*\/releases\/etcd-v3\.5\.36-linux-/);
+  const source = expect.stringMatching(/^s3:\/\/.*\/releases\/etcd-v3\.5\.37-linux-/);
   expect(await sources()).toEqual([[source], [source], [source]]);
 });
 

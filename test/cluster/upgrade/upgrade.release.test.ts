@@ -38,7 +38,7 @@ test('one execution upgrades three members from 2.0.0 to the newest release thro
     '2.1.1',
     ...ladder.slice(0, 8),
     // Restarted without the v2 API.
-    '3.5.36',
+    '3.5.37',
     ...ladder.slice(8),
   ]);
 });

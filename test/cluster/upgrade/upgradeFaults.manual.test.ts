@@ -15,7 +15,7 @@ import { lockOf } from '../support/record.ts';
 import { createdWith, otherRelease, startedSince, startsOf, threeHealthy } from '../support/upgrade.ts';
 
 const run = promisify(execFile);
-const [older, newer] = ['3.5.31', '3.5.36'];
+const [older, newer] = ['3.5.31', '3.5.37'];
 const broken = { 'exits at once': '3.5.33', 'never answers': '3.5.34', 'cannot read the data': '3.5.35' } as const;
 let cluster: TestCluster;
 

@@ -16,8 +16,8 @@ afterEach(() => cluster?.close());
 const rows: readonly [size: number, from: string, to: string, strategy: 'inPlace' | 'replace'][] = [
   [3, releaseOfTwoThree, '3.0.17', 'replace'],
   [5, releaseOfTwoThree, '3.0.17', 'inPlace'],
-  [5, '3.5.36', '3.6.17', 'inPlace'],
-  [3, '3.5.36', '3.6.17', 'replace'],
+  [5, '3.5.37', '3.6.18', 'inPlace'],
+  [3, '3.5.37', '3.6.18', 'replace'],
 ];
 
 test.each(rows)('an upgrade of %i members from %s to %s (%s) works under load', async (size, from, to, strategy) => {

@@ -23,7 +23,7 @@ import { eventually, within } from '../support/cluster.ts';
 import { ask, startTlsCluster, type TlsCluster } from '../support/tlsMembers.ts';
 
 const noMember = { instanceId: 'i-00000009', address: '127.0.0.1', domain: 'etcd.etcd.internal' };
-const versions = ['3.2.32', '3.3.27', '3.4.15', '3.5.36', '3.6.17', '3.7.4'];
+const versions = ['3.2.32', '3.3.27', '3.4.15', '3.5.37', '3.6.18', '3.7.5'];
 
 let authority: TestAuthority;
 let agent: KeyAndCertificate;

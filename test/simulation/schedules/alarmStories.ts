@@ -59,7 +59,7 @@ export const archiverHangs = raises('ArchiveUnknown', (stage) =>
 );
 
 const stopAndResume = raises('RollingUpgradeAborted', async ({ scene }) => {
-  const execution = await starterOf('RollingUpgrade')(scene.cluster, { to: '3.7.4' });
+  const execution = await starterOf('RollingUpgrade')(scene.cluster, { to: '3.7.5' });
   await until(async () => ((await lockOf(scene.cluster))?.holder === execution ? null : 'the lock is not taken'));
   await sleep(5_000);
   await stop(scene.cluster, execution);

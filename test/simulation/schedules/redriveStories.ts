@@ -68,7 +68,7 @@ export const upgradeIsInterrupted: Story = async ({ scene }) => {
   const operator = createOperator(scene);
   const upgrade = (input: object, how: Interruption) =>
     operator.interrupted('RollingUpgrade', input, 'upgradeMember', how);
-  const request = { to: '3.6.17' };
+  const request = { to: '3.6.18' };
 
   const stopped = await upgrade(request, 'before');
   await expectRefusal(operator, stopped.execution, `it is a step of ${topOf(stopped)}`);

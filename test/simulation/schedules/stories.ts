@@ -24,7 +24,7 @@ import {
 import { converged, execute, until } from './waits.ts';
 
 const stack = 'etcd-etcd';
-export const returning = { members: 3, etcd: '3.5.36', settings: { restoreFrom: { cluster: 'etcd' } } };
+export const returning = { members: 3, etcd: '3.5.37', settings: { restoreFrom: { cluster: 'etcd' } } };
 
 export const membersAreLost =
   (count: number): Story =>

@@ -67,7 +67,7 @@ export const year: Story = async ({ scene, client }) => {
     expectLabelled((Date.now() - Math.min(...created)) / dayMs, when).toBeLessThan(30);
     // The first window finds the patch. The bucket also has later minors.
     const versions = new Set((await stayingMembers(cluster)).map(({ status }) => status?.etcd.version));
-    if (week !== 2) expectLabelled([...versions], when).toEqual([week < 2 ? '3.5.31' : '3.5.36']);
+    if (week !== 2) expectLabelled([...versions], when).toEqual([week < 2 ? '3.5.31' : '3.5.37']);
   }
   expect(client.lostInCluster()).toBeNull();
 };

@@ -10,7 +10,7 @@ import { backup, bucket, put, storedData, useLocalArchive } from './localArchive
 import { filledEtcd, linkRelease, type RunningEtcd, snapshotOf, startedWith } from './snapshotSource.ts';
 
 const releases = join(useLocalArchive(), 'etcd-releases');
-const version = '3.5.36';
+const version = '3.5.37';
 const refusal = fault('PreflightFailed', 'marked the data as corrupt');
 
 async function plan(input: object) {

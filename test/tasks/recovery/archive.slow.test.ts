@@ -179,9 +179,9 @@ test('the log is listed until two parts after a time, since a new leader repeats
 });
 
 test.each([
-  ['the end of the log after an upgrade', '3.4.15', '3.4.0', '3.5.36'],
+  ['the end of the log after an upgrade', '3.4.15', '3.4.0', '3.5.37'],
   ['the backup after a downgrade', '3.6.1', '3.6.0', '3.6.1'],
-  ['the end of the log if the cluster version was lowered before the backup', '3.6.1', '3.5.0', '3.5.36'],
+  ['the end of the log if the cluster version was lowered before the backup', '3.6.1', '3.5.0', '3.5.37'],
 ])('a state is loaded by the release of %s', async (_what, etcdVersion, clusterVersion, expected) => {
   await Promise.all([backup(10, 1, { etcdVersion, clusterVersion }), part(11, 20, 10)]);
   expect(await archive.readStateRelease(await stateAt(null))).toBe(expected);

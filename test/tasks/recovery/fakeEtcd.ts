@@ -14,7 +14,7 @@ import { packMember, write, writes } from './packedMember.ts';
 
 /** As `shortArchive`, with a real log. The revision after each entry is its index. */
 export async function restorableArchive(
-  { etcdVersion = '3.5.36', ...more }: Record<string, unknown> = {},
+  { etcdVersion = '3.5.37', ...more }: Record<string, unknown> = {},
   into?: string,
 ) {
   const content = await packMember(etcdVersion !== '2.3.8');

@@ -29,7 +29,7 @@ import {
 } from './localArchive.ts';
 
 const temporary = useLocalArchive();
-const version = '3.5.36';
+const version = '3.5.37';
 let planRecovery: typeof import('../../../tasks/recovery/planning/planRecovery.ts').handler;
 let store: typeof import('../../../tasks/recovery/cluster/storeRecoveredData.ts').handler;
 let restoreClone: typeof import('../../../tasks/recovery/clones/restoreClone.ts').handler;
@@ -122,10 +122,10 @@ test('the dry run of an undo counts the leases, and names the release that comes
   const copy = stoppedAt(3_500, { sha256: sha256() });
   await storeCopies([copy]);
   await put(copy.key, content);
-  member(one, { etcd: { pid: 7, version: '3.6.17' } });
+  member(one, { etcd: { pid: 7, version: '3.6.18' } });
   await record({ recovering: { ...recovering, members: [two], chosenAt: at(3_510), endedAt: at(3_520) } });
   const { steps } = await plan({ action: 'undo', dryRun: true });
-  for (const text of ['runs etcd 3.5.36, although the members run 3.6.17', 'revoked: 1, kept: 2', 'password'])
+  for (const text of ['runs etcd 3.5.37, although the members run 3.6.18', 'revoked: 1, kept: 2', 'password'])
     expect(steps.join('\n')).toContain(text);
 });
 

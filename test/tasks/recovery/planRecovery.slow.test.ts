@@ -43,7 +43,7 @@ const refuses = (text: string, more: object = {}) =>
   );
 const confirm = 'etcd';
 const undo = { action: 'undo', confirm };
-const stopped = { etcd: { pid: null, version: '3.5.36' } };
+const stopped = { etcd: { pid: null, version: '3.5.37' } };
 const haltedLock = { ...lock, holder: execution.replace('second', 'first') };
 const halted = { ...recovering, to: at(15), until: 25, number: 3, writes: 7, laterWrites: 9, newestUntil: at(15) };
 
@@ -69,7 +69,7 @@ test('without members, the plan restores the whole archive and estimates the los
       'Wait until you restore the capacity of the Auto Scaling group.',
       expect.stringContaining('(entry 30 of the log)'),
       `Writes after ${at(20)} are lost: usually those of less than 5 seconds, about 50 at the recent rate of writes.`,
-      ...['etcd 3.5.36', 'watches end', 'TTL below 3,580 s', 'password'].map((text) => expect.stringContaining(text)),
+      ...['etcd 3.5.37', 'watches end', 'TTL below 3,580 s', 'password'].map((text) => expect.stringContaining(text)),
     ],
     warnings: [notCompared],
   });
@@ -197,7 +197,7 @@ test('only the restore of an earlier state requires the release that raises the 
   offerRelease('3.4.15');
   await part(21, 30, 20, { etcdVersion: '3.4.15' });
   expect(await plan()).toMatchObject({ number: 1, writes: 0, laterWrites: 0 });
-  await refuses('etcd 3.5.36 for', { to: at(15), confirm });
+  await refuses('etcd 3.5.37 for', { to: at(15), confirm });
 });
 
 test('the copies of an unfinished recovery do not count after the cluster has started from stored data', async () => {

@@ -207,7 +207,7 @@ const deleted = { bootstrap: { clusterToken: 'etcd', etcdVersion: '3.4.0' }, del
 test.each<[string, Record<string, object>, string, boolean]>([
   ['the cluster exists', { bootstrap: deleted.bootstrap }, '3.4.0', false],
   ['foreign members have continued it', { ...deleted, membership: { outside: {} } }, '3.4.0', false],
-  ['it has stored data', { ...deleted, dormant: { token: 1, data: storedData() } }, '3.5.36', true],
+  ['it has stored data', { ...deleted, dormant: { token: 1, data: storedData() } }, '3.5.37', true],
 ])('restoreFrom changes nothing if %s', async (_what, items, etcdVersion, isRestored) => {
   await record(items);
   expect(await clone({})).toEqual({ etcdVersion, isRestored });

@@ -117,12 +117,12 @@ describe.each(versions)('a file of etcd %s', (version) => {
 });
 
 test('a file of etcd 3.2 serves with 3.5, three minors later', async () => {
-  const etcd = await restored(await fileOf('3.2.32', {}, false), '3.5.36');
+  const etcd = await restored(await fileOf('3.2.32', {}, false), '3.5.37');
   await etcd.etcdctl('put', '/new', 'red');
   expect(await etcd.keys()).toEqual(['/color', '/new', '/session']);
 }, 600_000);
 
 test('a file of a later minor is refused', async () => {
-  const restoring = restored(await fileOf('3.6.17', {}, false), '3.5.36');
-  await expect(restoring).rejects.toThrow(/it is of etcd 3.6, and the cluster has 3.5.36/);
+  const restoring = restored(await fileOf('3.6.18', {}, false), '3.5.37');
+  await expect(restoring).rejects.toThrow(/it is of etcd 3.6, and the cluster has 3.5.37/);
 }, 600_000);

@@ -28,7 +28,7 @@ const asRoot = '--user=root:secret';
 let etcdctl: (...args: string[]) => string;
 
 beforeAll(async () => {
-  for (const version of ['2.3.8', '3.4.15', '3.5.36', newest]) {
+  for (const version of ['2.3.8', '3.4.15', '3.5.37', newest]) {
     const folder = join(tasksFolder, 'etcd-releases', version);
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
@@ -67,7 +67,7 @@ async function saved(version: string, hasAuth = false): Promise<Buffer> {
 
 describe('a snapshot file', () => {
   const url = `s3://${bucket}/snapshots/etcd.db`;
-  async function imported(content: Buffer, version = '3.5.36', isSecure = true) {
+  async function imported(content: Buffer, version = '3.5.37', isSecure = true) {
     const { importSnapshot } = await import('../../../tasks/recovery/restoring/importSnapshot.ts');
     await put('snapshots/etcd.db', content);
     return importSnapshot(url, { version, isSecure }, 'data/imported.tar.gz');
@@ -84,8 +84,8 @@ describe('a snapshot file', () => {
   }
 
   testInAll.each([
-    ['3.5.36', '3.5.36', gzipSync],
-    ['3.4.15', '3.5.36', zstdCompressSync],
+    ['3.5.37', '3.5.37', gzipSync],
+    ['3.4.15', '3.5.37', zstdCompressSync],
     ['3.4.15', '3.4.15', Buffer.from],
     [newest, newest, Buffer.from],
   ])('of etcd %s starts a cluster with %s', async (from, to, packed) => {
@@ -96,8 +96,8 @@ describe('a snapshot file', () => {
   });
 
   test('with auth on keeps it and gets the user of the agents, or is refused without TLS', async () => {
-    const file = await saved('3.5.36', true);
-    await expect(imported(file, '3.5.36', false)).rejects.toThrow(/auth on.*TLS/);
+    const file = await saved('3.5.37', true);
+    await expect(imported(file, '3.5.37', false)).rejects.toThrow(/auth on.*TLS/);
     await start(await imported(file));
     expect(() => etcdctl('get', '/color')).toThrow('user name is empty');
     expect(etcdctl(asRoot, 'get', '/color', '--print-value-only')).toBe('blue');
@@ -105,7 +105,7 @@ describe('a snapshot file', () => {
   });
 
   test('that cannot be used is refused with the cause', async () => {
-    const file = await saved('3.5.36');
+    const file = await saved('3.5.37');
     const damaged = Buffer.from(file).fill(1, 9_000, 9_001);
     const cases: readonly (readonly [Buffer, RegExp, string?])[] = [
       [Buffer.alloc(0), /empty/],
@@ -125,7 +125,7 @@ describe('a snapshot file', () => {
         message: expect.stringMatching(cause),
       });
     const { importSnapshot } = await import('../../../tasks/recovery/restoring/importSnapshot.ts');
-    const missing = importSnapshot(`${url}.old`, { version: '3.5.36', isSecure: true }, null);
+    const missing = importSnapshot(`${url}.old`, { version: '3.5.37', isSecure: true }, null);
     await expect(missing).rejects.toThrow(/etcd.db.old cannot be restored: it does not exist/);
   });
 });
@@ -147,7 +147,7 @@ describe('an export', () => {
     return buffer(await openObject(object));
   }
 
-  test.each(isAll ? ['3.5.36', newest] : [newest])(
+  test.each(isAll ? ['3.5.37', newest] : [newest])(
     'of etcd %s is accepted by etcdutl, with auth still on',
     async (version) => {
       const folder = newFolder();
@@ -162,8 +162,8 @@ describe('an export', () => {
 
   test('is refused for etcd 2, and for a state with keys of the v2 API', async () => {
     await expect(exported(await filled('2.3.8'), '2.3.8')).rejects.toThrow(/only the v2 API/);
-    const etcd = await filled('3.5.36', false, ['--enable-v2=true']);
+    const etcd = await filled('3.5.37', false, ['--enable-v2=true']);
     await exchange({ method: 'PUT', url: `http://${address}:2379/v2/keys/old?value=1`, timeoutMs: 60_000 });
-    await expect(exported(etcd, '3.5.36')).rejects.toThrow(/keys of the v2 API/);
+    await expect(exported(etcd, '3.5.37')).rejects.toThrow(/keys of the v2 API/);
   });
 });

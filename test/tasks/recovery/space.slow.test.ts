@@ -97,7 +97,7 @@ describe('a snapshot file', () => {
 
   test('for a clone is compared with the volume', async () => {
     await put('snapshots/etcd.db', headOf(4_000));
-    stubVariable('RESTORE_FROM', JSON.stringify({ snapshot, etcdVersion: '3.5.36' }));
+    stubVariable('RESTORE_FROM', JSON.stringify({ snapshot, etcdVersion: '3.5.37' }));
     await expect(run('restoreClone', { execution })).rejects.toMatchObject(refusal(/dataVolumeGiB from 6/));
   });
 });

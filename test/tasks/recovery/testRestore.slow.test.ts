@@ -141,7 +141,7 @@ test('the restore test also reads the log after the comparison', async () => {
 });
 
 test.each([
-  ['3.5.36', 30, 32, true],
+  ['3.5.37', 30, 32, true],
   ['2.3.8', null, 31, false],
 ])('etcd %s runs for ten minutes, without auth for v3 data', async (etcdVersion, revision, lastIndex, hasFlag) => {
   await restorableArchive({ etcdVersion, v2Api: true });

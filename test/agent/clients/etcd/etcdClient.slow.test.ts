@@ -8,7 +8,7 @@ import { newest, started } from '../../../etcdVersions.ts';
 import { ownAddress } from '../../../loopback.ts';
 import { type EtcdServer, memberName, startEtcd } from '../../etcdServer.ts';
 
-describe.each(started('2.3.8', '3.0.17', '3.4.15', '3.5.36', newest))('etcd %s', (version) => {
+describe.each(started('2.3.8', '3.0.17', '3.4.15', '3.5.37', newest))('etcd %s', (version) => {
   let server: EtcdServer;
   let client: EtcdClient;
   beforeAll(async () => {
@@ -102,7 +102,7 @@ describe('an etcd that accepts the connection and does not respond', () => {
   let mute: Server | undefined;
   afterEach(() => new Promise((resolve) => (mute === undefined ? resolve(null) : mute.close(resolve))));
 
-  test.each(started('2.3.8', '3.0.17', '3.2.32', '3.3.27', '3.5.36'))(
+  test.each(started('2.3.8', '3.0.17', '3.2.32', '3.3.27', '3.5.37'))(
     'as %s: each call fails at its deadline',
     async (version) => {
       const address = ownAddress(2);

@@ -11,7 +11,7 @@ import { startEtcd } from '../../etcdServer.ts';
 
 const address = ownAddress(9);
 
-test.each(started('2.3.8', '3.1.20', '3.3.27', '3.5.36', newest))('of etcd %s', async (version) => {
+test.each(started('2.3.8', '3.1.20', '3.3.27', '3.5.37', newest))('of etcd %s', async (version) => {
   const server = await startEtcd(version, address);
   try {
     await eventually('a write', () => write(address, version, 'first', 'x', 1_000).then(() => true));

@@ -14,7 +14,7 @@ import { partly } from '../../../partly.ts';
 import { type EtcdServer, startEtcd } from '../../etcdServer.ts';
 import { contextWith } from '../context.ts';
 
-const version = '3.5.36';
+const version = '3.5.37';
 const folder = newFolder();
 let server: EtcdServer;
 beforeAll(async () => {

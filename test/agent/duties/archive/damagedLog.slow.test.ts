@@ -25,7 +25,7 @@ import { overwriteText } from '../../overwriteText.ts';
 import { contextWith } from '../context.ts';
 
 /** A member whose cluster needs a backup. */
-async function startMember(voters: number, version = '3.5.36') {
+async function startMember(voters: number, version = '3.5.37') {
   const { address, dataDir, stop } = await startEtcd(version, ownAddress(1));
   onTestFinished(stop);
   await eventually('a write', () => write(address, version, 'account', 'balance100').then(() => true), 60_000);
@@ -83,7 +83,7 @@ async function startMember(voters: number, version = '3.5.36') {
   return { address, world, context, startAgent, damage, repair };
 }
 
-const others = ['2.0.5', '3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.36', '3.6.17'];
+const others = ['2.0.5', '3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.37', '3.6.18'];
 test.each(started('2.3.8', newest, ...(isAll ? others : [])))(
   'etcd %s is backed up while clients write, but not with a wrong byte',
   async (version) => {

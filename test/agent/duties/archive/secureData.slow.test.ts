@@ -90,7 +90,7 @@ async function restoredData(version: string, requests: readonly Request[], hasBe
 
 const secured = { isOn: true, users: ['etcd-appliance-agent', 'root', 'shop'], revisions: 1 };
 
-describe.each(isAll ? ['3.5.36', '3.6.17', newest] : [newest])('etcd %s', (version) => {
+describe.each(isAll ? ['3.5.37', '3.6.18', newest] : [newest])('etcd %s', (version) => {
   test('data from before auth gets auth and the declared users, and no revision', async () => {
     const { secure, stored } = await restoredData(version, withoutAuth, true);
     await secure();

@@ -46,7 +46,7 @@ async function running(version: string) {
   return { member, database: getDatabasePath(server.dataDir), call, put, changes, compact };
 }
 
-test.each(started('3.3.27', '3.4.15', '3.5.36', '3.6.17', '3.7.4'))(
+test.each(started('3.3.27', '3.4.15', '3.5.37', '3.6.18', '3.7.5'))(
   'the file of a running etcd %s has the hash that etcd computes',
   async (version) => {
     const { member, database, call, put, changes, compact } = await running(version);
@@ -66,7 +66,7 @@ test.each(started('3.3.27', '3.4.15', '3.5.36', '3.6.17', '3.7.4'))(
 );
 
 test('a reader gets each value once, although etcd reuses the pages of the commit at which it began', async () => {
-  const { member, database, put, changes, compact } = await running('3.5.36');
+  const { member, database, put, changes, compact } = await running('3.5.37');
   const old = await changes(40);
   await hashOfDatabase(database, old);
   const reader = iterateBucketValues(database, 'key');
@@ -85,7 +85,7 @@ test('a reader gets each value once, although etcd reuses the pages of the commi
 });
 
 test('one changed byte changes the hash: in an old value, in a new one, and in the history', async () => {
-  const { database, put, changes, compact } = await running('3.5.36');
+  const { database, put, changes, compact } = await running('3.5.37');
   await compact(await changes(5));
   await put('account', 'balance=100');
   const revision = await put('account', 'balance=200');

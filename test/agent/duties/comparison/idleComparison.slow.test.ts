@@ -34,7 +34,7 @@ const hashFile: HashFile = async ({ database, revision }) => ({
   ...(await hashOfDatabase(database, revision)),
 });
 
-describe.each(started('3.5.36', ...(isAll ? ['3.3.27', '3.4.15', '3.6.17', '3.7.4'] : [])))('etcd %s', (version) => {
+describe.each(started('3.5.37', ...(isAll ? ['3.3.27', '3.4.15', '3.6.18', '3.7.5'] : [])))('etcd %s', (version) => {
   let servers: EtcdServer[] = [];
   const clientOf = ({ address }: EtcdServer) => createEtcdClient({ address, version, timeoutMs });
   const readRevisions = () => Promise.all(servers.map((server) => clientOf(server).revision()));

@@ -12,7 +12,7 @@ import { ownAddress } from '../../../loopback.ts';
 import { memberName, singleMember } from '../../etcdServer.ts';
 import { contextWith } from '../context.ts';
 
-const version = '3.5.36';
+const version = '3.5.37';
 const address = ownAddress(3);
 let folder: string;
 let command: EtcdCommand;

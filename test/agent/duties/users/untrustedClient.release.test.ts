@@ -7,8 +7,8 @@ import { runUntrustedClient } from './untrustedClientRun.ts';
 import { startUsersBench } from './usersBench.ts';
 
 test.each([
-  ['3.5.36', 2],
-  ['3.6.17', 2],
+  ['3.5.37', 2],
+  ['3.6.18', 2],
   [newest, 3],
 ])('etcd %s, seed %d: a client with one certificate gets no right that it was not given', async (version, seed) => {
   const bench = await startUsersBench(version);

@@ -20,7 +20,7 @@ const users: DeclaredUsers = {
 const denied = 'etcdserver: permission denied';
 const lock = partly<LockRecord>({ holder: 'an-upgrade', purpose: 'upgrade' });
 
-describe.each(isAll ? ['3.5.36', '3.6.17', newest] : [newest])('etcd %s', (version) => {
+describe.each(isAll ? ['3.5.37', '3.6.18', newest] : [newest])('etcd %s', (version) => {
   let bench: UsersBench;
   beforeAll(async () => {
     bench = await startUsersBench(version);

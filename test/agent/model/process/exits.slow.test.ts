@@ -14,7 +14,7 @@ import { ownAddress } from '../../../loopback.ts';
 import { singleMember } from '../../etcdServer.ts';
 
 const address = ownAddress(6);
-const versions = started('2.3.8', '3.3.27', '3.5.36', newest);
+const versions = started('2.3.8', '3.3.27', '3.5.37', newest);
 let folder: string;
 let running: ChildProcess | null;
 let output: string;

@@ -90,14 +90,14 @@ test.each([
   ['3.5.1', false],
   ['3.5.2', true],
   ['3.6.0', true],
-  ['3.7.4', true],
+  ['3.7.5', true],
 ])('etcd %s can have lease checkpoints: %s', (version, can) => {
   expect(hasCheckpoints(flagArguments(version, [], true))).toBe(can);
 });
 
 test('compaction in the flags replaces the hours, unless the release lacks it', () => {
   const tuning = { quotaMiB: 1, compactionHours: 24, flags: flagsOf({ compactionMinutes: 5 }) };
-  expect(tuningArguments('3.5.36', tuning).slice(1)).toEqual([
+  expect(tuningArguments('3.5.37', tuning).slice(1)).toEqual([
     '--auto-compaction-mode=periodic',
     '--auto-compaction-retention=5m',
   ]);
@@ -105,5 +105,5 @@ test('compaction in the flags replaces the hours, unless the release lacks it', 
 });
 
 test('a flag in the record that is not in the table never reaches etcd', () => {
-  expect(flagArguments('3.5.36', ['force-new-cluster=true', 'max-txn-ops=500'])).toEqual(['--max-txn-ops=500']);
+  expect(flagArguments('3.5.37', ['force-new-cluster=true', 'max-txn-ops=500'])).toEqual(['--max-txn-ops=500']);
 });

@@ -11,7 +11,7 @@ import { archiveMember } from '../../../../agent/host/dataArchive.ts';
 import type { TestAws } from '../../local/aws/testAws.ts';
 import type { NamedEtcd } from './namedEtcd.ts';
 
-export const etcdVersion = '3.5.36';
+export const etcdVersion = '3.5.37';
 
 /** From now on, `--data` with the folder of the local AWS reads this bucket. */
 export function createArchive(aws: TestAws, bucket: string) {

@@ -13,7 +13,7 @@ interface Cluster {
   readonly version?: string;
 }
 
-function factsOf({ setting, users = ['shop'], enabled, servesV2 = false, version = '3.5.36' }: Cluster) {
+function factsOf({ setting, users = ['shop'], enabled, servesV2 = false, version = '3.5.37' }: Cluster) {
   const more = { etcd: { ...agent(1).etcd, version }, ...(enabled !== undefined && { auth: { enabled, servesV2 } }) };
   const instances = [1, 2, 3].map((number) => instance(number, { agent: agent(number, more) }));
   return { ...healthy, access: { auth: setting ?? null, users }, group: { ...healthy.group, instances } };
@@ -25,7 +25,7 @@ test.each([
   [{ enabled: false }, /auth is off, so the users shop are not limited/],
   [{ setting: true, enabled: true, servesV2: true }, /v2 API/],
   [{ users: [], enabled: true, servesV2: true }, /v2 API/],
-  [{ setting: true, enabled: true, version: '3.5.31' }, /a watch can read/],
+  [{ setting: true, enabled: true, version: '3.6.17' }, /a range request can read/],
 ])('%j is a warning, and no problem', (cluster, warning) => {
   expect(warningsOf(cluster)).toEqual([expect.stringMatching(warning)]);
   const facts = factsOf(cluster);
@@ -42,16 +42,21 @@ test.each<Cluster>([
 ])('%j gets no warning', (cluster) => expect(warningsOf(cluster)).toEqual([]));
 
 test.each([
-  ['3.4.15', ['3.4.44', '3.5.33']],
-  ['3.5.29', ['3.5.30', '3.5.33']],
-  ['3.5.30', ['3.5.33']],
-  ['3.5.33', []],
-  ['3.6.0', ['3.6.11', '3.6.14']],
-  ['3.6.10', ['3.6.11', '3.6.14']],
-  ['3.6.11', ['3.6.14']],
-  ['3.6.14', []],
-  ['3.7.0', ['3.7.1']],
-  ['3.7.1', []],
+  ['3.0.17', ['3.4.44', '3.5.33', '3.5.37']],
+  ['3.4.45', ['3.5.33', '3.5.37']],
+  ['3.5.29', ['3.5.30', '3.5.33', '3.5.37']],
+  ['3.5.30', ['3.5.33', '3.5.37']],
+  ['3.5.33', ['3.5.37']],
+  ['3.5.36', ['3.5.37']],
+  ['3.5.37', []],
+  ['3.6.0', ['3.6.11', '3.6.14', '3.6.18']],
+  ['3.6.10', ['3.6.11', '3.6.14', '3.6.18']],
+  ['3.6.11', ['3.6.14', '3.6.18']],
+  ['3.6.14', ['3.6.18']],
+  ['3.6.18', []],
+  ['3.7.0', ['3.7.1', '3.7.5']],
+  ['3.7.4', ['3.7.5']],
+  ['3.7.5', []],
   ['2.3.8', []],
 ])('with auth on, etcd %s needs the fixes of %j', (version, fixes) => {
   expect(warningsOf({ enabled: true, version })).toEqual(fixes.map((fix) => expect.stringContaining(`to ${fix} or`)));

@@ -21,7 +21,7 @@ function spawnLoad(address: string) {
   writeFileSync(
     script,
     `import { startLoad } from '${import.meta.resolve('../../../../infra/local/rehearse/load.ts')}';
-    const load = await startLoad({ target: { addresses: ['${address}'], version: '3.5.36' }, everyMs: ${everyMs} });
+    const load = await startLoad({ target: { addresses: ['${address}'], version: '3.5.37' }, everyMs: ${everyMs} });
     await process.stdin.toArray();
     console.log(JSON.stringify(await load.stop()));`,
   );

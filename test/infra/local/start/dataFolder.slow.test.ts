@@ -31,7 +31,7 @@ test('a cluster can share its folder, and its deletion leaves the other files', 
   const folder = folderWith({ 'notes.txt': 'mine', 'app.key': 'mine' });
   mkdirSync(join(folder, 'src'));
   refuseTakenNames(folder);
-  saveCluster(folder, { members: 1, etcd: '3.5.36', tls: true });
+  saveCluster(folder, { members: 1, etcd: '3.5.37', tls: true });
   await (await openLocalAws({ folder })).close();
   writeFileSync(join(folder, 'cluster.json'), '{"members":');
   refuseTakenNames(folder);

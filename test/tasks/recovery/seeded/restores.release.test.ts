@@ -3,10 +3,10 @@ import { chooseSeeds, listSeeds } from '../../../seeds.ts';
 import { testSeededRestores } from './trials.ts';
 
 const upgrades = [
-  ['3.4.15', '3.5.36'],
-  ['3.5.36', '3.6.17'],
-  ['3.6.17', '3.7.4'],
-  ['3.7.4', '3.7.4'],
+  ['3.4.15', '3.5.37'],
+  ['3.5.37', '3.6.18'],
+  ['3.6.18', '3.7.5'],
+  ['3.7.5', '3.7.5'],
 ] as const;
 const seeds = chooseSeeds(listSeeds(1, 4), 2);
 

@@ -8,7 +8,7 @@ import { upgradeInput } from '../../../../tasks/upgrade/decide/upgradeRequest.ts
 import { partly } from '../../../partly.ts';
 import { factsOf, names, surveyOf } from '../../shared/decide/surveys.ts';
 
-const releases = ['3.5.31', '3.5.32', '3.5.36', '3.6.17', '3.7.4'].map(
+const releases = ['3.5.31', '3.5.32', '3.5.37', '3.6.18', '3.7.5'].map(
   (version) => ({ version, from: 'official', arch: null }) as const,
 );
 
@@ -28,44 +28,44 @@ function planned(facts: UpgradeFacts, input: object): string {
 }
 
 test.each([
-  ['3.7.4', '3.5.36', '3.7.4: downgrade 3.7.4 3.6.17, downgrade 3.6.17 3.5.36'],
-  ['3.6.17 3.5.36 3.6.17', '3.5.36', '3.6.17: downgrade 3.6.17 3.5.36'],
-  ['3.6.17', '3.5.32', '3.6.17: downgrade 3.6.17 3.5.32'],
-  ['3.6.17', '3.5.31', /^a downgrade from 3\.6 needs etcd 3\.5\.32 or a later 3\.5/],
-  ['3.7.4 3.6.0 3.7.4', '3.5.36', /^a downgrade from 3\.7 needs etcd 3\.6\.11/],
-  ['3.6.17', '3.4.45', /does not support a downgrade from 3\.6 to 3\.4.* RecoverCluster with \{"to": TIME\}/],
+  ['3.7.5', '3.5.37', '3.7.5: downgrade 3.7.5 3.6.18, downgrade 3.6.18 3.5.37'],
+  ['3.6.18 3.5.37 3.6.18', '3.5.37', '3.6.18: downgrade 3.6.18 3.5.37'],
+  ['3.6.18', '3.5.32', '3.6.18: downgrade 3.6.18 3.5.32'],
+  ['3.6.18', '3.5.31', /^a downgrade from 3\.6 needs etcd 3\.5\.32 or a later 3\.5/],
+  ['3.7.5 3.6.0 3.7.5', '3.5.37', /^a downgrade from 3\.7 needs etcd 3\.6\.11/],
+  ['3.6.18', '3.4.45', /does not support a downgrade from 3\.6 to 3\.4.* RecoverCluster with \{"to": TIME\}/],
 ])('from %s to %s: %s', (versions, to, expected) => expect(planned(running(versions), { to })).toMatch(expected));
 
 test('the flags must fit each release on the way, down and up', () => {
   const flags = ['max-txn-ops=500', 'warning-unary-request-duration=1s'];
-  expect(planned(running('3.7.4', { flags }), { to: '3.6.17' })).toBe('3.7.4: downgrade 3.7.4 3.6.17');
-  expect(planned(running('3.7.4', { flags }), { to: '3.5.36' })).toMatch(
-    /^members would run etcd 3\.5\.36, but etcdFlags\.warning-unary-request-duration needs etcd 3\.6\.0/,
+  expect(planned(running('3.7.5', { flags }), { to: '3.6.18' })).toBe('3.7.5: downgrade 3.7.5 3.6.18');
+  expect(planned(running('3.7.5', { flags }), { to: '3.5.37' })).toMatch(
+    /^members would run etcd 3\.5\.37, but etcdFlags\.warning-unary-request-duration needs etcd 3\.6\.0/,
   );
-  expect(planned(running('3.5.36', { flags }), { to: '3.7.4' })).toMatch(/minor 3\.6\.17 3\.7\.4$/);
-  expect(planned(running('3.5.36', { flags: ['priority-request=true'] }), { to: '3.7.4' })).toMatch(
-    /^members would run etcd 3\.6\.17, but etcdFlags\.priority-request needs/,
+  expect(planned(running('3.5.37', { flags }), { to: '3.7.5' })).toMatch(/minor 3\.6\.18 3\.7\.5$/);
+  expect(planned(running('3.5.37', { flags: ['priority-request=true'] }), { to: '3.7.5' })).toMatch(
+    /^members would run etcd 3\.6\.18, but etcdFlags\.priority-request needs/,
   );
 });
 
 test('a downgrade is refused without a release in between, and with new instances', () => {
-  expect(planned(running('3.7.4', { releases: releases.slice(0, 3) }), { to: '3.5.36' })).toMatch(
+  expect(planned(running('3.7.5', { releases: releases.slice(0, 3) }), { to: '3.5.37' })).toMatch(
     /^no release of etcd 3\.6/,
   );
-  expect(planned(running('3.6.17'), { to: '3.5.36', strategy: 'replace' })).toMatch(/must be "inPlace"/);
+  expect(planned(running('3.6.18'), { to: '3.5.37', strategy: 'replace' })).toMatch(/must be "inPlace"/);
 });
 
 test('a downgrade waits for the storage version, and leaves the v2 store alone', () =>
-  expect(planUpgrade(running('3.6.17'), upgradeInput.read({ to: '3.5.36' }), 'etcd')).toMatchObject({
+  expect(planUpgrade(running('3.6.18'), upgradeInput.read({ to: '3.5.37' }), 'etcd')).toMatchObject({
     plan: {
       hops: [{ v2Api: false, checksV2Store: false, gates: [{ gate: 'storageVersion', state: 'planned' }] }],
       steps: expect.arrayContaining([expect.stringContaining('after every member has the storage version 3.5.0:')]),
     },
   }));
 
-const hop = plainHop('downgrade', '3.6.17', '3.5.36');
+const hop = plainHop('downgrade', '3.6.18', '3.5.37');
 const begun = partly<UpgradeRecord>({
-  to: '3.5.36',
+  to: '3.5.37',
   token: 7,
   done: [],
   versionChange: { clusterVersion: '3.6.0', raftIndex: 0 },
@@ -74,40 +74,40 @@ const halted = withHop(begun, hop);
 const lock = { cluster: 'etcd', item: 'lock', holder: 'first', token: 7 } as const;
 
 test('a downgrade has a backup, and can be rolled back although the cluster version has changed', () => {
-  const facts = running('3.6.17 3.5.36 3.6.17', { upgrade: halted, lock });
+  const facts = running('3.6.18 3.5.37 3.6.18', { upgrade: halted, lock });
   expect(chooseBackupMembers(facts, hop)).toHaveLength(1);
-  expect(planned(facts, { action: 'rollBack' })).toContain('rollBack 3.5.36 3.6.17');
-  expect(planned(facts, { action: 'resume' })).toContain('downgrade 3.6.17 3.5.36');
+  expect(planned(facts, { action: 'rollBack' })).toContain('rollBack 3.5.37 3.6.18');
+  expect(planned(facts, { action: 'resume' })).toContain('downgrade 3.6.18 3.5.37');
 });
 
 test('a cluster that was created with 3.6 and has run 3.5 takes a raft snapshot before 3.7', () => {
-  const { bootstrap } = running('3.6.17');
-  const facts = running('3.6.17', { bootstrap: bootstrap && { ...bootstrap, etcdVersion: '3.6.17' } });
-  expect(planned(facts, { to: '3.7.4' })).toBe('3.6.17: minor 3.6.17 3.7.4');
-  const beginning = partly<UpgradeBeginning>({ request: upgradeInput.read({ to: '3.7.4' }), plan: {} });
+  const { bootstrap } = running('3.6.18');
+  const facts = running('3.6.18', { bootstrap: bootstrap && { ...bootstrap, etcdVersion: '3.6.18' } });
+  expect(planned(facts, { to: '3.7.5' })).toBe('3.6.18: minor 3.6.18 3.7.5');
+  const beginning = partly<UpgradeBeginning>({ request: upgradeInput.read({ to: '3.7.5' }), plan: {} });
   const later = withHop(
     buildBegunUpgrade({ ...halted, endedAt: 'earlier' }, beginning),
-    plainHop('downgrade', '3.7.4', '3.6.17'),
+    plainHop('downgrade', '3.7.5', '3.6.18'),
   );
   for (const upgrade of [halted, later])
-    expect(planned({ ...facts, upgrade: { ...upgrade, endedAt: 'earlier' } }, { to: '3.7.4' })).toContain(
-      'restart 3.6.17',
+    expect(planned({ ...facts, upgrade: { ...upgrade, endedAt: 'earlier' } }, { to: '3.7.5' })).toContain(
+      'restart 3.6.18',
     );
 });
 
 test('the record keeps the oldest release of all downgrades, and no earlier change of the cluster version', () => {
-  const twice = withHop(withHop(begun, plainHop('downgrade', '3.7.4', '3.6.17')), hop);
-  const current = { from: '3.6.17', to: '3.5.36' };
-  expect(twice).toEqual({ to: '3.5.36', token: 7, done: [], current, downgradedTo: '3.5.36' });
+  const twice = withHop(withHop(begun, plainHop('downgrade', '3.7.5', '3.6.18')), hop);
+  const current = { from: '3.6.18', to: '3.5.37' };
+  expect(twice).toEqual({ to: '3.5.37', token: 7, done: [], current, downgradedTo: '3.5.37' });
 });
 
 test.each([
-  ['3.5.31', '3.5', '3.5.31: patch 3.5.31 3.5.36'],
-  ['3.5.36', '3.6', '3.5.36: minor 3.5.36 3.6.17'],
-  ['3.6.17', 'latest', expect.stringMatching(/minor 3\.6\.17 3\.7\.4$/)],
+  ['3.5.31', '3.5', '3.5.31: patch 3.5.31 3.5.37'],
+  ['3.5.37', '3.6', '3.5.37: minor 3.5.37 3.6.18'],
+  ['3.6.18', 'latest', expect.stringMatching(/minor 3\.6\.18 3\.7\.5$/)],
   ['3.6.99', '3.6', '3.6.99: '],
-  ['3.6.17', '3.5', '"3.5" is etcd 3.5.36, but a member runs 3.6.17. To downgrade, name the release: "3.5.36"'],
-  ['3.5.36 3.6.17 3.5.36', '3.5', expect.stringContaining('To downgrade')],
+  ['3.6.18', '3.5', '"3.5" is etcd 3.5.37, but a member runs 3.6.18. To downgrade, name the release: "3.5.37"'],
+  ['3.5.37 3.6.18 3.5.37', '3.5', expect.stringContaining('To downgrade')],
 ])('from %s, the target %s is no downgrade', (versions, to, expected) =>
   expect(planned(running(versions), { to })).toEqual(expected),
 );
@@ -116,8 +116,9 @@ test('a target is never a release that must not be used, and the plan warns if a
   const only = (...versions: string[]) => ({
     releases: versions.map((version) => ({ version, from: 'bucket', arch: null }) as const),
   });
-  expect(planned(running('3.4.45', only('3.4.45', '3.5.2')), { to: '3.5' })).toMatch(/minor 3\.4\.45 3\.5\.36$/);
-  expect(planUpgrade(running('3.5.36', only('3.6.5')), upgradeInput.read({ to: 'latest' }), 'etcd')).toMatchObject({
-    plan: { to: '3.6.5', warnings: [expect.stringContaining('3.7.4 is not available')] },
+  const withBadOne = { releases: [...only('3.4.45', '3.5.2').releases, ...releases] };
+  expect(planned(running('3.4.45', withBadOne), { to: '3.5' })).toMatch(/minor 3\.4\.45 3\.5\.37$/);
+  expect(planUpgrade(running('3.5.37', only('3.6.5')), upgradeInput.read({ to: 'latest' }), 'etcd')).toMatchObject({
+    plan: { to: '3.6.5', warnings: [expect.stringContaining('3.7.5 is not available')] },
   });
 });
