@@ -1,6 +1,7 @@
 /** Reads a whole write-ahead log, and finds the snapshot that etcd would start from. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isKeyRequest } from '#model/formats/archive.ts';
 import {
   encodeSnapshotRecord,
   hasRightChecksum,
@@ -32,6 +33,11 @@ export interface LogSurvey {
   readonly commit: number;
   readonly snapshots: readonly (EntryPlace & { readonly record: Buffer })[];
   readonly changes: readonly LoggedChange[];
+  /** Indexes of the entries that only read or change keys of the v3 API. */
+  readonly keyRequests: readonly number[];
+  /** The first entry of each term, and the index of the last entry. Replaced entries do not count. */
+  readonly terms: readonly EntryPlace[];
+  readonly lastIndex: number;
   /** Ids of the members that have published their URLs in this log. */
   readonly started: ReadonlySet<bigint>;
   /** Number of the first record whose entries count. Earlier ones were replaced by the leader's snapshot. */
@@ -44,6 +50,7 @@ export async function surveyLog(folder: string, names: readonly string[]): Promi
   let hardState = { term: 0, commit: 0 };
   const snapshots: (EntryPlace & { record: Buffer })[] = [];
   let changes: LoggedChange[] = [];
+  let keyRequests: number[] = [];
   const started = new Set<bigint>();
   /** First entry of each term. An entry that replaces others removes their terms. */
   let terms: EntryPlace[] = [];
@@ -55,11 +62,13 @@ export async function surveyLog(folder: string, names: readonly string[]): Promi
     const place = parseEntryPlace(record);
     if (place.index <= lastIndex) {
       changes = changes.filter(({ index }) => index < place.index);
+      keyRequests = keyRequests.filter((index) => index < place.index);
       terms = terms.filter(({ index }) => index < place.index);
     }
     if (terms.at(-1)?.term !== place.term) terms.push(place);
     const change = parseMembershipChange(record);
     if (change !== null) changes.push(change);
+    if (isKeyRequest(record)) keyRequests.push(place.index);
     const member = change === null ? parseStartedMember(record) : null;
     if (member !== null) started.add(member);
     lastIndex = place.index;
@@ -74,6 +83,7 @@ export async function surveyLog(folder: string, names: readonly string[]): Promi
     from = number;
     lastIndex = snapshot.index;
     changes = [];
+    keyRequests = [];
     terms = [];
   }
 
@@ -84,7 +94,7 @@ export async function surveyLog(folder: string, names: readonly string[]): Promi
     if (record.kind === recordKinds.entry) addEntry(record);
     if (record.kind === recordKinds.snapshot) addSnapshot(record);
   }
-  return { memberId, ...hardState, snapshots, changes, started, from };
+  return { memberId, ...hardState, snapshots, changes, keyRequests, terms, lastIndex, started, from };
 }
 
 export interface RaftSnapshot extends EntryPlace {
@@ -110,6 +120,9 @@ export async function findNewestSnapshot(dataDir: string, { snapshots, commit }:
   return { index: 0, term: 0, record: encodeSnapshotRecord({ index: 0, term: 0 }), configuration };
 }
 
+/** A batch is copied in memory when it is written, and one entry can have 10 MiB. */
+const largestBatch = { entries: 1_000, bytes: 8 * 1024 ** 2 };
+
 /**
  * Returns the entries after the snapshot in batches, including entries that were replaced later, as etcd reads them.
  */
@@ -121,13 +134,16 @@ export async function* readEntriesAfter(
 ): AsyncGenerator<readonly LogRecord[]> {
   let number = 0;
   let batch: LogRecord[] = [];
+  let bytes = 0;
   for await (const record of readAllRecords(folder, names)) {
     if (++number <= from || record.kind !== recordKinds.entry || parseEntryPlace(record).index <= snapshot.index)
       continue;
     batch.push(record);
-    if (batch.length < 1_000) continue;
+    bytes += record.data.length;
+    if (batch.length < largestBatch.entries && bytes < largestBatch.bytes) continue;
     yield batch;
     batch = [];
+    bytes = 0;
   }
   if (batch.length > 0) yield batch;
 }

@@ -4,10 +4,10 @@
  * cluster could return. It also drops entries that are not marked as committed, although the last one was often
  * acknowledged.
  *
- * The log is rewritten: the same member under a new cluster id, all entries since the newest snapshot as committed,
- * then the removal of all other members. etcd then starts normally. Measured with three members of 2.0.5, 2.3.8,
- * 3.0.17, 3.4.15, 3.5.36, 3.6.17 and 3.7.4, all killed at once (test/agent/restore/newCluster.slow.test.ts): no
- * acknowledged write was missing.
+ * The log is rewritten: the same member under a new cluster id, the entries since the newest snapshot that etcd needs
+ * (appliedEntries.ts) as committed, then the removal of all other members. etcd then starts normally. Measured with
+ * three members of 2.0.5, 2.3.8, 3.0.17, 3.4.15, 3.5.36, 3.6.17 and 3.7.4, all killed at once
+ * (test/agent/restore/newCluster.slow.test.ts): no acknowledged write was missing.
  */
 import { open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -36,9 +36,10 @@ import { parseSnapshotIndex, snapshotFiles } from '../host/etcdFiles.ts';
 import { type LogState, listLogFiles, readLogState } from '../host/etcdLog.ts';
 import { sync } from '../host/files.ts';
 import { planAlarmChanges, readStoredAlarms } from './alarms.ts';
-import { getDatabasePath, readAppliedIndex, readLeases } from './database.ts';
+import { createRenumbering, readAppliedIndexOrZero, selectOmitted } from './appliedEntries.ts';
+import { getDatabasePath, readLeases } from './database.ts';
 import { findNewestSnapshot, type LogSurvey, type RaftSnapshot, readEntriesAfter, surveyLog } from './etcdLogSurvey.ts';
-import { raiseEntry, raiseSnapshot } from './raiseIndex.ts';
+import { copySnapshotTo, raiseSnapshot } from './raiseIndex.ts';
 
 export interface NewCluster {
   /** etcd's `--data-dir`. etcd must be stopped. */
@@ -84,7 +85,9 @@ async function replaceLog(folder: string, cluster: NewCluster): Promise<void> {
   if (newest === null) throw new Error(`${folder} holds no log`);
   const log = await surveyLog(folder, names);
   const snapshot = await findNewestSnapshot(cluster.dataDir, log);
-  const raised = await raiseSnapshot(cluster.dataDir, snapshot, cluster.firstIndex ?? 0);
+  const omitted = selectOmitted(log, snapshot, readAppliedIndexOrZero(cluster.dataDir));
+  const moved = await copySnapshotTo(cluster.dataDir, snapshot, snapshot.index + omitted.size);
+  const raised = await raiseSnapshot(cluster.dataDir, moved, cluster.firstIndex ?? 0);
   // etcd ignores files with this extension.
   const temporary = join(folder, 'new-cluster.tmp');
   try {
@@ -94,7 +97,7 @@ async function replaceLog(folder: string, cluster: NewCluster): Promise<void> {
       // Unlike `write`, `writeFile` throws if the disk takes only a part.
       await file.writeFile(begin);
       const kept = readEntriesAfter(snapshot, folder, names, log.from);
-      for await (const batch of buildNewRecords(log, { snapshot, raised }, kept, cluster))
+      for await (const batch of buildNewRecords(log, { snapshot, raised, omitted }, kept, cluster))
         await file.writeFile(Buffer.concat(batch.map(add)));
       await file.sync();
     } finally {
@@ -109,10 +112,18 @@ async function replaceLog(folder: string, cluster: NewCluster): Promise<void> {
   }
 }
 
-/** Yields the records of the new log. The old log begins at `snapshot`, and the new one at `raised`. */
+/** The old log begins at `snapshot`, and the new one at `raised`. */
+interface LogChange {
+  readonly snapshot: RaftSnapshot;
+  readonly raised: RaftSnapshot;
+  /** Indexes in the old log. */
+  readonly omitted: ReadonlySet<number>;
+}
+
+/** Yields the records of the new log. */
 async function* buildNewRecords(
   log: LogSurvey,
-  { snapshot, raised }: { readonly snapshot: RaftSnapshot; readonly raised: RaftSnapshot },
+  { snapshot, raised, omitted }: LogChange,
   kept: AsyncIterable<readonly LogRecord[]>,
   cluster: NewCluster,
 ): AsyncGenerator<readonly LogRecord[]> {
@@ -123,7 +134,7 @@ async function* buildNewRecords(
   // Data from the archive belongs to no member in particular.
   const member = BigInt(`0x${log.memberId}`) || chooseVoter(configuration, snapshot, log);
   yield [buildMetadataRecord(member, BigInt(`0x${clusterId}`)), { kind: recordKinds.snapshot, data: raised.record }];
-  const raisedBy = raised.index - snapshot.index;
+  const renumber = createRenumbering(log, omitted, { old: snapshot.index, new: raised.index });
   let { index, term } = snapshot;
   for await (const batch of kept) {
     for (const record of batch) {
@@ -131,9 +142,9 @@ async function* buildNewRecords(
       if (place.index > index + 1) throw new Error(`the log lacks the entry ${index + 1}`);
       ({ index, term } = place);
     }
-    yield batch.map((record) => raiseEntry(record, raisedBy));
+    yield batch.flatMap(renumber);
   }
-  index += raisedBy;
+  index += raised.index - snapshot.index - omitted.size;
   requireLogReachesDatabase(cluster.dataDir, index);
   term = Math.max(log.term, term);
   const changes = buildSoleMemberEntries(configuration, { member, peerUrl, term, lastIndex: index });
@@ -155,13 +166,7 @@ function chooseVoter({ voters }: Configuration, { configuration }: RaftSnapshot,
  * other members, and wait for their votes.
  */
 function requireLogReachesDatabase(dataDir: string, lastIndex: number): void {
-  let applied: number;
-  try {
-    applied = readAppliedIndex(getDatabasePath(dataDir));
-  } catch {
-    // The v2 API has no database, and etcd itself judges one that cannot be read.
-    return;
-  }
+  const applied = readAppliedIndexOrZero(dataDir);
   if (applied > lastIndex)
     throw new Error(`the log ends at the entry ${lastIndex}, but the database has applied ${applied}`);
 }

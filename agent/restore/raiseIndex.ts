@@ -28,6 +28,12 @@ export const chooseIndexAboveAll = (nowMs: number) => Math.floor(nowMs) * 1_000;
 export async function raiseSnapshot(dataDir: string, snapshot: RaftSnapshot, to: number): Promise<RaftSnapshot> {
   if (to <= snapshot.index || !raiseAppliedIndex(getDatabasePath(dataDir), snapshot.index, to - snapshot.index))
     return snapshot;
+  return copySnapshotTo(dataDir, snapshot, to);
+}
+
+/** Writes the content of a raft snapshot as that of a higher index, and returns the new snapshot. */
+export async function copySnapshotTo(dataDir: string, snapshot: RaftSnapshot, to: number): Promise<RaftSnapshot> {
+  if (to === snapshot.index) return snapshot;
   const folder = join(dataDir, 'member', 'snap');
   const content =
     snapshot.index === 0 ? emptySnapshot : parseSnapshotFile(await readFile(join(folder, snapshotName(snapshot))));

@@ -287,6 +287,22 @@ export function changesData(record: LogRecord, healthKeys: readonly string[]): b
   }
 }
 
+/** Requests for keys of the v3 API. */
+const forKeys = Object.values({ range: 3, put: 4, deleteRange: 5, transaction: 6 });
+
+/** Returns whether an entry only reads or changes keys of the v3 API. */
+export function isKeyRequest({ data }: LogRecord): boolean {
+  const entry = fieldsOf(data);
+  if (numberIn(entry, ofEntry.type) !== 0) return false;
+  try {
+    const request = fieldsOf(bytesIn(entry, ofEntry.data));
+    // A v2 request has this field with and without the wrapper, and its other fields mean something else.
+    return request[ofRequest.v2] === undefined && forKeys.some((field) => request[field] !== undefined);
+  } catch {
+    return false;
+  }
+}
+
 /** Releases before 3.0 have a v2 request without the wrapper, and so has `SYNC`. */
 export function v2RequestIn(request: RawFields): RawFields {
   const isBare = request[ofV2.method] instanceof Buffer && request[ofV2.path] instanceof Buffer;

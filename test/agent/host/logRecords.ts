@@ -10,7 +10,7 @@ export const hardState = (term: number, commit: number) => ({
   kind: recordKinds.hardState,
   data: message([term, 0, commit]),
 });
-export const entry = (term: number, index: number, data = Buffer.from('x')) => ({
+export const entry = (term: number, index: number, data: Buffer = Buffer.from('x')) => ({
   kind: recordKinds.entry,
   data: message([0, term, index, data]),
 });

@@ -15,10 +15,11 @@ function logOf(...records: LogRecord[]) {
 }
 
 test('term and commit index are those of the last hard state, and 0 without one', async () => {
+  const endingWith = (term: number, index: number) => ({ keyRequests: [], terms: [{ term, index }], lastIndex: index });
   const empty = { memberId: 'a1', term: 0, commit: 0, snapshots: [], changes: [], started: new Set(), from: 0 };
-  expect(await logOf(metadata, entry(1, 1)).survey()).toEqual(empty);
+  expect(await logOf(metadata, entry(1, 1)).survey()).toEqual({ ...empty, ...endingWith(1, 1) });
   const { survey } = logOf(metadata, hardState(1, 1), hardState(3, 2), entry(4, 5));
-  expect(await survey()).toEqual({ ...empty, term: 3, commit: 2 });
+  expect(await survey()).toEqual({ ...empty, ...endingWith(4, 5), term: 3, commit: 2 });
 });
 
 // The first record of a file is its checksum.
