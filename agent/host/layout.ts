@@ -1,6 +1,8 @@
 /** The paths on an instance, below the agent's root (`/` on EC2). */
 import { isIPv4 } from 'node:net';
+import { totalmem } from 'node:os';
 import { join } from 'node:path';
+import { mebibyte } from '#model/data/volumeSpace.ts';
 import { acceptedAfterSeconds } from '#model/record/agentRelease.ts';
 import { volumeWaitSeconds } from '#model/rules/volumeFault.ts';
 
@@ -67,7 +69,12 @@ export interface AgentEnvironment {
   readonly watchdogSeconds: number;
   /** How long a fault of the data volume must last before the instance is replaced. */
   readonly volumeWaitMs: number;
+  /** Of the instance. A local instance can be given less than its machine has. */
+  readonly memoryBytes: number;
 }
+
+/** Of the smallest instance type. */
+export const leastMemoryMiB = 512;
 
 /** @throws Error if a variable has an invalid value */
 export function agentEnvironment(variables: Readonly<Record<string, string | undefined>>): AgentEnvironment {
@@ -88,6 +95,10 @@ export function agentEnvironment(variables: Readonly<Record<string, string | und
   if (!/^\d{1,5}$/.test(watchdog)) {
     throw new Error(`ETCD_AGENT_WATCHDOG_SECONDS is '${watchdog}'; allowed: 1 to 99999, or 0 for no watchdog`);
   }
+  const memoryMiB = variables.ETCD_AGENT_MEMORY_MIB;
+  if (memoryMiB !== undefined && !(/^\d+$/.test(memoryMiB) && Number(memoryMiB) >= leastMemoryMiB)) {
+    throw new Error(`ETCD_AGENT_MEMORY_MIB is '${memoryMiB}'; allowed: a whole number from ${leastMemoryMiB}`);
+  }
   return {
     root: variables.ETCD_AGENT_ROOT ?? '/',
     supervisor,
@@ -98,5 +109,6 @@ export function agentEnvironment(variables: Readonly<Record<string, string | und
     acceptedAfterMs: Number(variables.ETCD_AGENT_ACCEPTED_AFTER_SECONDS ?? acceptedAfterSeconds) * 1_000,
     watchdogSeconds: Number(watchdog),
     volumeWaitMs: Number(variables.ETCD_AGENT_VOLUME_WAIT_SECONDS ?? volumeWaitSeconds) * 1_000,
+    memoryBytes: memoryMiB === undefined ? totalmem() : Number(memoryMiB) * mebibyte,
   };
 }

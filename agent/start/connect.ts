@@ -38,6 +38,7 @@ export async function connect(
     reports: createReports(),
     enter,
     layout,
+    memoryBytes: environment.memoryBytes,
     volume,
     releases: releasesByChild(findInstalled(layout.releases)),
     restore: restoreByChild,

@@ -24,6 +24,8 @@ export interface AgentBasics {
   /** Sets the phase that the agent reports. */
   readonly enter: (phase: AgentPhase, reason: string, code?: ReasonCode) => void;
   readonly layout: Layout;
+  /** Of the instance. */
+  readonly memoryBytes: number;
   readonly volume: DataVolume;
   readonly releases: Releases;
   readonly restore: RestoreMember;

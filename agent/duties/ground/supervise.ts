@@ -1,5 +1,4 @@
 /** Keeps etcd running: restarts it with back-off after it ended, and reports a crash loop. */
-import { totalmem } from 'node:os';
 import { type ExitFacts, whyEtcdEnded } from '#model/process/crashes.ts';
 import { type EtcdExit, keepsFailing, listFailedRuns, planNextStart } from '#model/process/restarts.ts';
 import type { StopPurpose } from '#model/rules/stopping.ts';
@@ -105,7 +104,7 @@ const rememberedExits = 20;
 const requestedStart: StartCause = { meant: true, lastOutput: '', failures: 0 };
 
 export function createSupervisor(
-  { log, clock }: Pick<AgentBasics, 'log' | 'clock'>,
+  { log, clock, memoryBytes }: Pick<AgentBasics, 'log' | 'clock' | 'memoryBytes'>,
   { etcd, state, versionOf, beforeStart, isOfFlags, requestStacks, crashLog }: Supervised,
 ): Supervisor {
   const first: Supervision = { starts: 0, crashes: 0, lastExit: null };
@@ -156,7 +155,7 @@ export function createSupervisor(
   }
 
   async function readExitFacts(ending: Ending): Promise<ExitFacts> {
-    return { ...ending, lastOutput: await etcd.lastOutput().catch(() => ''), memoryBytes: totalmem() };
+    return { ...ending, lastOutput: await etcd.lastOutput().catch(() => ''), memoryBytes };
   }
 
   async function handleExit(command: EtcdCommand, exit: EtcdExit, ending: Ending): Promise<void> {

@@ -26,6 +26,8 @@ export interface LocalAwsOptions {
   readonly resume?: boolean;
   /** As in `LocalContext`. The environment variable `LOCAL_AWS_DNS_DELAY_MS` overrides it. */
   readonly dnsDelayMs?: number;
+  /** As in `LocalContext`. */
+  readonly memoryMiB?: number | undefined;
   /** If it throws, the instance does not boot. Simulates a broken image. */
   readonly beforeBoot?: Ec2Options['beforeBoot'];
   /**
@@ -104,6 +106,7 @@ export async function openLocalAws({ folder, resume = true, ...options }: LocalA
       ...(violations && { checks: createChecks(violations) }),
       smallPages: Boolean(smallPages),
       dnsDelayMs: dnsDelayIn(process.env.LOCAL_AWS_DNS_DELAY_MS) ?? options.dnsDelayMs ?? 0,
+      memoryMiB: options.memoryMiB,
     };
     return localAwsOf(await openRegions(context, { resume, ...options }), close);
   } catch (error) {

@@ -88,7 +88,8 @@ async function startCluster(folder: string, choice: Choice, options: StartOption
   if (isNew) saveCluster(folder, cluster);
   if (prepared) await convertOldFolder(folder, (old) => deployCluster(old, prepared, { noRollback: true }), print);
   // Only Linux shows which instance has opened a connection, so elsewhere the proxies of one region could cut nothing.
-  const opening = openLocalAws({ folder, links: secondMembers !== undefined || process.platform === 'linux' });
+  const links = secondMembers !== undefined || process.platform === 'linux';
+  const opening = openLocalAws({ folder, links, memoryMiB: options.memoryMiB });
   // Registered before it has opened: opening restarts the processes of the last run.
   opened.push(() => opening.then((localAws) => localAws.close()).catch(() => undefined));
   const localAws = await opening;

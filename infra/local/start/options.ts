@@ -1,9 +1,11 @@
 /** The options of `npm start`, checked before anything starts. */
 import { minors } from '#model/versions/versions.ts';
+import { leastMemoryMiB } from '../../../agent/host/layout.ts';
 import { choice, findNearest, readOption, whole } from '../../../tasks/input/readers.ts';
 import { duration } from '../../../tasks/input/timeReaders.ts';
 import { release } from '../../../tasks/input/versionReaders.ts';
 import { whyLayoutIsRefused } from '../../../tasks/regions/decide/regionLayout.ts';
+import { size } from '../../cdk/settings/settingFields.ts';
 import { settingsFromContext } from '../../cdk/settings/settings.ts';
 import { defaultEtcdVersion } from '../../cdk/settings/settingsSchema.ts';
 import { defaultDataFolder } from '../../cli/shared/clusterLocation.ts';
@@ -32,6 +34,8 @@ export interface StartOptions {
   readonly unset?: readonly string[];
   /** The file with the settings; absent: cdk.json of the project. */
   readonly cdkJson?: string;
+  /** The memory by which each agent calculates; absent: that of this machine. */
+  readonly memoryMiB?: number;
   /** Port of the page on 127.0.0.1. */
   readonly port?: number;
   /** Data folder as typed. */
@@ -57,6 +61,7 @@ It uses the settings in cdk.json that apply locally. Options override them; the 
   --set NAME=VALUE    a setting of docs/settings.md, such as loadBalancer=true; null is its default. Repeatable; the folder keeps it
   --unset NAME        uses the value in cdk.json again; repeatable
   --cdk-json FILE     reads the settings from another file       (cdk.json)
+  --memory SIZE       memory of each instance, such as 2GiB. The agents calculate by it; nothing enforces it  (that of this machine)
   --port PORT         port of the page on 127.0.0.1              (8080, or a free port)
   --data DIR          data folder, one for each cluster          (${defaultDataFolder})
   --fresh             deletes the cluster in the data folder and creates a new one
@@ -82,6 +87,7 @@ export function parseStartOptions(args: readonly string[]): StartOptions {
     set: { type: 'string', multiple: true },
     unset: { type: 'string', multiple: true },
     'cdk-json': { type: 'string' },
+    memory: { type: 'string' },
     port: { type: 'string' },
     data: { type: 'string' },
     fresh: { type: 'boolean' },
@@ -101,6 +107,9 @@ export function parseStartOptions(args: readonly string[]): StartOptions {
     ...(values.set && { set }),
     ...(values.unset && { unset: parseUnset(values.unset, set) }),
     ...(values['cdk-json'] !== undefined && { cdkJson: values['cdk-json'] }),
+    ...(values.memory !== undefined && {
+      memoryMiB: readOption('--memory', size(leastMemoryMiB, 1_048_576, 'mib'), values.memory),
+    }),
     ...(values.port !== undefined && { port: readOption('--port', whole(1, 65_535), values.port) }),
     data: dataFolder(values.data),
     fresh: values.fresh ?? false,

@@ -69,6 +69,8 @@ export interface TestClusterOptions {
   readonly assembly?: string;
   /** Lets partitions.ts cut the members of one region off from each other. See LocalAwsOptions. */
   readonly links?: boolean;
+  /** Of each instance. Default: that of this machine. */
+  readonly memoryMiB?: number;
   /** Round trip between the two regions in milliseconds. */
   readonly roundTripMs?: number;
   /** Called before the deployment. */
@@ -88,6 +90,7 @@ export async function openTestCluster(options: TestClusterOptions): Promise<Test
   const { beforeBoot } = options;
   const localAws = await openLocalAws({
     folder,
+    memoryMiB: options.memoryMiB,
     links: options.links ?? typeof options.members !== 'number',
     ...(beforeBoot && {
       beforeBoot: (instance) => beforeBoot(instance, join(folder, 'instances', instance.instanceId)),

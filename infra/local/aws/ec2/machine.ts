@@ -73,6 +73,7 @@ export function createMachine(
     ETCD_AGENT_ACCEPTED_AFTER_SECONDS: '1',
     // Five minutes on EC2.
     ETCD_AGENT_VOLUME_WAIT_SECONDS: '30',
+    ...(context.memoryMiB !== undefined && { ETCD_AGENT_MEMORY_MIB: String(context.memoryMiB) }),
     AWS_EC2_METADATA_SERVICE_ENDPOINT: `http://${address}:${metadataPort}`,
   };
   let metadata: Server | null = null;

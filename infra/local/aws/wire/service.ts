@@ -79,6 +79,8 @@ export interface LocalContext {
   readonly events: EventEmitter;
   /** Mean milliseconds until the DNS servers have a change of Route 53. Absent or 0: at once, and without a negative cache. */
   readonly dnsDelayMs?: number;
+  /** The memory by which the agent of each instance calculates. Absent: that of this machine. */
+  readonly memoryMiB?: number | undefined;
   /** Only in tests: checks requests, responses and metric lines against what AWS publishes. */
   readonly checks?: Checks;
   /** Only in tests: every list has a short or empty first page. */
