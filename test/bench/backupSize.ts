@@ -56,7 +56,7 @@ async function fillUntilRaftSnapshot({ address, dataDir }: EtcdServer, version: 
     await Promise.all(Array.from({ length: 20 }, () => write(address, version, 'small', 'x', timeoutMs)));
 }
 
-async function countBytes(content: AsyncIterable<Buffer>): Promise<number> {
+export async function countBytes(content: AsyncIterable<Buffer>): Promise<number> {
   let bytes = 0;
   for await (const chunk of content) bytes += chunk.length;
   return bytes;

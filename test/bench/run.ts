@@ -13,6 +13,7 @@ import { reportBackupSize } from './backupSize.ts';
 import { bootBare } from './bare.ts';
 import { reportLarge, stepNames, usualSteps } from './large/index.ts';
 import { reportLatencyOfClients } from './latency.ts';
+import { reportBulkLoad, reportOverwrites, reportSentSnapshots, reportSmallValues } from './logBound.ts';
 import { median } from './median.ts';
 import { measureMemory } from './memory.ts';
 import { operateUnderLoad, printHeader, printResult, resultColumns } from './operation.ts';
@@ -67,6 +68,12 @@ const usage = `Usage: npm run bench -- [--etcd X.Y.Z] [--rounds N] [--memory-min
   large    only on request: a bulk load of each of --sizes (1000), and then these --steps, beside etcd's own tools:
            ${stepNames.join()} (all but latency)
            --no-baselines leaves out those tools, which saves time and disk
+
+Only on request, for the setting boundLog:
+  overwrites  the peak memory of instances of 2 GiB while a value of 1 MB is overwritten 2,000 times; 17 minutes
+  small       fsyncs, bytes and throughput with values of 1 kB, against the same member without the setting
+  bulk        a backup and a follower's restart after a load of --sizes (2000) MB in transactions of 400 kB
+  snapshots   the snapshots that leaders send in each of --upgrades at 100 writes a second, with and without the setting
 `;
 
 async function main(): Promise<void> {
@@ -91,6 +98,7 @@ async function main(): Promise<void> {
   if (only.includes('memory') && minutes > 0) await reportMemory(minutes);
   if (only.includes('audit')) await reportAudit(values.hours.split(',').map(Number));
   if (only.includes('tuning')) await reportTuning(values.etcd, sizes('1000'));
+  await reportLogBound(only, rounds);
   if (only.includes('overhead')) await reportOverhead(values.etcd, sizes('100,1000'), Number(values.seconds));
   if (only.includes('large')) await reportLargeCluster(rounds);
   // Last, because it lowers the CPU weight of this process.
@@ -98,6 +106,13 @@ async function main(): Promise<void> {
 }
 
 const sizes = (usual: string) => (values.sizes ?? usual).split(',').map(Number);
+
+async function reportLogBound(only: readonly string[], rounds: number): Promise<void> {
+  if (only.includes('overwrites')) await reportOverwrites(values.etcd);
+  if (only.includes('small')) await reportSmallValues(values.etcd, rounds);
+  if (only.includes('bulk')) for (const size of sizes('2000')) await reportBulkLoad(values.etcd, size, rounds);
+  if (only.includes('snapshots')) for (const { from, to } of upgrades()) await reportSentSnapshots(from, to);
+}
 
 function reportLargeCluster(rounds: number): Promise<void> {
   const [members, seconds, rate] = [Number(values.members), Number(values.seconds), Number(values.rate)];
