@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { EntryPlace } from '#model/formats/wal.ts';
-import { listFolder } from './files.ts';
+import { listFolder, listFolderInThread } from './files.ts';
 
 /**
  * Returns the index of the newest raft snapshot; 0 if there is none. Files are named `TERM-INDEX.snap` in hex (etcd:
@@ -20,7 +20,17 @@ export function newestSnapshot(dataDir: string): string | null {
 /** Returns the paths of all raft snapshots, oldest first. */
 export function snapshotFiles(dataDir: string): string[] {
   const folder = join(dataDir, 'member', 'snap');
-  return listFolder(folder)
+  return selectSnapshots(folder, listFolder(folder));
+}
+
+/** Does the same as `snapshotFiles`, for a volume that can stall. */
+export async function listSnapshotFilesInThread(dataDir: string): Promise<string[]> {
+  const folder = join(dataDir, 'member', 'snap');
+  return selectSnapshots(folder, await listFolderInThread(folder));
+}
+
+function selectSnapshots(folder: string, names: readonly string[]): string[] {
+  return names
     .filter((name) => snapshotPattern.test(name))
     .sort()
     .map((name) => join(folder, name));

@@ -7,6 +7,7 @@ import type { RaftProgress } from '#model/data/progress.ts';
 import type { MemberSpec } from '#model/process/arguments.ts';
 import type { Crash } from '#model/process/crashes.ts';
 import type { FlagFacts, FlagsRecord } from '#model/process/flagTrial.ts';
+import type { LogLoad } from '#model/process/logLoad.ts';
 import type { EtcdTuning } from '#model/process/tuning.ts';
 import type { StoredData } from '#model/record/dormant.ts';
 import type { Coverage } from '#model/record/presence.ts';
@@ -72,6 +73,8 @@ export function markersOnRoot(folder: string) {
     /** The last settings of etcd from the record. */
     tuning: json<KnownTuning | null>(folder, 'tuning.json'),
     flags: json<NotedFlags>(folder, 'flags.json'),
+    /** The recent files of etcd's log, and the size of its entries. */
+    logLoad: json<LogLoad>(folder, 'log-load.json'),
     /** The last cluster version that an agent saw. */
     clusterVersion: json<string | null>(folder, 'cluster-version.json'),
     /** Command and certificates of the last start of etcd. */

@@ -1,6 +1,7 @@
 /** What an agent reports about its member, and how its commands ended. */
 
 import type { RecentCrashes } from '#model/process/crashes.ts';
+import type { LogSize } from '#model/process/logLoad.ts';
 import type { TransportMode } from '#model/record/start.ts';
 import type { FaultName } from '#model/reports/faults.ts';
 import type { LatencyP99 } from '#model/reports/latency.ts';
@@ -73,6 +74,8 @@ export interface Description extends PhaseReport {
   readonly problems: readonly Problem[];
   /** The v3 backend; null if there is none, or it does not answer. */
   readonly database: DatabaseSize | null;
+  /** etcd's raft log. Absent in agents of earlier releases, and until the data volume was read. */
+  readonly log?: LogSize | undefined;
   /** Latency of disk and peers in the last minute; null: not measured yet. */
   readonly latency: LatencyP99 | null;
   /** The last round of the leader's housekeeping; null on every other member. */

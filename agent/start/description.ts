@@ -51,6 +51,7 @@ export function createDescriber(parts: MemberParts, agentVersion: string, readPh
       seesNoLeader: observation.seesNoLeader === true,
       problems: reports.all(),
       database: observation.database,
+      log: tuning.logSize(),
       ...readDutyState(observation),
       lastBackupAt: backups.lastAt,
       restoreTestedAt: backups.restoreTestedAt,

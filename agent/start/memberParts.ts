@@ -63,6 +63,7 @@ export function createMemberParts(basics: AgentBasics, environment: AgentEnviron
     async beforeStart(command, cause) {
       const decision = await guard.decide(command, cause);
       if (!('binary' in decision)) return decision;
+      await tuning.readLog();
       transport.noteStart();
       return tuning.applied({
         ...decision,

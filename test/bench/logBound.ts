@@ -53,7 +53,8 @@ async function readCost({ address, status }: Member): Promise<Cost> {
   const count = (name: string) => parseMetric(page, `etcd_${name}_duration_seconds_count`);
   // A commit syncs its pages, and then its meta page (bbolt: tx.go).
   const fsyncs = count('disk_wal_fsync') + 2 * count('disk_backend_commit') + count('snap_fsync');
-  const [, bytes] = /^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${status?.etcd.pid}/io`, 'utf8')) ?? [];
+  // Not `write_bytes`, which counts whole folios of the page cache, and so depends on the file system.
+  const [, bytes] = /^wchar: (\d+)/m.exec(readFileSync(`/proc/${status?.etcd.pid}/io`, 'utf8')) ?? [];
   return { fsyncs, bytes: Number(bytes) };
 }
 

@@ -10,7 +10,9 @@ import type { TestCluster } from '../cluster/support/cluster.ts';
 import { goProgram } from '../goProgram.ts';
 
 /** The flags of main.go. */
-export type LoadOptions = Partial<Record<'keys' | 'bytes' | 'rate' | 'count', number>> & {
+export type LoadOptions = Partial<
+  Record<'keys' | 'bytes' | 'rate' | 'count' | 'writers' | 'puts' | 'compact', number>
+> & {
   readonly prefix?: string;
   readonly reads?: boolean;
 };

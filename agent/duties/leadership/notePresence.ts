@@ -23,7 +23,7 @@ const toleranceMs = 500;
 
 /** Returns one round, to be called every second. A new role, a sickness or a lost service is noted at once. */
 export function createPresenceNoting(context: AgentContext, sources: PresenceSources): () => Promise<void> {
-  const { record, supervisor, clock, log } = context;
+  const { record, supervisor, tuning, clock, log } = context;
   const logChange = logChanges(log);
   let noted: { readonly news: string; readonly atMs: number } | null = null;
 
@@ -46,6 +46,7 @@ export function createPresenceNoting(context: AgentContext, sources: PresenceSou
     if (noted?.news === news && atMs - noted.atMs < paceMs(leads) - toleranceMs) return;
     const progress = sample && { clusterId: sample.clusterId, term: sample.term, commit: sample.commit, leads };
     const coverage = leads ? sources.coverage() : null;
+    const largeEntries = tuning.largeEntries();
     try {
       await record.writePresence({
         ...(progress && { progress }),
@@ -54,6 +55,7 @@ export function createPresenceNoting(context: AgentContext, sources: PresenceSou
         ...(diagnosis.condition !== 'serving' && { diagnosis }),
         ...(roundTripMs !== null && { roundTripMs }),
         ...(coverage && { coverage }),
+        ...(largeEntries.length > 0 && { largeEntries }),
         ...measureFreeSpace(context),
       });
       noted = { news, atMs };

@@ -7,6 +7,7 @@ import { etcdUptimeSeconds } from '../../clients/etcd/etcdMetrics.ts';
 import { buildEtcdCommand } from '../../host/etcdProcess.ts';
 import type { Draining } from '../dns/drain.ts';
 import type { AgentContext } from '../ground/context.ts';
+import type { Tuning } from '../ground/services/tuning.ts';
 import type { ClusterView } from '../ground/view/clusterView.ts';
 import type { Observation } from '../ground/view/observe.ts';
 import { readPauseReason } from '../ground/view/operationLock.ts';
@@ -36,7 +37,7 @@ export async function restartForSettings(
   const findUsualSpec = () =>
     (isAdopted ? withoutOldPeers : withUsualSnapshots)(transport.isStale() ? null : disk.member());
   function readWhy(): string | null {
-    if (tuning.isPending()) return 'a deployment changed its settings';
+    if (tuning.isPending()) return describeTuningChange(tuning.getCatchUpChange());
     if (transport.isStale()) return 'its certificates were renewed, and it reads the change only when it starts';
     if (findUsualSpec() === null) return null;
     return isAdopted
@@ -45,7 +46,11 @@ export async function restartForSettings(
   }
   const why = readWhy();
   if (why === null) return null;
-  const readPaused = () => readPauseReason(transport.isStale() ? 'serveRenewed' : 'restart', record, clock.awsMs());
+  function readPaused(): Promise<string | null> {
+    const { from = 0, to = 0 } = tuning.getCatchUpChange() ?? {};
+    const duty = transport.isStale() ? 'serveRenewed' : to < from ? 'keepLessLog' : 'restart';
+    return readPauseReason(duty, record, clock.awsMs());
+  }
   const paused = await readPaused();
   if (paused !== null) return paused;
   const progress = { handedOver: false, drained: false };
@@ -84,6 +89,12 @@ export async function restartForSettings(
 
   const plan = { purpose: 'restart', next, restart, observe: review };
   return restartAndUndrain(plan, progress, { ...context, ...draining, uptimeSeconds });
+}
+
+function describeTuningChange(catchUp: ReturnType<Tuning['getCatchUpChange']>): string {
+  if (catchUp === null) return 'a deployment changed its settings';
+  const cause = catchUp.to < catchUp.from ? 'clients write large values' : 'clients write smaller values again';
+  return `${cause}, so etcd keeps ${catchUp.to} entries for catching up instead of ${catchUp.from}`;
 }
 
 function choosePurpose(alarms: readonly string[], hasRenewedCertificates: boolean): StopPurpose {

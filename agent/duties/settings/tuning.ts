@@ -1,11 +1,11 @@
 /** Applies etcd's settings from the record to its command line. */
 
-import { totalmem } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import { hasSpace } from '#model/data/fragmentation.ts';
 import { mebibyte } from '#model/data/volumeSpace.ts';
 import { findAdvertisedName } from '#model/dns/advertisedName.ts';
-import { allowsCheckpoints } from '#model/process/flags.ts';
+import { allowsCheckpoints, type Flags } from '#model/process/flags.ts';
+import { buildLogVariables, findCatchUpEntries } from '#model/process/logBound.ts';
 import { memoryVariables, type Variables } from '#model/process/memory.ts';
 import { canShorten } from '#model/process/timing.ts';
 import { type EtcdTuning, isTunedAs, pickFlagSettings, withTuning } from '#model/process/tuning.ts';
@@ -22,6 +22,7 @@ import type { Tuning } from '../ground/services/tuning.ts';
 import type { ReadClusterView } from '../ground/view/clusterView.ts';
 import type { Peer } from '../ground/view/peers.ts';
 import { createFlagTrial } from './flagTrial.ts';
+import { createLogWatch } from './logWatch.ts';
 import { createOwnedNames } from './ownedNames.ts';
 
 /** Timeout of each call to etcd. */
@@ -38,6 +39,7 @@ export function createTuning(
   const started = keptNote(markers.startedWith, null, log);
   const clusterVersion = keptNote(markers.clusterVersion, null, log);
   const trial = createFlagTrial(parts);
+  const logWatch = createLogWatch(parts);
   const readOwnedNames = createOwnedNames(parts);
   let lastSettings: ClusterSettings | null = null;
   let once: string[] = [];
@@ -60,12 +62,14 @@ export function createTuning(
     const { cluster, instanceId, address } = parts.identity;
     const { metrics, tracing } = settings.monitoring ?? {};
     const ownedNames = (await readOwnedNames(settings)) ?? known.value?.ownedNames ?? [];
+    const { tuneMemory, boundLog } = resolveLaterSettings(settings);
     const fresh = {
       ...pickFlagSettings(settings),
       ...((metrics || tracing) && { monitoring: { ...settings.monitoring, cluster, instanceId, address } }),
       quotaMiB: await chooseQuota(settings.quotaMiB),
       twoRegions,
-      ...(resolveLaterSettings(settings).tuneMemory && { tuneMemory: true as const }),
+      ...(tuneMemory && { tuneMemory }),
+      ...(boundLog && { boundLog }),
       ...(ownedNames.length > 0 && { ownedNames }),
     };
     if (timing === null) return fresh;
@@ -89,8 +93,11 @@ export function createTuning(
   async function chooseLowerQuota(wantedMiB: number, running: number | null): Promise<number> {
     const { state } = await readClusterView('members');
     const peers = state?.peers.filter(({ healthy }) => healthy) ?? [];
-    // A member that joins has no etcd of its own to report it.
-    if (running === null) noteClusterVersion(peers.map((peer) => peer.clusterVersion));
+    // A member that joins has no etcd and no log of its own yet.
+    if (running === null) {
+      noteClusterVersion(peers.map((peer) => peer.clusterVersion));
+      await logWatch.inheritFrom(state?.members.flatMap(({ name }) => name || []) ?? []);
+    }
     const sizes = await Promise.all(peers.map((peer) => readDatabaseBytes(peer).catch(() => null)));
     // A running etcd reports its own size. Its file is up to 16 MiB larger (bbolt: DefaultOptions, AllocSize).
     const stored = running === null ? dataSize(layout.dataDir) : 0;
@@ -125,15 +132,40 @@ export function createTuning(
     return [started.value.arguments, version, { ...buildTuning(version, known.value), flags: trial.due(version) }];
   }
 
-  function buildVariables(command: EtcdCommand): Variables {
-    if (!known.value?.tuneMemory) return {};
-    return memoryVariables(versionOf(command), command.arguments, known.value.quotaMiB, totalmem());
+  function buildVariables(command: EtcdCommand, flags: Flags): Variables {
+    if (known.value === null) return {};
+    const { quotaMiB, tuneMemory, boundLog } = known.value;
+    const version = versionOf(command);
+    return {
+      ...(tuneMemory && memoryVariables(version, command.arguments, quotaMiB, parts.memoryBytes)),
+      ...buildLogVariables(version, command.arguments, flags, boundLog ? logWatch.getBound(quotaMiB) : null),
+    };
+  }
+
+  /** Returns the variables that the running etcd should have. They stay while the size of the log is unknown. */
+  function getWantedVariables(running: EtcdCommand): Variables {
+    if (known.value?.boundLog && !logWatch.hasRead()) return running.variables ?? {};
+    return buildVariables(running, trial.due(versionOf(running)));
   }
 
   return {
     async refresh() {
       const fresh = await read().catch(() => null);
       if (fresh !== null && known.set(fresh)) log('settings of etcd', { ...fresh });
+      await logWatch.readVolume();
+    },
+    readLog: logWatch.readVolume,
+    largeEntries: logWatch.largeEntries,
+    logSize() {
+      const catchUpEntries = findCatchUpEntries(started.value?.arguments ?? [], started.value?.variables);
+      const isBounded = known.value?.boundLog === true;
+      return logWatch.hasRead() ? { ...logWatch.measure(catchUpEntries), isBounded } : undefined;
+    },
+    getCatchUpChange() {
+      if (started.value === null || !known.value?.boundLog) return null;
+      const from = findCatchUpEntries(started.value.arguments, started.value.variables);
+      const to = findCatchUpEntries(started.value.arguments, getWantedVariables(started.value));
+      return from === to ? null : { from, to };
     },
     applied(command) {
       const version = versionOf(command);
@@ -148,14 +180,8 @@ export function createTuning(
         leaseCheckpoints: allowsCheckpoints(clusterVersion.value),
       };
       const tuning = known.value && { ...buildTuning(version, known.value), ...own };
-      const next =
-        tuning === null
-          ? command
-          : {
-              ...command,
-              arguments: withTuning(command.arguments, version, tuning),
-              variables: buildVariables(command),
-            };
+      const tuned = tuning && { ...command, arguments: withTuning(command.arguments, version, tuning) };
+      const next = tuned === null ? command : { ...tuned, variables: buildVariables(tuned, own.flags) };
       started.set(next);
       return { ...next, arguments: [...next.arguments, ...once.splice(0)] };
     },
@@ -169,7 +195,8 @@ export function createTuning(
     isPending() {
       const running = getRunningAndWanted();
       if (running === null || started.value === null) return false;
-      return !isTunedAs(...running) || !isDeepStrictEqual(started.value.variables ?? {}, buildVariables(started.value));
+      const { variables = {} } = started.value;
+      return !isTunedAs(...running) || !isDeepStrictEqual(variables, getWantedVariables(started.value));
     },
     changesElections() {
       const running = getRunningAndWanted();

@@ -24,6 +24,8 @@ export interface Crash {
   readonly cause: string;
   /** Whether a lack of memory is the likely cause. */
   readonly isOfMemory: boolean;
+  /** As in `ExitFacts`. */
+  readonly residentBytes?: number;
 }
 
 export interface RecentCrashes {
@@ -61,8 +63,7 @@ function whyMemoryIsLikely(facts: ExitFacts): string | null {
   const size =
     residentBytes === undefined ? '' : `, with ${sizeText(residentBytes)} of the instance's ${sizeText(memoryBytes)}`;
   if (isOomKill === true) return `Linux killed etcd as out of memory${size}`;
-  if (how.startsWith('exit ') && /out of memory|cannot allocate memory/.test(findExitReason(lastOutput) ?? ''))
-    return `etcd ran out of memory${size}`;
+  if (how.startsWith('exit ') && classifyExit(lastOutput) === 'memory') return `etcd ran out of memory${size}`;
   const wasKilled = how === 'SIGKILL' || (how === unknownExit && !fatalLine.test(lastOutput));
   // systemd misses such a kill without the memory controller. Without systemd, a limit can lie far below the instance's.
   const suspectBytes = Math.min(memoryBytes / 2, isOomKill === false ? Number.POSITIVE_INFINITY : largeProcessBytes);
@@ -81,6 +82,7 @@ export function describeCrash(facts: ExitFacts, atMs: number): Crash {
     atMs,
     cause: why === null ? facts.how : `${facts.how}: ${why}`,
     isOfMemory: whyMemoryIsLikely(facts) !== null,
+    ...(facts.residentBytes !== undefined && { residentBytes: facts.residentBytes }),
   };
 }
 

@@ -7,6 +7,8 @@ export type ExitCause =
   /** etcd cannot read its data directory. */
   | 'corrupt'
   | 'diskFull'
+  /** Go's runtime got no more memory, for example while etcd loaded its log. */
+  | 'memory'
   /** The member was never part of the cluster. etcd was rejected before it wrote to its disk. */
   | 'notJoined'
   /** etcd's consistency check prevented the start: the data differs from a peer's. */
@@ -21,6 +23,8 @@ const notJoined =
 const flag =
   /^(flag provided but not defined|invalid (boolean )?value .* for).*|^.*(error verifying flags|failed to verify flags|unexpected TLS cipher suite).*/m;
 const diskFull = /no space left on device/;
+/** Only the fatal line counts: a request can fail with the same words long before. */
+const memory = /^(fatal error|panic|\{"level":"(fatal|panic)"|.* C \| ).*(out of memory|cannot allocate memory)/m;
 /** etcdserver: InitialCheck, from `--initial-corrupt-check`. */
 const inconsistent = /found data inconsistency with peers|checkInitialHashKV failed/;
 /**
@@ -70,6 +74,7 @@ export function classifyExit(output: string): ExitCause {
   const lastOutput = takeLastMessages(output);
   // A full disk also truncates files, so it is checked first.
   if (diskFull.test(lastOutput)) return 'diskFull';
+  if (memory.test(lastOutput)) return 'memory';
   if (flag.test(lastOutput)) return 'flag';
   if (notJoined.test(lastOutput)) return 'notJoined';
   if (inconsistent.test(lastOutput)) return 'inconsistent';

@@ -19,6 +19,8 @@ export interface SettableFlag {
   readonly stableFrom?: string;
   /** From 3.6 on, it is this entry of `--feature-gates`. */
   readonly gate?: string;
+  /** etcd gets it as a variable (logBound.ts), because the argument belongs to the hop of an upgrade. */
+  readonly isVariable?: true;
 }
 
 const until36 = { stableFrom: '3.6.0' } as const;
@@ -55,6 +57,7 @@ export const settableFlags: ReadonlyMap<string, SettableFlag> = new Map(
     'raft-read-timeout': { from: ['3.5.0'], value: 'duration' },
     'raft-write-timeout': { from: ['3.5.0'], value: 'duration' },
     'snapshot-catchup-entries': { from: ['3.5.14'], ...until36, value: 'number' },
+    'snapshot-count': { from: ['2.0.0'], value: 'number', isVariable: true },
     'stop-grpc-service-on-defrag': { from: ['3.5.14'], ...until36, gate: 'StopGRPCServiceOnDefrag', value: 'boolean' },
     'txn-mode-write-with-shared-buffer': {
       from: ['3.5.0'],
@@ -109,13 +112,27 @@ function whyUnfit(version: string, flag: string): string | null {
  * @param leaseCheckpoints whether the leader writes the remaining time of leases to the log
  */
 export function flagArguments(version: string, flags: Flags, leaseCheckpoints = false): string[] {
-  const fitting = flags.filter((flag) => whyUnfit(version, flag) === null);
+  const fitting = flags.filter((flag) => whyUnfit(version, flag) === null && !isVariable(splitFlag(flag)[0]));
   const spelled = [
     ...fitting.map((flag) => spellFlag(version, flag, settableFlags.get(splitFlag(flag)[0]) ?? {})),
     ...(leaseCheckpoints ? checkpointArguments(version) : []),
   ];
   const gates = spelled.filter((one) => !one.startsWith('--'));
   return [...spelled.filter((one) => one.startsWith('--')), ...(gates.length > 0 ? [`${gatesFlag}${gates}`] : [])];
+}
+
+const isVariable = (name: string): boolean => settableFlags.get(name)?.isVariable === true;
+
+/** Returns the value of a flag; null if it is not among them, or this release cannot run with it. */
+export function findFlagValue(version: string, flags: Flags, name: string): string | null {
+  const flag = flags.find((one) => splitFlag(one)[0] === name && whyUnfit(version, one) === null);
+  return flag === undefined ? null : splitFlag(flag)[1];
+}
+
+/** Returns the variable that stands for a flag (etcd: pkg/flags, FlagToEnv); null if this release lacks the flag. */
+export function spellVariable(version: string, name: string): string | null {
+  if (whyUnfit(version, name) !== null) return null;
+  return `ETCD${spellFlag(version, name, settableFlags.get(name) ?? {}).replaceAll(/-+/g, '_')}`.toUpperCase();
 }
 
 /** Returns the arguments with which etcd defragments its database before it serves; none before 3.5. */
@@ -158,6 +175,7 @@ export function hasCheckpoints(args: readonly string[]): boolean {
 /** Returns whether `flagArguments` can return this argument. */
 export function isFlagArgument(argument: string): boolean {
   const [name] = splitFlag(argument.replace(/^--(experimental-)?/, ''));
+  if (isVariable(name)) return false;
   return settableFlags.has(name) || name.startsWith('enable-lease-checkpoint') || argument.startsWith(gatesFlag);
 }
 

@@ -12,6 +12,12 @@ export function keepsManyEntries(version: string): boolean {
   return compareVersions(version, '3.2.0') >= 0 && compareVersions(version, '3.6.0') < 0;
 }
 
+/** Returns whole steps: the memory that Linux reports can vary a little, and a change restarts etcd. */
+export function roundMemory(memoryBytes: number): number {
+  const stepBytes = 256 * mebibyte;
+  return Math.round(memoryBytes / stepBytes) * stepBytes;
+}
+
 /**
  * @param args of etcd, which exits if a flag is also given as a variable. Upgrades set a snapshot count of their own
  * @param memoryBytes of the instance
@@ -23,8 +29,7 @@ export function memoryVariables(
   memoryBytes: number,
 ): Variables {
   const keepsMany = keepsManyEntries(version) && !args.some((one) => one.startsWith('--snapshot-count='));
-  // Whole steps: the memory that Linux reports can vary a little, and a change restarts etcd.
-  const memoryMiB = Math.round(memoryBytes / mebibyte / 256) * 256;
+  const memoryMiB = roundMemory(memoryBytes) / mebibyte;
   // Garbage must not push the database out of the page cache. Live data can exceed the limit, which is soft.
   const limitMiB = Math.max(memoryMiB - quotaMiB - othersMiB, memoryMiB / 2);
   return {

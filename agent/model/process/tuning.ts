@@ -28,6 +28,8 @@ export interface EtcdTuning extends FlagSettings {
   readonly leaseCheckpoints?: boolean;
   /** See memory.ts. */
   readonly tuneMemory?: true;
+  /** See logBound.ts. */
+  readonly boundLog?: true;
   /** See dns/advertisedName.ts. */
   readonly advertisedName?: string | undefined;
 }

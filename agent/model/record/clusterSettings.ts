@@ -31,14 +31,17 @@ export interface LaterSettings {
   readonly compareDataMiB: number;
   /** See process/memory.ts. */
   readonly tuneMemory: boolean;
+  /** See process/logBound.ts. */
+  readonly boundLog: boolean;
   /** See dns/advertisedName.ts. */
   readonly advertiseNames: boolean;
 }
 
 /** Returns these settings, with the behaviour of release 1.0 for those that are absent. */
 export function resolveLaterSettings(settings: Partial<LaterSettings>): LaterSettings {
-  const { minimumHistoryMinutes = 60, compareDataMiB = 0, tuneMemory = false, advertiseNames = false } = settings;
-  return { minimumHistoryMinutes, compareDataMiB, tuneMemory, advertiseNames };
+  const { minimumHistoryMinutes = 60, compareDataMiB = 0, advertiseNames = false } = settings;
+  const { tuneMemory = false, boundLog = false } = settings;
+  return { minimumHistoryMinutes, compareDataMiB, tuneMemory, boundLog, advertiseNames };
 }
 
 /** Item `settings`: settings of the last deployment, which agents apply without replacing instances. */

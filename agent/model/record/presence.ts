@@ -1,4 +1,5 @@
 /** The note by which an agent shows the others that it runs, and which services it reaches. Pure. */
+import type { LargeEntries } from '../process/logLoad.ts';
 import type { Diagnosis } from '../rules/diagnosis.ts';
 
 /** The services that the leader's duties need besides DynamoDB, without which an agent writes no note at all. */
@@ -45,6 +46,8 @@ export interface PresenceRecord {
   readonly roundTripMs?: number;
   /** Of its data volume. Absent if that has a fault. */
   readonly freeBytes?: number;
+  /** For the first start of a new member. Absent while clients write small values. */
+  readonly largeEntries?: LargeEntries;
 }
 
 /**

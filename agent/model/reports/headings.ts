@@ -59,6 +59,7 @@ export const headings = [
   'members-disagree',
   'members-hold-different-data',
   'memory-low',
+  'log-too-large',
   'metrics-missing',
   'name-taken',
   'new-member-late',

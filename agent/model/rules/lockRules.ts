@@ -8,6 +8,7 @@
  * | `dns` | runs with `allowsJoining` | The leader's agent must update the records while instances are replaced. The clients' records always follow the members. | leaderWork.ts, membership/adoption.ts, membership/housekeeping.ts |
  * | `restart` | runs with `allowsRestarts` | The operation restarts members itself, one at a time. | settings/restartForSettings.ts |
  * | `serveRenewed` | as `restart`, and after the lease | A halted operation can hold the lock until the certificates that etcd has loaded expire. | settings/restartForSettings.ts |
+ * | `keepLessLog` | as `serveRenewed` | Large values fill the memory while a halted operation holds the lock. | settings/restartForSettings.ts |
  * | `changeMembers` | pauses | The operation planned with the current members and peer URLs. | membership/housekeeping.ts, membership/ownPeerUrl.ts, membership/replaceOwn.ts |
  * | `replaceDamagedData` | runs with `allowsJoining` | The member joins again. | boot/failingData.ts, health/volumeWatch.ts |
  * | `replaceData` | pauses | The operation may be the cause, and then restores the old release. | boot/failingData.ts |
@@ -22,7 +23,7 @@
  * the code.
  *
  * A drill (`isDrill`) watches how the agents repair a failure. Its lock pauses only `restart`, `serveRenewed`,
- * `defragment` and `takeAgentRelease`, and nothing after its lease.
+ * `keepLessLog`, `defragment` and `takeAgentRelease`, and nothing after its lease.
  */
 import type { LockRecord } from '../record/record.ts';
 
@@ -32,12 +33,14 @@ const allowsJoining = (lock: LockRecord) => lock.allowsJoining === true;
 const allowsRestarts = (lock: LockRecord) => lock.allowsRestarts === true;
 const never = () => false;
 const isLeaseOver = ({ leaseUntilMs = 0 }: LockRecord, nowMs: number) => leaseUntilMs < nowMs;
+const allowsUrgentRestarts = (lock: LockRecord, nowMs: number) => allowsRestarts(lock) || isLeaseOver(lock, nowMs);
 
 const runsUnder = {
   join: allowsJoining,
   dns: allowsJoining,
   restart: allowsRestarts,
-  serveRenewed: (lock: LockRecord, nowMs: number) => allowsRestarts(lock) || isLeaseOver(lock, nowMs),
+  serveRenewed: allowsUrgentRestarts,
+  keepLessLog: allowsUrgentRestarts,
   changeMembers: never,
   replaceDamagedData: allowsJoining,
   replaceData: never,
@@ -49,7 +52,13 @@ const runsUnder = {
 } as const;
 
 /** They take a second member or agent away, and repair nothing. */
-const pausedByDrill: readonly PausingDuty[] = ['restart', 'serveRenewed', 'defragment', 'takeAgentRelease'];
+const pausedByDrill: readonly PausingDuty[] = [
+  'restart',
+  'serveRenewed',
+  'keepLessLog',
+  'defragment',
+  'takeAgentRelease',
+];
 
 /**
  * Returns whether a drill has left the lock. Agents cannot read executions, so a drill has a short lease.

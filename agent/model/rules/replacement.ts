@@ -41,6 +41,7 @@ export function whyInstanceKeepsData(failing: FailingMember): string | null {
   const { cause, failures, freeBytes, hostProblem, replaced, ownId, wasVoter } = failing;
   if (cause === 'diskFull' || (freeBytes !== null && freeBytes < neededBytes))
     return 'the data volume has no room: free some space, or enlarge the volume';
+  if (cause === 'memory') return 'etcd runs out of memory, which is no damage of its data';
   if (cause === 'flag') return 'etcd refuses one of its flags';
   // The data of the other members may be the wrong one.
   if (cause === 'inconsistent')

@@ -30,7 +30,7 @@ const reserved: readonly (readonly [RegExp, string])[] = [
   [/mlock/, "etcd's systemd unit does not allow it"],
   [/^(help|h|version)$/, 'etcd would not start'],
   [
-    /heartbeat|election|prevote|^snapshotcount$|leasecheckpoint|v2|v3demo|downgrade|nextclusterversion/,
+    /heartbeat|election|prevote|leasecheckpoint|v2|v3demo|downgrade|nextclusterversion/,
     'the agents and the operations control it',
   ],
 ];

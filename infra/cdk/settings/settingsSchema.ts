@@ -168,6 +168,10 @@ const databaseFields = {
     boolean,
     "Fits [etcd's memory](database.md#memory) to the instance. A change restarts the members. Default: `true` for a new cluster, and `false` for an adopted or older one",
   ),
+  boundLog: setting(
+    boolean,
+    "Keeps [etcd's log](sizing.md#the-log) within a quarter of the instance's memory, whatever the size of the values. A change restarts the members, and so does a lasting load of large values. Default: `true` for a new cluster, and `false` for an adopted or older one",
+  ),
 };
 
 /** A timestamp stays as it is written, because the templates of existing clusters contain it. */

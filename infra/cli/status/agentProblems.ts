@@ -4,6 +4,7 @@ import type { Problem } from '#model/reports/problems.ts';
 import { findLockOut } from '#model/rules/lockedOut.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { withoutConsequences } from './causes.ts';
+import { ofLargeLogs } from './largeLog.ts';
 
 /** Returns the problems that the agents report, in the order of urgency. The page knows no others. */
 export function problemsOfAgents(descriptions: readonly Description[]): readonly Problem[] {
@@ -16,7 +17,7 @@ export function reportedBy(descriptions: readonly Description[]): readonly Probl
     descriptions.flatMap(({ instanceId, problems }) => problems.map((problem) => ({ instanceId, ...problem }))),
   );
   const rejected = findLockOut(descriptions);
-  return rejected === null ? reported : [rejected, ...reported];
+  return [...(rejected === null ? [] : [rejected]), ...ofLargeLogs(descriptions), ...reported];
 }
 
 /**

@@ -27,7 +27,8 @@ function recommendRarerComparisons(upkeep: UpkeepSettings, members: readonly Des
 
 function recommendTunedMemory(upkeep: UpkeepSettings, members: readonly Description[]): readonly Warning[] {
   const version = members.flatMap(({ etcd }) => etcd.version ?? []).find(keepsManyEntries);
-  if (upkeep.tuneMemory || version === undefined) return [];
+  const isBounded = members.some(({ log }) => log?.isBounded);
+  if (upkeep.tuneMemory || isBounded || version === undefined) return [];
   const text = `etcd ${version} keeps up to 100,000 writes in memory, also if the database is small. Recommended: set "tuneMemory": true, which keeps 10,000 and restarts the members one at a time`;
   return [{ text, page: 'docs/database.md#memory' }];
 }

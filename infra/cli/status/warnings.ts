@@ -4,6 +4,7 @@ import { announceRestarts } from './adoption.ts';
 import { authWarnings } from './authWarnings.ts';
 import { warnOfCrashes } from './crashWarnings.ts';
 import type { StatusFacts, Warning } from './facts.ts';
+import { warnOfLargeLog } from './largeLog.ts';
 import { warnOfSlowMembers } from './sickMembers.ts';
 import { warnOfSize } from './sizeWarnings.ts';
 import { recommendUpkeep } from './upkeepWarnings.ts';
@@ -11,6 +12,7 @@ import { recommendUpkeep } from './upkeepWarnings.ts';
 export function warningsOf(facts: StatusFacts): readonly Warning[] {
   return [
     ...warnOfCrashes(facts),
+    ...warnOfLargeLog(facts),
     ...authWarnings(facts),
     ...warnOfSlowMembers(facts),
     ...announceRestarts(facts),

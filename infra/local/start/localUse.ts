@@ -50,6 +50,7 @@ const uses: Readonly<Record<keyof GivenSettings, LocalUse>> = {
   compareDataMiB: 'always',
   minimumHistoryMinutes: 'always',
   tuneMemory: 'always',
+  boundLog: 'always',
 
   separateHttpPort: 'always',
   maxRequestBytes: 'always',

@@ -62,6 +62,7 @@ export const laterOfNewClusters: LaterSettings = {
   minimumHistoryMinutes: 5,
   compareDataMiB: 32,
   tuneMemory: true,
+  boundLog: true,
   advertiseNames: true,
 };
 /** A rollback cannot restore compacted history, and the clients of an adopted cluster may read it. */

@@ -12,7 +12,9 @@ export function contextWith(given: Partly<AgentContext>): AgentContext {
     enter() {},
     async flushLogs() {},
     reports: createReports(),
+    memoryBytes: 8 * 1024 ** 3,
     ...given,
+    tuning: { largeEntries: () => [], getCatchUpChange: () => null, ...given.tuning },
     clock: { ...systemClock, ...given.clock },
     etcd: { ...etcdOverHttp, ...given.etcd },
   });

@@ -68,6 +68,7 @@ test.each(['Create', 'Update'] as const)('%s writes the settings, and keeps valu
       minimumHistoryMinutes: 60,
       compareDataMiB: 0,
       tuneMemory: false,
+      boundLog: false,
       advertiseNames: false,
       regions: [
         { region: home, members: 2 },

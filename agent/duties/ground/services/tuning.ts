@@ -2,14 +2,22 @@
 
 import type { Flags } from '#model/process/flags.ts';
 import type { FlagsRecord } from '#model/process/flagTrial.ts';
+import type { LargeEntries, LogSize } from '#model/process/logLoad.ts';
 import type { EtcdTuning } from '#model/process/tuning.ts';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import type { EtcdCommand } from '../../../host/etcdProcess.ts';
 import type { Observation } from '../view/observe.ts';
 
 export interface Tuning extends Pick<FlagTrial, 'isTrying' | 'whileTrying' | 'explainsExit' | 'review'> {
-  /** Reads the settings. Keeps the last ones if the record does not answer. */
+  /** Reads the settings and the size of the log. Keeps the last ones if the record does not answer. */
   refresh(): Promise<void>;
+  /** Reads only the size of the log, which the counts of the next start follow. */
+  readLog(): Promise<void>;
+  largeEntries(): LargeEntries;
+  /** undefined: not read yet. */
+  logSize(): LogSize | undefined;
+  /** Returns the catch-up entries of the running etcd and those that fit the load; null if they are the same. */
+  getCatchUpChange(): { readonly from: number; readonly to: number } | null;
   /** Returns the command with the current settings, and records it as started. */
   applied(command: EtcdCommand): EtcdCommand;
   /** Whether the running etcd was started with other settings. */

@@ -1,6 +1,6 @@
 /** Agents with their real supervisors and one record, around an etcd that accepts or refuses flags. */
 
-import { mkdirSync } from 'node:fs';
+import fs, { mkdirSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import { hasCheckpoints } from '#model/process/flags.ts';
@@ -14,6 +14,7 @@ import { writeDurably } from '../../../../agent/host/files.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { newFolder } from '../../../folders.ts';
 import { partly } from '../../../partly.ts';
+import { replace } from '../../host/builtins.ts';
 import { contextWith } from '../context.ts';
 
 const [good, other, bad] = ['max-txn-ops=500', 'max-txn-ops=600', 'max-concurrent-streams=99999999999'];
@@ -31,6 +32,8 @@ let reaction: string | 'SIGKILL' | 'hangs';
 beforeEach(() => {
   [wanted, item, nowMs, clusterVersion, agents, reaction] = [[], null, 0, '3.5.0', [], usage];
   moreSettings = {};
+  // A read in a thread would end at any time, and so change the order of the agents.
+  replace(fs.promises, 'statfs', () => Promise.reject(new Error('no data volume')));
 });
 
 const record = {

@@ -12,6 +12,7 @@ const duties: readonly PausingDuty[] = [
   'dns',
   'restart',
   'serveRenewed',
+  'keepLessLog',
   'changeMembers',
   'replaceDamagedData',
   'replaceData',
@@ -31,9 +32,13 @@ describe('duties that run', () => {
       { ...held, allowsJoining: true },
       ['join', 'dns', 'replaceDamagedData'],
     ],
-    ['while the operation changes settings', { ...held, allowsRestarts: true }, ['restart', 'serveRenewed']],
+    [
+      'while the operation changes settings',
+      { ...held, allowsRestarts: true },
+      ['restart', 'serveRenewed', 'keepLessLog'],
+    ],
     ['in the last millisecond of the lease: none', { ...held, leaseUntilMs: nowMs }, []],
-    ['after the lease ended', { ...held, leaseUntilMs: nowMs - 1 }, ['serveRenewed', 'freeSpace']],
+    ['after the lease ended', { ...held, leaseUntilMs: nowMs - 1 }, ['serveRenewed', 'keepLessLog', 'freeSpace']],
     [
       'under a drill: all that repair',
       { ...held, isDrill: true },

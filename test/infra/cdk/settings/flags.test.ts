@@ -102,7 +102,6 @@ describe('etcdFlags', () => {
     ['compact-hash-check', 'corruption checks'],
     ['all-alpha', 'corruption checks'],
     ['lease-checkpoint', 'control it'],
-    ['snapshot-count', 'control it'],
     ['quota-backend-bytes', 'quotaMiB'],
   ])('refuses %s in every spelling', (name, why) => {
     for (const etcdFlags of spellings(name)) expect(() => flags({ etcdFlags })).toThrow(why);

@@ -1,0 +1,84 @@
+/** A cluster of the last release without `boundLog` gets a log that its instances cannot load, and is recovered. */
+import { expect, test } from '@jest/globals';
+import { read, write } from '../../../infra/local/rehearse/kv.ts';
+import { deployCluster } from '../../../infra/local/start/deploy.ts';
+import { errorsOf, startGoLoad } from '../../goLoad/load.ts';
+import { onTestFinished } from '../../jest/lifecycle.ts';
+import { archived, terminateThroughEc2 } from '../support/archive.ts';
+import { createdCluster, prepareTestCluster, type TestCluster, within } from '../support/cluster.ts';
+import { keepEndpoints, problemsNow, startCli } from '../support/commands.ts';
+import { recovered } from '../support/executions.ts';
+import { settled } from '../support/group.ts';
+import { setAsideBy } from '../support/instanceFiles.ts';
+import { limitMemory } from '../support/memoryLimit.ts';
+import { assemblyOf, lastOfFormatFour } from '../support/olderSources.ts';
+import { itemOf } from '../support/record.ts';
+
+const memoryMiB = 512;
+const etcd = '3.6.17';
+const options = { members: 3, etcd, memoryMiB };
+
+async function createWithLargeLog(): Promise<TestCluster> {
+  const assembly = assemblyOf(lastOfFormatFour, { tls: false, recordTtlSeconds: 1, etcdVersion: etcd });
+  const cluster = await createdCluster({ ...options, assembly });
+  onTestFinished(cluster.close);
+  const client = await startGoLoad(cluster, { keys: 1, bytes: 1_000_000, count: 640, writers: 1, compact: 20 });
+  expect(errorsOf(await client.ended)).toEqual([]);
+  const [first] = await settled(cluster, 3);
+  await write(first?.address ?? '', etcd, 'last', 'yes');
+  return cluster;
+}
+
+async function deployThisRelease(cluster: TestCluster): Promise<void> {
+  await deployCluster(cluster.localAws, await prepareTestCluster(options));
+  keepEndpoints(cluster);
+  await within(120_000, 'the new agents', async () => (await cluster.members()).every(({ status }) => status?.log));
+}
+
+async function expectData(cluster: TestCluster): Promise<void> {
+  for (const { address } of await settled(cluster, 3)) {
+    expect(await read(address, etcd, 'last')).toBe('yes');
+    expect(await read(address, etcd, '/load/00000000')).toHaveLength(1_000_000);
+  }
+}
+
+test('status warns first and explains the crashes then, and the members hold all data', async () => {
+  const cluster = await createWithLargeLog();
+  await deployThisRelease(cluster);
+  // The new default has not changed the running cluster.
+  for (const { status } of await settled(cluster, 3)) expect(status?.etcd.starts).toBe(1);
+  const warned = await startCli(cluster, 'status').ended;
+  expect([warned.code, warned.stdout]).toEqual([0, expect.stringContaining('"boundLog": true')]);
+
+  const limit = limitMemory(cluster, memoryMiB);
+  await within(120_000, 'crashes at each start', async () =>
+    (await cluster.members()).every(({ status }) => status?.phase === 'crashLooping'),
+  );
+  const [problem] = await problemsNow(cluster);
+  expect(problem).toEqual({ heading: 'log-too-large', text: expect.stringContaining('etcd-appliance recover') });
+  for (const { instanceId } of await cluster.members()) expect(setAsideBy(cluster, instanceId)).toEqual([]);
+
+  await deployCluster(cluster.localAws, await prepareTestCluster({ ...options, settings: { boundLog: true } }));
+  await recovered(cluster);
+  const kills = limit.killed.length;
+  await expectData(cluster);
+  expect(limit.killed).toHaveLength(kills);
+  expect(limit.killed.filter((command) => !command.includes('--name='))).toEqual([]);
+});
+
+test('a backup of that release with a large log is restored on instances of the same size', async () => {
+  const cluster = await createWithLargeLog();
+  await within(120_000, 'a backup with more log than an instance can load', async () => {
+    const backup = await itemOf(cluster, 'backup');
+    // The values can be compressed to half.
+    return (backup?.last?.bytes ?? 0) > 0.4 * memoryMiB * 1024 ** 2;
+  });
+  await archived(cluster);
+  await deployThisRelease(cluster);
+  await terminateThroughEc2(cluster, await cluster.members());
+
+  const limit = limitMemory(cluster, memoryMiB);
+  await recovered(cluster);
+  await expectData(cluster);
+  expect(limit.killed).toEqual([]);
+});
