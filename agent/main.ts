@@ -2,13 +2,18 @@
  * `etcd-agent`: the resident agent, and the command line that talks to it. Each verb imports its own code, so that
  * `command` and `status` load neither the agent nor the AWS SDK.
  */
+import { parseArgs } from 'node:util';
+import { describePause, parseMinutes, pauseMinutes } from '#model/record/pause.ts';
 import { agentEnvironment, layoutBelow } from './host/layout.ts';
 import { sendToAgent } from './host/socket.ts';
-import { type CommandReply, type Description, encodeCommand } from './protocol.ts';
+import { type CommandReply, type Commands, type Description, encodeCommand } from './protocol.ts';
 
 const usage = `Usage: etcd-agent run              the resident agent (systemd starts it)
        etcd-agent command BASE64   sends one command to the agent and prints one line of JSON
        etcd-agent status           prints the state of this member
+       etcd-agent pause --reason TEXT [--for 1h]
+                                   pauses this agent's own interventions, for a day at most
+       etcd-agent resume           ends the pause of this instance
        etcd-agent install X.Y.Z    installs an etcd release, checked by its SHA-256
        etcd-agent --version
 `;
@@ -27,6 +32,7 @@ async function main(args: readonly string[]): Promise<number> {
   }
   if (verb === 'command' && payload !== undefined && rest.length === 0) return command(payload);
   if (verb === 'status' && payload === undefined) return status();
+  if (verb === 'pause' || verb === 'resume') return pause(verb, args.slice(1));
   if (verb === 'install' && payload !== undefined && rest.length === 0) return install(payload);
   // Only for the agent itself.
   if (verb === 'restore' && payload === undefined) return restore();
@@ -51,6 +57,34 @@ async function sendCommand(payload: string): Promise<CommandReply> {
 async function install(version: string): Promise<number> {
   const { installRelease } = await import('./host/installProcess.ts');
   return print(`${await installRelease(agentEnvironment(process.env), version)}\n`);
+}
+
+/** Returns the input of the command, or what is wrong with the options. */
+function parsePause(verb: 'pause' | 'resume', args: string[]): Commands['pause']['input'] | string {
+  const who = `${process.env.SUDO_USER ?? process.env.USER ?? 'root'} on the instance`;
+  const text = { type: 'string' } as const;
+  try {
+    const { values } = parseArgs({ args, options: { reason: text, ...(verb === 'pause' && { for: text }) } });
+    const { reason = '', for: duration = pauseMinutes.usual } = values;
+    if (verb === 'resume') return { minutes: 0, who, reason };
+    if (reason.trim() === '') return '--reason is missing: say why, for the other operators';
+    const minutes = parseMinutes(duration);
+    const isAllowed = Number.isInteger(minutes) && minutes >= 1 && minutes <= pauseMinutes.most;
+    return isAllowed ? { minutes, who, reason } : `--for is "${duration}"; allowed: whole minutes from 1m to 24h`;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+async function pause(verb: 'pause' | 'resume', args: string[]): Promise<number> {
+  const input = parsePause(verb, args);
+  if (typeof input === 'string') return printError(`etcd-agent ${verb}: ${input}\n${usage}`, 2);
+  const reply = await sendCommand(encodeCommand({ command: 'pause', id: `pause/${process.pid}/${Date.now()}`, input }));
+  if (!reply.accepted)
+    return printError(`etcd-agent ${verb}: ${reply.cause}\n`, reply.fault === 'InvalidInput' ? 2 : 1);
+  if (reply.entry.outcome.status !== 'succeeded') return printError(`${JSON.stringify(reply)}\n`, 1);
+  const { pauses } = reply.entry.outcome.result as Commands['pause']['result'];
+  return print(`${pauses.map(describePause).join('\n') || 'this instance is not paused'}\n`);
 }
 
 async function restore(): Promise<number> {
@@ -87,7 +121,8 @@ async function status(): Promise<number> {
   return described.health.verdict === 'healthy' ? 0 : 1;
 }
 
-function statusText({ instanceId, cluster, phase, reason, etcd, member, health, problems }: Description): string {
+function statusText(described: Description): string {
+  const { instanceId, cluster, phase, reason, etcd, member, health, problems, interventions } = described;
   const reasons = health.verdict === 'healthy' ? [] : health.reasons.map((line) => `          ${line}`);
   const runs = etcd.pid === null ? 'not running' : `${etcd.version}, process ${etcd.pid}`;
   const lastExit = etcd.lastExit === null ? '' : `; last: ${etcd.lastExit}`;
@@ -99,6 +134,8 @@ function statusText({ instanceId, cluster, phase, reason, etcd, member, health, 
     `cluster   ${member === null ? 'unknown' : `${member.clusterId}, version ${member.clusterVersion}, ${member.members.length} members, ${leader}`}`,
     `health    ${health.verdict}`,
     ...reasons,
+    ...(interventions?.pauses ?? []).map((one) => `pause     ${describePause(one)}`),
+    ...(interventions?.withheld ?? []).map(({ does, at }) => `withheld  at ${at}, the agent would ${does}`),
     ...problems.map(({ text, heading }) => `problem   ${text} (docs/runbook.md#${heading})`),
     '',
   ].join('\n');
@@ -107,6 +144,11 @@ function statusText({ instanceId, cluster, phase, reason, etcd, member, health, 
 function print(text: string): number {
   process.stdout.write(text);
   return 0;
+}
+
+function printError(text: string, exitCode: number): number {
+  process.stderr.write(text);
+  return exitCode;
 }
 
 function never(): Promise<never> {

@@ -3,7 +3,9 @@
  * command`, which passes it to the resident agent and returns at once. The outcome returns through the Step Functions
  * task token.
  */
+
 import { formatKeyTime } from '#model/formats/archive.ts';
+import type { PauseRequest, ScopedPause } from '#model/record/pause.ts';
 import type { FaultName } from '#model/reports/faults.ts';
 import type { AdoptionCommands } from './protocol/adoption.ts';
 import type { Description, LedgerEntry } from './protocol/description.ts';
@@ -31,6 +33,8 @@ export interface Commands
     AdoptionCommands {
   /** Returns the state of this member, and with `commandId` the ledger entry of that command. */
   describe: { input: { readonly commandId?: string }; result: Description };
+  /** Begins or ends the pause of this instance, also without DynamoDB. Returns all pauses that apply afterwards. */
+  pause: { input: PauseRequest; result: { readonly pauses: readonly ScopedPause[] } };
   /**
    * Waits until etcd on this instance is healthy: it answers a linearizable read and write, with the expected version
    * and member list.

@@ -128,7 +128,7 @@ async function moveLeader(to: readonly KnownMember[], state: ClusterState, conte
   const leader = state.members.find(({ id }) => id === state.leaderId);
   const peer = leader && findPeer(state.peers, leader);
   if (successor === undefined || peer === undefined) return 'no member can take over from the leader';
-  if (await handOver(successor.id, { ...peer, membership: context.membership, log: context.log }))
+  if (await handOver({ leader: peer, to: successor.id, move: 'handOver', why: 'AdoptCluster' }, context))
     await context.record.audit({ what: `leadership moved to ${successor.name}`, why: 'AdoptCluster' });
   return `the leadership has to move from ${peer.address} to ${successor.name}`;
 }

@@ -23,6 +23,8 @@ export interface CommandContext
       | 'layout'
       | 'supervisor'
       | 'turns'
+      | 'pause'
+      | 'interventions'
       | 'log'
       | 'readClusterView'
       | 'observe'

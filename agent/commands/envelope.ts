@@ -1,6 +1,8 @@
 /** Validates commands before anything is executed. */
+
 import * as v from 'valibot';
 import { longestElectionMs } from '#model/process/timing.ts';
+import { longestPauseReason, pauseMinutes } from '#model/record/pause.ts';
 import { transports } from '#model/record/start.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { freezeSeconds } from '#model/rules/drill.ts';
@@ -42,6 +44,8 @@ const common = {
 };
 
 const option = v.optional(v.boolean('true or false'));
+
+const pauseText = v.pipe(v.string('text'), v.maxLength(longestPauseReason, `up to ${longestPauseReason} characters`));
 
 const adoptionStep = { round: positive(1_000), timeoutMs };
 
@@ -95,6 +99,7 @@ const inputs: Readonly<Record<CommandName, v.ObjectEntries>> = {
   killEtcd: {},
   freezeMember: { seconds: whole(freezeSeconds.least, freezeSeconds.most), writeGapMs: timeoutMs },
   describeDrill: {},
+  pause: { minutes: whole(0, pauseMinutes.most), who: pauseText, reason: pauseText },
 };
 
 /** These commands change a member or belong to one drill, so the operation has to prove that it holds the lock. */

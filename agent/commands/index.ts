@@ -32,6 +32,7 @@ import { onlyReads, openLedger, type StoredCommand, undelivered } from './ledger
 import { measureOldValues } from './measureOldValues.ts';
 import { measureRoundTrips } from './measureRoundTrips.ts';
 import { observeOldMembers } from './observeOldMembers.ts';
+import { pauseInstance } from './pauseInstance.ts';
 import { putKeys } from './putKeys.ts';
 import { reconfigureMember } from './reconfigureMember.ts';
 import { storeMemberData } from './storeMemberData.ts';
@@ -131,6 +132,7 @@ export function createCommands(options: CommandsOptions): CommandReceiver {
     const adoption = { ...upgrade, ...options.adoption };
     const verbs: Verbs = {
       describe: (asked) => describe(asked, options.current, () => readAuthState(options.upgrade), ledger),
+      pause: (asked) => pauseInstance(asked, upgrade),
       awaitHealthy: (asked) => awaitHealthy(asked, { ...options.health, receivedAtMs }),
       awaitNewMember: (asked) => awaitNewMember(asked, { ...options.health, receivedAtMs }),
       awaitMemberGone: (asked) => awaitMemberGone(asked, { ...options.health, receivedAtMs }),

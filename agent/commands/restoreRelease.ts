@@ -8,7 +8,6 @@ import { type MemberSpec, withStart } from '#model/process/arguments.ts';
 import { type Start, sameStart } from '#model/record/start.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { redact } from '#model/reports/logLines.ts';
-import { whyNotStop } from '#model/rules/stopping.ts';
 import { whyNoWayBack } from '#model/versions/hops.ts';
 import type { TurnInHand } from '../duties/ground/membershipTurns.ts';
 import { judge } from '../duties/ground/view/observe.ts';
@@ -125,8 +124,9 @@ async function runWhenSafe(context: CommandContext, work: (turn: TurnInHand) => 
   );
 }
 
-async function whyUnsafeNow({ readClusterView, supervisor, identity }: CommandContext): Promise<string | null> {
+async function whyUnsafeNow(context: CommandContext): Promise<string | null> {
+  const { readClusterView, supervisor, identity, interventions } = context;
   const view = await readClusterView();
   const isDown = supervisor.pid === null || supervisor.crashLooping;
-  return whyNotStop('rollback', { ...toStopFacts(view, identity.instanceId), isDown });
+  return interventions.clearStop({ purpose: 'rollback', facts: { ...toStopFacts(view, identity.instanceId), isDown } });
 }

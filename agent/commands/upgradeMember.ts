@@ -7,11 +7,13 @@
 import { drainAllowanceMs } from '#model/dns/propagation.ts';
 import { sameStart } from '#model/record/start.ts';
 import { Fault } from '#model/reports/faults.ts';
+import type { StopRequest } from '#model/rules/stopping.ts';
 import { decideUpgradeStep, type StepDecision, stepTimeoutMs } from '#model/versions/upgradeStep.ts';
 import { findHighestVersion } from '#model/versions/versions.ts';
 import { type ClusterState, type ClusterView, isAlone } from '../duties/ground/view/clusterView.ts';
 import { judge } from '../duties/ground/view/observe.ts';
 import { type RestartStep, restartMember } from '../duties/stopping/restartMember.ts';
+import { toStopFacts } from '../duties/stopping/stopFacts.ts';
 import { dataSize } from '../host/etcdFiles.ts';
 import type { UpgradedMember } from '../protocol.ts';
 import { abandonedReason, type CommandContext, requireLock } from './commandContext.ts';
@@ -173,7 +175,8 @@ async function swapInTurn(
       view.state === null
         ? decideWithoutView(view.reason, isDownAlone(view, context))
         : await decide(input, view.state, progress, context);
-    return { view, step: toRestartStep(decision) };
+    const facts = { ...toStopFacts(view, context.identity.instanceId), isDown: isDownAlone(view, context) };
+    return { view, step: toRestartStep(decision, { purpose: 'operationStep', facts }) };
   }
   const restart = {
     purpose: 'upgrade',
@@ -186,9 +189,9 @@ async function swapInTurn(
   if (reason !== null) await logAndWait(progress, reason, context);
 }
 
-function toRestartStep(decision: StepDecision): RestartStep {
-  if (decision.action === 'swap') return { action: 'restart' };
-  if (decision.action === 'handOver') return decision;
+function toRestartStep(decision: StepDecision, stop: StopRequest): RestartStep {
+  if (decision.action === 'swap') return { action: 'restart', stop };
+  if (decision.action === 'handOver') return { ...decision, stop };
   return { action: 'wait', reason: 'reason' in decision ? decision.reason : 'it already runs as requested' };
 }
 

@@ -264,7 +264,12 @@ export function startDuties(context: AgentContext): (observation?: Observation) 
       readsVolume: true,
       onLeader: createLeaderLogCheck(context, archiving.behindMs),
     },
-    { name: 'doubts', everyMs: 10_000, whileLeaving: true, run: () => markDoubts(context) },
+    {
+      name: 'doubts and pause',
+      everyMs: 10_000,
+      whileLeaving: true,
+      run: () => Promise.all([markDoubts(context), context.pause.refresh()]),
+    },
     // Certificates live for at least a day.
     { name: 'certificates', everyMs: 60_000, whileLeaving: true, run: () => transport.renew() },
   ];

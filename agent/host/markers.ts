@@ -2,6 +2,7 @@
  * The files in which the agent keeps its state: their volumes, names and formats. Agents of other releases read them
  * too, so names and formats stay. An emptied or damaged file has no value, but it exists.
  */
+
 import { join } from 'node:path';
 import type { RaftProgress } from '#model/data/progress.ts';
 import type { MemberSpec } from '#model/process/arguments.ts';
@@ -10,12 +11,14 @@ import type { FlagFacts, FlagsRecord } from '#model/process/flagTrial.ts';
 import type { LogLoad } from '#model/process/logLoad.ts';
 import type { EtcdTuning } from '#model/process/tuning.ts';
 import type { StoredData } from '#model/record/dormant.ts';
+import type { Pause } from '#model/record/pause.ts';
 import type { Coverage } from '#model/record/presence.ts';
 import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
 import type { Start } from '#model/record/start.ts';
 import type { Allowance } from '#model/reports/logLimit.ts';
 import type { Sight } from '#model/rules/agentTrial.ts';
 import type { Diagnosis } from '#model/rules/diagnosis.ts';
+import type { DoneIntervention } from '#model/rules/interventions.ts';
 import type { Position } from '#model/rules/minority.ts';
 import type { CertificateFiles } from '#model/security/transport.ts';
 import type { CausedFailure, Description } from '../protocol.ts';
@@ -56,6 +59,10 @@ export function markersOnRoot(folder: string) {
     shedding: json<Shedding | null>(folder, 'shedding.json'),
     /** The last restart of an etcd that was hung or slow. */
     sickRestart: json<SickRestart | null>(folder, 'sick-restart.json'),
+    /** The recent restarts and moves of the leadership, for the brakes and the status. */
+    interventions: json<readonly DoneIntervention[]>(folder, 'interventions.json'),
+    /** The operator's pauses, as last read or requested. */
+    pauses: json<Readonly<Partial<Record<'cluster' | 'instance', KnownPause>>>>(folder, 'pauses.json'),
     /** The last process of etcd that has answered. Another one may still be loading its data. */
     answeredPid: json<number | null>(folder, 'answered-pid.json'),
     /** Exists once an agent has stopped etcd to remove its member. Empty. */
@@ -171,10 +178,17 @@ interface SickRestart {
   readonly pid: number | null;
   /** null once the member has served again. */
   readonly diagnosis: Diagnosis | null;
-  /** Restarts in a row, for their back-off. */
-  readonly count: number;
   /** Epoch milliseconds by AWS's clock. */
   readonly atMs: number;
+}
+
+export interface KnownPause {
+  /** Identifies the item as it was last read. */
+  readonly source: string;
+  /** null: there is no item. */
+  readonly pause: Pause | null;
+  /** How it was requested, while the item and the audit trail still lack it; otherwise null. */
+  readonly unrecorded: 'byHand' | 'onInstance' | null;
 }
 
 interface DrillNote extends CausedFailure {

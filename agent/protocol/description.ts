@@ -2,6 +2,7 @@
 
 import type { RecentCrashes } from '#model/process/crashes.ts';
 import type { LogSize } from '#model/process/logLoad.ts';
+import type { ScopedPause } from '#model/record/pause.ts';
 import type { TransportMode } from '#model/record/start.ts';
 import type { FaultName } from '#model/reports/faults.ts';
 import type { LatencyP99 } from '#model/reports/latency.ts';
@@ -72,6 +73,8 @@ export interface Description extends PhaseReport {
   readonly auth?: ObservedAuth;
   /** Problems that an operator has to solve. */
   readonly problems: readonly Problem[];
+  /** Absent in agents of earlier releases, which obey no pause. */
+  readonly interventions?: InterventionReport;
   /** The v3 backend; null if there is none, or it does not answer. */
   readonly database: DatabaseSize | null;
   /** etcd's raft log. Absent in agents of earlier releases, and until the data volume was read. */
@@ -102,6 +105,22 @@ export interface Description extends PhaseReport {
   readonly data: DifferingData | null;
   /** The ledger entry of `input.commandId`; null if there is none. */
   readonly command: LedgerEntry | null;
+}
+
+export interface InterventionReport {
+  /** The operator's pauses that this agent obeys now. */
+  readonly pauses: readonly ScopedPause[];
+  /** What was due, while the pause or the brake that held it back lasts. `brakedUntil` is absent for a pause. */
+  readonly withheld: readonly (ReportedIntervention & { readonly brakedUntil?: string })[];
+  /** The last restarts and moves of the leadership within a day, the oldest first. */
+  readonly recent: readonly (ReportedIntervention & { readonly why?: string })[];
+}
+
+interface ReportedIntervention {
+  /** Completes "the agent would ...". */
+  readonly does: string;
+  /** ISO 8601 */
+  readonly at: string;
 }
 
 export interface ObservedAuth {

@@ -1,9 +1,12 @@
 /** The first step of the agent's start: its access to the host, AWS and etcd. */
+
 import { createAws } from '../clients/aws/aws.ts';
 import { createInstances } from '../clients/aws/group.ts';
 import { awaitIdentity, createMetadata } from '../clients/aws/metadata.ts';
 import { createRecord } from '../clients/aws/record.ts';
 import type { AgentBasics } from '../duties/ground/basics.ts';
+import { createInterventions } from '../duties/ground/interventions.ts';
+import { createOperatorPause } from '../duties/ground/operatorPause.ts';
 import { createReports } from '../duties/ground/reports.ts';
 import { withBackOff } from '../duties/ground/view/backOff.ts';
 import { etcdOverHttp } from '../duties/ground/view/etcdAccess.ts';
@@ -31,6 +34,7 @@ export async function connect(
   const instancesIn = withBackOff((region) => createInstances(aws, region), clock);
   const volume = createDataVolume(layout, environment.supervisor === 'systemd');
   const upload: Upload = (...object) => aws.putObject(identity.bucket, ...object);
+  const pause = createOperatorPause({ identity, record, clock, log }, layout.state);
   return {
     identity,
     clock,
@@ -46,6 +50,8 @@ export async function connect(
     metadata,
     aws,
     record,
+    pause,
+    interventions: createInterventions({ identity, record, pause, clock, log }, layout.state),
     instances: instancesIn(identity.region),
     instancesIn,
     download: (key, timeoutMs) => aws.object(identity.bucket, key, timeoutMs),

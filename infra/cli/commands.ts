@@ -12,6 +12,7 @@ interface Command {
 }
 
 const operation = () => import('./operations/command.ts');
+const pause = () => import('./pause/command.ts');
 
 type Commands = Readonly<Record<string, Command>>;
 
@@ -58,6 +59,8 @@ export const commandGroups: Readonly<Record<string, Commands>> = {
     rotate: { summary: 'replaces the instances, or the certificate authority', load: operation },
     backup: { summary: 'makes a backup now, and tests it', load: operation },
     'test-restore': { summary: 'tests that the archive can be restored', load: operation },
+    pause: { summary: "pauses the agents' own restarts and moves for a time", load: pause },
+    resume: { summary: 'ends such a pause early', load: pause },
     unlock: { summary: 'releases the lock of a halted operation', load: () => import('./unlock/command.ts') },
     bootstrap: { summary: 'continues the creation of the cluster', load: operation },
   },

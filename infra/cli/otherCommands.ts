@@ -14,6 +14,7 @@ const alternatives: readonly (readonly [form: RegExp, advice: string])[] = [
   [/^auth (enable|disable|on|off)$/, 'Change the setting auth, and deploy: docs/users.md#turn-auth-on'],
   [/^(client-certificate|members?) (list|ls|show)$|^health( |$)/, suggest('status')],
   [/^(get|put|del|watch)( |$)/, `Run it with etcd's client: '${commandLine('etcdctl')}', and then the same words.`],
+  [/^unpause( |$)/, suggest('resume')],
   [/^deploy( |$)/, "Did you mean 'npx cdk deploy --all'?"],
   [/^destroy( |$)/, 'The CDK deletes a cluster: docs/deleting.md'],
 ];

@@ -1,4 +1,5 @@
 /** Items of the cluster record in DynamoDB. */
+
 import {
   DeleteTableCommand,
   DynamoDBClient,
@@ -12,6 +13,7 @@ import type { AuditRecord } from '#model/record/audit.ts';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import type { DormantRecord } from '#model/record/dormant.ts';
 import type { Fields, ItemName, Items } from '#model/record/items.ts';
+import { namePauseItem, type ScopedPause, toPauseRecord } from '#model/record/pause.ts';
 import type { BootstrapRecord, DeletionRecord, LockRecord, TimingRecord } from '#model/record/record.ts';
 import type { CopyRecord } from '#model/record/recoveryRecord.ts';
 import { environment } from './environment.ts';
@@ -96,6 +98,10 @@ export async function putMaintenance(checked: Fields<Items['maintenance']>): Pro
 
 export async function putMaintenanceRuns(runs: Fields<Items['maintenance-runs']>): Promise<void> {
   await put('maintenance-runs', runs);
+}
+
+export async function putPause({ instanceId, ...pause }: ScopedPause): Promise<void> {
+  await put(namePauseItem(instanceId), toPauseRecord(pause));
 }
 
 export async function putRestoreTest(test: RestoreTestItem): Promise<void> {

@@ -1,3 +1,4 @@
+import { describePause } from '#model/record/pause.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { environment } from '../aws/environment.ts';
 import { lastLaunchFailure, readPlacement } from '../aws/group.ts';
@@ -6,6 +7,8 @@ import { readBackup, readTiming } from '../aws/record.ts';
 import { regions } from '../aws/regions.ts';
 import { readTemplate } from '../aws/securityGroups.ts';
 import type { Handler } from '../operations.ts';
+import { stayingIds } from '../shared/decide/group.ts';
+import { readPauses } from '../shared/pauses.ts';
 import { readSettledFacts } from '../shared/queryAgents.ts';
 import { readFacts } from '../shared/readFacts.ts';
 import { drillPlan } from './decide/drillPlan.ts';
@@ -23,7 +26,8 @@ export const handler: Handler<'planDrill'> = async ({ execution, request }) => {
     return { ...facts, backup, timing, launches, nowMs: Date.now() };
   }
   const { facts, problems } = await readSettledFacts(readDrillFacts, (read) => drillProblems(read, request.failure));
-  const all = [...problems.lasting, ...problems.passing];
+  const pauses = await readPauses([...stayingIds(facts.groups)]);
+  const all = [...pauses.map(describePause), ...problems.lasting, ...problems.passing];
   if (all.length > 0) throw new Fault('PreflightFailed', `no drill can run in cluster ${cluster}: ${all.join('; ')}`);
   return drillPlan(facts, request, cluster);
 };

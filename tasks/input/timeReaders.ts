@@ -1,21 +1,10 @@
 /** Reads durations and times as people type them, and as AWS and date(1) print them. Pure. */
+import { durationUnits, longestTimeText, parseMilliseconds } from '#model/formats/durations.ts';
 import { didYouMean, reader, Wrong } from './readers.ts';
 
-const units = {
-  ms: { ms: 1, word: 'milliseconds', form: /^(ms|msecs?|milliseconds?)$/i },
-  s: { ms: 1_000, word: 'seconds', form: /^(s|secs?|seconds?)$/i },
-  // Some tools read a capital M as months.
-  m: { ms: 60_000, word: 'minutes', form: /^(m|[Mm]ins?|[Mm]inutes?)$/ },
-  h: { ms: 3_600_000, word: 'hours', form: /^(h|hrs?|hours?)$/i },
-  d: { ms: 86_400_000, word: 'days', form: /^(d|days?)$/i },
-} as const;
-
-/** Longer texts are no times, and are not searched. */
-const longestText = 100;
-
 /** Returns a whole number of the unit. A value without a unit has this one. */
-export function duration(least: number, most: number, unit: keyof typeof units = 's') {
-  const { ms, word } = units[unit];
+export function duration(least: number, most: number, unit: keyof typeof durationUnits = 's') {
+  const { ms, word } = durationUnits[unit];
   return reader<number, number | string>(`a whole number from ${least} to ${most}`, (value) => {
     if (typeof value !== 'string' && typeof value !== 'number') return new Wrong();
     const hasUnit = typeof value === 'string' && !/^\d+$/.test(value);
@@ -24,17 +13,6 @@ export function duration(least: number, most: number, unit: keyof typeof units =
     if (Number.isNaN(amount)) return new Wrong(`It counts ${word}, unless it has one of the units ms, s, m, h and d.`);
     return new Wrong(hasUnit ? `That is ${amount} ${word}.` : '');
   });
-}
-
-/** Reads "90s", "1h30m" or "1.5 hours". Returns NaN for other texts. */
-function parseMilliseconds(text: string): number {
-  const part = /(\d+(?:\.\d+)?) *([a-z]+) */gi;
-  if (text === '' || text.length > longestText || text.replaceAll(part, '') !== '') return Number.NaN;
-  const parts = [...text.matchAll(part)].map(
-    ([, amount, unit = '']) => Number(amount) * (Object.values(units).find(({ form }) => form.test(unit))?.ms ?? NaN),
-  );
-  // 1.1 * 3600000 is not whole in floating point.
-  return Number(parts.reduce((sum, ms) => sum + ms).toFixed(3));
 }
 
 /** Returns whether the value is a time such as "10m ago". */
@@ -55,7 +33,7 @@ export function time(nowMs?: number) {
 export function readTime(value: unknown, nowMs?: number): string | Wrong {
   if (typeof value !== 'string' && typeof value !== 'number') return new Wrong();
   const text = String(value).replaceAll(/\s+/g, ' ');
-  if (text.length > longestText) return new Wrong();
+  if (text.length > longestTimeText) return new Wrong();
   // Seconds or milliseconds since 1970.
   if (/^\d{10}(\d{3})?$/.test(text)) return new Wrong(didYouMean(new Date(Number(text.padEnd(13, '0'))).toISOString()));
   const isRelative = isRelativeTime(text);

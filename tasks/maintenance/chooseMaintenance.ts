@@ -1,4 +1,5 @@
 import { type MaintenanceRecord, overdueMetric, type Pending } from '#model/record/maintenanceRecord.ts';
+import { describePause } from '#model/record/pause.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { metricNamespace } from '#model/reports/metrics.ts';
 import { environment, maintenanceSettings } from '../aws/environment.ts';
@@ -7,6 +8,7 @@ import { parentField } from '../input/machineInput.ts';
 import type { Handler } from '../operations.ts';
 import { preflightProblems } from '../rotation/decide/rotationPreflight.ts';
 import { readRotationFacts } from '../rotation/planRotation.ts';
+import { readPauses } from '../shared/pauses.ts';
 import type { MaintenanceFacts } from './decide/facts.ts';
 import { backupProblems, jobsOf, nextStep } from './decide/nextStep.ts';
 import { newsIn, pendingOf } from './decide/pending.ts';
@@ -30,12 +32,14 @@ export const handler: Handler<'chooseMaintenance'> = async ({ execution, run, tr
   const problems = [...lasting, ...passing, ...backupProblems(backup?.last?.at, nowMs)];
   const jobs = jobsOf(facts, run);
   const isUnsure = facts.patchEtcd && facts.versions === null;
+  const pauses = await readPauses(facts.instances.map(({ instanceId }) => instanceId));
   const next = nextStep({
     run: stop === null ? run : { ...run, dryRun: true },
     jobs,
     tried,
     problems,
     isUnsure,
+    isPaused: pauses.length > 0,
     nowMs,
   });
   if (next.step === 'refused')
@@ -45,7 +49,11 @@ export const handler: Handler<'chooseMaintenance'> = async ({ execution, run, tr
     );
   if (next.input?.to !== undefined) await recordPatch(next.input.to);
   const steps = jobs.map(({ text }) => text);
-  const waitsFor = [...(stop === null ? [] : [stopText(stop)]), ...(jobs.length > 0 || isUnsure ? problems : [])];
+  const waitsFor = [
+    ...(stop === null ? [] : [stopText(stop)]),
+    ...(run.scheduled ? pauses.map(describePause) : []),
+    ...(jobs.length > 0 || isUnsure ? problems : []),
+  ];
   const linked = next.input && { input: { ...next.input, [parentField]: execution } };
   return { ...next, ...linked, report: { pending: pending.map(({ text }) => text), steps, waitsFor } };
 };

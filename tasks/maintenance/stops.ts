@@ -1,9 +1,12 @@
 /** Finds and records an operator's stop, which keeps the windows from repeating the work. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { MaintenanceRuns, Stop } from '#model/record/maintenanceRecord.ts';
+import type { UpgradeRecord } from '#model/record/record.ts';
 import { readEnd } from '../aws/executions.ts';
 import { audit, putMaintenanceRuns, read, readLock, readUpgrade } from '../aws/record.ts';
 import { explain, namesStop } from '../shared/decide/explanation.ts';
+import { readPauses } from '../shared/pauses.ts';
 import type { Caught } from '../shared/tasks.ts';
 import { isOwnStep, stopInForce, stopText } from './decide/stops.ts';
 
@@ -74,4 +77,14 @@ export async function recordResumption(who: string): Promise<void> {
   await putMaintenanceRuns({ working, resumedAt: at });
   if (stop !== undefined)
     await audit({ at, who, what: 'maintenance resumed', why: 'an operator started it' }, 'resumed');
+}
+
+/** Returns the record of an operation. If Maintenance has started it, a later pause of the cluster ends its time. */
+export async function withPauseAsEnd<Begun extends Pick<UpgradeRecord, 'execution' | 'beganAt' | 'until'>>(
+  record: Begun,
+): Promise<Begun> {
+  const [pause] = isOwnStep(record.execution) ? await readPauses() : [];
+  if (pause === undefined || pause.at <= record.beganAt) return record;
+  // The operator's clock can be ahead.
+  return { ...record, until: new Date(Math.min(Date.parse(pause.at), Date.now())).toISOString() };
 }

@@ -2,6 +2,7 @@ import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { readGroups, suspendProcesses } from '../aws/group.ts';
 import { readLock } from '../aws/record.ts';
+import { withPauseAsEnd } from '../maintenance/stops.ts';
 import type { Handler } from '../operations.ts';
 import type { GroupState } from '../shared/decide/group.ts';
 import { healthProblems, type MemberReport } from '../shared/decide/memberReports.ts';
@@ -21,7 +22,7 @@ import { restoreGroup } from './restoreGroup.ts';
  */
 export const handler: Handler<'chooseInstance'> = async (input) => {
   await renewLease(input);
-  const record = await readOwnRecord('rotation', input.token);
+  const record = await withPauseAsEnd(await readOwnRecord('rotation', input.token));
   // An upgrade names instances too, but halts for a member that is not healthy.
   const mayBeRemedy = record.instances.length === 1 && (await readLock())?.purpose === 'RotateInstances';
   const listProblems = (groups: readonly GroupState[], reports: readonly MemberReport[]): readonly string[] => {

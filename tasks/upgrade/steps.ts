@@ -3,6 +3,7 @@
 import { Fault } from '#model/reports/faults.ts';
 import { environment } from '../aws/environment.ts';
 import { audit, readUpgrade } from '../aws/record.ts';
+import { withPauseAsEnd } from '../maintenance/stops.ts';
 import type { Handler } from '../operations.ts';
 import { isLate } from '../rotation/decide/rotationStep.ts';
 import { renewLease } from '../shared/lease.ts';
@@ -36,7 +37,8 @@ export const beginUpgrade: Handler<'beginUpgrade'> = async (input) => {
 
 /** @throws Fault `TimeIsUp` after the input's `until`, or as `chooseNextMember` */
 export const chooseMember: Handler<'chooseMember'> = async (input) => {
-  const [next, record] = await Promise.all([chooseNextMember(input, upgradeTo(input.hop)), readUpgrade()]);
+  const [next, stored] = await Promise.all([chooseNextMember(input, upgradeTo(input.hop)), readUpgrade()]);
+  const record = stored && (await withPauseAsEnd(stored));
   if (next.step !== 'done' && record !== null && isLate(record, new Date().toISOString()))
     throw new Fault('TimeIsUp', `the upgrade stopped before ${next.member}, because its time ended at ${record.until}`);
   return next;

@@ -17,6 +17,7 @@ import { createPromotion } from '../../agent/duties/membership/promote.ts';
 import type { Clock } from '../../agent/host/clock.ts';
 import { layoutBelow } from '../../agent/host/layout.ts';
 import { contextWith } from '../agent/duties/context.ts';
+import { interventionsWith } from '../agent/duties/interventionsWith.ts';
 import { later } from './calls.ts';
 import type { CloudInstance } from './cloud.ts';
 import { instancesFor } from './cloudAccess.ts';
@@ -110,7 +111,8 @@ export function startAgent(world: World, host: Host): void {
   const around = createClusterView(basics, shareRegions(basics), turns, () => 'plain');
   const { node } = host;
   const { notes } = host.disk;
-  const guarded = contextWith({ identity, disk, notes, readClusterView: around, record, turns, log, clock });
+  const gate = interventionsWith({ identity, clock, log });
+  const guarded = contextWith({ ...gate, identity, disk, notes, readClusterView: around, record, turns, log, clock });
   const guard = createStartGuard(guarded, {
     readLog() {
       if (node.data === null) return null;

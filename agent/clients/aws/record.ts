@@ -15,10 +15,12 @@ import type { AuditRecord } from '#model/record/audit.ts';
 import { type ClientItem, type ClientItemPrefix, clientItemsQuery } from '#model/record/authorityRecord.ts';
 import type { DormantRecord } from '#model/record/dormant.ts';
 import type { Fields, ItemName, Items } from '#model/record/items.ts';
+import type { PauseItemName, PauseRecord } from '#model/record/pause.ts';
 import type { PresenceRecord } from '#model/record/presence.ts';
 import type { LeadershipRecord, LockRecord, MembershipTurn } from '#model/record/record.ts';
 import type { CopyRecord, LogEndRecord } from '#model/record/recoveryRecord.ts';
 import { withCode } from '#model/reports/reasons.ts';
+import type { MovesRecord } from '#model/rules/interventions.ts';
 import { relievedForMs } from '#model/rules/leadership.ts';
 import { freed } from '#model/rules/lockRules.ts';
 import { countRecentTakeovers, listTakeoverTimes } from '#model/rules/takeover.ts';
@@ -32,6 +34,7 @@ import type { Identity } from './identity.ts';
 
 /** The fields that an agent writes of an item with a token. */
 type Content<Item> = Omit<Item, 'cluster' | 'item' | 'token'>;
+type ItemWithToken = 'flags' | 'dormant' | 'backup' | 'agreements' | 'comparison' | 'agentRelease' | 'auth' | 'moves';
 const dayMs = 24 * 3_600_000;
 /** Age at which a note that its agent should have renewed no longer counts. */
 const notedMs = 60_000;
@@ -46,6 +49,16 @@ interface Condition {
 }
 const isAbsent = { text: 'attribute_not_exists(#item)', names: { '#item': 'item' } };
 const archiveNames = { '#id': 'id', '#last': 'last', '#index': 'index' };
+
+function hasSameFields<Item>(item: Item, fields: readonly (keyof Item & string)[]): Condition {
+  const present = fields.filter((field) => item[field] !== undefined);
+  const checks = fields.map((one) => (present.includes(one) ? `#${one} = :${one}` : `attribute_not_exists(#${one})`));
+  return {
+    text: checks.join(' AND '),
+    names: Object.fromEntries(fields.map((field) => [`#${field}`, field])),
+    ...(present.length > 0 && { values: Object.fromEntries(present.map((field) => [`:${field}`, item[field]])) }),
+  };
+}
 
 export type ClusterRecord = ReturnType<typeof createRecord>;
 
@@ -96,7 +109,7 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
   }
 
   /** Replaces the item if it is unchanged, with the next token. Returns false if another agent was faster. */
-  function replace<Name extends 'flags' | 'dormant' | 'backup' | 'agreements' | 'comparison' | 'agentRelease' | 'auth'>(
+  function replace<Name extends ItemWithToken>(
     item: Name,
     before: Items[Name] | null,
     after: Content<Items[Name]>,
@@ -157,6 +170,13 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
         names: { '#token': 'token', '#lease': 'leaseUntilMs' },
         values: { ':token': held.token, ':lease': held.leaseUntilMs ?? 0 },
       }),
+    readPause: (item: PauseItemName): Promise<PauseRecord | null> => get(item),
+    /** Returns false if the item has changed since it was read. One that was written by hand has no token. */
+    replacePause(item: PauseItemName, before: PauseRecord | null, after: PauseRecord): Promise<boolean> {
+      return put(item, after, before === null ? isAbsent : hasSameFields(before, ['until', 'minutes', 'reason']));
+    },
+    readMoves: () => get('moves'),
+    replaceMoves: (before: MovesRecord | null, after: Content<MovesRecord>) => replace('moves', before, after),
     readLeadership: () => get('leadership'),
     /**
      * Records that this member takes the leadership from another one, which is relieved.

@@ -51,7 +51,9 @@ async function readOthers(context: CommandContext): Promise<readonly OtherMember
   if (view.state === null) return view.reason;
   const instances = view.state.regions.flatMap(({ group }) => group?.instances ?? []);
   const terminating = instances.filter(isTerminating).map((instance) => instance.instanceId);
-  const obstacle = whyNotStop('drill', { ...toStopFacts(view, instanceId), terminating });
+  const obstacle =
+    whyNotStop('drill', { ...toStopFacts(view, instanceId), terminating }) ??
+    (await context.interventions.readObstacle('drill'));
   return obstacle ?? listMembersBesides(instanceId, view.state);
 }
 

@@ -6,7 +6,6 @@
 import type { LogOnDisk } from '#model/data/progress.ts';
 import { clientPort, peerPort } from '#model/dns/addresses.ts';
 import { classifyExit } from '#model/process/exits.ts';
-import { getPauseReason } from '#model/rules/lockRules.ts';
 import { whyClusterKeepsData, whyInstanceKeepsData } from '#model/rules/replacement.ts';
 import { readLogState } from '../../host/etcdLog.ts';
 import { freeBytes } from '../../host/files.ts';
@@ -16,6 +15,7 @@ import type { AgentContext } from '../ground/context.ts';
 import type { Disk } from '../ground/disk.ts';
 import type { StartCause } from '../ground/supervise.ts';
 import type { ClusterView } from '../ground/view/clusterView.ts';
+import { readInterventionPauseReason } from '../ground/view/operationLock.ts';
 
 /** The guard is made before the context, since the supervisor needs it. */
 export type GuardParts = AgentBasics & Pick<AgentContext, 'disk' | 'notes' | 'turns' | 'readClusterView'>;
@@ -88,12 +88,12 @@ async function whyClusterForbids(
   view: ClusterView,
   ownId: string | null,
   isDamaged: boolean,
-  { record, disk }: GuardParts,
+  parts: GuardParts,
 ): Promise<string | null> {
   if (view.state === null) return view.reason;
-  const duty = isDamaged && !isSwapped(disk) ? 'replaceDamagedData' : 'replaceData';
+  const duty = isDamaged && !isSwapped(parts.disk) ? 'replaceDamagedData' : 'replaceData';
   return (
-    getPauseReason(duty, await record.readLock()) ??
+    (await readInterventionPauseReason(duty, parts)) ??
     (ownId === null ? notListed : whyClusterKeepsData(ownId, view.state))
   );
 }

@@ -12,6 +12,8 @@ import type { Layout } from '../../host/layout.ts';
 import type { Log } from '../../host/log.ts';
 import type { Releases } from '../../host/releases.ts';
 import type { RestoreMember } from '../../restore/restoreProcess.ts';
+import type { Interventions } from './interventions.ts';
+import type { OperatorPause } from './operatorPause.ts';
 import type { Reports } from './reports.ts';
 import type { EtcdAccess } from './view/etcdAccess.ts';
 
@@ -33,6 +35,8 @@ export interface AgentBasics {
   readonly metadata: Metadata;
   readonly aws: Aws;
   readonly record: ClusterRecord;
+  readonly pause: OperatorPause;
+  readonly interventions: Interventions;
   /** Auto Scaling and EC2 of this agent's region. */
   readonly instances: Instances;
   /** Auto Scaling and EC2 of a region. */

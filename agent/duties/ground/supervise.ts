@@ -41,7 +41,7 @@ export interface Kept {
   readonly givenUp: Promise<string>;
 }
 
-/** Each stop has a purpose, for which the caller has passed the checks of model/rules/stopping.ts. */
+/** Each stop has a purpose. If that has checks, the stop is refused unless `Interventions.clearStop` has just passed them. */
 export interface Supervisor {
   /** Starts etcd, or adopts a running one, and keeps it running until its data is given up. */
   keepRunning(command: EtcdCommand): Promise<Kept>;
@@ -104,7 +104,7 @@ const rememberedExits = 20;
 const requestedStart: StartCause = { meant: true, lastOutput: '', failures: 0 };
 
 export function createSupervisor(
-  { log, clock, memoryBytes }: Pick<AgentBasics, 'log' | 'clock' | 'memoryBytes'>,
+  { log, clock, memoryBytes, interventions }: Pick<AgentBasics, 'log' | 'clock' | 'memoryBytes' | 'interventions'>,
   { etcd, state, versionOf, beforeStart, isOfFlags, requestStacks, crashLog }: Supervised,
 ): Supervisor {
   const first: Supervision = { starts: 0, crashes: 0, lastExit: null };
@@ -230,6 +230,7 @@ export function createSupervisor(
   async function stopEtcd(purpose: StopPurpose): Promise<void> {
     await starting.catch(() => {});
     if (etcd.pid() === null) return;
+    interventions.admitStop(purpose);
     log('etcd is stopped', { purpose });
     const exited = deferred();
     expectedExit = exited.resolve;
@@ -280,6 +281,7 @@ export function createSupervisor(
     swap,
     lastOutput: () => etcd.lastOutput(),
     async stop(purpose, graceMs) {
+      interventions.admitStop(purpose);
       log('etcd is stopped', { purpose });
       hasLeft = true;
       await Promise.race([etcd.stop(graceMs), clock.sleep(graceMs + killedWithinMs)]);

@@ -3,7 +3,6 @@ import { classifyExit } from '#model/process/exits.ts';
 import type { Heading } from '#model/reports/headings.ts';
 import { isTimeout } from '#model/reports/latency.ts';
 import { type Condition, type Diagnosis, diagnose, type Evidence } from '#model/rules/diagnosis.ts';
-import { countRepetitions, type Repetitions } from '#model/rules/repetitions.ts';
 import type { SheddingFacts } from '#model/rules/shedding.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot } from '../../host/markers.ts';
@@ -76,11 +75,6 @@ export function createMemberHealth(context: AgentContext, sources: HealthSources
     };
   }
 
-  function getRestarts(): Repetitions {
-    const { count = 0, atMs = 0 } = lastRestart.value ?? {};
-    return { count, sinceMs: Math.abs(clock.awsMs() - atMs) };
-  }
-
   function sampleIfFailing(): void {
     const { pid, version } = supervisor;
     if (pid === null || version === null || lastCheck?.pid !== pid || lastCheck.status.readAndWrite.ok) {
@@ -117,11 +111,11 @@ export function createMemberHealth(context: AgentContext, sources: HealthSources
       const evidence = collectEvidence();
       const diagnosis = diagnose(evidence);
       const unchangedMs = diagnosis.condition === unchanged.condition ? clock.monotonicMs() - unchanged.sinceMs : 0;
-      return { ...evidence, diagnosis, unchangedMs, restarts: getRestarts() };
+      const sinceRestartMs = Math.abs(clock.awsMs() - (lastRestart.value?.atMs ?? 0));
+      return { ...evidence, diagnosis, unchangedMs, sinceRestartMs };
     },
     noteRestart({ isProgressing: _, ...diagnosis }) {
-      const count = countRepetitions(getRestarts()) + 1;
-      lastRestart.set({ pid: supervisor.pid, diagnosis, count, atMs: clock.awsMs() });
+      lastRestart.set({ pid: supervisor.pid, diagnosis, atMs: clock.awsMs() });
     },
   };
 }

@@ -11,7 +11,7 @@ import { isTerminating } from '../../clients/aws/group.ts';
 import type { VolumeFault } from '../../host/dataVolume.ts';
 import { freeBytes } from '../../host/files.ts';
 import type { AgentContext } from '../ground/context.ts';
-import { readPauseReason } from '../ground/view/operationLock.ts';
+import { readInterventionPauseReason } from '../ground/view/operationLock.ts';
 
 export const watchVolumeEveryMs = 10_000;
 /** Faults add up unless the volume works this long between them. Each new mount of a failing one works for a moment. */
@@ -114,11 +114,9 @@ async function requestReplacement(context: AgentContext, fault: VolumeFault): Pr
   return null;
 }
 
-async function readReasonToWait(
-  { identity, record, readClusterView }: AgentContext,
-  need?: 'fresh',
-): Promise<string | null> {
-  const paused = await readPauseReason('replaceDamagedData', record);
+async function readReasonToWait(context: AgentContext, need?: 'fresh'): Promise<string | null> {
+  const { identity, record, readClusterView } = context;
+  const paused = await readInterventionPauseReason('replaceInstance', context);
   if (paused !== null) return paused;
   const view = await readClusterView(need);
   if (view.state === null) return view.reason;

@@ -1,32 +1,38 @@
 /** Moves the leadership to another member. model/rules/successors.ts lists when, and chooses that member. */
 
-import type { Log } from '../../host/log.ts';
+import type { Move } from '#model/rules/interventions.ts';
+import type { AgentBasics } from '../ground/basics.ts';
 import type { EtcdAccess } from '../ground/view/etcdAccess.ts';
 import type { Peer } from '../ground/view/peers.ts';
+
+export interface HandOver {
+  /** It gets the request, and must run 3.3 or later. */
+  readonly leader: Pick<Peer, 'address' | 'version'>;
+  /** Member id of the successor. */
+  readonly to: string;
+  readonly move: Move;
+  readonly why: string;
+}
 
 /** etcd gives up after an election timeout and keeps its leader. */
 const timeoutMs = 7_000;
 
 /**
- * Sends the request to the leader at this address, which must run 3.3 or later. Logs a failure and does not throw:
- * if the caller stops etcd next, an election follows instead.
+ * Sends the request, and counts the move for the brakes. Logs a failure and does not throw: if the caller stops etcd
+ * next, an election follows instead.
  * @returns whether the other member leads
  */
 export async function handOver(
-  successorId: string,
-  {
-    address,
-    version,
-    membership,
-    log,
-  }: Pick<Peer, 'address' | 'version'> & Pick<EtcdAccess, 'membership'> & { readonly log: Log },
+  { leader: { address, version }, to, move, why }: HandOver,
+  { membership, interventions, log }: Pick<EtcdAccess, 'membership'> & Pick<AgentBasics, 'interventions' | 'log'>,
 ): Promise<boolean> {
   try {
-    await membership({ address, version, timeoutMs }).moveLeader(successorId);
-    log('leadership handed over', { to: successorId });
-    return true;
+    await membership({ address, version, timeoutMs }).moveLeader(to);
   } catch (error) {
-    log('leadership not handed over', { to: successorId, error: (error as Error).message }, 'warn');
+    log('leadership not handed over', { to, error: (error as Error).message }, 'warn');
     return false;
   }
+  log('leadership handed over', { to });
+  await interventions.countMove(move, why);
+  return true;
 }

@@ -6,9 +6,9 @@ import { isAt } from '#model/dns/addresses.ts';
 import { describeSlowDisk } from '#model/reports/latency.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import {
-  countMoves,
   decideLeadership,
   hasBeenSlow,
+  type LeadershipDecision,
   type LeadershipFacts,
   slowAllowedMs,
 } from '#model/rules/leadership.ts';
@@ -32,12 +32,11 @@ export interface Leadership {
 }
 
 export function createLeadership(context: AgentContext): Leadership {
-  const { identity, record, readClusterView, log, reports, etcd, clock } = context;
+  const { identity, record, readClusterView, log, reports, interventions, etcd, clock } = context;
   let inRegions = 1;
   let awaySinceMs: number | null = null;
   let movedAtMs = Number.NEGATIVE_INFINITY;
   const logChange = logChanges(log);
-  let moves = 0;
   let refused = 0;
   /** Set while the disk is slow. It keeps the first values, so that the reported text does not change. */
   let slow: { readonly disk: DiskRound; movedTo: string | null } | null = null;
@@ -78,10 +77,11 @@ export function createLeadership(context: AgentContext): Leadership {
     return presence?.diagnosis === undefined ? member : { ...member, diagnosis: presence.diagnosis };
   }
 
-  async function move(successors: readonly KnownMember[], reason: string, relieve: boolean, version: string) {
+  async function moveAway(decision: Extract<LeadershipDecision, { action: 'move' }>, version: string): Promise<void> {
+    const { to: successors, reason, relieve, move } = decision;
     // Tries another member each time, since etcd may not reach the first one.
     const successor = successors[refused % successors.length];
-    if (successor === undefined) return;
+    if (successor === undefined || (await interventions.readObstacle(move)) !== null) return;
     movedAtMs = clock.monotonicMs();
     awaySinceMs = null;
     // Recorded before the move: if this agent exits in between, the next one completes it.
@@ -89,15 +89,11 @@ export function createLeadership(context: AgentContext): Leadership {
       await record
         .relieve(identity.instanceId)
         .catch((error: Error) => log('relieved member not recorded', { error: error.message }, 'warn'));
-    const moved = await handOver(successor.id, {
-      address: identity.address,
-      version,
-      membership: etcd.membership,
-      log,
-    });
+    const leader = { address: identity.address, version };
+    const access = { membership: etcd.membership, interventions, log };
+    const moved = await handOver({ leader, to: successor.id, move, why: reason }, access);
     refused = moved ? 0 : refused + 1;
     if (!moved) return;
-    moves++;
     if (slow !== null) slow.movedTo = successor.name;
     await record.audit({ what: `leadership moved to ${successor.name}`, why: reason });
   }
@@ -117,7 +113,6 @@ export function createLeadership(context: AgentContext): Leadership {
       const nowMs = clock.monotonicMs();
       const facts = {
         ...health,
-        moves,
         ownId: own.id,
         ...found,
         slowForMs: disk.slowForMs,
@@ -128,10 +123,7 @@ export function createLeadership(context: AgentContext): Leadership {
       const decision = decideLeadership(facts);
       logChange(decision.reason, 'leadership', { action: decision.action, reason: decision.reason });
       if (decision.action === 'stay') awaySinceMs = decision.away ? (awaySinceMs ?? nowMs) : null;
-      else {
-        moves = countMoves(facts);
-        await move(decision.to, decision.reason, decision.relieve, found.version);
-      }
+      else await moveAway(decision, found.version);
     },
   };
 }

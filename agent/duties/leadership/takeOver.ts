@@ -2,7 +2,7 @@
 import type { LeadershipRecord } from '#model/record/record.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { moveLeaderFrom } from '#model/rules/successors.ts';
-import { areTakeoversPaused, rankForTakeover } from '#model/rules/takeover.ts';
+import { listTakeoverTimes, rankForTakeover } from '#model/rules/takeover.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
@@ -37,12 +37,13 @@ export function findPossibleTakeover(state: ClusterState | null, instanceId: str
 export async function takeOver(
   { own, leader, peer }: PossibleTakeover,
   { why, leadership }: { readonly why: string; readonly leadership: LeadershipRecord | null },
-  { record, etcd, log, clock }: Pick<AgentContext, 'record' | 'clock' | 'etcd' | 'log'>,
+  { record, etcd, log, interventions }: Pick<AgentContext, 'record' | 'interventions' | 'etcd' | 'log'>,
 ): Promise<boolean> {
-  if (leadership !== null && areTakeoversPaused(leadership, clock.awsMs())) return false;
+  if ((await interventions.readObstacle('takeover', listTakeoverTimes(leadership))) !== null) return false;
   if (!(await record.claimTakeover(leadership, leader.name))) return false;
   log('taking over the leadership', { from: leader.name, why }, 'warn');
-  if (!(await handOver(own.id, { ...peer, membership: etcd.membership, log }))) return false;
+  const access = { membership: etcd.membership, interventions, log };
+  if (!(await handOver({ leader: peer, to: own.id, move: 'takeover', why }, access))) return false;
   await record
     .audit({ what: `leadership moved to ${own.name}`, why })
     .catch((error: Error) => log('takeover not in the audit trail', { reason: error.message }, 'error'));

@@ -123,11 +123,15 @@ async function awaitDrained({ record, clock }: AgentContext, { drain }: Leaving,
 
 /** Decides again with new facts, then acts. */
 async function actInTurn(context: AgentContext, leaving: Leaving, turn: TurnInHand): Promise<Done<StepOutcome>> {
-  const { identity, log, etcd } = context;
+  const { identity, etcd } = context;
   const { step, state } = await decide(context, leaving, 'fresh');
   const wait = (reason: string): Done<StepOutcome> => ({ changed: false, result: { action: 'wait', reason } });
   if (state !== null && step.action === 'handOver') {
-    await handOver(step.to, { address: identity.address, version: state.version, membership: etcd.membership, log });
+    const leader = { address: identity.address, version: state.version };
+    await handOver(
+      { leader, to: step.to, move: 'handOver', why: step.reason },
+      { ...context, membership: etcd.membership },
+    );
     return { changed: false, result: step };
   }
   if (state === null || step.action !== 'remove') return wait(step.reason);

@@ -18,7 +18,7 @@ export async function removeOwn(
   state: ClusterState,
   turn: TurnInHand,
 ): Promise<boolean> {
-  const { identity, supervisor, etcd } = context;
+  const { identity, supervisor, interventions, etcd } = context;
   const others = state.peers.filter(({ address }) => address !== identity.address);
   const first = choosePeerForChanges({ ...state, peers: others });
   if (first === undefined) return false;
@@ -27,7 +27,8 @@ export async function removeOwn(
     await requestRemoval(context, turn, { memberId: step.memberId, through: peer });
     through = peer;
   };
-  if (step.stopsFirst && noteStop(context))
+  const stop = { purpose: 'removal', facts: { ownId: step.memberId, members: state.members } } as const;
+  if (step.stopsFirst && (await interventions.clearStop(stop)) === null && noteStop(context))
     await supervisor.swap('removal', async () => {
       // etcd waits several seconds for its watches before it exits.
       await turn.renew();

@@ -12,7 +12,7 @@ import { type CompareData, compareData } from '../comparison/compareData.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { TurnInHand } from '../ground/membershipTurns.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
-import { readPauseReason } from '../ground/view/operationLock.ts';
+import { readInterventionPauseReason } from '../ground/view/operationLock.ts';
 import { choosePeerForChanges, findPeer } from '../ground/view/peers.ts';
 import { removeMember } from './removeMember.ts';
 
@@ -78,13 +78,13 @@ function describeOtherReplacement(
 
 /** @returns why the member cannot be removed now, or the state of the cluster */
 async function readStateIfRemovable(
-  { record, readClusterView }: AgentContext,
+  context: AgentContext,
   finding: DataFinding,
   need?: Need,
 ): Promise<ClusterState | string> {
-  const pausedBy = await readPauseReason('changeMembers', record);
+  const pausedBy = await readInterventionPauseReason('replaceDifferingData', context);
   if (pausedBy !== null) return pausedBy;
-  const view = await readClusterView(need);
+  const view = await context.readClusterView(need);
   if (view.state === null) return view.reason;
   const decision = decideReplacement({ ...view.state, finding });
   return decision.action === 'wait' ? decision.reason : view.state;

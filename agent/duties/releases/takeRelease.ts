@@ -13,7 +13,7 @@ import type { Log } from '../../host/log.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import { bucketKeys } from '../../protocol.ts';
 import type { AgentBasics } from '../ground/basics.ts';
-import { readPauseReason } from '../ground/view/operationLock.ts';
+import { readInterventionPauseReason } from '../ground/view/operationLock.ts';
 import { createMemberSight } from './memberSight.ts';
 
 /**
@@ -163,7 +163,7 @@ export function createReleaseTaking(
     }
     isFinished = running === wanted && step.action !== 'wait';
     if (step.action !== 'take') return report(null);
-    if ((await readPauseReason('takeAgentRelease', record, clock.awsMs())) !== null) return report(null);
+    if ((await readInterventionPauseReason('takeAgentRelease', basics)) !== null) return report(null);
     await take(wanted, before);
   }
 

@@ -87,7 +87,7 @@ export async function restartForSettings(
     await record.audit({ what: `etcd on ${identity.instanceId} restarted`, why });
   };
 
-  const plan = { purpose: 'restart', next, restart, observe: review };
+  const plan = { purpose: 'restart', why, next, restart, observe: review };
   return restartAndUndrain(plan, progress, { ...context, ...draining, uptimeSeconds });
 }
 

@@ -44,6 +44,8 @@ export function createHashAside(
       outcome = await repeatDuring(hash(), renewTurnEveryMs, () => turn.renew().catch(() => {}));
     };
     for (; clock.monotonicMs() < deadlineMs; await clock.sleep(retryAfterMs)) {
+      const withheld = await context.interventions.readObstacle('hash');
+      if (withheld !== null) return { state: 'failed', reason: withheld };
       const { step } = await next();
       if (step.action === 'wait' && ++obstacles > mostObstacles) return { state: 'failed', reason: step.reason };
       if (step.action === 'wait') continue;

@@ -8,6 +8,7 @@ import {
   type RestartContext,
   type RestartProgress,
   type RestartStep,
+  readNextStep,
   restartMember,
 } from './restartMember.ts';
 import { toStopFacts } from './stopFacts.ts';
@@ -32,6 +33,9 @@ export async function restartAndUndrain(
     while (!(await observe()).status.readAndWrite.ok && clock.monotonicMs() < deadlineMs) await clock.sleep(pollMs);
   }
   try {
+    // Taking the turn would already drain the member.
+    const { step } = await readNextStep(restart, context);
+    if (step.action === 'wait') return step.reason;
     return await restartMember({ ...restart, awaitHealthy }, progress, { ...context, membership: etcd.membership });
   } finally {
     if (progress.drained) {
@@ -55,11 +59,12 @@ export function decideRestartStep(
   view: ClusterView,
   { instanceId, handedOver, mayRestoreLeader = false }: RestartingMember,
 ): RestartStep {
-  const facts = toStopFacts(view, instanceId);
-  const obstacle = whyNotStop(purpose, { ...facts, mayRestoreLeader });
-  if (view.state === null) return obstacle === null ? { action: 'restart' } : waitBecause(view.reason);
+  const facts = { ...toStopFacts(view, instanceId), mayRestoreLeader };
+  const stop = { purpose, facts };
+  const obstacle = whyNotStop(purpose, facts);
+  if (view.state === null) return obstacle === null ? { action: 'restart', stop } : waitBecause(view.reason);
   if (facts.ownId === null) return waitBecause('this instance is not a member yet');
   if (obstacle !== null) return waitBecause(obstacle);
   const handOver = handedOver ? null : planHandOver(facts.ownId, view.state.version, view.state);
-  return handOver ?? { action: 'restart' };
+  return handOver?.action === 'wait' ? handOver : { ...(handOver ?? { action: 'restart' }), stop };
 }

@@ -3,13 +3,16 @@
  * leadership, stops and starts etcd. All of this happens in one membership turn, so that two members never restart at
  * the same time.
  */
+
 import { listClientAddresses } from '#model/dns/addresses.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
+import type { StopRequest } from '#model/rules/stopping.ts';
 import type { Identity } from '../../clients/aws/identity.ts';
 import type { EtcdMembership, EtcdMembershipOptions } from '../../clients/etcd/etcdMembership.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Log } from '../../host/log.ts';
 import type { Draining } from '../dns/drain.ts';
+import type { Interventions } from '../ground/interventions.ts';
 import type { MembershipTurns, TurnInHand } from '../ground/membershipTurns.ts';
 import type { Supervisor } from '../ground/supervise.ts';
 import { type ClusterState, type ClusterView, isAlone } from '../ground/view/clusterView.ts';
@@ -19,6 +22,7 @@ export interface RestartContext extends Pick<Draining, 'drain'> {
   readonly identity: Identity;
   readonly turns: Pick<MembershipTurns, 'take'>;
   readonly supervisor: Pick<Supervisor, 'version'>;
+  readonly interventions: Interventions;
   readonly log: Log;
   readonly clock: Clock;
   readonly membership: (options: EtcdMembershipOptions) => EtcdMembership;
@@ -28,14 +32,16 @@ export interface RestartContext extends Pick<Draining, 'drain'> {
 
 export type RestartStep =
   /** The member may restart. */
-  | { readonly action: 'restart' }
-  | { readonly action: 'handOver'; readonly to: readonly KnownMember[] }
+  | { readonly action: 'restart'; readonly stop: StopRequest }
+  | { readonly action: 'handOver'; readonly to: readonly KnownMember[]; readonly stop: StopRequest }
   /** The member must not restart now. */
   | { readonly action: 'wait'; readonly reason: string };
 
 export interface Restart {
   /** Purpose of the turn. */
   readonly purpose: string;
+  /** What `status` shows beside the purpose of the stop. */
+  readonly why?: string;
   /** Reads the state of the cluster and decides the next step. Called again after each wait. */
   readonly next: () => Promise<{ readonly view: ClusterView; readonly step: RestartStep }>;
   /** Stops and starts etcd. Work that takes longer renews the turn. */
@@ -82,12 +88,24 @@ export async function restartMember(
   return taken.busy;
 }
 
+/** Returns the caller's next step, or a wait if the operator's pause or a brake holds it back. */
+export async function readNextStep(
+  { next }: Pick<Restart, 'next'>,
+  { interventions }: Pick<RestartContext, 'interventions'>,
+): ReturnType<Restart['next']> {
+  const { view, step } = await next();
+  const reason = step.action === 'wait' ? null : await interventions.readObstacle(step.stop.purpose);
+  return { view, step: reason === null ? step : { action: 'wait', reason } };
+}
+
 async function restartInTurn(
-  { next, restart, awaitHealthy, drainUntilMs }: Restart,
+  plan: Restart,
   progress: RestartProgress,
   turn: TurnInHand,
   context: RestartContext,
 ): Promise<string | null> {
+  const { restart, awaitHealthy, drainUntilMs, why } = plan;
+  const next = () => readNextStep(plan, context);
   let { view, step } = await next();
   // A single member is not drained, since no other member can serve its clients.
   if (step.action !== 'wait' && view.state !== null && !isAlone(view)) {
@@ -102,6 +120,8 @@ async function restartInTurn(
   }
   if (step.action === 'wait') return step.reason;
   turn.check();
+  const obstacle = await context.interventions.clearStop({ ...step.stop, why });
+  if (obstacle !== null) return obstacle;
   await restart(turn);
   await awaitHealthy(context.clock.monotonicMs() + healthyInTurnMs);
   return null;
@@ -144,7 +164,7 @@ async function handOverToSettled(
   turn: TurnInHand,
   context: RestartContext,
 ): Promise<string | null> {
-  const { identity, supervisor, membership, log, uptimeSeconds } = context;
+  const { identity, supervisor, uptimeSeconds } = context;
   const findLongestRunning = async () => {
     const uptimes = to.map(async ({ id, peerUrls }) => {
       const [address] = listClientAddresses({ peerUrls });
@@ -161,6 +181,7 @@ async function handOverToSettled(
   if (successor === undefined || successor.seconds < settledSeconds)
     return 'no other member has been running for 5 s, so none can take over the leadership';
   progress.handedOver = true;
-  await handOver(successor.id, { address: identity.address, version: supervisor.version ?? '', membership, log });
+  const leader = { address: identity.address, version: supervisor.version ?? '' };
+  await handOver({ leader, to: successor.id, move: 'handOver', why: 'its member restarts' }, context);
   return null;
 }

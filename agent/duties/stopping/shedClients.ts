@@ -3,7 +3,7 @@ import { describeMissingEntries } from '#model/data/progress.ts';
 import { describeDiagnosis } from '#model/reports/diagnosisText.ts';
 import type { Diagnosis } from '#model/rules/diagnosis.ts';
 import { decideShedding, type SheddingPurpose } from '#model/rules/shedding.ts';
-import { whyNotStop } from '#model/rules/stopping.ts';
+import { type StopFacts, whyNotStop } from '#model/rules/stopping.ts';
 import { hangsAfterMs } from '../../host/dataVolume.ts';
 import { readLogState } from '../../host/etcdLog.ts';
 import { markersOnRoot } from '../../host/markers.ts';
@@ -28,13 +28,22 @@ export function createShedding(
   health: MemberHealth,
   cutOff: CutOffWatch,
 ): () => Promise<string | null> {
-  const { identity, layout, record, supervisor, notes, turns, volume, readClusterView, clock, log } = context;
+  const { identity, layout, record, supervisor, notes, turns, interventions, volume, readClusterView, clock, log } =
+    context;
 
-  async function readObstacle(purpose: SheddingPurpose): Promise<string | null> {
-    if (markersOnRoot(layout.state).drill.read()?.freeze?.hasEnded === false) return 'a drill has frozen etcd';
-    const facts = toStopFacts(await readClusterView('members'), identity.instanceId);
-    return whyNotStop(purpose, { ...facts, diagnosis: health.diagnosis() });
+  async function readFacts(): Promise<StopFacts> {
+    return { ...toStopFacts(await readClusterView('members'), identity.instanceId), diagnosis: health.diagnosis() };
   }
+
+  function whyFrozen(): string | null {
+    return markersOnRoot(layout.state).drill.read()?.freeze?.hasEnded === false ? 'a drill has frozen etcd' : null;
+  }
+
+  const readObstacle = async (purpose: SheddingPurpose): Promise<string | null> =>
+    whyFrozen() ?? whyNotStop(purpose, await readFacts());
+
+  const clearStop = (purpose: SheddingPurpose, facts: StopFacts, diagnosis: Diagnosis): Promise<string | null> =>
+    interventions.clearStop({ purpose, facts, why: describeDiagnosis(identity.instanceId, diagnosis) });
 
   /** Clients would return at once while the names still point here. Any doubt about the quorum ends the wait. */
   async function awaitNamesMoved(): Promise<void> {
@@ -69,6 +78,8 @@ export function createShedding(
     // Killed during a write, the member would seem to have lost entries.
     const end = readLogState(layout.dataDir, false);
     if (end === null || describeMissingEntries(end, notes.progress()) !== null) return 'the log is not written yet';
+    const obstacle = await clearStop('cutOff', { ownId: null, members: null }, { condition: 'cutOff' });
+    if (obstacle !== null) return obstacle;
     cutOff.noteShed(others);
     await restart('cutOff', { condition: 'cutOff' });
     return null;
@@ -78,10 +89,12 @@ export function createShedding(
     let restarted = Promise.resolve();
     const taken = await turns.take<string | null>('shed clients', async (turn) => {
       // The member must fail once more after the others have answered: until then, it may have waited for them.
-      const [obstacle] = await Promise.all([readObstacle(purpose), health.check()]);
+      const [stopFacts] = await Promise.all([readFacts(), health.check()]);
       const facts = health.sheddingFacts();
-      if (obstacle !== null || decideShedding(facts) !== purpose) return { changed: false, result: obstacle };
+      if (decideShedding(facts) !== purpose) return { changed: false, result: null };
       turn.check();
+      const obstacle = whyFrozen() ?? (await clearStop(purpose, stopFacts, facts.diagnosis));
+      if (obstacle !== null) return { changed: false, result: obstacle };
       health.noteRestart(facts.diagnosis);
       restarted = restart(purpose, facts.diagnosis);
       await Promise.race([restarted, clock.sleep(keepTurnMs)]);
@@ -95,7 +108,8 @@ export function createShedding(
     const purpose = decideShedding(health.sheddingFacts());
     if (purpose === null) return null;
     if (purpose === 'cutOff') return shedCutOff();
-    const obstacle = (await readObstacle(purpose)) ?? (await shedInTurn(purpose));
+    const obstacle =
+      (await readObstacle(purpose)) ?? (await interventions.readObstacle(purpose)) ?? (await shedInTurn(purpose));
     if (obstacle !== null) await clock.sleep(attemptAgainMs);
     return obstacle;
   };

@@ -11,6 +11,7 @@ import type { RevisionsRecord } from '../data/revisions.ts';
 import type { ComparisonRecord } from '../data/sharedComparison.ts';
 import type { ArchiveRecord } from '../formats/archive.ts';
 import type { FlagsRecord } from '../process/flagTrial.ts';
+import type { MovesRecord } from '../rules/interventions.ts';
 import type { AuthPart, StoredAuth } from '../users/splitAuth.ts';
 import type { AdoptionRecord } from './adoption.ts';
 import type { AgentReleaseRecord } from './agentRelease.ts';
@@ -24,6 +25,7 @@ import type {
 import type { ClusterSettings } from './clusterSettings.ts';
 import type { DormantRecord } from './dormant.ts';
 import type { MaintenanceRecord, MaintenanceRuns } from './maintenanceRecord.ts';
+import type { PauseRecord } from './pause.ts';
 import type { PresenceRecord } from './presence.ts';
 import type {
   BootstrapRecord,
@@ -84,6 +86,10 @@ export interface Items {
   duties: DutiesRecord;
   /** The members that must not lead for a while, and the last takeover. Written by the agent that moves the leadership. */
   leadership: LeadershipRecord;
+  /** The recent moves of the leadership that the brakes of all agents count. Written by the agent that moves the leadership. */
+  moves: MovesRecord;
+  /** The operator's pause of all agents. Written by the commands `pause` and `resume`, or by hand, and then completed by an agent. */
+  pause: PauseRecord;
   /** Recent revisions with their times, for compaction. Written by the leader's agent. */
   revisions: RevisionsRecord;
   /** The flags of etcd that are proven, on trial or refused. Written by agents. */
@@ -122,6 +128,8 @@ export interface Items {
   [instance: `presence#${string}`]: PresenceRecord;
   /** The hash of its database file for the last comparison. Written by its agent. */
   [instance: `hash#${string}`]: HashAnswer;
+  /** The operator's pause of its agent. Written by the commands `pause` and `resume`, by hand, or by its agent. */
+  [instance: `pause#${string}`]: PauseRecord;
   /** When it last reported that it is leaving. Written by its agent. */
   [instance: `leaving#${string}`]: { readonly at: string };
   /** The end of its raft log while there is no leader. Written by its agent. */

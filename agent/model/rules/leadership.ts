@@ -1,15 +1,15 @@
 /**
  * Decides when the leader's own agent moves the leadership by choice. successors.ts says where to. Each write waits for
  * the leader's disk, and crosses the regions if the leader is not in the region of the quorum (measured: 12 ms became
- * 200 ms, etcd issue 11836). takeover.ts decides when a follower takes it. Pure.
+ * 200 ms, etcd issue 11836). takeover.ts decides when a follower takes it, and interventions.ts has the brakes. Pure.
  */
 
 import { fastRoundTripMs } from '../reports/latency.ts';
 import { compareVersions } from '../versions/versions.ts';
 import { type Diagnosis, isSick } from './diagnosis.ts';
+import type { Move } from './interventions.ts';
 import { type KnownMember, nameMember, toMemberStates } from './knownMembers.ts';
 import { quorum } from './membership.ts';
-import { countRepetitions, mayRepeat, type Repetitions } from './repetitions.ts';
 import { chooseSuccessors, findQuorumRegion, moveLeaderFrom, type SuccessionFacts } from './successors.ts';
 
 export interface LeadershipFacts extends Pick<SuccessionFacts, 'drained'> {
@@ -26,11 +26,9 @@ export interface LeadershipFacts extends Pick<SuccessionFacts, 'drained'> {
   readonly diagnosis?: Diagnosis;
   /** Milliseconds for which its round trips within the region have been slow; absent: 0. */
   readonly networkSlowForMs?: number;
-  /** How often this agent has moved the leadership, as `countMoves` returns it; absent: never. */
-  readonly moves?: number;
   /** Milliseconds for which this member has led although another one is preferred. */
   readonly awayForMs: number;
-  /** Milliseconds since this agent last moved the leadership; infinite: never. */
+  /** Milliseconds since this agent last tried to move the leadership; infinite: never. */
   readonly sinceMoveMs: number;
 }
 
@@ -42,6 +40,7 @@ export type LeadershipDecision =
       readonly to: readonly KnownMember[];
       readonly reason: string;
       readonly relieve: boolean;
+      readonly move: Move;
     };
 
 /** How long a disk must be slow. Snapshots and defragmentation make it slow for moments. */
@@ -52,19 +51,18 @@ const slowNetworkAllowedMs = 9_000;
 export const relievedForMs = 600_000;
 /** How long a leader may be in the wrong region. A move right after an election would interrupt writes twice. */
 export const awayAllowedMs = 30_000;
-/**
- * Minimum time between two moves. If the leadership returns at once, the other members may be busy, or their links bad.
- */
-export const betweenMovesMs = 120_000;
 
 /** Decides whether the leader's own agent moves the leadership. */
 export function decideLeadership(facts: LeadershipFacts): LeadershipDecision {
   const own = facts.members.find(({ id }) => id === facts.ownId);
   if (own === undefined) return stay('this member is not listed');
-  const decision = hasBeenSlow(facts) ? decideForSlowLeader(facts, own) : decideForWrongLeader(facts, own);
-  // A leader with wrong data cannot be replaced before it has handed over.
-  if (decision.action === 'stay' || own.differs || mayRepeat(toRepetitions(facts))) return decision;
-  return { action: 'stay', reason: `${decision.reason}, but earlier moves have not helped`, away: !decision.relieve };
+  return hasBeenSlow(facts) ? decideForSlowLeader(facts, own) : decideForWrongLeader(facts, own);
+}
+
+/** Returns null if the leader's data is sound. An agent that finds damage in its log relieves it (damagedLeader.ts). */
+function nameUnsoundMove({ diagnosis }: LeadershipFacts, { differs, relieved }: KnownMember): Move | null {
+  if (differs) return 'wrongData';
+  return relieved && diagnosis?.condition === 'damaged' ? 'damagedLeader' : null;
 }
 
 export function hasBeenSlow({
@@ -72,17 +70,6 @@ export function hasBeenSlow({
   networkSlowForMs = 0,
 }: Pick<LeadershipFacts, 'slowForMs' | 'networkSlowForMs'>): boolean {
   return slowForMs >= slowAllowedMs || networkSlowForMs >= slowNetworkAllowedMs;
-}
-
-/** Returns the number of earlier moves that still count for the back-off. */
-export function countMoves(facts: LeadershipFacts): number {
-  return countRepetitions(toRepetitions(facts));
-}
-
-/** A cause that was not measured on this member may follow the leadership, so all members share the allowed moves. */
-function toRepetitions(facts: LeadershipFacts): Repetitions {
-  const sharers = hasBeenSlow(facts) && !isSick(facts.diagnosis) ? facts.members.length : 1;
-  return { count: facts.moves ?? 0, sinceMs: facts.sinceMoveMs / sharers };
 }
 
 function decideForSlowLeader(facts: LeadershipFacts, own: KnownMember): LeadershipDecision {
@@ -103,12 +90,13 @@ function decideForSlowLeader(facts: LeadershipFacts, own: KnownMember): Leadersh
     return stay(`${why}, and etcd ${version} cannot move the leadership`);
   // An election may select this member again, or the move may have failed.
   if (sinceMoveMs < slowAllowedMs) return stay(why);
-  return { action: 'move', to: able, reason: why, relieve: true };
+  const move = nameUnsoundMove(facts, own) ?? (isSick(diagnosis) ? 'slowLeader' : 'unexplainedSlowLeader');
+  return { action: 'move', to: able, reason: why, relieve: true, move };
 }
 
 /** Moves the leadership from a member that has wrong data, was relieved, or is outside the region of the quorum. */
 function decideForWrongLeader(facts: LeadershipFacts, own: KnownMember): LeadershipDecision {
-  const { members, version, awayForMs, sinceMoveMs } = facts;
+  const { members, version, awayForMs } = facts;
   const home = findQuorumRegion(members);
   const isAway = home !== null && own.region !== null && own.region !== home;
   if (!isAway && own.relieved !== true && !own.differs) return stay('the leadership needs no change');
@@ -127,8 +115,14 @@ function decideForWrongLeader(facts: LeadershipFacts, own: KnownMember): Leaders
       : `${home} holds the quorum, and ${nameMember(own)} leads from ${own.region}`;
   if (compareVersions(version, moveLeaderFrom) < 0)
     return stay(`${why}, and etcd ${version} cannot move the leadership`);
-  if (awayForMs < awayAllowedMs || sinceMoveMs < betweenMovesMs) return { action: 'stay', reason: why, away: true };
-  return { action: 'move', to: better, reason: why, relieve: false };
+  if (awayForMs < awayAllowedMs) return { action: 'stay', reason: why, away: true };
+  return {
+    action: 'move',
+    to: better,
+    reason: why,
+    relieve: false,
+    move: nameUnsoundMove(facts, own) ?? 'betterLeader',
+  };
 }
 
 function stay(reason: string): LeadershipDecision {

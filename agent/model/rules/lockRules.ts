@@ -9,8 +9,10 @@
  * | `restart` | runs with `allowsRestarts` | The operation restarts members itself, one at a time. | settings/restartForSettings.ts |
  * | `serveRenewed` | as `restart`, and after the lease | A halted operation can hold the lock until the certificates that etcd has loaded expire. | settings/restartForSettings.ts |
  * | `keepLessLog` | as `serveRenewed` | Large values fill the memory while a halted operation holds the lock. | settings/restartForSettings.ts |
- * | `changeMembers` | pauses | The operation planned with the current members and peer URLs. | membership/housekeeping.ts, membership/ownPeerUrl.ts, membership/replaceOwn.ts |
- * | `replaceDamagedData` | runs with `allowsJoining` | The member joins again. | boot/failingData.ts, health/volumeWatch.ts |
+ * | `changeMembers` | pauses | The operation planned with the current members and peer URLs. | membership/housekeeping.ts, membership/ownPeerUrl.ts |
+ * | `replaceDifferingData` | pauses | As `changeMembers`. | membership/replaceOwn.ts |
+ * | `replaceDamagedData` | runs with `allowsJoining` | The member joins again. | boot/failingData.ts |
+ * | `replaceInstance` | runs with `allowsJoining` | Its successor joins. | health/volumeWatch.ts |
  * | `replaceData` | pauses | The operation may be the cause, and then restores the old release. | boot/failingData.ts |
  * | `backUp` | pauses, unless the archive needs another backup | It loads the disk, and operations make their own backups. | archive/backups.ts |
  * | `takeAgentRelease` | pauses | The operation may wait for a command of this agent. | releases/takeRelease.ts |
@@ -29,6 +31,9 @@ import type { LockRecord } from '../record/record.ts';
 
 export type PausingDuty = keyof typeof runsUnder;
 
+/** The operator's pause stops these too (interventions.ts). It stops restarts by their purposes. */
+export type InterveningDuty = Extract<PausingDuty, `replace${string}` | 'takeAgentRelease'>;
+
 const allowsJoining = (lock: LockRecord) => lock.allowsJoining === true;
 const allowsRestarts = (lock: LockRecord) => lock.allowsRestarts === true;
 const never = () => false;
@@ -42,7 +47,9 @@ const runsUnder = {
   serveRenewed: allowsUrgentRestarts,
   keepLessLog: allowsUrgentRestarts,
   changeMembers: never,
+  replaceDifferingData: never,
   replaceDamagedData: allowsJoining,
+  replaceInstance: allowsJoining,
   replaceData: never,
   backUp: never,
   takeAgentRelease: never,

@@ -3,8 +3,8 @@
  * ones, because the agent may not filter packets. stopping.ts decides whether the cluster allows that stop. Pure.
  */
 import { type Diagnosis, type Findings, hungAfterMs, isCrawling } from './diagnosis.ts';
+import { longestBrakeMs } from './interventions.ts';
 import { canPause, type KnownMember } from './knownMembers.ts';
-import { longestPauseMs, mayRepeat, type Repetitions } from './repetitions.ts';
 
 export type SheddingPurpose = 'cutOff' | 'hung' | 'stalledDisk' | 'slow';
 
@@ -18,8 +18,8 @@ export interface SheddingFacts {
   readonly hasAnswered: boolean;
   /** As in `Evidence`. */
   readonly shedAs: Diagnosis | null;
-  /** Without those in a partition, of which each has one. */
-  readonly restarts: Repetitions;
+  /** Since the last restart of a hung or slow etcd. */
+  readonly sinceRestartMs: number;
 }
 
 /** The likely cause is a peak of load, which a restart would move to the other members. */
@@ -27,14 +27,13 @@ const unexplainedAllowedMs = 60_000;
 
 /** Returns why etcd should restart now; null if it should not. */
 export function decideShedding(facts: SheddingFacts): SheddingPurpose | null {
-  const { diagnosis, findings, unchangedMs, hasAnswered, shedAs, restarts } = facts;
+  const { diagnosis, findings, unchangedMs, hasAnswered, shedAs, sinceRestartMs } = facts;
   if (findings === null) return null;
   if (diagnosis.condition === 'cutOff') return shedAs?.condition === 'cutOff' ? null : 'cutOff';
-  if (!mayRepeat(restarts)) return null;
   if (diagnosis.condition === 'hung') return diagnosis.cause === 'disk' ? 'stalledDisk' : 'hung';
   if (diagnosis.condition !== 'slow' || !hasAnswered) return null;
   // The last restart has not cured it, and the names have kept the clients away since.
-  if (shedAs?.condition === 'slow' && restarts.sinceMs < longestPauseMs) return null;
+  if (shedAs?.condition === 'slow' && sinceRestartMs < longestBrakeMs) return null;
   if (isCrawling(diagnosis)) return findings.forMs >= hungAfterMs ? 'slow' : null;
   return !findings.answersLate && Math.min(findings.forMs, unchangedMs) >= unexplainedAllowedMs ? 'slow' : null;
 }

@@ -1,6 +1,7 @@
 /**
  * Decides whether a member may stop, or stop serving. `purposes` lists all that can stop etcd: the supervisor
- * (duties/ground/supervise.ts) takes no request without one. Callers that have checks apply them in the turn. Pure.
+ * (duties/ground/supervise.ts) takes no request without one, and refuses one whose checks were not just passed
+ * (duties/ground/interventions.ts). interventions.ts says which purposes a pause stops, and has their brakes. Pure.
  */
 
 import { type Diagnosis, isSick } from './diagnosis.ts';
@@ -37,6 +38,7 @@ interface StopRule {
 
 const isDown = (facts: StopFacts): boolean => facts.isDown === true;
 const isAlone = (facts: StopFacts): boolean => facts.isAlone === true;
+const isDownAlone = (facts: StopFacts): boolean => isDown(facts) && isAlone(facts);
 const mayRestoreLeader = (facts: StopFacts): boolean => facts.mayRestoreLeader === true;
 const areAllHealthy = ({ members }: StopFacts): boolean => members?.every(({ healthy }) => healthy) === true;
 
@@ -60,7 +62,7 @@ const purposes = {
    * Another release, transport or authority. The operation's preflight refuses differing data. A step cannot wait for
    * its replacement, which the lock pauses.
    */
-  operationStep: { checks: [whyVoterIsDown, whyLearnerIsListed, whyOthersAreNoQuorum] },
+  operationStep: { checks: [whyVoterIsDown, whyLearnerIsListed, whyOthersAreNoQuorum], exemptions: [isDownAlone] },
   /** The way back from such a step, after which the member is not healthy. */
   rollback: { checks: [whyQuorumNeedsIt], exemptions: [isDown, isAlone] },
   /** A stopped member still counts for the quorum that commits its removal. If it may not stop, it is removed first. */
@@ -82,6 +84,17 @@ const purposes = {
 } as const satisfies Record<string, StopRule>;
 
 export type StopPurpose = keyof typeof purposes;
+
+export interface StopRequest {
+  readonly purpose: StopPurpose;
+  readonly facts: StopFacts;
+  /** What `status` shows beside the purpose. */
+  readonly why?: string | undefined;
+}
+
+export function hasChecks(purpose: StopPurpose): boolean {
+  return purposes[purpose].checks.length > 0;
+}
 
 /** Returns why the member must not stop for this purpose now; null if it may. */
 export function whyNotStop(purpose: StopPurpose, facts: StopFacts): string | null {

@@ -4,10 +4,12 @@
  * agent that runs but does no duties, after `idleAllowedMs`. All durations are those of the follower's own clock, during
  * which it has reached DynamoDB without a failure. Pure.
  */
+
 import type { AgentReleaseRecord } from '../record/agentRelease.ts';
 import { type DutyService, dutyServices, type PresenceRecord, serviceTitles } from '../record/presence.ts';
 import type { DutiesRecord, LeadershipRecord } from '../record/record.ts';
 import type { Diagnosis } from './diagnosis.ts';
+import { takeoversUntilHourly } from './interventions.ts';
 import type { KnownMember } from './knownMembers.ts';
 import { relievedForMs } from './leadership.ts';
 import { chooseSuccessors } from './successors.ts';
@@ -30,9 +32,6 @@ export const secondChoiceDelayMs = 2_000;
  * agent with an unstored part takes none (duties/archive/partUploads.ts).
  */
 const mostFutileTakeovers = 2;
-/** For all agents together, and all causes. */
-const takeoversUntilHourly = 12;
-const hourMs = 3_600_000;
 
 export interface LeaderAgentFacts {
   /** The last note of the leader's agent. */
@@ -113,21 +112,10 @@ export function countRecentTakeovers(leadership: LeadershipRecord | null, nowMs:
   return listTakeoverTimes(leadership).filter((atMs) => nowMs - atMs < relievedForMs).length;
 }
 
-/** Returns the times of the last takeovers, as far as they count for a pause. */
+/** Returns the times of the last takeovers, of all agents and for all causes, as far as their brake counts them. */
 export function listTakeoverTimes(leadership: LeadershipRecord | null): readonly number[] {
   const { takeovers = 0, takenOverAtMs = 0, takeoverTimesMs } = leadership ?? {};
   return (takeoverTimesMs ?? Array<number>(takeovers).fill(takenOverAtMs)).slice(-takeoversUntilHourly);
-}
-
-/**
- * Returns whether takeovers have been so many that the next one waits for an hour after the last. Each move renews all
- * leases, so that long ones would never expire.
- * @param nowMs epoch milliseconds by AWS's clock
- */
-export function areTakeoversPaused(leadership: LeadershipRecord | null, nowMs: number): boolean {
-  // Long enough that hourly takeovers stay hourly.
-  const times = listTakeoverTimes(leadership).filter((atMs) => nowMs - atMs < (takeoversUntilHourly + 2) * hourMs);
-  return times.length === takeoversUntilHourly && nowMs - Math.max(...times) < hourMs;
 }
 
 /** Returns whether this member is among the first to take over, or only after them; null: it must not lead. */

@@ -1,7 +1,9 @@
 /** Starts or finds the execution of a command, and follows it until it has ended. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DescribeExecutionCommand, SFNClient } from '@aws-sdk/client-sfn';
 import { readBackup } from '../../../tasks/aws/record.ts';
+import { readPauseWarnings } from '../../../tasks/shared/pauses.ts';
 import { awaitsBackup } from '../../../workflows/stateNames.ts';
 import { createBackupProgress } from '../executions/backupProgress.ts';
 import type { Ended } from '../executions/follow.ts';
@@ -61,6 +63,8 @@ export async function watching<T>(
   process.once('SIGINT', interrupt);
   if (!isQuiet(request, screen)) screen.say(`${machine} ${name} (Ctrl-C stops watching, but not the execution)`);
   try {
+    if (request.input.dryRun !== true && machine !== 'Drill')
+      for (const warning of await readPauseWarnings()) screen.say(`Warning: ${warning}`);
     return await follow(states, shown);
   } catch (error) {
     leave('Watching ended.');

@@ -75,6 +75,8 @@ const synonyms: ReadonlyMap<string, readonly string[]> = new Map([
   ['at', ['to']],
   ['time', ['to']],
   ['output', ['out']],
+  ['duration', ['for']],
+  ['minutes', ['for']],
   ['member', ['instance', 'instances']],
 ]);
 

@@ -6,6 +6,7 @@ import type { LastingName } from '#model/dns/lastingRecords.ts';
 import type { AdoptionPhase } from '#model/record/adoption.ts';
 import type { DormantRecord } from '#model/record/dormant.ts';
 import type { MaintenanceRecord, Stop } from '#model/record/maintenanceRecord.ts';
+import type { ScopedPause } from '#model/record/pause.ts';
 import type { BootstrapRecord, LockRecord, RegionChangeRecord, UpgradeRecord } from '#model/record/record.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import type { CertifiedClient } from '#model/security/clientCertificates.ts';
@@ -27,6 +28,8 @@ export interface StatusFacts {
   readonly lock: LockRecord | null;
   /** Whether the execution that holds the lock has ended. False if the lock is free. */
   readonly holderEnded: boolean;
+  /** The operator's pauses in the record that are in force. Absent: none, or DynamoDB does not answer. */
+  readonly pauses?: readonly ScopedPause[];
   /** The current or the last upgrade. */
   readonly upgrade: UpgradeRecord | null;
   /** The current or the last region change. */

@@ -1,4 +1,5 @@
 /** Reads the status of a cluster: record, groups, members (through Run Command), DNS zone and executions. */
+
 import { clusterDomain } from '#model/dns/dnsRecords.ts';
 import { type ClusterSettings, resolveLaterSettings } from '#model/record/clusterSettings.ts';
 import { freed } from '#model/rules/lockRules.ts';
@@ -22,6 +23,7 @@ import {
 import { recordSetsBelow } from '../../../tasks/aws/recordSets.ts';
 import { describeUnlikelyPrefixes } from '../../../tasks/input/unlikelyKeys.ts';
 import { readStop } from '../../../tasks/maintenance/stops.ts';
+import { readPauses } from '../../../tasks/shared/pauses.ts';
 import { type Outputs, output, useForTasks } from '../shared/outputs.ts';
 import { describeAgent } from './agent.ts';
 import { groupFacts, lastExecutions, readAlarmsOn, readSettings, taggedInstances } from './aws.ts';
@@ -75,6 +77,8 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
   const maintenanceStop =
     maintenance && (await read('Step Functions', () => readStop(maintenance.patchEtcd ?? false), undefined));
   const sizes = settings && (await read('DynamoDB', readBackupSizes, {}));
+  const instanceIds = found.groups.flatMap(({ instances }) => instances.map(({ instanceId }) => instanceId));
+  const pauses = settings === null ? [] : await read('DynamoDB', () => readPauses(instanceIds), []);
   const [first] = unread();
   // For example, the credentials have expired.
   if (found.groups.length === 0 && first !== undefined) throw new Error(first.reason);
@@ -93,6 +97,7 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
     unread: unread(),
     lock,
     holderEnded,
+    ...(pauses.length > 0 && { pauses }),
     upgrade,
     regionChange,
     dormant,

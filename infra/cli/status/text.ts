@@ -1,4 +1,5 @@
 /** Formats the status as text. Pure. */
+
 import type { UpgradeRecord } from '#model/record/record.ts';
 import { conditionText, isTelling } from '#model/reports/diagnosisText.ts';
 import { phaseText, verdictText } from '#model/reports/phase.ts';
@@ -13,6 +14,7 @@ import { describeAlarmsOn, summarizeAlarms } from './alarms.ts';
 import { clientLines } from './clients.ts';
 import { differences } from './dns.ts';
 import { type EndpointStatus, type InstanceFacts, isUnread, type StatusFacts } from './facts.ts';
+import { interventionLines } from './interventions.ts';
 import { operating } from './problems.ts';
 import { warningsOf } from './warnings.ts';
 
@@ -78,6 +80,7 @@ export function clusterLines(facts: StatusFacts): readonly string[] {
     ...(facts.alarms === undefined ? [] : [`Alarms     ${summarizeAlarms(facts.alarms)}`]),
     `Suspended  ${suspended.length === 0 ? 'no process of the group' : suspended.join(', ')}`,
     '',
+    ...interventionLines(facts),
     ...maintenanceLines(facts),
     ...rotationLines(group.instances),
     ...clientLines(facts),

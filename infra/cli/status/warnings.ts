@@ -1,9 +1,11 @@
 /** Finds what an operator should know about a cluster that works. Warnings do not change the exit code. Pure. */
+
 import { describeShortfalls, shortfallsReportedMs } from '#model/rules/restoredCluster.ts';
 import { announceRestarts } from './adoption.ts';
 import { authWarnings } from './authWarnings.ts';
 import { warnOfCrashes } from './crashWarnings.ts';
 import type { StatusFacts, Warning } from './facts.ts';
+import { warnOfInterventions } from './interventions.ts';
 import { warnOfLargeLog } from './largeLog.ts';
 import { warnOfSlowMembers } from './sickMembers.ts';
 import { warnOfSize } from './sizeWarnings.ts';
@@ -11,6 +13,7 @@ import { recommendUpkeep } from './upkeepWarnings.ts';
 
 export function warningsOf(facts: StatusFacts): readonly Warning[] {
   return [
+    ...warnOfInterventions(facts),
     ...warnOfCrashes(facts),
     ...warnOfLargeLog(facts),
     ...authWarnings(facts),

@@ -1,8 +1,10 @@
 /** Combines the status of the leader's agent and the lock. Pure. */
+import { describePause } from '#model/record/pause.ts';
 import type { LockRecord } from '#model/record/record.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { parseBackupKeys } from '../../../tasks/recovery/decide/archivedState.ts';
 import { problemsOfAgents } from '../../cli/status/agentProblems.ts';
+import { describeWithheld, listPauses } from '../../cli/status/interventions.ts';
 import type { UpkeepView } from './views.ts';
 
 /**
@@ -22,7 +24,9 @@ export function upkeepView(
   const foreign = descriptions.flatMap(({ foreignMembers, member }) =>
     foreignMembers.map(({ id, name, healthy }) => ({ name: name || id, healthy, leads: id === member?.leaderId })),
   );
+  const paused = [...listPauses(descriptions).map(describePause), ...describeWithheld(descriptions, 'pause')];
   return {
+    ...(paused.length > 0 && { paused }),
     ...(descriptions.some(({ phase }) => phase === 'awaitingAdoption') && { awaitsAdoption: true }),
     // Two agents report them for a moment after the leader has changed.
     ...(foreign.length > 0 && { foreign: [...new Map(foreign.map((one) => [one.name, one])).values()] }),

@@ -131,6 +131,8 @@ export interface UpkeepView {
       readonly status: string | null;
     } | null;
   } | null;
+  /** A sentence for each pause of an operator, and for what it has held back. Absent: there is none. */
+  readonly paused?: readonly string[];
   /** As reported by the leader's agent; null without a report. */
   readonly dns: { readonly verdict: 'inSync' | 'changed' | 'unknown' | 'notOurs'; readonly reason: string } | null;
   readonly housekeeping: {

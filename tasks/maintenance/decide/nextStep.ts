@@ -43,14 +43,18 @@ export interface StepFacts {
   readonly problems: readonly string[];
   /** Whether a job may be missing, because a member did not answer. */
   readonly isUnsure: boolean;
+  /** Whether an operator has paused the cluster, or one of its instances. That stops only the window. */
+  readonly isPaused?: boolean;
   readonly nowMs: number;
 }
 
 /** `refused`: the problems have kept all work from starting. */
-export function nextStep({ run, jobs, tried, problems, isUnsure, nowMs }: StepFacts): NextStep | { step: 'refused' } {
+export function nextStep(facts: StepFacts): NextStep | { step: 'refused' } {
+  const { run, jobs, tried, problems, isUnsure, isPaused, nowMs } = facts;
   if (run.dryRun) return { step: 'checked', tried };
   if (jobs.length === 0 && !isUnsure) return { step: 'done', tried };
   const isOver = nowMs >= Date.parse(run.until);
+  if (isPaused && run.scheduled) return { step: isOver ? 'unfinished' : 'wait', tried };
   // An operator gets the answer at once.
   if (problems.length > 0 && tried.length === 0 && (isOver || !run.scheduled)) return { step: 'refused' };
   const job = jobs.find(({ name }) => tried.filter((one) => one === name).length < attempts);

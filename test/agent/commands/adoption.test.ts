@@ -13,6 +13,7 @@ import { type AdoptionContext, requireAdoption } from '../../../agent/commands/a
 import { inOrder } from '../../../infra/local/aws/route53/zones.ts';
 import { partly } from '../../partly.ts';
 import { slowRoute53 } from '../duties/dns/slowRoute53.ts';
+import { interventionsWith } from '../duties/interventionsWith.ts';
 import { noView } from '../duties/trace.ts';
 import { knownMember } from '../model/members.ts';
 import { resultAfter, useTimersWithSleep } from '../timersWithSleep.ts';
@@ -53,6 +54,7 @@ function cluster(names: string, phase: AdoptionRecord['phase'] = 'joining', vers
     membership: () => ({ moveLeader }),
     turns: { take },
     log() {},
+    ...interventionsWith({}),
     dns: { reconcileOldNames: jest.fn() },
   });
   return { context, state, lock, moveLeader, take };

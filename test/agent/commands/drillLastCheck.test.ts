@@ -2,6 +2,7 @@ import { expect, jest, test } from '@jest/globals';
 import type { CommandContext } from '../../../agent/commands/commandContext.ts';
 import { afterLastCheck } from '../../../agent/commands/drill/lastCheck.ts';
 import { partly } from '../../partly.ts';
+import { interventionsWith } from '../duties/interventionsWith.ts';
 import { knownMember } from '../model/members.ts';
 import { inFakeTime } from './fakeTime.ts';
 
@@ -9,7 +10,7 @@ const nowMs = 10_000_000;
 const lock = { holder: 'drill', token: 7, isDrill: true, leaseUntilMs: nowMs + 30_000 };
 
 /** Runs the check in the leader of a healthy cluster. */
-async function checkWith(readLock: () => Promise<object>): Promise<object> {
+async function checkWith(readLock: () => Promise<object>, pause: object | null = null): Promise<object> {
   const members = ['i-a', 'i-b', 'i-c'].map((name) => knownMember(name));
   const take = async (_: string, work: (turn: object) => Promise<object>) => ({
     busy: null,
@@ -20,6 +21,7 @@ async function checkWith(readLock: () => Promise<object>): Promise<object> {
     fencingToken: 7,
     clock: { awsMs: () => nowMs },
     record: { readLock },
+    ...interventionsWith({ record: { readPause: async () => pause, replacePause: async () => false } }),
     turns: { take } as object,
     readClusterView: async () => ({ state: { members, leaderId: 'id-i-a', regions: [], peers: [] } }),
   });
@@ -39,4 +41,8 @@ test.each<[string, () => Promise<object>]>([
   ['the lock cannot be read', () => Promise.reject(new Error('throttled'))],
 ])('a drill causes no failure if %s', async (_, readLock) => {
   expect(await checkWith(readLock)).toMatchObject({ fault: 'UnsafeToStop', failures: 0 });
+});
+
+test('a drill causes no failure once an operator has paused the agents', async () => {
+  expect(await checkWith(async () => lock, { minutes: 60 })).toMatchObject({ fault: 'UnsafeToStop', failures: 0 });
 });

@@ -9,6 +9,7 @@ import { layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';
 import { type Partly, partly } from '../../partly.ts';
 import { message } from '../../protobuf.ts';
+import { interventionsWith } from '../duties/interventionsWith.ts';
 import { startMs } from './fakeTime.ts';
 
 export const versionOf = (etcdserver: string, etcdcluster = '3.5.0') => ({
@@ -24,6 +25,7 @@ export function contextWith({ address = '127.0.0.1', record = {}, ...parts }: Pa
     layout: layoutBelow(newFolder()),
     record: { readLock: async () => ({ holder: 'an execution', token: 7 }), ...record },
     log: () => {},
+    ...interventionsWith({}),
     clock: systemClock,
     receivedAtMs: startMs,
     fencingToken: 7,

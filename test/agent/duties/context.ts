@@ -4,10 +4,17 @@ import { createReports } from '../../../agent/duties/ground/reports.ts';
 import { etcdOverHttp } from '../../../agent/duties/ground/view/etcdAccess.ts';
 import { systemClock } from '../../../agent/host/clock.ts';
 import { type Partly, partly } from '../../partly.ts';
+import { interventionsWith } from './interventionsWith.ts';
 
-/** The context of a duty, with the parts that a test gives. The clock and the access to etcd are real unless given. */
+/**
+ * The context of a duty, with the parts that a test gives. The clock, the access to etcd and the brakes are real unless
+ * given. A supervisor with this context accepts stops without their checks, so that a test can request them directly.
+ */
 export function contextWith(given: Partly<AgentContext>): AgentContext {
+  const { pause, interventions } = interventionsWith(given);
   return partly({
+    pause,
+    interventions: { ...interventions, admitStop() {} },
     log() {},
     enter() {},
     async flushLogs() {},

@@ -49,7 +49,7 @@ async function callsOf(entry: string): Promise<readonly string[]> {
 }
 
 /** The folders of the commands that can change something. Every other one has to work with the reading policy. */
-const changing = ['clientCertificate', 'operations', 'restore', 'unlock', 'upgrade', 'users'];
+const changing = ['clientCertificate', 'operations', 'pause', 'restore', 'unlock', 'upgrade', 'users'];
 const commands = globSync('infra/cli/**/command.ts', { cwd: project }).filter((file) => !file.includes('/selftest/'));
 
 test.each(commands)('infra/cdk/operatorPolicies.ts has the permissions for the calls of %s', async (file) => {

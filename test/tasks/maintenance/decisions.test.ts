@@ -113,6 +113,9 @@ test.each<[string, Partial<StepFacts>, string]>([
   ['no backup', { problems: backupProblems(undefined, nowMs) }, 'wait'],
   ['a problem until the end', { problems, nowMs: nowMs + dayMs }, 'refused'],
   ['a problem and an operator', { problems, run: { ...run, scheduled: false } }, 'refused'],
+  ['a pause', { isPaused: true }, 'wait'],
+  ['a pause until the end', { isPaused: true, problems, nowMs: nowMs + dayMs }, 'unfinished'],
+  ['a pause and an operator', { isPaused: true, run: { ...run, scheduled: false } }, 'rotate'],
   ['no time left', { nowMs: nowMs + dayMs }, 'unfinished'],
   ['a silent member', { jobs: [], isUnsure: true }, 'wait'],
 ])('the step with %s', (_what, more, step) => {

@@ -8,9 +8,14 @@ import { Mark } from './mark.tsx';
 import { dateTimeOf, dnsWords, executionNamed, lockAdvice, lockWords } from './words.ts';
 
 /** The operation lock, and the DNS and housekeeping status from the leader's agent. */
-export function Upkeep({ upkeep: { lock, dns, housekeeping, archive } }: { upkeep: UpkeepView }) {
+export function Upkeep({ upkeep: { paused, lock, dns, housekeeping, archive } }: { upkeep: UpkeepView }) {
   return (
     <dl class="upkeep" aria-label="Upkeep">
+      {paused && (
+        <Item term="Agents" status="running" word="paused by an operator">
+          {paused}
+        </Item>
+      )}
       <Item term="Lock" {...lockWords(lock)}>
         {lock?.held && [
           `${lock.held.purpose}: ${executionNamed(lock.held.holder)}`,

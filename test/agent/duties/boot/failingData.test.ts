@@ -88,7 +88,7 @@ test.each([
   ['arn:up holds the lock', failing, { lock: [null, lock] }],
   ['arn:up holds the lock', damaged, { lock, previous: { version: '3.5.36' } }],
   ['the cluster does not list this member', damaged, { identity: { instanceId: 'x', address: 'x' } }],
-  ['throttled', damaged, { lock: new Error('throttled') }],
+  ['the lock cannot be read: throttled', damaged, { lock: new Error('throttled') }],
   ['b has the turn', damaged, { busy: 'b has the turn' }],
   ['the turn has expired', damaged, { check: new Error('the turn has expired') }],
 ])('data is kept, and etcd starts again: %s (%#)', async (reason, cause, given) => {

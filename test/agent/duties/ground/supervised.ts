@@ -1,8 +1,11 @@
 /** A supervisor of a fake process, with fake timers. */
+
 import { jest } from '@jest/globals';
+import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { createSupervisor, type Supervised } from '../../../../agent/duties/ground/supervise.ts';
 import type { EtcdCommand, EtcdExitReport } from '../../../../agent/host/etcdProcess.ts';
 import { areTimersFake } from '../../../jest/time.ts';
+import type { Partly } from '../../../partly.ts';
 import { useTimersWithSleep } from '../../timersWithSleep.ts';
 import { contextWith } from '../context.ts';
 
@@ -10,7 +13,12 @@ export const old: EtcdCommand = { binary: 'old', arguments: [], dataDir: '/data'
 export const pass = (ms: number) => jest.advanceTimersByTimeAsync(ms);
 
 /** @param pid of an etcd that runs already */
-export function supervised(state: string | null = null, pid: number | null = null, more: Partial<Supervised> = {}) {
+export function supervised(
+  state: string | null = null,
+  pid: number | null = null,
+  more: Partial<Supervised> = {},
+  parts: Partly<AgentContext> = {},
+) {
   if (!areTimersFake()) useTimersWithSleep();
   const done: string[] = [];
   let startedAtMs = 0;
@@ -35,7 +43,7 @@ export function supervised(state: string | null = null, pid: number | null = nul
   };
   const decide = jest.fn<Supervised['beforeStart']>(async (command) => command);
   const log = jest.fn();
-  const supervisor = createSupervisor(contextWith({ log }), {
+  const supervisor = createSupervisor(contextWith({ log, ...parts }), {
     etcd,
     state,
     versionOf: ({ binary }) => binary,

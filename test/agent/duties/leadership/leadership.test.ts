@@ -85,7 +85,7 @@ function agentOf(name: Name, more: Partly<AgentContext> = {}) {
     observe: async () => observationOf(name),
     reports,
     etcd: { membership: () => ({ moveLeader }) },
-    clock: { monotonicMs: () => nowMs },
+    clock: { monotonicMs: () => nowMs, awsMs: () => nowMs },
     ...more,
   });
   const watch = createDiskWatch(context, { latencies, members: async () => names.map(listed) });

@@ -28,7 +28,7 @@ test('a changed setting stops no second member while one is down', () => {
 });
 
 test('with the alarm NOSPACE, a higher quota is applied although a member is down, if the others are a quorum', () => {
-  expect(step(5, 'settingsWithoutSpace')).toEqual({ action: 'restart' });
+  expect(step(5, 'settingsWithoutSpace')).toMatchObject({ action: 'restart' });
   expect(step(3, 'settingsWithoutSpace')).toEqual({ action: 'wait', reason: expect.stringContaining('2 are needed') });
 });
 
@@ -56,7 +56,7 @@ test('a leader restarts if etcd has rejected the handover', () => {
     leaderId: 'id-i-0',
     version: '3.5.36',
   };
-  expect(decideRestartStep('settings', partly({ state }), { ...first, handedOver: true })).toEqual({
+  expect(decideRestartStep('settings', partly({ state }), { ...first, handedOver: true })).toMatchObject({
     action: 'restart',
   });
 });

@@ -12,6 +12,7 @@ import { systemClock } from '../../../../agent/host/clock.ts';
 import { partly } from '../../../partly.ts';
 import { resultAfter, useTimersWithSleep } from '../../timersWithSleep.ts';
 import { freeTurns } from '../freeTurns.ts';
+import { interventionsWith } from '../interventionsWith.ts';
 
 let done: string[];
 let progress: RestartProgress;
@@ -22,8 +23,9 @@ beforeEach(() => {
 });
 
 const successor = { id: '2', name: 'i-2', peerUrls: ['http://10.0.0.2:2380'] };
-const handOver = partly<RestartStep>({ action: 'handOver', to: [successor] });
-const restartNow: RestartStep = { action: 'restart' };
+const stop = { purpose: 'settings', facts: { ownId: '1', members: [] } } as const;
+const handOver = partly<RestartStep>({ action: 'handOver', to: [successor], stop });
+const restartNow: RestartStep = { action: 'restart', stop };
 
 function restarted(
   steps: readonly RestartStep[],
@@ -37,6 +39,7 @@ function restarted(
     identity: { address: '10.0.0.1' },
     supervisor: { version: '3.5.36' },
     log: () => {},
+    ...interventionsWith({}),
     clock: systemClock,
     turns: freeTurns({ renew: note('renewed') }),
     drain: note('drained'),
@@ -115,7 +118,7 @@ test.each([
     const atStart = uptimes[Number(/^10\.0\.0\.(\d)/.exec(address)?.[1])];
     return atStart ? atStart + performance.now() / 1_000 : null;
   };
-  const reason = await restarted([partly({ action: 'handOver', to })], 1, { uptimeSeconds });
+  const reason = await restarted([partly({ action: 'handOver', to, stop })], 1, { uptimeSeconds });
   const moved = uptimes.length > 1;
   expect(done).toEqual(moved ? [...expected, 'restarted', 'healthy'] : expected);
   expect([progress.handedOver, reason]).toEqual([moved, moved ? null : expect.stringContaining('running for 5 s')]);

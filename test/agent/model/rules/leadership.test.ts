@@ -1,13 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
-import {
-  awayAllowedMs,
-  betweenMovesMs,
-  decideLeadership,
-  type LeadershipFacts,
-  slowAllowedMs,
-} from '#model/rules/leadership.ts';
+import { awayAllowedMs, decideLeadership, type LeadershipFacts, slowAllowedMs } from '#model/rules/leadership.ts';
 import { quorum } from '#model/rules/membership.ts';
 import { chooseSuccessors, findQuorumRegion } from '#model/rules/successors.ts';
 import { decideUpgradeStep } from '#model/versions/upgradeStep.ts';
@@ -65,7 +59,6 @@ describe('a leader in another region', () => {
 
   test.each<[string, Partial<LeadershipFacts>, boolean]>([
     ['has just become the leader', { awayForMs: awayAllowedMs - 1 }, true],
-    ['was moved recently', { sinceMoveMs: betweenMovesMs - 1 }, true],
     ['runs an etcd that cannot move the leadership', { version: '3.2.32' }, false],
     ['is in the home region', { ownId: 'a' }, false],
     [
@@ -171,14 +164,12 @@ describe('a member that was relieved', () => {
       decideLeadership(facts({ ownId: 'a', members: relieved('a'), ...changes }));
     expect(successors(led({}))).toEqual(['b', 'c']);
     expect(led({ awayForMs: 29_999 })).toMatchObject({ action: 'stay', away: true });
-    expect(led({ sinceMoveMs: 119_999 })).toMatchObject({ action: 'stay', away: true });
     expect(led({ members: relieved('a', 'b', 'c', 'd', 'e') })).toMatchObject({ action: 'stay', away: false });
   });
 });
 
 test.each<[string, Partial<LeadershipFacts>]>([
   ['with etcd 3.3.0', { version: '3.3.0' }],
-  ['two minutes after the last move', { sinceMoveMs: 120_000 }],
   ['from a slow disk with etcd 3.3.0', { version: '3.3.0', slowForMs: 15_000, fast: ['a'] }],
 ])('the leadership moves %s', (_what, changes) => expect(decideLeadership(facts(changes)).action).toBe('move'));
 
@@ -281,11 +272,4 @@ test.each<[string, Record<string, number>, unknown]>([
 test('a slow leader hands over to no member that is sick itself', () => {
   const members = split.map((one) => ({ ...one, diagnosis: { condition: 'slow', cause: 'network' } as const }));
   expect(slow({ members }).action).toBe('stay');
-});
-
-test('moves that do not help back off to one an hour, which all members share if no cause was measured', () => {
-  const hourMs = 3_600_000;
-  expect(slow({ moves: 9, sinceMoveMs: hourMs / 2 }).action).toBe('stay');
-  expect(slow({ moves: 9, sinceMoveMs: hourMs }).action).toBe('move');
-  expect(slow({ moves: 9, sinceMoveMs: hourMs, diagnosis: { condition: 'slow' } }).action).toBe('stay');
 });

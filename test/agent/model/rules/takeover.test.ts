@@ -2,7 +2,6 @@ import { describe, expect, test } from '@jest/globals';
 import { type DutyService, findAgentFault, type PresenceRecord } from '#model/record/presence.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import {
-  areTakeoversPaused,
   countRecentTakeovers,
   isSilenceExcused,
   type LeaderAgentFacts,
@@ -118,11 +117,4 @@ test('takeovers that are nine minutes apart do not add up', () => {
   const takeoverTimesMs = [0, 9, 18, 27].map((minutes) => minutes * minuteMs);
   const leadership = { takeoverTimesMs, takeovers: 4, takenOverAtMs: 27 * minuteMs };
   expect(countRecentTakeovers(partly(leadership), 36 * minuteMs)).toBe(1);
-});
-
-test('takeovers whose cause follows the leadership back off to one an hour', () => {
-  const takeoverTimesMs: number[] = [];
-  for (let nowMs = 0; nowMs < 49 * 60 * minuteMs; nowMs += 3 * minuteMs)
-    if (!areTakeoversPaused(partly({ takeoverTimesMs }), nowMs)) takeoverTimesMs.push(nowMs);
-  expect(takeoverTimesMs.filter((atMs) => atMs >= 60 * minuteMs)).toHaveLength(48);
 });

@@ -7,7 +7,7 @@ import { hoursPerMonth, instancePrices, prices } from './prices.ts';
 /** What no template says. The calls to the table are rounded up from those of idle agents (docs/internals/performance.md). */
 const usage = {
   /** In a minute, for each member and once more for the leader. */
-  tableReads: 160,
+  tableReads: 172,
   tableWrites: 17,
   /** An estimate for each member in a month: metrics, logs and flow logs. */
   logGB: 0.5,

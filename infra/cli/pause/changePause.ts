@@ -1,0 +1,99 @@
+/** Writes a pause or its end to the record, and waits until the agents report it. */
+import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { beginPause, describeForAudit, type PauseRequest, type ScopedPause } from '#model/record/pause.ts';
+import { audit, putPause, readSettings } from '../../../tasks/aws/record.ts';
+import { readPauses } from '../../../tasks/shared/pauses.ts';
+import { callerArn } from '../clientCertificate/ask.ts';
+import { refusal } from '../shared/options.ts';
+import { type Outputs, output, useForTasks } from '../shared/outputs.ts';
+import { describeAgent } from '../status/agent.ts';
+import { groupFacts } from '../status/aws.ts';
+import type { PauseChange } from './text.ts';
+
+interface Request extends Omit<PauseRequest, 'who'> {
+  /** null: the cluster. For the end of a pause: also all instances. */
+  readonly instanceId: string | null;
+}
+
+/** Agents read the pause every 10 s. */
+const confirmedWithinMs = 25_000;
+const pollMs = 1_000;
+
+/** @throws Fault `InvalidInput` if the cluster has no such instance; Error if DynamoDB fails */
+export async function changePause({ instanceId, ...request }: Request, outputs: Outputs): Promise<PauseChange> {
+  useForTasks(outputs);
+  const { instances, unread } = await listInstances(outputs);
+  if (instanceId !== null && !instances.includes(instanceId) && unread.length === 0)
+    throw refusal(
+      `--instance is ${JSON.stringify(instanceId)}; allowed: ${instances.join(', ') || 'none, as the cluster has no instance'}`,
+    );
+  const concerned = instanceId === null ? instances : [instanceId];
+  const isEnd = request.minutes === 0;
+  const isMeant = (one: ScopedPause) => instanceId === null || one.instanceId === instanceId;
+  const scopes = isEnd ? (await readPauses(concerned)).filter(isMeant).map((one) => one.instanceId) : [instanceId];
+  const pause = beginPause({ ...request, who: await callerArn({}) }, Date.now());
+  const changed = scopes.map((scope) => ({ ...pause, instanceId: scope }));
+  for (const one of changed) await writePause(one).catch(adviseOnRecord);
+  const asked = changed.length === 0 ? [] : concerned;
+  const reasons = await Promise.all(asked.map((one) => awaitConfirmation(one, changed, outputs)));
+  return {
+    changed,
+    pauses: await readPauses(instances),
+    confirmed: asked.filter((_, at) => reasons[at] === null),
+    unconfirmed: [
+      ...asked.flatMap((one, at) => (reasons[at] ? { instanceId: one, reason: reasons[at] } : [])),
+      ...(instanceId === null ? unread : []),
+    ],
+  };
+}
+
+/** A region that does not answer must not keep the other agents from being paused. */
+async function listInstances(outputs: Outputs): Promise<{ instances: string[]; unread: PauseChange['unconfirmed'] }> {
+  const settings = await readSettings().catch(adviseOnRecord);
+  const regions = settings?.regions?.map(({ region }) => region) ?? [process.env.AWS_REGION ?? ''];
+  process.env.REGIONS = regions.join();
+  const groups = await Promise.allSettled(regions.map((region) => groupFacts(region, output(outputs, 'GroupName'))));
+  return {
+    instances: groups
+      .flatMap((group) => (group.status === 'fulfilled' ? group.value.instances : []))
+      // Such an instance only leaves, which no pause stops.
+      .filter(({ lifecycleState }) => !lifecycleState.startsWith('Terminat'))
+      .map(({ instanceId }) => instanceId),
+    unread: groups.flatMap((group, at) =>
+      group.status === 'rejected'
+        ? { instanceId: `the instances in ${regions[at]}`, reason: group.reason.message }
+        : [],
+    ),
+  };
+}
+
+async function writePause(pause: ScopedPause): Promise<void> {
+  await putPause(pause);
+  await audit({ at: pause.at, who: pause.who, ...describeForAudit(pause) }, randomUUID().slice(0, 8));
+}
+
+/** The error stays the same object: its name and code tell a denial and a stopped local cluster from an outage. */
+function adviseOnRecord(error: Error): never {
+  error.message += '. Without DynamoDB, run "sudo etcd-agent pause --reason TEXT" or "resume" on each instance';
+  throw error;
+}
+
+/** Returns why the agent has not confirmed the changes; null if it has. */
+async function awaitConfirmation(
+  instanceId: string,
+  changed: readonly ScopedPause[],
+  outputs: Outputs,
+): Promise<string | null> {
+  const own = changed.filter((one) => one.instanceId === null || one.instanceId === instanceId);
+  for (const untilMs = performance.now() + confirmedWithinMs; ; await sleep(pollMs)) {
+    const described = await describeAgent(instanceId, outputs).catch((error: Error) => error);
+    if (described instanceof Error) return described.message;
+    const obeyed = described.interventions?.pauses;
+    const isConfirmed = ({ instanceId: scope, at, until }: ScopedPause) =>
+      obeyed?.find((one) => one.instanceId === scope)?.until === (until === at ? undefined : until);
+    if (own.every(isConfirmed)) return null;
+    if (obeyed === undefined) return `its agent ${described.agentVersion} is too old to obey a pause`;
+    if (performance.now() >= untilMs) return 'its agent has not read the change. It may not reach DynamoDB';
+  }
+}

@@ -1,0 +1,61 @@
+/** Reports the operator's pauses, and what the agents have done to their members or would have done. Pure. */
+import { describePause, type ScopedPause } from '#model/record/pause.ts';
+import type { Description } from '../../../agent/protocol.ts';
+import { table } from '../shared/text.ts';
+import type { StatusFacts, Warning } from './facts.ts';
+
+/** Returns each pause once. An agent also knows one that was begun on its instance while DynamoDB was down. */
+export function listPauses(
+  agents: readonly Description[],
+  recorded: readonly ScopedPause[] = [],
+): readonly ScopedPause[] {
+  const all = [...recorded, ...agents.flatMap(({ interventions }) => interventions?.pauses ?? [])];
+  return all.filter(({ instanceId }, at) => all.findIndex((one) => one.instanceId === instanceId) === at);
+}
+
+/** Returns a sentence for each thing that a pause, or else a brake, has held back. */
+export function describeWithheld(agents: readonly Description[], by: 'pause' | 'brake'): readonly string[] {
+  return agents.flatMap(({ instanceId, interventions }) =>
+    (interventions?.withheld ?? [])
+      .filter(({ brakedUntil }) => (brakedUntil === undefined) === (by === 'pause'))
+      .map(({ does, at, brakedUntil }) =>
+        brakedUntil === undefined
+          ? `without the pause, the agent of ${instanceId} would ${does}. That was first due at ${at}`
+          : `the agent of ${instanceId} would ${does}, but has done that too recently: its brake holds from ${at} until ${brakedUntil}`,
+      ),
+  );
+}
+
+function describeOldAgents(agents: readonly Description[], pauses: readonly ScopedPause[]): readonly string[] {
+  const isPaused = (id: string) => pauses.some(({ instanceId }) => instanceId === null || instanceId === id);
+  return agents
+    .filter(({ instanceId, interventions }) => interventions === undefined && isPaused(instanceId))
+    .map(({ instanceId, agentVersion }) => `the agent ${agentVersion} of ${instanceId} is too old to obey the pause`);
+}
+
+const listAgents = ({ group }: StatusFacts): readonly Description[] =>
+  group.instances.flatMap(({ agent }) => agent ?? []);
+
+export function warnOfInterventions(facts: StatusFacts): readonly Warning[] {
+  const agents = listAgents(facts);
+  const pauses = listPauses(agents, facts.pauses);
+  const ofPause = [
+    ...pauses.map(describePause),
+    ...describeOldAgents(agents, pauses),
+    ...describeWithheld(agents, 'pause'),
+  ];
+  return [
+    ...ofPause.map((text) => ({ text, page: 'docs/runbook.md#paused' })),
+    ...describeWithheld(agents, 'brake').map((text) => ({ text, page: 'docs/runbook.md#remedy-waits' })),
+  ];
+}
+
+/** Returns the section with the last restarts and moves of the leadership, the newest first. */
+export function interventionLines(facts: StatusFacts): readonly string[] {
+  const rows = listAgents(facts)
+    .flatMap(({ instanceId, interventions }) =>
+      (interventions?.recent ?? []).map(({ at, does, why }) => [at, instanceId, why ? `${does}: ${why}` : does]),
+    )
+    .sort(([a = ''], [b = '']) => b.localeCompare(a));
+  return rows.length === 0 ? [] : ['Last restarts and moves by the agents', ...table(rows), ''];
+}

@@ -1,0 +1,40 @@
+import { expect, test } from '@jest/globals';
+import type { Description } from '../../../../agent/protocol.ts';
+import type { StatusFacts } from '../../../../infra/cli/status/facts.ts';
+import { warnOfInterventions } from '../../../../infra/cli/status/interventions.ts';
+import { upkeepView } from '../../../../infra/local/page/upkeep.ts';
+import { partly } from '../../../partly.ts';
+
+const pause = { instanceId: null, at: 'noon', until: 'one', who: 'the operator', reason: 'debugging' };
+const withheld = [{ does: 'restart a hung etcd', at: 'half past' }];
+const quiet = {
+  health: { verdict: 'healthy' } as const,
+  problems: [],
+  foreignMembers: [],
+  housekeeping: null,
+  dns: null,
+};
+const obeying = partly<Description>({ ...quiet, instanceId: 'i-1', interventions: { pauses: [pause], withheld } });
+const old = partly<Description>({ ...quiet, instanceId: 'i-2', agentVersion: '1.0.0' });
+
+function warn(agents: readonly Description[], pauses: StatusFacts['pauses'] = []): readonly string[] {
+  const instances = agents.map((agent) => ({ agent }));
+  return warnOfInterventions(partly({ group: { instances }, pauses })).map(({ text }) => text);
+}
+
+test('status has who, why and until when, the agents that are too old, and what was withheld', () => {
+  expect(warn([obeying, old], [pause])).toEqual([
+    'the cluster is paused until one by the operator: debugging',
+    expect.stringMatching(/i-2 is too old/),
+    expect.stringMatching(/i-1 would restart a hung etcd/),
+  ]);
+});
+
+test('an old agent is no warning unless a pause is meant for it', () => {
+  expect(warn([old])).toEqual([]);
+  expect(warn([old], [{ ...pause, instanceId: 'i-1' }])).toHaveLength(1);
+});
+
+test('the page shows the pause', () => {
+  expect(upkeepView([obeying], null, null).paused).toEqual(warn([obeying]));
+});
