@@ -26,6 +26,8 @@ export interface ChildOptions {
   readonly inBackground?: boolean;
   /** It is killed after this time. */
   readonly timeoutMs?: number;
+  /** It is killed when this aborts. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /**
@@ -39,6 +41,7 @@ export function runChild(args: readonly string[], input = '', options: ChildOpti
   const [command = '', ...words] = [...priority, process.execPath, process.argv[1] ?? '', ...args];
   return new Promise((resolve, reject) => {
     const child = spawn(command, words, { timeout: options.timeoutMs, killSignal: 'SIGKILL' });
+    options.signal?.addEventListener('abort', () => child.kill('SIGKILL'));
     let [stdout, stderr] = ['', ''];
     child.stdout.on('data', (chunk: Buffer) => (stdout += chunk));
     child.stderr.on('data', (chunk: Buffer) => (stderr = (stderr + chunk).slice(-4_000)));

@@ -57,7 +57,7 @@ export const compareOrShare: CompareLarge = async (access, state, databaseBytes)
 };
 
 /** An agreement says nothing about a member that was down when its comparison began. */
-function isConclusive(result: DataVerdict, { members }: ClusterState): boolean {
+export function isConclusive(result: DataVerdict, { members }: ClusterState): boolean {
   if (listDiffering(result).length > 0) return true;
   const voters = members.filter(({ healthy, isLearner }) => healthy && !isLearner);
   return result.verdict === 'majority' && voters.every(({ id }) => result.agreeing.includes(id));

@@ -9,6 +9,7 @@ import {
   comparisonIntervalMs,
   confirmations,
   type DataFinding,
+  listDiffering,
   type RecordedData,
   updateRecordedData,
   whyNotComparable,
@@ -23,7 +24,7 @@ import type { AgentContext } from '../ground/context.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
 import { type CompareData, compareData } from './compareData.ts';
 import type { DataComparison } from './comparisonPlan.ts';
-import { type CompareLarge, compareUnlessJustDone } from './shareComparison.ts';
+import { type CompareLarge, compareUnlessJustDone, isConclusive } from './shareComparison.ts';
 
 export interface DataWatch {
   /**
@@ -89,7 +90,25 @@ export function createDataWatch(
     const { state } = await readClusterView();
     if (state === null) return;
     const everyMs = state.settings.compareDataSeconds * 1000;
-    await (nextAtMs === null ? takeOver(state, everyMs, nowMs) : compareAndRecord(state, databaseBytes, nowMs));
+    if (nextAtMs === null) return takeOver(state, everyMs, nowMs);
+    const mayContinue = settingsWhileCalm === null && databaseBytes >= hashFileFromBytes;
+    if (!(mayContinue && (await continueInterval(state)))) await compareAndRecord(state, databaseBytes, nowMs);
+  }
+
+  /**
+   * Counts the interval from the last comparison of any agent, if that has left no doubt. Otherwise each new leader
+   * would read the whole database again. Returns whether it does.
+   */
+  async function continueInterval(state: ClusterState): Promise<boolean> {
+    const [last, found] = await Promise.all([record.readComparison(), record.readData()]);
+    if (last?.result === undefined || listDiffering(last.result).length > 0 || !isConclusive(last.result, state))
+      return false;
+    if (found !== null && (found.findings.length > 0 || found.split !== undefined)) return false;
+    settingsWhileCalm = state.settings;
+    comparedAtMs = clock.monotonicMs() - Math.max(0, clock.preciseMs() - last.beganMs);
+    filesMs = last.busyUntilMs - last.beganMs;
+    report(nothing, null, state.members, comparedAtMs);
+    return true;
   }
 
   /** Reports what the previous leader has found, and schedules the first comparison. */
@@ -112,7 +131,9 @@ export function createDataWatch(
     // With files, a member that differs is the only one to stall, and it has no clients.
     const stallsOnlyOdd = byFiles && result.verdict === 'majority' && result.odd.length > 0;
     const afterHashMs = slowestMs < noticedMs || stallsOnlyOdd ? 0 : pausePerHash * slowestMs;
-    nextAtMs = clock.monotonicMs() + Math.max(everyMs - 2 * filesMs, afterHashMs);
+    // Attempts that fail must not read the disk without a pause.
+    const afterFailureMs = byFiles && result.verdict === 'unknown' ? clock.monotonicMs() - beganMs : 0;
+    nextAtMs = clock.monotonicMs() + Math.max(everyMs - 2 * filesMs, afterHashMs, afterFailureMs);
     return comparison;
   }
 

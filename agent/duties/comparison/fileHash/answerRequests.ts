@@ -1,6 +1,8 @@
 /** Hashes this member's data when an agent requests that. */
+
 import type { HashOutcome, HashRequest } from '#model/data/hashRequests.ts';
 import type { Fields } from '#model/record/items.ts';
+import { repeatDuring } from '../../../host/repeatDuring.ts';
 import { getDatabasePath } from '../../../restore/database.ts';
 import type { AgentContext } from '../../ground/context.ts';
 import { type HashFile, hashByChild } from './hashProcess.ts';
@@ -8,18 +10,29 @@ import { type HashFile, hashByChild } from './hashProcess.ts';
 /** Never throws: a failure is an outcome. */
 export type ComputeHash = (revision: number, timeoutMs: number) => Promise<HashOutcome>;
 
+const checkRequestEveryMs = 5_000;
+
 /** Returns one round, to be called every few seconds. */
 export function createHashAnswering(
   context: AgentContext,
   hashByEtcd: ComputeHash,
   hashFile: HashFile = hashByChild,
 ): () => Promise<void> {
-  const ofFile: ComputeHash = (revision, timeoutMs) =>
-    hashFile({ database: getDatabasePath(context.layout.dataDir), revision }, timeoutMs);
+  /** Gives up once a later request has replaced this one: its agent no longer waits for the hash. */
+  function hashUntilReplaced({ at, revision }: HashRequest, timeoutMs: number): Promise<HashOutcome> {
+    const replaced = new AbortController();
+    async function checkRequest(): Promise<void> {
+      const newest = await context.record.readHashRequest().catch(() => null);
+      if (newest !== null && newest.at > at) replaced.abort();
+    }
+    const task = { database: getDatabasePath(context.layout.dataDir), revision };
+    return repeatDuring(hashFile(task, timeoutMs, replaced.signal), checkRequestEveryMs, checkRequest);
+  }
   let answeredAt: string | null = null;
   return async () => {
     const request = await context.record.readHashRequest();
     if (request === null || request.at === answeredAt) return;
+    const ofFile: ComputeHash = (_, timeoutMs) => hashUntilReplaced(request, timeoutMs);
     await answerRequest(context, request, request.byEtcd ? hashByEtcd : ofFile);
     answeredAt = request.at;
   };

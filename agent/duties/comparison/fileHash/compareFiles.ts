@@ -26,6 +26,8 @@ type Hashes = ReadonlyMap<string, DataHash>;
 
 /** A compaction ends an attempt. The next one has the whole time until the next compaction. */
 const attempts = 3;
+const tooSlow =
+  'compactions follow each other faster than the agents hash the files: compact less often, or use instances with more CPU';
 
 /** At the deadline, the hashes that exist by then decide. */
 export async function compareFiles(
@@ -33,29 +35,46 @@ export async function compareFiles(
   state: ClusterState,
   limits: HashLimits,
 ): Promise<DataComparison> {
+  const isOptional = await isWithoutNeed(access, limits);
   for (let attempt = 0; getTimeoutMs(access, limits) > 0; attempt++) {
     const plan = await planComparison(state);
     if ('result' in plan) return plan;
-    if (attempt === attempts && !plan.isCompacted) return completeByEtcd(access, plan, new Map(), limits);
+    if (attempt === attempts && !plan.isCompacted)
+      return isOptional ? withoutVerdict(tooSlow) : completeByEtcd(access, plan, new Map(), limits);
     const files = await requestHashes(access, state, plan, limits);
     if ('result' in files) return files;
     if (plan.isCompacted) return concludeComparison(plan, files.hashes);
-    if (!files.isInterrupted) return completeByEtcd(access, plan, files.hashes, limits);
+    if (!files.isInterrupted) return completeByEtcd(access, plan, files.hashes, limits, isOptional ? files.late : []);
   }
   return withoutVerdict('the comparison has not ended in time');
 }
 
-/** Queries one member at a time. If etcd returns no hash, that of the member's file stands. */
+/**
+ * Returns whether this is the routine for a large database without a known difference. A busy cluster is then no reason
+ * for `HashKV`, which would stall its clients and move its leadership.
+ */
+async function isWithoutNeed({ record }: FilesAccess, { databaseBytes, deadlineMs }: HashLimits): Promise<boolean> {
+  if (deadlineMs !== undefined || databaseBytes < stepAsideFromBytes) return false;
+  return ((await record.readData())?.findings ?? []).length === 0;
+}
+
+/**
+ * Queries one member at a time. If etcd returns no hash, that of the member's file stands.
+ * @param spared ids of members that are not queried
+ */
 async function completeByEtcd(
   access: FilesAccess,
   plan: ComparisonPlan,
   ofFiles: Hashes,
   limits: HashLimits,
+  spared: readonly string[] = [],
 ): Promise<DataComparison> {
   const { record, clock } = access;
   const { findings = [], split } = (await record.readData()) ?? {};
   const known = { odd: findings.map(({ memberId }) => memberId), isSplit: split !== undefined };
-  const voters = plan.voters.flatMap(({ memberId, peer }) => (peer === null ? [] : memberId));
+  const voters = plan.voters.flatMap(({ memberId, peer }) =>
+    peer === null || spared.includes(memberId) ? [] : memberId,
+  );
   const hashes = new Map(ofFiles);
   const ofEtcd = new Map<string, DataHash | null>();
   let slowestMs = 0;

@@ -10,10 +10,10 @@ interface HashTask {
 }
 
 /** Never throws: a failure is an outcome. */
-export type HashFile = (task: HashTask, timeoutMs: number) => Promise<HashOutcome>;
+export type HashFile = (task: HashTask, timeoutMs: number, signal?: AbortSignal) => Promise<HashOutcome>;
 
-export const hashByChild: HashFile = (task, timeoutMs) =>
-  runChild(['hash'], JSON.stringify(task), { inBackground: true, timeoutMs })
+export const hashByChild: HashFile = (task, timeoutMs, signal) =>
+  runChild(['hash'], JSON.stringify(task), { inBackground: true, timeoutMs, signal })
     .then((output): HashOutcome => JSON.parse(output))
     .catch((error: Error) => ({ state: 'failed', reason: error.message }));
 

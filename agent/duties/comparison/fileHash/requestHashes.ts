@@ -23,6 +23,8 @@ interface FileHashes {
   readonly hashes: ReadonlyMap<string, DataHash>;
   /** Whether a compaction has kept a member from its hash. */
   readonly isInterrupted: boolean;
+  /** Ids of the members whose agents have worked until the timeout. */
+  readonly late: readonly string[];
   readonly hasNewLeader: boolean;
 }
 
@@ -38,6 +40,10 @@ interface Answerer {
 }
 
 const pollMs = 1_000;
+/** A hash can take many minutes, which are lost if the members change. */
+const readMembersEveryMs = 15_000;
+/** An agent ends its hash at the timeout by its own idea of AWS's clock. */
+const clockErrorMs = 3_000;
 
 /** Returns the time for the next hash; 0 or less after the deadline. */
 export function getTimeoutMs(
@@ -57,13 +63,27 @@ export async function requestHashes(
   const { record, clock, readClusterView } = access;
   const request = { at: new Date(clock.awsMs()).toISOString(), revision, timeoutMs: getTimeoutMs(access, limits) };
   await record.writeHashRequest(request);
+  const lateAtMs = clock.monotonicMs() + request.timeoutMs - clockErrorMs;
+  const late: string[] = [];
+  const isSame = (current: ClusterState) => isDeepStrictEqual(listRoles(current), listRoles(state));
+  const watch = { atMs: clock.monotonicMs(), hasChanged: false };
+  async function haveMembersChanged(): Promise<boolean> {
+    if (watch.hasChanged || clock.monotonicMs() - watch.atMs < readMembersEveryMs) return watch.hasChanged;
+    watch.atMs = clock.monotonicMs();
+    const view = await readClusterView('members');
+    watch.hasChanged ||= view.state !== null && !isSame(view.state);
+    return watch.hasChanged;
+  }
   const outcomes = await Promise.all(
-    voters.map(({ memberId, instanceId, peer }) =>
-      peer && instanceId ? awaitOutcome(access, request, { memberId, instanceId }) : null,
-    ),
+    voters.map(async ({ memberId, instanceId, peer }) => {
+      if (!peer || !instanceId) return null;
+      const outcome = await awaitOutcome(access, request, { memberId, instanceId }, haveMembersChanged);
+      if (toHash(outcome) === null && clock.monotonicMs() >= lateAtMs) late.push(memberId);
+      return outcome;
+    }),
   );
   const { state: current } = await readClusterView();
-  if (current === null || !isDeepStrictEqual(listRoles(current), listRoles(state)))
+  if (watch.hasChanged || current === null || !isSame(current))
     return withoutVerdict('the members have changed during the comparison');
   const hashes = new Map<string, DataHash>();
   for (const [index, { memberId }] of voters.entries()) {
@@ -73,7 +93,7 @@ export async function requestHashes(
   // Members apply a compaction a moment apart.
   const compactions = new Set([...hashes.values()].map(({ compactRevision }) => compactRevision));
   const isInterrupted = compactions.size > 1 || outcomes.some((outcome) => outcome?.state === 'compacted');
-  return { hashes, isInterrupted, hasNewLeader: current.leaderId !== state.leaderId };
+  return { hashes, isInterrupted, late, hasNewLeader: current.leaderId !== state.leaderId };
 }
 
 /** Requests `HashKV` from a member's agent. Returns null if that agent has begun, but has no hash. */
@@ -99,6 +119,7 @@ async function awaitOutcome(
   { record, clock }: HashAccess,
   request: Fields<HashRequest>,
   { memberId, instanceId }: Answerer,
+  isFutile: () => Promise<boolean> = async () => false,
 ): Promise<HashOutcome | null> {
   const beganMs = clock.monotonicMs();
   let busyAtMs = beganMs;
@@ -109,7 +130,7 @@ async function awaitOutcome(
     const answer = await record.readHash(instanceId).catch(() => 'unknown' as const);
     if (answer === 'unknown' || answer?.outcome.state === 'reading') busyAtMs = clock.monotonicMs();
     if (answer !== 'unknown') outcome = findOutcome(request, memberId, answer);
-    if (!awaitsHash(outcome, clock.monotonicMs() - busyAtMs)) break;
+    if (!awaitsHash(outcome, clock.monotonicMs() - busyAtMs) || (await isFutile())) break;
   }
   return outcome;
 }

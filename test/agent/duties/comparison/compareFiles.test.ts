@@ -91,7 +91,7 @@ async function compared(third: Third, { later, known, ofOther, isRoutine }: Surr
   const comparison = await (isRoutine
     ? compareUnlessJustDone(context, partly(state), 1e9)
     : compareData(partly(state), context));
-  return { ...comparison, queried, attempts: attempt + 1, shared: claim?.result };
+  return { ...comparison, queried, attempts: attempt + 1, tookMs: nowMs, shared: claim?.result };
 }
 
 const allAgree = { verdict: 'majority', agreeing: ['1', '2', '3'], odd: [] };
@@ -180,6 +180,33 @@ test('a compaction begins another attempt, and etcd computes the hashes if none 
   const compacted = { state: 'compacted' } as const;
   expect(await compared({ notes: [compacted, hashed(7)] })).toMatchObject({ result: allAgree, queried: [] });
   expect(await compared({ notes: Array(9).fill(compacted) })).toMatchObject({ result: allAgree, queried: [1, 2, 3] });
+});
+
+test('the routine stalls no member because compactions or a busy instance keep it from the hash of a file', async () => {
+  const interrupted = await compared({ notes: Array(9).fill({ state: 'compacted' }) }, { isRoutine: true });
+  expect(interrupted).toMatchObject({ result: { verdict: 'unknown' }, queried: [] });
+  const slow = await compared({ notes: [{ state: 'reading' }] }, { isRoutine: true });
+  expect(slow).toMatchObject({ result: { agreeing: ['1', '2'], odd: [] }, queried: [] });
+});
+
+test('the routine still confirms a known difference, and queries a member whose file cannot be read', async () => {
+  const known = { findings: [{ memberId: '3' }] };
+  const interrupted = await compared(
+    { notes: Array(9).fill({ state: 'compacted' }), hash: 8 },
+    { isRoutine: true, known },
+  );
+  expect(interrupted.result).toMatchObject({ odd: ['3'] });
+  expect((await compared({ notes: [{ state: 'failed', reason: 'damaged' }] }, { isRoutine: true })).queried).toEqual([
+    3,
+  ]);
+});
+
+test('a change of the members ends a comparison before its hashes do', async () => {
+  const { result, tookMs } = await compared(
+    { notes: [{ state: 'reading' }] },
+    { later: { members: [] }, isRoutine: true },
+  );
+  expect([result.verdict, tookMs < 60_000]).toEqual(['unknown', true]);
 });
 
 test('a comparison outlasts a change of the leader, but not one of the members', async () => {

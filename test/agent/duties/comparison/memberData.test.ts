@@ -99,11 +99,14 @@ const texts = () => reports.all().map(({ text }) => text);
 
 describe('the agent of the leader', () => {
   let watch: DataWatch;
+  let ofEarlierLeader: { beganMs: number; busyUntilMs: number; result: DataVerdict } | null;
   let files: { begunAtMs: number[]; takeMs: number };
   beforeEach(() => {
-    const clock = { monotonicMs: () => world.nowMs };
+    const clock = { monotonicMs: () => world.nowMs, preciseMs: () => world.nowMs };
     files = { begunAtMs: [], takeMs: 0 };
-    watch = createDataWatch(contextWith({ record, readClusterView, reports, clock }), compare, async () => {
+    ofEarlierLeader = null;
+    const shared = { ...record, readComparison: async () => ofEarlierLeader };
+    watch = createDataWatch(contextWith({ record: shared, readClusterView, reports, clock }), compare, async () => {
       files.begunAtMs.push(world.nowMs);
       world.nowMs += files.takeMs;
       return { result: world.result, agreed: null, slowestMs: 0 };
@@ -134,6 +137,16 @@ describe('the agent of the leader', () => {
     [world.result, files.takeMs] = [same, 40_000];
     await until(600_000, true, 500 * 1024 ** 2);
     expect(files.begunAtMs).toEqual([15_000, 275_000, 535_000]);
+  });
+
+  test.each<[string, DataVerdict, number]>([
+    ['all members agreed in it', same, 200_000],
+    ['it lacked a member', { ...same, agreeing: ['a', 'b'] }, 15_000],
+    ['a member differed', oddC, 15_000],
+  ])("follows the interval of the previous leader's comparison only without a doubt: %s", async (_, result, atMs) => {
+    ofEarlierLeader = { beganMs: -60_000, busyUntilMs: -20_000, result };
+    await until(210_000, true, 500 * 1024 ** 2);
+    expect(files.begunAtMs[0]).toBe(atMs);
   });
 
   test('waits a whole minute if the previous leader found a difference', async () => {

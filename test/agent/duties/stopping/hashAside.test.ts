@@ -1,6 +1,8 @@
 /** A member whose agent is asked for `HashKV`, which takes a minute. */
+import { once } from 'node:events';
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { createHashAnswering } from '../../../../agent/duties/comparison/fileHash/answerRequests.ts';
+import type { HashFile } from '../../../../agent/duties/comparison/fileHash/hashProcess.ts';
 import { createHashAside } from '../../../../agent/duties/stopping/hashAside.ts';
 import { fakeOnly } from '../../../jest/time.ts';
 import { startEtcdStub } from '../../etcdStub.ts';
@@ -81,4 +83,25 @@ test.each([{ down: 'i-3' }, { busyTurns: 1_000 }])(
 
 test('it ignores the request for another member', async () => {
   expect(await request({ memberId: 'id-i-2' })).toMatchObject({ during: [], answer: null });
+});
+
+test('the hash of a file ends when another request replaces its own', async () => {
+  fakeOnly(['setInterval', 'clearInterval']);
+  let at = 0;
+  const context = contextWith({
+    layout: { dataDir: '/data' },
+    clock: { awsMs: () => 0 },
+    record: {
+      readHashRequest: async () => ({ at: new Date(at++).toISOString(), revision: 9, timeoutMs: 300_000 }),
+      async writeHash() {},
+    },
+    observe: async () => ({ member: { id: 'id-i-1' }, status: {} }),
+  });
+  const hashFile = jest.fn<HashFile>(async (_task, _timeoutMs, signal) => {
+    setImmediate(() => jest.advanceTimersByTime(10_000));
+    await once(signal ?? new EventTarget(), 'abort');
+    return { state: 'failed', reason: 'killed' };
+  });
+  await createHashAnswering(context, jest.fn(), hashFile)();
+  expect(hashFile.mock.calls[0]?.[2]?.aborted).toBe(true);
 });
