@@ -25,8 +25,8 @@ const marginSeconds = 60;
 const otherTasksSeconds = 600;
 
 const usualSeconds = (props: MemberTimes) => props.memberHealthyTimeoutSeconds + marginSeconds;
-/** A leaving member drains first. */
-const goneSeconds = (props: MemberTimes) => usualSeconds(props) + drainAllowanceMs / 1_000;
+/** A leaving member compares the data and drains first. */
+const goneSeconds = (props: MemberTimes) => usualSeconds(props) + dataSeconds(props) + drainAllowanceMs / 1_000;
 /** A new member transfers the whole database first. */
 const newMemberSeconds = (props: MemberTimes) => usualSeconds(props) + dataSeconds(props);
 
@@ -35,8 +35,7 @@ const newMemberSeconds = (props: MemberTimes) => usualSeconds(props) + dataSecon
  * tasks between.
  */
 export function longestWaitsSeconds(props: MemberTimes, waits: number): number {
-  const longestSeconds = Math.max(newMemberSeconds(props), goneSeconds(props));
-  return waits * ((1 + lostCallback.maxAttempts) * longestSeconds + longestBriefly) + otherTasksSeconds;
+  return waits * ((1 + lostCallback.maxAttempts) * goneSeconds(props) + longestBriefly) + otherTasksSeconds;
 }
 
 /** What the states of one member have in common. */

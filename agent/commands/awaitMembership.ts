@@ -51,9 +51,11 @@ export function awaitMemberGone(
       return { gone: name, waitedMs: waitedMs(context) };
     return healthy ? `${context.name} still lists it` : `${context.name} is not healthy itself`;
   };
+  // It compares the members' data before it leaves.
+  const withinMs = context.withDataMs(timeoutMs);
   const failure = (why: string) =>
-    new Fault('MemberNotGone', `the member ${name} did not leave within ${timeoutMs / 1000} s: ${why}`);
-  return poll({ everyMs: pollMs, withinMs: timeoutMs, sinceMs: context.receivedAtMs }, attempt, failure);
+    new Fault('MemberNotGone', `the member ${name} did not leave within ${withinMs / 1000} s: ${why}`);
+  return poll({ everyMs: pollMs, withinMs, sinceMs: context.receivedAtMs }, attempt, failure);
 }
 
 async function readMembers({ observe }: Context) {

@@ -85,8 +85,8 @@ describe('a member that leaves', () => {
   test.each([
     [known, 'still lists it'],
     [null, 'is not healthy itself'],
-  ])('that stays causes a fault at the deadline: %j', async (lists, why) => {
-    const message = `the member i-2 did not leave within 2 s: i-1 ${why}`;
-    expect(await wait([{ lists }])).toMatchObject({ fault: 'MemberNotGone', message, ms: 2_000 });
+  ])('that stays causes a fault at the deadline, which allows for comparing the data: %j', async (lists, why) => {
+    const message = `the member i-2 did not leave within 3 s: i-1 ${why}`;
+    expect(await wait([{ lists }])).toMatchObject({ fault: 'MemberNotGone', message, ms: 3_000 });
   });
 });
