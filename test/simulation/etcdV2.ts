@@ -21,6 +21,8 @@ export interface V2Answer {
 export type V2Api = (disk: EtcdDisk, request: V2Request) => Promise<V2Answer>;
 
 export function createV2Api(requests: EtcdRequests, store: V2Store, timeline: Timeline): V2Api {
+  /** By member and process. */
+  const lastLeaders = new Map<string, string>();
   const membersAt = ({ node }: EtcdDisk) =>
     requests.listed(node).map(({ id, name, peerUrl }) => ({
       id,
@@ -70,7 +72,10 @@ export function createV2Api(requests: EtcdRequests, store: V2Store, timeline: Ti
   function statistics({ node, version }: EtcdDisk): V2Answer {
     const id = node.data?.memberId ?? '';
     // Without a leader, a member names itself (measured with 3.2.32 and 3.3.27).
-    const leader = requests.leaderOf(node) ?? (compareVersions(version, '3.2.0') >= 0 ? id : '');
+    // Before that, it names the last one that it knew (measured with 2.3.8).
+    const lost = compareVersions(version, '3.2.0') >= 0 ? id : (lastLeaders.get(`${id} ${node.pid}`) ?? '');
+    const leader = requests.leaderOf(node) ?? lost;
+    lastLeaders.set(`${id} ${node.pid}`, leader);
     const state = leader === id ? 'StateLeader' : 'StateFollower';
     return { status: 200, body: { name: node.instanceId, id, state, leaderInfo: { leader } } };
   }

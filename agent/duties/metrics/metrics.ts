@@ -23,6 +23,7 @@ import {
 import { sumWantedOrCurrent } from '#model/rules/regions.ts';
 import type { CertifiedClient } from '#model/security/clientCertificates.ts';
 import { isAuthEnforced } from '#model/users/authEnforced.ts';
+import { forgetsLeader } from '#model/versions/lostLeader.ts';
 import { putLogEvents } from '../../clients/aws/logEvents.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { listConnectedAddresses } from '../../host/connections.ts';
@@ -98,7 +99,7 @@ export function createMetrics(context: AgentContext): Metrics {
       healthy: answersReads,
       phase,
       isLeader: member?.isLeader ?? false,
-      leaderId: member?.leaderId ?? null,
+      leaderId: answersReads || forgetsLeader(etcd.version) ? (member?.leaderId ?? null) : null,
       database,
       leaderChanges,
       agentRestarts: starts.restarts(),

@@ -11,7 +11,7 @@ import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { chooseMemberView, type OddView } from '#model/rules/memberViews.ts';
 import type { Need, Signs } from '#model/rules/regionReads.ts';
 import { sumWanted } from '#model/rules/regions.ts';
-import { getMinorFacts } from '#model/versions/minors.ts';
+import { forgetsLeader } from '#model/versions/lostLeader.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import type { AutoScalingGroup, Ec2Instance } from '../../../clients/aws/group.ts';
 import type { ListedMember } from '../../../clients/etcd/etcdClient.ts';
@@ -263,9 +263,8 @@ export function createClusterView(
   };
 }
 
-/** Before 3.4, etcd also reports the leader that it has lost. */
 function followsLeader({ version, leaderId }: Peer): boolean {
-  return leaderId !== null && getMinorFacts(version).learners;
+  return leaderId !== null && forgetsLeader(version);
 }
 
 function answersAt(member: ListedMember, address: string): boolean {

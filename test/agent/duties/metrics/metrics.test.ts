@@ -100,6 +100,17 @@ test('the log and the log group get the same record', async () => {
   expect(JSON.parse(event?.message ?? '')).toEqual(last());
 });
 
+test.each([
+  ['2.3.8', false, 0],
+  ['3.3.27', false, 0],
+  ['2.3.8', true, 1],
+  ['3.5.37', false, 1],
+])('etcd %s names a leader, and answers reads: %s. HasLeader is %i', async (version, answersReads, HasLeader) => {
+  description = { ...description, answersReads, etcd: { ...description.etcd, version } };
+  await start().publish();
+  expect(last()).toMatchObject({ HasLeader });
+});
+
 const notApplied = { problems: [{ text: '', heading: 'users-not-applied' }] };
 const rejected = { member: null, health: { verdict: 'unhealthy', reasons: ['rejected'], codes: ['authRejected'] } };
 
