@@ -122,7 +122,7 @@ async function status(): Promise<number> {
 }
 
 function statusText(described: Description): string {
-  const { instanceId, cluster, phase, reason, etcd, member, health, problems, interventions } = described;
+  const { instanceId, cluster, phase, reason, etcd, member, health, problems, interventions, waits = [] } = described;
   const reasons = health.verdict === 'healthy' ? [] : health.reasons.map((line) => `          ${line}`);
   const runs = etcd.pid === null ? 'not running' : `${etcd.version}, process ${etcd.pid}`;
   const lastExit = etcd.lastExit === null ? '' : `; last: ${etcd.lastExit}`;
@@ -136,6 +136,7 @@ function statusText(described: Description): string {
     ...reasons,
     ...(interventions?.pauses ?? []).map((one) => `pause     ${describePause(one)}`),
     ...(interventions?.withheld ?? []).map(({ does, at }) => `withheld  at ${at}, the agent would ${does}`),
+    ...waits.map((wait) => `waits     ${wait.remedy}, for ${Math.round(wait.forMs / 1_000)} s: ${wait.reason}`),
     ...problems.map(({ text, heading }) => `problem   ${text} (docs/runbook.md#${heading})`),
     '',
   ].join('\n');

@@ -75,6 +75,8 @@ export interface Description extends PhaseReport {
   readonly problems: readonly Problem[];
   /** Absent in agents of earlier releases, which obey no pause. */
   readonly interventions?: InterventionReport;
+  /** Absent in agents of earlier releases. */
+  readonly waits?: readonly LongWait[];
   /** The v3 backend; null if there is none, or it does not answer. */
   readonly database: DatabaseSize | null;
   /** etcd's raft log. Absent in agents of earlier releases, and until the data volume was read. */
@@ -114,6 +116,13 @@ export interface InterventionReport {
   readonly withheld: readonly (ReportedIntervention & { readonly brakedUntil?: string })[];
   /** The last restarts and moves of the leadership within a day, the oldest first. */
   readonly recent: readonly (ReportedIntervention & { readonly why?: string })[];
+}
+
+/** A remedy that has waited for longer than it usually does. */
+export interface LongWait {
+  readonly remedy: string;
+  readonly reason: string;
+  readonly forMs: number;
 }
 
 interface ReportedIntervention {

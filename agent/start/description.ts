@@ -50,6 +50,7 @@ export function createDescriber(parts: MemberParts, agentVersion: string, readPh
       answersReads: answersReads(observation.status),
       seesNoLeader: observation.seesNoLeader === true,
       problems: reports.all(),
+      waits: reports.longWaits(),
       interventions: parts.interventions.report(),
       database: observation.database,
       log: tuning.logSize(),

@@ -2,7 +2,9 @@
  * Runs a duty of table.ts in a loop. The runner does not check the operation lock, which can be taken during a round:
  * a duty reads it right before its change (model/rules/lockRules.ts).
  */
+
 import { VolumeFault } from '../../host/dataVolume.ts';
+import { logChanges } from '../../host/log.ts';
 import type { AgentContext } from './context.ts';
 import type { Observation } from './view/observe.ts';
 import type { WakeUp } from './wakeUp.ts';
@@ -53,4 +55,32 @@ export async function keepRunning(duty: Duty, context: AgentContext, isLeaving: 
       if (!(error instanceof VolumeFault)) log('duty failed', { duty: name, error: error.message }, 'warn');
     });
   }
+}
+
+export interface RemedyWait {
+  /** Its line in the log. */
+  readonly event: string;
+  /** As for `Reports.setWait`. */
+  readonly remedy: string;
+  readonly reportedAfterMs: number;
+}
+
+/** Longer than a drain and the start of a large database. */
+const roundReportedAfterMs = 1_800_000;
+
+/**
+ * Returns a round that logs why its remedy waits, once for each reason, and reports a long wait.
+ * @param work returns that reason; null if the remedy is done, or none is due
+ */
+export function reportingWait(
+  { event, remedy, reportedAfterMs }: RemedyWait,
+  { log, reports }: AgentContext,
+  work: () => Promise<string | null>,
+): () => Promise<void> {
+  const logChange = logChanges(log);
+  return async () => {
+    const reason = await reports.during(remedy, 'its last step has not ended', roundReportedAfterMs, work());
+    logChange(reason, event, { reason });
+    reports.setWait(remedy, reason, reportedAfterMs);
+  };
 }

@@ -95,16 +95,25 @@ export interface Supervised {
 type Ending = Pick<ExitFacts, 'how' | 'residentBytes' | 'isOomKill'>;
 
 const killedWithinMs = 10_000;
+/** Longer than the grace of each stop. A wait for the process or the volume cannot be ended, and is reported then. */
+const reportedAfterMs = 30_000;
 /** After a start of the agent, a release may be downloading, or the record may not answer. */
 const beginsWithinMs = 10_000;
 /** Pause between two checks whether etcd may start, while `beforeStart` answers `hold`. */
 const checkAgainMs = 2_000;
 /** How many exits the back-off considers. */
 const rememberedExits = 20;
+const checkIsSlow = 'the check of its data has not ended. The data volume or DynamoDB may not answer';
 const requestedStart: StartCause = { meant: true, lastOutput: '', failures: 0 };
 
 export function createSupervisor(
-  { log, clock, memoryBytes, interventions }: Pick<AgentBasics, 'log' | 'clock' | 'memoryBytes' | 'interventions'>,
+  {
+    log,
+    clock,
+    memoryBytes,
+    interventions,
+    reports,
+  }: Pick<AgentBasics, 'log' | 'clock' | 'memoryBytes' | 'interventions' | 'reports'>,
   { etcd, state, versionOf, beforeStart, isOfFlags, requestStacks, crashLog }: Supervised,
 ): Supervisor {
   const first: Supervision = { starts: 0, crashes: 0, lastExit: null };
@@ -132,7 +141,12 @@ export function createSupervisor(
     /** Returns whether no other start and no shutdown of the agent happened in between. */
     const isCurrent = () => !hasLeft && ownRunNumber === runNumber;
     try {
-      const decision = await beforeStart(command, cause);
+      const decision = await reports.during(
+        'the start of etcd',
+        checkIsSlow,
+        reportedAfterMs,
+        beforeStart(command, cause),
+      );
       if (!isCurrent()) return;
       const before = whyNotStarted;
       whyNotStarted = 'hold' in decision ? decision.hold : null;
@@ -237,7 +251,9 @@ export function createSupervisor(
     const printStacks = async () =>
       requestStacks?.().catch(({ message }: Error) => log('stacks not requested', { error: message }, 'warn'));
     try {
-      await endEtcd(purpose, { stop: etcd.stop, requestStacks: printStacks, exited: exited.resolved }, clock);
+      const reason = `the process ${etcd.pid()} has not ended, although it was killed. It may wait for the data volume`;
+      const ended = endEtcd(purpose, { stop: etcd.stop, requestStacks: printStacks, exited: exited.resolved }, clock);
+      await reports.during('the restart of etcd', reason, reportedAfterMs, ended);
     } finally {
       expectedExit = null;
     }

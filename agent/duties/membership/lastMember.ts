@@ -9,13 +9,21 @@ import { mayHoldMember } from '../ground/disk.ts';
 
 export type StepOutcome = Pick<LeaveStep, 'action' | 'reason'> & { readonly code?: ReasonCode };
 
-/** Without a renewal, the hook times out after 15 minutes (infra/cdk/members/instances.ts). */
+/** Without a renewal (infra/cdk/members/instances.ts). */
+const hookTimeoutMs = 900_000;
 const renewHookEveryMs = 60_000;
+/** With renewals (Auto Scaling guide, "Considerations and limitations for lifecycle hooks"). */
+const longestHookMs = 100 * hookTimeoutMs;
+/** For a usual drain, and the removal. */
+const leavesWithinMs = 300_000;
 /** Pause between two attempts to store the last copy. Each attempt stops etcd. */
 const storeAgainMs = 15_000;
 
 /** Renews the lifecycle hook while this member cannot leave, since it may hold data that no other member has. */
-export function holdInstance({ disk, instances, identity, log, clock }: AgentContext): { end(): void } {
+export function holdInstance(context: AgentContext): { end(): void; isHookEnding(): boolean } {
+  const { disk, instances, identity, log, clock } = context;
+  const beganAtMs = noteBeginning(context);
+  let renewedAtMs = clock.awsMs();
   let isOver = false;
   void (async () => {
     for (;;) {
@@ -24,6 +32,7 @@ export function holdInstance({ disk, instances, identity, log, clock }: AgentCon
       if (!mayHoldMember(disk)) continue;
       try {
         await instances.renewLifecycleAction(getGroupName(identity.cluster), terminationHook, identity.instanceId);
+        renewedAtMs = clock.awsMs();
       } catch (error) {
         log('lifecycle action not renewed', { error: (error as Error).message }, 'warn');
       }
@@ -33,7 +42,19 @@ export function holdInstance({ disk, instances, identity, log, clock }: AgentCon
     end() {
       isOver = true;
     },
+    isHookEnding: () =>
+      clock.awsMs() + leavesWithinMs >= Math.min(renewedAtMs + hookTimeoutMs, beganAtMs + longestHookMs),
   };
+}
+
+/** Returns when this agent or an earlier one began to leave, in epoch milliseconds. */
+function noteBeginning({ notes, log, clock }: AgentContext): number {
+  try {
+    return notes.noteLeavingSince(clock.awsMs());
+  } catch (error) {
+    log('beginning of the termination not noted', { error: (error as Error).message }, 'warn');
+    return clock.awsMs();
+  }
 }
 
 /** Stores the data of a member without a quorum whose peers are all terminated. A new instance starts with it. */

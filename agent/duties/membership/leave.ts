@@ -11,7 +11,7 @@ import { getGroupName, terminationHook } from '../../protocol.ts';
 import { noteLeavingEveryMs } from '../comparison/compareData.ts';
 import type { Draining } from '../dns/drain.ts';
 import type { AgentContext } from '../ground/context.ts';
-import type { Done, TurnInHand } from '../ground/membershipTurns.ts';
+import { type Done, type TurnInHand, turnMs } from '../ground/membershipTurns.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
 import { handOver } from '../leadership/handOver.ts';
 import { releaseEndedHere } from './endedInstances.ts';
@@ -40,7 +40,8 @@ export async function leaveWhenTerminated(context: AgentContext, drain: Leaving[
   }
   log('this instance is being terminated');
   // A join may be in progress, which would add the member again after it has left.
-  await context.turns.settled();
+  const settled = context.turns.settled();
+  await context.reports.during('leaving', 'an earlier change by this agent has not ended', 2 * turnMs, settled);
   await leave(context, drain);
   await completeTermination(context);
 }
@@ -48,9 +49,10 @@ export async function leaveWhenTerminated(context: AgentContext, drain: Leaving[
 async function leave(context: AgentContext, drain: Leaving['drain']): Promise<void> {
   const { enter, log, record, clock } = context;
   const logChange = logChanges(log);
-  const leaving = { drain, drained: drain === null, handedOver: false, backedUp: false };
-  let notedAtMs = Number.NEGATIVE_INFINITY;
   const hookRenewal = holdInstance(context);
+  const { isHookEnding } = hookRenewal;
+  const leaving = { drain, isHookEnding, drained: drain === null, handedOver: false, backedUp: false };
+  let notedAtMs = Number.NEGATIVE_INFINITY;
   // The instance metadata has just shown that the group has changed.
   for (let need: Need = 'fresh'; ; need = 'waiting') {
     if (clock.monotonicMs() - notedAtMs >= noteLeavingEveryMs) {
@@ -70,12 +72,13 @@ async function leave(context: AgentContext, drain: Leaving['drain']): Promise<vo
 
 interface Leaving extends Record<Exclude<keyof LeaveProgress, 'stopped'>, boolean> {
   readonly drain: Draining['drain'] | null;
+  readonly isHookEnding: () => boolean;
 }
 
 /** @returns also the state of the cluster, null if it is unknown or was not needed, and the code of a failed read */
 async function decide(
   context: AgentContext,
-  { drained, handedOver, backedUp }: Leaving,
+  { drained, handedOver, backedUp, isHookEnding }: Leaving,
   need: Need,
 ): Promise<{ step: LeaveStep; state: ClusterState | null; code?: ReasonCode }> {
   const facts = await readInstanceFacts(context, {
@@ -87,7 +90,8 @@ async function decide(
   const step = decideLeaveStep(facts);
   if (step.action !== 'readCluster') return { step, state: null };
   const view = await context.readClusterView(need);
-  const decided = decideLeaveStep({ ...facts, cluster: await readClusterFacts(context, view) });
+  const cluster = { ...(await readClusterFacts(context, view)), isHookEnding: isHookEnding() };
+  const decided = decideLeaveStep({ ...facts, cluster });
   return { step: decided, state: view.state, ...(view.state === null && view.code && { code: view.code }) };
 }
 

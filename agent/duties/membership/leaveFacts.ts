@@ -59,7 +59,11 @@ async function readFactsWithQuorum({ identity, record }: AgentContext, state: Cl
     members,
     leaderId,
     wanted,
-    hasPlace: countMembersIn(identity.region, members) < state.group.desiredCapacity,
+    hasPlace:
+      countMembersIn(
+        identity.region,
+        members.filter(({ isLearner }) => !isLearner),
+      ) < state.group.desiredCapacity,
     version,
     sinceChangeMs,
     leavers: names.filter((_, at) => leaving[at]),

@@ -9,6 +9,7 @@ import {
   joinWithNames,
   type KnownMember,
   nameMember,
+  selectOwnMembers,
   settleMs,
   toMemberStates,
   toSoundMemberStates,
@@ -23,8 +24,10 @@ export interface LeaveFacts {
   readonly leaderId: string | null;
   /** Desired number of members in all regions. */
   readonly wanted: number;
-  /** Whether its region has fewer members than desired, so that an instance can join before this member leaves. */
+  /** Whether its region has fewer voters than desired, so that an instance can become one before this member leaves. */
   readonly hasPlace: boolean;
+  /** Whether Auto Scaling terminates the instance soon, also if its member is still listed. Absent: it does not. */
+  readonly isHookEnding?: boolean;
   /** X.Y.Z that the cluster runs. */
   readonly version: string;
   readonly sinceChangeMs: number;
@@ -61,7 +64,7 @@ export function decideLeave(facts: LeaveFacts): LeaveDecision {
 }
 
 function whyRemovalMustWait(
-  { members, wanted, hasPlace, version, sinceChangeMs }: LeaveFacts,
+  { members, wanted, hasPlace, isHookEnding, version, sinceChangeMs }: LeaveFacts,
   own: KnownMember,
 ): string | null {
   const { verdict, reasons } = judgeSafety(toMemberStates(members), { kind: 'remove', name: own.id });
@@ -77,8 +80,13 @@ function whyRemovalMustWait(
   // While no instance can join, such as under a halted operation, all members could leave one after the other. Without
   // a free place, the successor waits for this member to leave. But before 3.4 there are no learners, and a single voter
   // cannot safely get a second one.
-  if (left < quorum(wanted) && (hasPlace || !getMinorFacts(version).learners))
-    return `only ${left} of ${wanted} members would remain: a new member has to join first`;
+  if (left < quorum(wanted) && (hasPlace || !getMinorFacts(version).learners)) {
+    const tooFew = `only ${left} of ${wanted} members would remain`;
+    const learner = selectOwnMembers(members).find(({ isLearner }) => isLearner);
+    if (learner === undefined) return `${tooFew}: a new member has to join first`;
+    // A voter that is terminated before its removal still counts for the quorum.
+    if (!isHookEnding) return `${tooFew}: ${nameMember(learner)} has to become a voter first`;
+  }
   return sinceChangeMs < settleMs ? 'the last membership change has to settle' : null;
 }
 

@@ -1,7 +1,7 @@
 /** Reports the operator's pauses, and what the agents have done to their members or would have done. Pure. */
 import { describePause, type ScopedPause } from '#model/record/pause.ts';
 import type { Description } from '../../../agent/protocol.ts';
-import { table } from '../shared/text.ts';
+import { durationText, table } from '../shared/text.ts';
 import type { StatusFacts, Warning } from './facts.ts';
 
 /** Returns each pause once. An agent also knows one that was begun on its instance while DynamoDB was down. */
@@ -26,6 +26,14 @@ export function describeWithheld(agents: readonly Description[], by: 'pause' | '
   );
 }
 
+function describeWaits(agents: readonly Description[]): readonly string[] {
+  return agents.flatMap(({ instanceId, waits = [] }) =>
+    waits.map(
+      ({ remedy, reason, forMs }) => `on ${instanceId}, ${remedy} has waited for ${durationText(forMs)}: ${reason}`,
+    ),
+  );
+}
+
 function describeOldAgents(agents: readonly Description[], pauses: readonly ScopedPause[]): readonly string[] {
   const isPaused = (id: string) => pauses.some(({ instanceId }) => instanceId === null || instanceId === id);
   return agents
@@ -46,7 +54,10 @@ export function warnOfInterventions(facts: StatusFacts): readonly Warning[] {
   ];
   return [
     ...ofPause.map((text) => ({ text, page: 'docs/runbook.md#paused' })),
-    ...describeWithheld(agents, 'brake').map((text) => ({ text, page: 'docs/runbook.md#remedy-waits' })),
+    ...[...describeWithheld(agents, 'brake'), ...describeWaits(agents)].map((text) => ({
+      text,
+      page: 'docs/runbook.md#remedy-waits',
+    })),
   ];
 }
 

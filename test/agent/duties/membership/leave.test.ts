@@ -308,3 +308,17 @@ test('data that another member has superseded is not stored', async () => {
   const superseded = { ...record, readDormant: async () => stored };
   expect(await leave({ record: superseded, readClusterView: async () => last })).toEqual(['stop etcd', 'let go']);
 });
+
+describe('the second of two voters, while a learner catches up', () => {
+  const members = [knownMember('i-1'), knownMember('i-2'), knownMember('i-3', { isLearner: true })];
+  const readClusterView = async () => ({ state: { ...state, members } });
+
+  test('waits for its promotion', async () => {
+    expect(await waiting({ readClusterView, notes: { noteLeavingSince: (nowMs) => nowMs } })).toEqual([]);
+  });
+
+  test('leaves before its hook ends, also if an earlier agent began to wait', async () => {
+    const notes = { noteLeavingSince: (nowMs: number) => nowMs - 25 * 3_600_000 + 60_000 };
+    expect(await leave({ readClusterView, notes })).toEqual(['remove', 'stop etcd', 'let go']);
+  });
+});

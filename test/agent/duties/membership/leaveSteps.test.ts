@@ -1,7 +1,9 @@
 /** The order and the timing of the steps with which a member leaves. */
+
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import type { Draining } from '../../../../agent/duties/dns/drain.ts';
 import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
+import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import { leaveWhenTerminated } from '../../../../agent/duties/membership/leave.ts';
 import type { Partly } from '../../../partly.ts';
 import { knownMember } from '../../model/members.ts';
@@ -51,7 +53,7 @@ async function leaving(views: readonly object[], { drain, ...more }: Given = {},
     backups: { makeLastBackup: call('back up') },
     dns: {},
     dormancy: { isStored: () => false, store: call('store', 'stored' as const) },
-    reports: { set: jest.fn() },
+    reports: { ...createReports(), set: jest.fn() },
     enter: boundedEnter((phase, reason) => reasons.push(`${phase}: ${reason}`)),
     clock: { sleep: (ms: number) => new Promise((wake) => setTimeout(wake, ms)), monotonicMs: () => Date.now() },
     ...more,

@@ -38,3 +38,12 @@ test('an old agent is no warning unless a pause is meant for it', () => {
 test('the page shows the pause', () => {
   expect(upkeepView([obeying], null, null).paused).toEqual(warn([obeying]));
 });
+
+test('status says what a remedy waits for, and that a brake holds one', () => {
+  const waits = [{ remedy: 'the restart', reason: 'i-2 is down', forMs: 120_000 }];
+  const braked = [{ does: 'restart a hung etcd', at: 'noon', brakedUntil: 'one' }];
+  expect(warn([partly({ instanceId: 'i-1', waits, interventions: { pauses: [], withheld: braked } })])).toEqual([
+    expect.stringMatching(/i-1 would restart a hung etcd.* until one/),
+    expect.stringMatching(/i-1, the restart has waited .*: i-2 is down/),
+  ]);
+});
