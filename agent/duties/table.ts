@@ -3,7 +3,6 @@
  * model/rules/lockRules.ts says which duties pause while an operation holds the lock.
  */
 import { answersReads } from '#model/rules/health.ts';
-import { logChanges } from '../host/log.ts';
 import type { Description } from '../protocol.ts';
 import { createArchiving } from './archive/archiving.ts';
 import { createLeaderLogCheck } from './archive/damagedLeader.ts';
@@ -15,7 +14,7 @@ import { createDataWatch } from './comparison/watchData.ts';
 import { createDraining } from './dns/drain.ts';
 import type { AgentContext } from './ground/context.ts';
 import { noteProgressEveryMs } from './ground/progress.ts';
-import { type Duty, keepRunning } from './ground/runner.ts';
+import { type Duty, keepRunning, reportingWait } from './ground/runner.ts';
 import type { Observation } from './ground/view/observe.ts';
 import { freshMs } from './ground/view/shareObservations.ts';
 import { createWakeUp } from './ground/wakeUp.ts';
@@ -48,9 +47,23 @@ export type DutyState = Pick<
   'housekeeping' | 'dns' | 'foreignMembers' | 'latency' | 'archiveBehindMs' | 'data' | 'diagnosis'
 >;
 
+/** After these times, `status` says what a remedy waits for. */
+const waits = {
+  promotion: { event: 'not promoted yet', remedy: 'the promotion', reportedAfterMs: 300_000 },
+  /** The other members restart first. */
+  settings: {
+    event: 'not restarted for new settings yet',
+    remedy: 'the restart for settings',
+    reportedAfterMs: 900_000,
+  },
+  /** The leader waits half an hour for the followers. */
+  defragmentation: { event: 'defragmentation postponed', remedy: 'the defragmentation', reportedAfterMs: 2_400_000 },
+  shedding: { event: 'clients not shed yet', remedy: 'the restart of the sick etcd', reportedAfterMs: 15_000 },
+} as const;
+
 /** Starts all duties. They run until the process ends. Returns a function that returns their state. */
 export function startDuties(context: AgentContext): (observation?: Observation) => DutyState {
-  const { log, observe, transport, reports, backups, clock } = context;
+  const { observe, transport, reports, backups, clock } = context;
   const leader = createLeaderWork(context);
   const leadership = createLeadership(context);
   const disks = createDiskWatch(context);
@@ -83,12 +96,6 @@ export function startDuties(context: AgentContext): (observation?: Observation) 
   /** Others can also join a cluster with a full database, so reads are enough. */
   const serves = async () => answersReads((await observe()).status) && (await peerUrlFits(context));
 
-  /** Logs why a duty waits, once for each reason. */
-  function loggingWait(event: string, work: () => Promise<string | null>): () => Promise<void> {
-    const logChange = logChanges(log);
-    return () => work().then((reason) => logChange(reason, event, { reason }));
-  }
-
   const duties: readonly Duty[] = [
     { name: 'progress', everyMs: noteProgressEveryMs, whileLeaving: true, run: archiving.noteProgress },
     { name: 'archive', everyMs: noteProgressEveryMs, whileLeaving: true, run: archiving.round },
@@ -99,7 +106,7 @@ export function startDuties(context: AgentContext): (observation?: Observation) 
       name: 'promotion',
       everyMs: 500,
       whileLeaving: false,
-      run: loggingWait('not promoted yet', createPromotion(context)),
+      run: reportingWait(waits.promotion, context, createPromotion(context)),
     },
     {
       name: 'housekeeping',
@@ -194,7 +201,7 @@ export function startDuties(context: AgentContext): (observation?: Observation) 
       everyMs: 5_000,
       whileLeaving: false,
       readsVolume: true,
-      run: loggingWait('not restarted for new settings yet', () => restartForSettings(context, draining)),
+      run: reportingWait(waits.settings, context, () => restartForSettings(context, draining)),
     },
     {
       name: 'history',
@@ -208,7 +215,7 @@ export function startDuties(context: AgentContext): (observation?: Observation) 
       everyMs: 5_000,
       whileLeaving: false,
       readsVolume: true,
-      run: loggingWait('defragmentation postponed', createOwnDefragmentation(context, draining)),
+      run: reportingWait(waits.defragmentation, context, createOwnDefragmentation(context, draining)),
     },
     {
       name: 'users',
@@ -243,7 +250,7 @@ export function startDuties(context: AgentContext): (observation?: Observation) 
       name: 'shedding',
       everyMs: 1_000,
       whileLeaving: true,
-      run: loggingWait('clients not shed yet', createShedding(context, health, cutOff)),
+      run: reportingWait(waits.shedding, context, createShedding(context, health, cutOff, draining)),
     },
     {
       name: 'resumption',

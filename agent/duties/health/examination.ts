@@ -1,9 +1,15 @@
 /** Examines an etcd that fails its health checks. A member that serves is never examined, and pays nothing for it. */
 import { addThreadSample, noThreads } from '#model/process/threads.ts';
 import { isTimeout } from '#model/reports/latency.ts';
-import { type Findings, hungAfterMs } from '#model/rules/diagnosis.ts';
+import { type Findings, type HeldConnections, hungAfterMs } from '#model/rules/diagnosis.ts';
 import { createEtcdClient, type EtcdClientOptions } from '../../clients/etcd/etcdClient.ts';
-import { lacksDescriptors, readRewrittenFiles, readThreads } from '../../host/vitalSigns.ts';
+import {
+  lacksDescriptors,
+  readDatabaseWriteMs,
+  readHeldConnections,
+  readRewrittenFiles,
+  readThreads,
+} from '../../host/vitalSigns.ts';
 import type { AgentContext } from '../ground/context.ts';
 
 type Release = Pick<EtcdClientOptions, 'version' | 'clusterVersion'>;
@@ -25,12 +31,20 @@ const longestGapMs = 5_000;
 const rewritePauseMs = 15_000;
 const never = Number.NEGATIVE_INFINITY;
 
-export function startExamination({ identity, layout, clock }: AgentContext, pid: number): Examination {
+/** @param leftovers what `readRewrittenFiles` returned while the member still served; null: unknown */
+export function startExamination(
+  { identity, layout, clock }: AgentContext,
+  pid: number,
+  leftovers: string | null,
+): Examination {
   const nowMs = clock.monotonicMs;
   const beganAtMs = nowMs();
   let sampledAtMs = beganAtMs;
   let threads = noThreads;
   let isOutOfDescriptors = false;
+  let heldConnections: HeldConnections | null = null;
+  let busyAtMs = beganAtMs;
+  let written: { readonly fileMs: number; readonly atMs: number } | null = null;
   let answeredAtMs = never;
   let applied: { readonly index: number; readonly risenAtMs: number } | null = null;
   let stuckSinceMs: number | null = null;
@@ -68,6 +82,15 @@ export function startExamination({ identity, layout, clock }: AgentContext, pid:
     if (before !== null && files !== before) rewroteAtMs = nowMs();
   }
 
+  async function watchDatabase(): Promise<void> {
+    const fileMs = await readDatabaseWriteMs(layout.dataDir);
+    if (fileMs !== written?.fileMs) written = { fileMs, atMs: written === null ? never : nowMs() };
+  }
+
+  async function countConnections(): Promise<void> {
+    heldConnections = await readHeldConnections(pid);
+  }
+
   /** Starts a check unless it still runs. One that fails has found nothing. */
   function begin(name: string, check: () => Promise<void>): void {
     if (running.has(name)) return;
@@ -83,11 +106,14 @@ export function startExamination({ identity, layout, clock }: AgentContext, pid:
     sample(release) {
       threads = addThreadSample(threads, readThreads(pid), nowMs() - sampledAtMs);
       sampledAtMs = nowMs();
+      if (threads.isBusy) busyAtMs = sampledAtMs;
       isOutOfDescriptors = lacksDescriptors(pid);
       // A complete file is synced, and then loaded. The examination can also begin during that sync.
-      const isFinishing = isRewriting() ? !applies() : Boolean(files) && threads.diskWaitMs > 0;
+      const isFinishing = isRewriting() ? !applies() : Boolean(files) && files !== leftovers && threads.diskWaitMs > 0;
       if (threads.isBusy && isFinishing) rewroteAtMs = nowMs();
       begin('files', watchFiles);
+      begin('database', watchDatabase);
+      begin('connections', countConnections);
       if (release === null) {
         stuckSinceMs = null;
         return;
@@ -98,15 +124,20 @@ export function startExamination({ identity, layout, clock }: AgentContext, pid:
     findings(currentPid) {
       if (currentPid !== pid || nowMs() - sampledAtMs > longestGapMs) return null;
       const { stoppedMs, diskWaitMs, isBusy } = threads;
+      const progressAtMs = Math.max(beganAtMs, answeredAtMs, applied?.risenAtMs ?? never, written?.atMs ?? never);
       return {
         forMs: sampledAtMs - beganAtMs,
         stoppedMs,
         diskWaitMs,
         isBusy,
+        sinceBusyMs: sampledAtMs - busyAtMs,
         isRewriting: isRewriting(),
         lacksDescriptors: isOutOfDescriptors,
+        heldConnections,
         answersLate: nowMs() - answeredAtMs < hungAfterMs,
         applies: applies(),
+        writesDatabase: nowMs() - (written?.atMs ?? never) < hungAfterMs,
+        sinceProgressMs: Math.max(0, sampledAtMs - progressAtMs),
         stuckMs: Math.max(0, sampledAtMs - (stuckSinceMs ?? sampledAtMs)),
       };
     },

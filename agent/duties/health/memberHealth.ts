@@ -1,4 +1,5 @@
 /** Collects the evidence for the diagnosis of this member (model/rules/diagnosis.ts). */
+
 import { classifyExit } from '#model/process/exits.ts';
 import type { Heading } from '#model/reports/headings.ts';
 import { isTimeout } from '#model/reports/latency.ts';
@@ -6,6 +7,7 @@ import { type Condition, type Diagnosis, diagnose, type Evidence } from '#model/
 import type { SheddingFacts } from '#model/rules/shedding.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot } from '../../host/markers.ts';
+import { readRewrittenFiles } from '../../host/vitalSigns.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { Observation } from '../ground/view/observe.ts';
 import type { CutOffWatch } from './cutOffWatch.ts';
@@ -43,6 +45,9 @@ export function createMemberHealth(context: AgentContext, sources: HealthSources
   let lastCheck: Observation | null = null;
   let databaseBytes: number | null = null;
   let examination: Examination | null = null;
+  /** The files of an earlier transfer, which are no sign of work. */
+  let leftovers: string | null = null;
+  let isListingLeftovers = false;
   let unchanged: { readonly condition: Condition; readonly sinceMs: number } = { condition: 'unknown', sinceMs: 0 };
 
   const hasAnswered = (): boolean => supervisor.pid !== null && answeredPid.value === supervisor.pid;
@@ -65,6 +70,7 @@ export function createMemberHealth(context: AgentContext, sources: HealthSources
       serves: status?.readAndWrite.ok === true,
       isLearner: status?.learner === true,
       hasAnswered: hasAnswered(),
+      answersOpenConnection: sources.ownSample() !== null,
       isDamaged: isDamaged(),
       leftBehind: sources.cutOff.leftBehind(),
       shedAs: findShedAs(),
@@ -75,13 +81,21 @@ export function createMemberHealth(context: AgentContext, sources: HealthSources
     };
   }
 
+  /** One read at a time, since it keeps a thread while the volume hangs. */
+  async function listLeftovers(): Promise<void> {
+    if (isListingLeftovers) return;
+    isListingLeftovers = true;
+    leftovers = await readRewrittenFiles(layout.dataDir).catch(() => null);
+    isListingLeftovers = false;
+  }
+
   function sampleIfFailing(): void {
     const { pid, version } = supervisor;
     if (pid === null || version === null || lastCheck?.pid !== pid || lastCheck.status.readAndWrite.ok) {
       examination = null;
       return;
     }
-    if (examination?.findings(pid) == null) examination = startExamination(context, pid);
+    if (examination?.findings(pid) == null) examination = startExamination(context, pid, leftovers);
     // More patience changes nothing about a rejection.
     const mayAnswer = hasAnswered() && isTimeout(lastCheck.status.readAndWrite.error);
     examination.sample(mayAnswer ? { version, clusterVersion: lastCheck.status.clusterVersion } : null);
@@ -92,7 +106,9 @@ export function createMemberHealth(context: AgentContext, sources: HealthSources
       lastCheck = await observe();
       databaseBytes = lastCheck.database?.bytes ?? databaseBytes;
       if (lastCheck.status.serverVersion !== null) answeredPid.set(lastCheck.pid);
-      if (lastCheck.status.readAndWrite.ok) examination = null;
+      if (!lastCheck.status.readAndWrite.ok) return;
+      examination = null;
+      void listLeftovers();
     },
     examine() {
       if (sources.ownSample() !== null) answeredPid.set(supervisor.pid);
@@ -114,7 +130,7 @@ export function createMemberHealth(context: AgentContext, sources: HealthSources
       const sinceRestartMs = Math.abs(clock.awsMs() - (lastRestart.value?.atMs ?? 0));
       return { ...evidence, diagnosis, unchangedMs, sinceRestartMs };
     },
-    noteRestart({ isProgressing: _, ...diagnosis }) {
+    noteRestart({ isProgressing: _, isLoaded: __, ...diagnosis }) {
       lastRestart.set({ pid: supervisor.pid, diagnosis, atMs: clock.awsMs() });
     },
   };

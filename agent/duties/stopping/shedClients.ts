@@ -1,12 +1,14 @@
 /** Restarts an etcd that cannot serve, so that its clients move to the other members (model/rules/shedding.ts). */
+
 import { describeMissingEntries } from '#model/data/progress.ts';
 import { describeDiagnosis } from '#model/reports/diagnosisText.ts';
 import type { Diagnosis } from '#model/rules/diagnosis.ts';
-import { decideShedding, type SheddingPurpose } from '#model/rules/shedding.ts';
+import { decideShedding, getLongestAbsenceMs, type SheddingPurpose } from '#model/rules/shedding.ts';
 import { type StopFacts, whyNotStop } from '#model/rules/stopping.ts';
 import { hangsAfterMs } from '../../host/dataVolume.ts';
 import { readLogState } from '../../host/etcdLog.ts';
 import { markersOnRoot } from '../../host/markers.ts';
+import type { Draining } from '../dns/drain.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { CutOffWatch } from '../health/cutOffWatch.ts';
 import type { MemberHealth } from '../health/memberHealth.ts';
@@ -16,8 +18,6 @@ import { toStopFacts } from './stopFacts.ts';
 const keepTurnMs = 5_000;
 /** Each attempt queries all members, which may be overloaded. */
 const attemptAgainMs = 2_000;
-/** Route 53 propagates a change within a minute (API reference: ChangeResourceRecordSets). */
-const namesMoveMs = 60_000;
 const watchQuorumEveryMs = 1_000;
 /** A view waits up to 3 s for a member that is down. */
 const viewWithinMs = 5_000;
@@ -27,6 +27,7 @@ export function createShedding(
   context: AgentContext,
   health: MemberHealth,
   cutOff: CutOffWatch,
+  { drain }: Pick<Draining, 'drain'>,
 ): () => Promise<string | null> {
   const { identity, layout, record, supervisor, notes, turns, interventions, volume, readClusterView, clock, log } =
     context;
@@ -47,11 +48,24 @@ export function createShedding(
 
   /** Clients would return at once while the names still point here. Any doubt about the quorum ends the wait. */
   async function awaitNamesMoved(): Promise<void> {
-    const untilMs = clock.monotonicMs() + namesMoveMs;
-    while (clock.monotonicMs() < untilMs) {
+    const untilMs = clock.monotonicMs() + getLongestAbsenceMs(health.sheddingFacts());
+    let isOver = clock.monotonicMs() >= untilMs;
+    async function wait(ms: number): Promise<void> {
+      await clock.sleep(ms);
+      if (isOver) throw new Error('etcd starts again');
+    }
+    async function followNames(): Promise<void> {
+      const { state } = await readClusterView();
+      if (state === null || isOver) return;
+      await drain(state, { wait, untilMs });
+      isOver = true;
+    }
+    if (!isOver) followNames().catch(({ message }: Error) => log('names not followed', { reason: message }));
+    while (!isOver) {
       await clock.sleep(watchQuorumEveryMs);
       const late = clock.sleep(viewWithinMs).then(() => 'no view of the cluster');
-      if ((await Promise.race([readObstacle('slow'), late])) !== null) return;
+      const doubt = await Promise.race([readObstacle('slow'), late]);
+      isOver ||= doubt !== null || clock.monotonicMs() >= untilMs;
     }
   }
 

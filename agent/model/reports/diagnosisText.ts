@@ -1,5 +1,5 @@
 /** The words for a diagnosis. Pure. */
-import type { Condition, Diagnosis } from '../rules/diagnosis.ts';
+import type { Condition, Diagnosis, HeldConnections } from '../rules/diagnosis.ts';
 
 /** Completes a sentence that begins with "it is". */
 export const conditionText: Readonly<Record<Condition, string>> = {
@@ -29,7 +29,14 @@ const withoutCause: Readonly<Partial<Record<Condition, string>>> = {
   hung: 'etcd makes no progress',
 };
 
-function describeEvidence({ condition, cause, measuredMs }: Diagnosis): string | null {
+function describeConnections(held: HeldConnections | undefined): string {
+  const hosts = held?.hosts.map(({ address, count }) => `${count} from ${address}`) ?? [];
+  return `its clients hold all connections that etcd accepts, so no new client is served: ${hosts.join(', ')}, of ${held?.count} in all`;
+}
+
+function describeEvidence({ condition, cause, measuredMs, isLoaded, connections }: Diagnosis): string | null {
+  if (isLoaded)
+    return 'its clients load it, so that etcd works all the time and answers late. A restart would only move that load';
   switch (cause) {
     case 'disk':
       return measuredMs === undefined
@@ -39,6 +46,8 @@ function describeEvidence({ condition, cause, measuredMs }: Diagnosis): string |
       return `a round trip in the network of the region takes ${measuredMs} ms`;
     case 'fileDescriptors':
       return 'etcd has no free file descriptors';
+    case 'connections':
+      return describeConnections(connections);
     case 'stopped':
       return 'the process of etcd is stopped';
     default:

@@ -8,11 +8,22 @@ export type Condition = 'serving' | 'slow' | 'catchingUp' | 'cutOff' | 'hung' | 
 export interface Diagnosis {
   readonly condition: Condition;
   /** Absent: none was measured. */
-  readonly cause?: 'disk' | 'network' | 'fileDescriptors' | 'stopped';
+  readonly cause?: 'disk' | 'network' | 'fileDescriptors' | 'connections' | 'stopped';
   /** The fsync of a slow disk, or the round trip of a slow network. */
   readonly measuredMs?: number;
   /** It fails its health check, but was seen to answer late or to apply entries. */
   readonly isProgressing?: true;
+  /** It makes progress, and works nearly all the time. A restart would only move that load to another member. */
+  readonly isLoaded?: true;
+  /** With the cause `connections`. */
+  readonly connections?: HeldConnections;
+}
+
+/** Clients hold all connections that etcd accepts. It serves those, and no new one. */
+export interface HeldConnections {
+  readonly count: number;
+  /** The hosts with the most. */
+  readonly hosts: readonly { readonly address: string; readonly count: number }[];
 }
 
 /** What the examination of a process has found since its health checks began to fail. */
@@ -25,13 +36,21 @@ export interface Findings {
   readonly diskWaitMs: number;
   /** A thread has been computing or reading nearly all the time, as for a hash or while the database loads. */
   readonly isBusy: boolean;
+  /** Since `isBusy` was last true; `forMs` if it never was. */
+  readonly sinceBusyMs: number;
   /** It receives a snapshot, or defragments. */
   readonly isRewriting: boolean;
   readonly lacksDescriptors: boolean;
+  /** null: etcd can accept more. */
+  readonly heldConnections: HeldConnections | null;
   /** It has answered a read and a write with a client's usual deadline. */
   readonly answersLate: boolean;
   /** Its applied index rises. */
   readonly applies: boolean;
+  /** Its database file changes. That shows applied entries also if it is too busy to answer. */
+  readonly writesDatabase: boolean;
+  /** Since it last answered, applied or wrote; `forMs` if it never did. */
+  readonly sinceProgressMs: number;
   /** For how long it has not reported its index, or has applied none of the entries that it has committed. */
   readonly stuckMs: number;
 }
@@ -42,6 +61,8 @@ export interface Evidence {
   readonly isLearner: boolean;
   /** Whether this process has ever answered. etcd does so once it has loaded its data and has caught up. */
   readonly hasAnswered: boolean;
+  /** Whether it has just reported its state on a connection that the agent keeps open. */
+  readonly answersOpenConnection: boolean;
   /** Its volume fails, or its data cannot be used. */
   readonly isDamaged: boolean;
   /** The others commit without it (minority.ts); null: not known. */
@@ -84,24 +105,40 @@ export function diagnose(evidence: Evidence): Diagnosis {
 }
 
 /** Returns what the kernel shows, also of an etcd that answers nothing. */
-function findStandstill({ hasAnswered }: Evidence, findings: Findings): Diagnosis | null {
+function findStandstill(evidence: Evidence, findings: Findings): Diagnosis | null {
+  const { hasAnswered, answersOpenConnection, leftBehind } = evidence;
   if (findings.stoppedMs >= hungAfterMs) return { condition: 'hung', cause: 'stopped' };
   const allowedMs = findings.isRewriting || !hasAnswered ? rewriteHungAfterMs : hungAfterMs;
   if (findings.diskWaitMs >= allowedMs && !makesProgress(findings)) return { condition: 'hung', cause: 'disk' };
+  // Clients also pile up connections at an etcd that hangs, or is cut off.
+  const isAlive = leftBehind === null && (answersOpenConnection || findings.sinceProgressMs < hungAfterMs);
+  const connections = isAlive ? findings.heldConnections : null;
+  if (connections !== null) return { condition: 'slow', cause: 'connections', connections };
   return findings.lacksDescriptors ? { condition: 'slow', cause: 'fileDescriptors' } : null;
 }
 
 function diagnoseFailingMember(evidence: Evidence, findings: Findings): Diagnosis {
   const slowPart = findSlowPart(evidence);
   if (isCutOff(evidence, findings)) return { condition: 'cutOff' };
-  if (makesProgress(findings)) return { condition: 'slow', ...slowPart, isProgressing: true };
+  const progress = findProgress(evidence, findings);
+  if (progress !== null) return { condition: 'slow', ...slowPart, ...progress };
   const readsForMs = (evidence.databaseBytes ?? busyAllowed.unknownBytes) / busyAllowed.bytesPerMs;
-  const works = findings.isBusy && findings.forMs < busyAllowed.leastMs + readsForMs;
+  const works = findings.isBusy && findings.sinceProgressMs < busyAllowed.leastMs + readsForMs;
   // A long read slows the disk too, but not that much.
   if (slowPart !== null && (slowPart.measuredMs ?? 0) >= (works ? 2 * crawlingMs : crawlingMs)) return slowPart;
   if (findings.stuckMs >= hungAfterMs && findings.diskWaitMs < firstFindingsMs)
     return { condition: works ? 'catchingUp' : 'hung' };
   return slowPart === null || (works && findings.forMs >= hungAfterMs) ? { condition: 'unknown' } : slowPart;
+}
+
+function findProgress(
+  { slowFsyncMs }: Evidence,
+  findings: Findings,
+): Pick<Diagnosis, 'isProgressing' | 'isLoaded'> | null {
+  // A thread that waits for a crawling disk counts as busy too.
+  const isLoaded = findings.isBusy && (slowFsyncMs ?? 0) < crawlingMs;
+  if (!makesProgress(findings) && !(isLoaded && findings.writesDatabase)) return null;
+  return { isProgressing: true, ...(isLoaded && { isLoaded }) };
 }
 
 /** A member also stands still while it waits for its disk, or for a snapshot. */
@@ -127,5 +164,6 @@ export function isSick(diagnosis: Diagnosis | undefined): boolean {
 
 /** Returns whether a measured cause makes a member too slow for clients, even if it passes a health check. */
 export function isCrawling(diagnosis: Diagnosis | undefined): boolean {
-  return diagnosis?.cause === 'fileDescriptors' || (diagnosis?.measuredMs ?? 0) >= crawlingMs;
+  const { cause, measuredMs = 0 } = diagnosis ?? {};
+  return cause === 'fileDescriptors' || cause === 'connections' || measuredMs >= crawlingMs;
 }

@@ -38,7 +38,8 @@ export function describeMissingQuorum(group: GroupFacts, voters: number): string
     : 'the quorum is lost';
 }
 
-function chooseHeading({ condition, cause }: Diagnosis): Heading {
+function chooseHeading({ condition, cause, isLoaded }: Diagnosis): Heading {
+  if (isLoaded) return 'slow-requests';
   if (condition === 'hung') return 'member-hung';
   if (cause === 'disk') return 'slow-disk';
   return cause === 'network' ? 'slow-network' : 'slow-requests';

@@ -4,6 +4,7 @@ import assert from 'node:assert';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, jest, test } from '@jest/globals';
+import { createReports } from '../../../agent/duties/ground/reports.ts';
 import { newFolder } from '../../folders.ts';
 import { knownMember } from '../model/members.ts';
 import { runningDuties, until } from './runningDuties.ts';
@@ -17,7 +18,7 @@ test('each duty continues after a failure, which is logged', async () => {
     transport: { problems: fail, renew: async () => fail() },
     backups: broken,
     observe: async () => fail(),
-    reports: { set: fail },
+    reports: { ...createReports(), set: fail },
     disk: { registration: fail },
     notes: { progress: fail },
     takeRelease: async () => fail(),

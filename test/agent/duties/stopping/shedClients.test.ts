@@ -1,9 +1,12 @@
 /** The agent of i-1 with its duties for health and shedding, and a fake etcd. */
+
 import { mkdirSync } from 'node:fs';
 import { expect, jest, test } from '@jest/globals';
 import type { Thread } from '#model/process/threads.ts';
-import type { Condition } from '#model/rules/diagnosis.ts';
+import { describeDiagnosis } from '#model/reports/diagnosisText.ts';
+import type { Condition, HeldConnections } from '#model/rules/diagnosis.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
+import type { MembershipTurns } from '../../../../agent/duties/ground/membershipTurns.ts';
 import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { markersOnRoot } from '../../../../agent/host/markers.ts';
@@ -23,7 +26,9 @@ await mockFunctionsOf(
 const { createEtcdClient } = await import('../../../../agent/clients/etcd/etcdClient.ts');
 const { readProgress } = await import('../../../../agent/clients/etcd/etcdProgress.ts');
 const { readLogState } = await import('../../../../agent/host/etcdLog.ts');
-const { lacksDescriptors, readRewrittenFiles, readThreads } = await import('../../../../agent/host/vitalSigns.ts');
+const { lacksDescriptors, readDatabaseWriteMs, readHeldConnections, readRewrittenFiles, readThreads } = await import(
+  '../../../../agent/host/vitalSigns.ts'
+);
 const { createCutOffWatch } = await import('../../../../agent/duties/health/cutOffWatch.ts');
 const { createMemberHealth } = await import('../../../../agent/duties/health/memberHealth.ts');
 const { createShedding } = await import('../../../../agent/duties/stopping/shedClients.ts');
@@ -45,8 +50,18 @@ const usual = {
   thread: (_nowMs: number): Omit<Thread, 'id'> => ({ state: 'S', switches: 0 }),
   files: (_nowMs: number): string => '',
   lacksDescriptors: false,
+  heldConnections: null as HeldConnections | null,
+  writesDatabase: false,
   fsyncMs: null as number | null,
+  roundTripMs: null as number | null,
+  databaseMiB: 0,
+  /** How long Route 53 needs. */
+  namesMoveMs: 20_000,
   third: {} as Partial<KnownMember>,
+  /** Happens when the agent has got the turn. */
+  inTurn: {} as { third?: Partial<KnownMember> },
+  /** Happens when etcd has been down for 5 s. */
+  whileDown: {} as { third?: Partial<KnownMember> },
   isTurnFree: true,
   voters: ['i-1', 'i-2'] as string[] | null,
   registration: null as object | null,
@@ -57,7 +72,35 @@ function sickMember(changes: Partial<World> = {}) {
   const layout = layoutBelow(newFolder());
   mkdirSync(layout.state, { recursive: true });
   const world = { ...usual, ...changes };
-  const supervisor = { pid: 7, version: '3.5.36', restart: jest.fn(async (_purpose: string) => void supervisor.pid++) };
+  /** How long etcd stayed down each time. Only then does a sleep take time. */
+  const downMs: number[] = [];
+  let stoppedAtMs: number | null = null;
+  const restart = jest.fn(async (_purpose: string, change?: (command: never) => unknown) => {
+    supervisor.pid++;
+    stoppedAtMs = world.nowMs;
+    await change?.({} as never);
+    downMs.push(world.nowMs - stoppedAtMs);
+    stoppedAtMs = null;
+  });
+  const supervisor = { pid: 7, version: '3.5.36', restart };
+  async function sleep(ms: number): Promise<void> {
+    if (stoppedAtMs === null) return;
+    await new Promise(setImmediate);
+    if (ms !== 1_000 || stoppedAtMs === null) return;
+    world.nowMs += ms;
+    if (world.nowMs - stoppedAtMs >= 5_000) Object.assign(world, world.whileDown);
+  }
+  async function drain(): Promise<void> {
+    for (const untilMs = world.nowMs + world.namesMoveMs; stoppedAtMs !== null && world.nowMs < untilMs; )
+      await new Promise(setImmediate);
+  }
+  const turns: MembershipTurns = {
+    ...freeTurns(),
+    take(purpose, work) {
+      Object.assign(world, world.inTurn);
+      return freeTurns().take(purpose, work);
+    },
+  };
   const readPresence = jest.fn(async () => ({
     at: new Date(world.nowMs).toISOString(),
     progress: { clusterId: 'c', commit: 100 + world.nowMs / 1_000 },
@@ -71,6 +114,8 @@ function sickMember(changes: Partial<World> = {}) {
   jest.mocked(readThreads).mockImplementation(() => [{ id: '1', ...world.thread(world.nowMs) }]);
   jest.mocked(readRewrittenFiles).mockImplementation(async () => world.files(world.nowMs));
   jest.mocked(lacksDescriptors).mockImplementation(() => world.lacksDescriptors);
+  jest.mocked(readHeldConnections).mockImplementation(async () => world.heldConnections);
+  jest.mocked(readDatabaseWriteMs).mockImplementation(async () => (world.writesDatabase ? world.nowMs : 0));
   const reports = createReports();
   const context = contextWith({
     identity: { instanceId: 'i-1', address: '10.0.0.1' },
@@ -78,21 +123,25 @@ function sickMember(changes: Partial<World> = {}) {
       monotonicMs: () => world.nowMs,
       awsMs: () => world.nowMs,
       preciseMs: () => world.nowMs,
-      sleep: async () => {},
+      sleep,
     },
     record: { readPresence, audit: async () => {} },
     notes: { voters: () => world.voters, progress: () => cutOff },
     disk: { registration: () => world.registration },
-    volume: { fault: () => null },
+    volume: { fault: () => null, probe: async () => {} },
     others: async () => ({ others: [{ name: 'i-2' }] }),
-    turns: world.isTurnFree ? freeTurns() : { take: async () => ({ busy: 'i-2 restarts' }) },
+    turns: world.isTurnFree ? turns : { take: async () => ({ busy: 'i-2 restarts' }) },
     readClusterView: async () => ({
       state: { members: [knownMember('i-1'), knownMember('i-2'), knownMember('i-3', world.third)] },
     }),
     async observe() {
       const { serverVersion, error } = world;
       const readAndWrite = error === null ? ({ ok: true } as const) : ({ ok: false, error } as const);
-      return { pid: supervisor.pid, status: { serverVersion, readAndWrite } };
+      return {
+        pid: supervisor.pid,
+        status: { serverVersion, readAndWrite },
+        database: { bytes: world.databaseMiB * 1024 ** 2 },
+      };
     },
     ...{ layout, supervisor, reports },
   });
@@ -103,14 +152,14 @@ function sickMember(changes: Partial<World> = {}) {
       cutOff: watch,
       ownSample: () => world.own,
       disks: { slowFsyncMs: () => world.fsyncMs },
-      network: { state: () => ({ roundTripMs: null, slowForMs: 0 }) },
+      network: { state: () => ({ roundTripMs: world.roundTripMs, slowForMs: world.roundTripMs ?? 0 }) },
     });
-    const rounds = [health.check, health.examine, watch.round, createShedding(context, health, watch)];
+    const rounds = [health.check, health.examine, watch.round, createShedding(context, health, watch, { drain })];
     for (const untilMs = world.nowMs + seconds * 1_000; world.nowMs < untilMs; world.nowMs += roundMs)
       for (const round of rounds) await round();
     return health.diagnosis();
   }
-  return { world, restart: supervisor.restart, readPresence, reports, runAgent, layout };
+  return { world, restart, downMs, readPresence, reports, runAgent, layout };
 }
 
 test('etcd is restarted once, also by the next agent, and the problem lasts until the member has caught up', async () => {
@@ -169,6 +218,7 @@ test.each([
 const inState = (state: string): Partial<World> => ({ own: null, thread: () => ({ state, switches: 0 }) });
 const growing = (nowMs: number): string => `tmp1 ${nowMs}`;
 const slow: Partial<World> = { own: null, applies: true };
+const heldConnections = { count: 350, hosts: [{ address: '10.0.0.9', count: 341 }] };
 const withLeader = { ...cutOff, leaderId: '2' };
 
 test.each<[string, Partial<World>, string]>([
@@ -178,6 +228,9 @@ test.each<[string, Partial<World>, string]>([
   ['is in a deadlock', inState('S'), 'hung'],
   ['is in a deadlock beside the file of an old transfer', { ...inState('S'), files: () => 'tmp1 5' }, 'hung'],
   ['needs 2 s for an fsync', { ...slow, fsyncMs: 2_048 }, 'slow'],
+  ['needs 2 s for an fsync, and is busy', { ...slow, ...inState('R'), fsyncMs: 2_048 }, 'slow'],
+  ['needs 2 s for a round trip', { ...slow, roundTripMs: 2_000 }, 'slow'],
+  ['is in a deadlock, at which connections have piled up', { ...inState('S'), heldConnections }, 'hung'],
   ['has no file descriptors', { own: null, lacksDescriptors: true }, 'slow'],
   ['is not heard by its leader', { own: withLeader }, 'cutOff'],
 ])('an etcd that %s is restarted', async (_, changes, purpose) => {
@@ -204,6 +257,11 @@ test.each<[string, Partial<World>, Condition]>([
   ['is overloaded like another', { ...slow, third: { diagnosis: { condition: 'slow' } } }, 'slow'],
   ['rejects its agent', { own: null, error: 'permission denied' }, 'unknown'],
   ['hangs while another member is down', { ...inState('T'), third: { healthy: false } }, 'hung'],
+  [
+    'hangs, while another member fails just before the turn',
+    { ...inState('T'), inTurn: { third: { healthy: false } } },
+    'hung',
+  ],
   ['hangs while another agent has the turn', { ...inState('T'), isTurnFree: false }, 'hung'],
   [
     'is as slow as another',
@@ -222,6 +280,59 @@ test('an etcd that fails its clients without a measured cause gets a minute, and
   expect(restart).not.toHaveBeenCalled();
   await runAgent(600);
   expect(restart).toHaveBeenCalledTimes(1);
+});
+
+test.each<[string, Partial<World>]>([
+  ['applies entries', { applies: true }],
+  ['applies entries, while its agent measures slow round trips', { applies: true, roundTripMs: 2_000 }],
+  ['answers nothing, but writes to its database', { writesDatabase: true }],
+])('a busy etcd that %s is left to its load', async (_, changes) => {
+  const { restart, runAgent } = sickMember({ ...inState('R'), ...changes });
+  expect(describeDiagnosis('i-1', await runAgent(900))).toContain('its clients load it');
+  expect(restart).not.toHaveBeenCalled();
+});
+
+test('a busy etcd counts as hung only minutes after its last progress', async () => {
+  const { world, restart, runAgent } = sickMember(inState('R'));
+  world.thread = (nowMs) => {
+    world.applies = nowMs < 300_000;
+    return { state: 'R', switches: 0 };
+  };
+  restart.mockImplementationOnce(async () => expect(world.nowMs).toBeGreaterThan(450_000));
+  await runAgent(500);
+  expect(restart).toHaveBeenCalled();
+});
+
+test.each<[string, Partial<World>]>([
+  ['answers on an open one', { own: withLeader, applies: true, voters: ['i-1'] }],
+  ['writes to its database', { own: null, writesDatabase: true, lacksDescriptors: true }],
+])('an etcd whose connections are all held, and that %s, keeps running and names their host', async (_, changes) => {
+  const { restart, runAgent } = sickMember({ ...changes, heldConnections });
+  expect(describeDiagnosis('i-1', await runAgent(300))).toContain('341 from 10.0.0.9');
+  expect(restart).not.toHaveBeenCalled();
+});
+
+test('the file of an old transfer does not make a stalled disk count as work', async () => {
+  const { world, restart, runAgent } = sickMember({ ...inState('D'), error: null });
+  jest.mocked(readRewrittenFiles).mockImplementation(async () => {
+    if (world.nowMs >= 3_000) world.error = timeout;
+    return 'tmp1 5';
+  });
+  await runAgent(20);
+  expect(restart.mock.calls.map(([purpose]) => purpose)).toEqual(['stalledDisk']);
+});
+
+test.each<[string, Partial<World>, number]>([
+  ['until its names have moved', {}, 20],
+  ['for a minute if Route 53 takes longer', { namesMoveMs: 600_000 }, 60],
+  ['for less, since its database has to load', { namesMoveMs: 600_000, databaseMiB: 1_500 }, 30],
+  ['not at all if it loads for longer than names need', { databaseMiB: 4_000 }, 0],
+  ['only until the quorum needs it', { whileDown: { third: { healthy: false } } }, 5],
+])('a slow etcd stays down %s', async (_, changes, seconds) => {
+  const { downMs, runAgent } = sickMember({ ...slow, fsyncMs: 2_048, ...changes });
+  await runAgent(15);
+  expect(downMs).toHaveLength(1);
+  expect(Math.abs((downMs[0] ?? 0) / 1_000 - seconds)).toBeLessThanOrEqual(2);
 });
 
 test('the time in which the agent has stood still is no evidence', async () => {
