@@ -6,7 +6,7 @@ import { message } from '../protobuf.ts';
 import type { EtcdDisk } from './etcdDisk.ts';
 import { type Entry, type EtcdNode, runs, type Store } from './etcdNode.ts';
 import type { Change, ConfigMember } from './etcdRules.ts';
-import { crawlingSyncMs, delayMs, slowSyncMs } from './weather.ts';
+import { crawlingSyncMs, delayMs, overloadMs, slowSyncMs } from './weather.ts';
 import type { EtcdWorld } from './world.ts';
 
 /** Returns the content of a log entry: raftpb.ConfChange, 2 type, 3 member, 4 context. */
@@ -110,6 +110,7 @@ export function createRequests(
       if ([node, etcd.leader].some((one) => weather.slowDisks.has(one?.instanceId ?? ''))) await wait(slowSyncMs);
       const sick = [node, etcd.leader].map((one) => weather.sickMembers.get(one?.address ?? ''));
       if (sick.includes('crawlingDisk')) await wait(crawlingSyncMs);
+      if (sick.includes('overload')) await wait(overloadMs);
       if (sick.includes('delay')) await wait(2 * delayMs);
       while (!(etcd.inSync(node) && etcd.commits())) {
         if (!runs(node) || timeline.nowMs > untilMs) throw new Refused('etcdserver: request timed out');

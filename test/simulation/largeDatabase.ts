@@ -2,6 +2,7 @@
  * Lets the few simulated keys behave like a large database: etcd reports that size, and all that reads the whole database
  * takes its time. Not modelled: the time of a download.
  */
+
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -9,6 +10,7 @@ import { mebibyte } from '#model/data/volumeSpace.ts';
 import type { Cluster } from './etcdCluster.ts';
 import { databaseOf } from './etcdDatabase.ts';
 import type { EtcdDisk } from './etcdDisk.ts';
+import type { EtcdNode } from './etcdNode.ts';
 import type { Program, SimulatedProcess } from './node/machine.ts';
 
 /** Milliseconds for each MiB, as three members of 2.8 GiB took them on two cores and one disk. */
@@ -23,6 +25,11 @@ function passTime({ world }: Cluster, ms: number): Promise<void> {
 const getDurationMs = ({ world }: Cluster, work: keyof typeof msPerMiB): number =>
   world.weather.databaseMiB * msPerMiB[work];
 
+const loading = new WeakMap<EtcdNode, number | null>();
+
+/** Returns whether this process has not finished reading its database since its start. */
+export const isLoading = (node: EtcdNode): boolean => node.pid !== null && loading.get(node) === node.pid;
+
 /** etcd serves nothing while it reads its database, or receives it. */
 export async function stallEtcd(
   owner: SimulatedProcess,
@@ -35,7 +42,9 @@ export async function stallEtcd(
   if (!node.isPrivate) watch.count(`stalls for ${work}`);
   owner.machine.signal(owner.pid, 'SIGSTOP');
   owner.isComputing = true;
+  if (work === 'start') loading.set(node, node.pid);
   await passTime(cluster, getDurationMs(cluster, work));
+  if (owner.alive) loading.delete(node);
   owner.isComputing = false;
   if (owner.alive) owner.machine.signal(owner.pid, 'SIGCONT');
 }
@@ -63,13 +72,12 @@ export function fileHashProgram(clusters: readonly Cluster[]): Program {
     const cluster = clusters.findLast(({ disks }) => disks.has(dataDir));
     const disk = cluster?.disks.get(dataDir);
     if (cluster === undefined || disk === undefined) throw new Error(`${dataDir} has no database`);
-    const { hash, compact_revision } = (await cluster.api.call(disk, '/maintenance/hashkv', {})) as Record<
-      string,
-      unknown
-    >;
-    await passTime(cluster, getDurationMs(cluster, 'fileHash'));
-    if (owner.alive)
-      owner.stdout.write(JSON.stringify({ state: 'hashed', hash, compactRevision: Number(compact_revision) }));
+    const readHash = async () => (await cluster.api.call(disk, '/maintenance/hashkv', {})) as Record<string, unknown>;
+    const { hash, compact_revision } = await readHash();
+    await passTime(cluster, cluster.world.weather.fileHashMs || getDurationMs(cluster, 'fileHash'));
+    const isCompacted = (await readHash()).compact_revision !== compact_revision;
+    const hashed = { state: 'hashed', hash, compactRevision: Number(compact_revision) };
+    if (owner.alive) owner.stdout.write(JSON.stringify(isCompacted ? { state: 'compacted' } : hashed));
   }
   return (owner) => {
     if (owner.args[0] !== 'nice' || owner.args.at(-1) !== 'hash') return false;

@@ -118,6 +118,15 @@ test('a slow member that waits for its names to move returns when the quorum nee
   expect(pid).not.toBeNull();
 });
 
+test('a member that its clients overload is not restarted, and says so', async () => {
+  await open();
+  const ended = sicken(members.follower, 'overload', 300_000);
+  await sleep(280_000);
+  const diagnosis = await diagnosisOf(members.follower);
+  await ended;
+  expect({ diagnosis, stopped: listStopped() }).toMatchObject({ diagnosis: { isLoaded: true }, stopped: [] });
+});
+
 test('a disk that stays slow costs one restart', async () => {
   await open();
   await sicken(members.follower, 'crawlingDisk', 300_000);

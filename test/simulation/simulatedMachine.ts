@@ -28,8 +28,8 @@ export interface Simulation {
   readonly checks: Set<() => void>;
   /** Runs a bundle in a new simulated process. Returns what it exports. */
   load(bundle: string, env?: Readonly<Record<string, string>>): Readonly<Record<string, unknown>>;
-  /** Lets time pass until the work has ended. Throws after `longestMs`. */
-  passTime<T>(work: T | Promise<T>): Promise<T>;
+  /** Lets time pass until the work has ended. Throws after `longestMs`, by default six hours. */
+  passTime<T>(work: T | Promise<T>, longestMs?: number): Promise<T>;
 }
 
 interface SimulationOptions {
@@ -39,7 +39,6 @@ interface SimulationOptions {
   readonly packages?: Machine['packages'];
 }
 
-const longestMs = 6 * 3_600_000;
 /** Changes of Route 53 take 10 to 30 s, as its users report. */
 const realisticDns = { LOCAL_AWS_DNS_DELAY_MS: '20000' };
 
@@ -81,7 +80,7 @@ export function createSimulation({ seed, keepTrace, packages = {} }: SimulationO
       owner.stderr.on('data', (chunk) => process.stderr.write(chunk));
       return runBundle(owner, bundle);
     },
-    async passTime(work) {
+    async passTime(work, longestMs = 6 * 3_600_000) {
       let done = false;
       const end = () => {
         done = true;

@@ -26,7 +26,8 @@ export const sicknesses = [
   'packetLoss',
   'noDescriptors',
 ] as const;
-export type Sickness = (typeof sicknesses)[number];
+/** `overload` follows a client, so only control/clients.ts causes it. */
+export type Sickness = (typeof sicknesses)[number] | 'overload';
 
 export interface Weather {
   readonly services: Readonly<Record<Service, ServiceWeather>>;
@@ -60,6 +61,8 @@ export interface Weather {
   crashLife: (life: Life) => void;
   /** The size that each database seems to have (largeDatabase.ts); 0: its real one. */
   databaseMiB: number;
+  /** How long the hash of such a file takes; 0: as its size suggests. */
+  fileHashMs: number;
   /** Factor for the time that a new member needs to catch up. */
   slowness: number;
 }
@@ -69,6 +72,8 @@ export const staleMs = 8_000;
 export const slowSyncMs = 512;
 /** On one that lets health checks time out. */
 export const crawlingSyncMs = 2_048;
+/** How long a read or a write waits at a member that its clients overload: longer than every health check. */
+export const overloadMs = 6_000;
 /** In each direction of a slow network, and Linux's shortest timeout before a lost packet is sent again. */
 export const delayMs = 200;
 
@@ -95,6 +100,7 @@ export function createWeather(): Weather {
     crash: null,
     crashLife: () => {},
     databaseMiB: 0,
+    fileHashMs: 0,
     slowness: 1,
   };
 }

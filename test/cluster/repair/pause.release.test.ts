@@ -13,7 +13,9 @@ const readPid = async ({ address }: Member) => (await eventually('the status', (
 const isWithheld = async ({ address }: Member) => (await statusOf(address))?.interventions?.withheld.length === 1;
 
 function runOnInstance(cluster: TestCluster, { instanceId }: Member, ...args: readonly string[]): Promise<Finished> {
-  return startCommand(join(layoutOf(cluster, instanceId).root, 'usr/local/bin/etcd-agent'), args).ended;
+  const { root } = layoutOf(cluster, instanceId);
+  const env = { ...process.env, ETCD_AGENT_ROOT: root };
+  return startCommand(join(root, 'usr/local/bin/etcd-agent'), args, { env }).ended;
 }
 
 test('a stopped process stays during a pause, and is repaired after its end', async () => {

@@ -70,7 +70,7 @@ function vitalSigns(owner: SimulatedProcess, file: string): string | readonly st
   if (file !== 'limits' && file !== 'task/1/status') return undefined;
   const sickness = owner.machine.conditions.sicknessOf(owner);
   if (file === 'limits') return `Max open files ${sickness === 'noDescriptors' ? 1 : 65_536}`;
-  if (owner.isComputing && sickness === undefined) return 'State: R';
+  if (sickness === 'overload' || (owner.isComputing && sickness === undefined)) return 'State: R';
   return `State: ${owner.isPaused ? (threadStates[sickness ?? 'stopped'] ?? 'T') : 'S'}`;
 }
 

@@ -98,13 +98,15 @@ function canLead(scene: Scene, host: Host): boolean {
 }
 
 /** An agent whose reads etcd rejects, or answers too late, is blind. */
-function agentRuns({ machine, weather }: Scene, host: Host): boolean {
+function agentRuns({ machine, weather, serving }: Scene, host: Host): boolean {
   const layout = layoutBelow(host.machine.root);
   const agent = readPidFile(join(layout.run, 'agent.pid'));
   const isStopped = agent !== null && String(machine.proc('readFileSync', `/proc/${agent.pid}/stat`)).includes(') T ');
-  const isLate = [...weather.sickMembers.values()].some((one) =>
-    ['crawlingDisk', 'delay', 'noDescriptors'].includes(one),
-  );
+  const sicknessAt = (address = '') => weather.sickMembers.get(address) ?? '';
+  // Each read waits for the leader's disk and network. Another follower's sickness is no excuse.
+  const isLate =
+    ['crawlingDisk', 'delay', 'noDescriptors'].includes(sicknessAt(host.address)) ||
+    ['crawlingDisk', 'delay'].includes(sicknessAt(serving?.world.etcd.leader?.address));
   const isBlind = isLate || weather.failingReads.size > 0 || weather.mounts.get(layout.dataVolume) === 'fails';
   return agent !== null && !isStopped && !isBlind;
 }

@@ -1,7 +1,7 @@
 /** An invariant that never fires would make every schedule pass. */
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { partly } from '../../partly.ts';
-import { clientsCanWrite } from './invariants.ts';
+import { clientsCanWrite, votersKept } from './invariants.ts';
 import type { Scene, Success } from './scene.ts';
 
 beforeEach(() => void jest.useFakeTimers({ now: 1_000_000 }));
@@ -75,4 +75,19 @@ test('a filled quota is one violation, also without an execution', () => {
   state.hasAlarm = true;
   for (const ms of [100, 100]) pass(ms);
   expect(violations).toEqual([expect.stringContaining('quota')]);
+});
+
+test.each([
+  ['for a learner', ['voter voter learner', 'voter learner'], 3, 1],
+  ['after the promotion', ['voter voter learner', 'voter voter voter', 'voter voter'], 3, 0],
+  ['while the cluster shrinks', ['voter voter learner', 'voter learner'], 0, 0],
+])('a voter that leaves %s', async (_, memberships, DesiredCapacity, violations) => {
+  const violated = jest.fn();
+  let roles = '';
+  const members = () => roles.split(' ').map((role) => ({ learner: role === 'learner' }));
+  const scene = partly<Scene>({ watch: { violated }, serving: { world: { etcd: { members } } } });
+  const check = votersKept(scene, async () => partly({ DesiredCapacity }));
+  for (roles of memberships) check();
+  await jest.advanceTimersByTimeAsync(0);
+  expect(violated).toHaveBeenCalledTimes(violations);
 });

@@ -2,8 +2,10 @@
  * What must hold after each event of a schedule. The model of etcd checks more: each leader has all acknowledged
  * writes, no member starts on an empty or older disk, and members join one at a time.
  */
+
 import { quorum } from '#model/rules/membership.ts';
 import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
+import { describeGroup } from '../../cluster/support/group.ts';
 import { lockOf } from '../../cluster/support/record.ts';
 import { runs } from '../etcdNode.ts';
 import { type Scene, type Success, serves } from './scene.ts';
@@ -40,6 +42,24 @@ export function quorumKept(scene: Scene): () => void {
     if (hadQuorum && !hasQuorum && Date.now() > scene.struckAtMs + staleViewMs)
       scene.watch.violated(`the quorum was lost without a fault: ${up.length} of ${voters.length} voters run`);
     hadQuorum = hasQuorum;
+  };
+}
+
+/**
+ * A voter does not leave for a learner, which would leave the cluster with one voter while that catches up. Transcripts
+ * do not show this where members race.
+ */
+export function votersKept(scene: Scene, readGroup = describeGroup): () => void {
+  let voters = 0;
+  return () => {
+    const members = scene.serving?.world.etcd.members() ?? [];
+    const before = voters;
+    voters = members.filter(({ learner }) => !learner).length;
+    if (before !== 2 || voters !== 1 || members.length === 1) return;
+    void readGroup(scene.cluster).then(({ DesiredCapacity = 0 }) => {
+      if (DesiredCapacity >= 3)
+        scene.watch.violated('the second of two voters has left before the learner was promoted');
+    });
   };
 }
 

@@ -18,7 +18,7 @@ import { checkEnd, narrateMachines } from './ending.ts';
 import { type FaultName, tolerated } from './faults.ts';
 import { awaitFixedStart, deployAtFixedTimes } from './fixedTimes.ts';
 import { type Injection, injectFaults } from './injectFaults.ts';
-import { clientsCanWrite, clocksIgnored, oneCluster, quorumKept } from './invariants.ts';
+import { clientsCanWrite, clocksIgnored, oneCluster, quorumKept, votersKept } from './invariants.ts';
 import { complete } from './operator.ts';
 import { holdPromises } from './promises.ts';
 import { scenarios } from './scenarios.ts';
@@ -43,6 +43,7 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
     successes: new Set(),
   };
   scene.checks.add(oneCluster(scene)).add(quorumKept(scene)).add(remediesEnd(scene)).add(clientsCanWrite(scene));
+  scene.checks.add(votersKept(scene));
   clocksIgnored(scene);
   const client = startClient(scene);
   holdPromises(scene, client);

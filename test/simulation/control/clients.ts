@@ -1,0 +1,88 @@
+/**
+ * Clients that keep their connections, as etcd's Go client does. Each sends one request a second, and connects again only
+ * when its member's process has ended.
+ */
+import { quorum } from '#model/rules/membership.ts';
+import type { TestCluster } from '../../cluster/support/cluster.ts';
+import type { EtcdModel } from '../etcdModel.ts';
+import { type EtcdNode, runs } from '../etcdNode.ts';
+import { isLoading } from '../largeDatabase.ts';
+import { clientNames } from '../schedules/promises.ts';
+import type { Weather } from '../weather.ts';
+
+export interface Harm {
+  /** Seconds in which the average client's requests have failed. */
+  failedSeconds: number;
+  secondsWithoutQuorum: number;
+  /** Without a quorum because of a second fault, while a restarted member loads. They are in neither of the others. */
+  secondsWhileLoading: number;
+}
+
+export interface Clients {
+  readonly harm: Harm;
+  /** Must be called every second. */
+  sendRequests(): void;
+  /** Connects a client to this member, which overloads each member that it is connected to. null ends it. */
+  setHeavyClient(node: EtcdNode | null): void;
+}
+
+interface Connection {
+  readonly node: EtcdNode;
+  readonly pid: number | null;
+}
+
+/** The propagation in Route 53, and the TTL. */
+const namesSeenAfterSeconds = 25;
+
+export function connectClients(cluster: TestCluster, etcd: EtcdModel, weather: Weather): Clients {
+  const harm: Harm = { failedSeconds: 0, secondsWithoutQuorum: 0, secondsWhileLoading: 0 };
+  const connect = (node: EtcdNode): Connection => ({ node, pid: node.pid });
+  let connections = [...etcd.nodes, ...etcd.nodes].map(connect);
+  let heavy: Connection | null = null;
+  let resolved: readonly (readonly string[])[] = [];
+
+  /** Returns the same connection if it is open, or no other member accepts one. */
+  function reconnect(connection: Connection, choice: number): Connection {
+    if (connection.node.pid === connection.pid) return connection;
+    const ready = etcd.nodes.filter((node) => resolved[0]?.includes(node.address) && etcd.inSync(node));
+    const node = ready[choice % ready.length];
+    return node === undefined ? connection : connect(node);
+  }
+
+  function isAnswered({ node, pid }: Connection): boolean {
+    const isTooSlow = [node, etcd.leader].some((one) =>
+      ['crawlingDisk', 'overload'].includes(weather.sickMembers.get(one?.address ?? '') ?? ''),
+    );
+    return node.pid === pid && etcd.inSync(node) && etcd.commits() && !isTooSlow;
+  }
+
+  function moveLoad(): void {
+    for (const [address, sickness] of weather.sickMembers)
+      if (sickness === 'overload') weather.sickMembers.delete(address);
+    if (heavy === null || heavy.node.pid !== heavy.pid || weather.sickMembers.has(heavy.node.address)) return;
+    weather.sickMembers.set(heavy.node.address, 'overload');
+  }
+
+  return {
+    harm,
+    sendRequests() {
+      resolved = [...resolved, clientNames({ cluster }).map(({ address }) => address)].slice(-namesSeenAfterSeconds);
+      connections = connections.map(reconnect);
+      // The worst choice that it can make.
+      if (heavy !== null && heavy.node.pid !== heavy.pid && etcd.leader !== null) heavy = connect(etcd.leader);
+      moveLoad();
+      const needed = quorum(etcd.members().length);
+      const running = etcd.nodes.filter(runs).length;
+      const loading = etcd.nodes.filter(isLoading).length;
+      if (running < needed && running + loading >= needed) harm.secondsWhileLoading++;
+      else {
+        harm.secondsWithoutQuorum += Number(running < needed);
+        harm.failedSeconds += connections.filter((one) => !isAnswered(one)).length / connections.length;
+      }
+    },
+    setHeavyClient(node) {
+      heavy = node && connect(node);
+      moveLoad();
+    },
+  };
+}
