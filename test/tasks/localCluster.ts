@@ -104,7 +104,8 @@ export function instance(instanceId: string, state = 'running', more: object = {
 /** Adds an instance whose agent answers. By default, it has data and no quorum. */
 export function member(instanceId: string, description: object = {}, more: object = {}): void {
   instance(instanceId, 'running', more);
-  agents.set(instanceId, { ...quietAgent, answersReads: false, seesNoLeader: true, member: null, ...description });
+  const etcd = { ...quietAgent.etcd, version: '3.5.37' };
+  agents.set(instanceId, { ...quietAgent, etcd, answersReads: false, seesNoLeader: true, member: null, ...description });
 }
 
 export function inGroup(...instanceIds: readonly string[]): void {

@@ -197,7 +197,7 @@ test('only the restore of an earlier state requires the release that raises the 
   offerRelease('3.4.15');
   await part(21, 30, 20, { etcdVersion: '3.4.15' });
   expect(await plan()).toMatchObject({ number: 1, writes: 0, laterWrites: 0 });
-  await refuses('etcd 3.5.37 for', { to: at(15), confirm });
+  await refuses('etcd 3.5.36 for', { to: at(15), confirm });
 });
 
 test('the copies of an unfinished recovery do not count after the cluster has started from stored data', async () => {
