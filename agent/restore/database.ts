@@ -11,7 +11,7 @@ import { hashFileContent } from '../host/checksums.ts';
 export const getDatabasePath = (dataDir: string) => join(dataDir, 'member', 'snap', 'db');
 
 /** Bytes of the file, and the position of the first one. */
-interface PlacedBytes {
+export interface PlacedBytes {
   readonly bytes: Buffer;
   readonly at: number;
 }
@@ -24,14 +24,16 @@ export interface BucketValue {
 }
 
 /** Size of a page's header (id 8, flags 2, count 2, further pages 4), of each of its elements, and of a bucket's. */
-const headBytes = 16;
-const pageKinds = { branch: 1, leaf: 2 } as const;
+export const headBytes = 16;
+export const pageKinds = { branch: 1, leaf: 2 } as const;
 const magic = 0xed0cdaed;
 /**
- * A meta page has magic at 16, page size at 24, the root's page at 32, the number of pages at 56, the transaction
- * at 64 and a checksum at 72.
+ * A meta page has magic at 16, page size at 24, the root's page at 32, the page that lists the free ones at 48, the number
+ * of pages at 56, the transaction at 64 and a checksum at 72.
  */
 const metaBytes = 80;
+/** In place of the list of free pages. bbolt then takes all pages for free that no bucket has (db.go: freepages). */
+const noPage = 2n ** 64n - 1n;
 
 /**
  * Returns the keys and values of a bucket; empty if it does not exist.
@@ -69,6 +71,8 @@ class Outdated extends Error {}
 
 interface Commit {
   readonly root: bigint;
+  readonly pageBytes: number;
+  readonly listsFreePages: boolean;
   /** @throws Outdated */
   readonly page: (id: bigint) => PlacedBytes;
 }
@@ -104,6 +108,8 @@ function openNewestCommit(file: number, database: string): Commit {
   };
   return {
     root: meta.readBigUInt64LE(32),
+    pageBytes,
+    listsFreePages: meta.readBigUInt64LE(48) !== noPage,
     page(id) {
       const at = Number(id) * pageBytes;
       const bytes = readValid(at, pageBytes);
@@ -126,6 +132,31 @@ function findTopPage({ root, page }: Commit, bucket: string): PlacedBytes | null
   // A small bucket has its only page in its value.
   const inline = { bytes: found.value.subarray(headBytes), at: found.at + headBytes };
   return id === 0n ? inline : page(id);
+}
+
+export interface BucketPages extends Pick<Commit, 'pageBytes' | 'listsFreePages'> {
+  /** The top page is the first. */
+  readonly ids: readonly number[];
+}
+
+/** Returns the pages of a bucket; null if it has none of its own. etcd must be stopped. Throws like `readBucketValues`. */
+export function readBucketPages(database: string, bucket: string): BucketPages | null {
+  const file = openSync(database, 'r');
+  try {
+    const commit = openNewestCommit(file, database);
+    const { pageBytes, listsFreePages } = commit;
+    const top = findTopPage(commit, bucket);
+    if (top === null || top.bytes.length < pageBytes) return null;
+    const ids: number[] = [];
+    function notePages(page: PlacedBytes): PlacedBytes {
+      for (let at = page.at; at < page.at + page.bytes.length; at += pageBytes) ids.push(at / pageBytes);
+      return page;
+    }
+    for (const _ of readLeaves(notePages(top), (id) => notePages(commit.page(id))));
+    return { ids, pageBytes, listsFreePages };
+  } finally {
+    closeSync(file);
+  }
 }
 
 /**
@@ -259,14 +290,21 @@ export function raiseAppliedIndex(database: string, least: number, by: number): 
   if (found === undefined || found.value.readBigUInt64BE() < least) return false;
   const raised = Buffer.alloc(8);
   raised.writeBigUInt64BE(found.value.readBigUInt64BE() + BigInt(by));
+  overwriteDatabase(database, [{ at: found.at, bytes: raised }]);
+  return true;
+}
+
+/** Replaces bytes in the database of a stopped etcd, and syncs it once. */
+export function overwriteDatabase(database: string, changes: Iterable<PlacedBytes>): void {
   const file = openSync(database, 'r+');
   try {
-    writeSync(file, raised, 0, raised.length, found.at);
+    for (const { at, bytes } of changes)
+      if (writeSync(file, bytes, 0, bytes.length, at) < bytes.length)
+        throw new Error(`the disk took only a part of a write to ${database}`);
     fsyncSync(file);
   } finally {
     closeSync(file);
   }
-  return true;
 }
 
 /** Appends the SHA-256 of a database to it, which makes it a file of `etcdctl snapshot save`. */

@@ -19,6 +19,7 @@ import {
   buildRevokeLeaseEntry,
   buildSoleMemberEntries,
   type Configuration,
+  grantsLease,
 } from '#model/formats/soleMember.ts';
 import {
   type EntryPlace,
@@ -39,6 +40,7 @@ import { planAlarmChanges, readStoredAlarms } from './alarms.ts';
 import { createRenumbering, readAppliedIndexOrZero, selectOmitted } from './appliedEntries.ts';
 import { getDatabasePath, readLeases } from './database.ts';
 import { findNewestSnapshot, type LogSurvey, type RaftSnapshot, readEntriesAfter, surveyLog } from './etcdLogSurvey.ts';
+import { mergeLeases } from './mergeLeases.ts';
 import { copySnapshotTo, raiseSnapshot } from './raiseIndex.ts';
 
 export interface NewCluster {
@@ -56,7 +58,7 @@ export interface NewCluster {
   readonly firstIndex?: number;
   /**
    * Revokes the leases with a shorter TTL. etcd applies its log before it serves clients. From 3.0 on, and only if the
-   * database has all entries of the log.
+   * database has all entries of the log. After a failure or a crash, the data is damaged.
    */
   readonly keepsLeasesFromSeconds?: number;
   /** Disarms the alarm CORRUPT, under the same conditions. */
@@ -135,6 +137,11 @@ async function* buildNewRecords(
   const member = BigInt(`0x${log.memberId}`) || chooseVoter(configuration, snapshot, log);
   yield [buildMetadataRecord(member, BigInt(`0x${clusterId}`)), { kind: recordKinds.snapshot, data: raised.record }];
   const renumber = createRenumbering(log, omitted, { old: snapshot.index, new: raised.index });
+  // Before 3.5, a grant does not move the applied index. etcd repeats the last ones, and merged leases would return.
+  const applied = readAppliedIndexOrZero(cluster.dataDir);
+  const isRepeatedGrant = (record: LogRecord) => parseEntryPlace(record).index > applied && grantsLease(record);
+  // A member that joins must copy a merged database. It would replay a log that begins with the first entry instead.
+  let mayMergeLeases = Boolean(cluster.keepsLeasesFromSeconds) && raised.index > 0;
   let { index, term } = snapshot;
   for await (const batch of kept) {
     for (const record of batch) {
@@ -142,13 +149,16 @@ async function* buildNewRecords(
       if (place.index > index + 1) throw new Error(`the log lacks the entry ${index + 1}`);
       ({ index, term } = place);
     }
-    yield batch.flatMap(renumber);
+    const entries = batch.flatMap(renumber);
+    mayMergeLeases &&= !entries.some(isRepeatedGrant);
+    yield entries;
   }
   index += raised.index - snapshot.index - omitted.size;
   requireLogReachesDatabase(cluster.dataDir, index);
   term = Math.max(log.term, term);
   const changes = buildSoleMemberEntries(configuration, { member, peerUrl, term, lastIndex: index });
-  for (const entryAt of planDataChanges(cluster)) changes.push(entryAt({ term, index: index + changes.length + 1 }));
+  for (const entryAt of prepareDataChanges(cluster, mayMergeLeases))
+    changes.push(entryAt({ term, index: index + changes.length + 1 }));
   yield [...changes, buildHardStateRecord(term, index + changes.length)];
 }
 
@@ -171,18 +181,25 @@ function requireLogReachesDatabase(dataDir: string, lastIndex: number): void {
     throw new Error(`the log ends at the entry ${lastIndex}, but the database has applied ${applied}`);
 }
 
-/** Returns the entries that change auth, alarms and leases, each as a function of its place in the log. */
-function planDataChanges(cluster: NewCluster): readonly ((place: EntryPlace) => LogRecord)[] {
+/**
+ * Returns the entries that change auth, alarms and leases, each as a function of its place in the log.
+ * @param mayMergeLeases whether it may change the database, so that one entry revokes many leases
+ */
+function prepareDataChanges(
+  cluster: NewCluster,
+  mayMergeLeases: boolean,
+): readonly ((place: EntryPlace) => LogRecord)[] {
   const { dataDir, withoutAuth = false, keepsLeasesFromSeconds = 0, clearsCorrupt = false } = cluster;
   const auth = withoutAuth ? [buildDisableAuthEntry] : [];
   if (keepsLeasesFromSeconds === 0 && !clearsCorrupt) return auth;
   const database = getDatabasePath(dataDir);
-  const revoked = readLeases(database).filter(({ ttlSeconds }) => ttlSeconds < keepsLeasesFromSeconds);
+  const short = readLeases(database).flatMap(({ id, ttlSeconds }) => (ttlSeconds < keepsLeasesFromSeconds ? id : []));
+  const revoked = mayMergeLeases ? mergeLeases(database, short) : short;
   const { disarmed, raisedAgain } = planAlarmChanges(readStoredAlarms(database), clearsCorrupt);
   return [
     ...auth,
     ...disarmed.map((alarm) => (place: EntryPlace) => buildAlarmEntry(place, encodeAlarmRequest('disarm', alarm))),
-    ...revoked.map((lease) => (place: EntryPlace) => buildRevokeLeaseEntry(place, lease.id)),
+    ...revoked.map((id) => (place: EntryPlace) => buildRevokeLeaseEntry(place, id)),
     ...raisedAgain.map((alarm) => (place: EntryPlace) => buildAlarmEntry(place, encodeAlarmRequest('raise', alarm))),
   ];
 }

@@ -16,7 +16,14 @@ export interface Configuration {
  * Field numbers of raftpb.ConfChange, and of etcdserverpb.InternalRaftRequest, RequestHeader and LeaseRevokeRequest.
  */
 const ofChange = { id: 1, type: 2, member: 3, context: 4 } as const;
-const ofRequest = { leaseRevoke: 9, alarm: 10, header: 100, authDisable: 1011, memberAttributes: 1301 } as const;
+const ofRequest = {
+  leaseGrant: 8,
+  leaseRevoke: 9,
+  alarm: 10,
+  header: 100,
+  authDisable: 1011,
+  memberAttributes: 1301,
+} as const;
 const ofHeader = { user: 2, authRevision: 3 } as const;
 const ofRevocation = { id: 1 } as const;
 /** Field numbers of membershippb.ClusterMemberAttrSetRequest and etcdserverpb.Request. */
@@ -65,6 +72,13 @@ export function parseStartedMember({ data }: LogRecord): bigint | null {
     // The request has another form.
     return null;
   }
+}
+
+/** Returns whether a log entry grants a lease. */
+export function grantsLease({ data }: LogRecord): boolean {
+  const entry = fieldsOf(data);
+  if (numberIn(entry, ofEntry.type) === membershipEntry) return false;
+  return fieldsOf(bytesIn(entry, ofEntry.data))[ofRequest.leaseGrant] !== undefined;
 }
 
 /** Returns the configuration after these changes, as if etcd had refused none of them. */

@@ -1,33 +1,22 @@
 /** What clients remember of the old cluster, with real etcd: leases and their keys, and tokens of password logins. */
-import { createReadStream, createWriteStream, mkdirSync, symlinkSync } from 'node:fs';
+import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { expect, test } from '@jest/globals';
 import { peerUrl } from '#model/dns/addresses.ts';
-import type { LogRecord } from '#model/formats/wal.ts';
 import type { StoredData } from '#model/record/dormant.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { exchange } from '../../../../agent/clients/http.ts';
-import { restoreData } from '../../../../agent/duties/archive/restoreData.ts';
-import { createReports } from '../../../../agent/duties/ground/reports.ts';
-import { hashFileContent } from '../../../../agent/host/checksums.ts';
 import { archiveMember } from '../../../../agent/host/dataArchive.ts';
-import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { createLogTail } from '../../../../agent/host/logTail.ts';
-import { prepareNewCluster } from '../../../../agent/restore/newCluster.ts';
-import { chooseRaisingRelease } from '../../../../agent/restore/raiseRevisions.ts';
-import type { RestoreMember } from '../../../../agent/restore/restoreProcess.ts';
-import { restoreStored } from '../../../../agent/restore/storedData.ts';
-import { resolveEtcd, resolveEtcdutl } from '../../../../infra/local/etcd/resolve.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';
 import { newest, started } from '../../../etcdVersions.ts';
 import { newFolder } from '../../../folders.ts';
 import { isAll } from '../../../inAll.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
 import { ownAddress } from '../../../loopback.ts';
-import { partly } from '../../../partly.ts';
 import { memberName, startEtcd } from '../../etcdServer.ts';
-import { contextWith } from '../context.ts';
+import { restored } from './restoredBackup.ts';
 
 const base64 = (text: string) => Buffer.from(text).toString('base64');
 const hourAgo = () => ({ stateAt: new Date(Date.now() - 3_600_000).toISOString() });
@@ -95,33 +84,6 @@ async function backupOf(server: Member): Promise<string> {
   const file = join(newFolder(), 'backup');
   await pipeline(archiveMember(server.dataDir), createWriteStream(file));
   return file;
-}
-
-/**
- * Restores a backup as the agent does.
- * @returns the folder for `startEtcd`, and what the agent reports
- */
-async function restored(version: string, backup: string, about: Partial<StoredData>, log?: readonly LogRecord[]) {
-  const [folder, layout, reports] = [newFolder(), layoutBelow(newFolder()), createReports()];
-  const tools = chooseRaisingRelease(version);
-  if (tools !== null) {
-    mkdirSync(join(layout.releases, tools), { recursive: true });
-    symlinkSync(await resolveEtcdutl(tools), join(layout.releases, tools, 'etcdutl'));
-  }
-  async function* entries() {
-    yield log ?? [];
-  }
-  const restore: RestoreMember = async (stored, wanted) => {
-    if (stored === null) return void (await prepareNewCluster(wanted));
-    const content = { data: createReadStream(backup), sha256: await hashFileContent(backup) };
-    await restoreStored({ ...content, ...(log && { entries: entries() }) }, wanted);
-  };
-  await restoreData(
-    contextWith({ layout, reports, restore }),
-    partly<StoredData>({ etcdVersion: version, v2Api: false, ...about }),
-    { name: memberName, dataDir: join(folder, 'data'), peerUrl: peerUrl(ownAddress(1)), install: resolveEtcd },
-  );
-  return { folder, problems: reports.all().map(({ heading }) => heading) };
 }
 
 async function expectRejected({ send }: Member, token: string): Promise<void> {

@@ -1,0 +1,43 @@
+/** Grants leases and attaches keys by gRPC, fast enough for 100,000 of them. From etcd 3.0 on. */
+import { bytesIn, fieldsOf, idIn, messageOf, repeatedIn } from '#model/formats/protobuf.ts';
+import { reachEtcd } from '../../agent/clients/etcd/etcdHttp.ts';
+import { grpcMessage } from '../../agent/clients/etcd/grpc.ts';
+
+export interface LeaseClient {
+  grant(id: bigint, ttlSeconds: number): Promise<unknown>;
+  revoke(id: bigint): Promise<unknown>;
+  /** @param lease 0: none */
+  put(key: string, value: Buffer, lease: bigint): Promise<unknown>;
+  remove(key: string): Promise<unknown>;
+  /** Returns the unsigned lease of each key that begins with a slash. A local read does not wait for the log. */
+  readKeys(): Promise<ReadonlyMap<string, bigint>>;
+}
+
+/** The field numbers are those of etcd's api/etcdserverpb/rpc.proto. */
+export function createLeaseClient(address: string): LeaseClient {
+  const call = (method: string, message: Buffer) =>
+    reachEtcd(address, (url, tls) =>
+      grpcMessage({ url, tls, method: `/etcdserverpb.${method}`, message, timeoutMs: 60_000, newConnection: false }),
+    );
+  return {
+    grant: (id, ttl) => call('Lease/LeaseGrant', messageOf({ ttl: 1, id: 2 }, { ttl, id })),
+    revoke: (id) => call('Lease/LeaseRevoke', messageOf({ id: 1 }, { id })),
+    put: (key, value, lease) =>
+      call('KV/Put', messageOf({ key: 1, value: 2, lease: 3 }, { key: Buffer.from(key), value, lease })),
+    remove: (key) => call('KV/DeleteRange', messageOf({ key: 1 }, { key: Buffer.from(key) })),
+    async readKeys() {
+      const range = { key: Buffer.from('/'), end: Buffer.from('0'), serializable: 1 };
+      const answer = await call('KV/Range', messageOf({ key: 1, end: 2, serializable: 7 }, range));
+      const keys = repeatedIn(answer, 2).map((keyValue) => fieldsOf(keyValue));
+      return new Map(keys.map((fields) => [String(bytesIn(fields, 1)), idIn(fields, 6)]));
+    },
+  };
+}
+
+const requestsAtOnce = 200;
+
+/** Sends a request for each item, many at once, so that etcd commits them together. */
+export async function sendForEach<Item>(items: readonly Item[], send: (item: Item) => Promise<unknown>): Promise<void> {
+  for (let from = 0; from < items.length; from += requestsAtOnce)
+    await Promise.all(items.slice(from, from + requestsAtOnce).map(send));
+}
