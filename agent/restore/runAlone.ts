@@ -8,6 +8,7 @@ import { buildEtcdArguments, type TlsFiles } from '#model/process/arguments.ts';
 import { findExitReason } from '#model/process/exits.ts';
 import { buildMetricsArguments } from '#model/process/monitoring.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
+import { compareVersions } from '#model/versions/versions.ts';
 import { authRefusal, callEtcd } from '../clients/etcd/etcdCall.ts';
 import { exchange, type TlsIdentity } from '../clients/http.ts';
 import { etcdVariables } from '../host/etcdProcess.ts';
@@ -32,10 +33,12 @@ const exitKnownWithinMs = 500;
 const stopMs = 60_000;
 /** The reason of a crash stands before the stacks of all goroutines. */
 const keptLogCharacters = 256 * 1024;
+/** Before, `--unsafe-no-fsync` is missing or does not even write the log (CHANGELOG-3.4: pull request 12751). */
+const skipsSyncFrom = '3.4.16';
 
 /**
  * Runs etcd on a random loopback address until it has applied all entries of its log and `use` has ended. This also
- * brings the database up to date with the log.
+ * brings the database up to date with the log. The caller syncs the files if it keeps them.
  * @param binary of this version
  * @param timeoutMs for the start and `use` together
  * @param use gets the address
@@ -53,6 +56,8 @@ export async function runAlone<Result>(
   const alone = { address, members: [], clusterToken: '', clusterState: 'existing' } as const;
   const args = buildEtcdArguments({ ...member, ...alone, ...(secure && { tls: secure.files }) });
   args.push(...buildMetricsArguments(version, address));
+  // etcd commits its database for each revoked lease in the log, and for each deleted user or role.
+  if (compareVersions(version, skipsSyncFrom) >= 0) args.push('--unsafe-no-fsync');
   // The database may be larger than etcd's default allows.
   if (getMinorFacts(version).dataApi === 'v3') args.push(`--quota-backend-bytes=${quotaBytes}`);
   // Ends etcd if this process is killed.

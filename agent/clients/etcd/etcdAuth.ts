@@ -160,7 +160,7 @@ function buildAppliedPattern(request: string): string {
 }
 
 /** Protocol Buffers omit default values. */
-function withDefaults({ permType = 'READ', key = '', range_end = '' }: Partial<KeyPermission>): KeyPermission {
+export function withDefaults({ permType = 'READ', key = '', range_end = '' }: Partial<KeyPermission>): KeyPermission {
   return { permType, key, range_end };
 }
 

@@ -30,7 +30,10 @@ const actions: Field = { number: 1, kind: 'enum', names: ['GET', 'ACTIVATE', 'DE
 const alarm = (number: number): Field => ({ number, kind: 'enum', names: ['NONE', 'NOSPACE', 'CORRUPT'] });
 const range = { key: bytes(2), range_end: bytes(3) };
 /** api/authpb/auth.proto */
-const permission: Message = { permType: { number: 1, kind: 'enum', names: ['READ', 'WRITE', 'READWRITE'] }, ...range };
+export const permission: Message = {
+  permType: { number: 1, kind: 'enum', names: ['READ', 'WRITE', 'READWRITE'] },
+  ...range,
+};
 
 const status = {
   header,

@@ -6,16 +6,22 @@
 import type { TlsFiles } from '#model/process/arguments.ts';
 import type { StoredData } from '#model/record/dormant.ts';
 import { isAuthBinding, whyAuthMustStayOff } from '#model/users/authRequired.ts';
-import { createEtcdAuth } from '../../clients/etcd/etcdAuth.ts';
+import type { EtcdUsers } from '#model/users/userChanges.ts';
+import { createEtcdAuth, type EtcdAuth } from '../../clients/etcd/etcdAuth.ts';
 import { authRefusal } from '../../clients/etcd/etcdCall.ts';
 import { createEtcdClient, type EtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { presentedToEtcd } from '../../clients/etcd/etcdHttp.ts';
+import type { Clock } from '../../host/clock.ts';
+import { getDatabasePath } from '../../restore/database.ts';
+import { readStoredUsers } from '../../restore/storedUsers.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 import { secureRestoredUsers } from '../users/secureUsers.ts';
 import { describeNewCluster, type RestoreTarget, runEtcdAlone } from './restoreData.ts';
 
 /** etcd's own limit for a request is 7 s. */
 const callTimeoutMs = 8_000;
+/** etcd writes applied entries to the file every 100 ms (`--backend-batch-interval`). */
+const written = { everyMs: 100, attempts: 20 };
 
 /**
  * Changes nothing unless the setting `auth` is true, and auth has been on or the cluster is new. It writes no key, so the
@@ -53,7 +59,8 @@ export async function secureData(
     runEtcdAlone(binary, data, { ...target, secure }, 0, async (address) => {
       const access = { address, version, credentials: secure, timeoutMs: callTimeoutMs };
       if (!(await isAgentRoot(createEtcdClient(access)))) return 'agentRejected';
-      const etcd = createEtcdAuth(access);
+      const api = createEtcdAuth(access);
+      const etcd = { ...api, readAllUsers: () => readUsersAtOnce(api, target.dataDir, clock) };
       const { enabled } = await etcd.status();
       // The record of a cluster that has had no members since an earlier release does not know that auth has been on.
       if (wasOn || enabled || isAuthBinding(facts)) await secureRestoredUsers(basics, etcd, settings);
@@ -69,6 +76,17 @@ export async function secureData(
     const remedy = 'To start the cluster without auth, deploy "auth": false';
     throw new Error(`auth was not enabled in the restored data: ${(error as Error).message}. ${remedy}`);
   }
+}
+
+/** Reads all users from the file of an etcd that runs alone. If the file stays behind, it requests them one by one. */
+async function readUsersAtOnce(etcd: EtcdAuth, dataDir: string, clock: Clock): Promise<EtcdUsers> {
+  const { revision } = await etcd.status();
+  for (let attempt = 0; attempt < written.attempts; attempt++) {
+    const users = readStoredUsers(getDatabasePath(dataDir), revision);
+    if (users !== null) return users;
+    await clock.sleep(written.everyMs);
+  }
+  return etcd.readAllUsers();
 }
 
 /** Returns whether etcd gives this client the rights of root. While auth is off, every client has them. */

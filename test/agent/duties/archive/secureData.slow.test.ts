@@ -9,6 +9,7 @@ import type { AuthRecord } from '#model/users/authRecord.ts';
 import { callGateway } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
 import { secureData } from '../../../../agent/duties/archive/secureData.ts';
+import { readLogState } from '../../../../agent/host/etcdLog.ts';
 import { getDatabasePath, readBucketValues, readUsers } from '../../../../agent/restore/database.ts';
 import { prepareNewCluster } from '../../../../agent/restore/newCluster.ts';
 import { resolveEtcd } from '../../../../infra/local/etcd/resolve.ts';
@@ -78,6 +79,8 @@ async function restoredData(version: string, requests: readonly Request[], hasBe
   return {
     secure: (given = files) => secureData(context, partly<StoredData>({ etcdVersion: version }), target, given),
     files,
+    notedEntries: () => auth?.noted?.entries,
+    lastIndex: () => readLogState(dataDir)?.lastIndex ?? Number.NaN,
     stored: () => ({
       isOn: readBucketValues(database, 'auth').some(
         ({ key, value }) => String(key) === 'authEnabled' && value[0] === 1,
@@ -101,6 +104,24 @@ describe.each(isAll ? ['3.5.37', '3.6.18', newest] : [newest])('etcd %s', (versi
     const { secure, stored } = await restoredData(version, withAuthByHand);
     await secure();
     expect(stored()).toEqual(secured);
+  });
+
+  test("the operator's users and roles are noted without a request for each", async () => {
+    const names = Array.from({ length: 60 }, (_, number) => `tenant-${number}`);
+    const permission = { permType: 'READWRITE', key: 'L2Ev', range_end: 'L2Ew' };
+    const requests = names.flatMap((name): Request[] => [
+      ...userWith(name, name),
+      ['/auth/role/grant', { name, perm: permission }],
+    ]);
+    const { secure, notedEntries, lastIndex } = await restoredData(version, [...requests, ...withAuthByHand]);
+    const before = lastIndex();
+    await secure();
+    expect(lastIndex() - before).toBeLessThan(names.length);
+    const entries = names.flatMap((name) => [
+      { user: name, role: name },
+      { role: name, permission },
+    ]);
+    expect(notedEntries()).toEqual(expect.arrayContaining(entries));
   });
 });
 
