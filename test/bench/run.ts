@@ -13,6 +13,7 @@ import { reportBackupSize } from './backupSize.ts';
 import { bootBare } from './bare.ts';
 import { reportLarge, stepNames, usualSteps } from './large/index.ts';
 import { reportLatencyOfClients } from './latency.ts';
+import { reportLeases } from './leases.ts';
 import { reportBulkLoad, reportOverwrites, reportSentSnapshots, reportSmallValues } from './logBound.ts';
 import { median } from './median.ts';
 import { measureMemory } from './memory.ts';
@@ -41,14 +42,14 @@ const { values } = parseArgs({
     hours: { type: 'string', default: '1,10' },
     only: {
       type: 'string',
-      default: 'boot,replace,upgrade,regions,archive,backup,adopt,memory,tuning,latency,overhead,audit',
+      default: 'boot,replace,upgrade,regions,archive,leases,backup,adopt,memory,tuning,latency,overhead,audit',
     },
     help: { type: 'boolean', short: 'h', default: false },
   },
 });
 
 const usage = `Usage: npm run bench -- [--etcd X.Y.Z] [--rounds N] [--memory-minutes N] [--upgrades FROM:TO,...]
-                        [--sizes MIB,...] [--seconds N] [--rate N] [--members N] [--weights equal,ec2] [--hours N,...] [--steps NAME,...] [--adoptions X.Y.Z:MEMBERS,...] [--only boot,replace,upgrade,regions,archive,backup,adopt,memory,tuning,latency,overhead,audit,large]
+                        [--sizes MIB,...] [--seconds N] [--rate N] [--members N] [--weights equal,ec2] [--hours N,...] [--steps NAME,...] [--adoptions X.Y.Z:MEMBERS,...] [--only boot,replace,upgrade,regions,archive,leases,backup,adopt,memory,tuning,latency,overhead,audit,large]
 
   boot     from nothing to every member healthy, 1, 3 and 5 members, beside a script that starts the same etcd processes
   replace  every instance replaced under 100 writes a second: RotateInstances beside the predecessor's procedure
@@ -57,6 +58,7 @@ const usage = `Usage: npm run bench -- [--etcd X.Y.Z] [--rounds N] [--memory-min
            the second region under 100 writes a second: MultiregionMigration beside the predecessor's procedure
   archive  how long writes take with and without the archive, and its price, at 10, 100 and 1,000 writes a second; how far
            it is behind; RecoverCluster after the loss of all instances, with 10 and 100 MiB of data
+  leases   RecoverCluster with 100,000 leases to revoke, beside the same with "leases": "keep"
   backup   the size of a backup of 1,000 MiB just after a raft snapshot, against that of the compressed database
   adopt    AdoptCluster (2.3.8:5,3.4.15:5) under 100 writes a second, beside a rotation by the predecessor; 15 minutes each
   memory   the agent after so many minutes (0: left out), beside a Node process with an HTTP server
@@ -92,6 +94,7 @@ async function main(): Promise<void> {
     await reportDelay(values.etcd);
     await reportRecovery(values.etcd, sizes('10,100'));
   }
+  if (only.includes('leases')) await reportLeases(values.etcd, Number(values.members), rounds);
   if (only.includes('backup')) await reportBackupSize(values.etcd, sizes('1000'));
   if (only.includes('adopt')) await reportAdoption(values.adoptions.split(','));
   const minutes = Number(values['memory-minutes']);

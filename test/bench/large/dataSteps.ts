@@ -27,7 +27,7 @@ async function awaitBackedUp(cluster: TestCluster, since = ''): Promise<string> 
   return id;
 }
 
-async function requestBackup(cluster: TestCluster): Promise<void> {
+export async function requestBackup(cluster: TestCluster): Promise<void> {
   const at = new Date().toISOString();
   await putItem(cluster, { cluster: cluster.outputs.ClusterName, item: 'backup-request', at });
   await awaitBackedUp(cluster, at);

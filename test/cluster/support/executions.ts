@@ -76,7 +76,7 @@ export async function stopAt(cluster: TestCluster, executionArn: string, state: 
 }
 
 /** Returns the history of the execution, followed by those of the executions that it started. */
-async function eventsOf(cluster: TestCluster, executionArn: string): Promise<readonly HistoryEvent[]> {
+export async function eventsOf(cluster: TestCluster, executionArn: string): Promise<readonly HistoryEvent[]> {
   const events = await historyOf(cluster.states, executionArn);
   const nested = events.flatMap(({ taskSubmittedEventDetails }) => {
     const output = JSON.parse(taskSubmittedEventDetails?.output ?? '{}') as { ExecutionArn?: string } | null;
