@@ -92,12 +92,18 @@ export function createSpaceWatch(context: CommandContext, isForced: boolean): Sp
   async function measure(): Promise<readonly Measured[]> {
     if (clock.monotonicMs() - listedAtMs >= listEveryMs) await list();
     const asOfMs = clock.monotonicMs() - committedWithinMs;
-    const databases = await known(
+    const sizes = await known(
       members.map(async ({ name, client, quotaBytes }) => {
         const database = await client.database(quotaBytes);
-        return database && { ...quotaCapacity(name, database, isForced), asOfMs };
+        return database && { name, database };
       }),
     );
+    // A learner can still lack the data.
+    const ofVoters = sizes.filter(({ name }) => !others.some((one) => one.name === name && one.isLearner));
+    const databases = sizes.map(({ name, database }) => {
+      const ofOthers = ofVoters.flatMap((one) => (one.name === name ? [] : one.database));
+      return { ...quotaCapacity(name, database, isForced, ofOthers), asOfMs };
+    });
     // A member that does not answer must not slow down each measurement.
     members = members.filter(({ name }) => databases.some(({ member }) => member === name));
     if (databases.length === 0 && measured.some(({ limit }) => limit === 'quota'))

@@ -3,6 +3,7 @@
  * model/rules/lockRules.ts says which duties pause while an operation holds the lock.
  */
 import { answersReads } from '#model/rules/health.ts';
+import { etcdUptimeSeconds } from '../clients/etcd/etcdMetrics.ts';
 import type { Description } from '../protocol.ts';
 import { createArchiving } from './archive/archiving.ts';
 import { createLeaderLogCheck } from './archive/damagedLeader.ts';
@@ -37,6 +38,7 @@ import { keepReleaseInstalled } from './releases/ownRelease.ts';
 import { restartForSettings } from './settings/restartForSettings.ts';
 import { createOwnDefragmentation } from './space/defragmentOwn.ts';
 import { createHistoryWatch } from './space/history.ts';
+import { createSizeWatch } from './space/sizeWatch.ts';
 import { createHashAside } from './stopping/hashAside.ts';
 import { createShedding } from './stopping/shedClients.ts';
 import { createUserKeeping } from './users/users.ts';
@@ -44,7 +46,7 @@ import { createUserKeeping } from './users/users.ts';
 /** What the duties add to the description of the agent. */
 export type DutyState = Pick<
   Description,
-  'housekeeping' | 'dns' | 'foreignMembers' | 'latency' | 'archiveBehindMs' | 'data' | 'diagnosis'
+  'housekeeping' | 'dns' | 'foreignMembers' | 'latency' | 'archiveBehindMs' | 'data' | 'diagnosis' | 'sizeWarning'
 >;
 
 /** After these times, `status` says what a remedy waits for. */
@@ -74,6 +76,7 @@ export function startDuties(context: AgentContext): (observation?: Observation) 
   const cutOff = createCutOffWatch(context, archiving.ownSample);
   const health = createMemberHealth(context, { disks, network, cutOff, ownSample: archiving.ownSample });
   const history = createHistoryWatch(context);
+  const sizes = createSizeWatch(context);
   const watchVolume = createVolumeWatch(context);
   const replaceOwn = createReplacement(context);
   const keepUsers = createUserKeeping(context);
@@ -215,7 +218,11 @@ export function startDuties(context: AgentContext): (observation?: Observation) 
       everyMs: 5_000,
       whileLeaving: false,
       readsVolume: true,
-      run: reportingWait(waits.defragmentation, context, createOwnDefragmentation(context, draining)),
+      run: reportingWait(
+        waits.defragmentation,
+        context,
+        createOwnDefragmentation(context, draining, etcdUptimeSeconds, sizes),
+      ),
     },
     {
       name: 'users',
@@ -300,5 +307,6 @@ export function startDuties(context: AgentContext): (observation?: Observation) 
     latency: disks.latency(),
     archiveBehindMs: archiving.behindMs(),
     data: data.state,
+    sizeWarning: sizes.warning(),
   });
 }

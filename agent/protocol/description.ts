@@ -81,6 +81,8 @@ export interface Description extends PhaseReport {
   readonly database: DatabaseSize | null;
   /** etcd's raft log. Absent in agents of earlier releases, and until the data volume was read. */
   readonly log?: LogSize | undefined;
+  /** A warning that this member's database is far larger than its data, or was within the last hour. Absent: none. */
+  readonly sizeWarning?: string | undefined;
   /** Latency of disk and peers in the last minute; null: not measured yet. */
   readonly latency: LatencyP99 | null;
   /** The last round of the leader's housekeeping; null on every other member. */

@@ -1,4 +1,5 @@
 /** Reads values from etcd's metrics that its API does not return. */
+import type { SnapshotStreams } from '#model/data/oversize.ts';
 import type { HttpAnswer } from '../http.ts';
 import { exchangeWithEtcd } from './etcdHttp.ts';
 
@@ -31,6 +32,23 @@ export async function etcdKeyspace(
     return Number.isNaN(value) ? null : Math.max(value, 0);
   };
   return { keys: reported('keys_total'), compacted: reported('compact_revision') };
+}
+
+/** Returns the snapshots that a member is sending; null if it does not answer. Releases without a metric count none. */
+export async function readSnapshotStreams(address: string, timeoutMs: number): Promise<SnapshotStreams | null> {
+  const answer = await readMetricsPage(address, timeoutMs);
+  if (answer?.status !== 200) return null;
+  const sum = (name: string, label = '') =>
+    [...answer.body.matchAll(new RegExp(`^${name}\\{[^}]*${label}[^}]*\\} (\\S+)$`, 'gm'))].reduce(
+      (total, [, value]) => total + Number(value),
+      0,
+    );
+  const ofSnapshots = (name: string) => sum(`grpc_server_${name}_total`, 'grpc_method="Snapshot"');
+  return {
+    toClients: ofSnapshots('started') - ofSnapshots('handled'),
+    toMembers: sum('etcd_network_snapshot_send_inflights_total'),
+    sentMessages: ofSnapshots('msg_sent'),
+  };
 }
 
 /** Returns the words with which etcd was started (Go's package expvar); null if it does not show them. */

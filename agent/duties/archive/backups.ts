@@ -13,6 +13,7 @@ import {
 import { answersReads } from '#model/rules/health.ts';
 import { stepTimeoutMs } from '#model/versions/upgradeStep.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
+import { countOpenSnapshots } from '../../clients/etcd/etcdSnapshot.ts';
 import { dataSize } from '../../host/etcdFiles.ts';
 import { LogDamage } from '../../host/logDamage.ts';
 import type { AgentBasics } from '../ground/basics.ts';
@@ -245,6 +246,9 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
       // The record outlives the instance and its log.
       const what = `${identity.instanceId} leaves without a last backup of the cluster`;
       await record.audit({ what, why: failure }).catch(() => {});
+    },
+    get openSnapshots() {
+      return countOpenSnapshots();
     },
     get isRunning() {
       return isRunning;

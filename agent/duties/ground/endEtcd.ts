@@ -12,9 +12,13 @@ interface Ending {
 
 /** etcd needs a second or two to hand over and to flush its data. */
 const usualEnding: Ending = { graceMs: 20_000 };
+/** With TLS, etcd waits for a stalled stream until it is killed, and its database grows meanwhile. */
+const withStalledStream: Ending = { graceMs: 3_000 };
 const endings: Readonly<Partial<Record<StopPurpose, Ending>>> = {
   /** etcd would wait 7 s for its open streams, such as those that renew leases. No request on them can succeed. */
   cutOff: { graceMs: 1_000 },
+  snapshotStream: withStalledStream,
+  snapshotStreamWithoutSpace: withStalledStream,
   hung: { graceMs: 1_000, stacks: 'first' },
   /**
    * A thread that waits for the volume outlives a kill, and keeps all sockets open. So etcd must close them itself,

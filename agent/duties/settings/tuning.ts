@@ -84,7 +84,7 @@ export function createTuning(
   async function chooseQuota(wantedMiB: number): Promise<number> {
     const running = started.value === null ? null : parseQuotaMiB(started.value.arguments);
     const usable = running !== null && running <= wantedMiB ? wantedMiB : await chooseLowerQuota(wantedMiB, running);
-    const text = `the quota of the database stays at ${usable} MiB until every database has room in ${wantedMiB} MiB: delete keys and compact, or raise quotaMiB`;
+    const text = `the quota of the database stays at ${usable} MiB until every database has room in ${wantedMiB} MiB: raise quotaMiB again, or make the largest database smaller`;
     reports.set('quota', usable === wantedMiB ? [] : [{ text, heading: 'database-near-quota' }]);
     return usable;
   }

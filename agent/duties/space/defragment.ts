@@ -4,11 +4,12 @@
  */
 
 import { getDefragmentationTimeoutMs, type MemberDatabase } from '#model/data/fragmentation.ts';
+import { countStreams } from '#model/data/oversize.ts';
 import { mebibyte } from '#model/data/volumeSpace.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { whyNotStop } from '#model/rules/stopping.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
-import { etcdQuotaBytes } from '../../clients/etcd/etcdMetrics.ts';
+import { etcdQuotaBytes, readSnapshotStreams } from '../../clients/etcd/etcdMetrics.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
 import { readFreeSpace } from '../ground/view/freeSpace.ts';
@@ -39,6 +40,7 @@ export function createDefragmentation(context: AgentContext): Defragmentation {
     const quota = (peer && (await etcdQuotaBytes(peer.address, callTimeoutMs))) || configured;
     const client = peer === undefined ? null : createEtcdClient({ ...peer, timeoutMs: callTimeoutMs });
     const free = await readFreeSpace(context, name);
+    const streams = peer && (await readSnapshotStreams(peer.address, callTimeoutMs));
     return {
       memberId,
       name,
@@ -48,6 +50,7 @@ export function createDefragmentation(context: AgentContext): Defragmentation {
       sinceDefragmentedMs: clock.monotonicMs() - (defragmentedAtMs.get(memberId) ?? Number.NEGATIVE_INFINITY),
       ...(foreign && { foreign }),
       ...(free && { freeBytes: free.bytes }),
+      ...(streams && countStreams(streams) > 0 && { sendsSnapshot: true }),
     };
   }
 

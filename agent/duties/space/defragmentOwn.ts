@@ -8,29 +8,34 @@ import {
   whyDefragment,
   whyNoSpaceToDefragment,
 } from '#model/data/fragmentation.ts';
+import { countStreams, type SizeFinding, withoutHeldPages } from '#model/data/oversize.ts';
 import { defragmentationArguments } from '#model/process/flags.ts';
 import type { DatabaseSize } from '#model/reports/metrics.ts';
 import { selectOwnMembers } from '#model/rules/knownMembers.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
-import { etcdUptimeSeconds } from '../../clients/etcd/etcdMetrics.ts';
+import { etcdUptimeSeconds, readSnapshotStreams } from '../../clients/etcd/etcdMetrics.ts';
 import type { Draining } from '../dns/drain.ts';
 import type { AgentContext } from '../ground/context.ts';
 import { type ClusterState, isAlone } from '../ground/view/clusterView.ts';
 import { readFreeSpace } from '../ground/view/freeSpace.ts';
+import type { Observation } from '../ground/view/observe.ts';
 import { readPauseReason } from '../ground/view/operationLock.ts';
 import { findPeer } from '../ground/view/peers.ts';
 import { decideRestartStep, restartAndUndrain, waitBecause } from '../stopping/restartForDuty.ts';
 import type { Restart } from '../stopping/restartMember.ts';
+import { endSnapshots } from './endSnapshots.ts';
+import { createSizeWatch, type SizeWatch } from './sizeWatch.ts';
 
 const callTimeoutMs = 1_500;
 /** The leader goes last, so that the leadership moves once. It does not wait for a follower that never begins. */
 const followersFirstMs = 1_800_000;
 
-/** Returns one round. That returns why a defragmentation waits; null if it is done, or none is due. */
+/** Returns one round, which also ends a snapshot that fills the database. That returns why a defragmentation waits; null if it is done, or none is due. */
 export function createOwnDefragmentation(
   context: AgentContext,
   draining: Draining,
   uptimeSeconds = etcdUptimeSeconds,
+  sizes: SizeWatch = createSizeWatch(context),
 ): () => Promise<string | null> {
   const { identity, record, readClusterView, observe, supervisor, tuning, backups, log, clock } = context;
   const { instanceId: member, address } = identity;
@@ -56,6 +61,9 @@ export function createOwnDefragmentation(
     if (backups.isRunning) return 'this member makes a backup';
     // Only a trial starts with unproven flags. The member would serve without them, and then restart a second time.
     if (tuning.isTrying()) return 'this member tries new flags';
+    // A restart would end it, and a running member would serve nothing until it has ended.
+    const streams = await readSnapshotStreams(address, callTimeoutMs);
+    if (streams !== null && countStreams(streams) > 0) return 'this member is sending a snapshot';
     if (await followersAreDue(state)) return 'the followers go first';
     return readPauseReason('defragment', record, clock.awsMs());
   }
@@ -91,23 +99,41 @@ export function createOwnDefragmentation(
     return null;
   }
 
-  return async () => {
-    const { database, status } = await observe();
+  /** @param oversized a finding that calls for a defragmentation, whatever the settings are */
+  async function defragmentIfDue(
+    { database: reported, status }: Observation,
+    oversized: SizeFinding | null,
+  ): Promise<string | null> {
     const settings = tuning.settings();
-    const inUse = database?.inUseBytes ?? Number.POSITIVE_INFINITY;
+    const inUse = reported?.inUseBytes ?? Number.POSITIVE_INFINITY;
     // Writes alone also free a few pages.
     const isCompacting = inUse < 0.99 * lastInUse;
     lastInUse = inUse;
     const mayRun = status.alarms.length === 0 && clock.monotonicMs() - begunAtMs >= defragmentAgainMs;
-    const why = mayRun && settings !== null ? whyDefragment(database, settings) : null;
+    const why = mayRun && settings !== null ? (oversized?.text ?? whyDefragment(reported, settings)) : null;
     dueSinceMs = why === null ? null : (dueSinceMs ?? clock.monotonicMs());
-    if (why === null || status.serverVersion === null) return null;
+    if (why === null || status.serverVersion === null) return oversized && whyNotYet(status.alarms);
     if (isCompacting) return 'a compaction may still free space';
-    const lack = whyNoSpaceToDefragment(member, database, (await readFreeSpace(context, member))?.bytes);
+    const database = reported && withoutHeldPages(reported, oversized?.oversize ?? null);
     return (
-      lack ??
+      whyNoSpaceToDefragment(member, database, (await readFreeSpace(context, member))?.bytes) ??
       (await readPauseReason('defragment', record, clock.awsMs())) ??
       defragment(status.serverVersion, database, why)
     );
+  }
+
+  return async () => {
+    const observation = await observe();
+    const finding = await sizes.assess(observation);
+    const reason =
+      finding?.remedy === 'restart'
+        ? await endSnapshots(finding, observation, { ...context, ...draining, uptimeSeconds })
+        : await defragmentIfDue(observation, finding?.remedy === 'defragment' ? finding : null);
+    sizes.noteOutcome(reason);
+    return reason;
   };
+}
+
+function whyNotYet(alarms: readonly string[]): string {
+  return alarms.length > 0 ? "the leader's agent handles etcd's alarms" : 'the last time was less than an hour ago';
 }

@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { betweenSizesMs, listGrowthProblems, withSize } from '#model/data/growth.ts';
+import { getUsedBytes } from '#model/data/oversize.ts';
 import {
   addRevisionMark,
   chooseEarlyCompaction,
@@ -19,6 +20,7 @@ import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { etcdKeyspace } from '../../clients/etcd/etcdMetrics.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { Observation } from '../ground/view/observe.ts';
+import { createSizeComparison } from './compareSizes.ts';
 
 export interface HistoryWatch {
   lead(own: Observation): Promise<void>;
@@ -80,6 +82,7 @@ export async function compactEarly(
 export function createHistoryWatch(context: AgentContext): HistoryWatch {
   const { identity, record, tuning, reports, clock } = context;
   const { address } = identity;
+  const compareSize = createSizeComparison(context);
   let notedAtMs = Number.NEGATIVE_INFINITY;
   /** The least bytes in use since the last early compaction, and since the last recorded size. */
   let sinceCompaction: number | null = null;
@@ -120,8 +123,8 @@ export function createHistoryWatch(context: AgentContext): HistoryWatch {
       const settings = tuning.settings();
       if (settings === null || member?.clusterId == null || database === null || version === null) return;
       const store = { clusterId: member.clusterId, version, settings };
-      // Before 3.4, etcd reports only the file, which grows once its free pages are used.
-      const usedBytes = database.inUseBytes ?? database.bytes;
+      // No compaction frees the pages that a snapshot keeps on this member.
+      const usedBytes = (await compareSize(database))?.dataBytes ?? getUsedBytes(database);
       sinceCompaction &&= Math.min(sinceCompaction, usedBytes);
       sinceSize = Math.min(sinceSize, usedBytes);
       const usage = { usedBytes, quotaBytes: database.quotaBytes, leastBytes: sinceCompaction };

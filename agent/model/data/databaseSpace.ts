@@ -7,6 +7,7 @@ import type { DatabaseSize } from '../reports/metrics.ts';
 import type { Problem } from '../reports/problems.ts';
 import { quorum } from '../rules/membership.ts';
 import { hasSpace, type MemberDatabase, whyNoSpaceToDefragment, wouldHaveSpace } from './fragmentation.ts';
+import { describeOversize, isFilledByData, judgeOversize, type Oversize, withoutHeldPages } from './oversize.ts';
 
 export interface RaisedAlarm {
   /** `0`: no particular member, for example CORRUPT if etcd cannot tell whose data is wrong. */
@@ -90,38 +91,89 @@ function waitForForeignMembers(members: readonly MemberDatabase[]): SpaceStep {
   );
 }
 
-/** Defragments free space before it compacts any history. */
+/** A member whose database has no space. Its `inUseBytes` are those of the data, if other members contradict them. */
+interface FullMember extends MemberDatabase {
+  readonly database: DatabaseSize;
+  readonly oversize: Oversize | null;
+  /** Whether another member has reported its size. */
+  readonly isCompared: boolean;
+}
+
+function listFullMembers(members: readonly MemberDatabase[]): readonly FullMember[] {
+  return members.flatMap(({ database, ...member }) => {
+    if (database === null || hasSpace(database)) return [];
+    const others = members.flatMap((one) => (one.healthy && one.memberId !== member.memberId && one.database) || []);
+    const oversize = judgeOversize(database, others);
+    return { ...member, database: withoutHeldPages(database, oversize), oversize, isCompared: others.length > 0 };
+  });
+}
+
+const waitForSizes = wait('waiting for the members to report the size of their databases');
+
+/** Before 3.4, only the files of the others show that. */
+const wouldShrink = ({ database, oversize }: FullMember): boolean =>
+  database.inUseBytes === null ? oversize !== null : wouldHaveSpace(database);
+
+/** Defragments free space before it compacts any history, and compacts only if the data is the cause. */
 function decideHowToFreeSpace(facts: SpaceFacts): SpaceStep {
-  const { members, compacts, floor, compacted, paused } = facts;
-  const allFull = members.filter(({ database }) => database !== null && !hasSpace(database));
+  const { members, compacts, floor, compacted } = facts;
+  const allFull = listFullMembers(members);
   const full = allFull.filter(({ foreign }) => !foreign);
   if (full.length === 0 && allFull.length > 0) return waitForForeignMembers(allFull);
-  if (full.length === 0) return wait('waiting for the members to report the size of their databases');
-  const findMemberToDefragment = (againMs: number, suits: (database: DatabaseSize) => boolean) =>
+  const [first] = full;
+  if (first === undefined) return waitForSizes;
+  const findMemberToDefragment = (againMs: number, suits: (member: FullMember) => boolean) =>
     full
-      .filter(({ healthy }) => healthy)
-      .filter(({ database, sinceDefragmentedMs }) => database && suits(database) && sinceDefragmentedMs >= againMs)
+      .filter((member) => member.healthy && !member.sendsSnapshot)
+      .filter((member) => suits(member) && member.sinceDefragmentedMs >= againMs)
       .sort((a, b) => Number(a.isLeader) - Number(b.isLeader))
       .sort((a, b) => Number(whyNoSpaceForCopy(a) !== null) - Number(whyNoSpaceForCopy(b) !== null))[0];
-  const fragmented = findMemberToDefragment(retryDefragmentationMs, wouldHaveSpace);
-  const mayCompact = compacts && floor !== null && floor > (compacted?.revision ?? 0);
-  if (fragmented === undefined && mayCompact)
-    return { action: 'compact', revision: floor, says: `compacting to revision ${floor}` };
   const done = compacted === null ? '' : `compacted to revision ${compacted.revision}, `;
-  const next = fragmented ?? findMemberToDefragment(defragmentBlindlyAgainMs, ({ inUseBytes }) => inUseBytes === null);
-  if (next !== undefined) {
-    // A defragmentation blocks its member.
-    const others = members.filter(({ healthy, memberId }) => healthy && memberId !== next.memberId);
-    const silent = others.length >= quorum(members.length) ? undefined : members.find(({ healthy }) => !healthy);
-    const reason =
-      paused ??
-      whyNoSpaceForCopy(next) ??
-      (silent === undefined ? null : `${silent.name || silent.memberId} does not answer`);
-    if (reason !== null) return wait(`${done}defragmentation waits: ${reason}`);
-    return { action: 'defragment', memberId: next.memberId, says: `${done}defragmenting ${next.name}` };
-  }
+  const fragmented = findMemberToDefragment(retryDefragmentationMs, wouldShrink);
+  if (fragmented !== undefined) return planDefragmentation(fragmented, facts, done);
+  const waitForFirst = wait(`${done}${describeCause(first)}defragmentation waits: ${whyNotDefragmented(first)}`);
+  if (full.every(wouldShrink)) return waitForFirst;
+  if (members.length > 1 && !full.some(({ isCompared }) => isCompared)) return waitForSizes;
+  if (compacts && floor !== null && floor > (compacted?.revision ?? 0))
+    return { action: 'compact', revision: floor, says: `compacting to revision ${floor}` };
+  // Without writes, etcd still counts the pages of a snapshot that has ended, and only another member would show that.
+  const isInDoubt = ({ database, isCompared }: FullMember) => database.inUseBytes === null || !isCompared;
+  const doubtful = findMemberToDefragment(defragmentBlindlyAgainMs, isInDoubt);
+  if (doubtful !== undefined) return planDefragmentation(doubtful, facts, done);
   if (compacted !== null && compacted.sinceMs < freeingMs) return wait(`${done}waiting for the members to free it`);
-  return wait(`${done}${adviseOperator(compacts)}`);
+  return isDataTheCause(full, members) ? wait(`${done}${adviseOperator(compacts)}`) : waitForFirst;
+}
+
+/** A member that sends a snapshot is no evidence, and neither is one that another contradicts. */
+function isDataTheCause(full: readonly FullMember[], members: readonly MemberDatabase[]): boolean {
+  if (full.some((one) => !one.sendsSnapshot && one.oversize === null)) return true;
+  return isFilledByData(members.flatMap((one) => (one.healthy && !one.sendsSnapshot && one.database) || []));
+}
+
+function planDefragmentation(next: FullMember, { members, paused }: SpaceFacts, done: string): SpaceStep {
+  // A defragmentation blocks its member.
+  const others = members.filter(({ healthy, memberId }) => healthy && memberId !== next.memberId);
+  const silent = others.length >= quorum(members.length) ? undefined : members.find(({ healthy }) => !healthy);
+  const reason =
+    paused ??
+    whyNoSpaceForCopy(next) ??
+    (silent === undefined ? null : `${silent.name || silent.memberId} does not answer`);
+  if (reason !== null) return wait(`${done}${describeCause(next)}defragmentation waits: ${reason}`);
+  return {
+    action: 'defragment',
+    memberId: next.memberId,
+    says: `${done}${describeCause(next)}defragmenting ${next.name}`,
+  };
+}
+
+const describeCause = ({ name, oversize }: FullMember): string =>
+  oversize?.isHeld ? `${describeOversize(name, oversize)}; ` : '';
+
+function whyNotDefragmented(member: FullMember): string {
+  if (!member.healthy) return `${member.name} is not healthy`;
+  if (member.sendsSnapshot)
+    return `${member.name} is sending a snapshot. End that client, or its agent restarts the member if the snapshot keeps it full`;
+  return `${member.name} was defragmented a short time ago`;
 }
 
 const whyNoSpaceForCopy = ({ name, database, freeBytes }: MemberDatabase) =>

@@ -19,6 +19,8 @@ export interface MemberDatabase {
   readonly foreign?: boolean;
   /** Of its data volume. Absent: unknown. */
   readonly freeBytes?: number;
+  /** Absent: it does not, or that is unknown. */
+  readonly sendsSnapshot?: boolean;
 }
 
 export type DefragmentationPolicy = Pick<AgentSettings, 'defragmentAbovePercent' | 'defragmentFromMiB' | 'quotaMiB'>;

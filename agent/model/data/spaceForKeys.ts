@@ -3,6 +3,7 @@
  * A single member whose file reaches the quota stops all writes (etcd documentation: Maintenance, "Space quota").
  */
 import type { DatabaseSize } from '../reports/metrics.ts';
+import { describeOversize, judgeOversize } from './oversize.ts';
 import { mebibyte, sizeText, spaceToRun } from './volumeSpace.ts';
 
 /** Something of one member that writes fill. */
@@ -15,6 +16,8 @@ export interface Capacity {
   readonly reusableBytes: number;
   /** The part of `freeBytes` that is left to other clients. */
   readonly reservedBytes: number;
+  /** Why the data is not what fills it. Absent: no other member contradicts its size. */
+  readonly oversize?: string;
 }
 
 /** Keys that have to be written. */
@@ -25,7 +28,7 @@ export interface Demand {
 }
 
 /** What a dry run shows of the member with the least space. */
-export interface Space extends Pick<Capacity, 'member' | 'limit'> {
+export interface Space extends Pick<Capacity, 'member' | 'limit' | 'oversize'> {
   readonly neededBytes: number;
   /** Without the reserve for other clients. */
   readonly freeBytes: number;
@@ -55,12 +58,22 @@ function reserveOf(freeBytes: number, wantedBytes: number): number {
   return Math.ceil(Math.max(0, Math.min(wantedBytes, freeBytes / 2)));
 }
 
-/** @param isForced the operator has accepted a smaller reserve */
-export function quotaCapacity(member: string, database: DatabaseSize, isForced: boolean): Capacity {
+/**
+ * @param isForced the operator has accepted a smaller reserve
+ * @param others the databases of the other members
+ */
+export function quotaCapacity(
+  member: string,
+  database: DatabaseSize,
+  isForced: boolean,
+  others: readonly DatabaseSize[] = [],
+): Capacity {
   const { bytes, inUseBytes, quotaBytes } = database;
   const freeBytes = quotaBytes - bytes;
   const reservedBytes = reserveOf(freeBytes, quotaBytes * (isForced ? forcedShare : reservedShare));
-  return { member, limit: 'quota', freeBytes, reusableBytes: bytes - (inUseBytes ?? bytes), reservedBytes };
+  const oversize = judgeOversize(database, others);
+  const cause = oversize?.isUrgent && { oversize: describeOversize(member, oversize) };
+  return { member, limit: 'quota', freeBytes, reusableBytes: bytes - (inUseBytes ?? bytes), reservedBytes, ...cause };
 }
 
 export function volumeCapacity(member: string, freeBytes: number): Capacity {
@@ -78,11 +91,17 @@ export function fitsNext(capacity: Capacity, next: Demand, unmeasuredBytes: numb
 export function tightestSpace(capacities: readonly Capacity[], demand: Demand): Space | null {
   const { bytes, largestBytes } = demand;
   const spaces = capacities.map((capacity): Space => {
-    const { member, limit, freeBytes, reservedBytes, reusableBytes } = capacity;
+    const { member, limit, freeBytes, reservedBytes, reusableBytes, oversize } = capacity;
     // etcd compares each write with the size of the file, however many of its pages are free (etcd: BackendQuota).
     const reused = fitsNext(capacity, { bytes: largestBytes, largestBytes }, 0) ? reusableBytes : 0;
     const neededBytes = copiesIn[limit] * (bytes + copiedValues * largestBytes);
-    return { member, limit, neededBytes, freeBytes: Math.max(0, freeBytes - reservedBytes) + reused };
+    return {
+      member,
+      limit,
+      neededBytes,
+      freeBytes: Math.max(0, freeBytes - reservedBytes) + reused,
+      ...(oversize && { oversize }),
+    };
   });
   const surplus = ({ neededBytes, freeBytes }: Space) => freeBytes - neededBytes;
   return spaces.sort((a, b) => surplus(a) - surplus(b))[0] ?? null;
@@ -122,7 +141,8 @@ function placeOf({ member, limit }: Pick<Capacity, 'member' | 'limit'>): string 
   return `the ${limit === 'quota' ? 'quota' : 'data volume'} of ${member}`;
 }
 
-function remedyOf({ limit }: Pick<Capacity, 'limit'>, amount = ''): string {
+function remedyOf({ limit, oversize }: Pick<Capacity, 'limit' | 'oversize'>, amount = ''): string {
+  if (oversize !== undefined) return `The keys are not the cause: ${oversize}. Wait until its agent has shrunk it`;
   return limit === 'quota'
     ? `Raise quotaMiB${amount} (deleted values take space until they are compacted)`
     : `Enlarge the volume${amount}`;

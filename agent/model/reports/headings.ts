@@ -55,6 +55,7 @@ export const headings = [
   'member-not-gone',
   'member-not-healthy',
   'member-not-upgraded',
+  'member-too-large',
   'member-waiting-to-join',
   'members-disagree',
   'members-hold-different-data',

@@ -62,6 +62,13 @@ const brakes = {
   sickMember: { counts: ['hung', 'stalledDisk', 'slow'], of: 'member', waitsMs: backOff },
   /** A finding takes four comparisons, until its member is replaced. */
   hash: { counts: ['hash'], of: 'member', waitsMs: hourlyAfter(5) },
+  /** A client can stall its next snapshot too. These stay short, since the alternative is that all writes stop. */
+  snapshotStream: { counts: ['snapshotStream'], of: 'member', waitsMs: [0, minuteMs, 5 * minuteMs] },
+  snapshotStreamWithoutSpace: {
+    counts: ['snapshotStreamWithoutSpace'],
+    of: 'member',
+    waitsMs: [minuteMs, 5 * minuteMs],
+  },
   slowLeader: { counts: ['slowLeader'], of: 'member', waitsMs: backOff },
   /** A cause that was not measured on the member may follow the leadership. */
   unexplainedSlowLeader: { counts: ['unexplainedSlowLeader'], of: 'cluster', waitsMs: backOff },
@@ -92,6 +99,12 @@ const rules: Readonly<Partial<Record<Intervention, Rule>>> = {
   settingsWithoutSpace: { does: 'restart etcd for its settings under NOSPACE', inPause: 'runs' },
   defragmentation: { does: 'defragment the database', inPause: 'stops' },
   defragmentationWithoutSpace: { does: 'defragment a database under NOSPACE', inPause: 'runs' },
+  snapshotStream: { does: 'restart etcd to end a snapshot', inPause: 'stops', brake: brakes.snapshotStream },
+  snapshotStreamWithoutSpace: {
+    does: 'restart etcd to end a snapshot under NOSPACE',
+    inPause: 'runs',
+    brake: brakes.snapshotStreamWithoutSpace,
+  },
   hash: { does: 'drain the member for a hash of its data', inPause: 'stops', brake: brakes.hash },
   operationStep: { does: 'restart etcd for an operation', inPause: 'runs' },
   rollback: { does: 'restart etcd to undo the step of an operation', inPause: 'runs' },

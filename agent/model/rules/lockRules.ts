@@ -18,7 +18,7 @@
  * | `takeAgentRelease` | pauses | The operation may wait for a command of this agent. | releases/takeRelease.ts |
  * | `switchAuth` | pauses the first time that auth goes on | The operation checked whether auth is on, and may need it off. Later times follow users/authRequired.ts. | users/applySettings.ts |
  * | `defragment` | pauses | It takes a member away from the quorum. | space/defragmentOwn.ts |
- * | `freeSpace` | runs after the lease | A halted operation can keep the lock for days, and may wait for writes. | space/databaseSpace.ts |
+ * | `freeSpace` | runs after the lease | A halted operation can keep the lock for days, and may wait for writes. | space/databaseSpace.ts, space/endSnapshots.ts |
  *
  * All other duties run: leaving on termination, promotion, moves of the leadership, comparison of data, renewal of
  * certificates, changes of users, early compaction. test/agent/duties/underLock.test.ts compares the last column with

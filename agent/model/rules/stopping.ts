@@ -58,6 +58,10 @@ const purposes = {
   hash: { checks: [whyVoterIsDown, whyOthersAreNoQuorum] },
   /** Under NOSPACE, while etcd runs. No write succeeds anyway, and another member may be down for long. */
   defragmentationWithoutSpace: { checks: [whyQuorumNeedsIt], exemptions: [areAllHealthy] },
+  /** A snapshot stream fills this member's database. It waits for no other member, since all writes would stop. */
+  snapshotStream: { checks: [whyOtherDataDiffers, whyOthersAreNoQuorum] },
+  /** The same under NOSPACE, as `defragmentationWithoutSpace`. */
+  snapshotStreamWithoutSpace: { checks: [whyQuorumNeedsIt], exemptions: [areAllHealthy] },
   /**
    * Another release, transport or authority. The operation's preflight refuses differing data. A step cannot wait for
    * its replacement, which the lock pauses.

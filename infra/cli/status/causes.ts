@@ -7,6 +7,7 @@ import type { Problem } from '#model/reports/problems.ts';
 import { classifyOldText, listHealthReasons, type Reason, type ReasonCode } from '#model/reports/reasons.ts';
 import { volumeFaultHeading } from '#model/rules/volumeFault.ts';
 import type { Description } from '../../../agent/protocol.ts';
+import { describeFullDatabase } from './databases.ts';
 
 /** A problem before its consequences are removed. */
 export interface Symptom extends Problem {
@@ -131,14 +132,8 @@ function explains(cause: Cause, heading: Heading, code: ReasonCode): boolean {
  * Faults of the whole cluster that appear in the reasons of each member. Used if the leader's agent does not report
  * them.
  */
-const inReasons: readonly (readonly [code: ReasonCode, problem: Problem])[] = [
-  [
-    'alarm:NOSPACE',
-    {
-      text: 'writes are refused: NOSPACE. A database has reached its quota: delete keys and compact, or raise quotaMiB',
-      heading: 'no-space',
-    },
-  ],
+const listInReasons = (agents: readonly Description[]): readonly (readonly [code: ReasonCode, problem: Problem])[] => [
+  ['alarm:NOSPACE', { text: describeFullDatabase(agents), heading: 'no-space' }],
   [
     'alarm:CORRUPT',
     {
@@ -150,7 +145,7 @@ const inReasons: readonly (readonly [code: ReasonCode, problem: Problem])[] = [
 
 export function faultsOfAll(agents: readonly Description[]): readonly Problem[] {
   const codes = agents.flatMap(({ health }) => listHealthReasons(health)).map(({ code }) => code);
-  const found = inReasons.filter(([code]) => codes.includes(code));
+  const found = listInReasons(agents).filter(([code]) => codes.includes(code));
   return [...found.map(([, problem]) => problem), ...agents.flatMap(ofUnreadRecord)];
 }
 

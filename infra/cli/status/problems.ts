@@ -23,14 +23,12 @@ import {
   withoutConsequences,
 } from './causes.ts';
 import { ofClients } from './clients.ts';
+import { ofDatabases } from './databases.ts';
 import { dnsProblems } from './dns.ts';
 import { type InstanceFacts, isUnread, type StatusFacts } from './facts.ts';
 import { haltedUpgradeText } from './haltedUpgrade.ts';
 import { describeMissingQuorum, hasSlowQuorum, ofDamagedMajority, ofSickMembers, slowCluster } from './sickMembers.ts';
 import { withUserTrust } from './userTrust.ts';
-
-/** Part of the quota at which the alarm fires, too. */
-const nearQuota = 0.8;
 
 /** Lifecycle state of an instance whose group is unknown. */
 export const unknownState = 'not known';
@@ -77,7 +75,7 @@ function symptomsOf(facts: StatusFacts): readonly Symptom[] {
     ...ofCluster(facts),
     ...once(facts.group.instances.flatMap(notReached)),
     ...facts.group.instances.flatMap(ofInstance),
-    ...ofDatabases(facts.group),
+    ...ofDatabases(descriptions),
     ...ofGroup(facts),
     ...ofLock(facts),
     ...(facts.bootstrap?.createdAt === undefined ? [] : dnsProblems(facts.dns, operating(facts))),
@@ -238,17 +236,6 @@ function ofInstance({ instanceId, lifecycleState, agent }: InstanceFacts): Sympt
   if (health.verdict === 'healthy') return [];
   const reasons = listHealthReasons(health);
   return [{ text: `${instanceId} is ${verdictText[health.verdict]}`, heading: 'member-not-healthy', reasons }];
-}
-
-/** All members have the same data, so a database near its quota is reported once. */
-function ofDatabases({ instances }: StatusFacts['group']): Problem[] {
-  const near = instances.flatMap(({ instanceId, agent }) => {
-    const used = agent?.database ? agent.database.bytes / agent.database.quotaBytes : 0;
-    return used < nearQuota ? [] : [{ instanceId, percent: Math.round(used * 100) }];
-  });
-  if (near.length === 0) return [];
-  const sizes = near.map(({ instanceId, percent }) => `${percent} % on ${instanceId}`).join(', ');
-  return [{ text: `the database is near its quota: ${sizes}`, heading: 'database-near-quota' }];
 }
 
 function ofGroup(facts: StatusFacts): Problem[] {

@@ -4,6 +4,7 @@ import { describeShortfalls, shortfallsReportedMs } from '#model/rules/restoredC
 import { announceRestarts } from './adoption.ts';
 import { authWarnings } from './authWarnings.ts';
 import { warnOfCrashes } from './crashWarnings.ts';
+import { warnOfOversize } from './databases.ts';
 import type { StatusFacts, Warning } from './facts.ts';
 import { warnOfInterventions } from './interventions.ts';
 import { warnOfLargeLog } from './largeLog.ts';
@@ -16,6 +17,7 @@ export function warningsOf(facts: StatusFacts): readonly Warning[] {
     ...warnOfInterventions(facts),
     ...warnOfCrashes(facts),
     ...warnOfLargeLog(facts),
+    ...warnOfOversize(facts),
     ...authWarnings(facts),
     ...warnOfSlowMembers(facts),
     ...announceRestarts(facts),

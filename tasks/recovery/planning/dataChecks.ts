@@ -1,5 +1,6 @@
 /** Checks the data that a recovery will probably choose, before any member is stopped: its alarms, replay and size. */
 
+import { withoutOversized } from '#model/data/oversize.ts';
 import { type DataSize, spaceToRestore } from '#model/data/volumeSpace.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { functionMemoryBytes, recoveryLimits } from '../../aws/environment.ts';
@@ -108,7 +109,8 @@ export async function planSpace(facts: SpaceFacts, outlook: Outlook | null): Pro
 /** Returns a lower bound for the size of data that was not restored; null if there is none. */
 async function estimateLeastSize({ request, from, reports, archived }: SpaceFacts): Promise<DataSize | null> {
   if (from !== null) return findSmallest(await Promise.all(from.map((copy) => readLeastSize(copy))));
-  const databaseSizes = reports.flatMap(({ description }) => description?.database?.bytes ?? []);
+  const databases = reports.flatMap(({ description }) => description?.database ?? []);
+  const databaseSizes = withoutOversized(databases).map(({ bytes }) => bytes);
   if (request.to === null && databaseSizes.length > 0)
     return { databaseBytes: Math.max(...databaseSizes), logBytes: 0 };
   return archived && readDescription(archived.backup.key).then(readLeastSize, () => null);

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import type { Problem } from '#model/reports/problems.ts';
 import { shellWords } from '../../../infra/cli/shared/text.ts';
+import type { Warning } from '../../../infra/cli/status/facts.ts';
 import { dnsEndpoint, writeEndpoints } from '../../../infra/local/start/endpoints.ts';
 import { type TestCluster, within } from './cluster.ts';
 import { operatorOf } from './operators.ts';
@@ -65,9 +66,15 @@ export function startCli({ folder }: TestCluster, command: string, ...args: read
 }
 
 export async function problemsNow(cluster: TestCluster): Promise<readonly Problem[]> {
+  return (await findingsNow(cluster)).problems;
+}
+
+export async function findingsNow(
+  cluster: TestCluster,
+): Promise<{ readonly problems: readonly Problem[]; readonly warnings: readonly Warning[] }> {
   const { stdout, stderr } = await startCli(cluster, 'status', '--json').ended;
   if (stdout === '') throw new Error(stderr);
-  return (JSON.parse(stdout) as { readonly problems: readonly Problem[] }).problems;
+  return JSON.parse(stdout);
 }
 
 /**

@@ -12,6 +12,8 @@ export interface Backups {
   makeLastBackup(): Promise<void>;
   /** Whether this member is making one. */
   readonly isRunning: boolean;
+  /** The snapshots that this agent is reading from its member, also for operations. An upload can last longer. */
+  readonly openSnapshots: number;
   /** Time of the last backup in the record, ISO 8601; null if there is none, or it is unknown. */
   readonly lastAt: string | null;
   /**

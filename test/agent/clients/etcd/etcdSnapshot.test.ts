@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { text } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
-import { openSnapshot } from '../../../../agent/clients/etcd/etcdSnapshot.ts';
+import { countOpenSnapshots, openSnapshot } from '../../../../agent/clients/etcd/etcdSnapshot.ts';
 import { message } from '../../../protobuf.ts';
 import { address, frame, grpcReplies, streamed } from './wire.ts';
 
@@ -33,6 +33,16 @@ test.each([
 ])('a snapshot fails with: %s', async (error, chunks) => {
   grpcReplies(streamed(0, ...chunks));
   await expect(read()).rejects.toThrow(error);
+});
+
+test('a snapshot counts as open from its request until it is read, or has failed', async () => {
+  grpcReplies(streamed(0, first, second, chunk(hash)));
+  const reading = read();
+  expect(countOpenSnapshots()).toBe(1);
+  await reading;
+  grpcReplies(streamed(0));
+  await expect(read()).rejects.toThrow();
+  expect(countOpenSnapshots()).toBe(0);
 });
 
 test('a snapshot that etcd interrupts fails', async () => {

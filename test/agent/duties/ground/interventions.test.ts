@@ -46,12 +46,23 @@ function openCluster() {
 }
 
 const stopped: readonly Intervention[] = [
-  ...(['settings', 'hung', 'stalledDisk', 'slow', 'cutOff', 'defragmentation', 'hash', 'drill'] as const),
+  ...([
+    'settings',
+    'hung',
+    'stalledDisk',
+    'slow',
+    'cutOff',
+    'defragmentation',
+    'snapshotStream',
+    'hash',
+    'drill',
+  ] as const),
   ...(['slowLeader', 'unexplainedSlowLeader', 'betterLeader'] as const),
   ...(['replaceData', 'replaceDamagedData', 'replaceDifferingData', 'replaceInstance', 'takeAgentRelease'] as const),
 ];
 const continued: readonly Intervention[] = [
   ...(['certificates', 'failedFlags', 'settingsWithoutSpace', 'defragmentationWithoutSpace'] as const),
+  'snapshotStreamWithoutSpace',
   ...(['operationStep', 'rollback', 'recovery', 'removal', 'termination'] as const),
   ...(['takeover', 'handOver', 'damagedLeader', 'wrongData'] as const),
 ];

@@ -89,7 +89,7 @@ const quiet = { alarmed: false };
 const audited = ({ record }: Cluster) => record.audit.mock.calls.map(([{ what }]) => what);
 
 test('a full database is compacted once, then defragmented, and the alarm is disarmed', async () => {
-  const one = await cluster([95, 95]);
+  const one = await cluster([95, 95], [89, 89], [89, 89]);
   const { after, world, texts } = one;
   const { longestMs } = deadlines();
   expect([await after(1_000), await after(29_999)]).toEqual(['compaction 40', '']);
@@ -196,7 +196,7 @@ test('the full database of a foreign member is left to the operator', async () =
 });
 
 test('the report of a full database stays while the cluster cannot be read', async () => {
-  const { after, texts, readClusterView } = await cluster([95, 95]);
+  const { after, texts, readClusterView } = await cluster([95, 95], [89, 89], [89, 89]);
   await after(0);
   readClusterView.mockResolvedValue({ state: null });
   expect([await after(300_000, { state: null }), texts()]).toEqual(['', expect.stringContaining('revision 40')]);

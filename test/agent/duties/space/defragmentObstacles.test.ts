@@ -3,6 +3,7 @@ import { expect, jest, test } from '@jest/globals';
 import { createOwnDefragmentation } from '../../../../agent/duties/space/defragmentOwn.ts';
 import { buildLock } from '../../../../tasks/shared/decide/lock.ts';
 import { partly } from '../../../partly.ts';
+import { startEtcdStub } from '../../etcdStub.ts';
 import { knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';
 
@@ -20,7 +21,7 @@ test.each<[string, object, object | null, boolean]>([
   const members = [1, 2, 3, 4, 5].map((n) => knownMember(`i-${n}`, n === 3 ? other : {}));
   const take = jest.fn(async () => ({ busy: 'another agent has the turn' }));
   const context = contextWith({
-    identity: { instanceId: 'i-1' },
+    identity: { instanceId: 'i-1', address: await startEtcdStub(1, () => '') },
     record: { readLock: async () => lock },
     turns: { take },
     backups: { isRunning: false },

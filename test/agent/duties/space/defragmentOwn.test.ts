@@ -24,6 +24,10 @@ const usual = {
   others: 400,
   inUse: 100,
   restarted: 100,
+  /** MiB that only this member counts as in use, and the snapshots that it is sending. */
+  held: 0,
+  streams: 0,
+  openSnapshots: 0,
 };
 type World = Partial<typeof usual>;
 
@@ -33,6 +37,7 @@ async function member(given: World = {}, whileDrained: World = {}) {
   const status = (file: number) => ({ dbSize: file * mebibyte, dbSizeInUse: world.inUse * mebibyte });
   const address = await startEtcdStub(1, (path) => {
     if (path.endsWith('defragment')) done.push('online');
+    if (path === '/metrics') return `grpc_server_started_total{grpc_method="Snapshot"} ${world.streams}`;
     return status(world.own);
   });
   const others = await Promise.all([2, 3].map((host) => startEtcdStub(host, () => status(world.others))));
@@ -50,11 +55,18 @@ async function member(given: World = {}, whileDrained: World = {}) {
     backups: world,
     readClusterView: async () => ({ state: { ...world, members: members(), peers, settings } }),
     observe: async () => ({
-      database: { bytes: world.own * mebibyte, inUseBytes: world.inUse * mebibyte },
+      database: {
+        bytes: world.own * mebibyte,
+        inUseBytes: (world.inUse + world.held) * mebibyte,
+        quotaBytes: settings.quotaMiB * mebibyte,
+      },
       status: { alarms: world.alarms, serverVersion: world.version, readAndWrite: { ok: true } },
     }),
     etcd: { membership: () => ({ moveLeader: async () => void done.push('hand over') }) },
-    supervisor: { version: world.version, restart: async () => void Object.assign(world, { own: world.restarted }) },
+    supervisor: {
+      version: world.version,
+      restart: async () => void Object.assign(world, { own: world.restarted, held: 0, streams: 0 }),
+    },
     tuning: {
       settings: () => settings,
       isTrying: () => world.triesFlags,
@@ -92,9 +104,38 @@ test.each<[string, World, string]>([
   ['no member of two', { size: 2 }, ''],
   ['no member under the lock', { lock }, ''],
   ['no member during its backup', { isRunning: true }, ''],
+  ['no member that is sending a snapshot', { streams: 1 }, ''],
   ['no member during an alarm', { alarms: ['NOSPACE'] }, ''],
 ])('%s is defragmented', async (_, world, expected) => {
   expect(await (await member(world))()).toBe(expected);
+});
+
+const bloated = { own: 1_000, held: 900, others: 120 };
+const stalled = { ...bloated, streams: 1 };
+const noSpace = { own: 2_048, held: 1_948, alarms: ['NOSPACE'] };
+
+test.each<[string, World, string]>([
+  ['restarts', stalled, restarts],
+  ['hands over first', { ...stalled, leaderId: 'id-i-1' }, 'drain, hand over, restart, undrain'],
+  ['restarts also before 3.5, where a defragmentation would block', { ...stalled, version: '3.4.15' }, restarts],
+  ['restarts under NOSPACE', { ...stalled, ...noSpace }, restarts],
+  ['restarts under the lock of a halted operation', { ...stalled, lock }, restarts],
+  ['is defragmented once its snapshot has ended', bloated, restarts],
+  ['stays while the quorum needs it', { ...stalled, down: 'i-3' }, ''],
+  ['stays while the quorum needs it under NOSPACE', { ...stalled, ...noSpace, down: 'i-3' }, ''],
+  ['stays during an operation', { ...stalled, lock: { ...lock, leaseUntilMs: Number.MAX_SAFE_INTEGER } }, ''],
+  ['stays during its own backup', { ...stalled, isRunning: true, openSnapshots: 1 }, ''],
+  ['restarts while a backup only uploads', { ...stalled, isRunning: true }, restarts],
+])('a member that is far larger than the others %s', async (_, world, expected) => {
+  const round = await member(world);
+  expect([await round(), await round()]).toEqual([expected, '']);
+});
+
+test('a client that stalls one snapshot after the other meets a brake, which does not delay the end of NOSPACE', async () => {
+  const round = await member(stalled);
+  const stallAgain = async (world: World = {}) => (await round({ ...stalled, ...world })) || round();
+  expect([await round(), await stallAgain(), await stallAgain()]).toEqual([restarts, restarts, '']);
+  expect(await stallAgain(noSpace)).toBe(restarts);
 });
 
 test.each([{ down: 'i-3' }, { lock }])(

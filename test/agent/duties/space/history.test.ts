@@ -5,6 +5,7 @@ import type { Observation } from '../../../../agent/duties/ground/view/observe.t
 import { compactEarly, createHistoryWatch } from '../../../../agent/duties/space/history.ts';
 import { partly } from '../../../partly.ts';
 import { startEtcdStub } from '../../etcdStub.ts';
+import { knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';
 
 const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
@@ -12,7 +13,16 @@ const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
 const quota = 1_200_000;
 
 async function cluster(settings: object = { minimumHistoryMinutes: 5 }) {
-  const etcd = { nowMs: 0, revision: 0, compacted: 0, keys: 0, clusterId: 'c', alarms: [] as string[] };
+  const etcd = {
+    nowMs: 0,
+    revision: 0,
+    compacted: 0,
+    keys: 0,
+    held: 0,
+    isSilent: false,
+    clusterId: 'c',
+    alarms: [] as string[],
+  };
   const [times, audited] = [new Map<number, number>(), [] as string[]];
   /** The history that each compaction has left, in milliseconds. */
   const kept: number[] = [];
@@ -26,8 +36,14 @@ async function cluster(settings: object = { minimumHistoryMinutes: 5 }) {
     }
     return { header: { revision: etcd.revision } };
   });
+  const countUsed = () => etcd.keys + etcd.revision - etcd.compacted;
+  const other = await startEtcdStub(2, () => ({ dbSize: countUsed() * 1024, dbSizeInUse: countUsed() * 1024 }));
+  const members = [knownMember('i-2', { peerUrls: ['http://127.0.0.2:2380'] })];
   const context = contextWith({
     identity: { address },
+    readClusterView: async () => ({
+      state: { members, peers: etcd.isSilent ? [] : [{ address: other, version: '3.5.36' }] },
+    }),
     clock: { awsMs: () => etcd.nowMs, monotonicMs: () => etcd.nowMs },
     tuning: { settings: () => ({ compactionHours: 24, ...settings }) },
     record: {
@@ -49,9 +65,9 @@ async function cluster(settings: object = { minimumHistoryMinutes: 5 }) {
       etcd.keys += Math.round((keys * quota) / rounds);
       times.set(etcd.nowMs, etcd.revision);
       etcd.compacted = Math.max(etcd.compacted, 'compactionHours' in settings ? 0 : (times.get(etcd.nowMs - day) ?? 0));
-      const used = etcd.keys + etcd.revision - etcd.compacted;
+      const used = countUsed();
       most = Math.max(most, used / quota);
-      const database = { bytes: 0, inUseBytes: used * 1024, quotaBytes: quota * 1024 };
+      const database = { bytes: 0, inUseBytes: (used + etcd.held) * 1024, quotaBytes: quota * 1024 };
       const status = { serverVersion: '3.5.36', alarms: etcd.alarms };
       await watch.lead(partly<Observation>({ member: etcd, database, status }));
     }
@@ -63,6 +79,18 @@ async function cluster(settings: object = { minimumHistoryMinutes: 5 }) {
   const fullOn = () => /on (\d{4}-\d\d-\d\d)/.exec(context.reports.all()[0]?.text ?? '')?.[1] ?? null;
   return { etcd, run, kept, audited, newLeader, fullOn, marks: () => item?.marks ?? [] };
 }
+
+test('pages that only the leader holds back cause no compaction and no forecast', async () => {
+  const { etcd, run, audited, fullOn } = await cluster();
+  etcd.keys = 0.05 * quota;
+  for (let hours = 0; hours < 20; hours++) {
+    etcd.held = (0.3 + 0.03 * hours) * quota;
+    etcd.keys += 10;
+    etcd.isSilent = hours % 2 === 1;
+    await run(hour, { updates: 0.00001, rounds: 4 });
+  }
+  expect([audited, fullOn()]).toEqual([[], null]);
+});
 
 test('updates that fill the quota in ten minutes stay below the alarm, also when the leader changes', async () => {
   const { run, kept, audited, newLeader, marks } = await cluster();

@@ -1,0 +1,53 @@
+/** Compares the database of this member with those of the others, which it queries only when the result may have changed. */
+import { getUsedBytes, judgeOversize, type Oversize } from '#model/data/oversize.ts';
+import type { DatabaseSize } from '#model/reports/metrics.ts';
+import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
+import type { AgentContext } from '../ground/context.ts';
+import { findPeer } from '../ground/view/peers.ts';
+
+/** Returns null unless other members contradict this size. Never throws. */
+export type CompareSize = (own: DatabaseSize) => Promise<Oversize | null>;
+
+const callTimeoutMs = 1_500;
+
+export function createSizeComparison({ identity, readClusterView, log }: AgentContext): CompareSize {
+  /** The smallest sizes since the last comparison. The others are assumed to have shrunk no further than this member. */
+  let least = { bytes: 0, inUseBytes: 0 };
+  /** The sizes that have contradicted this member's. A failed read does not refute them. */
+  let contradicting: readonly DatabaseSize[] = [];
+
+  /** Returns null if no size is known, although there are other voters. */
+  async function readOthers(): Promise<readonly DatabaseSize[] | null> {
+    const { state } = await readClusterView('members');
+    if (state === null) return null;
+    const voters = state.members.filter(({ name, isLearner }) => name !== identity.instanceId && !isLearner);
+    const peers = voters.flatMap((one) => (one.healthy && !one.differs && findPeer(state.peers, one)) || []);
+    const answers = await Promise.allSettled(
+      peers.map((peer) => createEtcdClient({ ...peer, timeoutMs: callTimeoutMs }).database()),
+    );
+    const sizes = answers.flatMap((answer) => (answer.status === 'fulfilled' && answer.value) || []);
+    return sizes.length === 0 && voters.length > 0 ? null : sizes;
+  }
+
+  const findLeast = (sizes: readonly DatabaseSize[]) => ({
+    bytes: Math.min(...sizes.map(({ bytes }) => bytes)),
+    inUseBytes: Math.min(...sizes.map(getUsedBytes)),
+  });
+
+  return async (own) => {
+    least = findLeast([own, { ...own, ...least }]);
+    if (judgeOversize(own, [{ ...own, ...least }]) === null) {
+      contradicting = [];
+      return null;
+    }
+    const others = await readOthers().catch(({ message }: Error) => {
+      log('sizes of the databases not compared', { error: message }, 'warn');
+      return null;
+    });
+    if (others === null) return judgeOversize(own, contradicting);
+    least = findLeast([own, ...others]);
+    const oversize = judgeOversize(own, others);
+    contradicting = oversize === null ? [] : others;
+    return oversize;
+  };
+}
