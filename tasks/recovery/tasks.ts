@@ -134,6 +134,8 @@ export interface RecoveryPlan
   readonly leaseCounts?: { readonly revoked: number; readonly kept: number };
   /** What the data needs, and what the new members have. Absent: its size is unknown. */
   readonly space?: DataSpace;
+  /** From the launch of the first new instance until it serves. Absent: the size of the data is unknown. */
+  readonly estimatedSeconds?: number;
   /** One sentence for each step. */
   readonly steps: readonly string[];
   /** Absent if there are none. */

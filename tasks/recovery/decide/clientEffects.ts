@@ -44,6 +44,15 @@ export interface Outlook {
   readonly alarms?: readonly string[];
   /** Absent: it was not measured. */
   readonly size?: DataSize;
+  /** Absent: the plan has not tested the data. */
+  readonly testTimes?: TestTimes;
+}
+
+export interface TestTimes {
+  /** To download and unpack the data, and to write its log. */
+  readonly restoreSeconds: number;
+  /** For etcd to index the keys, and to apply the log. */
+  readonly loadSeconds: number;
 }
 
 export interface LeaseCounts {

@@ -9,7 +9,8 @@ import { findState } from '../choosing/chooseState.ts';
 import { readFlaw } from '../choosing/trustedState.ts';
 import { type ClusterFacts, readAuthFacts, readCluster } from '../cluster/readCluster.ts';
 import { planAuth } from '../decide/authPlan.ts';
-import { countLeases, describeClientEffects } from '../decide/clientEffects.ts';
+import { countLeases, describeClientEffects, type Outlook } from '../decide/clientEffects.ts';
+import { planDuration } from '../decide/recoveryDuration.ts';
 import {
   findWaitingData,
   listLeaseRefusals,
@@ -91,8 +92,7 @@ async function buildPlan(
 
   const { to, leases } = request;
   const nowMs = Date.now();
-  const leaseCounts = outlook && countLeases(outlook, nowMs);
-  const auth = outlook && planAuth({ ...(await readAuthFacts()), outlook, file: snapshot });
+  const { leaseCounts, auth, duration } = await planStart(outlook, snapshot, space.fields, nowMs);
   const warnings = [
     ...(typedRequest.isRelative
       ? [`the same input means a later time when it is started again. For this state, use "to": "${to}"`]
@@ -119,15 +119,29 @@ async function buildPlan(
     ...alarmFields,
     ...(leaseCounts !== null && { leaseCounts }),
     ...space.fields,
+    ...duration?.fields,
     steps: [
       ...describeRecoverySteps(facts),
       ...alarmSteps,
       ...space.steps,
       ...(auth?.steps ?? []),
       ...(outlook === null ? [] : describeClientEffects(outlook, nowMs)),
+      ...(duration?.steps ?? []),
     ],
     ...(warnings.length > 0 && { warnings }),
   };
+}
+
+/** Returns what the first member does before it serves, and how long that takes. */
+async function planStart(
+  outlook: Outlook | null,
+  file: ImportedSnapshot | null,
+  sizes: Pick<RecoveryPlan, 'space'>,
+  nowMs: number,
+) {
+  if (outlook === null) return { leaseCounts: null, auth: null, duration: null };
+  const facts = { ...(await readAuthFacts()), ...sizes, outlook, file, leaseCounts: countLeases(outlook, nowMs) };
+  return { leaseCounts: facts.leaseCounts, auth: planAuth(facts), duration: planDuration(facts) };
 }
 
 interface ResolvedRecovery {

@@ -26,6 +26,7 @@ import { inParallel } from '../../shared/parallel.ts';
 import { limitPartsInMemory, readDescription, readPart, readStateRelease, rethrowMissing } from '../archive/archive.ts';
 import { DamagedObject } from '../archive/damage.ts';
 import type { ArchivedState } from '../decide/archivedState.ts';
+import type { TestTimes } from '../decide/clientEffects.ts';
 import { storageRemedy } from '../decide/dataFit.ts';
 import { describeMemoryShortage, isLogTooLarge } from '../decide/functionMemory.ts';
 import { getTimeLeftMs, requireEndInTime } from './functionTime.ts';
@@ -92,6 +93,8 @@ export interface Contents {
   readonly size?: DataSize;
   /** Set if etcd has run with the data. Null for the v2 API. */
   readonly revision?: number | null;
+  /** Set if etcd has run with v3 data. */
+  readonly testTimes?: TestTimes;
 }
 
 /**
@@ -116,15 +119,18 @@ export function testStoredData(stored: StoredDataKeys): Promise<Contents> {
 }
 
 function testData(data: RestorableData): Promise<Contents> {
+  const beganMs = Date.now();
   return withRestoredData(data, async ({ run, dataDir }) => {
+    const restoredMs = Date.now();
     // The database has all leases, users and alarms once etcd has applied the log.
-    const revision = await run(async (address) => {
+    const { revision, testTimes } = await run(async (address) => {
+      const times = { restoreSeconds: (restoredMs - beganMs) / 1_000, loadSeconds: (Date.now() - restoredMs) / 1_000 };
       const restored = await readRestoredRevision({ address, version: data.version });
       await proveWrite(address, data.version);
-      return restored;
+      return { revision: restored, testTimes: times };
     });
     if (getMinorFacts(data.version).dataApi === 'v2') return { ttls: [], users: new Map(), alarms: [], revision };
-    return { ...readDatabaseContents(getDatabasePath(dataDir), logSize(dataDir)), revision };
+    return { ...readDatabaseContents(getDatabasePath(dataDir), logSize(dataDir)), revision, testTimes };
   });
 }
 

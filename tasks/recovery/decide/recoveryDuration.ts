@@ -1,0 +1,54 @@
+/** Estimates how long the first member of a recovery needs for its data. Pure. */
+import { mebibyte } from '#model/data/volumeSpace.ts';
+import type { ClusterSettings } from '#model/record/clusterSettings.ts';
+import type { LeaseCounts, Outlook } from './clientEffects.ts';
+import type { DataSpace } from './dataFit.ts';
+
+/** The default throughput of gp3. */
+const bytesPerSecond = 125 * mebibyte;
+/** The claim of the data, and the elections of three starts of etcd. */
+const fixedSeconds = 10;
+/** To revoke a lease and delete its key (`npm run bench -- --only leases`). */
+const secondsPerLease = 0.000_03;
+/** To read a user and its role, and to compare them with the record. */
+const secondsPerUser = 0.000_5;
+/** A user of the settings gets a new password, and etcd hashes it with bcrypt. */
+const secondsPerDeclaredUser = 0.1;
+
+export interface DurationFacts {
+  /** Absent: the size of the data is unknown. */
+  readonly space?: Pick<DataSpace, 'databaseBytes'>;
+  readonly outlook: Pick<Outlook, 'users' | 'testTimes'>;
+  /** null: they were not counted. */
+  readonly leaseCounts: LeaseCounts | null;
+  readonly settings: Pick<ClusterSettings, 'auth' | 'users'> | null;
+}
+
+export interface PlannedDuration {
+  /** Fields of the plan. Empty if the size is unknown. */
+  readonly fields: { readonly estimatedSeconds?: number };
+  readonly steps: readonly string[];
+}
+
+/** Returns the time from the launch of an instance to its first answer. Of untested data, only the bytes count. */
+export function planDuration({ space, outlook, leaseCounts, settings }: DurationFacts): PlannedDuration {
+  if (space === undefined) return { fields: {}, steps: [] };
+  const { users, testTimes } = outlook;
+  const { restoreSeconds = 0, loadSeconds = 0 } = testTimes ?? {};
+  const declaredUsers = Object.keys(settings?.users ?? {}).length;
+  // Each start of etcd indexes every key again. Auth needs a third one.
+  const [starts, ofUsers] = settings?.auth
+    ? [3, declaredUsers * secondsPerDeclaredUser + (users?.size ?? 0) * secondsPerUser]
+    : [2, 0];
+  const passSeconds = space.databaseBytes / bytesPerSecond;
+  // The data is unpacked once and copied once. A step takes longer than its passes if it has many keys or entries.
+  const ofData = Math.max(passSeconds, restoreSeconds) + 2 * passSeconds + starts * Math.max(passSeconds, loadSeconds);
+  const estimatedSeconds = Math.ceil(fixedSeconds + ofData + ofUsers + (leaseCounts?.revoked ?? 0) * secondsPerLease);
+  const time = `${testTimes === undefined ? 'at least' : 'about'} ${formatRoughly(estimatedSeconds)}`;
+  const step = `Clients wait until the instances are replaced, and then ${time} while the first one loads the data.`;
+  return { fields: { estimatedSeconds }, steps: [step] };
+}
+
+function formatRoughly(seconds: number): string {
+  return seconds < 100 ? `${5 * Math.round(seconds / 5)} s` : `${Math.round(seconds / 60)} min`;
+}
