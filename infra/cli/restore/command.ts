@@ -15,7 +15,7 @@ import { outcomeText, paragraphs, planText, wrapped } from '../shared/form.ts';
 import { type Invocation, jsonText, print, printing, say } from '../shared/invocation.ts';
 import { refusal } from '../shared/options.ts';
 import { checkWritable, save } from '../shared/outputFile.ts';
-import { type Outputs, output, withCluster } from '../shared/outputs.ts';
+import { type Outputs, output, useForTasks, withCluster } from '../shared/outputs.ts';
 import { isForPerson } from '../shared/terminal.ts';
 import { bytesText, countText } from '../shared/text.ts';
 import { describePut } from './text.ts';
@@ -38,6 +38,7 @@ export function parse(args: readonly string[]): Invocation {
  */
 async function restore(request: Request, outputs: Outputs, file: string | null): Promise<number> {
   if (file !== null) checkWritable(file);
+  useForTasks(outputs);
   const { input, json } = request;
   if (effectOf(request, input) && canAsk()) {
     const planned = await execute({ ...request, input: { ...input, dryRun: true } }, outputs);
