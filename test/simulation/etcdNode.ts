@@ -36,6 +36,8 @@ export interface EtcdNode {
   /** How often an agent has stopped it. */
   stops: number;
   paused: boolean;
+  /** Whether its last process has not finished reading a large database. */
+  isLoading?: boolean;
   /** Whether a task or an agent has started it to restore data, at an address that clients do not know. */
   isPrivate: boolean;
   /** The end of its output. */

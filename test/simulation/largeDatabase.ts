@@ -10,7 +10,6 @@ import { mebibyte } from '#model/data/volumeSpace.ts';
 import type { Cluster } from './etcdCluster.ts';
 import { databaseOf } from './etcdDatabase.ts';
 import type { EtcdDisk } from './etcdDisk.ts';
-import type { EtcdNode } from './etcdNode.ts';
 import type { Program, SimulatedProcess } from './node/machine.ts';
 
 /** Milliseconds for each MiB, as three members of 2.8 GiB took them on two cores and one disk. */
@@ -25,11 +24,6 @@ function passTime({ world }: Cluster, ms: number): Promise<void> {
 const getDurationMs = ({ world }: Cluster, work: keyof typeof msPerMiB): number =>
   world.weather.databaseMiB * msPerMiB[work];
 
-const loading = new WeakMap<EtcdNode, number | null>();
-
-/** Returns whether this process has not finished reading its database since its start. */
-export const isLoading = (node: EtcdNode): boolean => node.pid !== null && loading.get(node) === node.pid;
-
 /** etcd serves nothing while it reads its database, or receives it. */
 export async function stallEtcd(
   owner: SimulatedProcess,
@@ -42,9 +36,9 @@ export async function stallEtcd(
   if (!node.isPrivate) watch.count(`stalls for ${work}`);
   owner.machine.signal(owner.pid, 'SIGSTOP');
   owner.isComputing = true;
-  if (work === 'start') loading.set(node, node.pid);
+  node.isLoading = work === 'start';
   await passTime(cluster, getDurationMs(cluster, work));
-  if (owner.alive) loading.delete(node);
+  if (owner.alive) node.isLoading = false;
   owner.isComputing = false;
   if (owner.alive) owner.machine.signal(owner.pid, 'SIGCONT');
 }

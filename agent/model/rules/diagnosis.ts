@@ -47,7 +47,7 @@ export interface Findings {
   readonly answersLate: boolean;
   /** Its applied index rises. */
   readonly applies: boolean;
-  /** Its database file changes. That shows applied entries also if it is too busy to answer. */
+  /** Its database file changes. That shows the applied writes of clients also if it is too busy to answer. */
   readonly writesDatabase: boolean;
   /** Since it last answered, applied or wrote; `forMs` if it never did. */
   readonly sinceProgressMs: number;

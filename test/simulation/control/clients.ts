@@ -6,7 +6,6 @@ import { quorum } from '#model/rules/membership.ts';
 import type { TestCluster } from '../../cluster/support/cluster.ts';
 import type { EtcdModel } from '../etcdModel.ts';
 import { type EtcdNode, runs } from '../etcdNode.ts';
-import { isLoading } from '../largeDatabase.ts';
 import { clientNames } from '../schedules/promises.ts';
 import type { Weather } from '../weather.ts';
 
@@ -33,12 +32,16 @@ interface Connection {
 
 /** The propagation in Route 53, and the TTL. */
 const namesSeenAfterSeconds = 25;
+/** An agent that keeps its member down needs one view of the cluster to notice a second fault. */
+const startsWithinSeconds = 6;
 
 export function connectClients(cluster: TestCluster, etcd: EtcdModel, weather: Weather): Clients {
   const harm: Harm = { failedSeconds: 0, secondsWithoutQuorum: 0, secondsWhileLoading: 0 };
   const connect = (node: EtcdNode): Connection => ({ node, pid: node.pid });
   let connections = [...etcd.nodes, ...etcd.nodes].map(connect);
   let heavy: Connection | null = null;
+  /** The members that were down when the cluster last had a quorum. */
+  let lastQuorum = { down: [] as readonly EtcdNode[], secondsAgo: 0 };
   let resolved: readonly (readonly string[])[] = [];
 
   /** Returns the same connection if it is open, or no other member accepts one. */
@@ -54,6 +57,11 @@ export function connectClients(cluster: TestCluster, etcd: EtcdModel, weather: W
       ['crawlingDisk', 'overload'].includes(weather.sickMembers.get(one?.address ?? '') ?? ''),
     );
     return node.pid === pid && etcd.inSync(node) && etcd.commits() && !isTooSlow;
+  }
+
+  function isOnItsWayBack(node: EtcdNode): boolean {
+    if (node.pid !== null) return node.isLoading === true;
+    return lastQuorum.down.includes(node) && lastQuorum.secondsAgo <= startsWithinSeconds;
   }
 
   function moveLoad(): void {
@@ -73,7 +81,10 @@ export function connectClients(cluster: TestCluster, etcd: EtcdModel, weather: W
       moveLoad();
       const needed = quorum(etcd.members().length);
       const running = etcd.nodes.filter(runs).length;
-      const loading = etcd.nodes.filter(isLoading).length;
+      const down = etcd.nodes.filter(({ pid }) => pid === null);
+      lastQuorum =
+        running >= needed ? { down, secondsAgo: 0 } : { ...lastQuorum, secondsAgo: lastQuorum.secondsAgo + 1 };
+      const loading = etcd.nodes.filter(isOnItsWayBack).length;
       if (running < needed && running + loading >= needed) harm.secondsWhileLoading++;
       else {
         harm.secondsWithoutQuorum += Number(running < needed);

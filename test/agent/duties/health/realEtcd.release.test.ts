@@ -7,11 +7,11 @@ import { clientPort, peerUrl } from '#model/dns/addresses.ts';
 import { buildEtcdArguments } from '#model/process/arguments.ts';
 import { answersReads } from '#model/rules/health.ts';
 import { forgetsLeader } from '#model/versions/lostLeader.ts';
-import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
+import { putKey } from '../../../../agent/clients/etcd/etcdKeys.ts';
 import { observe } from '../../../../agent/duties/ground/view/observe.ts';
 import { readDatabaseWriteMs, readHeldConnections } from '../../../../agent/host/vitalSigns.ts';
 import { resolveEtcd } from '../../../../infra/local/etcd/resolve.ts';
-import { eventually } from '../../../cluster/support/cluster.ts';
+import { eventually, within } from '../../../cluster/support/cluster.ts';
 import { newFolder } from '../../../folders.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
 import { partly } from '../../../partly.ts';
@@ -63,8 +63,8 @@ test('etcd stops accepting connections before it lacks descriptors, and its file
   const serves = async () => (await look?.())?.status.readAndWrite.ok;
   await eventually('the start', serves);
   expect(await readHeldConnections(pid)).toBeNull();
-  const kept = createEtcdClient({ address, version: '3.5.37', clusterVersion: '3.5.0', timeoutMs: 5_000 });
-  await kept.probe('kept');
+  const write = () => putKey({ address, version: '3.5.37' }, { key: 'a2VwdA==' });
+  await write();
   for (let count = 0; count < 360; count++) {
     const socket = connect({ host: address, port: clientPort, localAddress: '127.0.77.51' }).on('error', () => {});
     onTestFinished(() => void socket.destroy());
@@ -73,6 +73,6 @@ test('etcd stops accepting connections before it lacks descriptors, and its file
   expect(held.hosts[0]?.address).toBe('127.0.77.51');
   expect(await serves()).toBe(false);
   const before = await readDatabaseWriteMs(dataDir);
-  await kept.probe('kept');
-  await eventually('the write', async () => (await readDatabaseWriteMs(dataDir)) > before);
+  await write();
+  await within(20_000, 'the commit', async () => (await readDatabaseWriteMs(dataDir)) > before);
 });
