@@ -2,12 +2,7 @@
  * Defragments this member while its clients use the others. A running member serves nothing during that time, and
  * clients with open connections ignore DNS. They follow a graceful stop, so etcd defragments at its next start.
  */
-import {
-  defragmentAgainMs,
-  getDefragmentationTimeoutMs,
-  whyDefragment,
-  whyNoSpaceToDefragment,
-} from '#model/data/fragmentation.ts';
+import { getDefragmentationTimeoutMs, whyDefragment, whyNoSpaceToDefragment } from '#model/data/fragmentation.ts';
 import { countStreams, type SizeFinding, withoutHeldPages } from '#model/data/oversize.ts';
 import { defragmentationArguments } from '#model/process/flags.ts';
 import type { DatabaseSize } from '#model/reports/metrics.ts';
@@ -39,7 +34,6 @@ export function createOwnDefragmentation(
 ): () => Promise<string | null> {
   const { identity, record, readClusterView, observe, supervisor, tuning, backups, log, clock } = context;
   const { instanceId: member, address } = identity;
-  let begunAtMs = Number.NEGATIVE_INFINITY;
   let dueSinceMs: number | null = null;
   let lastInUse = Number.POSITIVE_INFINITY;
   /** False after a restart that did not help: the member missed so much that it got the leader's fragmented file. */
@@ -83,12 +77,11 @@ export function createOwnDefragmentation(
     const flags = restartsHelp && !isAlone(view) ? defragmentationArguments(version) : [];
     const timeoutMs = getDefragmentationTimeoutMs(before);
     async function restart(): Promise<void> {
-      begunAtMs = clock.monotonicMs();
       log('defragmentation begins', { member, reason: why, restarts: flags.length > 0 });
       if (flags.length > 0) await tuning.onceWith(flags, () => supervisor.restart('defragmentation'));
       else await createEtcdClient({ address, version, timeoutMs }).defragment();
     }
-    const plan = { purpose: `defragment ${member}`, next, restart, observe, extraMs: timeoutMs };
+    const plan = { purpose: `defragment ${member}`, why, next, restart, observe, extraMs: timeoutMs };
     const refusal = await restartAndUndrain(plan, progress, { ...context, ...draining, uptimeSeconds });
     if (refusal !== null) return refusal;
     const after = await createEtcdClient({ address, version, timeoutMs }).database(before?.quotaBytes);
@@ -109,10 +102,12 @@ export function createOwnDefragmentation(
     // Writes alone also free a few pages.
     const isCompacting = inUse < 0.99 * lastInUse;
     lastInUse = inUse;
-    const mayRun = status.alarms.length === 0 && clock.monotonicMs() - begunAtMs >= defragmentAgainMs;
-    const why = mayRun && settings !== null ? (oversized?.text ?? whyDefragment(reported, settings)) : null;
+    const hasAlarm = status.alarms.length > 0;
+    const why = !hasAlarm && settings !== null ? (oversized?.text ?? whyDefragment(reported, settings)) : null;
     dueSinceMs = why === null ? null : (dueSinceMs ?? clock.monotonicMs());
-    if (why === null || status.serverVersion === null) return oversized && whyNotYet(status.alarms);
+    if (hasAlarm) return oversized && "the leader's agent handles etcd's alarms";
+    if (why === null || status.serverVersion === null)
+      return oversized && 'its settings or its release are not known yet';
     if (isCompacting) return 'a compaction may still free space';
     const database = reported && withoutHeldPages(reported, oversized?.oversize ?? null);
     return (
@@ -132,8 +127,4 @@ export function createOwnDefragmentation(
     sizes.noteOutcome(reason);
     return reason;
   };
-}
-
-function whyNotYet(alarms: readonly string[]): string {
-  return alarms.length > 0 ? "the leader's agent handles etcd's alarms" : 'the last time was less than an hour ago';
 }

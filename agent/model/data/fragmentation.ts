@@ -26,12 +26,6 @@ export interface MemberDatabase {
 export type DefragmentationPolicy = Pick<AgentSettings, 'defragmentAbovePercent' | 'defragmentFromMiB' | 'quotaMiB'>;
 
 /**
- * Minimum time between routine defragmentations of a member. A database that fragments faster has another cause, which
- * an operator must find.
- */
-export const defragmentAgainMs = 3_600_000;
-
-/**
  * Returns why a database has to be defragmented; null if it does not. The configured quota counts: a member keeps a
  * higher one until every database has space in it.
  */

@@ -60,6 +60,8 @@ const hourlyAfter = (times: number) => [...Array<number>(times - 1).fill(0), lon
 
 const brakes = {
   sickMember: { counts: ['hung', 'stalledDisk', 'slow'], of: 'member', waitsMs: backOff },
+  /** A database that fragments faster has another cause, which an operator must find. */
+  defragmentation: { counts: ['defragmentation'], of: 'member', waitsMs: [longestBrakeMs] },
   /** A finding takes four comparisons, until its member is replaced. */
   hash: { counts: ['hash'], of: 'member', waitsMs: hourlyAfter(5) },
   /** A client can stall its next snapshot too. These stay short, since the alternative is that all writes stop. */
@@ -88,16 +90,19 @@ interface Rule {
   readonly does: string;
   /** `runs`: it keeps the data safe, or a person has started it. `runsForOperation`: if the lock allows restarts. */
   readonly inPause: 'stops' | 'runs' | 'runsForOperation';
-  /** Absent: its cause does not repeat by itself, such as a deployment, an operation or a partition. */
+  /**
+   * Absent: its cause does not repeat by itself, such as a deployment, an operation or a partition. The bound on the log
+   * is a setting that rises only after a day (process/logLoad.ts).
+   */
   readonly brake?: Brake;
 }
 
-const rules: Readonly<Partial<Record<Intervention, Rule>>> = {
+const rules: Readonly<Record<Intervention, Rule>> = {
   // Stops of etcd (stopping.ts)
   settings: { does: 'restart etcd for its settings', inPause: 'runsForOperation' },
   certificates: { does: 'restart etcd for renewed certificates', inPause: 'runs' },
   settingsWithoutSpace: { does: 'restart etcd for its settings under NOSPACE', inPause: 'runs' },
-  defragmentation: { does: 'defragment the database', inPause: 'stops' },
+  defragmentation: { does: 'defragment the database', inPause: 'stops', brake: brakes.defragmentation },
   defragmentationWithoutSpace: { does: 'defragment a database under NOSPACE', inPause: 'runs' },
   snapshotStream: { does: 'restart etcd to end a snapshot', inPause: 'stops', brake: brakes.snapshotStream },
   snapshotStreamWithoutSpace: {
@@ -140,7 +145,7 @@ const rules: Readonly<Partial<Record<Intervention, Rule>>> = {
 };
 
 export function getInterventionRule(intervention: Intervention): Rule {
-  return rules[intervention] ?? { does: `restart etcd (${intervention})`, inPause: 'stops' };
+  return rules[intervention];
 }
 
 /** Returns whether the brake of another agent counts it. */

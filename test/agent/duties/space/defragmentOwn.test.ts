@@ -48,7 +48,7 @@ async function member(given: World = {}, whileDrained: World = {}) {
   const peers = others.map((one) => ({ address: one, version: world.version }));
   const context = contextWith({
     identity: { instanceId: 'i-1', address },
-    clock: { monotonicMs: () => world.nowMs },
+    clock: { monotonicMs: () => world.nowMs, awsMs: () => 1e12 + world.nowMs },
     record: { readLock: async () => world.lock, audit: async () => {} },
     layout: { dataVolume: '/volume' },
     turns: freeTurns(),
