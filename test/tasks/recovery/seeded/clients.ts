@@ -1,4 +1,5 @@
 /** Random requests of clients, and what they read after each one. */
+import { hash } from 'node:crypto';
 import type { Random } from '../../../simulation/random.ts';
 import { call, type Member, type Members } from './members.ts';
 
@@ -17,11 +18,13 @@ export interface SeenState extends Required<Contents> {
   readonly atMs: number;
 }
 
+const shorten = (value: string) => (value.length < 100 ? value : `${value.slice(0, 20)} ${hash('sha1', value)}`);
+
 /** @param kvs as etcd's gateway returns them */
 export function describeKeys(kvs: readonly Record<string, unknown>[] = []): string[] {
   return kvs
     .map(({ key, value = '', create_revision, mod_revision, version, lease = 0 }) =>
-      [atob(String(key)), atob(String(value)), create_revision, mod_revision, version, lease].join(' '),
+      [atob(String(key)), shorten(atob(String(value))), create_revision, mod_revision, version, lease].join(' '),
     )
     .sort();
 }
@@ -29,13 +32,19 @@ export function describeKeys(kvs: readonly Record<string, unknown>[] = []): stri
 /** Each value begins with this, so that a test can find one in a file. */
 export const valuePrefix = 'value-';
 
-export function createClients(members: Members, random: Random, nowMs: () => number) {
+/** @param largeValues how many values have up to 700 kB, so that a transaction with two fits into a request */
+export function createClients(members: Members, random: Random, nowMs: () => number, largeValues = 0) {
   const seen: SeenState[] = [];
   let serial = 0;
   let compacted = 0;
   const getLast = () => seen.at(-1) as SeenState;
   const pickKey = () => btoa(`/${random.pick(['a', 'b', 'c'])}/${random.below(6)}`);
-  const buildPut = (key = pickKey()) => ({ key, value: btoa(`${valuePrefix}${++serial}`) });
+  let largeLeft = largeValues;
+  function buildPut(key = pickKey()) {
+    const isLarge = largeLeft > 0 && random.chance(0.08);
+    if (isLarge) largeLeft--;
+    return { key, value: btoa(`${valuePrefix}${++serial}`.padEnd(isLarge ? random.below(700_000) : 0, '.')) };
+  }
 
   /** The list of users is read only after a change, since that adds an entry to the log. */
   async function observe(leader: Member, path: string, token?: string) {

@@ -20,6 +20,8 @@ export interface HistoryOptions {
   readonly versions: readonly [string, string];
   /** How often each kind of event happens. */
   readonly repeats: number;
+  /** How many values are large. The members then keep few entries, as with `boundLog`. */
+  readonly largeValues?: number;
 }
 
 export function shuffle<Item>(items: readonly Item[], random: Random): Item[] {
@@ -29,13 +31,14 @@ export function shuffle<Item>(items: readonly Item[], random: Random): Item[] {
 
 export async function playHistory(
   random: Random,
-  { versions: [firstVersion, lastVersion], repeats }: HistoryOptions,
+  { versions: [firstVersion, lastVersion], repeats, largeValues = 0 }: HistoryOptions,
   beginMs: number,
 ): Promise<History> {
   let nowMs = beginMs;
-  const members = createMembers(firstVersion, random.pick([10, 50, 10_000]));
+  const large = largeValues > 0 ? { bytes: largeValues * 700_000, catchUpEntries: random.pick([1, 5, 25]) } : undefined;
+  const members = createMembers(firstVersion, random.pick(large ? [3, 10, 25] : [10, 50, 10_000]), large);
   const agents = createAgents(members, () => nowMs);
-  const clients = createClients(members, random, () => nowMs);
+  const clients = createClients(members, random, () => nowMs, largeValues);
 
   /** Agents note the time at least once a second. */
   async function tick(ms = random.pick([250, 1_000])) {

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { peerUrl } from '#model/dns/addresses.ts';
 import { logName } from '#model/formats/walFile.ts';
 import { buildEtcdArguments } from '#model/process/arguments.ts';
+import { flagArguments } from '#model/process/flags.ts';
 import { readProgress } from '../../../../agent/clients/etcd/etcdProgress.ts';
 import { exchange } from '../../../../agent/clients/http.ts';
 import { resolveEtcd } from '../../../../infra/local/etcd/resolve.ts';
@@ -41,8 +42,15 @@ const logBytes = 1024 ** 2;
 
 export type Members = ReturnType<typeof createMembers>;
 
+interface LargeValues {
+  /** Of all of them. */
+  readonly bytes: number;
+  /** From etcd 3.5.14 on. */
+  readonly catchUpEntries: number;
+}
+
 /** @param snapshotCount entries between two raft snapshots */
-export function createMembers(firstVersion: string, snapshotCount: number) {
+export function createMembers(firstVersion: string, snapshotCount: number, large?: LargeValues) {
   const folder = newFolder();
   let count = 0;
   function describeMember(version: string): Member {
@@ -54,7 +62,9 @@ export function createMembers(firstVersion: string, snapshotCount: number) {
   async function start(member: Member, clusterState: 'new' | 'existing') {
     const members = all.map(({ name, address }) => ({ name, peerUrl: peerUrl(address) }));
     const spec = { ...member, members, clusterState, clusterToken: 'seeded', tuning: { snapshotCount } };
-    const etcd = spawn(await resolveEtcd(member.version), [...buildEtcdArguments(spec), ...flags], { stdio: 'ignore' });
+    const catchUp = flagArguments(member.version, large ? [`snapshot-catchup-entries=${large.catchUpEntries}`] : []);
+    const args = [...buildEtcdArguments(spec), ...flags, ...catchUp];
+    const etcd = spawn(await resolveEtcd(member.version), args, { stdio: 'ignore' });
     const ended = once(etcd, 'exit');
     member.stop = () => {
       etcd.kill('SIGKILL');
@@ -62,7 +72,7 @@ export function createMembers(firstVersion: string, snapshotCount: number) {
     };
     await eventually(`the start of ${member.name}`, () => readProgress(member.address, member.version));
     // etcd preallocates 64 MB of zeros, which would take most of the time of each restore.
-    truncateSync(join(member.dataDir, 'member', 'wal', logName(0, 0)), logBytes);
+    truncateSync(join(member.dataDir, 'member', 'wal', logName(0, 0)), logBytes + (large?.bytes ?? 0));
   }
 
   const readId = async (member: Member) => (await call(member, '/maintenance/status')).header.member_id;
