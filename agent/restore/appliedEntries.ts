@@ -23,7 +23,8 @@ export function readAppliedIndexOrZero(dataDir: string): number {
 
 /** Returns the indexes of the entries after the raft snapshot that the new log leaves out. */
 export function selectOmitted(log: LogSurvey, snapshot: RaftSnapshot, appliedIndex: number): ReadonlySet<number> {
-  return new Set(log.keyRequests.filter((index) => index > snapshot.index && index <= appliedIndex));
+  const indexes = log.keyRequests.map(({ index }) => index);
+  return new Set(indexes.filter((index) => index > snapshot.index && index <= appliedIndex));
 }
 
 /**

@@ -81,7 +81,8 @@ interface LogFormat {
   readonly fileBytes: number;
 }
 
-async function writeLog(
+/** Writes files for this project's own readers. etcd reads them only if `fileBytes` allows a single one. */
+export async function writeLog(
   folder: string,
   { padded, fileBytes }: LogFormat,
   records: AsyncIterable<readonly LogRecord[]>,

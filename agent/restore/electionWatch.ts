@@ -4,7 +4,7 @@
  */
 import { metricsPort } from '#model/process/monitoring.ts';
 import { parseMetric } from '../clients/etcd/etcdMetrics.ts';
-import { exchange } from '../clients/http.ts';
+import { exchange, type HttpAnswer } from '../clients/http.ts';
 
 /** The only voter elects itself within two election timeouts of a second. The rest allows for a busy machine. */
 const electedWithinMs = 8_000;
@@ -16,16 +16,27 @@ export function parseLastIndex(output: string): number | null {
   return index === undefined ? null : Number(index);
 }
 
+/** Returns null without an answer. */
+function readMetrics(address: string): Promise<HttpAnswer | null> {
+  const url = `http://${address}:${metricsPort}/metrics`;
+  return exchange({ method: 'GET', url, timeoutMs: callTimeoutMs }).catch(() => null);
+}
+
+const appliedMetric = 'etcd_server_proposals_applied_total';
+
+/** Returns whether etcd reports that it has applied this entry. */
+export async function hasApplied(address: string, index: number): Promise<boolean> {
+  return parseMetric(await readMetrics(address), appliedMetric) >= index;
+}
+
 /** Returns a function that tells whether etcd has applied its whole log for some time, and still has no leader. */
 export function createElectionWatch(address: string): (lastIndex: number) => Promise<boolean> {
-  const request = { method: 'GET', url: `http://${address}:${metricsPort}/metrics`, timeoutMs: callTimeoutMs };
   let withoutLeaderSinceMs: number | null = null;
   return async (lastIndex) => {
     // Without an answer, the metrics are unknown, and the wait begins again.
-    const metrics = await exchange(request).catch(() => null);
+    const metrics = await readMetrics(address);
     const isWaiting =
-      parseMetric(metrics, 'etcd_server_proposals_applied_total') >= lastIndex &&
-      parseMetric(metrics, 'etcd_server_has_leader') === 0;
+      parseMetric(metrics, appliedMetric) >= lastIndex && parseMetric(metrics, 'etcd_server_has_leader') === 0;
     withoutLeaderSinceMs = isWaiting ? (withoutLeaderSinceMs ?? performance.now()) : null;
     return withoutLeaderSinceMs !== null && performance.now() - withoutLeaderSinceMs >= electedWithinMs;
   };

@@ -26,6 +26,11 @@ import {
 } from '#model/formats/wal.ts';
 import { snapshotFiles } from '../host/etcdFiles.ts';
 
+interface SizedEntry {
+  readonly index: number;
+  readonly bytes: number;
+}
+
 export interface LogSurvey {
   /** null if the log has no metadata. */
   readonly memberId: string | null;
@@ -33,8 +38,8 @@ export interface LogSurvey {
   readonly commit: number;
   readonly snapshots: readonly (EntryPlace & { readonly record: Buffer })[];
   readonly changes: readonly LoggedChange[];
-  /** Indexes of the entries that only read or change keys of the v3 API. */
-  readonly keyRequests: readonly number[];
+  /** The entries that only read or change keys of the v3 API. */
+  readonly keyRequests: readonly SizedEntry[];
   /** The first entry of each term, and the index of the last entry. Replaced entries do not count. */
   readonly terms: readonly EntryPlace[];
   readonly lastIndex: number;
@@ -50,7 +55,7 @@ export async function surveyLog(folder: string, names: readonly string[]): Promi
   let hardState = { term: 0, commit: 0 };
   const snapshots: (EntryPlace & { record: Buffer })[] = [];
   let changes: LoggedChange[] = [];
-  let keyRequests: number[] = [];
+  let keyRequests: SizedEntry[] = [];
   const started = new Set<bigint>();
   /** First entry of each term. An entry that replaces others removes their terms. */
   let terms: EntryPlace[] = [];
@@ -62,13 +67,13 @@ export async function surveyLog(folder: string, names: readonly string[]): Promi
     const place = parseEntryPlace(record);
     if (place.index <= lastIndex) {
       changes = changes.filter(({ index }) => index < place.index);
-      keyRequests = keyRequests.filter((index) => index < place.index);
+      keyRequests = keyRequests.filter(({ index }) => index < place.index);
       terms = terms.filter(({ index }) => index < place.index);
     }
     if (terms.at(-1)?.term !== place.term) terms.push(place);
     const change = parseMembershipChange(record);
     if (change !== null) changes.push(change);
-    if (isKeyRequest(record)) keyRequests.push(place.index);
+    if (isKeyRequest(record)) keyRequests.push({ index: place.index, bytes: record.data.length });
     const member = change === null ? parseStartedMember(record) : null;
     if (member !== null) started.add(member);
     lastIndex = place.index;

@@ -3,12 +3,12 @@ import type { StoredData } from '#model/record/dormant.ts';
 import { accessOfChild, ChildFailed, inputOfChild, runChild } from '../host/childProcess.ts';
 import type { AgentEnvironment } from '../host/layout.ts';
 import { NotLoaded, rethrowDamage } from './loadFailures.ts';
-import { type NewCluster, prepareNewCluster } from './newCluster.ts';
-import { openStored, restoreStored } from './storedData.ts';
+import { prepareNewCluster } from './newCluster.ts';
+import { openStored, type RestoredCluster, restoreStored } from './storedData.ts';
 
 interface Restore {
   readonly stored: StoredData | null;
-  readonly member: NewCluster;
+  readonly member: RestoredCluster;
 }
 
 /**
@@ -16,7 +16,7 @@ interface Restore {
  * @param stored null: the data that the directory has
  * @throws NotLoaded if the data is damaged; Error for other reasons
  */
-export type RestoreMember = (stored: StoredData | null, member: NewCluster) => Promise<void>;
+export type RestoreMember = (stored: StoredData | null, member: RestoredCluster) => Promise<void>;
 
 const damagedExit = 3;
 

@@ -12,7 +12,7 @@ import { compareVersions } from '#model/versions/versions.ts';
 import { authRefusal, callEtcd } from '../clients/etcd/etcdCall.ts';
 import { exchange, type TlsIdentity } from '../clients/http.ts';
 import { etcdVariables } from '../host/etcdProcess.ts';
-import { createElectionWatch, parseLastIndex } from './electionWatch.ts';
+import { createElectionWatch, hasApplied, parseLastIndex } from './electionWatch.ts';
 import { explainExit, NotLoaded } from './loadFailures.ts';
 
 export interface StoppedMember {
@@ -24,6 +24,8 @@ export interface StoppedMember {
   readonly v2Api?: boolean;
   /** Serves only TLS with these files, and is reached by gRPC with this identity. From 3.0 on. Absent: plain HTTP. */
   readonly secure?: { readonly files: TlsFiles; readonly identity: TlsIdentity };
+  /** For an etcd that gets no leader: it is ready once it has applied this entry. From 3.3 on. */
+  readonly appliesUpTo?: number;
 }
 
 const quotaBytes = 16 * 1024 ** 3;
@@ -51,7 +53,7 @@ export async function runAlone<Result>(
   timeoutMs: number,
   use: (address: string) => Promise<Result>,
 ): Promise<Result> {
-  const { version, secure } = member;
+  const { version, secure, appliesUpTo } = member;
   const address = `127.255.${randomInt(1, 255)}.${randomInt(1, 255)}`;
   const alone = { address, members: [], clusterToken: '', clusterState: 'existing' } as const;
   const args = buildEtcdArguments({ ...member, ...alone, ...(secure && { tls: secure.files }) });
@@ -86,8 +88,9 @@ export async function runAlone<Result>(
 
   const deadlineMs = performance.now() + timeoutMs;
   const electsNoLeader = createElectionWatch(address);
+  const isReady = () => (appliesUpTo === undefined ? answersReads(address, member) : hasApplied(address, appliesUpTo));
   try {
-    while (!(await answersReads(address, member))) {
+    while (!(await isReady())) {
       await requireRunning();
       if (lastIndex !== null && (await electsNoLeader(lastIndex)))
         throw new NotLoaded(`etcd ${version} has applied the restored log, but elects no leader: ${getLastMessage()}`);

@@ -7,6 +7,7 @@ import type { LogRecord } from '#model/formats/wal.ts';
 import type { StoredData } from '#model/record/dormant.ts';
 import type { Download } from '../host/bucket.ts';
 import { unpackMember } from '../host/dataArchive.ts';
+import { applyInStages, type Staging } from './applyInStages.ts';
 import { addArchivedLog } from './archivedData.ts';
 import { rethrowDamage } from './loadFailures.ts';
 import { type NewCluster, prepareNewCluster } from './newCluster.ts';
@@ -22,22 +23,24 @@ export interface StoredContent {
   readonly until?: number;
 }
 
+export interface RestoredCluster extends NewCluster {
+  /** Absent: etcd gets the whole log at once. */
+  readonly staging?: Staging;
+}
+
 /**
  * Writes the data directory of the only member of a new cluster.
  * @returns the index of the last restored entry; null if the backup is restored as it is
  * @throws NotLoaded if the backup is damaged, or an entry of the log is missing; Error for other reasons
  */
-export async function restoreStored(content: StoredContent, member: NewCluster): Promise<number | null> {
+export async function restoreStored(content: StoredContent, member: RestoredCluster): Promise<number | null> {
   const { data, sha256, entries, until } = content;
-  try {
-    await unpackMember(data, member.dataDir, sha256);
-    const changesLog = entries !== undefined || until !== undefined;
-    const lastIndex = changesLog ? await addArchivedLog({ ...member, entries, until }) : null;
-    await prepareNewCluster(member);
-    return lastIndex;
-  } catch (error) {
-    rethrowDamage(error as Error);
-  }
+  await unpackMember(data, member.dataDir, sha256).catch(rethrowDamage);
+  const changesLog = entries !== undefined || until !== undefined;
+  const lastIndex = changesLog ? await addArchivedLog({ ...member, entries, until }).catch(rethrowDamage) : null;
+  if (member.staging !== undefined) await applyInStages(member, member.staging);
+  await prepareNewCluster(member).catch(rethrowDamage);
+  return lastIndex;
 }
 
 const downloadTimeoutMs = 3_600_000;

@@ -46,12 +46,13 @@ export async function restoreData(
   data: StoredData,
   target: RestoreTarget,
 ): Promise<readonly Problem[]> {
-  const { restore, reports, log, clock } = basics;
+  const { restore, memoryBytes, reports, log, clock } = basics;
   const { etcdVersion: version, raisesRevisionsTo, passesRevisions = 0, revokesLeases, clearsCorrupt = false } = data;
   const { dataDir, install } = target;
   const binary = await install(version);
   const describeMember = () => describeNewCluster(data, target);
-  await restore(data, describeMember());
+  const restoreStored = () => restore(data, { ...describeMember(), staging: { binary, memoryBytes } });
+  await restoreStored();
   if (raisesRevisionsTo === undefined && passesRevisions === 0 && revokesLeases === undefined && !clearsCorrupt)
     return [];
 
@@ -63,7 +64,7 @@ export async function restoreData(
     reports.set('revisions', problems);
     setTimeout(() => reports.set('revisions', []), shortfallsReportedMs).unref();
     rmSync(dataDir, { recursive: true, force: true });
-    await restore(data, describeMember());
+    await restoreStored();
   }
 
   const hasV3 = getMinorFacts(version).dataApi === 'v3';

@@ -12,14 +12,15 @@ import { settled } from '../support/group.ts';
 import { setAsideBy } from '../support/instanceFiles.ts';
 import { limitMemory } from '../support/memoryLimit.ts';
 import { assemblyOf, lastOfFormatFour } from '../support/olderSources.ts';
-import { itemOf } from '../support/record.ts';
 
 const memoryMiB = 512;
 const etcd = '3.6.17';
-const options = { members: 3, etcd, memoryMiB };
+/** A defragmentation would restart the members. */
+const settings = { defragmentAbovePercent: 100 };
+const options = { members: 3, etcd, memoryMiB, settings };
 
 async function createWithLargeLog(): Promise<TestCluster> {
-  const assembly = assemblyOf(lastOfFormatFour, { tls: false, recordTtlSeconds: 1, etcdVersion: etcd });
+  const assembly = assemblyOf(lastOfFormatFour, { tls: false, etcdVersion: etcd, ...settings });
   const cluster = await createdCluster({ ...options, assembly });
   onTestFinished(cluster.close);
   const client = await startGoLoad(cluster, { keys: 1, bytes: 1_000_000, count: 640, writers: 1, compact: 20 });
@@ -58,7 +59,10 @@ test('status warns first and explains the crashes then, and the members hold all
   expect(problem).toEqual({ heading: 'log-too-large', text: expect.stringContaining('etcd-appliance recover') });
   for (const { instanceId } of await cluster.members()) expect(setAsideBy(cluster, instanceId)).toEqual([]);
 
-  await deployCluster(cluster.localAws, await prepareTestCluster({ ...options, settings: { boundLog: true } }));
+  await deployCluster(
+    cluster.localAws,
+    await prepareTestCluster({ ...options, settings: { ...settings, boundLog: true } }),
+  );
   await recovered(cluster);
   const kills = limit.killed.length;
   await expectData(cluster);
@@ -66,13 +70,8 @@ test('status warns first and explains the crashes then, and the members hold all
   expect(limit.killed.filter((command) => !command.includes('--name='))).toEqual([]);
 });
 
-test('a backup of that release with a large log is restored on instances of the same size', async () => {
+test('a backup and the archived log of that release are restored on instances of the same size', async () => {
   const cluster = await createWithLargeLog();
-  await within(120_000, 'a backup with more log than an instance can load', async () => {
-    const backup = await itemOf(cluster, 'backup');
-    // The values can be compressed to half.
-    return (backup?.last?.bytes ?? 0) > 0.4 * memoryMiB * 1024 ** 2;
-  });
   await archived(cluster);
   await deployThisRelease(cluster);
   await terminateThroughEc2(cluster, await cluster.members());

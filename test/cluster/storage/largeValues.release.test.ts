@@ -12,10 +12,12 @@ import { limitMemory } from '../support/memoryLimit.ts';
 import { archiveIn } from '../support/record.ts';
 
 const memoryMiB = 768;
+/** A defragmentation would restart the members too. */
+const settings = { defragmentAbovePercent: 100 };
 const load = { keys: 1, bytes: 1_000_000, rate: 4, count: 800, compact: 20 };
 
 test.each(ladder.slice(-3))('etcd %s is not killed, a member joins, and the archive has no gap', async (etcd) => {
-  const cluster = await createdCluster({ members: 3, etcd, tls: true, memoryMiB });
+  const cluster = await createdCluster({ members: 3, etcd, tls: true, memoryMiB, settings });
   onTestFinished(cluster.close);
   const limit = limitMemory(cluster, memoryMiB);
   const archive = await archiveIn(cluster);

@@ -23,7 +23,7 @@ export interface Member {
 }
 
 /** Calls etcd's JSON gateway. Throws etcd's message. */
-export async function call({ address }: Member, path: string, request: object = {}, token?: string) {
+export async function call({ address }: Pick<Member, 'address'>, path: string, request: object = {}, token?: string) {
   const { status, body } = await exchange({
     method: 'POST',
     url: `http://${address}:2379/v3${path}`,
