@@ -15,8 +15,8 @@ import { assemblyOf, lastOfFormatFour } from '../support/olderSources.ts';
 
 const memoryMiB = 512;
 const etcd = '3.6.17';
-/** A defragmentation would restart the members. */
-const settings = { defragmentAbovePercent: 100 };
+/** The members would restart to defragment, and for `tuneMemory`: the old agents calculate by this machine's memory. */
+const settings = { defragmentAbovePercent: 100, tuneMemory: false };
 const options = { members: 3, etcd, memoryMiB, settings };
 
 async function createWithLargeLog(): Promise<TestCluster> {
