@@ -48,6 +48,7 @@ test('status warns first and explains the crashes then, and the members hold all
   await deployThisRelease(cluster);
   // The new default has not changed the running cluster.
   for (const { status } of await settled(cluster, 3)) expect(status?.etcd.starts).toBe(1);
+  await within(120_000, 'an archive that has caught up', async () => (await problemsNow(cluster)).length === 0);
   const warned = await startCli(cluster, 'status').ended;
   expect([warned.code, warned.stdout]).toEqual([0, expect.stringContaining('"boundLog": true')]);
 
