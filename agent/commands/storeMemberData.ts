@@ -1,11 +1,10 @@
 /** Stops this member permanently and stores its data, so that RecoverCluster can choose the best copy. */
 
-import { type ArchiveRecord, isOfClients } from '#model/formats/archive.ts';
 import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { healthKeys } from '../clients/etcd/etcdClient.ts';
 import { readLogState } from '../host/etcdLog.ts';
 import { isShortage } from '../host/files.ts';
-import { createLogTail } from '../host/logTail.ts';
+import { type LogSurvey, surveyLog } from '../host/logSurvey.ts';
 import { markersOnRoot } from '../host/markers.ts';
 import type { Commands } from '../protocol.ts';
 import { backUpStopped } from './backUp.ts';
@@ -33,13 +32,11 @@ export async function storeMemberData(
     const log = readEndOfLog(layout.dataDir);
     const backup = await backUpStopped({ operation: 'recover-cluster', timeoutMs }, context);
     // A recovery does not depend on this number.
-    const writes =
-      log &&
-      (await record
-        .readArchive()
-        .then((archive) => countWrites(layout.dataDir, archive))
-        .catch(() => null));
-    const data = { ...backup, etcdVersion, v2Api: member?.v2Api === true, log, ...(writes !== null && { writes }) };
+    const survey = await record
+      .readArchive()
+      .then((archive) => surveyLog(layout.dataDir, archive, healthKeys))
+      .catch(() => null);
+    const data = { ...backup, etcdVersion, v2Api: member?.v2Api === true, log, ...describeWrites(log, survey) };
     // Without this, the data would be unknown if the execution and this instance ended now.
     await record.writeCopy({ dormantToken, data });
     recovery.write({ token, data });
@@ -75,22 +72,13 @@ function readEndOfLog(dataDir: string): StoredMemberData['log'] {
   }
 }
 
-/**
- * Returns what `writes` in the item `archive` would be if the archive had the whole log of this member. A recovery
- * reports from it how many writes it has left out.
- * @returns null if the archive is that of another cluster, or reaches further
- * @throws Error if the log is damaged, or no longer has the entries after the archive's
- */
-async function countWrites(dataDir: string, archive: ArchiveRecord | null): Promise<number | null> {
-  const log = readLogState(dataDir);
-  if (log === null || archive?.clusterId !== log.clusterId || log.lastIndex < archive.last.index) return null;
-  const tail = createLogTail(dataDir, archive.last.index + 1);
-  let { writes } = archive;
-  while (tail.next <= log.lastIndex) {
-    // The last acknowledged entries are often not marked as committed.
-    const entries = await tail.read(log.lastIndex);
-    if (entries.length === 0) throw new Error(`the log lacks the entry ${tail.next}`);
-    writes += entries.filter((entry) => isOfClients(entry, healthKeys)).length;
-  }
-  return writes;
+/** Returns the writes in a member's log, from which a recovery knows how many it leaves out. */
+function describeWrites(
+  log: StoredMemberData['log'],
+  survey: LogSurvey | null,
+): Pick<StoredMemberData, 'writes' | 'damagedLog'> {
+  if (survey === null) return {};
+  const { end, isWhole } = survey;
+  if (log === null) return { damagedLog: end };
+  return isWhole && end.writes !== undefined ? { writes: end.writes } : {};
 }

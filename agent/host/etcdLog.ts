@@ -78,7 +78,7 @@ const chunkBytes = 4 * 1024 * 1024;
 /**
  * Returns the content without most of the zeros with which etcd preallocates a file: each start of etcd waits for this.
  */
-function readWritten(path: string): Buffer {
+export function readWritten(path: string): Buffer {
   const zeros = Buffer.alloc(chunkBytes);
   const file = openSync(path, 'r');
   try {

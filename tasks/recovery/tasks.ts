@@ -128,6 +128,8 @@ export interface RecoveryPlan
   /** As requested, or by the halted recovery that this one continues. */
   readonly leases?: LeaseChoice;
   readonly acceptCorrupt?: true;
+  /** Only for the newest state: the writes that it lacks, and what would save them. `laterWrites` has their number. */
+  readonly loss?: string;
   /** Names of etcd's alarms in the data. Absent: it has none, or they are not known yet. */
   readonly alarms?: readonly string[];
   /** How many leases of the restored state are revoked, and how many are kept. Absent: they were not counted. */
@@ -151,7 +153,7 @@ export interface RecoveryReport {
   readonly to: string;
   /** The old members' data in the bucket. */
   readonly stored: readonly StoredMemberData[];
-  /** How many newer writes the cluster does not have, after a restore of an earlier state. */
+  /** How many newer writes the cluster does not have: those after an earlier state, or those of `loss`. */
   readonly laterWrites: number;
   /** `counted`: in the logs of the old members, after they had stopped. `atLeast`: more can be missing. */
   readonly laterWritesAre: 'counted' | 'atLeast';
@@ -159,6 +161,8 @@ export interface RecoveryReport {
   readonly warnings?: readonly string[];
   /** Sources that etcd could not load: names of members, or `archive`. */
   readonly notLoaded?: readonly string[];
+  /** Only for the newest state: the writes that a source knew of and it lacks, and what would save them. */
+  readonly loss?: string;
   /** Key of a damaged object of the archive. The writes that only the archive had from there on are lost. */
   readonly damagedObject?: string;
 }

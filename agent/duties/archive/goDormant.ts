@@ -7,9 +7,11 @@ import { isSuperseded, mostLostWrites, type StoredData } from '#model/record/dor
 import { reachesFurther } from '#model/rules/recovery.ts';
 import type { Uploaded } from '../../clients/aws/awsUploads.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
+import { healthKeys } from '../../clients/etcd/etcdClient.ts';
 import { hashStream } from '../../host/checksums.ts';
 import { archiveMember, findLogDamage } from '../../host/dataArchive.ts';
 import { readLogState } from '../../host/etcdLog.ts';
+import { surveyLog } from '../../host/logSurvey.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import { bucketKeys } from '../../protocol.ts';
 import type { AgentBasics } from '../ground/basics.ts';
@@ -58,6 +60,7 @@ export function createDormancy(parts: Parts): Dormancy {
           if (refusal !== null) throw new Error('the archive has newer writes');
           const data = {
             ...(await uploadAndVerifyData(parts, position)),
+            ...(await compareWithArchive(parts)),
             // The watches of old clients end then, instead of missing events.
             ...(!hasQuorum && { passesRevisions: mostLostWrites }),
           };
@@ -90,6 +93,25 @@ async function isBehindArchive({ layout, record }: Parts): Promise<boolean> {
     return reachesFurther({ lastTerm: archive.last.term, lastIndex: archive.last.index }, own);
   } catch {
     return true;
+  }
+}
+
+/**
+ * Returns the end of the stored log, and what it lacks. A member that is behind stores its data only if the archive has
+ * no backup to restore instead.
+ */
+async function compareWithArchive({ layout, record }: Parts): Promise<Pick<StoredData, 'end' | 'loss'>> {
+  try {
+    const archive = await record.readArchive();
+    const end = surveyLog(layout.dataDir, archive, healthKeys)?.end;
+    if (end === undefined) return {};
+    const isOwn = archive !== null && archive.clusterId === readLogState(layout.dataDir, false)?.clusterId;
+    if (!isOwn || !reachesFurther({ lastTerm: archive.last.term, lastIndex: archive.last.index }, end)) return { end };
+    const text = `the stored log ends at entry ${end.lastIndex}, and the archived one at ${archive.last.index}, so writes until ${archive.at} may be lost (their number is unknown). No backup has them (docs/runbook.md#writes-lost)`;
+    return { end, loss: { writes: 0, text } };
+  } catch {
+    // This may be the only copy of the data, so nothing prevents its record.
+    return {};
   }
 }
 

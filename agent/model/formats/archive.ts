@@ -144,7 +144,10 @@ export function logPrefix(clusterToken: string, archive: string): string {
 }
 
 /** The key after which the parts with later entries follow. */
-export function logPartsAfter(clusterToken: string, { archive, from }: ArchivedBackupKey): string {
+export function logPartsAfter(
+  clusterToken: string,
+  { archive, from }: Pick<ArchivedBackupKey, 'archive' | 'from'>,
+): string {
   return `${logPrefix(clusterToken, archive)}${digits(from)}-~`;
 }
 

@@ -1,6 +1,7 @@
 /** A cluster without members: where its data is, and which instance restarts it. Pure. */
 import type { RevokedLeases } from '../data/leases.ts';
 import type { Problem } from '../reports/problems.ts';
+import type { DataEnd } from './logEnd.ts';
 
 /**
  * Item `dormant` of the cluster record. The last member writes it before it leaves a cluster that wants no members. One
@@ -65,6 +66,10 @@ export interface StoredData {
   readonly clearsCorrupt?: true;
   /** Key of a damaged object of the archive. The writes that only the archive had from there on are lost. */
   readonly damagedObject?: string;
+  /** End of the log of the last member. Absent for other data, and with agents of earlier releases. */
+  readonly end?: DataEnd;
+  /** Writes that another source knew of, and that this data lacks: how many at least, and a sentence with the remedy. */
+  readonly loss?: { readonly writes: number; readonly text: string };
   /** Why this state may never have existed. */
   readonly doubt?: string;
 }

@@ -2,6 +2,7 @@
 import type { BackupFile } from '../data/backups.ts';
 import type { LeaseChoice } from '../data/leases.ts';
 import type { StoredData } from './dormant.ts';
+import type { DataEnd, LogEnd } from './logEnd.ts';
 
 /** Item `log#<member>`: end of a member's log when it had lost its leader, to find the longest of several logs. */
 export interface LogEndRecord extends LogEnd {
@@ -14,12 +15,6 @@ export interface LogEndRecord extends LogEnd {
   readonly readAt: string;
 }
 
-/** raft compares the term first, then the index. */
-export interface LogEnd {
-  readonly lastTerm: number;
-  readonly lastIndex: number;
-}
-
 /** The data of a stopped member in the bucket. */
 export interface StoredMemberData extends BackupFile {
   readonly member: string;
@@ -30,6 +25,8 @@ export interface StoredMemberData extends BackupFile {
   readonly log: LogEnd | null;
   /** As `writes` in the item `archive`, with the end of this log. Absent: not counted. */
   readonly writes?: number;
+  /** Set instead of `log` if that is damaged: as far as its entries can be read. */
+  readonly damagedLog?: DataEnd;
   /** Set if it was converted from a snapshot file, whose URL is then in `member`. */
   readonly snapshotChecksum?: string;
 }

@@ -3,7 +3,7 @@
  * or store the data. `mayLeave.ts` decides whether the membership allows the removal. Pure.
  */
 import { type DormantRecord, isDormant } from '../record/dormant.ts';
-import type { LogEnd } from '../record/recoveryRecord.ts';
+import type { LogEnd } from '../record/logEnd.ts';
 import { nameMember, selectOwnMembers } from './knownMembers.ts';
 import { decideLeave, type LeaveFacts } from './mayLeave.ts';
 import { quorum } from './membership.ts';

@@ -3,8 +3,9 @@
  * response proves nothing.
  */
 import type { DormantRecord, StoredData } from '../record/dormant.ts';
+import type { LogEnd } from '../record/logEnd.ts';
 import type { LockRecord } from '../record/record.ts';
-import type { LogEnd, RecoveringRecord } from '../record/recoveryRecord.ts';
+import type { RecoveringRecord } from '../record/recoveryRecord.ts';
 import type { Problem } from '../reports/problems.ts';
 import { quorum } from './membership.ts';
 

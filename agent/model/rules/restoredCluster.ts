@@ -14,12 +14,11 @@ export function describeShortfalls({
   data,
   shortfalls = [],
 }: Pick<DormantRecord, 'data' | 'shortfalls'>): readonly string[] {
-  const { damagedObject, doubt = [], warnings = [] } = data;
+  const { loss, damagedObject, doubt = [], warnings = [] } = data;
   const damaged = `${damagedObject} is damaged, so the writes that only the archive had from there on are lost`;
-  return [...shortfalls.map(({ text }) => text), ...(damagedObject === undefined ? [] : [damaged])].concat(
-    doubt,
-    warnings,
-  );
+  // Earlier releases record only the object.
+  const lost = loss?.text ?? (damagedObject === undefined ? [] : damaged);
+  return shortfalls.map(({ text }) => text).concat(lost, doubt, warnings);
 }
 
 /** How long a shortfall is reported. It ends when all clients have restarted, which the agents cannot see. */

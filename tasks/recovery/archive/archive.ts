@@ -88,6 +88,16 @@ export async function listPartsSince(
   );
 }
 
+/** Returns the parts of one archive that end after an entry. */
+export async function listPartsAfter(
+  clusterToken: string,
+  entry: Pick<ArchivedBackupKey, 'archive' | 'from'>,
+  bucket?: string,
+): Promise<readonly LogPartKey[]> {
+  const after = logPartsAfter(clusterToken, entry);
+  return parsePartKeys(await listKeys(logPrefix(clusterToken, entry.archive), { after, bucket }));
+}
+
 /** Returns the newest part of the log since a backup, also if the archive has begun again; null if there is none. */
 export async function findNewestPart(backup: ArchivedBackupKey, bucket?: string): Promise<LogPartKey | null> {
   const [, clusterToken = ''] = backup.key.split('/');

@@ -5,24 +5,35 @@ import type { UsableArchive } from '../archive/usableArchive.ts';
 import { type ArchivedState, followLog, getLastArchivedIndex, parseBackupKeys } from '../decide/archivedState.ts';
 import { describeDamage } from '../decide/backupChoice.ts';
 
+export class NoUsableBackup extends Fault {
+  /** Of the backup that the state would have used. */
+  readonly key: string;
+  readonly problem: string;
+  /** ISO 8601: the newest state of an earlier archive; null: there is none. */
+  readonly earlierAt: string | null;
+
+  constructor(key: string, problem: string, earlierAt: string | null) {
+    const alternative = earlierAt === null ? '' : `, or set "to": "${earlierAt}" to omit the later writes`;
+    super('PreflightFailed', `${problem}. Restore the previous version of a deleted or replaced object${alternative}`);
+    this.key = key;
+    this.problem = problem;
+    this.earlierAt = earlierAt;
+  }
+}
+
 /**
  * Refuses a state whose archive has no usable backup. One of an earlier archive would give another state.
  * @param newest the backup that the state would have used
- * @throws Fault `PreflightFailed`
+ * @throws NoUsableBackup
  */
 export async function refuseWithoutBackup(newest: ArchivedBackupKey, archive: UsableArchive): Promise<never> {
   const earlier = parseBackupKeys(await archive.listBackupKeys()).findLast(
     (backup) => backup.archive !== newest.archive && backup.atMs < newest.atMs,
   );
-  let alternative = '';
-  if (earlier !== undefined) {
-    const { atMs } = followLog(earlier, await archive.listPartsSince(earlier, null), null);
-    alternative = `, or set "to": "${new Date(Math.max(atMs, earlier.atMs)).toISOString()}" to omit the later writes`;
-  }
-  throw new Fault(
-    'PreflightFailed',
-    `each backup for this state is missing or damaged in the bucket: ${describeDamage(archive.listSkipped())}. Restore the previous version of a deleted or replaced object${alternative}`,
-  );
+  const reached = earlier && followLog(earlier, await archive.listPartsSince(earlier, null), null);
+  const earlierAt = reached ? new Date(Math.max(reached.atMs, reached.backup.atMs)).toISOString() : null;
+  const problem = `each backup for this state is missing or damaged in the bucket: ${describeDamage(archive.listSkipped())}`;
+  throw new NoUsableBackup(newest.key, problem, earlierAt);
 }
 
 /** Returns a sentence for each cause that ends a state early; none if nothing later was archived. */

@@ -21,7 +21,7 @@ export async function findTrustedState(
   if (to !== null) return findState(to, source);
   const archiveRecord = source.bucket === undefined ? await readArchive() : null;
   const state = await findState(null, source);
-  const flaw = state && (await readFlaw(state, archiveRecord, behindMs));
+  const flaw = state && (await readFlaw(state, archiveRecord, { behindMs }));
   if (flaw !== null) throw new Fault('PreflightFailed', describeFlaw(flaw));
   return state;
 }
@@ -31,16 +31,18 @@ export async function findTrustedState(
  * caller, which can have another source or a confirmation.
  * @param state the newest one
  * @param archiveRecord the item `archive`, read before the state; null for another cluster's archive
+ * @param isStrict also returns a gap that S3 may still close in the copy of another region
  */
 export async function readFlaw(
   state: ArchivedState & Pick<ChosenState, 'bucket' | 'damagedObject'>,
   archiveRecord: ArchiveRecord | null,
-  behindMs?: Evidence['behindMs'],
+  { behindMs, isStrict = false }: Pick<Evidence, 'behindMs'> & { readonly isStrict?: boolean } = {},
 ): Promise<Flaw | null> {
   const { bucket, damagedObject } = state;
   const end = await readArchiveEnd(state, archiveRecord, bucket);
   // infra/cdk/names.ts names the bucket of the setting `copyRegion`.
-  return findFlaw(state, { behindMs, damagedObject, end, isCopy: bucket?.startsWith('copy-') === true }, Date.now());
+  const isCopy = !isStrict && bucket?.startsWith('copy-') === true;
+  return findFlaw(state, { behindMs, damagedObject, end, isCopy }, Date.now());
 }
 
 /**

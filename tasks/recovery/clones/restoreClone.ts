@@ -8,6 +8,7 @@ import { bucketKeys } from '../../../agent/protocol.ts';
 import { environment, recoveryLimits } from '../../aws/environment.ts';
 import {
   isDeleted,
+  readArchive,
   readBootstrap,
   readDormant,
   readLock,
@@ -20,10 +21,13 @@ import { handler as storeRelease } from '../../shared/storeRelease.ts';
 import { readDescription, readStateRelease } from '../archive/archive.ts';
 import { readLeastSize } from '../archive/backupSize.ts';
 import { avoidDamage, DamagedObject, describeRejectedBackup } from '../archive/damage.ts';
-import { findLastEntry } from '../choosing/chooseState.ts';
+import { type ChosenState, findLastEntry } from '../choosing/chooseState.ts';
+import { judgeNewestState } from '../choosing/newestArchived.ts';
+import { readLoss } from '../choosing/readLoss.ts';
 import { findTrustedState } from '../choosing/trustedState.ts';
 import { findAlarmRefusal } from '../decide/alarmPlan.ts';
 import { getArchiveLeaseRule } from '../decide/clientEffects.ts';
+import { describeLoss } from '../decide/loss.ts';
 import { describeDoubt, type ReplayDifference } from '../decide/replay.ts';
 import { findReplayDifference, replaysQuickly } from '../restoring/compareReplay.ts';
 import { importSnapshot } from '../restoring/importSnapshot.ts';
@@ -202,12 +206,21 @@ async function prepareFromArchive(
   const leasesAndDoubt = {
     revokesLeases: getArchiveLeaseRule(state, to),
     ...(difference && { doubt: describeDoubt(difference) }),
+    ...(to === null && (await describeCloneLoss(state))),
   };
   const prepareData = async (folder: string) => ({
     ...(await prepareArchivedData(state, until, folder)),
     ...leasesAndDoubt,
   });
   return { until, revision, prepareData };
+}
+
+/** A clone replaces no data, so a loss that `findTrustedState` accepts is only reported. */
+async function describeCloneLoss(state: ChosenState): Promise<Pick<StoredData, 'loss'>> {
+  const { bucket } = state;
+  const record = bucket === undefined ? await readArchive() : null;
+  const loss = await readLoss('archive', { archived: await judgeNewestState(state, record), record, bucket });
+  return loss === null ? {} : { loss: { writes: loss.writes, text: describeLoss(loss, 'are') } };
 }
 
 async function prepareFromSnapshot(

@@ -7,13 +7,17 @@ import { copyFrom, listKeys } from '../../aws/objects.ts';
 import { putCopy, read } from '../../aws/record.ts';
 import { readClusterToken } from '../archive/archive.ts';
 
-/** Returns the copies of the members that a recovery replaces. TestRestore deletes them after some weeks. */
-export async function readCopies({
-  members,
-  dormantToken,
-}: Pick<RecoveringRecord, 'dormantToken' | 'members'>): Promise<readonly StoredMemberData[]> {
+type OldCluster = Pick<RecoveringRecord, 'dormantToken' | 'members'>;
+
+/** As `readCopies`, but also returns those that are no longer in the bucket. */
+export async function readRecordedCopies({ members, dormantToken }: OldCluster): Promise<readonly StoredMemberData[]> {
   const records = await Promise.all(members.map((member) => read(`copy#${member}`)));
-  const copies = records.flatMap((copy) => (copy?.dormantToken === dormantToken ? [copy.data] : []));
+  return records.flatMap((copy) => (copy?.dormantToken === dormantToken ? [copy.data] : []));
+}
+
+/** Returns the copies of the members that a recovery replaces. TestRestore deletes them after some weeks. */
+export async function readCopies(recovery: OldCluster): Promise<readonly StoredMemberData[]> {
+  const copies = await readRecordedCopies(recovery);
   if (copies.length === 0) return [];
   const clusterToken = await readClusterToken();
   const keys = await listKeys(`backups/${clusterToken}/`);

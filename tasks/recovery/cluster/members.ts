@@ -56,7 +56,8 @@ export const beginRecovery: Handler<'beginRecovery'> = async (input) => {
     throw new Fault(mayReleaseLock ? 'PreflightFailed' : 'InstanceNotReachable', problems.join('; '));
   }
 
-  const { cluster, to, until, number, writes, laterWrites, newestUntil, from } = plan;
+  const { cluster, to, until, number, writes, newestUntil, from } = plan;
+  const laterWrites = getLeftOutWrites(plan);
   const { leases, acceptCorrupt, acceptsLoss, damaged, verifiedBackup } = plan;
   const folder = plan.folder ?? `data/${await readClusterToken()}/recovered-${token}/`;
   // Data that etcd could not load is tried again, because the operator can have removed the cause.
@@ -97,6 +98,9 @@ export const beginRecovery: Handler<'beginRecovery'> = async (input) => {
   }
   return { members: oldMembers, seen: found.instances.map(({ instanceId }) => instanceId) };
 };
+
+/** The choice of the data counts the loss of the newest state again. */
+const getLeftOutWrites = ({ loss, laterWrites }: RecoveryPlan): number => (loss === undefined ? laterWrites : 0);
 
 /**
  * Returns a problem if the archive no longer has the requested state. Its backup can have expired before this execution

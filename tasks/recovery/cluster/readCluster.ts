@@ -43,7 +43,7 @@ export async function readCluster(execution: string): Promise<ClusterFacts> {
     readLockFacts(execution),
     readArchive(),
   ]);
-  const logEndRecords = await readCurrentLogEnds(reports);
+  const logEndRecords = await readLogEnds(reports);
   const memberNames = [
     ...reports.flatMap(({ description }) => description?.member?.members.map(({ name }) => name) ?? []),
     ...[...logEndRecords.values()].flatMap(({ voters }) => voters),
@@ -58,7 +58,7 @@ export async function readCluster(execution: string): Promise<ClusterFacts> {
     lock,
     archive,
     operationObstacles: [...lockProblems({ lock, holderEnded }), ...listAdoptionObstacles(await readAdoption())],
-    logEnds: new Map([...logEndRecords].map(([member, { lastIndex }]) => [member, lastIndex])),
+    logEnds: logEndRecords,
     differing: listDifferingMembers(await readData()),
     foreign: await findForeignMembers(memberNames, archive?.clusterId),
   };
@@ -70,7 +70,7 @@ export async function readCluster(execution: string): Promise<ClusterFacts> {
 const logEndValidMs = 60_000;
 
 /** Returns the recent items `log#<member>`, by the name of the member. */
-async function readCurrentLogEnds(reports: readonly MemberReport[]): Promise<ReadonlyMap<string, LogEndRecord>> {
+export async function readLogEnds(reports: readonly MemberReport[]): Promise<ReadonlyMap<string, LogEndRecord>> {
   const logEndRecords = reports.map(async ({ instanceId }) => {
     const end = await readLogEnd(instanceId);
     return end !== null && Date.now() - Date.parse(end.readAt) < logEndValidMs ? [[instanceId, end] as const] : [];
@@ -81,9 +81,7 @@ async function readCurrentLogEnds(reports: readonly MemberReport[]): Promise<Rea
 /** Returns whether the members serve. Reads their items `log#<member>` only if their reports leave that open. */
 export async function readServing(reports: readonly MemberReport[]): Promise<Serving> {
   const serving = decideServing(reports, []);
-  return serving.verdict === 'unknown'
-    ? decideServing(reports, [...(await readCurrentLogEnds(reports)).values()])
-    : serving;
+  return serving.verdict === 'unknown' ? decideServing(reports, [...(await readLogEnds(reports)).values()]) : serving;
 }
 
 /** Reads the settings and records of auth. A failure to list the client certificates does not stop a recovery. */

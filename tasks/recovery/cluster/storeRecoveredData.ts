@@ -1,6 +1,8 @@
 import { type ArchiveRecord, parseBackupKey } from '#model/formats/archive.ts';
 import type { DormantRecord, StoredData } from '#model/record/dormant.ts';
+import type { DataEnd } from '#model/record/logEnd.ts';
 import type { Damage, RecoveringRecord, StoredMemberData } from '#model/record/recoveryRecord.ts';
+import { Fault } from '#model/reports/faults.ts';
 import { hasChosen, loadAttempts } from '#model/rules/recovery.ts';
 import { readArchive, readDormant } from '../../aws/record.ts';
 import type { Handler } from '../../operations.ts';
@@ -8,15 +10,16 @@ import { renewLease } from '../../shared/lease.ts';
 import { readOwnRecord, writeOwnRecord } from '../../shared/operationRecord.ts';
 import { avoidDamage, describeRejectedBackup } from '../archive/damage.ts';
 import { type ChosenState, findLastEntry, findState } from '../choosing/chooseState.ts';
-import { readFlaw } from '../choosing/trustedState.ts';
+import { type NewestArchived, readNewestArchived, withoutState } from '../choosing/newestArchived.ts';
+import { readLoss } from '../choosing/readLoss.ts';
 import { getLastArchivedIndex } from '../decide/archivedState.ts';
 import { getArchiveLeaseRule, getCopyLeaseRule, getStartLeaseRule } from '../decide/clientEffects.ts';
 import { countLeftOutWrites } from '../decide/leftOutWrites.ts';
+import { describeLoss, describeUnconfirmedLoss, listUnusedCopies } from '../decide/loss.ts';
 import { findWaitingData } from '../decide/recoveryPhase.ts';
-import { chooseBestCopy, describeGap, isOlderThanLastStart } from '../decide/recoveryPlan.ts';
-import { describeFlaw } from '../decide/trust.ts';
+import { chooseBestCopy, isOlderThanLastStart } from '../decide/recoveryPlan.ts';
 import { convertCopyToStoredData, prepareArchivedData, storeRecovered } from '../restoring/recoveredData.ts';
-import { readCopies } from './copies.ts';
+import { readCopies, readRecordedCopies } from './copies.ts';
 
 /**
  * Chooses the data from which the cluster continues, and stores it for the new instances. Can be repeated until one of
@@ -33,14 +36,15 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
   if (planned.leftOut === undefined) await writeOwnRecord(record);
   const { cluster, notLoaded = [], damaged = [] } = record;
   const { laterWrites, isCounted } = leftOut;
-  const buildReport = ({ member: source, storedAt: to, damagedObject }: StoredData) => ({
+  const buildReport = ({ member: source, storedAt: to, damagedObject, loss }: StoredData) => ({
     cluster,
     source,
     to,
     stored: copies,
-    laterWrites,
+    laterWrites: laterWrites + (loss?.writes ?? 0),
     laterWritesAre: isCounted ? ('counted' as const) : ('atLeast' as const),
     ...reportNotLoaded(notLoaded, source),
+    ...(loss !== undefined && { loss: loss.text }),
     ...(damagedObject !== undefined && { damagedObject }),
   });
   const dormant = await readDormant();
@@ -48,12 +52,17 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
   const hasFailedToLoad = (dormant?.notLoaded ?? 0) >= loadAttempts;
   const alreadyStored = dormant !== null && !hasFailedToLoad && hasChosen(record, dormant) ? dormant.data : null;
   const knownDamage = [...damaged, ...notLoaded.filter(isBackup).map(describeRejectedBackup)];
+  const choose = (known: readonly Damage[]) =>
+    record.to === null && record.from === null
+      ? chooseNewestData(record, copies, dormant, known)
+      : chooseEarlierData(record, known);
+  const data = alreadyStored ?? (await avoidDamage(choose, knownDamage));
   const stored =
     alreadyStored ??
     (await storeRecovered({
       ...record,
-      laterWrites,
-      data: await avoidDamage((known) => chooseData(record, copies, dormant, known), knownDamage),
+      laterWrites: laterWrites + (data.loss?.writes ?? 0),
+      data,
       before: dormant,
       who: execution,
       why: 'RecoverCluster',
@@ -71,94 +80,112 @@ function reportNotLoaded(names: readonly string[], source: string): { readonly n
   return sources.size > 0 ? { notLoaded: [...sources] } : {};
 }
 
-/** Returns the data from which the cluster continues: a member's copy, the data of its last start, or the archive. */
-async function chooseData(
-  record: RecoveringRecord,
-  oldMemberCopies: readonly StoredMemberData[],
-  dormant: DormantRecord | null,
-  damaged: readonly Damage[],
-): Promise<StoredData> {
-  const { to, from, resumedAt, startedWith, differing, notLoaded = [] } = record;
-  const isNewest = to === null && from === null;
-  // The last member has stored its data since the recovery began.
-  const waiting = findWaitingData(dormant);
-  if (isNewest && oldMemberCopies.length === 0 && notLoaded.length === 0 && waiting !== null)
-    return reuseStartData(waiting.data);
-  const copies = (from ?? oldMemberCopies).filter(({ member }) => !notLoaded.includes(member));
-  const mayUseArchive = from === null && !notLoaded.includes('archive');
-  const archived = mayUseArchive ? await findState(to, { damaged, isOptional: isNewest && copies.length > 0 }) : null;
-  const archive = await readArchive();
-  const copy = chooseBestCopy(to, copies, archived, { archive, differing, resumedAt });
-  if (copy !== null)
-    return {
-      ...convertChosenCopy(copy, record, archive),
-      ...(from !== null && { revokesLeases: getCopyLeaseRule(copy) }),
-    };
-  if (!mayUseArchive) throw createNoDataError(notLoaded);
-  // The archive has no backup since the last start, so the data of that start is newer.
-  if (isNewest && startedWith !== undefined && isOlderThanLastStart(archived, record)) {
-    if (notLoaded.includes(startedWith.member)) throw createNoDataError(notLoaded);
-    // No backup of the archive can replace it.
-    const { base: _, ...startData } = reuseStartData(startedWith);
-    return { ...startData, revokesLeases: getStartLeaseRule(startedWith) };
-  }
-  return chooseArchiveOrCopy(record, copies, archived, archive);
-}
-
-/** Returns the data of the archive, or a copy that reaches further than its intact part. */
-async function chooseArchiveOrCopy(
-  record: RecoveringRecord,
-  copies: readonly StoredMemberData[],
-  archived: ChosenState | null,
-  archive: ArchiveRecord | null,
-): Promise<StoredData> {
-  const { to, folder, differing, notLoaded = [] } = record;
-  if (archived === null) throw createNoDataError(notLoaded);
-  // The plan has checked every earlier state (testedState.ts), and `mergeLog` checks the parts again.
-  const isVerified = to !== null || archived.backup.key === record.verifiedBackup;
-  const verifying = { damaged: archived.damaged, verifies: 'quickly', isOptional: copies.length > 0 } as const;
-  const state = isVerified ? archived : await findState(null, verifying);
-  // Without its damaged objects, the archive can end before the log of a member.
-  const longerCopy = chooseBestCopy(to, copies, state, { archive, differing });
-  if (longerCopy !== null) {
-    const damagedObject = state === null ? archived.backup.key : state.damagedObject;
-    return { ...convertChosenCopy(longerCopy, record, archive), ...(damagedObject !== undefined && { damagedObject }) };
-  }
+/** Returns the data of an undo, a snapshot file, a time or a revision. The request has confirmed the later writes. */
+async function chooseEarlierData(record: RecoveringRecord, damaged: readonly Damage[]): Promise<StoredData> {
+  const { to, from, folder, differing, notLoaded = [] } = record;
+  const copies = (from ?? []).filter(({ member }) => !notLoaded.includes(member));
+  const copy = chooseBestCopy(null, copies, null, { differing });
+  if (copy !== null) return { ...convertCopyToStoredData(copy), revokesLeases: getCopyLeaseRule(copy) };
+  // The plan has checked the state (testedState.ts), and `mergeLog` checks the parts again.
+  const state = from === null && !notLoaded.includes('archive') ? await findState(to, { damaged }) : null;
   if (state === null) throw createNoDataError(notLoaded);
-  if (to === null) await refuseUnplannedLoss(record, state, archive);
   return {
     ...(await prepareArchivedData(state, await chooseLastEntry(record, state), folder)),
     revokesLeases: getArchiveLeaseRule(state, to),
   };
 }
 
-/** A copy that replaces a rejected backup can lack entries that the plan has expected from the archive. */
-function convertChosenCopy(
-  copy: StoredMemberData,
-  { cluster, acceptsLoss, notLoaded = [] }: RecoveringRecord,
-  archive: ArchiveRecord | null,
-): StoredData {
-  const data = convertCopyToStoredData(copy);
-  const damagedObject = notLoaded.find(isBackup);
-  if (damagedObject === undefined || archive === null || (copy.log?.lastIndex ?? 0) >= archive.last.index) return data;
-  if (acceptsLoss) return { ...data, damagedObject };
-  throw new Error(
-    describeGap({ problem: `etcd could not load the backup ${damagedObject}`, until: archive.at }, cluster),
-  );
+/**
+ * Returns the data that reaches furthest. Whatever that is, it is compared with all other sources.
+ * @throws Fault `PreflightFailed` if it lacks writes, and the request has not confirmed a loss
+ */
+async function chooseNewestData(
+  record: RecoveringRecord,
+  copies: readonly StoredMemberData[],
+  dormant: DormantRecord | null,
+  damaged: readonly Damage[],
+): Promise<StoredData> {
+  const { cluster, resumedAt, acceptsLoss, notLoaded = [] } = record;
+  const waiting = findWaitingData(dormant)?.data;
+  // The last member has stored its data since the recovery began. Its agent has compared that with the archive.
+  if (waiting !== undefined && copies.length === 0 && notLoaded.length === 0)
+    return { ...reuseStartData(waiting), ...(waiting.loss && { loss: waiting.loss }) };
+
+  const archive = await readArchive();
+  const { chosen, archived, prepare } = await chooseSource(record, copies, archive, damaged);
+  const lastMember =
+    dormant?.data.end && dormant.resumedAt === undefined ? [describeLastMember(dormant.data, dormant.data.end)] : [];
+  const storedKeys = [...copies, ...lastMember].map(({ key }) => key);
+  const unused = listUnusedCopies([...(await readRecordedCopies(record)), ...lastMember], { ...record, storedKeys });
+  const loss = await readLoss(chosen, { archived, record: archive, unused, resumedAt });
+  if (loss?.isKnown && !acceptsLoss) throw new Fault('PreflightFailed', describeUnconfirmedLoss(loss, cluster));
+  const { damagedObject } = archived;
+  return {
+    ...(await prepare()),
+    ...(loss !== null && { loss: { writes: loss.writes, text: describeLoss(loss, 'are') } }),
+    ...(loss !== null && damagedObject !== undefined && { damagedObject }),
+  };
 }
 
-/** The plan can have relied on a member or on a backup for entries that the archived log lacks. */
-async function refuseUnplannedLoss(
-  { cluster, acceptsLoss, notLoaded = [] }: RecoveringRecord,
-  state: ChosenState,
+function describeLastMember({ member, key }: StoredData, { writes, ...log }: DataEnd) {
+  return { member, key, log, ...(writes !== undefined && { writes }) };
+}
+
+interface Source {
+  readonly chosen: Parameters<typeof readLoss>[0];
+  readonly archived: NewestArchived;
+  readonly prepare: () => Promise<StoredData>;
+}
+
+/** Chooses a member's copy, the data of the last start, or the archive. */
+async function chooseSource(
+  record: RecoveringRecord,
+  allCopies: readonly StoredMemberData[],
   archive: ArchiveRecord | null,
-): Promise<void> {
-  const flaw = await readFlaw(state, archive);
-  if (flaw?.kind !== 'incomplete') return;
-  const members = notLoaded.filter((name) => !isBackup(name));
-  if (members.length > 0)
-    throw new Error(`etcd could not load the data of ${members.join(', ')}, and ${describeFlaw(flaw)}`);
-  if (isBackup(state.damagedObject ?? '') && !acceptsLoss) throw new Error(describeGap(flaw, cluster));
+  damaged: readonly Damage[],
+): Promise<Source> {
+  const { folder, resumedAt, startedWith, differing, notLoaded = [] } = record;
+  const copies = allCopies.filter(({ member }) => !notLoaded.includes(member));
+  const mayUseArchive = !notLoaded.includes('archive');
+  const isOptional = copies.length > 0;
+  function chooseCopy(archived: NewestArchived): Source | null {
+    const copy = chooseBestCopy(null, copies, archived.state, { archive, differing, resumedAt });
+    if (copy?.log == null) return null;
+    return {
+      chosen: { ...copy.log, writes: copy.writes },
+      archived,
+      prepare: async () => convertCopyToStoredData(copy),
+    };
+  }
+
+  const listed = mayUseArchive
+    ? await readNewestArchived(archive, { damaged, isOptional })
+    : withoutState('etcd could not load the data of the archive');
+  const longestCopy = chooseCopy(listed);
+  if (longestCopy !== null) return longestCopy;
+  // The archive has no backup since the last start, so the data of that start is newer.
+  if (mayUseArchive && startedWith !== undefined && isOlderThanLastStart(listed.state, record)) {
+    if (notLoaded.includes(startedWith.member)) throw createNoDataError(notLoaded);
+    // No backup of the archive can replace it.
+    const { base: _, ...startData } = reuseStartData(startedWith);
+    const prepare = async () => ({ ...startData, revokesLeases: getStartLeaseRule(startedWith) });
+    return { chosen: 'lastStart', archived: listed, prepare };
+  }
+
+  const isVerified = listed.state === null || listed.state.backup.key === record.verifiedBackup;
+  const archived = isVerified
+    ? listed
+    : await readNewestArchived(archive, { damaged, verifies: 'quickly', isOptional });
+  // Without its damaged objects, the archive can end before the log of a member.
+  const longerCopy = chooseCopy(archived);
+  if (longerCopy !== null) return longerCopy;
+  const { state } = archived;
+  if (state === null) throw createNoDataError(notLoaded);
+  const prepare = async () => ({
+    ...(await prepareArchivedData(state, await findLastEntry(state), folder)),
+    revokesLeases: getArchiveLeaseRule(state, null),
+  });
+  return { chosen: 'archive', archived, prepare };
 }
 
 /**
@@ -178,6 +205,6 @@ function createNoDataError(notLoaded: readonly string[]): Error {
 }
 
 function reuseStartData(data: StoredData): StoredData {
-  const { raisesRevisionsTo: _, damagedObject: __, ...kept } = data;
+  const { raisesRevisionsTo: _, damagedObject: _object, loss: _loss, end: _end, ...kept } = data;
   return kept;
 }

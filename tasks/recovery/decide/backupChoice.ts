@@ -45,7 +45,11 @@ export interface StateEnd {
  * which wait ten minutes for the archive.
  * @param description of that backup; null if it is damaged
  */
-export function hasWritesOf(backup: ArchivedBackupKey, description: LastBackup | null, end: StateEnd): boolean {
+export function hasWritesOf(
+  backup: Pick<ArchivedBackupKey, 'beganMs'>,
+  description: LastBackup | null,
+  end: StateEnd,
+): boolean {
   if (end.quietUntilMs >= backup.beganMs) return true;
   // Writes of the v2 API raise no revision.
   if (description?.lastRevision == null || description.v2Api || end.revision === null) return false;

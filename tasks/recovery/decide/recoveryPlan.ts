@@ -4,6 +4,7 @@ import { confirmations, type DataRecord } from '#model/data/memberData.ts';
 import type { ArchiveRecord } from '#model/formats/archive.ts';
 import { type AdoptionRecord, blocksJoining } from '#model/record/adoption.ts';
 import type { DormantRecord } from '#model/record/dormant.ts';
+import type { LogEnd } from '#model/record/logEnd.ts';
 import type { RecoveringRecord, RestorePoint, StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { reachesFurther } from '#model/rules/recovery.ts';
 import { volumeFaultHeading } from '#model/rules/volumeFault.ts';
@@ -11,9 +12,9 @@ import type { ClusterInstance } from '../../shared/decide/group.ts';
 import type { MemberReport } from '../../shared/decide/memberReports.ts';
 import type { CheckedRecovery, RecoveryPlan } from '../tasks.ts';
 import type { ArchivedState } from './archivedState.ts';
+import { describeUnconfirmedLoss, type Loss } from './loss.ts';
 import { describeMayServe, type Serving } from './serving.ts';
 import { findSnapshotUrl } from './snapshotRules.ts';
-import type { Flaw } from './trust.ts';
 
 export interface RecoveryFacts {
   readonly cluster: string;
@@ -37,12 +38,12 @@ export interface RecoveryFacts {
   readonly isUnwanted: boolean;
   /** Whether the halted recovery has chosen its data already. */
   readonly isChosen: boolean;
-  /** Index of the last entry of each member's log, for members without a quorum. */
-  readonly logEnds: ReadonlyMap<string, number>;
-  /** Why the newest archived state is incomplete. */
-  readonly flaw: Flaw | null;
-  /** Raft index until which the members' log was archived. Absent: unknown, or they have started another log since. */
-  readonly archivedIndex?: number | undefined;
+  /** The end of each member's log, for members without a quorum. */
+  readonly logEnds: ReadonlyMap<string, LogEnd>;
+  /** The writes that the newest state will lack; null: none is known, or an earlier state is restored. */
+  readonly loss: Loss | null;
+  /** Whether the operator has confirmed a loss. */
+  readonly acceptsLoss: boolean;
   /** ISO 8601: end of the archive; null: there is none. */
   readonly newestAt: string | null;
   /** Number of archived writes after the restored state, which are left out; null: none. */
@@ -80,18 +81,17 @@ const keepNewestHint =
 
 /** Returns why the cluster is not recovered, each reason with the next step. */
 export function listRecoveryRefusals(facts: RecoveryFacts): readonly string[] {
-  const { cluster, request, archived, flaw, from, copies, isChosen } = facts;
+  const { cluster, request, archived, loss, from, copies, isChosen } = facts;
   if (isChosen) return [];
-  const { to, confirm, dryRun } = request;
+  const { to, dryRun } = request;
   const isEarlier = to !== null || from !== null;
   const refusal = isEarlier ? findEarlierStateRefusal(facts) : findNewestStateRefusal(facts);
   if (refusal !== null) return [refusal];
   const hasMemberData = listOldMembers(facts).length + copies.length > 0;
   const hasData = hasMemberData || facts.hasStart;
-  const hasGap = flaw !== null && !isEarlier && !(hasMemberData && coversArchive(facts));
   return [
     ...(dryRun ? [] : listObstacles(facts)),
-    ...(hasGap && confirm !== cluster && !dryRun ? [describeGap(flaw, cluster)] : []),
+    ...(loss?.isKnown && !facts.acceptsLoss && !dryRun ? [describeUnconfirmedLoss(loss, cluster)] : []),
     ...(archived === null && from === null && (to !== null || !hasData) ? [describeMissingState(to)] : []),
   ];
 }
@@ -114,12 +114,6 @@ function findNewestStateRefusal({ cluster, request, serving, dormant, isContinue
   return 'it has no members, and the next instance starts it with the stored data (docs/runbook.md#cluster-dormant). To restore another state, add "to" with a time, and "confirm"';
 }
 
-/** Returns whether the log of a member is known to have the entries that are missing in the archive. */
-function coversArchive({ archivedIndex, logEnds, copies }: RecoveryFacts): boolean {
-  const ends = [...logEnds.values(), ...copies.map(({ log }) => log?.lastIndex ?? 0)];
-  return archivedIndex === undefined || ends.some((end) => end >= archivedIndex);
-}
-
 /** Returns what the operator has to do before the recovery can begin. */
 export function listObstacles(
   facts: Pick<RecoveryFacts, 'operationObstacles' | 'instances' | 'reports' | 'foreign' | 'request'>,
@@ -140,11 +134,6 @@ export function listAdoptionObstacles(adoption: Pick<AdoptionRecord, 'phase'> | 
   return adoption.phase === 'leaving'
     ? ['an adoption is being rolled back: reverse that with {"action": "adopt"} as the input of AdoptCluster']
     : [`only the old cluster has members (the adoption is in the phase ${adoption.phase})`];
-}
-
-/** Returns the refusal of a newest state that lacks writes, which a confirmation overrides. */
-export function describeGap({ problem, until }: Pick<Flaw, 'problem' | 'until'>, cluster: string): string {
-  return `${problem}, so the writes until ${until} would be lost: no member is known to have them. If an object was deleted or replaced, restore it: the bucket keeps it for 7 days (docs/runbook.md#archive-damaged). To recover without these writes, add "confirm": "${cluster}"`;
 }
 
 /** Describes a time or a revision. */
@@ -211,6 +200,8 @@ export function listDifferingMembers(data: DataRecord | null): readonly string[]
   return data?.findings.filter(({ times }) => times >= confirmations).map(({ name }) => name) ?? [];
 }
 
+type MemberLog = Pick<StoredMemberData, 'member' | 'log'>;
+
 interface KnownData {
   readonly archive?: ArchiveRecord | null;
   readonly differing?: readonly string[];
@@ -226,12 +217,12 @@ interface KnownData {
  * @param known.resumedAt ISO 8601: when the cluster last started from stored data. Its log can have begun again at the
  * first entry
  */
-export function chooseBestCopy(
+export function chooseBestCopy<Copy extends MemberLog>(
   to: RestorePoint | null,
-  copies: readonly StoredMemberData[],
+  copies: readonly Copy[],
   state: ArchivedState | null,
   { archive, differing = [], resumedAt }: KnownData = {},
-): StoredMemberData | null {
+): Copy | null {
   if (to !== null) return null;
   const archived = isOlderThanLastStart(state, { resumedAt }) ? null : state;
   const sound = copies.filter(({ member }) => !differing.includes(member));
@@ -249,11 +240,11 @@ export function rankCopies(
 }
 
 /** Returns the copy whose log reaches as far as the archive, and furthest; null if none does. */
-function findLongestCopy(
-  copies: readonly StoredMemberData[],
+function findLongestCopy<Copy extends MemberLog>(
+  copies: readonly Copy[],
   archived: ArchivedState | null,
   archive?: ArchiveRecord | null,
-): StoredMemberData | null {
+): Copy | null {
   const lastPart = archived?.parts.at(-1);
   const backupIndex = archived?.backup.from ?? 0;
   // The key of a backup has no term. Its term is at least that of a log that ends before it.
@@ -264,7 +255,7 @@ function findLongestCopy(
     lastPart === undefined
       ? { lastTerm: backupTerm, lastIndex: backupIndex }
       : { lastTerm: lastPart.term, lastIndex: lastPart.last };
-  let best: StoredMemberData | null = null;
+  let best: Copy | null = null;
   for (const copy of copies) {
     // The archive has no uncommitted entries, so a member with the same end has the same data.
     if (copy.log === null || reachesFurther(furthestEnd, copy.log)) continue;

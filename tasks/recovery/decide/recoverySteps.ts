@@ -1,5 +1,6 @@
 /** Describes what a recovery does, and what it restores. Pure. */
 import { getLastArchivedIndex } from './archivedState.ts';
+import { describeLoss } from './loss.ts';
 import { describeRestorePoint, listObstacles, listOldMembers, type RecoveryFacts } from './recoveryPlan.ts';
 import { describeMayServe } from './serving.ts';
 import { findSnapshotUrl } from './snapshotRules.ts';
@@ -9,7 +10,7 @@ const archivedWithinSeconds = 5;
 
 /** Returns the steps of the plan, one sentence for each. */
 export function describeRecoverySteps(facts: RecoveryFacts): readonly string[] {
-  const { archived, copies, isChosen, flaw, laterWrites, newestAt, request, writesPerSecond } = facts;
+  const { archived, copies, isChosen, loss, laterWrites, newestAt, request, writesPerSecond } = facts;
   const capacitySteps = facts.isUnwanted ? ['Wait until you restore the capacity of the Auto Scaling group.'] : [];
   if (isChosen) return [...capacitySteps, 'Wait for the new cluster, whose data an earlier execution has chosen.'];
   const oldMembers = listOldMembers(facts);
@@ -26,7 +27,7 @@ export function describeRecoverySteps(facts: RecoveryFacts): readonly string[] {
   ];
   const isNewest = request.to === null && facts.from === null;
   const isArchiveOnlySource = isNewest && !hasMembers && copies.length === 0 && stateAt !== null;
-  const gapStep = `A part of the archive is missing or damaged: the writes from ${stateAt} to ${flaw?.until} cannot be restored.`;
+  const confirmStep = `Not possible yet: writes would be lost. To accept that, add "confirm": "${facts.cluster}"`;
   const writes =
     writesPerSecond === null
       ? ''
@@ -36,12 +37,13 @@ export function describeRecoverySteps(facts: RecoveryFacts): readonly string[] {
   const differingStep = `The data of ${differing.join(', ')} differs from that of the other members, and is only used if there is no other.`;
   return [
     ...listObstacles(facts).map((text) => `Not possible yet: ${text}`),
+    ...(loss?.isKnown && !facts.acceptsLoss ? [confirmStep] : []),
     ...(facts.serving.verdict === 'unknown' ? [`Warning: ${describeMayServe(facts.serving)}.`] : []),
     ...(hasMembers ? stopSteps : []),
     ...capacitySteps,
     `Start a new cluster with the data of ${describeSource(facts)}. The other instances join it.`,
     ...(hasMembers && differing.length > 0 ? [differingStep] : []),
-    ...(flaw === null ? [] : [gapStep]),
+    ...(loss === null ? [] : [`Loss: ${describeLoss(loss, 'would be')}.`]),
     ...(isArchiveOnlySource ? [`Writes after ${stateAt} are lost: ${amount}.`] : []),
     ...(isNewest && hasMembers && newestAt !== null
       ? [`Writes after ${newestAt} are missing if only the lost members had them: ${amount}.`]
@@ -62,7 +64,9 @@ function describeSource(facts: RecoveryFacts): string {
     `the archive until ${new Date(archived.atMs).toISOString()} (entry ${getLastArchivedIndex(archived)} of the log)`;
   const members = listOldMembers(facts);
   if (archive !== null && (members.length === 0 || to !== null)) return archive;
-  const ends = members.flatMap((member) => (logEnds.has(member) ? `${member} to entry ${logEnds.get(member)}` : []));
+  const ends = members.flatMap((member) =>
+    logEnds.has(member) ? `${member} to entry ${logEnds.get(member)?.lastIndex}` : [],
+  );
   const knownEnds = ends.length === 0 ? '' : ` (${ends.join(', ')})`;
   return `the member whose log reaches furthest${knownEnds}${archive === null ? '' : `, or ${archive}, if that reaches further`}`;
 }

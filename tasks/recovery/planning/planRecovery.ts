@@ -6,10 +6,10 @@ import type { Handler } from '../../operations.ts';
 import { handler as storeRelease } from '../../shared/storeRelease.ts';
 import { avoidDamage } from '../archive/damage.ts';
 import { findState } from '../choosing/chooseState.ts';
-import { readFlaw } from '../choosing/trustedState.ts';
 import { type ClusterFacts, readAuthFacts, readCluster } from '../cluster/readCluster.ts';
 import { planAuth } from '../decide/authPlan.ts';
 import { countLeases, describeClientEffects, type Outlook } from '../decide/clientEffects.ts';
+import { describeLoss } from '../decide/loss.ts';
 import { planDuration } from '../decide/recoveryDuration.ts';
 import {
   findWaitingData,
@@ -18,13 +18,7 @@ import {
   type ResolvedRequest,
   resolveRequest,
 } from '../decide/recoveryPhase.ts';
-import {
-  holdsData,
-  isOlderThanLastStart,
-  listOldMembers,
-  listRecoveryRefusals,
-  type RecoveryFacts,
-} from '../decide/recoveryPlan.ts';
+import { listOldMembers, listRecoveryRefusals, type RecoveryFacts } from '../decide/recoveryPlan.ts';
 import { describeRecoverySteps } from '../decide/recoverySteps.ts';
 import { findSnapshotUrl } from '../decide/snapshotRules.ts';
 import type { ImportedSnapshot } from '../restoring/importSnapshot.ts';
@@ -39,6 +33,7 @@ import {
   readWritesPerSecond,
 } from './leftOut.ts';
 import { readOutlook, readReleaseDespiteDamage } from './outlook.ts';
+import { planNewestState } from './plannedLoss.ts';
 import { importRequestedSnapshot, testRequestedState } from './testedState.ts';
 
 /**
@@ -67,6 +62,7 @@ async function buildPlan(
     ...recovery,
     ...archiveFacts,
     isContinued: continued !== null,
+    acceptsLoss: isLossAccepted(typedRequest, recovery, cluster),
     dormant: findWaitingData(dormant),
     hasStart: dormant !== null,
   };
@@ -113,7 +109,7 @@ async function buildPlan(
     from,
     ...chooseRecordedValues(recovery, clusterFacts, facts, snapshot),
     ...(await countRecordedWrites(recovery, clusterFacts, facts, tested.until)),
-    ...chooseFallbackValues(typedRequest, recovery, facts, archived?.damaged),
+    ...describeLossAndDamage(facts, archived?.damaged),
     ...verified,
     ...(leases !== undefined && { leases }),
     ...alarmFields,
@@ -176,20 +172,22 @@ function chooseRecordedValues(
   };
 }
 
-/**
- * Returns what the choice of the data needs if a backup is damaged. A halted recovery continues without a confirmation,
- * so only a typed one accepts a loss, and only one that this plan or the halt has named.
- */
-function chooseFallbackValues(
-  typedRequest: CheckedRecovery,
+function describeLossAndDamage({ loss, acceptsLoss }: RecoveryFacts, damaged: readonly Damage[] = []) {
+  return {
+    ...(loss !== null && { laterWrites: loss.writes, loss: describeLoss(loss, 'would be') }),
+    ...(acceptsLoss && { acceptsLoss }),
+    ...(damaged.length > 0 && { damaged }),
+  };
+}
+
+/** A halted recovery continues without a confirmation, so only a typed one accepts a loss. */
+function isLossAccepted(
+  typed: CheckedRecovery,
   { request, continued, from }: ResolvedRequest,
-  { cluster, flaw }: RecoveryFacts,
-  damaged: readonly Damage[] = [],
-): Pick<RecoveryPlan, 'damaged' | 'acceptsLoss'> {
+  cluster: string,
+): boolean {
   const isNewest = request.to === null && from === null;
-  const isConfirmed = typedRequest.confirm === cluster && (flaw !== null || continued !== null);
-  const acceptsLoss = isNewest && (isConfirmed || continued?.acceptsLoss === true);
-  return { ...(damaged.length > 0 && { damaged }), ...(acceptsLoss && { acceptsLoss }) };
+  return isNewest && (typed.confirm === cluster || continued?.acceptsLoss === true);
 }
 
 /**
@@ -211,28 +209,21 @@ async function countRecordedWrites(
 }
 
 /** Reads what the archive has of the requested state. */
-async function readArchiveFacts(
-  { request: { to, dryRun }, from, copies, isChosen }: ResolvedRequest,
-  { reports, recovering, dormant, archive: archiveRecord }: ClusterFacts,
-  damaged: readonly Damage[],
-) {
-  const hasMemberData = from !== null || copies.length > 0 || reports.some(holdsData);
-  const listedState = await findState(to, { damaged, isOptional: to === null && hasMemberData });
-  const isOnlySource = to === null && !hasMemberData && !isChosen && findWaitingData(dormant) === null;
-  const isSinceLastStart = !isOlderThanLastStart(listedState, { resumedAt: dormant?.resumedAt });
-  // If the archive is the only source, its objects are checked: the state ends before a damaged one.
-  const isVerified = isOnlySource && isSinceLastStart;
-  const verifies = dryRun ? 'fully' : 'quickly';
-  const archived = isVerified ? await findState(null, { damaged, verifies }) : listedState;
-  const flaw = to === null && archived !== null ? await readFlaw(archived, archiveRecord) : null;
+async function readArchiveFacts(recovery: ResolvedRequest, clusterFacts: ClusterFacts, damaged: readonly Damage[]) {
+  const {
+    request: { to },
+    from,
+  } = recovery;
+  const { recovering, archive: archiveRecord } = clusterFacts;
+  const newest = to === null && from === null ? await planNewestState(recovery, clusterFacts, damaged) : null;
+  const archived = newest === null ? await findState(to, { damaged, isOptional: to === null }) : newest.archived.state;
   // A snapshot file has no place in the archive's log.
   const earlierState = findSnapshotUrl(from) === null ? findEarlierState(from, archived, recovering, to) : null;
   return {
     archived,
-    verified: isVerified && archived !== null ? { verifiedBackup: archived.backup.key } : {},
-    // The flaw `replaced` is no obstacle: the data with which the last recovery started is a source as well.
-    flaw: flaw?.kind === 'incomplete' ? flaw : null,
-    archivedIndex: isSinceLastStart ? archiveRecord?.last.index : undefined,
+    verified: newest?.isVerified && archived !== null ? { verifiedBackup: archived.backup.key } : {},
+    loss: newest?.loss ?? null,
+    logEnds: newest?.logEnds ?? clusterFacts.logEnds,
     newestAt: archiveRecord?.at ?? null,
     laterWrites: archiveRecord && (await estimateLaterWrites(archiveRecord.writes, earlierState, to)),
     writesPerSecond: await readWritesPerSecond(archived),

@@ -3,6 +3,7 @@ import { fail } from 'node:assert';
 import { hash } from 'node:crypto';
 import https from 'node:https';
 import { buffer } from 'node:stream/consumers';
+import timers from 'node:timers/promises';
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
 import { replace } from '../../agent/host/builtins.ts';
 import { stubVariable } from '../../environment.ts';
@@ -86,6 +87,11 @@ test('the plan warns of expired client certificates', async () => {
   });
 });
 
+function longestMember() {
+  member(one);
+  return record({ [`log#${one}`]: { lastTerm: 2, lastIndex: 30, voters: [], readAt: now } });
+}
+
 const outside = { clusterId: 'c', names: ['old'] };
 test.each<[string, () => unknown]>([
   ['the instances cannot be listed, so members may still run', () => deny('autoscaling')],
@@ -103,7 +109,10 @@ test.each<[string, () => unknown]>([
   ['changed: old is a member', () => record({ archive: archived, membership: { outside } })],
   ['only the old cluster has members', () => record({ adoption: { phase: 'preparing' } })],
   ['etcd 3.4.99 for', () => member(one, { etcd: { pid: 7, version: '3.4.99' } })],
-  ['etcd 3.3.99 for', () => Promise.all([member(one), backup(10, 1, { etcdVersion: '3.3.99' }), put(objects.last)])],
+  [
+    'etcd 3.3.99 for',
+    () => Promise.all([longestMember(), backup(10, 1, { etcdVersion: '3.3.99' }), put(objects.last)]),
+  ],
   ['etcd 3.6.99 for', () => part(31, 40, 30, { etcdVersion: '3.6.99' })],
 ])('a recovery is refused: %s', async (text, prepare) => {
   await prepare();
@@ -140,7 +149,7 @@ test.each<[string, () => unknown]>([
 ])('the data of %s is enough if the backup is lost', async (_what, prepare) => {
   remove(objects.data);
   await prepare();
-  expect(await plan()).toMatchObject({ archived: null });
+  expect(await plan()).toMatchObject({ archived: null, laterWrites: 0 });
 });
 
 test.each([
@@ -151,8 +160,13 @@ test.each([
   'with a gap in the archive until entry 40, a member whose log ends at %s needs a confirmation: %s',
   async (lastIndex, needs) => {
     member(one);
-    const note = { [`log#${one}`]: { lastIndex, voters: [one], readAt: at(3_600) } };
-    await record({ archive: { ...archived, last: { index: 40 } }, [`started#${one}`]: {}, ...(lastIndex && note) });
+    replace(timers, 'setTimeout', async () => {});
+    const note = { [`log#${one}`]: { lastTerm: 2, lastIndex, voters: [one], readAt: at(3_600) } };
+    await record({
+      archive: { ...archived, last: { index: 40, term: 2 }, writes: 400 },
+      [`started#${one}`]: {},
+      ...(lastIndex && note),
+    });
     if (needs) await refuses('lacks the entry 31');
     expect(await plan(needs ? { confirm } : {})).toMatchObject({ members: [one] });
   },

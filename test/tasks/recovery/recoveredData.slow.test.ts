@@ -41,13 +41,18 @@ async function prepare(more: object, items: Record<string, object> = {}): Promis
   return shortArchive();
 }
 
-const onlySecond = { members: [two] };
+const onlySecond = { members: [two], acceptsLoss: true };
 const fromArchive = { member: 'archive', storedAt: at(20), log: [`${folder}log-000000.gz`] };
 const damagedObject = expect.stringMatching(/^log\//);
 test.each<[string, object, object, ((objects: Objects) => unknown)?]>([
   ['a member if the backup is lost', onlySecond, { member: two }, ({ data }) => remove(data)],
   ['a member if the archive is damaged', onlySecond, { member: two, damagedObject }, ({ last }) => put(last)],
-  ['the intact part of the archive', { members: [] }, { storedAt: at(10), damagedObject }, ({ last }) => put(last)],
+  [
+    'the intact part of the archive',
+    { members: [], acceptsLoss: true },
+    { storedAt: at(10), damagedObject },
+    ({ last }) => put(last),
+  ],
   ['the archive if the better copy is deleted', {}, fromArchive, () => remove(copyOf(one).key)],
   [
     'the archive if the copies are from before the last start',
@@ -151,6 +156,28 @@ test.each<[string, object, object, string]>([
   // The new cluster has written since.
   await record({ archive: { ...archived, writes: 900 } });
   expect(await store(held)).toMatchObject({ ...expected, laterWritesAre });
+});
+
+test('the data of the last start needs the confirmation if its cluster has archived writes, but no backup', async () => {
+  const id = '20261217T100021Z-i-2';
+  const archive = { id, clusterId: 'd', last: { index: 20, term: 2 }, writes: 340, bytes: 9, at: at(40) };
+  await prepare({ members: [], resumedAt: at(21), startedWith: storedData() }, { archive });
+  await part(1, 10, 30, { archive: id, writes: 300, clusterId: 'd' });
+  await part(11, 20, 40, { archive: id, writes: 340, clusterId: 'd' });
+  await expect(store(held)).rejects.toMatchObject(fault('PreflightFailed', '(40 writes)'));
+  await record({ recovering: { ...(await item('recovering')), acceptsLoss: true } });
+  expect(await store(held)).toMatchObject({ source: 'i-last', laterWrites: 40 });
+});
+
+test('the writes of a last member whose data etcd rejects need the confirmation', async () => {
+  const data = { ...storedData(), end: { lastTerm: 2, lastIndex: 40, writes: 305 } };
+  await prepare({ members: [], notLoaded: ['i-last'] }, { dormant: { token: 1, data }, archive: archived });
+  await expect(store(held)).rejects.toThrow(/i-last.*\(5 writes\)/);
+});
+
+test('further entries of unknown content are named, and need no confirmation', async () => {
+  await prepare({ notLoaded: [one] }, { archive: archived });
+  expect(await store(held)).toMatchObject({ source: 'archive', loss: expect.stringContaining('number is unknown') });
 });
 
 test('the agents clear the alarm CORRUPT if the request has accepted it', async () => {
@@ -279,6 +306,7 @@ test('a gap in the last 15 minutes of a copy is accepted, since S3 copies in any
   await shortArchive(intoCopy);
   await part(41, 50, 920, intoCopy);
   expect(await clone(copy)).toMatchObject({ isRestored: true });
+  expect((await dormantData()).loss).toEqual({ writes: 200, text: expect.stringContaining('lacks the entry 31') });
 });
 
 test('an older gap in a copy is refused', async () => {

@@ -14,6 +14,8 @@ const kinds = {
   clients: /^Clients /,
   space: /^The database takes /,
   loss: /^(Writes after|A part of the archive is missing|Revoke )/,
+  // The plan has it as a field too.
+  knownLoss: /^Loss: /,
   // An estimate. The plan's field has the exact number.
   laterWrites: /^Leave out about /,
 } as const;
@@ -44,15 +46,16 @@ export const recoveryView: View<RecoveryPlan, RecoveryReport> = {
   outcome(report, context) {
     const { cluster, source, to, stored, laterWrites, laterWritesAre, warnings = [], notLoaded = [] } = report;
     const amount = `${laterWritesAre === 'atLeast' ? 'At least ' : ''}${countText(laterWrites, 'later write')}`;
-    const lost = [
+    const leftOut = [
       ...(laterWrites === 0 ? [] : [`${amount}.`]),
       ...(report.damagedObject ? [`The writes that only the archive had from ${report.damagedObject} on.`] : []),
     ];
+    const lost = report.loss === undefined ? leftOut : [sentence(report.loss)];
     const unloaded = notLoaded.map((name) => `etcd could not load the data of ${name}`);
-    const mayUndo = stored.length > 0 && (laterWrites > 0 || isEarlier(context.input));
+    const mayUndo = stored.length > 0 && ((laterWrites > 0 && report.loss === undefined) || isEarlier(context.input));
     return {
       details: labelledLines([
-        ['Warning', [...unloaded, ...warnings].map(sentence)],
+        ['Warning', [...unloaded, ...warnings.filter((text) => text !== report.loss)].map(sentence)],
         ['Source', [source === 'archive' ? 'The archive.' : `The data of ${source}.`]],
         ['Lost', lost],
         ['Undo', mayUndo ? undoOf(true, context) : []],
@@ -74,9 +77,9 @@ function stateText({ to, from, archived }: RecoveryPlan): string {
   return `its state of ${describeRestorePoint(to)}${time}`;
 }
 
-function lostWrites({ to, from, laterWrites }: RecoveryPlan): readonly string[] {
+function lostWrites({ to, from, laterWrites, loss }: RecoveryPlan): readonly string[] {
   if (findSnapshotUrl(from) !== null) return ['All keys and users that the cluster has now.'];
-  if (to === null && from === null) return [];
+  if (to === null && from === null) return loss === undefined ? [] : [sentence(loss)];
   const since = from === null ? 'after that state' : 'since the last recovery';
   return [`All writes ${since}: ${laterWrites.toLocaleString('en')} so far, and those until the members stop.`];
 }

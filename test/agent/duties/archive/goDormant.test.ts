@@ -6,6 +6,8 @@ import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import { expect, jest, test } from '@jest/globals';
 import { recordKinds } from '#model/formats/wal.ts';
+import type { DormantRecord } from '#model/record/dormant.ts';
+import { describeShortfalls } from '#model/rules/restoredCluster.ts';
 import { createDormancy } from '../../../../agent/duties/archive/goDormant.ts';
 import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { newFolder } from '../../../folders.ts';
@@ -67,7 +69,8 @@ test.each([
   expect([await store(call('is last', true), hasQuorum), isStored()]).toEqual(['stored', true]);
   expect(done).toEqual(['stop etcd', `upload ${key}`, 'is last', 'record', 'audit']);
   const known = { etcdVersion: '3.5.36', v2Api: true, member: 'i-1', clusterId: null, raftIndex: null, storedAt };
-  expect(replaceDormant).toHaveBeenCalledWith(null, { data: { key, bytes: 4, sha256, ...known, ...more } });
+  const end = { lastTerm: 4, lastIndex: 7 };
+  expect(replaceDormant).toHaveBeenCalledWith(null, { data: { key, bytes: 4, sha256, end, ...known, ...more } });
 });
 
 test('the stored data names its release, and is read back from the same key', async () => {
@@ -161,4 +164,14 @@ test.each<[string, string, object | null, object | undefined, boolean?]>([
   });
   expect(await store(isLast, false)).toBe(outcome);
   expect(done[1]).toBe(outcome === 'behind' ? 'start etcd' : `upload ${key}`);
+});
+
+test.each([
+  [8, [expect.stringContaining('may be lost')]],
+  [7, []],
+])('beside an archive without a backup that ends at entry %i, the next start warns: %j', async (index, warnings) => {
+  const { store, replaceDormant } = member({ record: { readArchive: inOrder(archive(4, index)) } });
+  await store(isLast, false);
+  const [, dormant] = replaceDormant.mock.calls[0] as unknown as [null, DormantRecord];
+  expect(describeShortfalls(dormant)).toEqual(warnings);
 });

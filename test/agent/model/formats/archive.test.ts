@@ -69,7 +69,7 @@ test('the key of a backup has its indexes, and times that include the whole back
 });
 
 test('a list after a backup has only the parts with later entries', () => {
-  const after = logPartsAfter('token', { ...backup, key: backupKey });
+  const after = logPartsAfter('token', backup);
   expect([9, 12, 13, 100].filter((last) => logPartKey('token', { ...part, last }) > after)).toEqual([13, 100]);
 });
 

@@ -103,7 +103,7 @@ const facts = (more: Given, to: string | null = null) =>
     dormant: null,
     newestAt: '2027',
     serving: { verdict: 'no' },
-    flaw: null,
+    loss: null,
     laterWrites: null,
     writesPerSecond: null,
     ...more,

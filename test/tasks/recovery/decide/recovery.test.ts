@@ -152,7 +152,8 @@ describe('a recovery', () => {
     isChosen: false,
     dormant: null,
     logEnds: new Map(),
-    flaw: null,
+    loss: null,
+    acceptsLoss: false,
     newestAt: '2027',
     laterWrites: null,
     writesPerSecond: null,
@@ -163,10 +164,12 @@ describe('a recovery', () => {
     hasStart: false,
     foreign: [],
   };
-  const flaw = {
-    kind: 'incomplete',
+  const loss = {
     problem: 'the archived log lacks the entry 71',
-    reached: '',
+    writes: 40,
+    isCounted: true,
+    isKnown: true,
+    remedy: 'Restore it',
     until: '2026',
   } as const;
   const earlier = { action: 'recover', to: '2026-01-01T00:00:00.000Z', stopped: [], dryRun: false } as const;
@@ -187,10 +190,10 @@ describe('a recovery', () => {
     ['an unconfirmed undo', { from: [{} as StoredMemberData] }, 'will not have the writes after the last recovery'],
     ['another operation', { operationObstacles: ['an upgrade holds the lock'] }, 'an upgrade holds the lock'],
     ['an empty archive', { archived: null }, 'the archive has no data of this cluster'],
-    ['a missing part of the log', { flaw }, 'the archived log lacks the entry 71, so the writes until 2026'],
+    ['a missing part of the log', { loss }, 'the archived log lacks the entry 71, so the writes until 2026'],
     [
       'a damaged part of the log',
-      { flaw: { ...flaw, problem: 'the object log/1 in the bucket is damaged' } },
+      { loss: { ...loss, problem: 'the object log/1 in the bucket is damaged' } },
       'the object log/1 in the bucket is damaged, so the writes until 2026',
     ],
     [
@@ -211,9 +214,9 @@ describe('a recovery', () => {
     expect(listRecoveryRefusals(facts)).toEqual([]);
     expect(listRecoveryRefusals({ ...facts, request: { ...earlier, confirm: 'orders' } })).toEqual([]);
     expect(listRecoveryRefusals({ ...facts, reports: [report('i-1', true)], archived: null })).toEqual([]);
-    const incomplete = { ...facts, flaw };
-    expect(listRecoveryRefusals({ ...incomplete, reports: [report('i-1', true)] })).toEqual([]);
-    expect(listRecoveryRefusals({ ...incomplete, request: { ...facts.request, confirm: 'orders' } })).toEqual([]);
+    const incomplete = { ...facts, loss };
+    expect(listRecoveryRefusals({ ...facts, loss: { ...loss, isKnown: false } })).toEqual([]);
+    expect(listRecoveryRefusals({ ...incomplete, acceptsLoss: true })).toEqual([]);
     const request = { ...facts.request, stopped: ['old-1'] };
     expect(listRecoveryRefusals({ ...facts, request, foreign: ['old-1'] })).toEqual([]);
   });
@@ -228,7 +231,7 @@ describe('a recovery', () => {
     ['from stored copies alone', { archived: null, copies }],
     ['from the data of the last start alone', { archived: null, hasStart: true }],
     ['as an undo without an archive', { archived: null, from: copies, request: { ...confirmed, to: null } }],
-    ['as a dry run with a gap', { flaw, request: { ...facts.request, dryRun: true } }],
+    ['as a dry run with a gap', { loss, request: { ...facts.request, dryRun: true } }],
   ])('is possible %s', (_what, more) => expect(listRecoveryRefusals({ ...facts, ...more })).toEqual([]));
   test('to a revision names it', () => {
     const request = { ...confirmed, to: { revision: 7 } };
@@ -275,7 +278,7 @@ describe('a recovery', () => {
     );
   });
   test('says how far each source reaches', () => {
-    const logEnds = new Map([['i-1', 75]]);
+    const logEnds = new Map([['i-1', { lastTerm: 2, lastIndex: 75 }]]);
     expect(describeRecoverySteps({ ...facts, reports: [report('i-1', true)], writesPerSecond: 12.4 }).at(-1)).toBe(
       'Writes after 2027 are missing if only the lost members had them: usually those of less than 5 seconds, about 62 at the recent rate of writes.',
     );
@@ -285,7 +288,9 @@ describe('a recovery', () => {
     expect(describeRecoverySteps({ ...facts, reports: [report('i-1', true)], laterWrites: 1_234 })[1]).toBe(
       'Leave out about 1,234 newer writes from 1970-01-01T00:00:03.100Z to 2027. They stay in the bucket.',
     );
-    expect(describeRecoverySteps({ ...facts, flaw }).at(-2)).toContain('from 1970-01-01T00:00:03.100Z to 2026');
+    expect(describeRecoverySteps({ ...facts, loss }).at(-2)).toContain(
+      'until 2026 would be lost (40 writes). Restore it',
+    );
     expect(describeRecoverySteps({ ...facts, writesPerSecond: 12.4 }).at(-1)).toBe(
       'Writes after 1970-01-01T00:00:03.100Z are lost: usually those of less than 5 seconds, about 62 at the recent rate of writes.',
     );

@@ -22,7 +22,7 @@ export interface Restored extends Contents {
 }
 
 /** Tasks create their clients when they are loaded, which must follow the start of the local AWS. */
-const loadTasks = async () => ({
+export const loadTasks = async () => ({
   ...(await import('../../../../tasks/aws/objects.ts')),
   ...(await import('../../../../tasks/recovery/keys/keys.ts')),
   ...(await import('../../../../tasks/recovery/cluster/members.ts')),
@@ -45,7 +45,7 @@ function readDatabase(file: string): Contents {
 }
 
 /** Loads the chosen data as a new member does. If etcd rejects it, records that as agents do, and returns null. */
-async function startNewMember(): Promise<Restored | null> {
+export async function startNewMember(): Promise<Restored | null> {
   const { openObject } = await loadTasks();
   const dormant = (await item('dormant')) as DormantRecord;
   const version = dormant.data.etcdVersion;

@@ -1,0 +1,96 @@
+/** Predicts the data that a recovery of the newest state will choose, and the writes that it lacks. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { LogEnd } from '#model/record/logEnd.ts';
+import type { Damage } from '#model/record/recoveryRecord.ts';
+import { type NewestArchived, readNewestArchived } from '../choosing/newestArchived.ts';
+import { readLoss } from '../choosing/readLoss.ts';
+import { readRecordedCopies } from '../cluster/copies.ts';
+import { type ClusterFacts, readLogEnds } from '../cluster/readCluster.ts';
+import { type Loss, lacksEntry, listUnusedCopies } from '../decide/loss.ts';
+import { findLastStart, findWaitingData, type ResolvedRequest } from '../decide/recoveryPhase.ts';
+import { chooseBestCopy, holdsData, isOlderThanLastStart } from '../decide/recoveryPlan.ts';
+
+export interface PlannedNewest {
+  readonly archived: NewestArchived;
+  /** Whether that state is the only source, and its objects were checked. */
+  readonly isVerified: boolean;
+  readonly logEnds: ClusterFacts['logEnds'];
+  readonly loss: Loss | null;
+}
+
+/** @throws Fault `PreflightFailed` if the archive is the only source, and has no usable backup */
+export async function planNewestState(
+  recovery: ResolvedRequest,
+  cluster: ClusterFacts,
+  damaged: readonly Damage[],
+): Promise<PlannedNewest> {
+  const { request, copies, isChosen } = recovery;
+  const { reports, recovering, dormant, archive: record } = cluster;
+  const hasMemberData = copies.length > 0 || reports.some(holdsData);
+  const listed = await readNewestArchived(record, { damaged, isOptional: hasMemberData });
+  const isWaiting = findWaitingData(dormant) !== null && !hasMemberData;
+  if (isChosen || isWaiting || cluster.serving.verdict === 'yes')
+    return { archived: listed, isVerified: false, logEnds: cluster.logEnds, loss: null };
+
+  const start = findLastStart(recovering, dormant);
+  const known = { archive: record, differing: cluster.differing, resumedAt: start.resumedAt };
+  const chooseMember = (logEnds: ClusterFacts['logEnds'], { state }: NewestArchived) =>
+    chooseBestCopy(null, listMemberData(recovery, logEnds), state, known);
+  // If the archive may be chosen, its objects are checked: the state ends before a damaged one.
+  const isVerified = chooseMember(cluster.logEnds, listed) === null && !isOlderThanLastStart(listed.state, start);
+  const verifies = request.dryRun && !hasMemberData ? 'fully' : 'quickly';
+  const archived =
+    isVerified && listed.state !== null
+      ? await readNewestArchived(record, { damaged, verifies, isOptional: hasMemberData })
+      : listed;
+
+  const logEnds = archived.problem === null ? cluster.logEnds : await awaitLogEnds(recovery, cluster);
+  const member = chooseMember(logEnds, archived);
+  const recorded = copies.length > 0 && recovering !== null ? await readRecordedCopies(recovering) : [];
+  const unused = listUnusedCopies(listMemberData({ copies: recorded }, logEnds), {
+    differing: cluster.differing,
+    storedKeys: copies.map(({ key }) => key),
+  });
+  const chosen = member?.log ? { ...member.log, ...('writes' in member && { writes: member.writes }) } : null;
+  const loss = await readLoss(chosen ?? (archived.state === null ? 'lastStart' : 'archive'), {
+    archived,
+    record,
+    unused,
+    resumedAt: start.resumedAt,
+  });
+  // A member whose log is unknown can have all writes. The choice of the data compares again, once it has stopped.
+  const isOpen = listUnknownMembers(recovery, cluster, logEnds).length > 0 && listed.flaw === null;
+  const openLoss = loss && { ...loss, writes: 0, isCounted: false, isKnown: false };
+  return { archived, isVerified: isVerified && !hasMemberData, logEnds, loss: isOpen ? openLoss : loss };
+}
+
+/** Returns the copies of stopped members, and the logs of the others. */
+function listMemberData({ copies }: Pick<ResolvedRequest, 'copies'>, logEnds: ReadonlyMap<string, LogEnd>) {
+  const running = [...logEnds].filter(([name]) => !copies.some(({ member }) => member === name));
+  return [...copies, ...running.map(([member, log]) => ({ member, log }))];
+}
+
+function listUnknownMembers(
+  { copies }: ResolvedRequest,
+  { reports }: ClusterFacts,
+  logEnds: ReadonlyMap<string, LogEnd>,
+): readonly string[] {
+  const names = reports.filter(holdsData).map(({ instanceId }) => instanceId);
+  return names.filter((name) => !logEnds.has(name) && !copies.some(({ member }) => member === name));
+}
+
+/** An agent records the end of its log after two observations without a quorum (agent/duties/membership/quorumLost.ts). */
+const logEndPolls = { count: 10, pauseMs: 2_000 };
+
+/** Waits for the ends of the members' logs, unless one is known to have all that the archive knows of. */
+async function awaitLogEnds(recovery: ResolvedRequest, cluster: ClusterFacts): Promise<ClusterFacts['logEnds']> {
+  const { archive, reports } = cluster;
+  let { logEnds } = cluster;
+  for (let left = logEndPolls.count; left > 0; left--) {
+    const isCovered = archive === null || [...logEnds.values()].some((end) => !lacksEntry(end, archive.last));
+    if (isCovered || listUnknownMembers(recovery, cluster, logEnds).length === 0) break;
+    await sleep(logEndPolls.pauseMs);
+    logEnds = await readLogEnds(reports);
+  }
+  return logEnds;
+}

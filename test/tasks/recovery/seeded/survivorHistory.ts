@@ -1,0 +1,113 @@
+/** Plays a history on a real cluster, and keeps the data of members at some moments: they hang or lag from then on. */
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { LastBackup } from '#model/data/backups.ts';
+import type { ArchiveRecord } from '#model/formats/archive.ts';
+import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
+import { newFolder } from '../../../folders.ts';
+import type { Random } from '../../../simulation/random.ts';
+import { createAgents } from './agents.ts';
+import { createClients } from './clients.ts';
+import { parseDescription } from './damage.ts';
+import { listBackups } from './expected.ts';
+import { type History, shuffle } from './history.ts';
+import { call, createMembers } from './members.ts';
+
+export interface KeptMember {
+  readonly dataDir: string;
+  /** Of the last write that it has. Each write of this history raises the revision by one. */
+  readonly revision: number;
+}
+
+export interface SurvivorHistory extends History {
+  /** In the order of time. The first one has hung since the first backup, and the last one has all writes. */
+  readonly kept: readonly KeptMember[];
+  /** Of the last write in the archive. */
+  readonly archivedRevision: number;
+  readonly lastBackup: LastBackup;
+}
+
+/** etcd commits its database within 100 ms, and a copy must not meet that. */
+const commitMs = 250;
+
+export async function playWithSurvivors(random: Random, version: string, beginMs: number): Promise<SurvivorHistory> {
+  let nowMs = beginMs;
+  const members = createMembers(version, random.pick([10, 10_000]));
+  const agents = createAgents(members, () => nowMs);
+  const clients = createClients(members, random, () => nowMs);
+  const kept: KeptMember[] = [];
+  const getRevision = () => clients.seen.at(-1)?.revision ?? 0;
+
+  async function tick(ms = 1_000) {
+    nowMs += ms;
+    await agents.runRound();
+  }
+
+  async function write(count = 1 + random.below(5)) {
+    for (let left = count; left > 0; left--) {
+      await clients.put();
+      if (random.chance(0.7)) await tick();
+    }
+  }
+
+  /** Only health checks write to the log, and the archive gets all of it. */
+  async function idle() {
+    for (let left = 3; left > 0; left--) {
+      await createEtcdClient({ ...(await members.findLeader()), timeoutMs: 60_000 }).probe('i-1');
+      await tick();
+    }
+    await tick(601_000);
+  }
+
+  async function keepMember() {
+    const member = random.pick(members.all);
+    // A linearizable read waits until this member has applied all entries.
+    await call(member, '/kv/range', { key: 'AA==' });
+    await sleep(commitMs);
+    const dataDir = join(newFolder(), 'data');
+    cpSync(member.dataDir, dataDir, { recursive: true });
+    kept.push({ dataDir, revision: getRevision() });
+  }
+
+  async function backUp() {
+    await tick();
+    await agents.backUp(random.pick(members.all), async () => {});
+  }
+
+  const events = [
+    idle,
+    backUp,
+    () => members.moveLeader(random.pick(members.all)),
+    async () => agents.crashBeforeNote(),
+    async () => void (await call(await members.findLeader(), '/kv/compaction', { revision: getRevision() })),
+  ];
+  try {
+    await members.start();
+    await clients.addUsers();
+    await clients.put();
+    await backUp();
+    await keepMember();
+    for (const event of shuffle(events, random)) {
+      await write();
+      await keepMember();
+      await event();
+      await tick();
+    }
+    await write();
+    // This one lags only by health checks.
+    await keepMember();
+    await idle();
+    await keepMember();
+    if (random.chance(0.5)) await backUp();
+    const archivedRevision = getRevision();
+    for (let left = 3; left > 0; left--) await clients.put();
+    await keepMember();
+    const record = agents.table.archive as ArchiveRecord;
+    const history = { seen: clients.seen, objects: agents.objects, record, endMs: nowMs };
+    const lastBackup = parseDescription(agents.objects, listBackups(history).at(-1)?.key as string);
+    return { ...history, kept, archivedRevision, lastBackup };
+  } finally {
+    await members.destroy();
+  }
+}
