@@ -276,7 +276,7 @@ export function startDuties(context: AgentContext): (observation?: Observation) 
       everyMs: 5_000,
       whileLeaving: false,
       readsVolume: true,
-      onLeader: createLeaderLogCheck(context, archiving.behindMs),
+      onLeader: createLeaderLogCheck(context, archiving),
     },
     {
       name: 'doubts and pause',

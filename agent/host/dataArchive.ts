@@ -44,10 +44,13 @@ export function archiveMember(
   return compressStream(packTar(readMemberFiles(dataDir, snapshot, extent, appliedIndex)), blocksAtOnce);
 }
 
-/** Verifies the files that a backup would have, without reading the database. Returns their damage, if any. */
-export function findLogDamage(dataDir: string): Promise<LogDamage | null> {
+/**
+ * Verifies the files that a backup would have, without reading the database. Returns their damage, if any.
+ * @param leastIndex an entry that the log must reach. Each member has at least the first one
+ */
+export function findLogDamage(dataDir: string, leastIndex = 0): Promise<LogDamage | null> {
   const noDatabase = async () => ({ bytes: 0, content: Readable.from([]) });
-  return findDamageIn(packTar(readMemberFiles(dataDir, noDatabase, 'needed', 0)));
+  return findDamageIn(packTar(readMemberFiles(dataDir, noDatabase, 'needed', Math.max(leastIndex, 1))));
 }
 
 /**

@@ -40,6 +40,8 @@ export interface Archiver extends Pick<PartUploads, 'repeatLatePart' | 'hasUnsto
   opened(): Pick<ArchiveInProgress, 'id' | 'coverage'> | null;
   /** Returns why the rounds fail or hang; null if they do not. */
   whyStalled(): string | null;
+  /** Returns how often this agent has found that its member's log lacks the next entry. */
+  countGaps(): number;
 }
 
 /** While clients do not write, the record says so this often. A restore to the last seconds waits for it. */
@@ -71,6 +73,7 @@ export function createArchiver(
   let failure: string | null = null;
   /** An entry that this member's log lacks; 0: none. Unless the archive has it already, another archive begins. */
   let missingIndex = 0;
+  let gapCount = 0;
   /** The last position that the record has rejected, because another agent is further or has begun another archive. */
   let rejectedPosition: ArchivePosition | null = null;
 
@@ -179,10 +182,15 @@ export function createArchiver(
     current: ArchiveInProgress,
     quiet: Pick<ArchiveRecord, 'quietUntil' | 'quietRevision'> = {},
   ): Promise<void> {
-    const { id, clusterId, last, bytes, writes, checkpoint, gapSince, mark } = current;
+    const { id, clusterId, last, bytes, writes, checkpoint, gapSince, gaps, mark } = current;
     const at = new Date(mark.atMs).toISOString();
     try {
-      const optional = { ...(checkpoint && { checkpoint }), ...(gapSince && { gapSince }), ...quiet };
+      const optional = {
+        ...(checkpoint && { checkpoint }),
+        ...(gapSince && { gapSince }),
+        ...(gaps && { gaps }),
+        ...quiet,
+      };
       const fields = { id, clusterId, last, bytes, writes, at, ...optional };
       if (!(await record.advanceArchive(fields))) rejectedPosition = current;
     } catch (error) {
@@ -206,6 +214,7 @@ export function createArchiver(
     logChange(error.name, 'log not archived', { error: error.message }, 'warn');
     failure = error.message;
     if (error instanceof LogGap) {
+      gapCount++;
       missingIndex = error.index;
       archive = null;
     }
@@ -216,6 +225,7 @@ export function createArchiver(
     repeatLatePart: parts.repeatLatePart,
     hasUnstoredPart: parts.hasUnstoredPart,
     opened: () => archive,
+    countGaps: () => gapCount,
     whyStalled: () => failure ?? (parts.hasUnstoredPart() ? 'S3 does not answer the upload of a part' : null),
   };
 }

@@ -15,7 +15,7 @@ import { createMarking, type Marking } from './marking.ts';
 import type { LeaderProgress } from './openArchive.ts';
 
 export interface Archiving
-  extends Pick<Archiver, 'repeatLatePart' | 'hasUnstoredPart'>,
+  extends Pick<Archiver, 'repeatLatePart' | 'hasUnstoredPart' | 'countGaps'>,
     Omit<ArchiveLag, 'round'>,
     Pick<Marking, 'ownSample'> {
   noteProgress(): Promise<void>;
@@ -56,6 +56,7 @@ export function createArchiving(context: AgentContext, getAgreedData: () => Agre
     holdLog: heldLog.round,
     repeatLatePart: archiver.repeatLatePart,
     hasUnstoredPart: archiver.hasUnstoredPart,
+    countGaps: archiver.countGaps,
     measureLag: () => lag.round(getLeaderProgress()),
     behindMs: lag.behindMs,
     coverage: lag.coverage,

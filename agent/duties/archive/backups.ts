@@ -1,4 +1,5 @@
 /** Backs up the cluster once a day, and before the members of a deleted cluster stop. */
+import { listGapProblems } from '#model/data/archiveGaps.ts';
 import { whyBackupIsUseless } from '#model/data/backupClaim.ts';
 import {
   type BackupNeed,
@@ -67,16 +68,19 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
   }
 
   /** Only the leader reports on backups and restore tests. */
-  async function reportOnBackups(
-    leads: boolean,
-    facts: Omit<Parameters<typeof listBackupProblems>[0], 'testedAtMs'>,
-  ): Promise<void> {
+  async function reportOnBackups(leads: boolean, facts: BackupNeed): Promise<void> {
     const test = leads ? await record.readRestoreTest() : null;
     restoreTestedAt = test?.state ?? null;
     const testedAtMs = restoreTestedAt === null ? null : Date.parse(restoreTestedAt);
     reports.set(
       'backup',
-      leads ? [...listFailedTestProblems(test), ...listBackupProblems({ ...facts, testedAtMs })] : [],
+      leads
+        ? [
+            ...listFailedTestProblems(test),
+            ...listBackupProblems({ ...facts, testedAtMs }),
+            ...listGapProblems(facts.archive, facts.nowMs),
+          ]
+        : [],
     );
   }
 

@@ -1,4 +1,5 @@
 /** Finds where a new leader's agent continues the cluster's archive. Begins another if its log does not fit. */
+import { addGap, findPauseEndMs } from '#model/data/archiveGaps.ts';
 import { getCoverageOfParts, getRecordedCoverage } from '#model/data/coverage.ts';
 import type { RaftProgress } from '#model/data/progress.ts';
 import { type ArchiveRecord, archiveTime, type Mark } from '#model/formats/archive.ts';
@@ -21,7 +22,7 @@ export interface LeaderProgress extends RaftProgress {
 /** The fields of the item `archive` that say how far the archive is. */
 export type ArchivePosition = Pick<
   ArchiveRecord,
-  'id' | 'clusterId' | 'last' | 'bytes' | 'writes' | 'checkpoint' | 'gapSince'
+  'id' | 'clusterId' | 'last' | 'bytes' | 'writes' | 'checkpoint' | 'gapSince' | 'gaps'
 >;
 
 export interface OpenedArchive extends ArchivePosition {
@@ -37,6 +38,7 @@ export interface OpenedArchive extends ArchivePosition {
 /**
  * Returns null if the next round has to try again: the cluster is not created yet, or another agent may be the archiver.
  * @param missingIndex an entry that this member's log has turned out to lack; 0: none
+ * @throws Error while this leader has to wait with another archive
  */
 export type OpenArchive = (progress: LeaderProgress, missingIndex: number) => Promise<OpenedArchive | null>;
 
@@ -59,10 +61,22 @@ export function createArchiveOpening(
     return progress.commit > progressAtFirstDoubt.commit;
   }
 
+  /** Meanwhile, the archive stays as it is, so that the next leader can continue it from its own log. */
+  function requirePauseOver(ending: ArchiveRecord): void {
+    const endMs = findPauseEndMs(ending, identity.instanceId, nowMs());
+    if (nowMs() >= endMs) return;
+    const until = new Date(endMs).toISOString();
+    throw new Error(
+      `the log of ${identity.instanceId} repeatedly lacks new entries. The next backup waits until ${until}`,
+    );
+  }
+
   /** Returns since when writes cannot be restored if this archive ends. It may have no backup either. */
-  async function readGapSince(ending: ArchiveRecord): Promise<string> {
+  async function describeGap(ending: ArchiveRecord, next: string): Promise<Pick<ArchiveRecord, 'gapSince' | 'gaps'>> {
+    requirePauseOver(ending);
     const { untilMs } = getRecordedCoverage(ending, (await record.readBackup())?.last);
-    return new Date(untilMs).toISOString();
+    const since = new Date(untilMs).toISOString();
+    return { gapSince: since, gaps: addGap(ending, { since, next }, nowMs()) };
   }
 
   return async (progress, missingIndex) => {
@@ -87,7 +101,7 @@ export function createArchiveOpening(
       bytes: 0,
       writes: recorded?.writes ?? 0,
       at: new Date(atMs).toISOString(),
-      ...(isSameCluster && { gapSince: await readGapSince(recorded) }),
+      ...(isSameCluster && (await describeGap(recorded, id))),
     };
     if (!(await record.beginArchive(recorded, position))) return null;
     if (recorded !== null) log('the archive begins again', { id, last: position.last, before: recorded }, 'warn');

@@ -4,6 +4,7 @@
  */
 
 import { freemem, totalmem } from 'node:os';
+import { countRecentGaps } from '#model/data/archiveGaps.ts';
 import { clientPort } from '#model/dns/addresses.ts';
 import { countForAlarm } from '#model/process/crashes.ts';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
@@ -144,11 +145,12 @@ export function createMetrics(context: AgentContext): Metrics {
     archiveBehindMs,
     restoreTestedAt,
   }: Description): Promise<Values<ClusterMetric>> {
-    const [view, bootstrap, testFailed, lock] = await Promise.all([
+    const [view, bootstrap, testFailed, lock, archiveGaps] = await Promise.all([
       awaitBriefly(readClusterView()),
       awaitBriefly(record.readBootstrap()),
       awaitBriefly(record.readRestoreTest().then((test) => test?.failure !== undefined)),
       awaitBriefly(record.readLock().then((item) => item ?? ('never taken' as const))),
+      awaitBriefly(record.readArchive().then((archive) => countRecentGaps(archive, clock.awsMs()))),
     ]);
     const state = view?.state;
     const version = etcd.version ?? state?.version;
@@ -161,6 +163,7 @@ export function createMetrics(context: AgentContext): Metrics {
       dns: dns?.verdict ?? null,
       differing: data == null ? null : data.odd.length + data.split.length,
       archiveBehindMs,
+      archiveGaps,
       testedAt: restoreTestedAt ?? bootstrap?.createdAt ?? null,
       testFailed,
       lock: lock ?? null,

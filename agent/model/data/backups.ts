@@ -125,7 +125,7 @@ export interface BackupFacts {
   /** Number of voters that this cluster started. */
   readonly voters: number;
   /** null: no log of this cluster was archived yet. */
-  readonly archive: Pick<ArchiveRecord, 'id' | 'bytes'> | null;
+  readonly archive: Pick<ArchiveRecord, 'id' | 'bytes' | 'gapSince' | 'gaps'> | null;
   /** X.Y.Z; null before 2.1. */
   readonly clusterVersion: string | null;
   /** As in the settings. */

@@ -43,8 +43,17 @@ export interface ArchiveRecord {
    * with agents of earlier releases.
    */
   readonly gapSince?: string;
+  /** The last gaps, the oldest first. Absent if there are none, and with agents of earlier releases. */
+  readonly gaps?: readonly ArchiveGap[];
   /** Absent before the first comparison of the members' data. */
   readonly checkpoint?: Checkpoint;
+}
+
+export interface ArchiveGap {
+  /** ISO 8601: the last time before it that can be restored. */
+  readonly since: string;
+  /** Id of the archive that has begun after it. */
+  readonly next: string;
 }
 
 /**

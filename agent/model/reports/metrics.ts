@@ -117,6 +117,8 @@ export const clusterMetrics = {
   DnsUnknown: 'Count',
   /** Age of the oldest acknowledged write that the newest restorable state lacks. */
   ArchiveBehind: 'Seconds',
+  /** How often the archive has begun again after a gap in the last 15 minutes. */
+  ArchiveGaps: 'Count',
   /** Age of the newest state that a restore test has restored. Before the first test, the age of the cluster. */
   RestoreUntestedFor: 'Seconds',
   /** 1 if the last restore test has failed. */
@@ -219,6 +221,8 @@ export interface ClusterMetricFacts {
   readonly differing: number | null;
   /** null if it is unknown. */
   readonly archiveBehindMs: number | null;
+  /** Absent if it is unknown. */
+  readonly archiveGaps?: number | undefined;
   /**
    * Time of the newest state that a restore test has restored, or else of the cluster's creation, ISO 8601; null if
    * unknown.
@@ -250,6 +254,7 @@ export function clusterValues(facts: ClusterMetricFacts): Values<ClusterMetric> 
     ...(versions.length > 0 && { VersionSkew: new Set(versions).size - 1 }),
     ...(dns !== null && { DnsNotOurs: Number(dns === 'notOurs'), DnsUnknown: Number(dns === 'unknown') }),
     ...(facts.archiveBehindMs !== null && { ArchiveBehind: Math.round(facts.archiveBehindMs / 1000) }),
+    ...(facts.archiveGaps !== undefined && { ArchiveGaps: facts.archiveGaps }),
     ...(facts.testedAt !== null && {
       RestoreUntestedFor: Math.round((facts.nowMs - Date.parse(facts.testedAt)) / 1000),
     }),

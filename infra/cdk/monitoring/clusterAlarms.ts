@@ -1,6 +1,7 @@
 /** Alarms for the metrics of the agents, one row each. Each has a heading in docs/runbook.md. */
 import { Alarm, ComparisonOperator, type IMetric, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
 import type { Construct } from 'constructs';
+import { repeatedGaps } from '#model/data/archiveGaps.ts';
 import { untestedAfterSeconds } from '#model/data/backups.ts';
 import { crashesThatAlarm } from '#model/process/crashes.ts';
 import { clientMetric } from '#model/reports/metrics.ts';
@@ -227,6 +228,14 @@ function rows({ cluster, members, certificateDays, auth }: Settings): readonly R
       heading: 'archive-late',
       metric: of('ArchiveBehind', 'Maximum'),
       threshold: 60,
+      periods: 1,
+    },
+    {
+      id: 'ArchiveGaps',
+      problem: `the archive has begun again ${repeatedGaps.count} times in ${repeatedGaps.withinMs / 60_000} minutes, so some times cannot be restored`,
+      heading: 'archive-has-gaps',
+      metric: of('ArchiveGaps', 'Maximum'),
+      threshold: repeatedGaps.count,
       periods: 1,
     },
     {

@@ -1,5 +1,6 @@
 /** Data of `npm run status`, which `--json` prints unchanged. */
 
+import type { UnrestorablePeriod } from '#model/data/archiveGaps.ts';
 import type { LastBackup, RestoreTestItem } from '#model/data/backups.ts';
 import type { RecordSet } from '#model/dns/dnsRecords.ts';
 import type { LastingName } from '#model/dns/lastingRecords.ts';
@@ -54,6 +55,8 @@ export interface StatusFacts {
   readonly upkeep?: UpkeepSettings;
   /** Absent if there is no backup, or DynamoDB does not answer. */
   readonly backupSizes?: BackupSizes;
+  /** The times of the last day that gaps of the archive leave out. Absent if there are none. */
+  readonly unrestorable?: readonly UnrestorablePeriod[];
   /** What the item `auth` says about etcd's users. Absent unless the setting `auth` is true. */
   readonly userTrust?: UserTrust;
   /** The alarms of CloudWatch that are on, and the regions in which they could not be read. */

@@ -26,6 +26,7 @@ import { readStop } from '../../../tasks/maintenance/stops.ts';
 import { readPauses } from '../../../tasks/shared/pauses.ts';
 import { type Outputs, output, useForTasks } from '../shared/outputs.ts';
 import { describeAgent } from './agent.ts';
+import { readUnrestorable } from './archiveGaps.ts';
 import { groupFacts, lastExecutions, readAlarmsOn, readSettings, taggedInstances } from './aws.ts';
 import { dnsStatus } from './dns.ts';
 import type { DnsStatus, InstanceFacts, StatusFacts } from './facts.ts';
@@ -76,7 +77,7 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
   const auth = settings?.auth === true ? await read('DynamoDB', createAuthReader(readItem), null) : null;
   const maintenanceStop =
     maintenance && (await read('Step Functions', () => readStop(maintenance.patchEtcd ?? false), undefined));
-  const sizes = settings && (await read('DynamoDB', readBackupSizes, {}));
+  const archiveFacts = settings && (await read('DynamoDB', () => readArchiveFacts(outputs), {}));
   const instanceIds = found.groups.flatMap(({ instances }) => instances.map(({ instanceId }) => instanceId));
   const pauses = settings === null ? [] : await read('DynamoDB', () => readPauses(instanceIds), []);
   const [first] = unread();
@@ -109,7 +110,7 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
     ...(settings && { access: { auth: settings.auth ?? null, users: Object.keys(settings.users ?? {}) } }),
     unlikelyPrefixes: describeUnlikelyPrefixes(settings?.users),
     ...(settings && selectAdvisedSettings(settings)),
-    ...sizes,
+    ...archiveFacts,
     ...(auth && { userTrust: userTrustOf(auth) }),
     alarms: await alarms,
     dns: await readDns(cluster, regions, settings, instances),
@@ -118,12 +119,13 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
   };
 }
 
-async function readBackupSizes(): Promise<Pick<StatusFacts, 'backupSizes'>> {
+async function readArchiveFacts(outputs: Outputs): Promise<Pick<StatusFacts, 'backupSizes' | 'unrestorable'>> {
   const [backup, archive] = await Promise.all([readBackup(), readArchive()]);
-  if (backup?.last === undefined) return {};
+  const gaps = await readUnrestorable(archive, () => output(outputs, 'BucketName'));
+  if (backup?.last === undefined) return gaps;
   const { at, bytes, databaseBytes, archivedBytes } = backup.last;
   const logBytesSince = archive?.id === backup.last.archive ? archive.bytes - archivedBytes : 0;
-  return { backupSizes: { at, bytes, ...(databaseBytes !== undefined && { databaseBytes }), logBytesSince } };
+  return { ...gaps, backupSizes: { at, bytes, ...(databaseBytes !== undefined && { databaseBytes }), logBytesSince } };
 }
 
 /** Returns the settings for which `status` can recommend another value. */

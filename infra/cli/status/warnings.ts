@@ -2,6 +2,7 @@
 
 import { describeShortfalls, shortfallsReportedMs } from '#model/rules/restoredCluster.ts';
 import { announceRestarts } from './adoption.ts';
+import { warnOfGaps } from './archiveGaps.ts';
 import { authWarnings } from './authWarnings.ts';
 import { warnOfCrashes } from './crashWarnings.ts';
 import { warnOfOversize } from './databases.ts';
@@ -22,6 +23,7 @@ export function warningsOf(facts: StatusFacts): readonly Warning[] {
     ...warnOfSlowMembers(facts),
     ...announceRestarts(facts),
     ...ofLastStart(facts),
+    ...warnOfGaps(facts),
     ...ofMemberList(facts),
     ...recommendUpkeep(facts),
     ...warnOfSize(facts),

@@ -10,18 +10,25 @@ import type { ArchivedState } from '../decide/archivedState.ts';
 import { type ArchiveEnd, describeFlaw, type Evidence, type Flaw, findFlaw } from '../decide/trust.ts';
 import { type ChosenState, findState } from './chooseState.ts';
 
+interface TrustOptions extends ArchiveSource, Pick<Evidence, 'behindMs'> {
+  /** The state replaces no data, so the last one before a gap is returned with a warning. */
+  readonly isOnlyRead?: boolean;
+}
+
 /**
  * Returns the state of a time or a revision, or the newest one; null if there is no backup from then or before.
  * @throws Fault `PreflightFailed` if it may lack requested writes
  */
 export async function findTrustedState(
   to: RestorePoint | null,
-  { behindMs, ...source }: ArchiveSource & Pick<Evidence, 'behindMs'> = {},
+  { behindMs, isOnlyRead = false, ...source }: TrustOptions = {},
 ): Promise<ChosenState | null> {
   if (to !== null) return findState(to, source);
   const archiveRecord = source.bucket === undefined ? await readArchive() : null;
   const state = await findState(null, source);
   const flaw = state && (await readFlaw(state, archiveRecord, { behindMs }));
+  if (state && flaw?.hasBegunAgain && isOnlyRead)
+    return { ...state, warnings: [...state.warnings, describeFlaw(flaw)] };
   if (flaw !== null) throw new Fault('PreflightFailed', describeFlaw(flaw));
   return state;
 }

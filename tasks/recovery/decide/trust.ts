@@ -41,6 +41,8 @@ export interface Flaw {
   readonly reached: string;
   /** ISO 8601: until when writes are known to be missing. */
   readonly until: string;
+  /** Set if no object is missing: the later writes wait for the first backup after a gap. */
+  readonly hasBegunAgain?: true;
 }
 
 /** The newest state is always some seconds old. After this time, the alarm `ArchiveLate` starts. */
@@ -55,7 +57,8 @@ export function findFlaw(state: ArchivedState, evidence: Evidence, nowMs: number
   const { end, behindMs = 0, damagedObject, isCopy = false } = evidence;
   const reachedMs = Math.max(state.backup.atMs, state.parts.at(-1)?.atMs ?? 0);
   const buildFlaw = (kind: Flaw['kind'], problem: string, untilMs = end?.atMs ?? nowMs): Flaw => {
-    return { kind, problem, reached: formatTime(reachedMs), until: formatTime(untilMs) };
+    // A backup can be complete after the next archive has begun. Nothing then shows when the missing writes end.
+    return { kind, problem, reached: formatTime(reachedMs), until: formatTime(untilMs < reachedMs ? nowMs : untilMs) };
   };
   const damagedMs =
     damagedObject === undefined ? 0 : (parseBackupKey(damagedObject) ?? parsePartKey(damagedObject))?.atMs;
@@ -73,11 +76,10 @@ export function findFlaw(state: ArchivedState, evidence: Evidence, nowMs: number
     return buildFlaw('incomplete', `the archived log lacks the entry ${getLastArchivedIndex(state) + 1}`);
   if (end === null || end.archive <= archive) return null;
   // The same cluster begins another archive only if etcd has deleted entries before they were archived.
-  if (!end.isOfSuccessor)
-    return buildFlaw(
-      'incomplete',
-      `the archived log lacks the entry ${getLastArchivedIndex(state) + 1}, and has begun again later`,
-    );
+  if (!end.isOfSuccessor) {
+    const problem = `the archived log lacks the entry ${getLastArchivedIndex(state) + 1}, and has begun again later`;
+    return { ...buildFlaw('incomplete', problem), hasBegunAgain: true };
+  }
   return buildFlaw('replaced', 'the cluster was recovered, and has no backup of its new data yet');
 }
 
@@ -88,6 +90,7 @@ const remedies: Readonly<Record<Flaw['kind'], string>> = {
 };
 
 /** Returns the refusal of a state with a flaw. */
-export function describeFlaw({ kind, problem, reached, until }: Flaw): string {
-  return `${problem}, so writes from ${reached} to ${until} may be missing. ${remedies[kind]}, or set "to": "${reached}" to omit the later writes`;
+export function describeFlaw({ kind, problem, reached, until, hasBegunAgain }: Flaw): string {
+  const remedy = hasBegunAgain ? 'Wait for the next backup (docs/runbook.md#archive-has-gaps)' : remedies[kind];
+  return `${problem}, so writes from ${reached} to ${until} may be missing. ${remedy}, or set "to": "${reached}" to omit the later writes`;
 }

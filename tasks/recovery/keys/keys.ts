@@ -39,9 +39,10 @@ import type { CheckedKeys, ExportedSnapshot, RestoredKeys } from '../tasks.ts';
 export const readKeys: Handler<'readKeys'> = async ({ execution, request }) => {
   const { to, put, dryRun } = request;
   // A late archive is no obstacle for a plain read of keys: it reports the time of its state, and changes nothing.
-  const behindMs = to === null && (put || dryRun || 'snapshot' in request) ? await readBehindMs(execution) : undefined;
+  const isOnlyRead = !put && !dryRun && !('snapshot' in request);
+  const behindMs = to === null && !isOnlyRead ? await readBehindMs(execution) : undefined;
   return avoidDamage(async (damaged) => {
-    const state = await findTrustedState(to, { behindMs, damaged });
+    const state = await findTrustedState(to, { behindMs, isOnlyRead, damaged });
     if (state === null) throw new Fault('PreflightFailed', describeMissingState(to));
     return exportState(state, request, execution.split(':').at(-1) ?? '');
   });

@@ -77,7 +77,8 @@ async function testArchive(
   const withWholeLog = followLog(archived.backup, await listPartsSince(archived.backup, null), null);
   const flaw = await readFlaw(withWholeLog, archiveRecord);
   // The archive from before a recovery is tested until the new cluster has a backup.
-  if (flaw?.kind === 'incomplete') throw createFailure(`after the backup ${key}, ${flaw.problem}`);
+  if (flaw?.kind === 'incomplete' && !flaw.hasBegunAgain)
+    throw createFailure(`after the backup ${key}, ${flaw.problem}`);
   let comparison: TestedArchive['comparison'];
   try {
     comparison = await restoreAndCompare(archived, checkpoint && Math.max(checkpoint.index, upTo), checkpoint);
@@ -91,6 +92,8 @@ async function testArchive(
   }
   // The test fails, so that a new backup is due, and the log of the earlier one is not deleted.
   if (damage.length > 0) throw createFailure(`the earlier backup ${key} has passed the test with a longer log`);
+  if (flaw?.hasBegunAgain)
+    throw createFailure(`the backup ${key} has passed the test, and restores ${flaw.reached}, but ${flaw.problem}`);
   return { archived, comparison };
 }
 

@@ -1,7 +1,7 @@
 /** Every way to restore refuses the same states: those that may lack requested writes. */
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import { stubVariable } from '../../environment.ts';
-import { at, deny, execution, instance, member, one, record } from '../localCluster.ts';
+import { at, deny, execution, instance, member, now, one, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import { archived, part, useLocalArchive } from './localArchive.ts';
 
@@ -54,6 +54,14 @@ test.each([readKeys, recover, clone])(
     await restore(at(30));
   },
 );
+
+test('a backup that was complete after the next archive had begun can be read, and restored by its time', async () => {
+  await record({ archive: { ...successor, clusterId: 'c', at: at(15) } });
+  const warning = expect.stringContaining(`from ${at(20)} to ${now}`);
+  expect(await readKeys(null, false)).toMatchObject({ at: at(20), warnings: [warning] });
+  expect(await readKeys(at(20))).toMatchObject({ at: at(20) });
+  await expect(testRestore()).rejects.toThrow('has passed the test');
+});
 
 test('keys from before a recovery are not taken for the newest ones', async () => {
   await record({ archive: successor });

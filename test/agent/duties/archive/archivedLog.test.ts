@@ -72,7 +72,9 @@ test.each([
   world.backedUp = false;
   await after(0);
   const gapSince = behindMs > 0 ? old.at : undefined;
-  expect(world.archive).toEqual({ ...old, id: '19700101T000140Z-i-1', bytes: 0, at: iso(100_000), gapSince });
+  const id = '19700101T000140Z-i-1';
+  const gaps = gapSince && [{ since: gapSince, next: id }];
+  expect(world.archive).toEqual({ ...old, id, bytes: 0, at: iso(100_000), gapSince, gaps });
   await after(59_999 - behindMs);
   expect(state()).toEqual([59_999]);
   await after(1);

@@ -1,5 +1,5 @@
 /** Backups of a real, running etcd in whose log one byte is wrong. */
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { expect, jest, test } from '@jest/globals';
@@ -146,10 +146,39 @@ test.each([
   expect(world.stored).toEqual(stored);
 });
 
+const archiving = (lagMs: number, countGaps: () => number) => ({
+  behindMs: () => lagMs,
+  countGaps,
+  coverage: () => null,
+  ownSample: () => null,
+});
+
+test('a leader whose log is deleted is relieved after a gap, although backups keep the lag short', async () => {
+  const { context, startAgent } = await startMember(3);
+  const relieve = jest.fn(async () => {});
+  let gaps = 1;
+  const check = createLeaderLogCheck(
+    { ...context, record: partly({ relieve }) },
+    archiving(7_000, () => gaps),
+  );
+  await check(await context.observe());
+  expect(relieve).not.toHaveBeenCalled();
+  rmSync(join(context.layout.dataDir, 'member/wal', logName(0)));
+  gaps++;
+  await check(await context.observe());
+  expect(relieve).toHaveBeenCalledWith('i-1');
+  const { backups, headings } = startAgent();
+  await backups.round();
+  expect(headings()).toEqual(['log-damaged']);
+});
+
 test('a leader whose archive is behind is relieved only if its log is damaged', async () => {
   const { world, context, damage } = await startMember(3);
   const relieve = jest.fn(async () => {});
-  const check = createLeaderLogCheck({ ...context, record: partly({ relieve }) }, () => 60_000);
+  const check = createLeaderLogCheck(
+    { ...context, record: partly({ relieve }) },
+    archiving(60_000, () => 0),
+  );
   await check(await context.observe());
   expect(relieve).not.toHaveBeenCalled();
   damage();

@@ -55,6 +55,7 @@ const withoutTable = (read: () => Promise<never>) => ({
   readLock: read,
   readBootstrap: read,
   readRestoreTest: read,
+  readArchive: read,
   readCertifiedClients: read,
 });
 
@@ -238,7 +239,14 @@ test.each<[string, object, object, Fields]>([
   const state = { members: [knownMember('i-1')], regions: [{ wanted: 3 }], peers: [] };
   const readBootstrap = async () => ({ createdAt: '1970-01-01T00:00:00Z' });
   const none = async () => null;
-  const record = { readSettings: none, readLock: none, readRestoreTest: none, readBootstrap, ...reads };
+  const record = {
+    readSettings: none,
+    readLock: none,
+    readRestoreTest: none,
+    readArchive: none,
+    readBootstrap,
+    ...reads,
+  };
   const readClusterView = async () => ({ state });
   await start({ identity: { ...identity, address: '127.0.0.1:1' }, record, readClusterView }).publish();
   expect(records.map(({ Member }) => Member)).toEqual(['i-00000001', undefined]);
@@ -249,7 +257,13 @@ test('the leader publishes the alarms that its etcd reports', async () => {
   description = { ...description, member: { isLeader: true } } as Description;
   const address = await startEtcdStub(1, () => ({ errors: ['memberID:1 alarm:NOSPACE'] }));
   const readClusterView = async () => ({ state: { members: [], regions: [], peers: [], version: '3.5.36' } });
-  const record = { readSettings: async () => null, readLock: fails, readBootstrap: fails, readRestoreTest: fails };
+  const record = {
+    readSettings: async () => null,
+    readLock: fails,
+    readBootstrap: fails,
+    readArchive: fails,
+    readRestoreTest: fails,
+  };
   await start({ identity: { ...identity, address }, record, readClusterView }).publish();
   expect(last().NoSpaceAlarms).toBe(1);
 });

@@ -46,6 +46,7 @@ const rows: readonly Row[] = [
   ['NoLeader', 'HasLeader', 1, [], 3],
   ['NoSpace', 'NoSpaceAlarms', 0, 1, 1],
   ['QuorumAtRisk', 'QuorumMargin', 1, 0, 3],
+  ['ArchiveGaps', 'ArchiveGaps', 1, 2, 1],
   ['RestoreTestFailed', 'RestoreTestFailed', 0, 1, 1],
   ['RestoreUntested', 'RestoreUntestedFor', 35 * 3_600, 36 * 3_600, 1],
   ['RootVolumeLow', 'RootVolumeFree', 1e9, [1e9, 5e8], 5],
