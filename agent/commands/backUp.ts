@@ -1,6 +1,6 @@
 /** Backs up this member to the cluster's bucket, so that the cluster can be restored as it was before an operation. */
 
-import { type BackupFile, isRequested, type LastBackup } from '#model/data/backups.ts';
+import type { BackupFile, BackupRecord, LastBackup, RunningBackup } from '#model/data/backups.ts';
 import { listDiffering } from '#model/data/memberData.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { nameMember } from '#model/rules/knownMembers.ts';
@@ -28,11 +28,13 @@ import { poll } from './poll.ts';
  * @throws Fault `BackupFailed`
  */
 export async function backUp(input: BackUpInput, context: CommandContext): Promise<BackedUp> {
+  // The comparison can take minutes, and a backup that begins meanwhile is new enough.
+  const requestedAtMs = context.clock.preciseMs();
   const state = await awaitClusterState(context);
   const { result } = await noteComparison(context, state.members, () => compareData(state, context));
   if (result.verdict === 'unknown') context.log('data not compared before the backup', { reason: result.reason });
   const differing = listDiffering(result);
-  if (differing.length === 0) return awaitBackup(context, makeOrShareBackup(context, input.timeoutMs));
+  if (differing.length === 0) return awaitBackup(context, makeOrShareBackup(context, requestedAtMs, input.timeoutMs));
   const names = state.members.filter(({ id }) => differing.includes(id)).map(nameMember);
   throw new Fault(
     'BackupFailed',
@@ -41,26 +43,43 @@ export async function backUp(input: BackUpInput, context: CommandContext): Promi
 }
 
 const claimPollMs = 1_000;
+/** The agents' clocks agree far better than this. */
+const clockSkewMs = 60_000;
 
-/** Returns a backup that has begun after this call: its own, or that of a member that has claimed it first. */
-async function makeOrShareBackup(context: CommandContext, timeoutMs: number): Promise<LastBackup> {
+/**
+ * Returns a backup that has begun since the request: its own, or that of a member that has claimed it first. An older
+ * one gets half of the time to end. One that is new enough gets all of it, because its claim lapses if it stands still.
+ */
+async function makeOrShareBackup(
+  context: CommandContext,
+  requestedAtMs: number,
+  timeoutMs: number,
+): Promise<LastBackup> {
   const { record, clock } = context;
-  const requestedAtMs = clock.preciseMs();
+  // A time far in the future is that of a clock that was wrong.
+  const isNewEnough = ({ at }: Pick<LastBackup, 'at'>) =>
+    Date.parse(at) >= Math.floor(requestedAtMs) && Date.parse(at) <= clock.preciseMs() + clockSkewMs;
+  const isAwaited = (running?: RunningBackup) => running !== undefined && isNewEnough(running) && !running.isPaced;
+  // A paced backup gives way to a later request. For any other one, that would only make a further backup due.
+  const chooseRequestMs = (running?: RunningBackup) => (running?.isPaced ? clock.preciseMs() : requestedAtMs);
   const beganMs = clock.monotonicMs();
   let hasRequested = false;
+  let known: BackupRecord | null = null;
   for (;;) {
     // Undefined: unknown. The next round reads it again.
     const recorded = await record.readBackup().catch((error) => (hasRequested ? undefined : Promise.reject(error)));
-    const { last, busyUntilMs = 0 } = recorded ?? {};
-    if (hasRequested && last && !isRequested(last, new Date(requestedAtMs).toISOString())) return last;
+    if (recorded !== undefined) known = recorded;
+    const { last, running, busyUntilMs = 0 } = known ?? {};
+    if (last && isNewEnough(last)) return last;
     const claim = createBackupClaim(context);
     const isFree = recorded !== undefined && busyUntilMs <= clock.awsMs();
     // The claim only saves work, so the operation continues if it cannot be written.
     const mayBegin = isFree && (await claim.take(recorded).catch(() => true));
     const leftMs = Math.ceil(timeoutMs - (clock.monotonicMs() - beganMs));
-    if (mayBegin || leftMs <= timeoutMs / 2) return makeAndRecordBackup(context, claim, leftMs);
-    // A routine backup then gives way.
-    if (!hasRequested) await record.requestBackup(requestedAtMs);
+    if (mayBegin || (!isAwaited(running) && leftMs <= timeoutMs / 2))
+      return makeAndRecordBackup(context, claim, Math.max(leftMs, 1));
+    if (leftMs <= 0) throw new Error(`the backup of ${running?.member} has not ended within ${timeoutMs / 1_000} s`);
+    if (!hasRequested) await record.requestBackup(chooseRequestMs(running));
     hasRequested = true;
     await clock.sleep(claimPollMs);
   }

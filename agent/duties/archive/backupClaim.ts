@@ -3,7 +3,7 @@
  * the same time. model/data/backupClaim.ts decides.
  */
 import { claimMs, decideClaimStep, planClaimEnd, renewClaimEveryMs } from '#model/data/backupClaim.ts';
-import type { BackupRecord, LastBackup } from '#model/data/backups.ts';
+import type { BackupRecord, LastBackup, RunningBackup } from '#model/data/backups.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { repeatDuring } from '../../host/repeatDuring.ts';
 import { backUpAndMark, type DoubtAccess } from './doubts.ts';
@@ -42,9 +42,14 @@ export interface BackupClaim {
 /** Only the renewals of one other member can get in between. */
 const writeAttempts = 3;
 
-export function createBackupClaim(access: ClaimAccess): BackupClaim {
+export function createBackupClaim(access: ClaimAccess, isPaced = false): BackupClaim {
   const { identity, record, clock, log } = access;
-  let own = { member: identity.instanceId, at: new Date(clock.preciseMs()).toISOString(), bytes: 0 };
+  let own: RunningBackup = {
+    member: identity.instanceId,
+    at: new Date(clock.preciseMs()).toISOString(),
+    bytes: 0,
+    ...(isPaced && { isPaced }),
+  };
   let progressAtMs = clock.monotonicMs();
   let whyGivingWay: string | null = null;
 

@@ -174,7 +174,7 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
    * @returns whether this member has made the backup
    */
   async function backUp(recorded: BackupRecord | null, options: ClaimedBackupOptions): Promise<boolean> {
-    const claim = createBackupClaim(parts);
+    const claim = createBackupClaim(parts, options.through !== undefined);
     if (!(await claim.take(recorded))) return false;
     isRunning = true;
     const made = await claim

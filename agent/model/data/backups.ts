@@ -23,6 +23,8 @@ export interface RunningBackup {
   readonly at: string;
   /** What it has packed so far. */
   readonly bytes: number;
+  /** Set for a routine backup, which pauses between its blocks, and gives way to a request. */
+  readonly isPaced?: true;
 }
 
 /** Item `backup-request` of the cluster record, written for an operator, and when the last backup may not be right. */

@@ -59,7 +59,18 @@ const ofOther = { member: 'i-2', key: 'base/other', bytes: 1, sha256: 'cd' };
 test.each([
   ['makes its own once that has given way', {}, { ...backup, ms: 7_000 }],
   ['makes its own after an older one', { last: { ...ofOther, at: '2000' } }, { ...backup, ms: 7_000 }],
-  ['shares one that has begun since', { last: { ...ofOther, at: '3000' } }, { ...ofOther, ms: 7_000 }],
+  [
+    'shares one that has begun since',
+    {
+      last: {
+        ...ofOther,
+        get at() {
+          return new Date().toISOString();
+        },
+      },
+    },
+    { ...ofOther, ms: 7_000 },
+  ],
   ['waits for half of its time at most', { busyUntilMs: 5_001 }, { ...backup, ms: 30_000 }],
 ])('an operation that finds a running backup %s', async (_, later, outcome) => {
   const requestBackup = jest.fn(async () => {});
@@ -68,6 +79,33 @@ test.each([
   expect(await run()).toEqual(outcome);
   expect(uploads.length > 0).toBe(outcome.member === 'i-1');
   expect(requestBackup).toHaveBeenCalledTimes(1);
+});
+
+test.each([
+  ['waits for it beyond half of its time', {}, 50_000, { ...ofOther, ms: 50_000 }, false],
+  ['fails if that does not end in time', {}, 99_000, fault('BackupFailed', 'of i-2 has not ended'), false],
+  ['lets a routine one give way', { isPaced: true as const }, 99_000, { ...backup, ms: 40_000 }, true],
+])('if a backup begins during the comparison, the operation %s', async (_, more, endMs, outcome, isOutdated) => {
+  let [at, requestedAt] = ['', ''];
+  const preciseMs = () => Date.parse('2026-12-17') + elapsedMs();
+  jest.mocked(compareData).mockImplementation(async () => {
+    await systemClock.sleep(5_000);
+    at = new Date(preciseMs()).toISOString();
+    await systemClock.sleep(5_000);
+    return partly({ result: { verdict: 'unknown' } });
+  });
+  const readBackup = async () =>
+    elapsedMs() < endMs
+      ? { busyUntilMs: 5_001, running: { member: 'i-2', at, ...more } }
+      : { busyUntilMs: 0, last: { ...ofOther, at } };
+  const requestBackup = async (atMs: number) => {
+    requestedAt = new Date(atMs).toISOString();
+  };
+  const clock = { ...systemClock, awsMs: () => 5_000, preciseMs };
+  const { context } = await member({ record: { readBackup, requestBackup }, clock });
+  const request = { operation: 'upgrade', timeoutMs: 60_000 };
+  expect(await inFakeTime(() => withMockedComparison.backUp(request, context))).toMatchObject(outcome);
+  expect(requestedAt > at).toBe(isOutdated);
 });
 
 test.each<[string, Parts, object]>([
