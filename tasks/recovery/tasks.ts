@@ -76,6 +76,8 @@ export interface CheckedRecovery {
   readonly ignore?: readonly (IgnoredFinding | 'test')[];
   /** Restores data that etcd had marked as corrupt, and clears that alarm. */
   readonly acceptCorrupt?: true;
+  /** `snapshot` may be a copy of `member/snap/db`, which has no checksum. */
+  readonly acceptDatabaseFile?: true;
   readonly dryRun: boolean;
 }
 

@@ -29,6 +29,8 @@ export interface StoredMemberData extends BackupFile {
   readonly damagedLog?: DataEnd;
   /** Set if it was converted from a snapshot file, whose URL is then in `member`. */
   readonly snapshotChecksum?: string;
+  /** What the operator must know about that file. */
+  readonly warnings?: readonly string[];
 }
 
 /** Item `copy#<member>`: what a member stored when RecoverCluster stopped it. */

@@ -226,11 +226,12 @@ const archiveFields = {
         to: v.optional(time),
         leases: v.optional(choice(leaseChoices)),
         acceptCorrupt: v.optional(boolean),
+        acceptDatabaseFile: v.optional(boolean),
       }),
       v.check(({ cluster, bucket, snapshot }) => [cluster, bucket, snapshot].filter(Boolean).length === 1, source),
       v.check(({ snapshot, to }) => snapshot === undefined || to === undefined, source),
     ),
-    'Creates the cluster with the data of [another one](backup-and-restore.md#clone-a-cluster): `{"cluster": "orders"}`, with `to` from an earlier time. `leases` keeps or revokes [all leases](backup-and-restore.md#what-clients-see-after-a-restore). `bucket` instead of `cluster` names the bucket of an archive in another region or account. `snapshot` names a [snapshot file](archive.md#snapshot-files) in S3. `acceptCorrupt` clears the [alarm CORRUPT](archive.md#when-a-restore-has-succeeded) of the data. With its own name, a [deleted cluster](deleting.md#bring-a-deleted-cluster-back) returns. Default: an empty cluster',
+    'Creates the cluster with the data of [another one](backup-and-restore.md#clone-a-cluster): `{"cluster": "orders"}`, with `to` from an earlier time. `leases` keeps or revokes [all leases](backup-and-restore.md#what-clients-see-after-a-restore). `bucket` instead of `cluster` names the bucket of an archive in another region or account. `snapshot` names a [snapshot file](archive.md#snapshot-files) in S3, or with `acceptDatabaseFile` a [copied database](archive.md#a-copied-database-file). `acceptCorrupt` clears the [alarm CORRUPT](archive.md#when-a-restore-has-succeeded) of the data. With its own name, a [deleted cluster](deleting.md#bring-a-deleted-cluster-back) returns. Default: an empty cluster',
   ),
 };
 

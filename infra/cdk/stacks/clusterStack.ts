@@ -222,9 +222,15 @@ export class ClusterStack extends RegionStack {
 function originOf(stack: Stack, settings: Settings) {
   const { restoreFrom, etcdVersion } = settings;
   if (restoreFrom === undefined) return { variables: {} };
-  const { cluster, bucket, to, leases, acceptCorrupt } = restoreFrom;
+  const { cluster, bucket, to, leases, acceptCorrupt, acceptDatabaseFile } = restoreFrom;
   const snapshot = restoreFrom.snapshot?.trim();
   const source = cluster === undefined || returns(settings) ? bucket : bucketName(cluster, stack.region, stack);
-  const from = { bucket: source, to, leases, acceptCorrupt, ...(snapshot !== undefined && { snapshot, etcdVersion }) };
+  const from = {
+    bucket: source,
+    to,
+    leases,
+    acceptCorrupt,
+    ...(snapshot !== undefined && { snapshot, etcdVersion, acceptDatabaseFile }),
+  };
   return { source, snapshot, variables: { RESTORE_FROM: stack.toJsonString(from) } };
 }

@@ -211,6 +211,10 @@ export const operations = {
         field: 'acceptCorrupt',
         text: 'restores data that etcd had marked as corrupt, and clears that alarm',
       },
+      'accept-database-file': {
+        field: 'acceptDatabaseFile',
+        text: 'with --snapshot: takes a copy of member/snap/db, which can lack the last writes',
+      },
       confirm: { field: 'confirm', argument: 'CLUSTER', text: 'accepts the loss of writes that a refusal has named' },
       'dry-run': dryRun,
     },

@@ -4,6 +4,7 @@ import { Fault } from '#model/reports/faults.ts';
 import type { UsableArchive } from '../archive/usableArchive.ts';
 import { type ArchivedState, followLog, getLastArchivedIndex, parseBackupKeys } from '../decide/archivedState.ts';
 import { describeDamage } from '../decide/backupChoice.ts';
+import { fileHint } from '../decide/snapshotRules.ts';
 
 export class NoUsableBackup extends Fault {
   /** Of the backup that the state would have used. */
@@ -13,7 +14,7 @@ export class NoUsableBackup extends Fault {
   readonly earlierAt: string | null;
 
   constructor(key: string, problem: string, earlierAt: string | null) {
-    const alternative = earlierAt === null ? '' : `, or set "to": "${earlierAt}" to omit the later writes`;
+    const alternative = earlierAt === null ? `. ${fileHint}` : `, or set "to": "${earlierAt}" to omit the later writes`;
     super('PreflightFailed', `${problem}. Restore the previous version of a deleted or replaced object${alternative}`);
     this.key = key;
     this.problem = problem;

@@ -47,6 +47,7 @@ export interface CloneSource {
   readonly to?: string;
   readonly leases?: LeaseChoice;
   readonly acceptCorrupt?: boolean;
+  readonly acceptDatabaseFile?: boolean;
   /** URL of a snapshot file, and the release X.Y.Z of the new cluster. Absent: the data is that of an archive. */
   readonly snapshot?: string;
   readonly etcdVersion?: string;
@@ -225,11 +226,17 @@ async function describeCloneLoss(state: ChosenState): Promise<Pick<StoredData, '
 
 async function prepareFromSnapshot(
   url: string,
-  { etcdVersion = '', acceptCorrupt }: CloneSource,
+  { etcdVersion = '', acceptCorrupt, acceptDatabaseFile }: CloneSource,
   execution: string,
 ): Promise<PreparedSource> {
   const sizeRefusal = (databaseBytes: number) => findVolumeRefusal({ databaseBytes, logBytes: 0 });
-  const target = { version: etcdVersion, isSecure: environment('TLS') === 'true', sizeRefusal, acceptCorrupt };
+  const target = {
+    version: etcdVersion,
+    isSecure: environment('TLS') === 'true',
+    sizeRefusal,
+    acceptCorrupt,
+    acceptDatabaseFile,
+  };
   const key = bucketKeys.passing(`${execution.split(':').at(-1)}.tar.gz`);
   const { data, revision } = await importSnapshot(url, target, key);
   return {

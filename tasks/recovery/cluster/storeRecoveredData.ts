@@ -18,6 +18,7 @@ import { countLeftOutWrites } from '../decide/leftOutWrites.ts';
 import { describeLoss, describeUnconfirmedLoss, listUnusedCopies } from '../decide/loss.ts';
 import { findWaitingData } from '../decide/recoveryPhase.ts';
 import { chooseBestCopy, isOlderThanLastStart } from '../decide/recoveryPlan.ts';
+import { fileHint } from '../decide/snapshotRules.ts';
 import { convertCopyToStoredData, prepareArchivedData, storeRecovered } from '../restoring/recoveredData.ts';
 import { readCopies, readRecordedCopies } from './copies.ts';
 
@@ -198,9 +199,9 @@ async function chooseLastEntry({ until }: RecoveringRecord, state: ChosenState):
 }
 
 function createNoDataError(notLoaded: readonly string[]): Error {
-  if (notLoaded.length === 0) return new Error('there is no data to restore');
+  if (notLoaded.length === 0) return new Error(`there is no data to restore. ${fileHint}`);
   return new Error(
-    `etcd could not load any data (${notLoaded.join(', ')}). To restore an earlier state instead, add "to" and "confirm"`,
+    `etcd could not load any data (${notLoaded.join(', ')}). To restore an earlier state instead, add "to" and "confirm". ${fileHint}`,
   );
 }
 

@@ -14,7 +14,7 @@ import type { CheckedRecovery, RecoveryPlan } from '../tasks.ts';
 import type { ArchivedState } from './archivedState.ts';
 import { describeUnconfirmedLoss, type Loss } from './loss.ts';
 import { describeMayServe, type Serving } from './serving.ts';
-import { findSnapshotUrl } from './snapshotRules.ts';
+import { fileHint, findSnapshotUrl } from './snapshotRules.ts';
 
 export interface RecoveryFacts {
   readonly cluster: string;
@@ -98,7 +98,8 @@ export function listRecoveryRefusals(facts: RecoveryFacts): readonly string[] {
 
 /** Returns why an earlier state is not restored, or null. */
 function findEarlierStateRefusal({ cluster, request, from, isContinued }: RecoveryFacts): string | null {
-  if (from?.length === 0) return 'there is nothing to undo: the last recovery replaced no data';
+  if (from?.length === 0)
+    return 'there is nothing to undo: the last recovery replaced no data, or its copies have expired. To restore a time instead, use "to"';
   if (request.confirm === cluster || request.dryRun) return null;
   const state = request.to === null ? (findSnapshotUrl(from) ?? 'the last recovery') : describeRestorePoint(request.to);
   return `the cluster will not have the writes after ${state}. Confirm that with "confirm": "${cluster}"${isContinued ? keepNewestHint : ''}`;
@@ -133,7 +134,9 @@ export function listAdoptionObstacles(adoption: Pick<AdoptionRecord, 'phase'> | 
   if (adoption === null || !blocksJoining(adoption)) return [];
   return adoption.phase === 'leaving'
     ? ['an adoption is being rolled back: reverse that with {"action": "adopt"} as the input of AdoptCluster']
-    : [`only the old cluster has members (the adoption is in the phase ${adoption.phase})`];
+    : [
+        `only the old cluster has members (the adoption is in the phase ${adoption.phase}). Repair that cluster with its own tools. If it is lost, create another cluster from its snapshot file (restoreFrom)`,
+      ];
 }
 
 /** Describes a time or a revision. */
@@ -143,9 +146,10 @@ export function describeRestorePoint(to: RestorePoint): string {
 
 /** Returns the reason for a refusal if the archive does not have a state. */
 export function describeMissingState(to: RestorePoint | null): string {
-  if (to === null) return 'the archive has no data of this cluster';
-  if (typeof to === 'string') return `the archive has no state from ${to} or before`;
-  return `the archive does not contain ${describeRestorePoint(to)}, or the release of etcd did not report revisions (before 3.4)`;
+  if (to === null) return `the archive has no data of this cluster. ${fileHint}`;
+  const wayOut = 'The command backups lists the times that can be restored';
+  if (typeof to === 'string') return `the archive has no state from ${to} or before. ${wayOut}`;
+  return `the archive does not contain ${describeRestorePoint(to)}, or the release of etcd did not report revisions (before 3.4). ${wayOut}`;
 }
 
 /** Returns why a plan no longer applies when the lock is taken. */

@@ -2,7 +2,7 @@
 import { leaseChoices } from '#model/data/leases.ts';
 import type { RestorePoint } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
-import { dryRun, field, machineInput, refuseWith } from '../../input/machineInput.ts';
+import { dryRun, field, InputFault, machineInput, refuseWith } from '../../input/machineInput.ts';
 import { boolean, choice, didYouMean, list, name, parseWhole, reader, Wrong } from '../../input/readers.ts';
 import { isRelativeTime, readTime } from '../../input/timeReaders.ts';
 import type { CheckedRecovery } from '../tasks.ts';
@@ -47,10 +47,17 @@ export const recoveryInput = machineInput({
       `\`["space"]\` restores data that is too large for the quota or the volume. ${aboutReplay} \`["test"]\` restores the state of a time [without a test](sizing.md#the-limits-of-the-function).`,
     ),
     acceptCorrupt: field(boolean, 'Restores data that etcd had marked as corrupt, and clears that alarm.', false),
+    acceptDatabaseFile: field(
+      boolean,
+      '`snapshot` may be [a copy of `member/snap/db`](archive.md#a-copied-database-file).',
+      false,
+    ),
     dryRun,
   }),
   checked({ action, to, snapshot, confirm = null, stopped = [], leases, ignore, ...flags }, typed): CheckedRecovery {
-    const { acceptCorrupt, dryRun } = flags;
+    const { acceptCorrupt, acceptDatabaseFile, dryRun } = flags;
+    if (acceptDatabaseFile && snapshot === undefined)
+      throw new InputFault('acceptDatabaseFile', (named) => `needs ${named('snapshot')} with the file`);
     if (action === 'undo') refuseWith('the action "undo"', { to, snapshot });
     if (to !== undefined) refuseWith('"to"', { snapshot });
     if (ignore?.includes('test') && typeof to !== 'string')
@@ -68,6 +75,7 @@ export const recoveryInput = machineInput({
       ...(leases && { leases }),
       ...(ignore && { ignore }),
       ...(acceptCorrupt && { acceptCorrupt }),
+      ...(acceptDatabaseFile && { acceptDatabaseFile }),
       dryRun,
     };
   },

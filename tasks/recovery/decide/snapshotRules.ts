@@ -36,16 +36,27 @@ export function detectFileKind(head: Buffer): FileKind {
 /** A snapshot is the database, whose size is a multiple of 512, and its SHA-256 (etcdutl: hasChecksum). */
 export const checksumBytes = 32;
 
+export const cutShort = 'it is cut short. Upload it again, or use another copy';
+
+export const wrongChecksum = `its checksum is wrong: it is damaged or cut short. Upload it again, or use another copy. If there is none, remove its last ${checksumBytes} bytes, and add "acceptDatabaseFile": true. Some values can then be wrong`;
+
+export const databaseFileWarning =
+  'the file is a database without a checksum. It can lack the last writes of its member, which were only in the log, and etcd has checked its structure but not its values';
+
+/** The last resort if no source can be restored as it is. */
+export const fileHint =
+  'If you have a file of etcdctl snapshot save, or the member/snap/db of a member, restore that (docs/archive.md#snapshot-files)';
+
 /** Returns why a file is no whole snapshot; null if only its checksum is left to check. */
-export function findFormRefusal(kind: FileKind, bytes: number): string | null {
+export function findFormRefusal(kind: FileKind, bytes: number, acceptsDatabaseFile = false): string | null {
   if (bytes === 0) return 'it is empty';
   if (kind === 'tar' || kind === 'zip') return `it is a ${kind} archive. Unpack it, and upload the snapshot in it`;
   if (kind === 'unknown') return 'it is no file of etcdctl snapshot save';
   if (kind !== 'database') return `it is compressed with ${kind}. Decompress it, and upload it again`;
   if (bytes % 512 === checksumBytes) return null;
-  return bytes % 512 === 0
-    ? 'it has no checksum: it is cut short, or a copy of member/snap/db. Save it with etcdctl snapshot save'
-    : 'it is cut short. Save or upload it again';
+  if (bytes % 512 !== 0) return cutShort;
+  if (acceptsDatabaseFile) return null;
+  return 'it has no checksum: it is cut short, or a copy of member/snap/db, which can lack the last writes. To restore such a copy if etcd finds it intact, add "acceptDatabaseFile": true';
 }
 
 export interface SnapshotFacts {
@@ -54,6 +65,8 @@ export interface SnapshotFacts {
   readonly hasAuth: boolean;
   /** SHA-256 of the database, in hex. */
   readonly checksum: string;
+  /** Whether the file had no checksum. */
+  readonly isDatabaseFile: boolean;
 }
 
 /** The cluster that gets the data. */
@@ -63,6 +76,8 @@ export interface SnapshotTarget {
   readonly isSecure: boolean;
   /** Whether it takes data that etcd had marked as corrupt. */
   readonly acceptCorrupt?: boolean | undefined;
+  /** Whether it takes a copy of `member/snap/db`. */
+  readonly acceptDatabaseFile?: boolean | undefined;
   /** Returns why the cluster cannot hold a database of this size. Absent: any size is accepted. */
   readonly sizeRefusal?: (databaseBytes: number) => string | null;
 }
@@ -71,9 +86,12 @@ export interface SnapshotTarget {
 const oldestTarget = '3.2.0';
 
 /** Returns why the cluster cannot get this data; null if it can. */
-export function findTargetRefusal({ version, hasAuth }: SnapshotFacts, target: SnapshotTarget): string | null {
+export function findTargetRefusal(
+  { version, hasAuth }: Pick<SnapshotFacts, 'version' | 'hasAuth'>,
+  target: SnapshotTarget,
+): string | null {
   if (compareVersions(target.version, oldestTarget) < 0)
-    return `the cluster has etcd ${target.version}, and needs 3.2 or later for such a file`;
+    return `the cluster has etcd ${target.version}, and needs 3.2 or later for such a file. Create a cluster with a later release from it (restoreFrom)`;
   if (version !== null && isOlderMinor(target.version, version))
     return `it is of etcd ${parseMinor(version)}, and the cluster has ${target.version}. Use a cluster with ${parseMinor(version)}`;
   if (hasAuth && !target.isSecure)

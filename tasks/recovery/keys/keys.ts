@@ -115,7 +115,11 @@ async function readBehindMs(execution: string): Promise<number | 'unknown'> {
 export const putKeys: Handler<'putKeys'> = async ({ execution, object, request = {}, taskToken }) => {
   const reports = await describeRunning(await clusterInstances(), execution);
   const member = reports.find(({ description }) => description?.health.verdict === 'healthy');
-  if (member === undefined) throw new Fault('PreflightFailed', 'no member accepts writes: see etcd-appliance status');
+  if (member === undefined)
+    throw new Fault(
+      'PreflightFailed',
+      'no member accepts writes: see etcd-appliance status. The keys can still be read without "put"',
+    );
   const id = `${execution.split(':').at(-1)}/put-keys/${member.instanceId}`;
   const { onlyMissing, withLeases, dryRun, ignore = [] } = request;
   // An agent of 1.0 rejects these fields, so it never writes in a dry run, and still accepts a plain `put`.

@@ -12,6 +12,7 @@ import type { ArchivedState } from '../decide/archivedState.ts';
 import { getArchiveLeaseRule, getCopyLeaseRule, getStartLeaseRule, type Outlook } from '../decide/clientEffects.ts';
 import { findLastStart, findWaitingData } from '../decide/recoveryPhase.ts';
 import { holdsData, isOlderThanLastStart, type RecoveryFacts, rankCopies } from '../decide/recoveryPlan.ts';
+import { fileHint } from '../decide/snapshotRules.ts';
 import { type Contents, testState, testStoredData } from '../restoring/restored.ts';
 import { type DataTest, listCopyTests, type TestRules, testInOrder } from './testInOrder.ts';
 
@@ -78,7 +79,7 @@ export async function readOutlook(
 const rulesOfDryRun: TestRules = {
   isRejection: (error) => error instanceof NotLoaded,
   describeRefusal: (rejections) =>
-    `etcd rejects all data that the recovery could use: ${rejections}. To restore an earlier state instead, add "to" and "confirm"`,
+    `etcd rejects all data that the recovery could use: ${rejections}. To restore an earlier state instead, add "to" and "confirm". ${fileHint}`,
 };
 
 async function predictSource(facts: RecoveryFacts, clusterFacts: ClusterFacts, until: number | null): Promise<Source> {

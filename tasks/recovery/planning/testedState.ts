@@ -15,6 +15,7 @@ import type { ClusterFacts } from '../cluster/readCluster.ts';
 import { findFitRefusal, ignoreHint } from '../decide/dataFit.ts';
 import type { ResolvedRequest } from '../decide/recoveryPhase.ts';
 import { describeRestorePoint, holdsData, type RecoveryFacts } from '../decide/recoveryPlan.ts';
+import { fileHint } from '../decide/snapshotRules.ts';
 import { replaysQuickly } from '../restoring/compareReplay.ts';
 import { type ImportedSnapshot, importSnapshot } from '../restoring/importSnapshot.ts';
 import { testState } from '../restoring/restored.ts';
@@ -36,7 +37,7 @@ export async function testRequestedState(
 ): Promise<TestedState> {
   // A recovery that is continued has tested its data before it stopped the members.
   if (continued !== null) return { until: continued.until ?? null };
-  if (snapshot !== null) return { until: null, contents: snapshot.contents };
+  if (snapshot !== null) return { until: null, contents: snapshot.contents, warnings: snapshot.data.warnings ?? [] };
   const hasMembers = reports.some(holdsData);
   if (request.to !== null && state !== null) return testEarlierState({ ...request, to: request.to }, state, hasMembers);
   const contents = from !== null && hasMembers ? await testInOrder(listCopyTests(from), rulesOfUndo) : null;
@@ -47,7 +48,8 @@ export async function testRequestedState(
 /** Members still serve, so every failure counts, except that the function is too small: the instances can be larger. */
 const rulesOfUndo: TestRules = {
   isRejection: (error) => !isFunctionTooSmall(error),
-  describeRefusal: (rejections) => `the replaced data cannot be restored, so nothing was changed: ${rejections}`,
+  describeRefusal: (rejections) =>
+    `the replaced data cannot be restored, so nothing was changed: ${rejections}. To restore a time instead, use "to". ${fileHint}`,
 };
 
 const describeUntested = (data: string, why: string): string =>
@@ -76,7 +78,7 @@ async function testEarlierState(
   function refuse(error: Error): never {
     if (error instanceof DamagedObject) throw error;
     const wayOut = `To restore it without a test, ${isTime ? '' : 'name it by its time, and '}add "ignore": ["test"]`;
-    const cause = isFunctionTooSmall(error) ? `${error.message}. ${wayOut}` : error.message;
+    const cause = `${error.message}. ${isFunctionTooSmall(error) ? wayOut : 'Choose another state'}`;
     throw new Fault('PreflightFailed', `${name} cannot be restored from the backup ${state.backup.key}: ${cause}`);
   }
 
@@ -104,7 +106,7 @@ function isFunctionTooSmall(error: Error): boolean {
  * @throws Fault `PreflightFailed` as `importSnapshot`
  */
 export async function importRequestedSnapshot(
-  { snapshot, confirm, dryRun, ignore, acceptCorrupt }: CheckedRecovery,
+  { snapshot, confirm, dryRun, ignore, acceptCorrupt, acceptDatabaseFile }: CheckedRecovery,
   { cluster, reports, dormant }: ClusterFacts,
 ): Promise<ImportedSnapshot | null> {
   if (snapshot === undefined) return null;
@@ -126,5 +128,9 @@ export async function importRequestedSnapshot(
     const refusal = limits && findFitRefusal({ databaseBytes, logBytes: 0 }, limits, ['quota', 'volume']);
     return refusal && `${refusal}. ${ignoreHint}`;
   }
-  return importSnapshot(snapshot, { version, isSecure: settled === 'tls' && !moving, sizeRefusal, acceptCorrupt }, key);
+  return importSnapshot(
+    snapshot,
+    { version, isSecure: settled === 'tls' && !moving, sizeRefusal, acceptCorrupt, acceptDatabaseFile },
+    key,
+  );
 }

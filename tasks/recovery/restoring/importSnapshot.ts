@@ -17,6 +17,7 @@ import { addAgentUser } from '../../../agent/clients/etcd/etcdUsers.ts';
 import { hashFileContent } from '../../../agent/host/checksums.ts';
 import { archiveMember } from '../../../agent/host/dataArchive.ts';
 import { readLogState } from '../../../agent/host/etcdLog.ts';
+import { isShortage } from '../../../agent/host/files.ts';
 import { runProgram } from '../../../agent/host/program.ts';
 import { NotLoaded } from '../../../agent/restore/loadFailures.ts';
 import { prepareNewCluster } from '../../../agent/restore/newCluster.ts';
@@ -27,6 +28,7 @@ import { openObject } from '../../aws/objects.ts';
 import { findAlarmRefusal } from '../decide/alarmPlan.ts';
 import { calculateLargestFileBytes, storageRemedy } from '../decide/dataFit.ts';
 import {
+  databaseFileWarning,
   findTargetRefusal,
   parseSnapshotUrl,
   type SnapshotFacts,
@@ -34,7 +36,7 @@ import {
 } from '../decide/snapshotRules.ts';
 import { proveWrite } from './proveWrite.ts';
 import { type Contents, readDatabaseContents } from './restored.ts';
-import { receiveSnapshot, UnusableFile } from './snapshotFile.ts';
+import { readDatabaseFacts, receiveSnapshot, UnusableFile } from './snapshotFile.ts';
 import { createClusterId, largestUploadBytes, runMs, uploadFile, type Workspace, withWorkspace } from './workspace.ts';
 
 export interface ImportedSnapshot extends SnapshotFacts {
@@ -68,16 +70,19 @@ async function convertSnapshot(url: string, target: SnapshotTarget, key: string 
   const file = join(workspace.folder, 'snapshot.db');
   const dataDir = join(workspace.folder, 'data');
   const packed = join(workspace.folder, 'data.tar.gz');
-  const facts = await receiveSnapshot(await openSnapshot(url), file, createSizeChecks(target, workspace.freeBytes()));
-  const contents = readDatabaseContents(file);
+  const checks = createSizeChecks(target, workspace.freeBytes());
+  const received = await receiveSnapshot(await openSnapshot(url), file, checks, target.acceptDatabaseFile);
+  const { contents, ...facts } = { ...received, ...readDatabase(file) };
   const refusal = findTargetRefusal(facts, target) ?? findAlarmRefusal(contents.alarms, target.acceptCorrupt);
   if (refusal !== null) throw new UnusableFile(refusal);
   const etcdutl = await workspace.tool(chooseRaisingRelease(version) ?? version, 'etcdutl');
+  // This also checks the structure of the database (etcdutl: snapshot/v3_snapshot.go, Status).
   const { stdout } = await promisify(execFile)(etcdutl, ['snapshot', 'status', file, '--write-out=json']).catch(
     rejectForEtcdutl,
   );
   const { revision } = JSON.parse(stdout) as { revision: number };
-  await runProgram(etcdutl, ['snapshot', 'restore', file, `--data-dir=${dataDir}`]).catch(rejectForEtcdutl);
+  const options = [`--data-dir=${dataDir}`, ...(facts.isDatabaseFile ? ['--skip-hash-check'] : [])];
+  await runProgram(etcdutl, ['snapshot', 'restore', file, ...options]).catch(rejectForEtcdutl);
   await rm(file);
   const member = { name: 'restored', version, dataDir };
   const cluster = { clusterId: createClusterId(), peerUrl: peerUrl('127.0.0.1'), withoutAuth: facts.hasAuth };
@@ -101,9 +106,20 @@ async function convertSnapshot(url: string, target: SnapshotTarget, key: string 
     bytes: size,
     sha256: await hashFileContent(packed),
     snapshotChecksum: facts.checksum,
+    ...(facts.isDatabaseFile && { warnings: [databaseFileWarning] }),
   };
   const data = { ...stored, member: url, etcdVersion: version, v2Api: false, log: { lastTerm, lastIndex } };
   return { ...facts, data, revision, contents };
+}
+
+/** A file without a checksum can have any damage. */
+function readDatabase(file: string) {
+  try {
+    return { ...readDatabaseFacts(file), contents: readDatabaseContents(file) };
+  } catch (error) {
+    if (error instanceof UnusableFile || isShortage(error)) throw error;
+    throw new UnusableFile(`its database is damaged (${(error as Error).message}). Use another copy`);
+  }
 }
 
 function createSizeChecks({ sizeRefusal }: SnapshotTarget, storageBytes: number) {
@@ -121,7 +137,10 @@ function createSizeChecks({ sizeRefusal }: SnapshotTarget, storageBytes: number)
 async function pack(dataDir: string, file: string): Promise<number> {
   await pipeline(archiveMember(dataDir), createWriteStream(file, { mode: 0o600 }));
   const { size } = await stat(file);
-  if (size > largestUploadBytes) throw new UnusableFile('its data has more than 5 GB. Compact and defragment it first');
+  if (size > largestUploadBytes)
+    throw new UnusableFile(
+      'its data has more than 5 GB. Load it into an etcd of your own, compact and defragment that, and save it again',
+    );
   return size;
 }
 
@@ -130,7 +149,7 @@ function rejectFile({ message }: Error): never {
 }
 
 function rejectForEtcdutl(error: Error): never {
-  throw new UnusableFile(`etcdutl rejects it: ${error.message.slice(-500)}`);
+  throw new UnusableFile(`etcdutl rejects it, so use another copy: ${error.message.slice(-500)}`);
 }
 
 /** Opens the file in S3. Without the permission to list its bucket, S3 answers `AccessDenied` for a missing object. */

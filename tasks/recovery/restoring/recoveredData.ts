@@ -12,6 +12,7 @@ import { audit, readDormant, replaceDormant } from '../../aws/record.ts';
 import { handler as storeRelease } from '../../shared/storeRelease.ts';
 import { mergeLog, readDescription, readStateRelease } from '../archive/archive.ts';
 import type { ChosenState } from '../choosing/chooseState.ts';
+import { fileHint } from '../decide/snapshotRules.ts';
 
 /** Each recovery skips this many revisions: more than clients can see in 30 years with 1,000 writes a second. */
 const revisionsPerRecovery = 1_000_000_000_000;
@@ -134,8 +135,23 @@ export function convertCopyToStoredData({
   sha256,
   etcdVersion,
   v2Api,
+  warnings,
 }: StoredMemberData): StoredData {
-  if (etcdVersion === null) throw new Error(`the etcd release that wrote the data of ${member} is unknown`);
+  if (etcdVersion === null)
+    throw new Error(
+      `the etcd release that wrote the data of ${member} is unknown. Add "to" and "confirm" to restore the archive. ${fileHint}`,
+    );
   const storedAt = new Date().toISOString();
-  return { key, bytes, sha256, etcdVersion, v2Api, member, storedAt, clusterId: null, raftIndex: null };
+  return {
+    key,
+    bytes,
+    sha256,
+    etcdVersion,
+    v2Api,
+    member,
+    storedAt,
+    clusterId: null,
+    raftIndex: null,
+    ...(warnings && { warnings }),
+  };
 }

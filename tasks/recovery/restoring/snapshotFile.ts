@@ -5,13 +5,15 @@ import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
 import { hashStream } from '../../../agent/host/checksums.ts';
-import { parseDeclaredBytes, readBucketValues } from '../../../agent/restore/database.ts';
+import { parseDeclaredBytes, readBucketValues, readDeclaredBytes } from '../../../agent/restore/database.ts';
 import {
   checksumBytes,
+  cutShort,
   detectFileKind,
   type FileKind,
   findFormRefusal,
   type SnapshotFacts,
+  wrongChecksum,
 } from '../decide/snapshotRules.ts';
 
 /** The file itself is at fault, so another attempt does not help. */
@@ -34,7 +36,8 @@ export async function receiveSnapshot(
   content: Readable,
   file: string,
   checks: { readonly declared: SizeCheck; readonly unpacked: SizeCheck },
-): Promise<SnapshotFacts> {
+  acceptsDatabaseFile = false,
+): Promise<Pick<SnapshotFacts, 'checksum' | 'isDatabaseFile'>> {
   let size = 0;
   async function* checkChunks(): AsyncGenerator<Buffer> {
     const { head, whole } = await peek(decompress(content));
@@ -49,12 +52,15 @@ export async function receiveSnapshot(
     }
   }
   await pipeline(checkChunks(), createWriteStream(file, { mode: 0o600 })).finally(() => content.destroy());
-  throwIfRefused(findFormRefusal('database', size));
+  throwIfRefused(findFormRefusal('database', size, acceptsDatabaseFile));
+  if (size % 512 === 0) {
+    if (size < readDeclaredBytes(file)) throw new UnusableFile(cutShort);
+    return { checksum: await hashStream(createReadStream(file)), isDatabaseFile: true };
+  }
   const end = size - checksumBytes;
   const checksum = (await buffer(createReadStream(file, { start: end }))).toString('hex');
-  if (checksum !== (await hashStream(createReadStream(file, { end: end - 1 }))))
-    throw new UnusableFile('its checksum is wrong: it is damaged or cut short. Save or upload it again');
-  return { ...readDatabaseFacts(file), checksum };
+  if (checksum !== (await hashStream(createReadStream(file, { end: end - 1 })))) throw new UnusableFile(wrongChecksum);
+  return { checksum, isDatabaseFile: false };
 }
 
 function throwIfRefused(refusal: string | null): void {
@@ -99,7 +105,7 @@ async function peek(stream: AsyncIterable<Buffer>): Promise<{ head: Buffer; whol
  * Reads the version and the state of auth. The names of buckets and keys are those of etcd's server/storage/schema.
  * @throws UnusableFile for a database of another program
  */
-function readDatabaseFacts(database: string): Omit<SnapshotFacts, 'checksum'> {
+export function readDatabaseFacts(database: string): Pick<SnapshotFacts, 'version' | 'hasAuth'> {
   const entry = (bucket: string, name: string) =>
     readBucketValues(database, bucket).find(({ key }) => String(key) === name);
   if (readBucketValues(database, 'meta').length === 0) throw new UnusableFile('it is a database, but not one of etcd');

@@ -67,10 +67,10 @@ async function saved(version: string, hasAuth = false): Promise<Buffer> {
 
 describe('a snapshot file', () => {
   const url = `s3://${bucket}/snapshots/etcd.db`;
-  async function imported(content: Buffer, version = '3.5.37', isSecure = true) {
+  async function imported(content: Buffer, version = '3.5.37', isSecure = true, acceptDatabaseFile = false) {
     const { importSnapshot } = await import('../../../tasks/recovery/restoring/importSnapshot.ts');
     await put('snapshots/etcd.db', content);
-    return importSnapshot(url, { version, isSecure }, 'data/imported.tar.gz');
+    return importSnapshot(url, { version, isSecure, acceptDatabaseFile }, 'data/imported.tar.gz');
   }
 
   /** Starts a member with the imported data, as an agent does. */
@@ -103,6 +103,24 @@ describe('a snapshot file', () => {
     expect(etcdctl(asRoot, 'get', '/color', '--print-value-only')).toBe('blue');
     expect(etcdctl(asRoot, 'user', 'get', 'etcd-appliance-agent')).toMatch(/Roles: root/);
   });
+
+  test.each(isAll ? ['3.5.37', newest] : [newest])(
+    'can be the database of a killed etcd %s, on request',
+    async (version) => {
+      const etcd = await filled(version);
+      // A defragmentation commits the database, which etcd otherwise does within 100 ms.
+      etcdctl('defrag');
+      await etcd.kill();
+      const file = readFileSync(join(etcd.dataDir, 'member/snap/db'));
+      await expect(imported(file, version)).rejects.toThrow('"acceptDatabaseFile": true');
+      for (const damaged of [file.subarray(0, 3 * 4_096), Buffer.from(file).fill(0xff, 2 * 4_096)])
+        await expect(imported(damaged, version, true, true)).rejects.toMatchObject({ name: 'PreflightFailed' });
+      const found = await imported(file, version, true, true);
+      expect(found.data.warnings).toEqual([expect.stringContaining('can lack the last writes')]);
+      await start(found);
+      expect(etcdctl('get', '/color', '--print-value-only')).toBe('blue');
+    },
+  );
 
   test('that cannot be used is refused with the cause', async () => {
     const file = await saved('3.5.37');

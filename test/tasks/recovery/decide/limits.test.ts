@@ -68,7 +68,7 @@ test.each<[string, number, (index: number) => number, number | null]>([
 test.each([
   [null, []],
   ['joining', []],
-  ['preparing', ['only the old cluster has members (the adoption is in the phase preparing)']],
+  ['preparing', [expect.stringContaining('only the old cluster has members (the adoption is in the phase preparing)')]],
   ['leaving', ['an adoption is being rolled back: reverse that with {"action": "adopt"} as the input of AdoptCluster']],
 ] as const)('the obstacles of an adoption in the phase %s', (phase, obstacles) =>
   expect(plan.listAdoptionObstacles(phase && { phase })).toEqual(obstacles),
