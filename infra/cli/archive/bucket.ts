@@ -3,45 +3,28 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { json } from 'node:stream/consumers';
 import { GetObjectCommand, paginateListObjectsV2, type S3Client } from '@aws-sdk/client-s3';
 import type { LastBackup } from '#model/data/backups.ts';
-import type { ArchivedBackupKey } from '#model/formats/archive.ts';
 import { unpackMember } from '../../../agent/host/dataArchive.ts';
 import { getDatabasePath } from '../../../agent/restore/database.ts';
-import { parseBackupKeys } from '../../../tasks/recovery/decide/archivedState.ts';
-import type { StoredObject } from '../backups/text.ts';
+import type { Bucket } from '../../../tasks/recovery/history/bucket.ts';
 import { requireSpace } from '../shared/freeSpace.ts';
 
-export interface Bucket {
-  list(prefix: string, after?: string): AsyncIterable<StoredObject>;
-  open(key: string): Promise<Readable>;
-}
-
 export function openBucket(client: S3Client, Bucket: string): Bucket {
-  return {
+  const bucket: Bucket = {
     async *list(Prefix, StartAfter) {
       // Without a copy, each key would keep the whole response in memory.
       for await (const { Contents = [] } of paginateListObjectsV2({ client }, { Bucket, Prefix, StartAfter }))
         for (const { Key = '', Size: bytes = 0 } of Contents) yield { key: String(Buffer.from(Key)), bytes };
     },
     open: async (Key) => (await client.send(new GetObjectCommand({ Bucket, Key }))).Body as Readable,
+    withDatabase: (backup, read) => withDatabase(bucket, backup, read),
   };
-}
-
-/** Returns the backups of all archives, oldest first. */
-export async function listBackups(bucket: Bucket): Promise<readonly ArchivedBackupKey[]> {
-  const keys: string[] = [];
-  for await (const { key } of bucket.list('base/')) keys.push(key);
-  return parseBackupKeys(keys);
-}
-
-export async function readDescription(bucket: Bucket, { key }: ArchivedBackupKey): Promise<LastBackup> {
-  return (await json(await bucket.open(key))) as LastBackup;
+  return bucket;
 }
 
 /** Unpacks a backup for `read`. The database can hold secrets, so it is deleted also if the process exits meanwhile. */
-export async function withDatabase<Result>(
+async function withDatabase<Result>(
   bucket: Bucket,
   { key, sha256, bytes, databaseBytes = 0 }: LastBackup,
   read: (file: string) => Promise<Result>,

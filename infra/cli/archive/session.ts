@@ -3,14 +3,16 @@ import { setFlagsFromString } from 'node:v8';
 import { S3Client } from '@aws-sdk/client-s3';
 import { name, readOption } from '../../../tasks/input/readers.ts';
 import { time } from '../../../tasks/input/timeReaders.ts';
+import { listBackups } from '../../../tasks/recovery/history/bucket.ts';
+import type { Source, Step } from '../../../tasks/recovery/history/changes.ts';
+import { type Note, narrowToArchive, type Period } from '../../../tasks/recovery/history/log.ts';
 import { type ClusterLocation, clusterOptions } from '../shared/clusterLocation.ts';
 import { onInterruption } from '../shared/exit.ts';
 import { refusal } from '../shared/options.ts';
 import { output, withCluster } from '../shared/outputs.ts';
 import { isForPerson } from '../shared/terminal.ts';
-import { listBackups, openBucket } from './bucket.ts';
-import type { Source } from './changes.ts';
-import { type Note, narrowToArchive, type Period } from './log.ts';
+import { bytesText } from '../shared/text.ts';
+import { openBucket } from './bucket.ts';
 import { timeText } from './text.ts';
 
 export const archiveOptions = {
@@ -50,10 +52,17 @@ export const chooseExitCode = (notes: readonly Note[]) => (notes.some(({ kind })
 
 export interface Session extends Source {
   readonly cluster: string;
+  progress(text: string): void;
   /** Shows on standard error what is known before the result. */
   reportEarly(finding: string): void;
   /** Writes to standard output, in place of the progress. */
   write(text: string): void;
+}
+
+function describeStep(step: Step): string {
+  if (step.kind === 'list') return 'Listing the archive';
+  if (step.kind === 'backup') return `Reading the backup of ${timeText(step.atMs)} (${bytesText(step.bytes)})`;
+  return `Reading the log: ${step.percent} %, at ${timeText(step.atMs)}`;
 }
 
 export function withArchive(location: ClusterLocation, work: (session: Session) => Promise<number>): Promise<number> {
@@ -95,6 +104,9 @@ export function withArchive(location: ClusterLocation, work: (session: Session) 
   });
   return withCluster(location, (outputs) => {
     const bucket = openBucket(new S3Client({}), output(outputs, 'BucketName'));
-    return work({ bucket, cluster: output(outputs, 'ClusterName'), progress, reportEarly, write }).finally(clear);
+    const showStep = (step: Step) => progress(describeStep(step));
+    return work({ bucket, cluster: output(outputs, 'ClusterName'), progress, showStep, reportEarly, write }).finally(
+      clear,
+    );
   });
 }

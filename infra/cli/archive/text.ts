@@ -1,7 +1,7 @@
 /** Formats keys, names and notes. Clients choose their bytes, which must not control a terminal. Pure. */
 import { isUtf8 } from 'node:buffer';
+import type { Note, Period } from '../../../tasks/recovery/history/log.ts';
 import { bytesText } from '../shared/text.ts';
-import type { Note, Period } from './log.ts';
 
 /** Control characters, and those that are invisible or change the direction of the text. */
 export const unprintable = /(?! )[\p{C}\p{Z}]/gu;

@@ -3,7 +3,8 @@
 import { S3Client } from '@aws-sdk/client-s3';
 import { listGaps, listUnrestorablePeriods, type UnrestorablePeriod } from '#model/data/archiveGaps.ts';
 import type { ArchiveRecord } from '#model/formats/archive.ts';
-import { listBackups, openBucket } from '../archive/bucket.ts';
+import { listBackups } from '../../../tasks/recovery/history/bucket.ts';
+import { openBucket } from '../archive/bucket.ts';
 import type { StatusFacts, Warning } from './facts.ts';
 
 /** Lists the bucket only if the record has a gap. */

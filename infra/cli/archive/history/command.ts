@@ -1,12 +1,18 @@
 /** `etcd-appliance history`: lists the changes of keys, and the commands that undo deletions. */
 import { once } from 'node:events';
+import { readChanges } from '../../../../tasks/recovery/history/changes.ts';
+import type { Note, Period } from '../../../../tasks/recovery/history/log.ts';
+import {
+  overlap,
+  prefixRange,
+  type Range,
+  requestedRange,
+  type Write,
+} from '../../../../tasks/recovery/history/replay/requests.ts';
 import { type ClusterLocation, clusterUsage, locationOf } from '../../shared/clusterLocation.ts';
 import { type Invocation, printing, say } from '../../shared/invocation.ts';
 import { argumentsOf, commandLine, refusal } from '../../shared/options.ts';
 import { isForPerson } from '../../shared/terminal.ts';
-import { readChanges } from '../changes.ts';
-import type { Note, Period } from '../log.ts';
-import { overlap, prefixRange, type Range, requestedRange, type Write } from '../replay/requests.ts';
 import {
   archiveOptions,
   chooseExitCode,

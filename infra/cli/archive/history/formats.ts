@@ -1,10 +1,10 @@
 /** Formats a history piece by piece, since it can be larger than the memory. Pure. */
 import { farApartMs } from '#model/data/timeline.ts';
+import type { Note, Period } from '../../../../tasks/recovery/history/log.ts';
+import type { Change } from '../../../../tasks/recovery/history/replay/apply.ts';
+import { isOneKey, noLease, prefixRange, type Range } from '../../../../tasks/recovery/history/replay/requests.ts';
 import { outcomeText } from '../../shared/form.ts';
 import { countText } from '../../shared/text.ts';
-import type { Note, Period } from '../log.ts';
-import type { Change } from '../replay/apply.ts';
-import { isOneKey, noLease, prefixRange, type Range } from '../replay/requests.ts';
 import {
   beginningLines,
   clientText,

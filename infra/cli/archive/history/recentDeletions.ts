@@ -2,9 +2,9 @@
  * Looks for deletions at the end of a long period first. The replay begins with the oldest write, but in an incident the
  * operator waits for the newest.
  */
-import { readRequests } from '../changes.ts';
-import type { Period } from '../log.ts';
-import { isOneKey, overlap, type Range } from '../replay/requests.ts';
+import { readRequests } from '../../../../tasks/recovery/history/changes.ts';
+import type { Period } from '../../../../tasks/recovery/history/log.ts';
+import { isOneKey, overlap, type Range } from '../../../../tasks/recovery/history/replay/requests.ts';
 import type { Session } from '../session.ts';
 import { clientText, quote, timeText } from '../text.ts';
 import { rangeText } from './formats.ts';

@@ -1,10 +1,16 @@
 /** Writes the `restore` commands that undo a deletion. */
+
+import { type Bucket, listBackups, readDescription } from '../../../../tasks/recovery/history/bucket.ts';
+import type { Stretch } from '../../../../tasks/recovery/history/log.ts';
+import type { Change } from '../../../../tasks/recovery/history/replay/apply.ts';
+import {
+  isOneKey,
+  prefixRange,
+  type Range,
+  requestedRange,
+} from '../../../../tasks/recovery/history/replay/requests.ts';
 import { type ClusterLocation, commandFor } from '../../shared/clusterLocation.ts';
 import { shellWords } from '../../shared/text.ts';
-import { type Bucket, listBackups, readDescription } from '../bucket.ts';
-import type { Stretch } from '../log.ts';
-import type { Change } from '../replay/apply.ts';
-import { isOneKey, prefixRange, type Range, requestedRange } from '../replay/requests.ts';
 import { decodeUtf8, escapeAsHex, isoText, isText, unprintable } from '../text.ts';
 
 export interface Undo {

@@ -1,6 +1,7 @@
 /** Draws the reports of `top` as one HTML file without scripts. Pure. */
+
+import type { Period } from '../../../../tasks/recovery/history/log.ts';
 import { durationText } from '../../shared/text.ts';
-import type { Period } from '../log.ts';
 import { noteText, sizeText, timeText } from '../text.ts';
 import type { TrafficReport } from './reports.ts';
 import { slots } from './sums.ts';

@@ -1,13 +1,12 @@
 /** Reads what `top` shows. */
 import { statSync } from 'node:fs';
 import { getMinorFacts } from '#model/versions/minors.ts';
+import { listBackups, readDescription } from '../../../../tasks/recovery/history/bucket.ts';
+import { type Observer, readChanges, type Source } from '../../../../tasks/recovery/history/changes.ts';
+import type { Note, Period } from '../../../../tasks/recovery/history/log.ts';
+import { isOneKey, overlap, prefixRange, type Write } from '../../../../tasks/recovery/history/replay/requests.ts';
+import { readState } from '../../../../tasks/recovery/history/replay/state.ts';
 import { commandLine } from '../../shared/options.ts';
-import { listBackups, readDescription, withDatabase } from '../bucket.ts';
-import { type Observer, readChanges, type Source } from '../changes.ts';
-import type { Note, Period } from '../log.ts';
-import { isOneKey, overlap, prefixRange, type Write } from '../replay/requests.ts';
-import { readState } from '../replay/state.ts';
-import { sizeText, timeText } from '../text.ts';
 import { compareWeights, Prefixes, type Row } from './prefixes.ts';
 import { Level, Size, slots, Traffic } from './sums.ts';
 
@@ -83,15 +82,15 @@ export interface SizeReport {
 }
 
 /** @throws Error if the newest backup has no database that can be read */
-export async function readSize({ bucket, progress }: Source, prefix: string): Promise<SizeReport> {
+export async function readSize({ bucket, showStep }: Source, prefix: string): Promise<SizeReport> {
   const backup = (await listBackups(bucket)).at(-1);
   if (backup === undefined) throw new Error(`the bucket has no backup yet; '${commandLine('backup')}' makes one`);
   const described = await readDescription(bucket, backup);
   if (getMinorFacts(described.etcdVersion).dataApi !== 'v3')
     throw new Error(`the newest backup is of etcd ${described.etcdVersion}, and --size needs 3.0 or later`);
-  progress(`Reading the backup of ${timeText(backup.beganMs)} (${sizeText(described.bytes)})`);
+  showStep?.({ kind: 'backup', atMs: backup.beganMs, bytes: described.bytes });
   const prefixes = new Prefixes(prefix, () => new Size());
-  return withDatabase(bucket, described, async (file) => {
+  return bucket.withDatabase(described, async (file) => {
     const { keys, revision } = await readState(file, backup.from, (key, bytes) => {
       if (key.startsWith(prefix)) prefixes.findCounts(key).bytesWithHistory += bytes;
     });

@@ -3,7 +3,7 @@ import { test } from '@jest/globals';
 import { clientUrl } from '#model/dns/addresses.ts';
 import { gatewayPrefix } from '#model/versions/minors.ts';
 import { exchange } from '../../../../agent/clients/http.ts';
-import { applyEntry } from '../../../../infra/cli/archive/replay/apply.ts';
+import { applyEntry } from '../../../../tasks/recovery/history/replay/apply.ts';
 import { ladder } from '../../../etcdVersions.ts';
 import { expectLabelled, expectSoft } from '../../../jest/expectations.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';

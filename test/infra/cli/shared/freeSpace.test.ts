@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { expect, jest, test } from '@jest/globals';
 import type { LastBackup } from '#model/data/backups.ts';
-import { type Bucket, withDatabase } from '../../../../infra/cli/archive/bucket.ts';
+import { openBucket } from '../../../../infra/cli/archive/bucket.ts';
 import { save } from '../../../../infra/cli/shared/outputFile.ts';
 import { volumeWithSpace } from '../../../agent/duties/volumeWithSpace.ts';
 import { newFolder } from '../../../folders.ts';
@@ -23,8 +23,10 @@ test('a file is only saved if it fits', async () => {
 
 test('top and history do not unpack a backup that does not fit', async () => {
   volumeWithSpace(() => 100);
-  const open = jest.fn();
+  const send = jest.fn();
   const backup = partly<LastBackup>({ key: 'base/1', bytes: mebibyte, databaseBytes: 200 * mebibyte });
-  await expect(withDatabase(partly<Bucket>({ open }), backup, async () => {})).rejects.toThrow(/200 MiB.*TMPDIR/);
-  expect(open).not.toHaveBeenCalled();
+  await expect(openBucket(partly({ send }), 'bucket').withDatabase(backup, async () => {})).rejects.toThrow(
+    /200 MiB.*TMPDIR/,
+  );
+  expect(send).not.toHaveBeenCalled();
 });

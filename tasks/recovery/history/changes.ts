@@ -6,19 +6,22 @@ import { farApartMs } from '#model/data/timeline.ts';
 import type { ArchivedBackupKey } from '#model/formats/archive.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { healthPrefix, v2Folder } from '../../../agent/clients/etcd/etcdClient.ts';
-import { bytesText } from '../shared/text.ts';
-import { type Bucket, listBackups, readDescription, withDatabase } from './bucket.ts';
+import { type Bucket, listBackups, readDescription } from './bucket.ts';
 import { type Note, type Period, readLog, type Stretch } from './log.ts';
 import { applyEntry, type Change } from './replay/apply.ts';
 import type { KeySpace } from './replay/keySpace.ts';
 import { isOneKey } from './replay/requests.ts';
 import { readState, type State } from './replay/state.ts';
-import { timeText } from './text.ts';
 
 export interface Source {
   readonly bucket: Bucket;
-  progress(text: string): void;
+  showStep?(step: Step): void;
 }
+
+export type Step =
+  | { readonly kind: 'list' }
+  | { readonly kind: 'backup'; readonly atMs: number; readonly bytes: number }
+  | { readonly kind: 'log'; readonly atMs: number; readonly percent: number };
 
 export interface Observer {
   /** @param isRestorable whether a backup and an unbroken log lead to the state before the change */
@@ -31,7 +34,7 @@ export interface Observer {
 }
 
 export async function readChanges(source: Source, period: Period, observer: Observer): Promise<void> {
-  source.progress('Listing the archive');
+  source.showStep?.({ kind: 'list' });
   const backups = await listBackups(source.bucket);
   const replay = new Replay(source, backups, period, observer);
   let beganMs: number | undefined;
@@ -45,7 +48,7 @@ export async function readChanges(source: Source, period: Period, observer: Obse
     await observer.drained?.();
     beganMs ??= read.fromMs;
     const percent = Math.floor((100 * (read.fromMs - beganMs)) / (period.toMs - beganMs));
-    source.progress(`Reading the log: ${percent} %, at ${timeText(read.toMs)}`);
+    source.showStep?.({ kind: 'log', atMs: read.toMs, percent });
   }
   replay.interrupt();
 }
@@ -164,12 +167,12 @@ class Replay {
   }
 
   async #loadBackup(backup: ArchivedBackupKey): Promise<void> {
-    const { bucket, progress } = this.#source;
+    const { bucket, showStep } = this.#source;
     try {
       const described = await readDescription(bucket, backup);
-      progress(`Reading the backup of ${timeText(backup.beganMs)} (${bytesText(described.bytes)})`);
+      showStep?.({ kind: 'backup', atMs: backup.beganMs, bytes: described.bytes });
       if (compareVersions(described.etcdVersion, '3.2.0') < 0) this.#forgetState('a replay needs etcd 3.2 or later');
-      else this.#state = await withDatabase(bucket, described, (file) => readState(file, backup.from));
+      else this.#state = await bucket.withDatabase(described, (file) => readState(file, backup.from));
       this.#restorableFromMs = Math.min(this.#restorableFromMs, backup.atMs);
       this.#loadedBackupMs = backup.beganMs;
     } catch (error) {

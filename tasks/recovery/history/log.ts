@@ -11,7 +11,7 @@ import {
   parsePartKey,
 } from '#model/formats/archive.ts';
 import type { LogRecord } from '#model/formats/wal.ts';
-import { inParallel } from '../../../tasks/shared/parallel.ts';
+import { inParallel } from '../../shared/parallel.ts';
 import type { Bucket } from './bucket.ts';
 
 /** Epoch milliseconds. */
