@@ -152,6 +152,16 @@ export async function listKeys(Prefix: string, { after, until, bucket }: Listing
   return keys;
 }
 
+/** Yields the objects below a prefix in the cluster's bucket, and after a key. */
+export async function* listObjects(
+  Prefix: string,
+  StartAfter?: string,
+): AsyncGenerator<{ key: string; bytes: number }> {
+  const request = { Bucket: environment('BUCKET'), Prefix, StartAfter };
+  for await (const { Contents = [] } of paginateListObjectsV2({ client }, request))
+    for (const { Key: key = '', Size: bytes = 0 } of Contents) yield { key, bytes };
+}
+
 /** Returns the size of an object from a list; null if it does not exist. */
 export async function readObjectBytes(Prefix: string, Bucket = environment('BUCKET')): Promise<number | null> {
   for await (const { Contents = [] } of paginateListObjectsV2({ client }, { Bucket, Prefix }))

@@ -87,6 +87,12 @@ export type CheckedKeys = ({ readonly key: string } | { readonly prefix: string 
   /** Whether the keys are written back. */
   readonly put: boolean;
   readonly ignore?: readonly IgnoredFinding[];
+  /** ISO 8601. Selects the keys that were deleted in a period, instead of those of one state. */
+  readonly deletedSince?: string;
+  /** Absent: now. */
+  readonly deletedUntil?: string;
+  /** Name of the client, or an empty text for those without one. Absent: all clients. */
+  readonly deletedBy?: string;
 } & Omit<PutOptions, 'ignore'>;
 
 export interface RestoredKeys {
@@ -94,8 +100,12 @@ export interface RestoredKeys {
   readonly object: string;
   /** Number of keys. */
   readonly keys: number;
-  /** ISO 8601: time of their state. */
+  /** ISO 8601: time of their state, or the end of the period in which they were deleted. */
   readonly at: string;
+  /** ISO 8601: the beginning of that period. Absent for the keys of one state. */
+  readonly deletedSince?: string;
+  /** Why further keys can have been deleted in that period. Absent: all are known. */
+  readonly incomplete?: string;
   /** Absent if there are none. */
   readonly warnings?: readonly string[];
 }

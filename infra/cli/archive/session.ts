@@ -53,6 +53,8 @@ export const chooseExitCode = (notes: readonly Note[]) => (notes.some(({ kind })
 export interface Session extends Source {
   readonly cluster: string;
   progress(text: string): void;
+  /** Writes a line to standard error. */
+  report(line: string): void;
   /** Shows on standard error what is known before the result. */
   reportEarly(finding: string): void;
   /** Writes to standard output, in place of the progress. */
@@ -87,10 +89,11 @@ export function withArchive(location: ClusterLocation, work: (session: Session) 
     shownAtMs = performance.now();
     isOnScreen = stderr.isTTY;
   }
-  function reportEarly(finding: string): void {
+  function report(line: string): void {
     clear();
-    stderr.write(`Early finding: ${finding}\n`);
+    stderr.write(`${line}\n`);
   }
+  const reportEarly = (finding: string) => report(`Early finding: ${finding}`);
   function write(text: string): void {
     clear();
     stdout.write(text);
@@ -105,8 +108,14 @@ export function withArchive(location: ClusterLocation, work: (session: Session) 
   return withCluster(location, (outputs) => {
     const bucket = openBucket(new S3Client({}), output(outputs, 'BucketName'));
     const showStep = (step: Step) => progress(describeStep(step));
-    return work({ bucket, cluster: output(outputs, 'ClusterName'), progress, showStep, reportEarly, write }).finally(
-      clear,
-    );
+    return work({
+      bucket,
+      cluster: output(outputs, 'ClusterName'),
+      progress,
+      showStep,
+      report,
+      reportEarly,
+      write,
+    }).finally(clear);
   });
 }

@@ -58,7 +58,7 @@ function withOptions(message: string, name: OperationName): string {
         if (written === undefined) return all;
         return other === undefined ? written : `${written} or ${written.replace(/\S+$/, other)}`;
       })
-      .replace(/\b(add|omit|with|without|another) "(\w+)"(?!:)/g, (all, verb: string, key: string) => {
+      .replace(/\b(add|omit|use|with|without|another) "(\w+)"(?!:)/g, (all, verb: string, key: string) => {
         const option = Object.keys(options).find((one) => options[one]?.field === key);
         return option === undefined ? all : `${verb} --${option}`;
       })

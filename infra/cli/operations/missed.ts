@@ -31,13 +31,16 @@ const checks: { readonly [Name in OperationName]?: (execution: Succeeded) => str
   maintain: ({ outcome }) =>
     outcome === stateNames.workLeft &&
     'The time was over before the work in steps was done. Do not count the cluster as patched. Run the command again.',
-  restore: ({ output: { keys, put } }) => {
+  restore: ({ output: { keys, put, deletedSince, incomplete } }) => {
+    if (typeof incomplete === 'string') return `The result is incomplete: ${incomplete}.`;
     const { dryRun, skipped } = (put ?? {}) as Input;
     if (put === undefined || dryRun || skipped !== keys) return false;
-    const why =
-      keys === 0
+    const none =
+      deletedSince === undefined
         ? 'that state has no such key. Check the key or prefix, and choose a state from before the deletion'
-        : 'each of them had a lease. --with-leases restores a missing key whose lease still exists';
+        : 'no such key was deleted in that period. Check the key or prefix, the period and the client with history';
+    const why =
+      keys === 0 ? none : 'each of them had a lease. --with-leases restores a missing key whose lease still exists';
     return `No key was restored, because ${why}. Do not start clients that need these keys yet.`;
   },
 };

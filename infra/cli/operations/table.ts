@@ -113,6 +113,21 @@ export const operations = {
       key: { field: 'key', argument: 'KEY', text: 'a single key' },
       prefix: { field: 'prefix', argument: 'PREFIX', text: 'all keys that begin with it' },
       ...statePoint,
+      'deleted-since': {
+        field: 'deletedSince',
+        argument: 'TIME',
+        text: 'keys that were deleted since then, with their last values; overwrites none',
+      },
+      'deleted-until': {
+        field: 'deletedUntil',
+        argument: 'TIME',
+        text: 'with --deleted-since: end of the period (now)',
+      },
+      'deleted-by': {
+        field: 'deletedBy',
+        argument: 'CLIENT',
+        text: 'with --deleted-since: only the deletions of this client',
+      },
       out: { argument: 'FILE', text: 'file for the keys (standard output)' },
       values: { text: 'prints the keys with their values also on a terminal; they can be secrets' },
       snapshot: {
@@ -127,8 +142,8 @@ export const operations = {
       ignore: { ...ignore, text: 'with --put: writes as many keys as fit, or those of a replay that differs' },
       'dry-run': { ...dryRun, text: 'shows what --put would change, and the space that it needs' },
     },
-    destroys: ({ put, onlyMissing }) =>
-      put === true && !onlyMissing && 'This overwrites the current values of the keys.',
+    destroys: ({ put, onlyMissing, deletedSince }) =>
+      put === true && !onlyMissing && deletedSince === undefined && 'This overwrites the current values of the keys.',
   },
   'rotate instances': {
     machine: 'RotateInstances',

@@ -19,7 +19,7 @@ import { type Outputs, output, useForTasks, withCluster } from '../shared/output
 import { isForPerson } from '../shared/terminal.ts';
 import { bytesText, countText } from '../shared/text.ts';
 import { describePut } from './text.ts';
-import { listKeys, type Restored, restoreOutcome, restorePlan } from './view.ts';
+import { describeOrigin, listKeys, type Restored, restoreOutcome, restorePlan } from './view.ts';
 
 export function parse(args: readonly string[]): Invocation {
   const request = requestOf('restore', args);
@@ -52,7 +52,8 @@ async function restore(request: Request, outputs: Outputs, file: string | null):
   if (result.status !== 'SUCCEEDED') return showFailure(request, result, input.put === true || request.watch !== null);
   const restored = result.output as Restored;
   if (file === null && !('keys' in restored)) throw refusal('this execution has written a snapshot: add --out FILE');
-  const undone = missedBy('restore', { input, output: result.output as Input, outcome: result.outcome });
+  const missed = missedBy('restore', { input, output: result.output as Input, outcome: result.outcome });
+  const undone = missed && restored.incomplete ? inCommandWords(missed, 'restore', typedFor(request)) : missed;
   const download = { result, outputs, file };
   if (isForPerson(json)) await showToPerson(request, download, undone);
   else {
@@ -129,6 +130,7 @@ async function printForScript({ json }: Request, download: Download): Promise<vo
   // The keys are not parsed, because the ids of leases have more digits than a JavaScript number.
   await copy(download, json ? `${JSON.stringify(result).slice(0, -1)},"content":` : '');
   if (json) print(file === null ? '}\n' : jsonText({ ...result, file }));
-  if ('keys' in restored) say(`${countText(restored.keys, 'key')} as of ${at}${file === null ? '' : `, in ${file}`}`);
+  if ('keys' in restored)
+    say(`${countText(restored.keys, 'key')} ${describeOrigin(restored)}${file === null ? '' : `, in ${file}`}`);
   else say(`The snapshot of etcd ${restored.etcdVersion} as of ${at} is in ${file} (${bytesText(restored.bytes)})`);
 }

@@ -13,6 +13,11 @@ export type Restored = (RestoredKeys | ExportedSnapshot) & { readonly put?: PutK
 
 const quoteText = (text: string) => quote(Buffer.from(text).toString('latin1'));
 
+/** Says which state the keys have. */
+export function describeOrigin({ at, deletedSince }: Restored): string {
+  return deletedSince === undefined ? `as of ${at}` : `deleted from ${deletedSince} to ${at}`;
+}
+
 /**
  * @param planned null: the stack has no dry run
  * @param beforeMs a time before the first write
@@ -25,13 +30,13 @@ export function restorePlan(planned: Restored | null, context: Context, beforeMs
   const mayOverwrite = put?.overwritten !== 0;
   const overwritten = put?.overwritten === undefined ? 'the keys' : countText(put.overwritten, 'key');
   return {
-    title: `restore ${range === undefined ? 'keys' : what} in cluster ${cluster}${planned ? `, as of ${planned.at}` : ''}`,
+    title: `restore ${range === undefined ? 'keys' : what} in cluster ${cluster}${planned ? `, ${describeOrigin(planned)}` : ''}`,
     steps: [],
     details: put
       ? paragraphs(differingLines(put), labelledLines([['Space', put.space ? [sentence(spaceText(put.space))] : []]]))
       : [],
     warnings: [...(planned?.warnings ?? []), ...(put?.warnings ?? [])],
-    changes: put ? countSentences(put, 'would be') : ['The keys get their earlier values.'],
+    changes: describeChanges(planned),
     lost: [
       mayOverwrite
         ? `The current ${put?.overwritten === 1 ? 'value' : 'values'} of ${overwritten}.`
@@ -39,6 +44,12 @@ export function restorePlan(planned: Restored | null, context: Context, beforeMs
     ],
     undo: [...(mayOverwrite ? undoOf(context, beforeMs) : []), 'Created keys stay until you delete them.'],
   };
+}
+
+function describeChanges(planned: Restored | null): readonly string[] {
+  if (planned?.put === undefined) return ['The keys get their earlier values.'];
+  const hasNoDeletion = planned.deletedSince !== undefined && 'keys' in planned && planned.keys === 0;
+  return hasNoDeletion ? ['No such key was deleted in that period.'] : countSentences(planned.put, 'would be');
 }
 
 function undoOf({ input, typed }: Context, beforeMs: number): readonly string[] {
@@ -91,7 +102,7 @@ export function restoreOutcome(restored: Restored, ending: Ending): Outcome {
       details: labelledLines([warnings]),
       result: `Saved: the snapshot of etcd ${restored.etcdVersion} as of ${at} is in ${file} (${bytesText(restored.bytes)}).`,
     };
-  const keys = `${countText(restored.keys, 'key')} as of ${at}`;
+  const keys = `${countText(restored.keys, 'key')} ${describeOrigin(restored)}`;
   const saved = ['Saved', file === null ? [] : [`${keys}, in ${file}.`]] as const;
   if (put === undefined)
     return {
@@ -116,7 +127,7 @@ export function restoreOutcome(restored: Restored, ending: Ending): Outcome {
     ),
     result:
       put.written > 0
-        ? `Restored: ${countText(put.written, 'key')} in cluster ${cluster}, as of ${at}.`
+        ? `Restored: ${countText(put.written, 'key')} in cluster ${cluster}, ${describeOrigin(restored)}.`
         : put.skipped === restored.keys
           ? 'Failed: no key was restored.'
           : `Nothing to do: cluster ${cluster} has these keys.`,

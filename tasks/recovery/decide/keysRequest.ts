@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import { field, InputFault, machineInput } from '../../input/machineInput.ts';
 import { boolean, choice, list } from '../../input/readers.ts';
+import { time } from '../../input/timeReaders.ts';
 import type { CheckedKeys } from '../tasks.ts';
 import { aboutReplay, restorePoint } from './recoveryRequest.ts';
 
@@ -12,6 +13,12 @@ export const keysInput = machineInput({
     prefix: field(v.string('a string'), 'All keys that begin with it.'),
     snapshot: field(boolean, 'Writes the whole state to a file for `etcdutl`.', false),
     to: field(restorePoint(nowMs), 'The state to read. Default: the newest'),
+    deletedSince: field(
+      time(nowMs),
+      'Reads [the keys that were deleted](backup-and-restore.md#undo-all-deletions-in-a-period) since then, and writes only missing ones.',
+    ),
+    deletedUntil: field(time(nowMs), 'The end of that period. Default: now'),
+    deletedBy: field(v.string('a string'), 'Only the deletions of this client. Default: all'),
     put: field(boolean, 'Also writes the keys to the cluster.', false),
     onlyMissing: field(boolean, 'Writes only missing keys. Default: `false`'),
     withLeases: field(boolean, 'Also writes missing keys whose lease exists. Default: `false`'),
@@ -32,6 +39,33 @@ export const keysInput = machineInput({
     const option = (['onlyMissing', 'withLeases', 'ignore'] as const).find((name) => given[name]);
     if (option && writeFields.length === 0)
       throw new InputFault(option, (named) => `needs ${named('put')}, or a dry run`);
-    return { ...given, ...(snapshot && { snapshot }), to } as CheckedKeys;
+    checkPeriod({ ...given, snapshot, to });
+    // A key that exists again stays.
+    const missing = given.deletedSince !== undefined && { onlyMissing: true };
+    return { ...given, ...(snapshot && { snapshot }), ...missing, to } as CheckedKeys;
   },
 });
+
+type PeriodFields = Readonly<Partial<Record<'deletedSince' | 'deletedUntil' | 'deletedBy', string | undefined>>> & {
+  readonly to: unknown;
+  readonly snapshot: boolean;
+  readonly onlyMissing?: boolean | undefined;
+};
+
+function checkPeriod(fields: PeriodFields): void {
+  const { deletedSince, deletedUntil, onlyMissing } = fields;
+  if (deletedSince === undefined) {
+    const dependent = (['deletedUntil', 'deletedBy'] as const).find((name) => fields[name] !== undefined);
+    if (dependent) throw new InputFault(dependent, (named) => `needs ${named('deletedSince')}`);
+    return;
+  }
+  const other = (['to', 'snapshot'] as const).find((name) => fields[name]);
+  if (other) throw new InputFault('deletedSince', (named) => `reads a period, so ${named(other)} must be omitted`);
+  if (onlyMissing === false)
+    throw new InputFault('deletedSince', (named) => `overwrites no key, so ${named('onlyMissing')} cannot be false`);
+  if (deletedUntil !== undefined && deletedUntil <= deletedSince)
+    throw new InputFault(
+      'deletedUntil',
+      (named) => `is "${deletedUntil}"; allowed: a time after ${named('deletedSince')}`,
+    );
+}

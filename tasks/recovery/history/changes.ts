@@ -29,13 +29,23 @@ export interface Observer {
   note(note: Note): void;
   /** Gets all keys at the beginning of the period, and whenever they are known again. */
   keys?(keys: KeySpace, when: Period): void;
+  /** Gets each value that a backup has or a client writes, in their order, also before the period. */
+  value?(key: string, value: Buffer): void;
+  /** Gets a backup that cannot be read. */
+  skipped?(backup: ArchivedBackupKey, error: Error): void;
   /** Called between stretches, so that a slow reader of the output pauses the replay. */
   drained?(): Promise<void>;
 }
 
-export async function readChanges(source: Source, period: Period, observer: Observer): Promise<void> {
+/** @param usable the backups from which the replay may begin, the oldest first. Default: all */
+export async function readChanges(
+  source: Source,
+  period: Period,
+  observer: Observer,
+  usable?: readonly ArchivedBackupKey[],
+): Promise<void> {
   source.showStep?.({ kind: 'list' });
-  const backups = await listBackups(source.bucket);
+  const backups = usable ?? (await listBackups(source.bucket));
   const replay = new Replay(source, backups, period, observer);
   let beganMs: number | undefined;
   for await (const read of readLog(source.bucket, backups, period)) {
@@ -117,6 +127,7 @@ class Replay {
     const isInPeriod = toMs > this.#period.fromMs;
     let needsNote = toMs - fromMs > farApartMs;
     const report = (change: Change) => {
+      this.#passValue(change);
       if (!isInPeriod || isHealthCheck(change)) return;
       if (needsNote) this.#observer.note({ kind: 'untimed', fromMs, toMs });
       needsNote = false;
@@ -136,6 +147,11 @@ class Replay {
       if (isInPeriod) this.#announceState(null, stretch);
     }
     this.#compareRevisions(stretch);
+  }
+
+  #passValue({ outcome, key, write }: Change): void {
+    if (outcome === 'applied' && write?.kind === 'put' && write.value !== null)
+      this.#observer.value?.(key, write.value);
   }
 
   /** Gives the observer the keys of a new state, or extends the note that the outcomes are unknown. */
@@ -172,11 +188,15 @@ class Replay {
       const described = await readDescription(bucket, backup);
       showStep?.({ kind: 'backup', atMs: backup.beganMs, bytes: described.bytes });
       if (compareVersions(described.etcdVersion, '3.2.0') < 0) this.#forgetState('a replay needs etcd 3.2 or later');
-      else this.#state = await bucket.withDatabase(described, (file) => readState(file, backup.from));
+      else
+        this.#state = await bucket.withDatabase(described, (file) =>
+          readState(file, backup.from, (key, _, value) => this.#observer.value?.(key, value)),
+        );
       this.#restorableFromMs = Math.min(this.#restorableFromMs, backup.atMs);
       this.#loadedBackupMs = backup.beganMs;
     } catch (error) {
       this.#forgetState((error as Error).message);
+      this.#observer.skipped?.(backup, error as Error);
     }
   }
 

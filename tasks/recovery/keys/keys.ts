@@ -1,8 +1,5 @@
 /** The tasks of RestoreKeys. */
-import { createWriteStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import { Fault } from '#model/reports/faults.ts';
 import { getMinorFacts, needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
 import { keysOf } from '../../../agent/clients/etcd/etcdKeys.ts';
@@ -20,15 +17,11 @@ import { hasStarted } from '../cluster/findInstances.ts';
 import type { ArchivedState } from '../decide/archivedState.ts';
 import { describeMissingState, holdsData } from '../decide/recoveryPlan.ts';
 import { findReplayDifference, judgeReplay } from '../restoring/compareReplay.ts';
-import {
-  locateData,
-  type RestoredEtcd,
-  readRestoredRevision,
-  withRestoredData,
-  withRestoredEtcd,
-} from '../restoring/restored.ts';
+import { locateData, readRestoredRevision, withRestoredData, withRestoredEtcd } from '../restoring/restored.ts';
 import { largestUploadBytes, uploadFile } from '../restoring/workspace.ts';
 import type { CheckedKeys, ExportedSnapshot, RestoredKeys } from '../tasks.ts';
+import { readDeletedKeys } from './deletedKeys.ts';
+import { storeKeys } from './keysFile.ts';
 
 /**
  * Reads keys from the archive, and stores them in the bucket in the format of `etcdctl get --write-out=json`, or
@@ -37,14 +30,17 @@ import type { CheckedKeys, ExportedSnapshot, RestoredKeys } from '../tasks.ts';
  * would be written although the replay differs from the members
  */
 export const readKeys: Handler<'readKeys'> = async ({ execution, request }) => {
-  const { to, put, dryRun } = request;
+  const { to, put, dryRun, deletedSince } = request;
+  const executionName = execution.split(':').at(-1) ?? '';
+  if (deletedSince !== undefined && !('snapshot' in request))
+    return readDeletedKeys({ ...request, deletedSince }, bucketKeys.passing(`${executionName}.json`));
   // A late archive is no obstacle for a plain read of keys: it reports the time of its state, and changes nothing.
   const isOnlyRead = !put && !dryRun && !('snapshot' in request);
   const behindMs = to === null && !isOnlyRead ? await readBehindMs(execution) : undefined;
   return avoidDamage(async (damaged) => {
     const state = await findTrustedState(to, { behindMs, isOnlyRead, damaged });
     if (state === null) throw new Fault('PreflightFailed', describeMissingState(to));
-    return exportState(state, request, execution.split(':').at(-1) ?? '');
+    return exportState(state, request, executionName);
   });
 };
 
@@ -68,29 +64,11 @@ async function exportState(
   }
   const range = 'key' in request ? { key: request.key } : { prefix: request.prefix };
   const object = bucketKeys.passing(`${executionName}.json`);
-  let keys = 0;
-  async function* formatKeys(etcd: RestoredEtcd): AsyncGenerator<string> {
-    yield '{"kvs":[';
-    for await (const page of keysOf(etcd, range))
-      for (const key of page) {
-        // etcdctl prints these as numbers, which can be too large for JSON.stringify.
-        const line = JSON.stringify(key).replaceAll(/"(\w+_revision|version|lease)":"(\d+)"/g, '"$1":$2');
-        yield `${keys++ === 0 ? '' : ','}\n${line}`;
-      }
-    yield `\n],"count":${keys}}\n`;
-  }
-  const revision = await withRestoredEtcd(state, until, async (etcd) => {
+  const { revision, keys } = await withRestoredEtcd(state, until, async (etcd) => {
     if (getMinorFacts(etcd.version).dataApi !== 'v3')
       throw new Fault('PreflightFailed', `etcd ${etcd.version} has only the v2 API: restore the whole cluster instead`);
     const restored = await readRestoredRevision(etcd);
-    // The keys can be larger than the memory.
-    const file = join(etcd.folder, 'keys.json');
-    await pipeline(formatKeys(etcd), createWriteStream(file));
-    const { size } = await stat(file);
-    if (size > largestUploadBytes)
-      throw new Fault('PreflightFailed', 'the keys have more than 5 GB: use a longer prefix');
-    await uploadFile(object, file);
-    return restored;
+    return { revision: restored, keys: await storeKeys(keysOf(etcd, range), etcd.folder, object) };
   });
   return { object, keys, at, ...(await compareReplay(revision)) };
 }

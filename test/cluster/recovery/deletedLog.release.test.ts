@@ -7,13 +7,14 @@ import { parseBackupKey } from '#model/formats/archive.ts';
 import { write } from '../../../infra/local/rehearse/kv.ts';
 import { archived, archiveKeys, etcd } from '../support/archive.ts';
 import { createdCluster, statusOf, type TestCluster, within } from '../support/cluster.ts';
-import { startCli } from '../support/commands.ts';
+import { keepEndpoints, startCli } from '../support/commands.ts';
 import { leaderFirst, type Member, settled } from '../support/group.ts';
 import { layoutOf } from '../support/instanceFiles.ts';
 
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await createdCluster({ members: 3, etcd });
+  keepEndpoints(cluster);
 });
 afterAll(() => cluster?.close());
 

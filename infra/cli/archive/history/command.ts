@@ -1,7 +1,8 @@
 /** `etcd-appliance history`: lists the changes of keys, and the commands that undo deletions. */
 import { once } from 'node:events';
 import { readChanges } from '../../../../tasks/recovery/history/changes.ts';
-import type { Note, Period } from '../../../../tasks/recovery/history/log.ts';
+import type { Note, Period, Stretch } from '../../../../tasks/recovery/history/log.ts';
+import type { Change } from '../../../../tasks/recovery/history/replay/apply.ts';
 import {
   overlap,
   prefixRange,
@@ -22,15 +23,16 @@ import {
   type Session,
   withArchive,
 } from '../session.ts';
+import { createBursts } from './bursts.ts';
 import { type Format, jsonFormat, terminalFormat, textFormat } from './formats.ts';
 import { createPrefixSearch, type PrefixSearch } from './nearPrefix.ts';
 import { reportRecentDeletions } from './recentDeletions.ts';
-import { prepareUndo, type Undo } from './undo.ts';
+import { describeBurstUndo, prepareUndo, type Undo } from './undo.ts';
 
 const usage = `Usage: ${commandLine('history')} KEY [options]
        ${commandLine('history')} --prefix PREFIX [options]
 
-Lists each change with its time and client, and for a deletion the command that undoes it.
+Lists each change with its time and client, and the command that undoes a deletion, or a burst of them.
 Reads only the archive, which has no reads of clients. "attempted" means that the outcome is unknown.
 
   --prefix          all keys that begin with the word
@@ -94,11 +96,30 @@ async function printHistory(
   const notes: Note[] = [];
   let hiddenFailures = 0;
   /** The keys of one deletion share its commands. */
-  let last: { readonly write: Write | null; readonly undo: Undo | null } | undefined;
+  let last: { readonly write: Write | null; readonly undo: Undo | null; readonly burstOf?: string } | undefined;
+  const bursts = createBursts();
   let text = format.begin();
   function flush(): void {
     if (text !== '') session.write(text);
     text = '';
+  }
+  /** Scripts get these commands on standard error, beside the command of each deletion. */
+  function endBursts(nowMs: number): void {
+    for (const burst of bursts.takeEnded(nowMs)) {
+      const line = describeBurstUndo(burst, location, shownKeys);
+      if (format.bursts === undefined) session.report(line);
+      else text += format.bursts.describe(line);
+    }
+  }
+  function beginRequest(change: Change, when: Stretch, canUndo: boolean): NonNullable<typeof last> {
+    const { write, client, outcome } = change;
+    endBursts(when.fromMs);
+    const undo = canUndo ? writeUndo(change, when) : null;
+    // The command of a burst would leave out the keys of a wider range.
+    if (undo?.undo === undefined || undo.undoAll !== undefined || outcome !== 'applied') return { write, undo };
+    if (!bursts.add(client, when) || format.bursts === undefined) return { write, undo, burstOf: client };
+    if (last?.burstOf === client) format.bursts.forgetCommands();
+    return { write, undo: null, burstOf: client };
   }
   await readChanges(session, period, {
     change(change, when, isRestorable) {
@@ -108,7 +129,7 @@ async function printHistory(
       const hasFailed = outcome !== 'applied' && outcome !== 'attempted';
       if (hasFailed && !withFailed) return void hiddenFailures++;
       const canUndo = write?.kind !== 'put' && isRestorable && !hasFailed && !isV2;
-      if (write === null || last?.write !== write) last = { write, undo: canUndo ? writeUndo(change, when) : null };
+      if (write === null || last?.write !== write) last = beginRequest(change, when, canUndo);
       text += format.change(change, when, last.undo);
       if (text.length > 65_536) flush();
     },
@@ -121,6 +142,7 @@ async function printHistory(
       if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain');
     },
   });
+  endBursts(Number.POSITIVE_INFINITY);
   session.write(text + format.end(notes, hiddenFailures));
   const warning = last === undefined && prefixSearch?.describe();
   if (warning) say(`Warning: ${warning}`);

@@ -26,6 +26,12 @@ export interface Format {
   /** @param undo the same object for all keys of one deletion; null if there is no command */
   change(change: Change, when: Period, undo: Undo | null): string;
   note(note: Note): string;
+  /** Only for a person, who gets one command for a burst instead of one for each deletion. */
+  readonly bursts?: {
+    /** Leaves out the commands of the last deletion. */
+    forgetCommands(): void;
+    describe(line: string): string;
+  };
   /** @param hidden number of failed requests that were left out */
   end(notes: readonly Note[], hidden: number): string;
 }
@@ -101,13 +107,14 @@ function changeText(change: Change, { fromMs, toMs }: Period): string {
 const undoLabels = { undo: 'undo', undoAll: 'undo the whole deletion', read: 'read it (its lease is gone)' };
 
 export function textFormat(period: Period, withValues: boolean): Format {
-  return linesFormat(withValues, (count, failed) =>
+  const { bursts: _, ...format } = linesFormat(withValues, (count, failed) =>
     [
       `\n${count === 0 ? 'Nothing' : count} found ${periodText(period)}. --from looks further back.`,
       ...failed,
       '',
     ].join('\n'),
   );
+  return format;
 }
 
 /** The archive of a new cluster has its first backup within this time. */
@@ -159,6 +166,12 @@ function linesFormat(withValues: boolean, ending: (count: number, failed: readon
       const value = withValues ? readValue(change) : undefined;
       pending = undo;
       return head + changeText(change, when) + (value === undefined ? '' : `  value: ${quote(value)}\n`);
+    },
+    bursts: {
+      forgetCommands() {
+        pending = null;
+      },
+      describe: (line) => `${flushCommands(null)}  ${line}\n`,
     },
     note: (note) => `${flushCommands(null)}-- ${noteText(note)}\n`,
     end(_, hidden) {

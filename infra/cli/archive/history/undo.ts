@@ -11,7 +11,8 @@ import {
 } from '../../../../tasks/recovery/history/replay/requests.ts';
 import { type ClusterLocation, commandFor } from '../../shared/clusterLocation.ts';
 import { shellWords } from '../../shared/text.ts';
-import { decodeUtf8, escapeAsHex, isoText, isText, unprintable } from '../text.ts';
+import { clientText, decodeUtf8, escapeAsHex, isoText, isText, unprintable } from '../text.ts';
+import type { Burst } from './bursts.ts';
 
 export interface Undo {
   /** Puts back the deleted keys that were asked for, and all of the request if it deleted a wider range. */
@@ -41,6 +42,22 @@ export async function prepareUndo(bucket: Bucket, location: ClusterLocation, sho
   };
 }
 
+/** Returns the line with the command that undoes all deletions of a burst. */
+export function describeBurstUndo(burst: Burst, location: ClusterLocation, shownKeys: Range): string {
+  const { client, fromMs, toMs, deletions, needsClient } = burst;
+  const { option, isWider } = chooseScope(shownKeys);
+  const period = `--deleted-since ${isoText(fromMs)} --deleted-until ${isoText(toMs)}`;
+  const sender = needsClient ? ` ${writeOption('--deleted-by', client)}` : '';
+  const command = `${commandFor(location, 'restore')} ${option} ${period}${sender} --put --with-leases`;
+  const what = `${deletions} deletions${client === '' ? '' : ` of ${clientText(client)}`}`;
+  return `undo all ${what}: ${command}${isWider ? ' # also covers other keys' : ''}`;
+}
+
+/** @param bytes of a text */
+function writeOption(name: string, bytes: string): string {
+  return `${name}${bytes.startsWith('-') ? '=' : ' '}${quoteForShell(decodeUtf8(bytes))}`;
+}
+
 /**
  * Returns for each archive the revision from which `restore` reads a later one; null if it cannot search by revision.
  * A recovery that could not raise the revisions uses them again.
@@ -64,7 +81,7 @@ function chooseScope(range: Range): { readonly option: string; readonly isWider:
   while (!isText(prefix) || prefixRange(prefix).end < range.end) prefix = prefix.slice(0, -1);
   const isKey = isOneKey(range) && prefix === range.key;
   const isPrefix = (prefix || '\0') === range.key && prefixRange(prefix).end === range.end;
-  const option = `${isKey ? '--key' : '--prefix'}${prefix.startsWith('-') ? '=' : ' '}${quoteForShell(decodeUtf8(prefix))}`;
+  const option = writeOption(isKey ? '--key' : '--prefix', prefix);
   return { option, isWider: !isKey && !isPrefix };
 }
 

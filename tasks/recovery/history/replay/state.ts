@@ -30,13 +30,13 @@ export const selectAlarm = ({ alarms }: State, type: number) => [undefined, alar
 
 /**
  * @param leastIndex of an entry that the database has. Before 3.5, its own index counts only entries that change keys
- * @param eachRevision gets all revisions that are not compacted, with the bytes of key and value
+ * @param eachRevision gets all revisions that are not compacted, with the bytes of key and value, and the value
  * @throws as `readBucketValues`
  */
 export async function readState(
   database: string,
   leastIndex: number,
-  eachRevision?: (key: string, bytes: number) => void,
+  eachRevision?: (key: string, bytes: number, value: Buffer) => void,
 ): Promise<State> {
   const readBucket = <Value>(bucket: string, read: (value: Buffer) => Value) =>
     new Map(readBucketValues(database, bucket).map(({ key, value }) => [key.toString('latin1'), read(value)]));
@@ -74,7 +74,7 @@ export async function readState(
     const value = bytesIn(fields, ofKey.value);
     // etcdutl raises the revision with an empty record.
     if (key === '') continue;
-    eachRevision?.(key, key.length + value.length);
+    eachRevision?.(key, key.length + value.length, value);
     const found = {
       created: numberIn(fields, ofKey.created),
       modified: numberIn(fields, ofKey.modified),

@@ -177,6 +177,18 @@ test('keys and names stay text in the terminal, in a shell, in JSON and in the p
   expect(stdout + top.stdout + page).not.toMatch(/(?!\n)\p{C}|secret/u);
 });
 
+test('a burst of deletions has one command on a terminal, and a script gets it on standard error', async () => {
+  const words = ['history', '--prefix=', ...during(2, 3)];
+  const shown = (await startOnTerminal([...words, '--data', aws.folder]).ended).text;
+  const commands = [...shown.matchAll(/undo[^:]*: (.*)/g)].map(([, command = '']) => command);
+  const period = { deletedSince: timeOf(2), deletedUntil: timeOf(3), deletedBy: oddClient };
+  expect(await pasted(commands.at(-1) ?? '')).toMatchObject({ prefix: '', ...period, put: true });
+  // A put follows the first of the three deletions, so its own command is printed before the burst shows.
+  expect(commands).toHaveLength(2);
+  const { stdout, stderr } = await run(...words);
+  expect([stdout.includes('--deleted-since'), stderr.includes(commands.at(-1) ?? '-')]).toEqual([false, true]);
+});
+
 test('top counts what etcd applied, without the checks of the agents', async () => {
   const { prefixes, clients, total } = await jsonOf('top', ...during(0, 2));
   expect(total).toEqual({

@@ -449,10 +449,15 @@ test.each([
   [{ snapshot: 'etcd.db' }, 'snapshot is "etcd.db"; allowed: true or false'],
   [{ snapshot: true, prefix: '' }, 'prefix must be omitted'],
   [{ snapshot: true, put: true }, 'put must be omitted'],
+  [{ prefix: '', deletedBy: 'job' }, 'deletedBy needs deletedSince'],
+  [{ prefix: '', deletedSince: '2026-01-01T00:00Z', to: { revision: 7 } }, 'to must be omitted'],
+  [{ prefix: '', deletedSince: '2026-01-01T00:00Z', put: true, onlyMissing: false }, 'overwrites no key'],
+  [{ prefix: '', deletedSince: '2026-01-02T00:00Z', deletedUntil: '2026-01-01T00:00Z' }, 'a time after deletedSince'],
 ])('RestoreKeys refuses %j', (input, message) => expect(() => keysInput.read(input)).toThrow(message));
 
 test.each([
   [{ snapshot: 'etcd.db' }, 'allowed: the URL of a file in S3'],
+  [{ acceptDatabaseFile: true }, 'acceptDatabaseFile needs snapshot'],
   [{ snapshot: 's3://files/' }, 'allowed: the URL of a file in S3'],
   [{ snapshot: 's3://files/etcd.db', action: 'undo' }, 'snapshot must be omitted'],
   [{ snapshot: 's3://files/etcd.db', to: { revision: 7 } }, 'snapshot must be omitted'],

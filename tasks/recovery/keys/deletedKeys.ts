@@ -1,0 +1,161 @@
+/** Reads the keys that were deleted in a period, each with its last value, for RestoreKeys. */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { exactMs } from '#model/data/timeline.ts';
+import type { ArchiveRecord } from '#model/formats/archive.ts';
+import type { Damage } from '#model/record/recoveryRecord.ts';
+import { Fault } from '#model/reports/faults.ts';
+import type { KeyRange, StoredKey } from '../../../agent/clients/etcd/etcdKeys.ts';
+import { unpackMember } from '../../../agent/host/dataArchive.ts';
+import { getDatabasePath } from '../../../agent/restore/database.ts';
+import { listKeys, listObjects, openObject } from '../../aws/objects.ts';
+import { readArchive } from '../../aws/record.ts';
+import { parseBackupKeys } from '../decide/archivedState.ts';
+import { describeDamage, doubtReason, findDoubtfulBackups } from '../decide/backupChoice.ts';
+import type { Bucket } from '../history/bucket.ts';
+import { type Note, narrowToArchive } from '../history/log.ts';
+import { noLease, prefixRange, requestedRange } from '../history/replay/requests.ts';
+import { withWorkspace } from '../restoring/workspace.ts';
+import type { CheckedKeys, RestoredKeys } from '../tasks.ts';
+import { type DeletionSearch, type Deletions, findDeletions } from './findDeletions.ts';
+import { storeKeys } from './keysFile.ts';
+
+const formatTime = (atMs: number) => new Date(atMs).toISOString();
+const toBytes = (text: string) => Buffer.from(text).toString('latin1');
+
+/**
+ * Stores the deleted keys in the bucket. If the archive does not tell all deletions, the result says so in `incomplete`.
+ * @throws Fault `InvalidInput` for a period in the future; `PreflightFailed` as `findDeletions`, or if the keys would be
+ * written although the replay differs from the members
+ */
+export async function readDeletedKeys(
+  request: CheckedKeys & KeyRange & { readonly deletedSince: string },
+  object: string,
+): Promise<RestoredKeys> {
+  const { deletedSince, deletedUntil, deletedBy, put, dryRun, ignore } = request;
+  const fromMs = Date.parse(deletedSince);
+  const toMs = Math.min(Date.now(), deletedUntil === undefined ? Number.POSITIVE_INFINITY : Date.parse(deletedUntil));
+  if (fromMs >= toMs) throw new Fault('InvalidInput', `deletedSince is "${deletedSince}"; allowed: a time in the past`);
+  const record = await awaitArchive(toMs);
+  return withWorkspace(async ({ folder }) => {
+    const { found, warnings } = await searchWithBestBackups({
+      bucket: openBucket(folder),
+      period: { fromMs, toMs },
+      range: 'key' in request ? requestedRange(toBytes(request.key)) : prefixRange(toBytes(request.prefix)),
+      client: deletedBy === undefined ? undefined : toBytes(deletedBy),
+    });
+    const differing = found.notes.find(({ kind }) => kind === 'diverged');
+    if (differing !== undefined) {
+      const text = `${differing.reason}, so some of these keys and values can be wrong`;
+      if (put && !dryRun && !ignore?.includes('replay'))
+        throw new Fault('PreflightFailed', `${text}. To write them anyway, add "ignore": ["replay"]`);
+      warnings.push(text);
+    }
+    if (found.leaseEnds > 0)
+      warnings.push(`keys that have ended with their lease cannot be put back: ${found.leaseEnds}`);
+    if (found.notes.some(({ kind }) => kind === 'restored'))
+      warnings.push('the cluster was restored in this period, and the deletions before that count too');
+    const incomplete = describeUnknownDeletions(found, record, toMs);
+    return {
+      object,
+      keys: await storeKeys([listStoredKeys(found)], folder, object),
+      at: formatTime(toMs),
+      deletedSince,
+      ...(incomplete !== null && { incomplete }),
+      ...(warnings.length > 0 && { warnings }),
+    };
+  });
+}
+
+/** The archive or its record reach a time within this long (agent/duties/archive/archiver.ts). */
+const reachedWithinMs = 20_000;
+const pollMs = 1_000;
+
+/** Returns until when the archive has all writes of clients, in epoch milliseconds. */
+const getReachedMs = (record: ArchiveRecord | null) =>
+  record === null ? 0 : Date.parse(record.quietUntil ?? record.at);
+
+/** Waits until the archive has a time of the last seconds, and returns its record. */
+async function awaitArchive(toMs: number): Promise<ArchiveRecord | null> {
+  for (let waitMs = toMs + reachedWithinMs - Date.now(); ; waitMs -= pollMs) {
+    const record = await readArchive();
+    if (getReachedMs(record) >= toMs || waitMs <= 0) return record;
+    await sleep(pollMs);
+  }
+}
+
+function openBucket(folder: string): Bucket {
+  return {
+    list: listObjects,
+    open: (key) => openObject(key),
+    async withDatabase({ key, sha256 }, read) {
+      const dataDir = join(folder, 'data');
+      try {
+        await unpackMember(await openObject(key), dataDir, sha256);
+        return await read(getDatabasePath(dataDir));
+      } finally {
+        await rm(dataDir, { recursive: true, force: true });
+      }
+    },
+  };
+}
+
+/** As a restore does, it takes an earlier backup for one that it cannot read, and a doubtful one last. */
+async function searchWithBestBackups(search: Omit<DeletionSearch, 'backups'>) {
+  const keys = await listKeys('base/');
+  const all = parseBackupKeys(keys);
+  const doubtful = findDoubtfulBackups(keys);
+  // The time before the cluster existed is no gap.
+  const period = await narrowToArchive(search.bucket, all, search.period);
+  const skipped: Damage[] = [];
+  async function searchWithout(isLeftOut: (key: string) => boolean): Promise<Deletions> {
+    for (;;) {
+      const backups = all.filter(({ key }) => !isLeftOut(key) && !skipped.some((one) => one.key === key));
+      const found = await findDeletions({ ...search, period, backups });
+      if (found.attempted === 0 || found.unreadable.length === 0) return found;
+      skipped.push(...found.unreadable);
+    }
+  }
+  const sound = await searchWithout((key) => doubtful.has(key));
+  const lastResort = sound.attempted > 0 && doubtful.size > 0 ? await searchWithout(() => false) : sound;
+  const isDoubtful = lastResort.attempted < sound.attempted;
+  const warnings = [
+    ...(skipped.length > 0 ? [`the search cannot use ${describeDamage(skipped)}`] : []),
+    ...(isDoubtful
+      ? [`the keys can have wrong values. Only ${[...doubtful].join(' or ')} has them, and ${doubtReason}`]
+      : []),
+  ];
+  return { found: isDoubtful ? lastResort : sound, warnings };
+}
+
+/** Returns why further keys can have been deleted, and what can still be done; null if all deletions are known. */
+function describeUnknownDeletions({ notes, attempted }: Deletions, record: ArchiveRecord | null, toMs: number) {
+  // The log of an idle cluster ends with its last write, and only the record knows that none has followed.
+  const lacksWrites = ({ kind, fromMs }: Note) =>
+    kind === 'end'
+      ? record === null ||
+        getReachedMs(record) < toMs - exactMs ||
+        fromMs < Math.min(Date.parse(record.at), toMs) - exactMs
+      : kind === 'gap';
+  const describeGap = (note: Note) =>
+    `the archive has no log from ${formatTime(note.fromMs)} to ${formatTime(note.toMs)}`;
+  const reason = notes.find(({ kind }) => kind === 'attempted')?.reason;
+  const causes = [
+    ...notes.filter(lacksWrites).slice(0, 5).map(describeGap),
+    ...(attempted > 0 ? [`the outcome of ${attempted} requests to delete is unknown (${reason})`] : []),
+  ];
+  if (causes.length === 0) return null;
+  return `further keys can have been deleted, because ${causes.join(', and ')}. To put back what existed at one time, use "to" and "onlyMissing": true`;
+}
+
+function* listStoredKeys({ keys }: Deletions): Generator<StoredKey> {
+  for (const key of [...keys.keys()].sort()) {
+    const { value = '', lease = noLease } = keys.get(key) ?? {};
+    yield {
+      key: btoa(key),
+      ...(value !== '' && { value: btoa(value) }),
+      ...(lease !== noLease && { lease: String(BigInt.asIntN(64, BigInt(`0x${lease}`))) }),
+    };
+  }
+}

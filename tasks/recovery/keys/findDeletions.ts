@@ -1,0 +1,124 @@
+/** Replays a period of the log, and keeps each deleted key as it was right before its last deletion. */
+import { sizeText } from '#model/data/volumeSpace.ts';
+import type { ArchivedBackupKey } from '#model/formats/archive.ts';
+import type { Damage } from '#model/record/recoveryRecord.ts';
+import { functionMemoryBytes } from '../../aws/environment.ts';
+import type { Bucket } from '../history/bucket.ts';
+import { readChanges } from '../history/changes.ts';
+import type { Note, Period } from '../history/log.ts';
+import type { Change } from '../history/replay/apply.ts';
+import { overlap, type Range } from '../history/replay/requests.ts';
+import { getTimeLeftMs } from '../restoring/functionTime.ts';
+import { FunctionTooSmall } from '../restoring/workspace.ts';
+
+/** Keys, values and names have one character for each byte. */
+export interface DeletionSearch {
+  readonly bucket: Bucket;
+  readonly backups: readonly ArchivedBackupKey[];
+  readonly period: Period;
+  readonly range: Range;
+  /** Absent: all clients. */
+  readonly client?: string | undefined;
+}
+
+export interface DeletedKey {
+  readonly value: string;
+  /** As in a `Change`. */
+  readonly lease: string;
+}
+
+export interface Deletions {
+  readonly keys: ReadonlyMap<string, DeletedKey>;
+  /** How many requests can have deleted further keys: their outcome is unknown. */
+  readonly attempted: number;
+  /** How many keys have ended with their lease. */
+  readonly leaseEnds: number;
+  readonly notes: readonly Note[];
+  /** The backups that the replay could not read. */
+  readonly unreadable: readonly Damage[];
+}
+
+/** V8 needs about this much for an entry of a map with two strings. */
+const entryBytes = 200;
+
+/**
+ * The first replay keeps all values of the range. If they do not fit into the memory, it only finds the deleted keys,
+ * and a second one keeps the values of these.
+ * @throws FunctionTooSmall
+ */
+export async function findDeletions(search: DeletionSearch): Promise<Deletions> {
+  // The replay and the parts of the log need memory too.
+  const mostBytes = functionMemoryBytes() / 4;
+  const { range } = search;
+  const first = await replay(search, (key) => key >= range.key && key < range.end, mostBytes);
+  if (first.hasValues || first.keys.size === 0) return first;
+  const second = await replay(search, (key) => first.keys.has(key), mostBytes);
+  if (second.hasValues) return { ...first, keys: second.keys };
+  throw createSizeFailure(mostBytes);
+}
+
+function createSizeFailure(mostBytes: number): Error {
+  return new FunctionTooSmall(
+    `the deleted keys take more than ${sizeText(mostBytes)}: use a longer prefix or a shorter period, or raise recoveryMemoryMiB`,
+  );
+}
+
+async function replay(
+  { bucket, backups, period, range, client }: DeletionSearch,
+  isWanted: (key: string) => boolean,
+  mostBytes: number,
+): Promise<Deletions & { readonly hasValues: boolean }> {
+  const keys = new Map<string, DeletedKey>();
+  const notes: Note[] = [];
+  const unreadable: Damage[] = [];
+  const counts = { attempted: 0, leaseEnds: 0 };
+  /** The newest value of each wanted key; null once they have exceeded the limit. */
+  let values: Map<string, string> | null = new Map();
+  let heldBytes = 0;
+  const measure = (key: string, value?: string) => (value === undefined ? 0 : entryBytes + key.length + value.length);
+
+  function keepValue(key: string, value: Buffer): void {
+    if (values === null || !isWanted(key)) return;
+    const text = value.toString('latin1');
+    heldBytes += measure(key, text) - measure(key, values.get(key));
+    values.set(key, text);
+    if (heldBytes > mostBytes) values = null;
+  }
+
+  function noteChange(change: Change): void {
+    const { kind, outcome, key, write, isV2 } = change;
+    if ((kind !== 'delete' && kind !== 'lease-end') || isV2) return;
+    const isOfClient = client === undefined || change.client === client;
+    if (outcome === 'attempted' && isOfClient && write !== null && overlap(write, range)) counts.attempted++;
+    if (outcome === 'applied' && isWanted(key)) noteRemoval(change, isOfClient);
+  }
+
+  function noteRemoval({ kind, key, lease }: Change, isOfClient: boolean): void {
+    const value = values?.get(key);
+    values?.delete(key);
+    if (isOfClient && kind === 'lease-end') counts.leaseEnds++;
+    const isUndone = isOfClient && kind === 'delete';
+    heldBytes -= measure(key, isUndone ? keys.get(key)?.value : value);
+    if (isUndone) keys.set(key, { value: value ?? '', lease });
+    if (keys.size * entryBytes > mostBytes) throw createSizeFailure(mostBytes);
+  }
+
+  async function requireTime(): Promise<void> {
+    if (getTimeLeftMs() > 0) return;
+    throw new FunctionTooSmall('the function cannot read the whole log of the period in time: use shorter periods');
+  }
+
+  await readChanges(
+    { bucket },
+    period,
+    {
+      value: keepValue,
+      change: noteChange,
+      note: (note) => notes.push(note),
+      skipped: ({ key }, { message }) => unreadable.push({ key, reason: message }),
+      drained: requireTime,
+    },
+    backups,
+  );
+  return { keys, ...counts, notes, unreadable, hasValues: values !== null };
+}
