@@ -105,7 +105,14 @@ export function instance(instanceId: string, state = 'running', more: object = {
 export function member(instanceId: string, description: object = {}, more: object = {}): void {
   instance(instanceId, 'running', more);
   const etcd = { ...quietAgent.etcd, version: '3.5.37' };
-  agents.set(instanceId, { ...quietAgent, etcd, answersReads: false, seesNoLeader: true, member: null, ...description });
+  agents.set(instanceId, {
+    ...quietAgent,
+    etcd,
+    answersReads: false,
+    seesNoLeader: true,
+    member: null,
+    ...description,
+  });
 }
 
 export function inGroup(...instanceIds: readonly string[]): void {

@@ -23,7 +23,8 @@ function agent(state = newFolder()) {
     finish: jest.fn(async (_token: string, _outcome: object) => {}),
   };
   const upgrade = contextWith({ record: { readLock: work }, disk: { hasMember: () => false } });
-  const options = { state, tokens, log: () => {}, current: work, health: { observe: work }, upgrade };
+  const health = { observe: work, withDataMs: (ms: number) => ms };
+  const options = { state, tokens, log: () => {}, current: work, health, upgrade };
   const { receive, resume } = createCommands(partly(options));
   const send = (more: object) => receive(encodeCommand({ command: 'describe', id: 'a', input: {}, ...more }));
   const outcome = () => jest.advanceTimersByTimeAsync(0).then(() => tokens.finish.mock.lastCall?.[1]);

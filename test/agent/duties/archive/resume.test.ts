@@ -141,7 +141,8 @@ test('the data is unpacked in a private folder, with a new cluster id of 64 bits
   await step();
   const member = { version: '3.5.36', dataDir: join(folder, 'data'), peerUrl: 'http://10.0.0.1:2380' };
   const clusterId = expect.stringMatching(/^[1-9a-f][0-9a-f]{7,15}$/);
-  expect([restore.mock.calls, modes]).toEqual([[[stored, { ...member, clusterId }]], [0o700]]);
+  const staging = { binary: expect.any(String), memoryBytes: expect.any(Number) };
+  expect([restore.mock.calls, modes]).toEqual([[[stored, { ...member, clusterId, staging }]], [0o700]]);
 });
 
 test.each<[string, (one: Instance) => unknown]>([
