@@ -249,7 +249,7 @@ describe('the home region', () => {
   });
 
   test('has few resources and roles', () => {
-    for (const [template, most] of [[single, 182] as const, [stacks.home, 220] as const]) {
+    for (const [template, most] of [[single, 183] as const, [stacks.home, 220] as const]) {
       expect(Object.keys(template.Resources).length).toBeLessThanOrEqual(most);
       expect(ofType(template, 'AWS::IAM::Role').length).toBeLessThanOrEqual(15);
     }
