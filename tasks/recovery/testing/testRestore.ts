@@ -88,7 +88,8 @@ async function testArchive(
   } catch (error) {
     if (error instanceof DamagedObject && parseBackupKey(error.damage.key) !== null) throw error;
     const at = new Date(withWholeLog.atMs).toISOString();
-    throw createFailure(`restoring the backup ${key} with the log until ${at} failed: ${(error as Error).message}`);
+    const failure = `restoring the backup ${key} with the log until ${at} failed: ${(error as Error).message}`;
+    throw createFailure(flaw?.hasBegunAgain ? `${failure}. Also, ${flaw.problem}` : failure);
   }
   // The test fails, so that a new backup is due, and the log of the earlier one is not deleted.
   if (damage.length > 0) throw createFailure(`the earlier backup ${key} has passed the test with a longer log`);
