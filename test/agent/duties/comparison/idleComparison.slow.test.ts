@@ -100,6 +100,7 @@ describe.each(started('3.5.37', ...(isAll ? ['3.3.27', '3.4.15', '3.6.18', '3.7.
         async writeHashRequest(written) {
           request = partly(written);
         },
+        readData: async () => null,
         readHash: async (name) => answers.get(name) ?? null,
       },
     });
