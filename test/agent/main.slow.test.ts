@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { agentEnvironment } from '../../agent/host/layout.ts';
@@ -39,6 +40,7 @@ describe('the agent’s environment', () => {
       acceptedAfterMs: 120_000,
       watchdogSeconds: 120,
       volumeWaitMs: 300_000,
+      memoryBytes: totalmem(),
     });
   });
 

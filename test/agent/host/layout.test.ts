@@ -1,3 +1,4 @@
+import { totalmem } from 'node:os';
 import { expect, test } from '@jest/globals';
 import { agentEnvironment } from '../../../agent/host/layout.ts';
 
@@ -11,6 +12,7 @@ test.each([
   ['ETCD_AGENT_ACCEPTED_AFTER_SECONDS', '3', 'acceptedAfterMs', 120_000, 3_000],
   ['ETCD_AGENT_WATCHDOG_SECONDS', '12', 'watchdogSeconds', 120, 12],
   ['ETCD_AGENT_VOLUME_WAIT_SECONDS', '3', 'volumeWaitMs', 300_000, 3_000],
+  ['ETCD_AGENT_MEMORY_MIB', '2048', 'memoryBytes', totalmem(), 2 * 1024 ** 3],
 ] as const)('%s=%s replaces the default of %s', (variable, value, setting, usual, expected) => {
   expect([agentEnvironment({})[setting], agentEnvironment({ [variable]: value })[setting]]).toEqual([usual, expected]);
 });
@@ -21,6 +23,8 @@ test.each([
   ['ETCD_AGENT_STATUS_ADDRESS', '127.0.0.1.example.com'],
   ['ETCD_AGENT_LISTEN_ADDRESS', 'localhost'],
   ['ETCD_AGENT_WATCHDOG_SECONDS', '2m'],
+  ['ETCD_AGENT_MEMORY_MIB', '2GiB'],
+  ['ETCD_AGENT_MEMORY_MIB', '0'],
 ])('%s=%s is rejected', (variable, value) => {
   expect(() => agentEnvironment({ [variable]: value })).toThrow(`${variable} is '${value}'; allowed: `);
 });
