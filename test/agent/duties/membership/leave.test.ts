@@ -110,6 +110,18 @@ test('the agent does not remove a member once its turn has expired', async () =>
   expect(checks).toBeGreaterThan(0);
 });
 
+test('the second of two voters stays until the learner in the third place is promoted', async () => {
+  function withThirdMember(isLearner: boolean) {
+    const members = names.map((name) => knownMember(name, { region: 'r', isLearner: isLearner && name === 'i-3' }));
+    return {
+      identity: { instanceId: 'i-1', address: 'i-1', region: 'r' },
+      readClusterView: async () => ({ state: { ...state, members } }),
+    };
+  }
+  expect(await waiting(withThirdMember(true))).toEqual([]);
+  expect(await leave(withThirdMember(false))).toContain('remove');
+});
+
 test('a removed member does not store its data, even if no other member responds any longer', async () => {
   const done: string[] = [];
   const readClusterView = async () => (done.length === 0 ? { state } : last);
