@@ -8,6 +8,7 @@ import type { KnownMember } from '#model/rules/knownMembers.ts';
 import {
   decideLeadership,
   hasBeenSlow,
+  isUnfitToLead,
   type LeadershipDecision,
   type LeadershipFacts,
   slowAllowedMs,
@@ -31,6 +32,9 @@ export interface Leadership {
   round(round: LeadershipRound): Promise<void>;
 }
 
+/** Longer than the usual delay of a move, and than a second attempt. */
+const waitReportedAfterMs = 120_000;
+
 export function createLeadership(context: AgentContext): Leadership {
   const { identity, record, readClusterView, log, reports, interventions, etcd, clock } = context;
   let inRegions = 1;
@@ -48,6 +52,12 @@ export function createLeadership(context: AgentContext): Leadership {
     const { instanceId: name } = identity;
     const problem = slow && describeSlowDisk({ name, ...pickLatencies(slow.disk), leads, movedTo: slow.movedTo });
     reports.set('slow disk', problem === null ? [] : [problem]);
+  }
+
+  /** @param reason null: no move is due */
+  function reportWait(reason: string | null): void {
+    const refusal = refused > 0 ? '; etcd has not completed the last move' : '';
+    reports.setWait('the move of the leadership', reason && reason + refusal, waitReportedAfterMs);
   }
 
   /**
@@ -108,6 +118,7 @@ export function createLeadership(context: AgentContext): Leadership {
       );
       if (found === null || own === undefined) {
         awaySinceMs = null;
+        reportWait(null);
         return;
       }
       const nowMs = clock.monotonicMs();
@@ -122,6 +133,7 @@ export function createLeadership(context: AgentContext): Leadership {
       };
       const decision = decideLeadership(facts);
       logChange(decision.reason, 'leadership', { action: decision.action, reason: decision.reason });
+      reportWait(isUnfitToLead(facts, own) ? decision.reason : null);
       if (decision.action === 'stay') awaySinceMs = decision.away ? (awaySinceMs ?? nowMs) : null;
       else await moveAway(decision, found.version);
     },

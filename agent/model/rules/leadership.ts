@@ -60,9 +60,17 @@ export function decideLeadership(facts: LeadershipFacts): LeadershipDecision {
 }
 
 /** Returns null if the leader's data is sound. An agent that finds damage in its log relieves it (damagedLeader.ts). */
-function nameUnsoundMove({ diagnosis }: LeadershipFacts, { differs, relieved }: KnownMember): Move | null {
+function nameUnsoundMove(
+  { diagnosis }: LeadershipFacts,
+  { differs, relieved }: KnownMember,
+): 'wrongData' | 'damagedLeader' | null {
   if (differs) return 'wrongData';
   return relieved && diagnosis?.condition === 'damaged' ? 'damagedLeader' : null;
+}
+
+/** Returns whether clients or the archive suffer for as long as this member leads. */
+export function isUnfitToLead(facts: LeadershipFacts, own: KnownMember): boolean {
+  return hasBeenSlow(facts) || nameUnsoundMove(facts, own) !== null;
 }
 
 export function hasBeenSlow({
@@ -101,28 +109,25 @@ function decideForWrongLeader(facts: LeadershipFacts, own: KnownMember): Leaders
   const isAway = home !== null && own.region !== null && own.region !== home;
   if (!isAway && own.relieved !== true && !own.differs) return stay('the leadership needs no change');
   const voters = members.filter(({ isLearner }) => !isLearner);
+  const move = nameUnsoundMove(facts, own) ?? 'betterLeader';
+  const why = {
+    wrongData: `the data of the leader, ${nameMember(own)}, differs from that of the majority`,
+    damagedLeader: `the log of the leader, ${nameMember(own)}, is damaged`,
+    betterLeader: own.relieved
+      ? `${nameMember(own)} leads again, although the leadership was moved away from it recently`
+      : `${home} holds the quorum, and ${nameMember(own)} leads from ${own.region}`,
+  }[move];
   const better = chooseSuccessors(
-    own.differs ? 'wrongData' : 'betterLeader',
+    move,
     { ...facts, leaderId: own.id },
     ({ region }) => own.differs || own.relieved || region === home,
   );
   const healthy = toMemberStates(voters).filter((voter) => voter.healthy).length;
-  if (better.length === 0 || healthy < quorum(voters.length)) return stay('no preferred member can lead now');
-  const why = own.differs
-    ? `the data of the leader, ${nameMember(own)}, differs from that of the majority`
-    : own.relieved
-      ? `${nameMember(own)} leads again, although the leadership was moved away from it recently`
-      : `${home} holds the quorum, and ${nameMember(own)} leads from ${own.region}`;
+  if (better.length === 0 || healthy < quorum(voters.length)) return stay(`${why}: no preferred member can lead now`);
   if (compareVersions(version, moveLeaderFrom) < 0)
     return stay(`${why}, and etcd ${version} cannot move the leadership`);
   if (awayForMs < awayAllowedMs) return { action: 'stay', reason: why, away: true };
-  return {
-    action: 'move',
-    to: better,
-    reason: why,
-    relieve: false,
-    move: nameUnsoundMove(facts, own) ?? 'betterLeader',
-  };
+  return { action: 'move', to: better, reason: why, relieve: false, move };
 }
 
 function stay(reason: string): LeadershipDecision {

@@ -21,6 +21,8 @@ const isNotSilent: Quality = ({ agentFault }) => agentFault !== 'silent';
 const reachesAws: Quality = ({ agentFault }) => agentFault === undefined;
 const isNotRelieved: Quality = ({ relieved }) => !relieved;
 const isNotSick: Quality = ({ diagnosis }) => !isSick(diagnosis);
+/** The archive is made from the leader's log. */
+const hasSoundLog: Quality = ({ diagnosis }) => diagnosis?.condition !== 'damaged';
 
 /** What a successor must have. The more urgent the move, the less that is. */
 const occasions = {
@@ -32,8 +34,10 @@ const occasions = {
   slowLeader: [hasAgent, isNotSilent, isNotSick, isNotRelieved],
   /** The leader's data differs (leadership.ts). That is worse than a slow disk, and than a missing service. */
   wrongData: [isHealthy, hasAgent, isNotSilent],
+  /** The leader's log is damaged (leadership.ts). The archive cannot wait until a member is no longer relieved. */
+  damagedLeader: [isHealthy, hasAgent, reachesAws, isNotSick, hasSoundLog],
   /** The leader was relieved, or is outside the region of the quorum (leadership.ts). */
-  betterLeader: [isHealthy, hasAgent, reachesAws, isNotSick, isNotRelieved],
+  betterLeader: [isHealthy, hasAgent, reachesAws, isNotSick, hasSoundLog, isNotRelieved],
   /** A follower's agent takes the leadership, because the leader's agent does no duties (takeover.ts). */
   takeover: [isHealthy, hasAgent],
   /** AdoptCluster moves it to the side that stays (adoptionSteps.ts). Old members have no agent. */
@@ -41,7 +45,15 @@ const occasions = {
 } as const satisfies Record<string, readonly Quality[]>;
 
 /** The most important first. */
-const preferences: readonly Quality[] = [isHealthy, hasAgent, isNotSilent, isNotSick, reachesAws, isNotRelieved];
+const preferences: readonly Quality[] = [
+  isHealthy,
+  hasAgent,
+  isNotSilent,
+  isNotSick,
+  reachesAws,
+  hasSoundLog,
+  isNotRelieved,
+];
 
 export interface SuccessionFacts {
   readonly members: readonly KnownMember[];

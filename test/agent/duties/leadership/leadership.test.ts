@@ -11,6 +11,7 @@ import type { ClusterState, ClusterView } from '../../../../agent/duties/ground/
 import type { Observation } from '../../../../agent/duties/ground/view/observe.ts';
 import { createDiskWatch, type DiskWatch } from '../../../../agent/duties/health/diskWatch.ts';
 import { createLeadership, type Leadership } from '../../../../agent/duties/leadership/leadership.ts';
+import { onTestFinished } from '../../../jest/lifecycle.ts';
 import type { Partly } from '../../../partly.ts';
 import { partly } from '../../../partly.ts';
 import { contextWith } from '../context.ts';
@@ -126,6 +127,17 @@ describe('a leader whose disk takes 700 ms', () => {
     await pass(60);
     expect(moves).toEqual([]);
     disks.a = 700;
+  });
+
+  test('reports a move that keeps failing, until it succeeds', async () => {
+    const clock = jest.spyOn(performance, 'now').mockImplementation(() => nowMs);
+    onTestFinished(() => clock.mockRestore());
+    unreachable = ['b', 'c'];
+    await pass(300);
+    expect(agents.a.reports.longWaits()).toMatchObject([{ reason: expect.stringContaining('not completed') }]);
+    unreachable = [];
+    await pass(60);
+    expect(agents.a.reports.longWaits()).toEqual([]);
   });
 
   test('moves the leadership within 20 s, and reports the disk as long as it is slow', async () => {

@@ -144,7 +144,9 @@ describe('a member that was relieved', () => {
   test('does not get the leadership back by another rule', () => {
     // `d` leads from away and should hand over to home, where `a` is relieved and the others are unhealthy.
     const alone = relieved('a').map((one) => ({ ...one, healthy: !['b', 'c'].includes(one.id) }));
-    expect(successors(decideLeadership(facts({ members: alone })))).toBe('no preferred member can lead now');
+    expect(successors(decideLeadership(facts({ members: alone })))).toMatch(
+      /holds the quorum.*: no preferred member can lead now$/,
+    );
     expect(successors(decideLeadership(facts({ members: relieved('a') })))).toEqual(['b', 'c']);
     expect(chooseAmong(relieved('a').slice(0, 2), relieved('a')).map(({ id }) => id)).toEqual(['b']);
   });
@@ -272,4 +274,28 @@ test.each<[string, Record<string, number>, unknown]>([
 test('a slow leader hands over to no member that is sick itself', () => {
   const members = split.map((one) => ({ ...one, diagnosis: { condition: 'slow', cause: 'network' } as const }));
   expect(slow({ members }).action).toBe('stay');
+});
+
+describe('a member with a damaged log', () => {
+  const damaged = { diagnosis: { condition: 'damaged' } } as const;
+  const [a, b] = [member('a', 'home', damaged), member('b', 'home')];
+
+  test('succeeds a leader that leaves only if no other member can', () => {
+    expect(chooseAmong([a, b], [a, b])).toEqual([b]);
+    expect(chooseAmong([a], [a, b])).toEqual([a]);
+  });
+
+  test('does not get the leadership for its region', () => {
+    const members = [a, { ...b, ...damaged }, member('d', 'away')];
+    expect(decideLeadership(facts({ members })).action).toBe('stay');
+  });
+
+  test('hands over to a sound member, even if that was relieved recently', () => {
+    const members = [a, { ...b, relieved: true }, member('d', 'home', { relieved: true })];
+    expect(decideLeadership(facts({ members, ...damaged }))).toMatchObject({
+      move: 'damagedLeader',
+      to: [{ id: 'b' }],
+      reason: expect.stringContaining('damaged'),
+    });
+  });
 });
