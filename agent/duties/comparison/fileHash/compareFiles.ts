@@ -96,7 +96,10 @@ async function completeByEtcd(
   return concludeComparison(plan, hashes, slowestMs);
 }
 
-/** The member's own agent first takes it away from its clients. Without such an agent, the member is queried as it is. */
+/**
+ * The member's own agent first takes it away from its clients, and applies the pause and the brake. If that agent does not
+ * answer, the routine does without the hash, and an operation or a leaving member queries the member as it is.
+ */
 async function readEtcdHash(
   access: FilesAccess,
   { revision, voters }: ComparisonPlan,
@@ -107,6 +110,7 @@ async function readEtcdHash(
   if (instanceId !== null && limits.databaseBytes >= stepAsideFromBytes) {
     const hash = await requestEtcdHash(access, { memberId, instanceId }, revision, limits);
     if (hash !== 'unanswered') return hash;
+    if (limits.deadlineMs === undefined) return null;
   }
   const timeoutMs = getTimeoutMs(access, limits);
   return peer === null || timeoutMs <= 0 ? null : readHash(peer, revision, timeoutMs).catch(() => null);

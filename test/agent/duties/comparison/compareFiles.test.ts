@@ -33,10 +33,12 @@ interface Surroundings {
   /** Returns the item `comparison` of another agent. */
   readonly ofOther?: (nowMs: number) => Partial<ComparisonRecord>;
   readonly isRoutine?: boolean;
+  /** Whether the other members' agents answer a request for `HashKV`. */
+  readonly haveAgents?: boolean;
 }
 
 /** Compares 1 GB as an operation does. `queried` are the members that compute `HashKV` while they have clients. */
-async function compared(third: Third, { later, known, ofOther, isRoutine }: Surroundings = {}) {
+async function compared(third: Third, { later, known, ofOther, isRoutine, haveAgents }: Surroundings = {}) {
   const queried: number[] = [];
   const peers = await Promise.all(
     [1, 2, 3].map(async (n) => ({
@@ -77,6 +79,8 @@ async function compared(third: Third, { later, known, ofOther, isRoutine }: Surr
         if (byEtcd === undefined) attempt++;
       },
       async readHash(name: string) {
+        if (byEtcd && haveAgents && name !== 'i-3')
+          return { requestedAt, revision: 50, memberId: name.slice(2), outcome: hashed(7) };
         if (byEtcd) return third.byEtcd ? { requestedAt, revision: 50, memberId: '3', outcome: third.byEtcd } : null;
         if (name === 'i-3' && nowMs < (third.busyUntilMs ?? 0))
           return partly({
@@ -192,13 +196,17 @@ test('the routine stalls no member because compactions or a busy instance keep i
 test('the routine still confirms a known difference, and queries a member whose file cannot be read', async () => {
   const known = { findings: [{ memberId: '3' }] };
   const interrupted = await compared(
-    { notes: Array(9).fill({ state: 'compacted' }), hash: 8 },
-    { isRoutine: true, known },
+    { notes: Array(9).fill({ state: 'compacted' }), byEtcd: hashed(8) },
+    { isRoutine: true, known, haveAgents: true },
   );
   expect(interrupted.result).toMatchObject({ odd: ['3'] });
-  expect((await compared({ notes: [{ state: 'failed', reason: 'damaged' }] }, { isRoutine: true })).queried).toEqual([
-    3,
-  ]);
+  const unreadable: Third = { notes: [{ state: 'failed', reason: 'damaged' }], byEtcd: hashed(8) };
+  expect((await compared(unreadable, { isRoutine: true })).result).toMatchObject({ odd: ['3'] });
+});
+
+test('the routine stalls no member whose agent is silent, since nothing would drain it or obey a pause', async () => {
+  const comparison = await compared({ notes: [null] }, { isRoutine: true });
+  expect(comparison).toMatchObject({ result: { agreeing: ['1', '2'], odd: [] }, queried: [] });
 });
 
 test('a change of the members ends a comparison before its hashes do', async () => {
