@@ -55,6 +55,11 @@ export function onlyReads({ command }: CommandEnvelope): boolean {
   return reading.includes(command);
 }
 
+/** A pause must work on a full root volume too, and the agent keeps it in memory then. */
+function mustBeNoted(envelope: CommandEnvelope): boolean {
+  return !onlyReads(envelope) && envelope.command !== 'pause';
+}
+
 export function openLedger(folder: string, log: Log = () => {}): Ledger {
   prune(folder);
   const fileOf = (id: string) => join(folder, `${createHash('sha256').update(id).digest('hex')}.json`);
@@ -88,11 +93,11 @@ export function openLedger(folder: string, log: Log = () => {}): Ledger {
       const { taskToken } = envelope;
       if (known !== null) {
         if (taskToken === undefined || known.taskTokens.includes(taskToken)) return known;
-        return store({ ...known, taskTokens: [...known.taskTokens, taskToken] }, !onlyReads(envelope));
+        return store({ ...known, taskTokens: [...known.taskTokens, taskToken] }, mustBeNoted(envelope));
       }
       const { id, command } = envelope;
       const entry: LedgerEntry = { id, command, receivedAt: new Date().toISOString(), outcome: { status: 'running' } };
-      return store({ entry, envelope, taskTokens: taskToken === undefined ? [] : [taskToken] }, !onlyReads(envelope));
+      return store({ entry, envelope, taskTokens: taskToken === undefined ? [] : [taskToken] }, mustBeNoted(envelope));
     },
     finish(id, outcome) {
       const known = find(id);

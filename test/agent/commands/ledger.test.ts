@@ -1,9 +1,11 @@
-import { readdirSync, utimesSync, writeFileSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import { mkdirSync, readdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { openLedger } from '../../../agent/commands/ledger.ts';
 import { newFolder } from '../../folders.ts';
 import { fakeOnly } from '../../jest/time.ts';
+import { partly } from '../../partly.ts';
 
 afterEach(() => void jest.useRealTimers());
 
@@ -53,4 +55,13 @@ test('entries are deleted after 30 days: at the start, and then once a day', () 
     return readdirSync(folder).filter((name) => name.startsWith('day')).length;
   };
   expect([32 * dayMs, 32 * dayMs + 1, 33 * dayMs + 1].map(keptAt)).toEqual([3, 1, 1]);
+});
+
+test('a ledger that cannot be written accepts a pause, but no command that changes the member', () => {
+  const folder = newFolder();
+  const ledger = openLedger(folder);
+  for (const id of ['a', 'b']) mkdirSync(join(folder, `${hash('sha256', id)}.json.new`));
+  expect(() => ledger.receive(partly({ command: 'upgradeMember', id: 'a', input: {} }))).toThrow();
+  ledger.receive(partly({ command: 'pause', id: 'b', input: {} }));
+  expect(ledger.find('b')).toMatchObject({ envelope: { command: 'pause' } });
 });
