@@ -31,11 +31,16 @@ export async function restartForSettings(
   }
 
   await tuning.refresh();
-  await review();
-  // A restart for certificates is possible under the lock of a halted upgrade, which still needs its snapshot count.
+  const { status: before } = await review();
+  const endsNoSpace = (alarms: readonly string[]): boolean => alarms.includes('NOSPACE') && tuning.raisesQuota();
+  function makesRoom(): boolean {
+    const { from = 0, to = 0 } = tuning.getCatchUpChange() ?? {};
+    return to < from || endsNoSpace(before.alarms);
+  }
   const isAdopted = disk.member()?.admitsOldPeers && hasReached(await record.readAdoption(), 'adopted');
+  // Restarts for certificates and for room are possible during a halted upgrade, which still needs its snapshot count.
   const findUsualSpec = () =>
-    (isAdopted ? withoutOldPeers : withUsualSnapshots)(transport.isStale() ? null : disk.member());
+    (isAdopted ? withoutOldPeers : withUsualSnapshots)(transport.isStale() || makesRoom() ? null : disk.member());
   function readWhy(): string | null {
     if (tuning.isPending()) return describeTuningChange(tuning.getCatchUpChange());
     if (transport.isStale()) return 'its certificates were renewed, and it reads the change only when it starts';
@@ -47,8 +52,7 @@ export async function restartForSettings(
   const why = readWhy();
   if (why === null) return null;
   function readPaused(): Promise<string | null> {
-    const { from = 0, to = 0 } = tuning.getCatchUpChange() ?? {};
-    const duty = transport.isStale() ? 'serveRenewed' : to < from ? 'keepLessLog' : 'restart';
+    const duty = transport.isStale() ? 'serveRenewed' : makesRoom() ? 'makeRoom' : 'restart';
     return readPauseReason(duty, record, clock.awsMs());
   }
   const paused = await readPaused();
@@ -71,7 +75,7 @@ export async function restartForSettings(
     const mayRestoreLeader = view.state === null && view.leaderless === true && mayElect();
     const { status } = await observe();
     wasHealthy = !mayRestoreLeader && answersReads(status);
-    purpose = choosePurpose(status.alarms, transport.isStale());
+    purpose = choosePurpose(endsNoSpace(status.alarms), transport.isStale());
     const member = { instanceId: identity.instanceId, handedOver: progress.handedOver, mayRestoreLeader };
     return { view, step: decideRestartStep(purpose, view, member) };
   }
@@ -97,8 +101,8 @@ function describeTuningChange(catchUp: ReturnType<Tuning['getCatchUpChange']>): 
   return `${cause}, so etcd keeps ${catchUp.to} entries for catching up instead of ${catchUp.from}`;
 }
 
-function choosePurpose(alarms: readonly string[], hasRenewedCertificates: boolean): StopPurpose {
-  if (alarms.includes('NOSPACE')) return 'settingsWithoutSpace';
+function choosePurpose(endsNoSpace: boolean, hasRenewedCertificates: boolean): StopPurpose {
+  if (endsNoSpace) return 'settingsWithoutSpace';
   return hasRenewedCertificates ? 'certificates' : 'settings';
 }
 

@@ -202,6 +202,10 @@ export function createTuning(
       const running = getRunningAndWanted();
       return running !== null && findElectionTimeout(running[0]) !== findElectionTimeout(withTuning(...running));
     },
+    raisesQuota() {
+      const running = getRunningAndWanted();
+      return running !== null && parseQuotaMiB(running[0]) < parseQuotaMiB(withTuning(...running));
+    },
     isTrying: trial.isTrying,
     whileTrying: trial.whileTrying,
     explainsExit: trial.explainsExit,

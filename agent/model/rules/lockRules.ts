@@ -8,7 +8,7 @@
  * | `dns` | runs with `allowsJoining` | The leader's agent must update the records while instances are replaced. The clients' records always follow the members. | leaderWork.ts, membership/adoption.ts, membership/housekeeping.ts |
  * | `restart` | runs with `allowsRestarts` | The operation restarts members itself, one at a time. | settings/restartForSettings.ts |
  * | `serveRenewed` | as `restart`, and after the lease | A halted operation can hold the lock until the certificates that etcd has loaded expire. | settings/restartForSettings.ts |
- * | `keepLessLog` | as `serveRenewed` | Large values fill the memory while a halted operation holds the lock. | settings/restartForSettings.ts |
+ * | `makeRoom` | as `serveRenewed` | While a halted operation holds the lock, large values fill the memory, or writes wait for a higher quota. | settings/restartForSettings.ts |
  * | `changeMembers` | pauses | The operation planned with the current members and peer URLs. | membership/housekeeping.ts, membership/ownPeerUrl.ts |
  * | `replaceDifferingData` | pauses | As `changeMembers`. | membership/replaceOwn.ts |
  * | `replaceDamagedData` | runs with `allowsJoining` | The member joins again. | boot/failingData.ts |
@@ -25,7 +25,7 @@
  * the code.
  *
  * A drill (`isDrill`) watches how the agents repair a failure. Its lock pauses only `restart`, `serveRenewed`,
- * `keepLessLog`, `defragment` and `takeAgentRelease`, and nothing after its lease.
+ * `makeRoom`, `defragment` and `takeAgentRelease`, and nothing after its lease.
  */
 import type { LockRecord } from '../record/record.ts';
 
@@ -45,7 +45,7 @@ const runsUnder = {
   dns: allowsJoining,
   restart: allowsRestarts,
   serveRenewed: allowsUrgentRestarts,
-  keepLessLog: allowsUrgentRestarts,
+  makeRoom: allowsUrgentRestarts,
   changeMembers: never,
   replaceDifferingData: never,
   replaceDamagedData: allowsJoining,
@@ -59,13 +59,7 @@ const runsUnder = {
 } as const;
 
 /** They take a second member or agent away, and repair nothing. */
-const pausedByDrill: readonly PausingDuty[] = [
-  'restart',
-  'serveRenewed',
-  'keepLessLog',
-  'defragment',
-  'takeAgentRelease',
-];
+const pausedByDrill: readonly PausingDuty[] = ['restart', 'serveRenewed', 'makeRoom', 'defragment', 'takeAgentRelease'];
 
 /**
  * Returns whether a drill has left the lock. Agents cannot read executions, so a drill has a short lease.

@@ -50,7 +50,7 @@ const purposes = {
   settings: { checks: [whyOwnVoterIsDown, whyOtherDataDiffers, whyOthersAreNoQuorum], exemptions: [mayRestoreLeader] },
   /** Renewed certificates that etcd reads only at its start. They could expire before differing data is replaced. */
   certificates: { checks: [whyOwnVoterIsDown, whyOthersAreNoQuorum], exemptions: [mayRestoreLeader] },
-  /** Either of these under the alarm NOSPACE, which a higher quota ends. */
+  /** A higher quota under the alarm NOSPACE, which it ends. */
   settingsWithoutSpace: { checks: [whyOthersAreNoQuorum], exemptions: [mayRestoreLeader] },
   /** Also this member must be healthy: before 3.6.5, it corrupts a database that a snapshot is replacing. */
   defragmentation: { checks: [whyOwnMemberIsUnsound, whyOthersAreNoQuorum] },

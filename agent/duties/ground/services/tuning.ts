@@ -24,6 +24,8 @@ export interface Tuning extends Pick<FlagTrial, 'isTrying' | 'whileTrying' | 'ex
   isPending(): boolean;
   /** Whether the running etcd has another election timeout than the settings. */
   changesElections(): boolean;
+  /** Whether the running etcd has a lower quota than the settings. */
+  raisesQuota(): boolean;
   /** The lasting name with which etcd was started last, if it has one. */
   advertisedName(): string | undefined;
   /** The last settings; null if none were read. */

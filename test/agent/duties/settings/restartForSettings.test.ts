@@ -1,6 +1,7 @@
 import { fail } from 'node:assert';
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import type { MemberSpec } from '#model/process/arguments.ts';
+import { getInterventionRule } from '#model/rules/interventions.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import type { StopPurpose } from '#model/rules/stopping.ts';
 import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
@@ -194,6 +195,27 @@ describe('an only member', () => {
     expect(await restart(halted, true, false)).toContain('its certificates were renewed');
     expect(await restart(halted, true, true)).toContain('changed its settings');
     expect([started, member.tuning]).toEqual([command, spec.tuning]);
+  });
+
+  describe('under NOSPACE', () => {
+    const withoutSpace = (raisesQuota: boolean) => ({
+      observe: async () => ({ status: { alarms: ['NOSPACE'], readAndWrite: { ok: true } } }),
+      tuning: { ...noNewFlags, refresh: async () => {}, isPending: () => true, raisesQuota: () => raisesQuota },
+    });
+
+    test('gets a higher quota despite a halted upgrade, but waits for a running one', async () => {
+      expect(await restart({ ...halted, leaseUntilMs: 3 }, false, true, withoutSpace(true))).toContain('the lock');
+      expect(await restart(halted, false, true, withoutSpace(false))).toContain('the lock');
+      expect(await restart(halted, false, true, withoutSpace(true))).toContain('changed its settings');
+      expect([started, member.tuning]).toEqual([command, spec.tuning]);
+    });
+
+    test.each([true, false])('ignores a pause only for a higher quota: %s', async (raisesQuota) => {
+      const purposes: StopPurpose[] = [];
+      const supervisor = { restart: async (purpose: StopPurpose) => void purposes.push(purpose) };
+      await restart({}, false, true, { ...withoutSpace(raisesQuota), supervisor });
+      expect(purposes.map((purpose) => getInterventionRule(purpose).inPause === 'runs')).toEqual([raisesQuota]);
+    });
   });
 
   test('takes no turn for settings under that lock', async () => {

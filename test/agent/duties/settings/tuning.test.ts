@@ -92,6 +92,16 @@ test('the first member has space for the data from which the cluster starts agai
   expect(start()).toEqual([flag(4000)]);
 });
 
+test('a higher quota is due until etcd has started with it', async () => {
+  await tuning.refresh();
+  start();
+  quotaMiB = 8192;
+  await tuning.refresh();
+  expect(tuning.raisesQuota()).toBe(true);
+  start();
+  expect(tuning.raisesQuota()).toBe(false);
+});
+
 test('the first member uses the configured quota', async () => {
   answers = false;
   await tuning.refresh();

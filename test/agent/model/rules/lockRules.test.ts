@@ -12,7 +12,7 @@ const duties: readonly PausingDuty[] = [
   'dns',
   'restart',
   'serveRenewed',
-  'keepLessLog',
+  'makeRoom',
   'changeMembers',
   'replaceDamagedData',
   'replaceData',
@@ -35,10 +35,10 @@ describe('duties that run', () => {
     [
       'while the operation changes settings',
       { ...held, allowsRestarts: true },
-      ['restart', 'serveRenewed', 'keepLessLog'],
+      ['restart', 'serveRenewed', 'makeRoom'],
     ],
     ['in the last millisecond of the lease: none', { ...held, leaseUntilMs: nowMs }, []],
-    ['after the lease ended', { ...held, leaseUntilMs: nowMs - 1 }, ['serveRenewed', 'keepLessLog', 'freeSpace']],
+    ['after the lease ended', { ...held, leaseUntilMs: nowMs - 1 }, ['serveRenewed', 'makeRoom', 'freeSpace']],
     [
       'under a drill: all that repair',
       { ...held, isDrill: true },
