@@ -15,7 +15,7 @@ import { newsIn, pendingOf } from './decide/pending.ts';
 import { stopText } from './decide/stops.ts';
 import { dayMs } from './decide/window.ts';
 import { readMaintenanceFacts } from './readFacts.ts';
-import { readStop, recordPatch } from './stops.ts';
+import { readStop, recordStep } from './stops.ts';
 
 /**
  * Reports what is pending, and chooses the next step from the current state.
@@ -47,7 +47,7 @@ export const handler: Handler<'chooseMaintenance'> = async ({ execution, run, tr
       'PreflightFailed',
       `the maintenance of cluster ${environment('CLUSTER')} did not start: ${problems.join('; ')}`,
     );
-  if (next.input?.to !== undefined) await recordPatch(next.input.to);
+  if (next.input !== undefined) await recordStep(!run.scheduled, next.input.to);
   const steps = jobs.map(({ text }) => text);
   const waitsFor = [
     ...(stop === null ? [] : [stopText(stop)]),

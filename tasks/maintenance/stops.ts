@@ -65,26 +65,33 @@ export async function recordStop({ execution, works, patchEtcd, failure }: Round
   return stop;
 }
 
-/** Records the release that Maintenance begins to install. */
-export async function recordPatch(patch: string): Promise<void> {
-  await putMaintenanceRuns({ ...(await readRuns()), patch });
+/**
+ * Records a step that Maintenance begins.
+ * @param patch the release that it installs; undefined for a rotation
+ */
+export async function recordStep(isByOperator: boolean, patch: string | undefined): Promise<void> {
+  await putMaintenanceRuns({ ...(await readRuns()), isByOperator, ...(patch !== undefined && { patch }) });
 }
 
 /** Ends all earlier stops. */
 export async function recordResumption(who: string): Promise<void> {
-  const { working, stop } = await readRuns();
+  const { stop, patch: _, ...kept } = await readRuns();
   const at = new Date().toISOString();
-  await putMaintenanceRuns({ working, resumedAt: at });
+  await putMaintenanceRuns({ ...kept, resumedAt: at });
   if (stop !== undefined)
     await audit({ at, who, what: 'maintenance resumed', why: 'an operator started it' }, 'resumed');
 }
 
-/** Returns the record of an operation. If Maintenance has started it, a later pause of the cluster ends its time. */
-export async function withPauseAsEnd<Begun extends Pick<UpgradeRecord, 'execution' | 'beganAt' | 'until'>>(
+/**
+ * Returns the record of an operation. If a window has started it, a pause ends its time.
+ * @param instanceIds the instances whose own pauses count, beside that of the cluster
+ */
+export async function withPauseAsEnd<Begun extends Pick<UpgradeRecord, 'execution' | 'until'>>(
   record: Begun,
+  instanceIds: readonly string[],
 ): Promise<Begun> {
-  const [pause] = isOwnStep(record.execution) ? await readPauses() : [];
-  if (pause === undefined || pause.at <= record.beganAt) return record;
+  const [pause] = isOwnStep(record.execution) ? await readPauses(instanceIds) : [];
+  if (pause === undefined || (await readRuns()).isByOperator) return record;
   // The operator's clock can be ahead.
   return { ...record, until: new Date(Math.min(Date.parse(pause.at), Date.now())).toISOString() };
 }

@@ -22,7 +22,8 @@ import { restoreGroup } from './restoreGroup.ts';
  */
 export const handler: Handler<'chooseInstance'> = async (input) => {
   await renewLease(input);
-  const record = await withPauseAsEnd(await readOwnRecord('rotation', input.token));
+  const stored = await readOwnRecord('rotation', input.token);
+  const record = await withPauseAsEnd(stored, stored.instances);
   // An upgrade names instances too, but halts for a member that is not healthy.
   const mayBeRemedy = record.instances.length === 1 && (await readLock())?.purpose === 'RotateInstances';
   const listProblems = (groups: readonly GroupState[], reports: readonly MemberReport[]): readonly string[] => {

@@ -39,7 +39,7 @@ export const beginUpgrade: Handler<'beginUpgrade'> = async (input) => {
 /** @throws Fault `TimeIsUp` after the input's `until`, or as `chooseNextMember` */
 export const chooseMember: Handler<'chooseMember'> = async (input) => {
   const [next, stored] = await Promise.all([chooseNextMember(input, upgradeTo(input.hop)), readUpgrade()]);
-  const record = stored && (await withPauseAsEnd(stored));
+  const record = stored && (await withPauseAsEnd(stored, next.step === 'done' ? [] : [next.member]));
   if (next.step !== 'done' && record !== null && isLate(record, new Date().toISOString()))
     throw new Fault('TimeIsUp', `the upgrade stopped before ${next.member}, because its time ended at ${record.until}`);
   if (input.stateInput === undefined) return next;

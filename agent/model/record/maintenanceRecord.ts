@@ -34,6 +34,8 @@ export interface MaintenanceRuns {
   readonly working: readonly string[];
   /** The last release of etcd that Maintenance began to install. */
   readonly patch?: string;
+  /** Whether an operator, and not a window, started the Maintenance that began the last step. No pause ends such a step. */
+  readonly isByOperator?: boolean;
   /** While it is there, the windows only check. */
   readonly stop?: Stop;
   /** ISO 8601: when an operator last started Maintenance. Earlier stops no longer count. */

@@ -1,5 +1,7 @@
 /** The tasks that replace instances. */
+import { randomUUID } from 'node:crypto';
 import { expect, test } from '@jest/globals';
+import { beginPause, toPauseRecord } from '#model/record/pause.ts';
 import { recordOf } from '../rotation/decide/rotationFacts.ts';
 import { setAgents } from './agents.ts';
 import { now, pass } from './clock.ts';
@@ -69,6 +71,25 @@ export function rotationTests(): void {
     expect(await stored('rotation')).toMatchObject({ current: { old: 'i-1', known: three } });
     expect(groupIn().suspended).toEqual(['AZRebalance']);
   });
+
+  test.each([
+    ['a window', 'pause', 'done'],
+    ['a window', 'pause#i-1', 'done'],
+    ['an operator', 'pause', 'replace'],
+  ])(
+    'in the maintenance of %s, the item %s from before the rotation gives the step %s',
+    async (starter, item, step) => {
+      const pause = toPauseRecord(beginPause({ minutes: 60, who: 'on call', reason: 'debugging' }, Date.now()));
+      pass(1_000);
+      const execution = `arn:etcd-RotateInstances:maintenance-${randomUUID()}`;
+      await given({
+        rotation: { ...recordOf({ token: 3 }), execution, beganAt: now() },
+        'maintenance-runs': { working: [], isByOperator: starter === 'an operator' },
+        [item]: pause,
+      });
+      expect(await run('chooseInstance')).toMatchObject({ step });
+    },
+  );
 
   test('no instance is chosen while a member is unhealthy', async () => {
     await rotating();
