@@ -19,6 +19,7 @@ interface Request extends Omit<PauseRequest, 'who'> {
 /** Agents read the pause every 10 s. */
 const confirmedWithinMs = 25_000;
 const pollMs = 1_000;
+const adviceWithoutRecord = 'Without DynamoDB, run "sudo etcd-agent pause --reason TEXT" or "resume" on each instance';
 
 /** @throws Fault `InvalidInput` if the cluster has no such instance; Error if DynamoDB fails */
 export async function changePause({ instanceId, ...request }: Request, outputs: Outputs): Promise<PauseChange> {
@@ -35,14 +36,15 @@ export async function changePause({ instanceId, ...request }: Request, outputs: 
   const pause = beginPause({ ...request, who: await callerArn({}) }, Date.now());
   const changed = scopes.map((scope) => ({ ...pause, instanceId: scope }));
   for (const one of changed) await writePause(one).catch(adviseOnRecord);
-  const asked = changed.length === 0 ? [] : concerned;
-  const reasons = await Promise.all(asked.map((one) => awaitConfirmation(one, changed, outputs)));
+  // A pause that began on an instance without DynamoDB is not in the record, so only its agent knows it.
+  const expected = isEnd ? [instanceId, ...concerned].map((scope) => ({ ...pause, instanceId: scope })) : changed;
+  const reasons = await Promise.all(concerned.map((one) => awaitConfirmation(one, expected, outputs)));
   return {
     changed,
     pauses: await readPauses(instances),
-    confirmed: asked.filter((_, at) => reasons[at] === null),
+    confirmed: concerned.filter((_, at) => reasons[at] === null),
     unconfirmed: [
-      ...asked.flatMap((one, at) => (reasons[at] ? { instanceId: one, reason: reasons[at] } : [])),
+      ...concerned.flatMap((one, at) => (reasons[at] ? { instanceId: one, reason: reasons[at] } : [])),
       ...(instanceId === null ? unread : []),
     ],
   };
@@ -75,17 +77,17 @@ async function writePause(pause: ScopedPause): Promise<void> {
 
 /** The error stays the same object: its name and code tell a denial and a stopped local cluster from an outage. */
 function adviseOnRecord(error: Error): never {
-  error.message += '. Without DynamoDB, run "sudo etcd-agent pause --reason TEXT" or "resume" on each instance';
+  error.message += `. ${adviceWithoutRecord}`;
   throw error;
 }
 
 /** Returns why the agent has not confirmed the changes; null if it has. */
 async function awaitConfirmation(
   instanceId: string,
-  changed: readonly ScopedPause[],
+  expected: readonly ScopedPause[],
   outputs: Outputs,
 ): Promise<string | null> {
-  const own = changed.filter((one) => one.instanceId === null || one.instanceId === instanceId);
+  const own = expected.filter((one) => one.instanceId === null || one.instanceId === instanceId);
   for (const untilMs = performance.now() + confirmedWithinMs; ; await sleep(pollMs)) {
     const described = await describeAgent(instanceId, outputs).catch((error: Error) => error);
     if (described instanceof Error) return described.message;
@@ -94,6 +96,7 @@ async function awaitConfirmation(
       obeyed?.find((one) => one.instanceId === scope)?.until === (until === at ? undefined : until);
     if (own.every(isConfirmed)) return null;
     if (obeyed === undefined) return `its agent ${described.agentVersion} is too old to obey a pause`;
-    if (performance.now() >= untilMs) return 'its agent has not read the change. It may not reach DynamoDB';
+    if (performance.now() >= untilMs)
+      return `its agent has not read the change, and may not reach DynamoDB. ${adviceWithoutRecord}`;
   }
 }

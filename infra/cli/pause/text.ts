@@ -16,7 +16,7 @@ export function describeChange(change: PauseChange, isPause: boolean, resume: st
   const { changed, pauses, confirmed, unconfirmed } = change;
   const ended = changed.map(({ instanceId }) => `The pause of ${instanceId ?? 'the cluster'} has ended.`);
   return [
-    ...(isPause ? [] : ended.length > 0 ? ended : ['There was no such pause. Nothing was changed.']),
+    ...(isPause ? [] : ended.length > 0 ? ended : ['The DynamoDB table has no such pause. Nothing was changed.']),
     ...pauses.map((pause) => `Paused: ${describePause(pause)}`),
     ...(changed.length > 0 && confirmed.length > 0 ? [`Confirmed by the agents of ${confirmed.join(', ')}.`] : []),
     ...unconfirmed.map(({ instanceId, reason }) => `Not confirmed by ${instanceId}: ${reason}`),

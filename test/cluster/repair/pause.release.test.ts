@@ -32,6 +32,8 @@ test('a stopped process stays during a pause, and is repaired after its end', as
   const { confirmed, pauses } = JSON.parse(paused.stdout);
   expect(confirmed).toHaveLength(3);
   expect(await run('drill crash --dry-run')).toMatchObject({ code: 1, text: expect.stringContaining('is paused') });
+  const planned = await run('rotate --reason test --dry-run');
+  expect(planned).toMatchObject({ code: 0, text: expect.stringContaining('is paused') });
   onTestFinished(hangEtcd(pid).end);
   await eventually('the withheld restart', () => isWithheld(follower));
   const { stdout } = await run('status');
@@ -44,10 +46,15 @@ test('a stopped process stays during a pause, and is repaired after its end', as
   expect(Date.parse(restart?.at ?? '')).toBeGreaterThanOrEqual(Date.parse(pauses[0].until));
   expect((await run('status')).stdout).toMatch(/restart a hung etcd: .* the process of etcd is stopped/);
 
-  const outage = cluster.localAws.services.disturbances.add({ kind: 'error', service: 'dynamodb' });
+  const outage = cluster.localAws.services.disturbances.add({ kind: 'error', service: 'dynamodb', caller: /\/i-/ });
   expect(await runOnInstance(cluster, leader, 'pause', '--reason', 'x', '--for', '2d')).toMatchObject({ code: 2 });
   expect(await runOnInstance(cluster, leader, 'pause', '--reason', 'strace')).toMatchObject({ code: 0 });
   expect((await runOnInstance(cluster, leader, 'status')).stdout).toContain(`${leader.instanceId} is paused until`);
+  const refused = await run('resume --json');
+  expect([refused.code, JSON.parse(refused.stdout).unconfirmed]).toMatchObject([
+    1,
+    [{ instanceId: leader.instanceId }],
+  ]);
   outage.remove();
   const readReasons = async () => (await auditTrail(cluster)).filter(({ what }) => /pause/.test(what));
   await eventually('the audit entry', async () => (await readReasons()).length === 2);
