@@ -14,6 +14,8 @@ import type { DnsStatus, EndpointStatus, InstanceFacts } from './facts.ts';
 export type ZoneFacts = Pick<DnsFacts, 'cluster' | 'zoneName' | 'ttlSeconds' | 'regions'> & {
   /** Whether the cluster has the setting `legacyNames`. */
   readonly hasOldNames?: boolean;
+  /** The instance whose agent has taken its member out of the names, for a restart or a defragmentation. */
+  readonly drained?: string | undefined;
 };
 
 /** @param zone null if the zone does not exist */
@@ -41,7 +43,9 @@ export function dnsStatus(
     // Names that share a member serve their clients, and the leader's agent spreads them within seconds.
     return decideDnsChanges({ ...facts, ...how, spreads: false, members: membersOf(instances, zone, serving) }, zone);
   };
-  const healthy = decide(({ answersReads, instanceId }) => answersReads && !tooSlow.includes(instanceId));
+  const healthy = decide(
+    ({ answersReads, instanceId }) => answersReads && !tooSlow.includes(instanceId) && instanceId !== facts.drained,
+  );
   // The leader's agent may not have noticed yet that a member has just started or stopped answering.
   const answering = decide(({ member }) => member?.leaderId != null);
   const { verdict, desired, actual, taken, ...decision } = answering.verdict === 'inSync' ? answering : healthy;

@@ -84,6 +84,7 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
   // For example, the credentials have expired.
   if (found.groups.length === 0 && first !== undefined) throw new Error(first.reason);
   const instances = (await Promise.all(found.groups.map((one) => describeAll(one, outputs)))).flat();
+  const drained = settings === null ? undefined : await read('DynamoDB', readDrainedInstance, undefined);
   return {
     cluster,
     at,
@@ -113,7 +114,7 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
     ...archiveFacts,
     ...(auth && { userTrust: userTrustOf(auth) }),
     alarms: await alarms,
-    dns: await readDns(cluster, regions, settings, instances),
+    dns: await readDns(cluster, regions, settings, instances, drained),
     clients: await readCertifiedClients().catch(({ name, message }: Error) => ({ unknown: `${name}: ${message}` })),
     executions: executions.flat(),
   };
@@ -209,11 +210,17 @@ async function describeAll({ region, instances: listed }: Found, outputs: Output
   );
 }
 
+async function readDrainedInstance(): Promise<string | undefined> {
+  const { drains, holder, untilMs = 0 } = (await readItem('membership')) ?? {};
+  return drains && untilMs > Date.now() ? holder : undefined;
+}
+
 async function readDns(
   cluster: string,
   regions: readonly string[],
   settings: Awaited<ReturnType<typeof readSettings>>,
   instances: readonly InstanceFacts[],
+  drained: string | undefined,
 ): Promise<DnsStatus> {
   const unknown = (reason: string): DnsStatus => ({ verdict: 'unknown', reason, desired: [], actual: [] });
   if (settings === null)
@@ -223,7 +230,7 @@ async function readDns(
   const { hostedZone, recordTtlSeconds } = settings;
   try {
     const zone = await recordSetsBelow(hostedZone.id, clusterDomain(cluster, hostedZone.name));
-    const facts = { cluster, zoneName: hostedZone.name, ttlSeconds: recordTtlSeconds, regions };
+    const facts = { cluster, zoneName: hostedZone.name, ttlSeconds: recordTtlSeconds, regions, drained };
     return dnsStatus({ ...facts, hasOldNames: settings.legacyNames !== undefined }, instances, zone);
   } catch (error) {
     return unknown(`the records could not be read from Route 53: ${(error as Error).message}`);

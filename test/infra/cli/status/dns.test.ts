@@ -62,6 +62,13 @@ test('DNS may contain or omit a member that responds but cannot write', () => {
   expect(dnsStatus(facts, seen, records(1, 2)).verdict).toBe('inSync');
 });
 
+test('DNS may contain or omit a healthy member that its agent drains, but no other one', () => {
+  const draining = { ...facts, drained: 'i-00000003' };
+  expect(dnsStatus(draining, instances, records(1, 2, 3)).verdict).toBe('inSync');
+  expect(dnsStatus(draining, instances, records(1, 2)).verdict).toBe('inSync');
+  expect(dnsStatus(draining, instances, records(1, 3)).verdict).toBe('differs');
+});
+
 test('DNS omits a member whose data differs from the majority', () => {
   const seen = [
     instance(1, { agent: agent(1, { data: { odd: ['i-00000003'], split: [] } }) }),
