@@ -17,7 +17,7 @@ import { poll } from '../jest/poll.ts';
 import { countBytes } from './backupSize.ts';
 import { median } from './median.ts';
 import { printHeader } from './operation.ts';
-import { agentPids, childrenOf, etcdPids } from './processes.ts';
+import { agentPids, childrenOf, countIoBytes, etcdPids } from './processes.ts';
 import { withoutAgents } from './scheduling.ts';
 
 const timeoutMs = 600_000;
@@ -54,9 +54,7 @@ async function readCost({ address, status }: Member): Promise<Cost> {
   const count = (name: string) => parseMetric(page, `etcd_${name}_duration_seconds_count`);
   // A commit syncs its pages, and then its meta page (bbolt: tx.go).
   const fsyncs = count('disk_wal_fsync') + 2 * count('disk_backend_commit') + count('snap_fsync');
-  // Not `write_bytes`, which counts whole folios of the page cache, and so depends on the file system.
-  const [, bytes] = /^wchar: (\d+)/m.exec(readFileSync(`/proc/${status?.etcd.pid}/io`, 'utf8')) ?? [];
-  return { fsyncs, bytes: Number(bytes) };
+  return { fsyncs, bytes: countIoBytes([Number(status?.etcd.pid)], 'wchar') };
 }
 
 /** Returns the fsyncs and bytes for 1,000 writes, and the writes a second. */

@@ -22,6 +22,15 @@ export function cpuSeconds(pids: readonly number[]): number {
   return times.reduce((sum, time) => sum + Number(time), 0) / 100;
 }
 
+/**
+ * Returns the bytes that they and their ended children have read or written, in files and sockets. `write_bytes` would
+ * count whole folios of the page cache, and so depend on the file system.
+ */
+export function countIoBytes(pids: readonly number[], kind: 'rchar' | 'wchar'): number {
+  const field = new RegExp(`^${kind}: (\\d+)`, 'm');
+  return pids.reduce((sum, pid) => sum + Number(field.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1]), 0);
+}
+
 /** Is empty for a process that has ended. */
 function statOf(pid: number): string {
   try {

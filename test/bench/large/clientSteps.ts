@@ -1,4 +1,4 @@
-/** The steps that show what clients notice: faults, operations, and the agents' routine. */
+/** The steps that show what clients notice of faults and operations. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isOlderMinor } from '#model/versions/versions.ts';
 import { startLoad } from '../../../infra/local/rehearse/load.ts';
@@ -6,14 +6,11 @@ import { succeeds, type TestCluster } from '../../cluster/support/cluster.ts';
 import { followDns } from '../../cluster/support/dns.ts';
 import { runRotation, upgrade } from '../../cluster/support/executions.ts';
 import { gone } from '../../cluster/support/group.ts';
-import { auditTrail, itemOf } from '../../cluster/support/record.ts';
+import { auditTrail } from '../../cluster/support/record.ts';
 import { ladder } from '../../etcdVersions.ts';
 import { startGoLoad, type TimedRequest } from '../../goLoad/load.ts';
-import { makeDailyBackupDue, until } from '../latency.ts';
-import { agentPids } from '../processes.ts';
-import { describeRatioInterval, poolQuantiles, type Round } from '../ratios.ts';
-import { lowerCpuWeight, withoutAgents } from '../scheduling.ts';
-import { findFollower, longestWaitMs, measureSeconds, run, type Scene, type Step } from './scene.ts';
+import { until } from '../latency.ts';
+import { findFollower, longestWaitMs, type Scene, type Step } from './scene.ts';
 
 const requestsPerSecond = 40;
 /** A slower request counts as failed. */
@@ -21,7 +18,7 @@ const deadlineMs = 10_000;
 const connectMs = 2_000;
 
 /** Returns the requests of etcd's Go client during the work. Half of them are writes. */
-async function recordRequests(
+export async function recordRequests(
   cluster: TestCluster,
   rate: number,
   work: () => Promise<unknown>,
@@ -87,45 +84,3 @@ export const rotateInstances: Step = async (scene) => {
   await succeeds(end);
   return `${failed} of ${offered} writes failed`;
 };
-
-/** Alternates periods of the same length with and without the agents. The first one has the daily backup. */
-export const compareLatency: Step = async (scene) => {
-  const { cluster, rate, seconds } = scene;
-  lowerCpuWeight([process.pid, ...agentPids(cluster)]);
-  const recordTimes = async (work: () => Promise<unknown>) =>
-    (await recordRequests(cluster, rate, work)).map(({ tookMs }) => tookMs);
-  const rounds: Round[] = [];
-  while (rounds.length < scene.rounds) {
-    let periodSeconds = 0;
-    const measured = await recordTimes(async () => {
-      periodSeconds = await measureSeconds(() =>
-        Promise.all([sleep(seconds * 1_000), rounds.length === 0 && awaitDailyBackup(cluster)]),
-      );
-    });
-    // What the agents have written must not count against bare etcd.
-    await run('sync');
-    const baseline = await recordTimes(() => withoutAgents(cluster, () => sleep(periodSeconds * 1_000)));
-    rounds.push({ measured, baseline });
-    await findFollower(scene);
-  }
-  const ofPairs = rounds.map((round) => poolQuantiles([round], 0.99));
-  return [
-    describeQuantiles(rounds),
-    ...(rounds.length > 1 ? [`without the backup: ${describeQuantiles(rounds.slice(1))}`] : []),
-    `p99 of each pair: ${ofPairs.map(({ measured, baseline }) => `${measured.toFixed(0)}/${baseline.toFixed(0)}`).join(' ')}`,
-  ].join('; ');
-};
-
-function describeQuantiles(rounds: readonly Round[]): string {
-  const figures = Object.entries({ p99: 0.99, 'p99.9': 0.999 }).map(([name, share]) => {
-    const { measured, baseline } = poolQuantiles(rounds, share);
-    return `${name} ${measured.toFixed(1)} ms against ${baseline.toFixed(1)}: ${(measured / baseline).toFixed(2)} times (${describeRatioInterval(rounds, share)})`;
-  });
-  return figures.join(', ');
-}
-
-async function awaitDailyBackup(cluster: TestCluster): Promise<void> {
-  const at = new Date().toISOString();
-  await makeDailyBackupDue(cluster);
-  await until('the daily backup', async () => ((await itemOf(cluster, 'backup'))?.last?.at ?? '') >= at);
-}

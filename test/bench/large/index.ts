@@ -10,15 +10,9 @@ import { itemOf } from '../../cluster/support/record.ts';
 import { withBucketInMemory } from '../bucketInMemory.ts';
 import { printHeader } from '../operation.ts';
 import { agentPids, mostMiB } from '../processes.ts';
-import {
-  compareLatency,
-  countTakeovers,
-  killFollower,
-  loseFollower,
-  rotateInstances,
-  upgradeMinor,
-} from './clientSteps.ts';
+import { countTakeovers, killFollower, loseFollower, rotateInstances, upgradeMinor } from './clientSteps.ts';
 import { backUp, loadInBulk, recoverFromLoss, restoreKey, testBackup } from './dataSteps.ts';
+import { compareLatency } from './latencyStep.ts';
 import type { LargeOptions, Scene, Step } from './scene.ts';
 
 /** In their order. The bulk load always comes first. */
