@@ -6,6 +6,9 @@ import type { Gate, Hop, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import { aboutText, table } from '../shared/text.ts';
 import { describeHop } from './way.ts';
 
+/** The plan to abandon an upgrade does not ask the members. */
+export const isAbandonment = ({ order }: Pick<UpgradePlan, 'order'>): boolean => order.length === 0;
+
 export function planText({
   cluster,
   from,
@@ -19,6 +22,8 @@ export function planText({
   space,
   warnings = [],
 }: UpgradePlan): string {
+  if (isAbandonment({ order }))
+    return `Plan: abandon the upgrade of ${cluster}, and leave each member with its release`;
   if (hops.length === 0) return `Plan: every member of ${cluster} already runs ${to}`;
   const count = `${hops.length} ${hops.length === 1 ? 'hop' : 'hops'}`;
   const resumed = resumedFrom === null ? '' : `, resuming the upgrade that started ${resumedFrom}`;

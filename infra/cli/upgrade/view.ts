@@ -10,12 +10,10 @@ import type { Input } from '../operations/table.ts';
 import { abandonedOutcome, abandonmentPlan, lostWithInstances } from '../operations/views/view.ts';
 import { dryRunResult, labelledLines, type Outcome, type Plan, paragraphs, sentence } from '../shared/form.ts';
 import { aboutText, countText, durationText } from '../shared/text.ts';
-import { hopText } from './plan.ts';
+import { hopText, isAbandonment } from './plan.ts';
 import type { Report } from './report.ts';
 import { changeLines, nextLines } from './reportText.ts';
 
-/** The plan to abandon an upgrade does not ask the members. */
-const isAbandonment = ({ order }: UpgradePlan) => order.length === 0;
 const goesBack = ({ from, to }: UpgradePlan) => compareVersions(to, from) < 0;
 
 export function isIdle(plan: UpgradePlan): boolean {

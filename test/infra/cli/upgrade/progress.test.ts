@@ -25,6 +25,7 @@ test('the plan contains hops, gates, order, releases and the estimated time', ()
     '  Releases: 3.5.36 (the cluster’s bucket), 3.6.17 (the etcd project)',
   ]);
   expect(planText({ ...plan, hops: [] })).toBe('Plan: every member of night already runs 3.6.17');
+  expect(planText({ ...plan, hops: [], order: [] })).toMatch(/^Plan: abandon the upgrade of night/);
 });
 
 test('an upgrade is shown hop by hop and member by member', () => {
