@@ -9,6 +9,7 @@ import {
   buildBegunRotation,
   findUnrestoredRotation,
   interfering,
+  listRemainingInstances,
   type RotationBeginning,
   resumesRotation,
 } from './rotationRecord.ts';
@@ -17,10 +18,16 @@ import { findSickInstance } from './sickInstance.ts';
 
 type Facts = Pick<PreflightFacts, 'lock' | 'holderEnded' | 'groups' | 'rotation' | 'reports'>;
 
-function resumesEarlier({ lock, holderEnded, rotation }: Facts, request: CheckedRotation): boolean {
+function resumesEarlier({ lock, holderEnded, groups, rotation }: Facts, request: CheckedRotation): boolean {
   // After a redrive, the lock can have a newer token than its holder's record.
   const held = lock?.redrives !== undefined && rotation?.execution === lock.holder ? rotation : lock;
-  return resumesRotation(rotation, request, holderEnded ? (held?.token ?? null) : null);
+  // An instance that was lost is never recorded as replaced. If it kept its rotation unfinished, each later request for all
+  // instances with that reason would resume it, and succeed without replacing any.
+  const previous =
+    rotation !== null && request.instances === 'all'
+      ? { ...rotation, instances: groups.flatMap((group) => listRemainingInstances(rotation, group)) }
+      : rotation;
+  return resumesRotation(previous, request, holderEnded ? (held?.token ?? null) : null);
 }
 
 /** Returns a refusal if the request contains instances that neither the groups nor the resumed rotation have. */

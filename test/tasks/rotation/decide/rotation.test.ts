@@ -260,6 +260,12 @@ describe('a dry run', () => {
     expect(buildRotationPlan({ ...facts, rotation, lock, holderEnded }, request)).toMatchObject({ resumedFrom });
   });
 
+  test('begins again if the rest of an earlier rotation with that reason was lost instead of replaced', () => {
+    const rotation = recordOf({ instances: ['i-0'], restoredAt: 'then' });
+    const plan = buildRotationPlan({ ...facts, rotation }, request);
+    expect([plan.resumedFrom, plan.order.length]).toEqual([null, 3]);
+  });
+
   test('shows the recorded capacity of a group that has not been restored', () => {
     const { steps } = buildRotationPlan({ ...facts, rotation: recordOf({ current }), groups: [grown] }, request);
     expect(steps.at(-2)).toContain('restore the desired capacity 3');
