@@ -35,6 +35,9 @@ export async function createDynamoDb(
     deleteTableMs: 0,
     updateTableMs: 0,
   });
+  // Its only client is this process. After that was suspended for a minute, Node would end requests as too slow.
+  server.headersTimeout = 0;
+  server.requestTimeout = 0;
   const socketPath = socketFor(context.folder);
   // A socket of a process that was killed.
   rmSync(socketPath, { force: true });
@@ -63,6 +66,8 @@ export async function createDynamoDb(
         path: request.url,
         headers: { ...request.headers, 'content-length': Buffer.byteLength(sent) },
       });
+      // The two waits below report an error. Without a listener, one after the headers would end the process.
+      forward.on('error', () => {});
       const [answered] = (await once(forward.end(sent), 'response')) as [IncomingMessage];
       const content = await readBody(answered);
       if (operation === 'PutItem' && answered.statusCode === 200) streams?.put(String(input.TableName), input.Item);
