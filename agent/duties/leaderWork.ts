@@ -72,9 +72,10 @@ export function createLeaderWork(context: AgentContext): LeaderWork {
           log('interrupted rotation not checked', { error: error.message }, 'warn'),
         );
       const outcome = await housekeeping.round();
-      const { round, state } = outcome;
+      const { round, state, locked } = outcome;
       results.round = round;
-      results.known = state;
+      // The leadership also moves under the lock.
+      results.known = state ?? locked ?? null;
       if (state !== null) reportMembers(state);
       await updateDns(outcome);
       // A defragmentation takes minutes: DNS and membership do not wait for it.

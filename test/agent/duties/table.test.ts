@@ -81,6 +81,15 @@ test('DNS is updated although the rotation cannot be read, but only the lasting 
   ]);
 });
 
+test('a leader whose data differs hands over under the lock of a halted upgrade', async () => {
+  const moveLeader = jest.fn(async () => {});
+  const { world } = runningDuties({ etcd: { membership: () => ({ moveLeader }) } });
+  world.lock = { holder: 'arn:up', purpose: 'RollingUpgrade' };
+  world.members = world.members.map((member) => ({ ...member, differs: member.name === 'i-1' }));
+  await until(60);
+  expect(moveLeader).toHaveBeenCalled();
+});
+
 test('the leader frees space only while etcd has an alarm', async () => {
   const { world, calls } = runningDuties();
   await until(5);
