@@ -123,7 +123,9 @@ export function createShedding(
     if (purpose === null) return null;
     if (purpose === 'cutOff') return shedCutOff();
     const obstacle =
-      (await readObstacle(purpose)) ?? (await interventions.readObstacle(purpose)) ?? (await shedInTurn(purpose));
+      (await readObstacle(purpose)) ??
+      (await interventions.readObstacle(purpose)) ??
+      (await shedInTurn(purpose).catch(({ message }: Error) => message));
     if (obstacle !== null) await clock.sleep(attemptAgainMs);
     return obstacle;
   };

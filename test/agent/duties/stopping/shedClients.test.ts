@@ -63,6 +63,7 @@ const usual = {
   /** Happens when etcd has been down for 5 s. */
   whileDown: {} as { third?: Partial<KnownMember> },
   isTurnFree: true,
+  isRecordWritable: true,
   voters: ['i-1', 'i-2'] as string[] | null,
   registration: null as object | null,
 };
@@ -97,6 +98,7 @@ function sickMember(changes: Partial<World> = {}) {
   const turns: MembershipTurns = {
     ...freeTurns(),
     take(purpose, work) {
+      if (!world.isRecordWritable) return Promise.reject(new Error('DynamoDB is throttled'));
       Object.assign(world, world.inTurn);
       return freeTurns().take(purpose, work);
     },
@@ -145,6 +147,7 @@ function sickMember(changes: Partial<World> = {}) {
     },
     ...{ layout, supervisor, reports },
   });
+  const waitedFor: unknown[] = [];
   /** Runs a new agent for this long, and returns its last diagnosis. */
   async function runAgent(seconds: number, roundMs = 1_000) {
     const watch = createCutOffWatch(context, () => world.own && { ...world.own, atMs: world.nowMs });
@@ -154,12 +157,13 @@ function sickMember(changes: Partial<World> = {}) {
       disks: { slowFsyncMs: () => world.fsyncMs },
       network: { state: () => ({ roundTripMs: world.roundTripMs, slowForMs: world.roundTripMs ?? 0 }) },
     });
-    const rounds = [health.check, health.examine, watch.round, createShedding(context, health, watch, { drain })];
+    const shed = createShedding(context, health, watch, { drain });
+    const rounds = [health.check, health.examine, watch.round, async () => waitedFor.push(await shed())];
     for (const untilMs = world.nowMs + seconds * 1_000; world.nowMs < untilMs; world.nowMs += roundMs)
       for (const round of rounds) await round();
     return health.diagnosis();
   }
-  return { world, restart, downMs, readPresence, reports, runAgent, layout };
+  return { world, restart, downMs, readPresence, reports, runAgent, layout, waitedFor };
 }
 
 test('etcd is restarted once, also by the next agent, and the problem lasts until the member has caught up', async () => {
@@ -272,6 +276,15 @@ test.each<[string, Partial<World>, Condition]>([
   const { restart, runAgent } = sickMember(changes);
   expect(await runAgent(100)).toMatchObject({ condition });
   expect(restart).not.toHaveBeenCalled();
+});
+
+test('a restart says that it waits for a turn that cannot be written, and follows later', async () => {
+  const { world, restart, runAgent, waitedFor } = sickMember({ ...inState('T'), isRecordWritable: false });
+  await runAgent(30);
+  expect([waitedFor.at(-1), restart.mock.calls]).toEqual(['DynamoDB is throttled', []]);
+  world.isRecordWritable = true;
+  await runAgent(30);
+  expect(restart).toHaveBeenCalled();
 });
 
 test('an etcd that fails its clients without a measured cause gets a minute, and one restart', async () => {
