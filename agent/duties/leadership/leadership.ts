@@ -87,7 +87,16 @@ export function createLeadership(context: AgentContext): Leadership {
     return presence?.diagnosis === undefined ? member : { ...member, diagnosis: presence.diagnosis };
   }
 
-  async function moveAway(decision: Extract<LeadershipDecision, { action: 'move' }>, version: string): Promise<void> {
+  /**
+   * Raft drops writes during each attempt (`stepLeader` in raft.go). That is worth repeating without a brake only if the
+   * leader has a fault of its own.
+   */
+  async function countUnconfirmed({ move, reason }: MoveDecision): Promise<void> {
+    if (move === 'betterLeader' || move === 'unexplainedSlowLeader')
+      await interventions.countMove(move, `etcd has not confirmed this move: ${reason}`);
+  }
+
+  async function moveAway(decision: MoveDecision, version: string): Promise<void> {
     const { to: successors, reason, relieve, move } = decision;
     // Tries another member each time, since etcd may not reach the first one.
     const successor = successors[refused % successors.length];
@@ -103,7 +112,7 @@ export function createLeadership(context: AgentContext): Leadership {
     const access = { membership: etcd.membership, interventions, log };
     const moved = await handOver({ leader, to: successor.id, move, why: reason }, access);
     refused = moved ? 0 : refused + 1;
-    if (!moved) return;
+    if (!moved) return countUnconfirmed(decision);
     if (slow !== null) slow.movedTo = successor.name;
     await record.audit({ what: `leadership moved to ${successor.name}`, why: reason });
   }
@@ -140,6 +149,7 @@ export function createLeadership(context: AgentContext): Leadership {
   };
 }
 
+type MoveDecision = Extract<LeadershipDecision, { action: 'move' }>;
 type Members = Pick<LeadershipFacts, 'members' | 'drained' | 'version'>;
 
 function listMembersWithFastDisks(

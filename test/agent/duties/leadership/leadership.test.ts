@@ -257,6 +257,13 @@ test('a leader outside the region of the quorum moves after 30 s in a row, and i
   expect([moves, relievedAtMs]).toEqual([['b to a'], {}]);
 });
 
+test('a preference backs off if etcd does not complete the move, since each attempt interrupts writes', async () => {
+  [leader, unreachable] = ['b', ['a', 'c']];
+  await pass(600);
+  expect(moves.length).toBeGreaterThan(1);
+  expect(moves.length).toBeLessThan(6);
+});
+
 test('the 30 s begin only when a better member can lead, and each reason is logged once', async () => {
   const log = jest.fn();
   agents.b = agentOf('b', { log });
