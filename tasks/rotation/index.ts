@@ -19,7 +19,7 @@ const tasks: HandlersOf<'rotation'> = {
   ...maintenance,
   checkRotation: async ({ request }) => rotationInput.read(request),
   checkRotationRedrive,
-  planRotation: withFormerNames(warnOfClients(planRotation)),
+  planRotation: withFormerNames(warnOfClients(planRotation, ({ order }) => order.map(({ instanceId }) => instanceId))),
   beginRotation: withTrialCleanUp(replacement.beginRotation),
   restoreGroup: withFormerNames(withTrialCleanUp(replacement.restoreGroup)),
   judgeCluster,

@@ -11,9 +11,12 @@ export async function readPauses(instanceIds: readonly string[] = []): Promise<r
   return (await Promise.all(pauses)).flat();
 }
 
-/** Returns what an operation that a person has started says about a pause. It runs also if that cannot be read. */
-export async function readPauseWarnings(): Promise<readonly string[]> {
-  const pauses = await readPauses().catch((error: Error) => error);
+/**
+ * Returns what an operation that a person has started says about a pause. It runs also if that cannot be read.
+ * @param instanceIds the instances that it restarts or replaces
+ */
+export async function readPauseWarnings(instanceIds: readonly string[] = []): Promise<readonly string[]> {
+  const pauses = await readPauses(instanceIds).catch((error: Error) => error);
   if (pauses instanceof Error) return [`it is not known whether the cluster is paused: ${pauses.message}`];
   return pauses.map((pause) => `${describePause(pause)}. This operation runs anyway, with its own restarts`);
 }

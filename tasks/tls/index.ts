@@ -21,12 +21,14 @@ const tasks: HandlersOf<'tls'> = {
   chooseMemberToReconfigure: async (input) => chooseNextMember(input, reconfigureTo(input.wanted)),
   reconfigureMember,
   checkTlsMigration: async ({ request }) => tlsMigrationInput.read(request),
-  planTlsMigration: warnOfClients(planTlsMigration),
+  planTlsMigration: warnOfClients(planTlsMigration, ({ order }) => order.map(({ member }) => member)),
   beginTlsMigration,
   chooseTransport,
   finishTlsMigration,
   checkAuthorityRotation: async ({ request }) => authorityInput.read(request),
-  planAuthorityRotation: withFormerNames(warnOfClients(planAuthorityRotation)),
+  planAuthorityRotation: withFormerNames(
+    warnOfClients(planAuthorityRotation, ({ members }) => members.map(({ member }) => member)),
+  ),
 };
 
 export const handler = (event: TaskEvent): Promise<unknown> => dispatch(tasks, event);

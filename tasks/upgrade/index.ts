@@ -16,7 +16,7 @@ import { handler as planUpgrade } from './planUpgrade.ts';
 import { beginUpgrade, checkUpgradeRedrive, chooseMember, finishUpgrade, recordHop } from './steps.ts';
 
 const planWithSummary: Handler<'planUpgrade'> = async (input) => {
-  const plan = await warnOfClients(planUpgrade)(input);
+  const plan = await warnOfClients(planUpgrade, ({ order }) => order.map(({ member }) => member))(input);
   return withSummary(plan, summarizePlan(plan, input.request));
 };
 

@@ -1,5 +1,6 @@
 /** The tasks that check whether an operation can start. They change nothing. */
 import { beforeEach, expect, test } from '@jest/globals';
+import { beginPause, toPauseRecord } from '#model/record/pause.ts';
 import { planText } from '../../../infra/cli/upgrade/plan.ts';
 import type { TaskName } from '../../../tasks/operations.ts';
 import { expiredClientWarning, recordExpiredClient } from '../expiredClient.ts';
@@ -155,6 +156,12 @@ export function planTests(): void {
     setGroup(['i-1', 'i-2']);
     setMember(agent);
     await fails(plan('planUpgrade', { to: '3.4.45', ...more }), fault, message);
+  });
+
+  test('a rotation warns of a paused instance that it replaces', async () => {
+    const pause = toPauseRecord(beginPause({ minutes: 60, who: 'on call', reason: 'debugging' }, Date.now()));
+    await created({}, { 'pause#i-2': pause, 'pause#i-9': pause });
+    expect((await plan('planRotation')).warnings).toEqual([expect.stringContaining('i-2 is paused')]);
   });
 
   test('a rotation resumes that of an ended execution', async () => {
