@@ -1,8 +1,11 @@
 /** The tasks of an upgrade. */
+
+import { randomUUID } from 'node:crypto';
 import { expect, jest, test } from '@jest/globals';
+import { beginPause, toPauseRecord } from '#model/record/pause.ts';
 import type { MemberStep } from '../../../tasks/upgrade/tasks.ts';
 import { setAgents, setGitHub } from './agents.ts';
-import { now, skipTimers } from './clock.ts';
+import { now, pass, skipTimers } from './clock.ts';
 import { changes, fails, given, run, runTwice, setGroup, stored, three } from './runTask.ts';
 
 const [from, to] = ['3.5.35', '3.5.36'];
@@ -118,6 +121,24 @@ export function upgradeTests(): void {
     await fails(choose(''), 'MemberNotHealthy', 'the upgrade stopped before the next member: no leader');
     expect(await choose('')).toMatchObject({ step: 'upgrade', member: 'i-1', remaining: 3 });
     await fails(choose('i-1'), 'MemberNotHealthy', 'i-1 is still not in the expected state');
+  });
+
+  test.each([
+    ['a window', 'pause', 'TimeIsUp'],
+    ['a window', 'pause#i-1', 'TimeIsUp'],
+    ['a window', 'pause#i-3', 'upgrade'],
+    ['an operator', 'pause', 'upgrade'],
+  ])('in the maintenance of %s, the item %s gives %s for the last member, i-1', async (starter, item, outcome) => {
+    const pause = toPauseRecord(beginPause({ minutes: 60, who: 'on call', reason: 'debugging' }, Date.now()));
+    pass(1_000);
+    await given({
+      upgrade: { ...record, execution: `arn:etcd-RollingUpgrade:maintenance-${randomUUID()}` },
+      'maintenance-runs': { working: [], isByOperator: starter === 'an operator' },
+      [item]: pause,
+    });
+    setAgents({ version: to }, { 'i-1': { version: from } });
+    const chosen = run('chooseMember', { hop, previous: '' });
+    expect(await chosen.then(({ step }) => step).catch(({ name }) => name)).toBe(outcome);
   });
 
   test("a member's step has a summary beside the fields of its state, and the lock names its member", async () => {
