@@ -1,10 +1,12 @@
 /** What an operator has stopped or taken back, no window repeats. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { StopExecutionCommand } from '@aws-sdk/client-sfn';
 import { expect, test } from '@jest/globals';
 import { historyOf } from '../../../infra/cli/executions/follow.ts';
 import { startedExecution } from '../../../infra/cli/executions/nested.ts';
-import { succeeds, type TestCluster } from '../support/cluster.ts';
+import { eventually, succeeds, type TestCluster } from '../support/cluster.ts';
 import { entered, upgrade } from '../support/executions.ts';
 import { settled } from '../support/group.ts';
 import { foundLongAgo, maintain, publishImage, runningImages, startMaintenance } from '../support/maintenance.ts';
@@ -19,6 +21,15 @@ async function stopBelow(cluster: TestCluster, executionArn: string, machine: st
     return void (await cluster.states.send(new StopExecutionCommand({ executionArn, error: 'Harm' })));
   const nested = (await historyOf(cluster.states, executionArn)).flatMap((event) => startedExecution(event) ?? []);
   return stopBelow(cluster, nested.at(-1) ?? '', machine);
+}
+
+/** A stop does not end a running function of Lambda, which can still write the lock. */
+async function awaitLastTask(cluster: TestCluster): Promise<void> {
+  await eventually('the end of the last task', async () => {
+    const before = await lockOf(cluster);
+    await sleep(5_000);
+    return isDeepStrictEqual(await lockOf(cluster), before);
+  });
 }
 
 async function expectIdleWindow(cluster: TestCluster): Promise<void> {
@@ -42,6 +53,7 @@ test.each([
   await stopBelow(cluster, execution, machine);
   const end = machine === 'Maintenance' ? { status: 'ABORTED' } : { error: 'MaintenanceStopped' };
   expect(await cluster.ended(execution)).toMatchObject(end);
+  await awaitLastTask(cluster);
   await expectIdleWindow(cluster);
   await settled(cluster, 3);
   if (state !== 'Plan the upgrade') await succeeds(upgrade(cluster, { action: 'rollBack' }));
