@@ -161,7 +161,7 @@ export function planTests(): void {
   test('a rotation warns of a paused instance that it replaces', async () => {
     const pause = toPauseRecord(beginPause({ minutes: 60, who: 'on call', reason: 'debugging' }, Date.now()));
     await created({}, { 'pause#i-2': pause, 'pause#i-9': pause });
-    expect((await plan('planRotation')).warnings).toEqual([expect.stringContaining('i-2 is paused')]);
+    expect(await plan('planRotation')).toHaveProperty('warnings', [expect.stringContaining('i-2 is paused')]);
   });
 
   test('a rotation resumes that of an ended execution', async () => {

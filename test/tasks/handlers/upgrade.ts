@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { expect, jest, test } from '@jest/globals';
 import { beginPause, toPauseRecord } from '#model/record/pause.ts';
+import type { NextMember } from '../../../tasks/shared/tasks.ts';
 import type { MemberStep } from '../../../tasks/upgrade/tasks.ts';
 import { setAgents, setGitHub } from './agents.ts';
 import { now, pass, skipTimers } from './clock.ts';
@@ -137,7 +138,7 @@ export function upgradeTests(): void {
       [item]: pause,
     });
     setAgents({ version: to }, { 'i-1': { version: from } });
-    const chosen = run('chooseMember', { hop, previous: '' });
+    const chosen = run('chooseMember', { hop, previous: '' }) as Promise<NextMember>;
     expect(await chosen.then(({ step }) => step).catch(({ name }) => name)).toBe(outcome);
   });
 
