@@ -19,7 +19,9 @@ async function expectNoHarm(schedule: ControlSchedule): Promise<void> {
   const treated = await runControl(schedule, false);
   if (process.env.FIGURES) process.stdout.write(`${JSON.stringify({ schedule, control, treated })}\n`);
   expect(control).toMatchObject({ stops: 0, etcdHashes: 0 });
-  expect(treated.failedSeconds).toBeLessThanOrEqual(control.failedSeconds + allowedSeconds);
+  // The counts are sums of sixths, whose rounding errors must not decide.
+  const addedSeconds = Number((treated.failedSeconds - control.failedSeconds).toFixed(6));
+  expect(addedSeconds).toBeLessThanOrEqual(allowedSeconds);
   if (control.secondsWithoutQuorum === 0) expect(treated.secondsWithoutQuorum).toBe(0);
 }
 
