@@ -70,8 +70,8 @@ export function listMetricNames(metric: IMetric): readonly string[] {
 
 function rows({ cluster, members, certificateDays, auth }: Settings): readonly Row[] {
   const of = (...metric: AgentMetric) => agentMetric(cluster, ...metric);
-  // A deployment of a new release restarts each agent once.
-  const tooManyRestarts = Math.max(5, members + 2);
+  // A new release restarts each agent once. So does the return to the previous one, or a start of all instances.
+  const tooManyRestarts = Math.max(5, 2 * members + 1);
   return [
     // One or two members never tolerate a failure. If the quorum itself is lost, `NoLeader` starts: only the leader's
     // agent publishes this metric.

@@ -11,7 +11,7 @@ const allReport: Minute = { MemberHealthy: [1, 1, 1] };
 /** The alarm, its metric, a value that is still fine, one that is not, the minutes until it starts, and other metrics. */
 type Row = [id: string, metric: string, fine: Minute[string], bad: Minute[string], minutes: number, others?: Minute];
 const rows: readonly Row[] = [
-  ['AgentRestarting', 'AgentRestarts', 0, 1, 5],
+  ['AgentRestarting', 'AgentRestarts', 0, 1, 7],
   ['AgentRestarting', 'RecentAgentCrashes', [2, 2, 2], [0, 3], 1, { AgentRestarts: 0 }],
   ['ArchiveLate', 'ArchiveBehind', 59, 60, 1],
   ['ArchiveUnknown', 'ArchiveBehind', 0, [], 3],
@@ -110,6 +110,12 @@ test('a new stack raises no alarm, unless its metrics never arrive', () => {
     [...alarms].flatMap(([id, alarm]) => (startAlarm(alarm)(minutes, silence).includes(true) ? id : []));
   expect(listRaised(45)).toEqual([]);
   expect(listRaised(90)).toEqual(['InstancesMissing', 'MetricsMissing']);
+});
+
+test('a new release and the return to the previous one are no repeated restarts', () => {
+  const pass = startAlarm(alarms.get('AgentRestarting'));
+  const deploy = () => [1, 2, 3].flatMap(() => [...pass(1, { AgentRestarts: 1 }), ...pass(1, { AgentRestarts: 0 })]);
+  expect([...deploy(), ...deploy()]).not.toContain(true);
 });
 
 test('planned changes of a large cluster in two regions raise no alarm', () => {
