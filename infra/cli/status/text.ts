@@ -191,7 +191,11 @@ function lockText(facts: StatusFacts): string {
 function upgradeText({ from, to, beganAt, endedAt, current, done }: UpgradeRecord): string {
   const hops = `${done.length} ${done.length === 1 ? 'hop' : 'hops'} done`;
   const now = current === undefined ? '' : `, ${current.from} to ${current.to} under way`;
-  return `${from} to ${to}, started ${beganAt}, ${endedAt === undefined ? `${hops}${now}` : `ended ${endedAt}`}`;
+  const begun = `${from} to ${to}, started ${beganAt}`;
+  if (endedAt === undefined) return `${begun}, ${hops}${now}`;
+  // An abandoned upgrade has an end too. The record does not say which it was.
+  const isAbandoned = current?.back === true || (done.at(-1)?.to ?? from) !== to;
+  return `${begun}, ended ${endedAt}${isAbandoned ? `: abandoned with ${hops}` : ''}`;
 }
 
 /** This is no problem of the cluster, so the exit code stays. Agents of 1.0 do not report their user data. */

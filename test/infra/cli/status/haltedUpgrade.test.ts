@@ -3,7 +3,9 @@ import { expect, test } from '@jest/globals';
 import type { LockRecord, UpgradeRecord } from '#model/record/record.ts';
 import type { ExecutionFacts, GroupFacts } from '../../../../infra/cli/status/facts.ts';
 import { haltedUpgradeText } from '../../../../infra/cli/status/haltedUpgrade.ts';
+import { clusterLines } from '../../../../infra/cli/status/text.ts';
 import { partly } from '../../../partly.ts';
+import { healthy } from './healthy.ts';
 
 const hop = { from: '3.6.17', to: '3.5.36' };
 const member = { members: ['i-1', 'i-2', 'i-3'].map((name) => ({ name })) };
@@ -38,4 +40,22 @@ test.each([
   });
   expect(text).toMatch(/member 2 of 3 \(i-2\).*no lost member is replaced/);
   expect(text.includes('Redrive')).toBe(offers);
+});
+
+const endedAt = '2026-01-01T01:05:00.000Z';
+const doneUpTo = (...releases: string[]) => releases.map((to) => ({ to, endedAt }));
+const firstHop = { from: '3.5.31', to: '3.5.36' };
+
+test.each<[string, Partial<UpgradeRecord>, boolean]>([
+  ['all its hops', { done: doneUpTo('3.5.36', '3.6.17') }, false],
+  ['nothing to do', { to: '3.5.31' }, false],
+  ['a rollback', { to: '3.5.31', done: doneUpTo('3.5.31') }, false],
+  ['a part of its first hop', { current: firstHop }, true],
+  ['one hop of two', { done: doneUpTo('3.5.36') }, true],
+  ['a part of a rollback', { to: '3.5.31', current: { ...firstHop, back: true } }, true],
+])('the status tells whether an upgrade that ended after %s was abandoned', (_, progress, isAbandoned) => {
+  const upgrade = partly<UpgradeRecord>({ from: '3.5.31', to: '3.6.17', beganAt: '', endedAt, done: [], ...progress });
+  const line = clusterLines({ ...healthy, upgrade }).find((one) => one.startsWith('Upgrade'));
+  expect(line).toContain(`ended ${endedAt}`);
+  expect(line?.includes('abandoned')).toBe(isAbandoned);
 });
