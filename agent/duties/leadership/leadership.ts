@@ -4,6 +4,7 @@
 
 import { isAt } from '#model/dns/addresses.ts';
 import { describeSlowDisk } from '#model/reports/latency.ts';
+import { getInterventionRule } from '#model/rules/interventions.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import {
   decideLeadership,
@@ -87,12 +88,8 @@ export function createLeadership(context: AgentContext): Leadership {
     return presence?.diagnosis === undefined ? member : { ...member, diagnosis: presence.diagnosis };
   }
 
-  /**
-   * Raft drops writes during each attempt (`stepLeader` in raft.go). That is worth repeating without a brake only if the
-   * leader has a fault of its own.
-   */
   async function countUnconfirmed({ move, reason }: MoveDecision): Promise<void> {
-    if (move === 'betterLeader' || move === 'unexplainedSlowLeader')
+    if (getInterventionRule(move).brake?.countsAttempts)
       await interventions.countMove(move, `etcd has not confirmed this move: ${reason}`);
   }
 

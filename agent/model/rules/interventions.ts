@@ -45,6 +45,11 @@ interface Brake {
   readonly of: 'member' | 'cluster';
   /** The wait after the first, the second and each further one in a row. The last value repeats. */
   readonly waitsMs: readonly number[];
+  /**
+   * Whether a move counts that etcd has not confirmed. Raft drops writes during each attempt (`stepLeader` in raft.go).
+   * That is worth repeating without a brake only if the leader has a fault of its own.
+   */
+  readonly countsAttempts?: true;
 }
 
 const minuteMs = 60_000;
@@ -73,11 +78,12 @@ const brakes = {
   },
   slowLeader: { counts: ['slowLeader'], of: 'member', waitsMs: backOff },
   /** A cause that was not measured on the member may follow the leadership. */
-  unexplainedSlowLeader: { counts: ['unexplainedSlowLeader'], of: 'cluster', waitsMs: backOff },
+  unexplainedSlowLeader: { counts: ['unexplainedSlowLeader'], of: 'cluster', waitsMs: backOff, countsAttempts: true },
   betterLeader: {
     counts: ['betterLeader', 'slowLeader', 'unexplainedSlowLeader'],
     of: 'cluster',
     waitsMs: backOff.map((ms) => Math.max(ms, betweenMovesMs)),
+    countsAttempts: true,
   },
   /** Such a member cannot be replaced before it has handed over, so this does not back off. */
   unsoundLeader: { counts: ['wrongData', 'damagedLeader'], of: 'member', waitsMs: [betweenMovesMs] },
