@@ -1,4 +1,4 @@
-/** Each release restores the archive of the earlier ones, and the last one restores today's. 0.1 had no archive. */
+/** Each release restores the archive of the earlier ones, and the last ones restore today's. 0.1 had no archive. */
 import { expect, test } from '@jest/globals';
 import { formatDoubtKey } from '#model/formats/doubts.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
@@ -7,6 +7,7 @@ import { archived, archiveKeys, etcd, putObject, restoredKeys, writeAll } from '
 import { createdCluster, prepareTestCluster, type TestCluster } from '../support/cluster.ts';
 import {
   assemblyOf,
+  lastOfFormatFive,
   lastOfFormatFour,
   lastOfFormatThree,
   lastOfFormatTwo,
@@ -33,7 +34,7 @@ async function expectRestored(cluster: TestCluster, to: string): Promise<void> {
   }
 }
 
-test.each([lastOfOneZero, lastOfFormatTwo, lastOfFormatThree, lastOfFormatFour])(
+test.each([lastOfOneZero, lastOfFormatTwo, lastOfFormatThree, lastOfFormatFour, lastOfFormatFive])(
   'the archive of %s is restored',
   async (commit) => {
     const cluster = await createdCluster(optionsOf(commit));
@@ -43,8 +44,8 @@ test.each([lastOfOneZero, lastOfFormatTwo, lastOfFormatThree, lastOfFormatFour])
   },
 );
 
-test(`${lastOfFormatFour} restores today's archive`, async () => {
-  const earlier = optionsOf(lastOfFormatFour);
+test.each([lastOfFormatFour, lastOfFormatFive])("%s restores today's archive", async (commit) => {
+  const earlier = optionsOf(commit);
   const cluster = await createdCluster(options);
   const to = await writeAfterBackup(cluster);
   await deployCluster(cluster.localAws, await prepareTestCluster(earlier));

@@ -11,6 +11,9 @@ const project = join(import.meta.dirname, '../../..');
 /** The last commit whose new clusters get etcd 3.6.17. */
 export const lastWithOlderPatch = 'ad386ce9';
 
+/** The last commit of the record's format 5. */
+export const lastOfFormatFive = '21fb580e';
+
 /** The last commit of the record's format 4. It does not bound etcd's log. */
 export const lastOfFormatFour = 'ad386ce9';
 
