@@ -2,6 +2,7 @@
 import { Annotations, Token } from 'aws-cdk-lib';
 import type { ISubnet, IVpc } from 'aws-cdk-lib/aws-ec2';
 import type { Construct } from 'constructs';
+import { judgeLayout, spreadEvenly } from '#model/rules/layout.ts';
 import type { EtcdClusterProps } from '../etcdClusterProps.ts';
 import { refusal } from '../settings/settingFields.ts';
 import type { GivenNetwork } from './network.ts';
@@ -31,7 +32,8 @@ export function givenNetwork(scope: Construct, vpc: IVpc, props: EtcdClusterProp
       'vpc has no subnet with a route to a NAT or transit gateway; if other subnets have internet access, select them with vpcSubnets',
     );
   const zones = new Set(subnets.map(({ availabilityZone }) => availabilityZone)).size;
-  if (zones < Math.min(members, 3))
+  const { spareVoters, criticalZones } = judgeLayout(spreadEvenly(members, zones));
+  if (spareVoters > 0 && criticalZones.length > 0)
     Annotations.of(scope).addWarningV2(
       'etcd-appliance:zones',
       `The subnets are in ${zones} availability zones, so the loss of one zone can take the quorum. Use 3. A stack without env has only 2.`,

@@ -1,8 +1,10 @@
 /** Compares what the old members reveal with the settings of this stack, which the new members use. Pure. */
+
 import { mebibyte } from '#model/data/volumeSpace.ts';
 import { areSecure } from '#model/dns/addresses.ts';
 import { describeUnfitFlags, type Flags, largestRequestBytes, splitFlag } from '#model/process/flags.ts';
 import { compactsHistory, largestQuotaMiB } from '#model/process/tuning.ts';
+import { judgeLayout, spreadEvenly } from '#model/rules/layout.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import type { SurveyedMember } from '../../../agent/protocol.ts';
 import type { AdoptionFacts } from './adoptionPreflight.ts';
@@ -122,7 +124,7 @@ function formatBoth(name: string, old: number | string, own: number | string): s
 }
 
 function compareSize(own: number, old: number): Finding {
-  const survives = (members: number) => Math.floor((members - 1) / 2);
+  const survives = (members: number) => judgeLayout(spreadEvenly(members)).spareVoters;
   const warnings = `members is ${own}, and the old cluster has ${old}. The cluster will survive the loss of fewer members.`;
   return { comparison: formatBoth('members', old, own), ...(survives(own) < survives(old) && { warnings }) };
 }

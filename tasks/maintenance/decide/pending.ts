@@ -1,6 +1,6 @@
 /** Finds what is pending, and whether it is overdue. Pure. */
 import type { Pending } from '#model/record/maintenanceRecord.ts';
-import { quorum } from '#model/rules/membership.ts';
+import { describeCriticalZone, judgeLayout, spreadEvenly } from '#model/rules/layout.ts';
 import { listPlatformEnds } from '#model/versions/platforms.ts';
 import { parseMinor } from '#model/versions/versions.ts';
 import { type MaintenanceFacts, newestPatch, patchWaitMs } from './facts.ts';
@@ -100,12 +100,14 @@ function ofSupport({ versions, newerMinors }: MaintenanceFacts): Finding[] {
 }
 
 function ofZones({ instances, zones }: MaintenanceFacts): Finding[] {
-  const all = instances.length;
-  return [...new Set(instances.map(({ zone }) => zone))].flatMap((zone) => {
-    const there = instances.filter((one) => one.zone === zone).length;
-    if (all < 3 || there < quorum(all)) return [];
-    const text = `${there} of ${all} members are in ${zone}: the loss of that zone stops the cluster`;
-    // With two zones, one of them always has the quorum.
-    return { kind: 'zone', subject: zone, text, overdue: zones > 2 && { afterMs: rebalancingMs } };
-  });
+  const { spareVoters, criticalZones } = judgeLayout(instances);
+  if (spareVoters < 1) return [];
+  // Auto Scaling cannot correct what a balanced group has too, as with two zones or four members.
+  const isAvoidable = judgeLayout(spreadEvenly(instances.length, zones)).criticalZones.length === 0;
+  return criticalZones.map((zone) => ({
+    kind: 'zone',
+    subject: zone.name,
+    text: describeCriticalZone(zone, instances.length),
+    overdue: isAvoidable && { afterMs: rebalancingMs },
+  }));
 }

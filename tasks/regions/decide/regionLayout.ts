@@ -1,4 +1,5 @@
 /** Numbers of members in two regions, and the moves from one layout to another. Pure. */
+import { judgeLayout, type Survival, spreadEvenly } from '#model/rules/layout.ts';
 import { quorum } from '#model/rules/membership.ts';
 import type { RegionMembers } from '../tasks.ts';
 
@@ -15,13 +16,17 @@ export function countMembersAt(layout: RegionMembers, home: string, region: stri
 
 const total = ({ home, second }: RegionMembers) => home + second;
 
+function judgeRegions({ home, second }: RegionMembers): Survival {
+  return judgeLayout([...spreadEvenly(home, 1, 'home'), ...spreadEvenly(second, 1, 'second')]);
+}
+
 /** Returns how many members may fail without losing the quorum. */
 export function countToleratedFailures(layout: RegionMembers): number {
-  return total(layout) - quorum(total(layout));
+  return judgeRegions(layout).spareVoters;
 }
 
 export function hasQuorumAtHome(layout: RegionMembers): boolean {
-  return layout.home >= quorum(total(layout));
+  return layout.home > 0 && judgeRegions(layout).criticalRegions.every(({ name }) => name === 'home');
 }
 
 /** Returns why a layout is not allowed, or null. Continues a sentence that starts with the field's name. */
