@@ -49,7 +49,7 @@ const guides: Readonly<Record<OperatorMachine, string>> = {
   RecoverCluster: '[recover to an earlier time](backup-and-restore.md#recover-to-an-earlier-time)',
   RestoreKeys: '[restore some keys](backup-and-restore.md#restore-some-keys)',
   TestRestore: '[backups](backup-and-restore.md#backups)',
-  Drill: '[drills](guarantees.md#drills)',
+  Drill: '[drills](drills.md)',
   MigrateToTls: '[from HTTP to TLS](certificates.md#from-http-to-tls)',
   RotateCertificateAuthority: '[replacing the authority](certificates.md#replacing-the-authority)',
   MultiregionMigration: '[two regions](two-regions.md). It exists only with the setting `regions`',

@@ -8,7 +8,7 @@ import type { CheckedDrill } from '../tasks.ts';
 export const drillInput = machineInput({
   example: { failure: 'crash', dryRun: true },
   fields: () => ({
-    failure: field(choice(failures), 'Required. [What happens](guarantees.md#the-failures) to the leader.'),
+    failure: field(choice(failures), 'Required. [What happens](drills.md#the-failures) to the leader.'),
     seconds: field(
       duration(freezeSeconds.least, freezeSeconds.most),
       `Duration of a freeze. Default: ${freezeSeconds.usual}`,
