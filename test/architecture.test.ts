@@ -19,11 +19,13 @@ interface Rule {
 }
 
 const pure = 'agent/model/';
+/** The files of `agent/storage/` that only parse bytes, which the model needs too. */
+const parsers = 'agent/storage/(protobuf/|crc32c|wal/(records|entries))';
 const decisions = /^tasks\/\w+\/decide\//;
 const within = (...parts: string[]) => new RegExp(`^(${parts.join('|')})`);
 /** The first matching rule applies. */
 const rules: readonly Rule[] = [
-  { who: /^agent\/model\//, may: within(pure) },
+  { who: within(pure, parsers), may: within(pure, parsers) },
   { who: /^agent\/protocol/, may: within(pure, 'agent/protocol') },
   {
     who: /^agent\/clients\/aws\//,
@@ -31,9 +33,17 @@ const rules: readonly Rule[] = [
   },
   {
     who: /^agent\/(host|clients)\//,
-    may: within(pure, 'agent/(host/|clients/|protocol)', 'node:', 'modern-tar', 'valibot$'),
+    may: within(
+      pure,
+      parsers,
+      'agent/(host/|clients/|protocol|storage/dataArchive)',
+      'node:',
+      'modern-tar',
+      'valibot$',
+    ),
   },
-  { who: /^agent\/restore\//, may: within(pure, 'agent/(restore/|host/|clients/)', 'node:', 'modern-tar') },
+  { who: /^agent\/storage\//, may: within(pure, 'agent/(storage/|host/|clients/etcd/)', 'node:', 'modern-tar') },
+  { who: /^agent\/restore\//, may: within(pure, 'agent/(restore/|storage/|host/|clients/)', 'node:', 'modern-tar') },
   { who: /^agent\//, may: within('agent/', 'node:', 'valibot$') },
   {
     who: decisions,
@@ -65,7 +75,7 @@ const rules: readonly Rule[] = [
   // Restores run a separate etcd, with the agent's code.
   {
     who: /^tasks\/recovery\/(?!decide)/,
-    may: within(pure, 'tasks/', 'agent/(protocol|restore/|host/|clients/etcd/)', 'node:'),
+    may: within(pure, 'tasks/', 'agent/(protocol|restore/|storage/|host/|clients/etcd/)', 'node:'),
   },
   { who: /^tasks\//, may: within(pure, 'tasks/', 'agent/protocol', 'node:') },
   { who: /^workflows\//, may: within(pure, 'workflows/', 'tasks/operations.ts', 'aws-cdk-lib', 'constructs') },
@@ -114,6 +124,7 @@ const dutyRooms = [
 const typesOnly: readonly (readonly [who: RegExp, from: RegExp])[] = [
   [decisions, /^(tasks\/(\w+\/)?(tasks|operations)\.ts|agent\/protocol)/],
   [/^tasks\/aws\//, decisions],
+  [/^agent\/(host|clients)\//, /^agent\/storage\/dataArchive/],
 ];
 
 interface Import {
@@ -134,7 +145,7 @@ function importsOf(file: string): Import[] {
 }
 
 function resolved(file: string, from: string): string {
-  if (from.startsWith('#model/')) return from.replace('#model/', pure);
+  if (from.startsWith('#')) return from.replace('#', 'agent/');
   return from.startsWith('.') ? normalize(join(dirname(file), from)) : from;
 }
 
@@ -207,7 +218,7 @@ test.each([
 });
 
 describe('the pure core', () => {
-  test.each(code.filter((file) => file.startsWith(pure) || file.startsWith('tasks/input/') || decisions.test(file)))(
+  test.each(code.filter((file) => within(pure, parsers, 'tasks/input/').test(file) || decisions.test(file)))(
     '%s does not use the clock, random numbers or input',
     (file) => {
       const statements = textOf(file).replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, '');

@@ -93,4 +93,7 @@ writeFileSync(join(dist, 'cdk.json'), newCdkJson('etcd'));
 const tsc = join(project, 'node_modules/typescript/bin/tsc');
 execFileSync(process.execPath, [tsc, '-p', import.meta.dirname, '--outDir', join(dist, 'types')], { stdio: 'inherit' });
 // Makes the types CommonJS too.
-writeFileSync(join(dist, 'package.json'), JSON.stringify({ imports: { '#model/*': './types/agent/model/*' } }));
+writeFileSync(
+  join(dist, 'package.json'),
+  JSON.stringify({ imports: { '#model/*': './types/agent/model/*', '#storage/*': './types/agent/storage/*' } }),
+);
