@@ -6,6 +6,8 @@ import { existsSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { stepTimeoutMs } from '#model/rules/deadlines.ts';
+import { restoreFolder } from '#storage/dataArchive.ts';
+import { dataSize } from '#storage/dataDir.ts';
 import { createTaskTokens } from './clients/aws/taskToken.ts';
 import { createEtcdMembership } from './clients/etcd/etcdMembership.ts';
 import { etcdUptimeSeconds } from './clients/etcd/etcdMetrics.ts';
@@ -25,8 +27,6 @@ import { createReleaseTaking, startTrial } from './duties/releases/takeRelease.t
 import { startStatus } from './duties/status.ts';
 import { startDuties } from './duties/table.ts';
 import { hashFileContent } from './host/checksums.ts';
-import { restoreFolder } from './host/dataArchive.ts';
-import { dataSize } from './host/etcdFiles.ts';
 import { writeDurably } from './host/files.ts';
 import { type AgentEnvironment, type Layout, layoutBelow } from './host/layout.ts';
 import { type Log, openLog } from './host/log.ts';

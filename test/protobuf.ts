@@ -1,4 +1,4 @@
-import { field, type Message } from '#model/formats/protobuf.ts';
+import { field, type Message } from '#storage/protobuf/wire.ts';
 
 /** Encodes a message with the field numbers 1, 2, 3 and so on, independent of the product's tables; null: omitted. */
 export function message(fields: readonly (number | bigint | Buffer | null)[]): Buffer {

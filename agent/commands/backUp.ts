@@ -4,6 +4,8 @@ import type { BackupFile, BackupRecord, LastBackup, RunningBackup } from '#model
 import { listDiffering } from '#model/data/memberData.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { nameMember } from '#model/rules/knownMembers.ts';
+import { archiveMember } from '#storage/dataArchive.ts';
+import { LogDamage } from '#storage/wal/damage.ts';
 import { type BackupClaim, createBackupClaim } from '../duties/archive/backupClaim.ts';
 import { noteComparison } from '../duties/archive/doubts.ts';
 import {
@@ -15,8 +17,6 @@ import {
 } from '../duties/archive/makeBackup.ts';
 import { compareData } from '../duties/comparison/compareData.ts';
 import type { ClusterState } from '../duties/ground/view/clusterView.ts';
-import { archiveMember } from '../host/dataArchive.ts';
-import { LogDamage } from '../host/logDamage.ts';
 import type { BackedUp, BackUpInput } from '../protocol.ts';
 import type { CommandContext } from './commandContext.ts';
 import { poll } from './poll.ts';

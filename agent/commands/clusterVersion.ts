@@ -6,10 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Fault } from '#model/reports/faults.ts';
 import { mayBeDowngrading } from '#model/versions/hops.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
+import { newestSnapshotIndex } from '#storage/dataDir.ts';
 import { type CurrentClient, connectToRunningEtcd } from '../clients/etcd/currentClient.ts';
 import { readEtcdVersion } from '../clients/etcd/etcdClient.ts';
 import { cancelDowngrade, enableDowngrade } from '../clients/etcd/etcdDowngrade.ts';
-import { newestSnapshotIndex } from '../host/etcdFiles.ts';
 import type { AwaitClusterVersionInput, Commands, ReportedVersion } from '../protocol.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
 

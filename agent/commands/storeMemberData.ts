@@ -1,10 +1,10 @@
 /** Stops this member permanently and stores its data, so that RecoverCluster can choose the best copy. */
 
 import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
+import { type LogSurvey, surveyLog } from '#storage/wal/beyondArchive.ts';
+import { readLogState } from '#storage/wal/state.ts';
 import { healthKeys } from '../clients/etcd/etcdClient.ts';
-import { readLogState } from '../host/etcdLog.ts';
 import { isShortage } from '../host/files.ts';
-import { type LogSurvey, surveyLog } from '../host/logSurvey.ts';
 import { markersOnRoot } from '../host/markers.ts';
 import type { Commands } from '../protocol.ts';
 import { backUpStopped } from './backUp.ts';

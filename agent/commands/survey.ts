@@ -3,12 +3,12 @@
 import { getTransport, toStart } from '#model/process/arguments.ts';
 import { selectFirstNames, shortenText } from '#model/reports/shortTexts.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
+import { dataSize, newestSnapshotIndex } from '#storage/dataDir.ts';
+import { listV2Keys } from '#storage/snap/v2Store.ts';
 import { createEtcdClient, readEtcdVersion } from '../clients/etcd/etcdClient.ts';
 import { createCopies } from '../host/copies.ts';
-import { dataSize, newestSnapshotIndex } from '../host/etcdFiles.ts';
 import { freeBytes } from '../host/files.ts';
 import { installedVersions } from '../host/releases.ts';
-import { listV2Keys } from '../host/v2Snapshot.ts';
 import type { MemberSecurity, Survey } from '../protocol.ts';
 import type { CommandContext } from './commandContext.ts';
 

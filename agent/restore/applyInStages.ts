@@ -8,19 +8,25 @@
 import { copyFile, link, mkdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type LogRecord, parseEntryPlace, recordKinds } from '#model/formats/wal.ts';
-import { buildHardStateRecord, buildMetadataRecord } from '#model/formats/walFile.ts';
 import { stepTimeoutMs } from '#model/rules/deadlines.ts';
 import { compareVersions } from '#model/versions/versions.ts';
-import { dataSize, logSize, snapshotName } from '../host/etcdFiles.ts';
-import { listLogFiles } from '../host/etcdLog.ts';
-import { getLogFolder } from '../host/logFiles.ts';
-import { createRenumbering, readAppliedIndexOrZero, selectOmitted } from './appliedEntries.ts';
-import { writeLog } from './archivedData.ts';
-import { getDatabasePath } from './database.ts';
-import { findNewestSnapshot, type LogSurvey, type RaftSnapshot, readEntriesAfter, surveyLog } from './etcdLogSurvey.ts';
+import { getDatabasePath } from '#storage/bbolt/database.ts';
+import { dataSize, logSize, snapshotName } from '#storage/dataDir.ts';
+import { createRenumbering, readAppliedIndexOrZero, selectOmitted } from '#storage/rewrite/appliedEntries.ts';
+import { writeLog } from '#storage/rewrite/archivedData.ts';
+import { copySnapshotTo } from '#storage/rewrite/raiseIndex.ts';
+import { getLogFolder } from '#storage/wal/files.ts';
+import { type LogRecord, parseEntryPlace, recordKinds } from '#storage/wal/records.ts';
+import { listLogFiles } from '#storage/wal/state.ts';
+import {
+  findNewestSnapshot,
+  type LogSurvey,
+  type RaftSnapshot,
+  readEntriesAfter,
+  surveyLog,
+} from '#storage/wal/survey.ts';
+import { buildHardStateRecord, buildMetadataRecord } from '#storage/wal/writer.ts';
 import { rethrowDamage } from './loadFailures.ts';
-import { copySnapshotTo } from './raiseIndex.ts';
 import { runAlone } from './runAlone.ts';
 
 export interface Staging {

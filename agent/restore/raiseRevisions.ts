@@ -3,12 +3,12 @@ import { rename, rm } from 'node:fs/promises';
 import { clientPort } from '#model/dns/addresses.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { compareVersions } from '#model/versions/versions.ts';
+import { getDatabasePath, readLastRevision } from '#storage/bbolt/database.ts';
+import { v2KeysInSnapshot } from '#storage/snap/v2Store.ts';
 import { healthPrefix, v2Folder } from '../clients/etcd/etcdClient.ts';
 import { exchange } from '../clients/http.ts';
 import { awaitAll } from '../host/awaitAll.ts';
 import { runProgram } from '../host/program.ts';
-import { v2KeysInSnapshot } from '../host/v2Snapshot.ts';
-import { getDatabasePath, readLastRevision } from './database.ts';
 import type { StoppedMember } from './runAlone.ts';
 
 export interface RestoredMember {

@@ -1,9 +1,9 @@
 /** Restores a member in a child process: the checksums of 100 MiB take minutes in the agent's own process. */
 import type { StoredData } from '#model/record/dormant.ts';
+import { prepareNewCluster } from '#storage/rewrite/newCluster.ts';
 import { accessOfChild, ChildFailed, inputOfChild, runChild } from '../host/childProcess.ts';
 import type { AgentEnvironment } from '../host/layout.ts';
 import { NotLoaded, rethrowDamage } from './loadFailures.ts';
-import { prepareNewCluster } from './newCluster.ts';
 import { openStored, type RestoredCluster, restoreStored } from './storedData.ts';
 
 interface Restore {

@@ -3,14 +3,14 @@ import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import { decodeParts } from '#model/formats/archive.ts';
-import type { LogRecord } from '#model/formats/wal.ts';
 import type { StoredData } from '#model/record/dormant.ts';
+import { unpackMember } from '#storage/dataArchive.ts';
+import { addArchivedLog } from '#storage/rewrite/archivedData.ts';
+import { type NewCluster, prepareNewCluster } from '#storage/rewrite/newCluster.ts';
+import type { LogRecord } from '#storage/wal/records.ts';
 import type { Download } from '../host/bucket.ts';
-import { unpackMember } from '../host/dataArchive.ts';
 import { applyInStages, type Staging } from './applyInStages.ts';
-import { addArchivedLog } from './archivedData.ts';
 import { rethrowDamage } from './loadFailures.ts';
-import { type NewCluster, prepareNewCluster } from './newCluster.ts';
 
 export interface StoredContent {
   /** The backup: an archive of a member's data directory. */

@@ -1,5 +1,5 @@
 /** Grants leases and attaches keys by gRPC, fast enough for 100,000 of them. From etcd 3.0 on. */
-import { bytesIn, field, fieldsOf, idIn, messageOf, repeatedIn } from '#model/formats/protobuf.ts';
+import { bytesIn, field, fieldsOf, idIn, messageOf, repeatedIn } from '#storage/protobuf/wire.ts';
 import { reachEtcd } from '../../agent/clients/etcd/etcdHttp.ts';
 import { grpcMessage } from '../../agent/clients/etcd/grpc.ts';
 

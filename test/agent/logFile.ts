@@ -1,5 +1,5 @@
-import type { LogRecord } from '#model/formats/wal.ts';
-import { createLogWriter } from '#model/formats/walFile.ts';
+import type { LogRecord } from '#storage/wal/records.ts';
+import { createLogWriter } from '#storage/wal/writer.ts';
 
 /** Encodes the first file of a log. @param padded as createLogWriter */
 export function logFile(records: Iterable<LogRecord>, padded: boolean): Buffer {

@@ -1,7 +1,7 @@
 /** Time and memory of `top` and `history`, beside a download of the same objects. */
 import { randomBytes } from 'node:crypto';
-import { field } from '#model/formats/protobuf.ts';
-import { recordKinds } from '#model/formats/wal.ts';
+import { field } from '#storage/protobuf/wire.ts';
+import { recordKinds } from '#storage/wal/records.ts';
 import { startCommand } from '../cluster/support/commands.ts';
 import { encoded, startNamedEtcd } from '../infra/cli/archive/namedEtcd.ts';
 import { createArchive, etcdVersion } from '../infra/cli/archive/testArchive.ts';

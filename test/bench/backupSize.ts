@@ -1,9 +1,9 @@
 /** The size of a backup just after a raft snapshot, against that of the compressed database. */
 import { randomBytes } from 'node:crypto';
+import { archiveMember } from '#storage/dataArchive.ts';
+import { newestSnapshotIndex } from '#storage/dataDir.ts';
 import { callEtcd } from '../../agent/clients/etcd/etcdCall.ts';
 import { openSnapshot } from '../../agent/clients/etcd/etcdSnapshot.ts';
-import { archiveMember } from '../../agent/host/dataArchive.ts';
-import { newestSnapshotIndex } from '../../agent/host/etcdFiles.ts';
 import { compressStream } from '../../agent/host/gzip.ts';
 import { write } from '../../infra/local/rehearse/kv.ts';
 import { type EtcdServer, startEtcd } from '../agent/etcdServer.ts';

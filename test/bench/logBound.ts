@@ -1,10 +1,10 @@
 /** What the setting `boundLog` costs with small values, and what it saves with large ones. All clusters have TLS. */
 import { readFileSync } from 'node:fs';
+import { archiveMember } from '#storage/dataArchive.ts';
+import { newestSnapshotIndex } from '#storage/dataDir.ts';
 import { presentToEtcd } from '../../agent/clients/etcd/etcdHttp.ts';
 import { parseMetric, readMetricsPage } from '../../agent/clients/etcd/etcdMetrics.ts';
 import { openSnapshot } from '../../agent/clients/etcd/etcdSnapshot.ts';
-import { archiveMember } from '../../agent/host/dataArchive.ts';
-import { newestSnapshotIndex } from '../../agent/host/etcdFiles.ts';
 import { compressStream } from '../../agent/host/gzip.ts';
 import { read, write } from '../../infra/local/rehearse/kv.ts';
 import { createdCluster, succeeds, type TestCluster, type TestClusterOptions } from '../cluster/support/cluster.ts';

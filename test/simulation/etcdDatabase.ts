@@ -1,9 +1,9 @@
 /**
  * The v3 database of a simulated etcd: three small pages of bbolt with the last revision and the last applied entry,
- * which agents read (agent/restore/database.ts), then the keys as a line of JSON. In a snapshot, its SHA-256 follows.
+ * which agents read (agent/storage/bbolt/database.ts), then the keys as a line of JSON. In a snapshot, its SHA-256 follows.
  */
 import { readFileSync } from 'node:fs';
-import { readBucketValues } from '../../agent/restore/database.ts';
+import { readBucketValues } from '#storage/bbolt/database.ts';
 import type { SavedKeys } from './etcdV3Store.ts';
 
 export const pageBytes = 256;

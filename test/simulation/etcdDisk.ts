@@ -1,10 +1,10 @@
 /** The data directory of a simulated etcd, with a log that agents can read. */
 import { appendFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { crc32c } from '#model/formats/crc32c.ts';
-import { recordKinds } from '#model/formats/wal.ts';
-import { createLogWriter } from '#model/formats/walFile.ts';
 import { compareVersions } from '#model/versions/versions.ts';
+import { crc32c } from '#storage/crc32c.ts';
+import { recordKinds } from '#storage/wal/records.ts';
+import { createLogWriter } from '#storage/wal/writer.ts';
 import { message } from '../protobuf.ts';
 import { databaseOf } from './etcdDatabase.ts';
 import type { Entry, EtcdNode } from './etcdNode.ts';

@@ -1,7 +1,7 @@
 /** What both APIs of the simulated etcd share: the quorum, the log, and the membership. */
 import { createHash } from 'node:crypto';
-import { changeTypes } from '#model/formats/soleMember.ts';
 import { compareVersions, toClusterVersion } from '#model/versions/versions.ts';
+import { changeTypes } from '#storage/rewrite/soleMember.ts';
 import { message } from '../protobuf.ts';
 import type { EtcdDisk } from './etcdDisk.ts';
 import { type Entry, type EtcdNode, runs, type Store } from './etcdNode.ts';

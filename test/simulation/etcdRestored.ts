@@ -2,12 +2,12 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { bytesIn, fieldsOf, numberIn } from '#model/formats/protobuf.ts';
-import { changeTypes, parseMembershipChange } from '#model/formats/soleMember.ts';
-import { type LogRecord, parseMetadata, parseRecords, parseSnapshotPlace, recordKinds } from '#model/formats/wal.ts';
-import { createLogWriter } from '#model/formats/walFile.ts';
 import { compareVersions } from '#model/versions/versions.ts';
-import { listLogFiles } from '../../agent/host/etcdLog.ts';
+import { bytesIn, fieldsOf, numberIn } from '#storage/protobuf/wire.ts';
+import { changeTypes, parseMembershipChange } from '#storage/rewrite/soleMember.ts';
+import { type LogRecord, parseMetadata, parseRecords, parseSnapshotPlace, recordKinds } from '#storage/wal/records.ts';
+import { listLogFiles } from '#storage/wal/state.ts';
+import { createLogWriter } from '#storage/wal/writer.ts';
 import { message } from '../protobuf.ts';
 import { type Cluster, createCluster } from './etcdCluster.ts';
 import { databaseIn, databaseOf } from './etcdDatabase.ts';

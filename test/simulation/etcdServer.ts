@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { peerPort } from '#model/dns/addresses.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { compareVersions } from '#model/versions/versions.ts';
-import { readLogState } from '../../agent/host/etcdLog.ts';
+import { readLogState } from '#storage/wal/state.ts';
 import { addressesOf } from './conditions.ts';
 import { type Cluster, createCluster } from './etcdCluster.ts';
 import { databaseIn } from './etcdDatabase.ts';

@@ -1,5 +1,5 @@
 /** The keys of etcd's v3 API. They follow from the requests in the log, so that each member's disk has all of them. */
-import { bytesIn, field, fieldsOf, numberIn } from '#model/formats/protobuf.ts';
+import { bytesIn, field, fieldsOf, numberIn } from '#storage/protobuf/wire.ts';
 import { message } from '../protobuf.ts';
 
 interface Stored {

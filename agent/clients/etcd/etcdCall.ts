@@ -5,8 +5,8 @@
  * (documentation: Role-based access control, "Using TLS Common Name").
  */
 
-import { bytesIn, decode, encode, fieldsOf, numberIn } from '#model/formats/protobuf.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
+import { bytesIn, decode, encode, fieldsOf, numberIn } from '#storage/protobuf/wire.ts';
 import type { HttpAnswer, TlsIdentity } from '../http.ts';
 import { exchangeWithEtcd, reachEtcd } from './etcdHttp.ts';
 import { getMethod, snapshotResponse } from './etcdMethods.ts';

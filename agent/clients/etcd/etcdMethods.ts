@@ -1,5 +1,5 @@
 /** The v3 methods that an agent calls, by the path of the JSON gateway (etcd: api/etcdserverpb/rpc.proto). */
-import type { Field, Message } from '#model/formats/protobuf.ts';
+import type { Field, Message } from '#storage/protobuf/wire.ts';
 
 export interface EtcdMethod {
   /** `/PACKAGE.SERVICE/METHOD` */

@@ -1,6 +1,6 @@
 /** Reads a snapshot of a member's v3 database, and verifies it. */
 import { createHash } from 'node:crypto';
-import type { Database } from '../../host/dataArchive.ts';
+import type { Database } from '#storage/dataArchive.ts';
 import { snapshotChunks } from './etcdCall.ts';
 
 /** With the time of their timeouts, since a caller that fails may never read the content. */

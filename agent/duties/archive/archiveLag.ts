@@ -7,9 +7,9 @@ import { extendCoverage, getRecordedCoverage, measureLagMs, selectFurther } from
 import type { MarkBook } from '#model/data/markBook.ts';
 import type { Coverage } from '#model/record/presence.ts';
 import type { Problem } from '#model/reports/problems.ts';
+import { createLogTail, type LogTail } from '#storage/wal/tail.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
 import { keptNote } from '../../host/keptNote.ts';
-import { createLogTail, type LogTail } from '../../host/logTail.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { Archiver } from './archiver.ts';

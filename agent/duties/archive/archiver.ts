@@ -14,10 +14,10 @@
 
 import type { MarkBook } from '#model/data/markBook.ts';
 import type { AgreedData, ArchiveRecord } from '#model/formats/archive.ts';
-import { type LogRecord, parseEntryPlace } from '#model/formats/wal.ts';
+import type { LogFiles } from '#storage/wal/files.ts';
+import { type LogRecord, parseEntryPlace } from '#storage/wal/records.ts';
+import { LogGap } from '#storage/wal/tail.ts';
 import { logChanges } from '../../host/log.ts';
-import type { LogFiles } from '../../host/logFiles.ts';
-import { LogGap } from '../../host/logTail.ts';
 import type { AgentContext } from '../ground/context.ts';
 import { createLockingUpload } from './makeBackup.ts';
 import { type ArchivePosition, createArchiveOpening, type LeaderProgress } from './openArchive.ts';

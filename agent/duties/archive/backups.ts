@@ -13,10 +13,10 @@ import {
 } from '#model/data/backups.ts';
 import { stepTimeoutMs } from '#model/rules/deadlines.ts';
 import { answersReads } from '#model/rules/health.ts';
+import { dataSize } from '#storage/dataDir.ts';
+import { LogDamage } from '#storage/wal/damage.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import { countOpenSnapshots } from '../../clients/etcd/etcdSnapshot.ts';
-import { dataSize } from '../../host/etcdFiles.ts';
-import { LogDamage } from '../../host/logDamage.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 import type { Backups } from '../ground/services/backups.ts';
 import type { Observation } from '../ground/view/observe.ts';

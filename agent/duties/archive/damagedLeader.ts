@@ -2,7 +2,7 @@
  * Gives up the leadership if the archive is behind or has a gap, and this member's log is damaged. The archiver reads
  * nothing beyond the damage, and the next leader continues from its own log.
  */
-import { findLogDamage } from '../../host/dataArchive.ts';
+import { findLogDamage } from '#storage/dataArchive.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { Observation } from '../ground/view/observe.ts';
 import type { Archiving } from './archiving.ts';

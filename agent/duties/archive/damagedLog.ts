@@ -1,6 +1,6 @@
 /** Remembers and reports that this member's log is damaged, until the member or the damage is gone. */
-import { findLogDamage } from '../../host/dataArchive.ts';
-import type { LogDamage } from '../../host/logDamage.ts';
+import { findLogDamage } from '#storage/dataArchive.ts';
+import type { LogDamage } from '#storage/wal/damage.ts';
 import { markersOnRoot, removeMarkers } from '../../host/markers.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 

@@ -5,13 +5,13 @@
 
 import { isSuperseded, mostLostWrites, type StoredData } from '#model/record/dormant.ts';
 import { reachesFurther } from '#model/rules/recovery.ts';
+import { archiveMember, findLogDamage } from '#storage/dataArchive.ts';
+import { surveyLog } from '#storage/wal/beyondArchive.ts';
+import { readLogState } from '#storage/wal/state.ts';
 import type { Uploaded } from '../../clients/aws/awsUploads.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
 import { hashStream } from '../../host/checksums.ts';
-import { archiveMember, findLogDamage } from '../../host/dataArchive.ts';
-import { readLogState } from '../../host/etcdLog.ts';
-import { surveyLog } from '../../host/logSurvey.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import { bucketKeys } from '../../protocol.ts';
 import type { AgentBasics } from '../ground/basics.ts';

@@ -5,9 +5,9 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hasSpaceToHold, selectUnarchivedFiles } from '#model/data/heldLog.ts';
-import { dataSize } from '../../host/etcdFiles.ts';
+import { dataSize } from '#storage/dataDir.ts';
+import { getLogFilesOnDisk, getLogFolder, type LogFiles } from '#storage/wal/files.ts';
 import { freeBytes } from '../../host/files.ts';
-import { getLogFilesOnDisk, getLogFolder, type LogFiles } from '../../host/logFiles.ts';
 import type { AgentContext } from '../ground/context.ts';
 
 /** The files on the disk, and the deleted ones that are still open. */

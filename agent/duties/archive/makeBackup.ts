@@ -5,6 +5,8 @@ import { isSnapshotUrgent } from '#model/data/revisions.ts';
 import { spaceToRun } from '#model/data/volumeSpace.ts';
 import { archivedBackupKey, formatBackupDataKey } from '#model/formats/archive.ts';
 import { getMinorFacts, needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
+import { archiveMember, type Database, type LogExtent } from '#storage/dataArchive.ts';
+import { LogDamage } from '#storage/wal/damage.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
@@ -12,9 +14,7 @@ import { etcdQuotaBytes } from '../../clients/etcd/etcdMetrics.ts';
 import { openSnapshot } from '../../clients/etcd/etcdSnapshot.ts';
 import type { Upload } from '../../host/bucket.ts';
 import type { Clock } from '../../host/clock.ts';
-import { archiveMember, type Database, type LogExtent } from '../../host/dataArchive.ts';
 import { freeBytes } from '../../host/files.ts';
-import { LogDamage } from '../../host/logDamage.ts';
 import { spooling } from '../../host/spool.ts';
 import { bucketKeys } from '../../protocol.ts';
 import type { AgentBasics } from '../ground/basics.ts';
@@ -156,7 +156,7 @@ async function awaitAppliedIndex(index: number, address: string, clock: Clock): 
 /**
  * Archives the data directory of this member, with a snapshot of the v3 database that etcd verifies.
  * @param timeoutMs for the whole backup
- * @param extent of the log. The archive's backups have what a restore needs (host/neededLog.ts). A copy of a replaced
+ * @param extent of the log. The archive's backups have what a restore needs (storage/wal/neededFiles.ts). A copy of a replaced
  * member has all of it, because it is evidence of what went wrong
  */
 export async function makeBackup(

@@ -3,10 +3,10 @@ import { addGap, findPauseEndMs } from '#model/data/archiveGaps.ts';
 import { getCoverageOfParts, getRecordedCoverage } from '#model/data/coverage.ts';
 import type { RaftProgress } from '#model/data/progress.ts';
 import { type ArchiveRecord, archiveTime, type Mark } from '#model/formats/archive.ts';
-import { parseEntryPlace } from '#model/formats/wal.ts';
 import type { Coverage } from '#model/record/presence.ts';
-import type { LogFiles } from '../../host/logFiles.ts';
-import { createLogTail, LogGap, type LogTail } from '../../host/logTail.ts';
+import type { LogFiles } from '#storage/wal/files.ts';
+import { parseEntryPlace } from '#storage/wal/records.ts';
+import { createLogTail, LogGap, type LogTail } from '#storage/wal/tail.ts';
 import type { AgentContext } from '../ground/context.ts';
 
 /** What the leader's etcd reported, and when. */

@@ -3,8 +3,8 @@
  * cached take the volume's throughput. etcd needs both to answer its clients.
  */
 import { join } from 'node:path';
-import { parseLogName } from '#model/formats/wal.ts';
-import { listLogFilesInThread } from '../../host/etcdLog.ts';
+import { parseLogName } from '#storage/wal/records.ts';
+import { listLogFilesInThread } from '#storage/wal/state.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 
 /** A small backup ends before clients notice it. */

@@ -7,7 +7,7 @@
 import { Readable } from 'node:stream';
 import { buildTimeline, farApartMs, findUntimedStretches } from '#model/data/timeline.ts';
 import { encodePart, encodePartDescription, type LogPart, logPartKey, type Mark } from '#model/formats/archive.ts';
-import { type LogRecord, parseEntryPlace } from '#model/formats/wal.ts';
+import { type LogRecord, parseEntryPlace } from '#storage/wal/records.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
 import type { Upload } from '../../host/bucket.ts';
 import type { Clock } from '../../host/clock.ts';

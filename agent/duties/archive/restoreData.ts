@@ -7,11 +7,11 @@ import type { Problem } from '#model/reports/problems.ts';
 import { stepTimeoutMs } from '#model/rules/deadlines.ts';
 import { shortfallsReportedMs } from '#model/rules/restoredCluster.ts';
 import { getMinorFacts, servesV2Api } from '#model/versions/minors.ts';
-import { dataSize, logSize } from '../../host/etcdFiles.ts';
+import { dataSize, logSize } from '#storage/dataDir.ts';
+import type { NewCluster } from '#storage/rewrite/newCluster.ts';
+import { chooseIndexAboveAll } from '#storage/rewrite/raiseIndex.ts';
 import { findInstalled } from '../../host/releases.ts';
 import { MachineUnfit, NotLoaded } from '../../restore/loadFailures.ts';
-import type { NewCluster } from '../../restore/newCluster.ts';
-import { chooseIndexAboveAll } from '../../restore/raiseIndex.ts';
 import {
   chooseRaisingRelease,
   hasV2Keys,

@@ -4,7 +4,6 @@
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { listAlarmNames } from '#model/formats/alarms.ts';
 import {
   type ClusterOrigin,
   getPeerUrl,
@@ -19,6 +18,7 @@ import type { Problem } from '#model/reports/problems.ts';
 import { isRejectedClone, isReplaced } from '#model/rules/recovery.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
 import { corruptText, describeShortfalls, noSpaceText } from '#model/rules/restoredCluster.ts';
+import { listAlarmNames } from '#storage/schema/alarmMessages.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import { syncTree } from '../../host/files.ts';

@@ -2,9 +2,9 @@
 import { extendCoverage } from '#model/data/coverage.ts';
 import type { MarkBook } from '#model/data/markBook.ts';
 import { isOfClients } from '#model/formats/archive.ts';
-import type { LogRecord } from '#model/formats/wal.ts';
+import type { LogRecord } from '#storage/wal/records.ts';
+import { readBytes } from '#storage/wal/tail.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
-import { readBytes } from '../../host/logTail.ts';
 import type { LeaderProgress, OpenedArchive } from './openArchive.ts';
 
 /** The archive that this leader writes, and the entries that it lacks. Times are epoch milliseconds. */

@@ -7,7 +7,7 @@ import type { LogOnDisk } from '#model/data/progress.ts';
 import { clientPort, peerPort } from '#model/dns/addresses.ts';
 import { classifyExit } from '#model/process/exits.ts';
 import { whyClusterKeepsData, whyInstanceKeepsData } from '#model/rules/replacement.ts';
-import { readLogState } from '../../host/etcdLog.ts';
+import { readLogState } from '#storage/wal/state.ts';
 import { freeBytes } from '../../host/files.ts';
 import { portProblem } from '../../host/ports.ts';
 import type { AgentBasics } from '../ground/basics.ts';

@@ -5,7 +5,7 @@
 
 import type { LogEndRecord } from '#model/record/recoveryRecord.ts';
 import { findPermanentQuorumLoss } from '#model/rules/recovery.ts';
-import { readLogState } from '../../host/etcdLog.ts';
+import { readLogState } from '#storage/wal/state.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { Observation } from '../ground/view/observe.ts';
 

@@ -15,7 +15,7 @@ import {
 } from '#model/process/flagTrial.ts';
 import { stepTimeoutMs } from '#model/rules/deadlines.ts';
 import { answersReads } from '#model/rules/health.ts';
-import { dataSize } from '../../host/etcdFiles.ts';
+import { dataSize } from '#storage/dataDir.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot, type NotedFlags } from '../../host/markers.ts';
 import type { AgentBasics } from '../ground/basics.ts';

@@ -1,6 +1,5 @@
 /** Follows the size of etcd's entries, for the counts of each start (model/process/logBound.ts) and for the status. */
 import { stat, statfs } from 'node:fs/promises';
-import { parseLogName } from '#model/formats/wal.ts';
 import type { LogBound } from '#model/process/logBound.ts';
 import {
   followLoad,
@@ -12,11 +11,12 @@ import {
   withLargeEntries,
 } from '#model/process/logLoad.ts';
 import { roundMemory } from '#model/process/memory.ts';
-import { listSnapshotFilesInThread, parseSnapshotIndex } from '../../host/etcdFiles.ts';
-import { listLogFilesInThread } from '../../host/etcdLog.ts';
+import { listSnapshotFilesInThread, parseSnapshotIndex } from '#storage/dataDir.ts';
+import { getLogFolder } from '#storage/wal/files.ts';
+import { parseLogName } from '#storage/wal/records.ts';
+import { listLogFilesInThread } from '#storage/wal/state.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { logChanges } from '../../host/log.ts';
-import { getLogFolder } from '../../host/logFiles.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 

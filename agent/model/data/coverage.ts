@@ -2,8 +2,9 @@
  * How far the newest restorable state reaches. The archive's lag follows from that: it is the age of the oldest
  * acknowledged write that this state lacks. A coverage stays true, so an old one only overstates the lag. Pure.
  */
+
+import type { LogRecord } from '#storage/wal/records.ts';
 import { type ArchiveRecord, changesData, parseArchiveTime } from '../formats/archive.ts';
-import type { LogRecord } from '../formats/wal.ts';
 import type { Coverage } from '../record/presence.ts';
 import type { LastBackup } from './backups.ts';
 import type { MarkBook, Sample } from './markBook.ts';

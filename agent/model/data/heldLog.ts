@@ -1,5 +1,5 @@
 /** Decides which files of etcd's log an agent keeps open for the archive. Pure; sizes in bytes. */
-import { parseLogName } from '../formats/wal.ts';
+import { parseLogName } from '#storage/wal/records.ts';
 import { spaceToRun } from './volumeSpace.ts';
 
 /**

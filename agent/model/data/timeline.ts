@@ -3,9 +3,9 @@
  * tasks/recovery/decide/restorePlan.ts chooses the entry of a time with it. Pure.
  */
 
+import { bytesIn, fieldsOf } from '#storage/protobuf/wire.ts';
+import { ofEntry, parseEntryPlace } from '#storage/wal/records.ts';
 import { changesData, type LogPart, type Mark } from '../formats/archive.ts';
-import { bytesIn, fieldsOf } from '../formats/protobuf.ts';
-import { ofEntry, parseEntryPlace } from '../formats/wal.ts';
 
 /** A restore has every write acknowledged this long before its time, and none sent this long after it. */
 export const exactMs = 1_000;

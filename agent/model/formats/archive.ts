@@ -5,9 +5,10 @@
  *
  * A part is a line of JSON and the entries (`encodePart`).
  */
+
+import { bytesIn, fieldsOf, numberIn, type RawFields } from '#storage/protobuf/wire.ts';
+import { type LogRecord, ofEntry, recordKinds } from '#storage/wal/records.ts';
 import type { DataHash } from '../data/memberData.ts';
-import { bytesIn, fieldsOf, numberIn, type RawFields } from './protobuf.ts';
-import { type LogRecord, ofEntry, recordKinds } from './wal.ts';
 
 /**
  * Item `archive` of the cluster record. The leader's agent writes it after each part, so it may be older than the

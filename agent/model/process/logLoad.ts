@@ -1,6 +1,6 @@
 /**
  * Measures etcd's log by the names of its files, without reading them. Each full file has the same size, and its name
- * has the index of its first entry (formats/wal.ts). Pure; sizes in bytes.
+ * has the index of its first entry (storage/wal/records.ts). Pure; sizes in bytes.
  */
 import { mebibyte } from '../data/volumeSpace.ts';
 import { calculateCatchUpBytes, type LogBound, usualCatchUpEntries, usualRequestBytes } from './logBound.ts';

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { GetObjectCommand, paginateListObjectsV2, type S3Client } from '@aws-sdk/client-s3';
 import type { LastBackup } from '#model/data/backups.ts';
-import { unpackMember } from '../../../agent/host/dataArchive.ts';
-import { getDatabasePath } from '../../../agent/restore/database.ts';
+import { getDatabasePath } from '#storage/bbolt/database.ts';
+import { unpackMember } from '#storage/dataArchive.ts';
 import type { Bucket } from '../../../tasks/recovery/history/bucket.ts';
 import { requireSpace } from '../shared/freeSpace.ts';
 

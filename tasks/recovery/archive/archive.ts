@@ -12,8 +12,8 @@ import {
   logPrefix,
   parsePartKey,
 } from '#model/formats/archive.ts';
-import { parseEntryPlace } from '#model/formats/wal.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
+import { parseEntryPlace } from '#storage/wal/records.ts';
 import { healthKeys } from '../../../agent/clients/etcd/etcdClient.ts';
 import { hashStream } from '../../../agent/host/checksums.ts';
 import { environment, functionMemoryBytes } from '../../aws/environment.ts';

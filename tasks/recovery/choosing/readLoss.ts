@@ -1,8 +1,8 @@
 /** Reads what the sources know of writes that the chosen data lacks. decide/loss.ts compares. */
 import type { LastBackup } from '#model/data/backups.ts';
 import { type ArchiveRecord, changesData, isOfClients, type LogPart, type LogPartKey } from '#model/formats/archive.ts';
-import { parseEntryPlace } from '#model/formats/wal.ts';
 import type { DataEnd, LogEnd } from '#model/record/logEnd.ts';
+import { parseEntryPlace } from '#storage/wal/records.ts';
 import { healthKeys } from '../../../agent/clients/etcd/etcdClient.ts';
 import { readBackup } from '../../aws/record.ts';
 import { inParallel } from '../../shared/parallel.ts';

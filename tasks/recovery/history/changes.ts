@@ -5,13 +5,13 @@
 import { farApartMs } from '#model/data/timeline.ts';
 import type { ArchivedBackupKey } from '#model/formats/archive.ts';
 import { compareVersions } from '#model/versions/versions.ts';
+import { applyEntry, type Change } from '#storage/apply/apply.ts';
+import { isOneKey } from '#storage/apply/requests.ts';
+import { readState, type State } from '#storage/apply/state.ts';
+import type { KeySpace } from '#storage/mvcc/keySpace.ts';
 import { healthPrefix, v2Folder } from '../../../agent/clients/etcd/etcdClient.ts';
 import { type Bucket, listBackups, readDescription } from './bucket.ts';
 import { type Note, type Period, readLog, type Stretch } from './log.ts';
-import { applyEntry, type Change } from './replay/apply.ts';
-import type { KeySpace } from './replay/keySpace.ts';
-import { isOneKey } from './replay/requests.ts';
-import { readState, type State } from './replay/state.ts';
 
 export interface Source {
   readonly bucket: Bucket;

@@ -10,7 +10,7 @@ import {
   logPrefix,
   parsePartKey,
 } from '#model/formats/archive.ts';
-import type { LogRecord } from '#model/formats/wal.ts';
+import type { LogRecord } from '#storage/wal/records.ts';
 import { inParallel } from '../../shared/parallel.ts';
 import type { Bucket } from './bucket.ts';
 

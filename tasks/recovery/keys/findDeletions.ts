@@ -2,12 +2,12 @@
 import { sizeText } from '#model/data/volumeSpace.ts';
 import type { ArchivedBackupKey } from '#model/formats/archive.ts';
 import type { Damage } from '#model/record/recoveryRecord.ts';
+import type { Change } from '#storage/apply/apply.ts';
+import { overlap, type Range } from '#storage/apply/requests.ts';
 import { functionMemoryBytes } from '../../aws/environment.ts';
 import type { Bucket } from '../history/bucket.ts';
 import { readChanges } from '../history/changes.ts';
 import type { Note, Period } from '../history/log.ts';
-import type { Change } from '../history/replay/apply.ts';
-import { overlap, type Range } from '../history/replay/requests.ts';
 import { getTimeLeftMs } from '../restoring/functionTime.ts';
 import { FunctionTooSmall } from '../restoring/workspace.ts';
 

@@ -2,9 +2,9 @@
 import { stat } from 'node:fs/promises';
 import { Fault } from '#model/reports/faults.ts';
 import { getMinorFacts, needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
+import { appendChecksum, getDatabasePath } from '#storage/bbolt/database.ts';
 import { keysOf } from '../../../agent/clients/etcd/etcdKeys.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
-import { appendChecksum, getDatabasePath } from '../../../agent/restore/database.ts';
 import { hasV2Keys } from '../../../agent/restore/raiseRevisions.ts';
 import { clusterInstances } from '../../aws/instances.ts';
 import { startCommand } from '../../aws/runCommand.ts';

@@ -1,7 +1,7 @@
 /** Finds out which writes the cluster does not have after a recovery. */
 import { isOfClients, type LogPart, type LogPartKey, type Mark } from '#model/formats/archive.ts';
-import { type LogRecord, parseEntryPlace } from '#model/formats/wal.ts';
 import type { RecoveringRecord, RestorePoint } from '#model/record/recoveryRecord.ts';
+import { type LogRecord, parseEntryPlace } from '#storage/wal/records.ts';
 import { healthKeys } from '../../../agent/clients/etcd/etcdClient.ts';
 import { readDescription, readPart } from '../archive/archive.ts';
 import type { ArchivedState } from '../decide/archivedState.ts';

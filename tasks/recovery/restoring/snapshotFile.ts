@@ -4,8 +4,8 @@ import type { Readable, Transform } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
+import { parseDeclaredBytes, readBucketValues, readDeclaredBytes } from '#storage/bbolt/database.ts';
 import { hashStream } from '../../../agent/host/checksums.ts';
-import { parseDeclaredBytes, readBucketValues, readDeclaredBytes } from '../../../agent/restore/database.ts';
 import {
   checksumBytes,
   cutShort,

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { Compacted, type DataHash } from '#model/data/memberData.ts';
+import { getDatabasePath } from '#storage/bbolt/database.ts';
+import { hashOfDatabase } from '#storage/mvcc/hash.ts';
 import { readHash } from '../../../agent/clients/etcd/etcdHash.ts';
-import { getDatabasePath } from '../../../agent/restore/database.ts';
-import { hashOfDatabase } from '../../../agent/restore/databaseHash.ts';
 import type { RestoredEtcd } from '../restoring/restored.ts';
 
 /**

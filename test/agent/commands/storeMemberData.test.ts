@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { createLogWriter } from '#model/formats/walFile.ts';
+import { createLogWriter } from '#storage/wal/writer.ts';
 import { storeMemberData } from '../../../agent/commands/storeMemberData.ts';
 import { markersOnRoot } from '../../../agent/host/markers.ts';
 import { message } from '../../protobuf.ts';
-import { entry, hardState, logName, metadata, snapshot, writeIn } from '../host/logRecords.ts';
 import { logFile } from '../logFile.ts';
+import { entry, hardState, logName, metadata, snapshot, writeIn } from '../storage/wal/logRecords.ts';
 import { contextWith, failing, put } from './fakeMember.ts';
 
 function member({ record = {}, ...parts }: Record<string, object> = {}) {

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import fs, { mkdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { dataSize, logSize, newestSnapshot, newestSnapshotIndex } from '../../../agent/host/etcdFiles.ts';
+import { dataSize, logSize, newestSnapshot, newestSnapshotIndex } from '#storage/dataDir.ts';
 import {
   freeBytes,
   isThere,

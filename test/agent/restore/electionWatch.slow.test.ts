@@ -1,7 +1,7 @@
 /** A real etcd whose data has a second voter, which does not exist. */
 import { expect, test } from '@jest/globals';
 import { peerUrl } from '#model/dns/addresses.ts';
-import { readLogState } from '../../../agent/host/etcdLog.ts';
+import { readLogState } from '#storage/wal/state.ts';
 import { runAlone } from '../../../agent/restore/runAlone.ts';
 import { resolveEtcd } from '../../../infra/local/etcd/resolve.ts';
 import { eventually } from '../../cluster/support/cluster.ts';

@@ -1,11 +1,11 @@
 /** Data with raised revisions runs with the release that wrote it, and old watches end. */
 import { expect, test } from '@jest/globals';
 import { peerUrl } from '#model/dns/addresses.ts';
+import { getDatabasePath, readLastRevision } from '#storage/bbolt/database.ts';
+import { prepareNewCluster } from '#storage/rewrite/newCluster.ts';
 import { callEtcd } from '../../../agent/clients/etcd/etcdCall.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { exchange } from '../../../agent/clients/http.ts';
-import { getDatabasePath, readLastRevision } from '../../../agent/restore/database.ts';
-import { prepareNewCluster } from '../../../agent/restore/newCluster.ts';
 import {
   chooseRaisingRelease,
   passRevisions,

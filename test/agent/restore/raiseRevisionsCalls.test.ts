@@ -11,7 +11,7 @@ import {
 import { newFolder } from '../../folders.ts';
 import { databaseOf } from '../../simulation/etcdDatabase.ts';
 import { answerRequests } from '../host/builtins.ts';
-import { writeIn, writeSnapshot } from '../host/logRecords.ts';
+import { writeIn, writeSnapshot } from '../storage/wal/logRecords.ts';
 
 test('data from 3.2 on is raised by etcdutl 3.5.36, and later data by its own release', () => {
   const releases = ['3.1.20', '3.2.0', '3.5.35', '3.5.37', '3.6.0'].map(chooseRaisingRelease);

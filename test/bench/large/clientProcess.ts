@@ -7,10 +7,10 @@ import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type CompletedPart, S3, type S3ClientConfig } from '@aws-sdk/client-s3';
+import { readBytes } from '#storage/wal/damage.ts';
 import { callEtcd } from '../../../agent/clients/etcd/etcdCall.ts';
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import type { TlsIdentity } from '../../../agent/clients/http.ts';
-import { readBytes } from '../../../agent/host/logDamage.ts';
 import { inParallel } from '../../../tasks/shared/parallel.ts';
 
 interface Fill {

@@ -5,8 +5,8 @@
 import { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { readLogState } from '#storage/wal/state.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
-import { readLogState } from '../../../agent/host/etcdLog.ts';
 import { readJson } from '../../../agent/host/files.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { createdCluster, statusOf, type TestCluster, within } from '../support/cluster.ts';

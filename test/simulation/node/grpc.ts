@@ -1,7 +1,7 @@
 /** Calls by gRPC to simulated servers: as much of node:http2 as the agent uses. */
 import { EventEmitter } from 'node:events';
 import { Readable } from 'node:stream';
-import { decode, encode } from '#model/formats/protobuf.ts';
+import { decode, encode } from '#storage/protobuf/wire.ts';
 import { getMethod, methodPaths } from '../../../agent/clients/etcd/etcdMethods.ts';
 import { framed } from '../../../agent/clients/etcd/grpc.ts';
 import { knownFields } from '../../protobuf.ts';

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
-import { archiveMember } from '../../../agent/host/dataArchive.ts';
+import { archiveMember } from '#storage/dataArchive.ts';
 import { testInAll } from '../../inAll.ts';
 import { at, execution, fault, member, one } from '../localCluster.ts';
 import { backup, bucket, put, storedData, useLocalArchive } from './localArchive.ts';

@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
-import { recordKinds } from '#model/formats/wal.ts';
+import { recordKinds } from '#storage/wal/records.ts';
 import type { ChosenState } from '../../../tasks/recovery/choosing/chooseState.ts';
 import { deadlines, replace } from '../../agent/host/builtins.ts';
 import { message } from '../../protobuf.ts';

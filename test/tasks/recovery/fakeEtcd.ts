@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import http from 'node:http';
 import http2 from 'node:http2';
 import { join } from 'node:path';
-import { readLogState } from '../../../agent/host/etcdLog.ts';
+import { readLogState } from '#storage/wal/state.ts';
 import { connectingTo } from '../../agent/clients/etcd/grpcAsJson.ts';
 import { answerRequests, replace } from '../../agent/host/builtins.ts';
 import { backup, part, put } from './localArchive.ts';

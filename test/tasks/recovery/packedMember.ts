@@ -1,8 +1,16 @@
 /** The data of a member, as a backup has it. */
 import { buffer } from 'node:stream/consumers';
-import { archiveMember } from '../../../agent/host/dataArchive.ts';
-import { entry, hardState, logName, metadata, snapshot, writeIn, writeSnapshot } from '../../agent/host/logRecords.ts';
+import { archiveMember } from '#storage/dataArchive.ts';
 import { logFile } from '../../agent/logFile.ts';
+import {
+  entry,
+  hardState,
+  logName,
+  metadata,
+  snapshot,
+  writeIn,
+  writeSnapshot,
+} from '../../agent/storage/wal/logRecords.ts';
 import { newFolder } from '../../folders.ts';
 import { databaseOf } from '../../simulation/etcdDatabase.ts';
 import { noKeys } from '../../simulation/etcdV3Store.ts';

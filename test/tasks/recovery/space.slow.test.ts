@@ -7,7 +7,7 @@ import { buffer } from 'node:stream/consumers';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { mebibyte } from '#model/data/volumeSpace.ts';
-import { archiveMember } from '../../../agent/host/dataArchive.ts';
+import { archiveMember } from '#storage/dataArchive.ts';
 import { stubVariable } from '../../environment.ts';
 import { newFolder } from '../../folders.ts';
 import { databaseOf } from '../../simulation/etcdDatabase.ts';

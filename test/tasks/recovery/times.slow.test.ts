@@ -2,8 +2,8 @@
 
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
 import { formatBackupDataKey } from '#model/formats/archive.ts';
-import { field } from '#model/formats/protobuf.ts';
-import { recordKinds } from '#model/formats/wal.ts';
+import { field } from '#storage/protobuf/wire.ts';
+import { recordKinds } from '#storage/wal/records.ts';
 import { findRestorablePeriods } from '../../../infra/cli/backups/periods.ts';
 import { message } from '../../protobuf.ts';
 import { at, localAws, ms, record } from '../localCluster.ts';

@@ -2,8 +2,8 @@
 
 import type { HashOutcome, HashRequest } from '#model/data/hashRequests.ts';
 import type { Fields } from '#model/record/items.ts';
+import { getDatabasePath } from '#storage/bbolt/database.ts';
 import { repeatDuring } from '../../../host/repeatDuring.ts';
-import { getDatabasePath } from '../../../restore/database.ts';
 import type { AgentContext } from '../../ground/context.ts';
 import { type HashFile, hashByChild } from './hashProcess.ts';
 

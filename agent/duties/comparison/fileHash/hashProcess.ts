@@ -1,8 +1,8 @@
 /** Hashes the database in a child process, which has Node's compilers and the lowest priority, and frees its memory. */
 import type { HashOutcome } from '#model/data/hashRequests.ts';
 import { Compacted } from '#model/data/memberData.ts';
+import { hashOfDatabase } from '#storage/mvcc/hash.ts';
 import { inputOfChild, runChild } from '../../../host/childProcess.ts';
-import { hashOfDatabase } from '../../../restore/databaseHash.ts';
 
 interface HashTask {
   readonly database: string;

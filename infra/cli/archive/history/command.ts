@@ -1,15 +1,9 @@
 /** `etcd-appliance history`: lists the changes of keys, and the commands that undo deletions. */
 import { once } from 'node:events';
+import type { Change } from '#storage/apply/apply.ts';
+import { overlap, prefixRange, type Range, requestedRange, type Write } from '#storage/apply/requests.ts';
 import { readChanges } from '../../../../tasks/recovery/history/changes.ts';
 import type { Note, Period, Stretch } from '../../../../tasks/recovery/history/log.ts';
-import type { Change } from '../../../../tasks/recovery/history/replay/apply.ts';
-import {
-  overlap,
-  prefixRange,
-  type Range,
-  requestedRange,
-  type Write,
-} from '../../../../tasks/recovery/history/replay/requests.ts';
 import { type ClusterLocation, clusterUsage, locationOf } from '../../shared/clusterLocation.ts';
 import { type Invocation, printing, say } from '../../shared/invocation.ts';
 import { argumentsOf, commandLine, refusal } from '../../shared/options.ts';

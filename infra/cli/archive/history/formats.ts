@@ -1,8 +1,8 @@
 /** Formats a history piece by piece, since it can be larger than the memory. Pure. */
 import { farApartMs } from '#model/data/timeline.ts';
+import type { Change } from '#storage/apply/apply.ts';
+import { isOneKey, noLease, prefixRange, type Range } from '#storage/apply/requests.ts';
 import type { Note, Period } from '../../../../tasks/recovery/history/log.ts';
-import type { Change } from '../../../../tasks/recovery/history/replay/apply.ts';
-import { isOneKey, noLease, prefixRange, type Range } from '../../../../tasks/recovery/history/replay/requests.ts';
 import { outcomeText } from '../../shared/form.ts';
 import { countText } from '../../shared/text.ts';
 import {

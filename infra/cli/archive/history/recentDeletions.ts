@@ -2,9 +2,10 @@
  * Looks for deletions at the end of a long period first. The replay begins with the oldest write, but in an incident the
  * operator waits for the newest.
  */
+
+import { isOneKey, overlap, type Range } from '#storage/apply/requests.ts';
 import { readRequests } from '../../../../tasks/recovery/history/changes.ts';
 import type { Period } from '../../../../tasks/recovery/history/log.ts';
-import { isOneKey, overlap, type Range } from '../../../../tasks/recovery/history/replay/requests.ts';
 import type { Session } from '../session.ts';
 import { clientText, quote, timeText } from '../text.ts';
 import { rangeText } from './formats.ts';

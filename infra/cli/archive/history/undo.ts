@@ -1,14 +1,9 @@
 /** Writes the `restore` commands that undo a deletion. */
 
+import type { Change } from '#storage/apply/apply.ts';
+import { isOneKey, prefixRange, type Range, requestedRange } from '#storage/apply/requests.ts';
 import { type Bucket, listBackups, readDescription } from '../../../../tasks/recovery/history/bucket.ts';
 import type { Stretch } from '../../../../tasks/recovery/history/log.ts';
-import type { Change } from '../../../../tasks/recovery/history/replay/apply.ts';
-import {
-  isOneKey,
-  prefixRange,
-  type Range,
-  requestedRange,
-} from '../../../../tasks/recovery/history/replay/requests.ts';
 import { type ClusterLocation, commandFor } from '../../shared/clusterLocation.ts';
 import { shellWords } from '../../shared/text.ts';
 import { clientText, decodeUtf8, escapeAsHex, isoText, isText, unprintable } from '../text.ts';

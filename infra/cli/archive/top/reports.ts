@@ -1,11 +1,11 @@
 /** Reads what `top` shows. */
 import { statSync } from 'node:fs';
 import { getMinorFacts } from '#model/versions/minors.ts';
+import { isOneKey, overlap, prefixRange, type Write } from '#storage/apply/requests.ts';
+import { readState } from '#storage/apply/state.ts';
 import { listBackups, readDescription } from '../../../../tasks/recovery/history/bucket.ts';
 import { type Observer, readChanges, type Source } from '../../../../tasks/recovery/history/changes.ts';
 import type { Note, Period } from '../../../../tasks/recovery/history/log.ts';
-import { isOneKey, overlap, prefixRange, type Write } from '../../../../tasks/recovery/history/replay/requests.ts';
-import { readState } from '../../../../tasks/recovery/history/replay/state.ts';
 import { commandLine } from '../../shared/options.ts';
 import { compareWeights, Prefixes, type Row } from './prefixes.ts';
 import { Level, Size, slots, Traffic } from './sums.ts';

@@ -1,5 +1,5 @@
 /** What `top` counts for a prefix or a client. Bytes are those of keys and values. Pure. */
-import type { Change } from '../../../../tasks/recovery/history/replay/apply.ts';
+import type { Change } from '#storage/apply/apply.ts';
 import type { Sum } from './prefixes.ts';
 
 /** A period has this many columns in a chart. */

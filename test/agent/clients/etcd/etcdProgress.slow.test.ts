@@ -1,8 +1,8 @@
 /** etcd's API and the log on its disk report the same progress. */
 import { expect, test } from '@jest/globals';
 import { describeMissingEntries } from '#model/data/progress.ts';
+import { readLogState } from '#storage/wal/state.ts';
 import { createProgressOfMember, readProgress } from '../../../../agent/clients/etcd/etcdProgress.ts';
-import { readLogState } from '../../../../agent/host/etcdLog.ts';
 import { write } from '../../../../infra/local/rehearse/kv.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';
 import { newest, started } from '../../../etcdVersions.ts';

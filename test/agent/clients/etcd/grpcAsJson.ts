@@ -1,7 +1,7 @@
 /** Lets fakes of etcd answer gRPC calls in the format of the JSON gateway. */
 import { EventEmitter } from 'node:events';
 import { PassThrough } from 'node:stream';
-import { decode, encode } from '#model/formats/protobuf.ts';
+import { decode, encode } from '#storage/protobuf/wire.ts';
 import { getMethod, methodPaths } from '../../../../agent/clients/etcd/etcdMethods.ts';
 import { framed } from '../../../../agent/clients/etcd/grpc.ts';
 import { knownFields } from '../../../protobuf.ts';

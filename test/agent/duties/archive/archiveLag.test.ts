@@ -1,6 +1,6 @@
 /** What lowers the archive's lag, and what does not. test/simulation/archiveLagCases.ts has whole clusters. */
 import { expect, test } from '@jest/globals';
-import { field } from '#model/formats/protobuf.ts';
+import { field } from '#storage/protobuf/wire.ts';
 import { iso, leader, old, probe, put } from './archivingLeader.ts';
 import { backupOf } from './measuredArchiver.ts';
 

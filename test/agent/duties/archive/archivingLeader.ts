@@ -12,8 +12,8 @@ import {
   type LogPart,
   parsePartKey,
 } from '#model/formats/archive.ts';
-import { field } from '#model/formats/protobuf.ts';
-import { createLogWriter } from '#model/formats/walFile.ts';
+import { field } from '#storage/protobuf/wire.ts';
+import { createLogWriter } from '#storage/wal/writer.ts';
 import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import { newFolder } from '../../../folders.ts';
 import { partly } from '../../../partly.ts';

@@ -7,9 +7,9 @@ import { newFolder } from '../../../folders.ts';
 import { fakeOnly } from '../../../jest/time.ts';
 import { partly } from '../../../partly.ts';
 import { startEtcdStub } from '../../etcdStub.ts';
-import { entry, hardState, logName, metadata, writeIn } from '../../host/logRecords.ts';
 import { logFile } from '../../logFile.ts';
 import { healthyMember } from '../../model/members.ts';
+import { entry, hardState, logName, metadata, writeIn } from '../../storage/wal/logRecords.ts';
 import { contextWith } from '../context.ts';
 
 beforeEach(() => fakeOnly(['Date', 'setInterval', 'clearInterval']));

@@ -19,9 +19,9 @@ import { onTestFinished } from '../../../jest/lifecycle.ts';
 import { ownAddress } from '../../../loopback.ts';
 import { partly } from '../../../partly.ts';
 import { startEtcd } from '../../etcdServer.ts';
-import { logName } from '../../host/logRecords.ts';
 import { healthyMember, knownMember } from '../../model/members.ts';
 import { overwriteText } from '../../overwriteText.ts';
+import { logName } from '../../storage/wal/logRecords.ts';
 import { contextWith } from '../context.ts';
 
 /** A member whose cluster needs a backup. */

@@ -20,6 +20,7 @@ import { afterEach, expect, test } from '@jest/globals';
 import type { BackupRecord } from '#model/data/backups.ts';
 import type { ArchiveRecord } from '#model/formats/archive.ts';
 import { type DormantRecord, mostLostWrites, type StoredData } from '#model/record/dormant.ts';
+import { type NewCluster, prepareNewCluster } from '#storage/rewrite/newCluster.ts';
 import { connectToRunningEtcd } from '../../../../agent/clients/etcd/currentClient.ts';
 import { createDormancy } from '../../../../agent/duties/archive/goDormant.ts';
 import { createResumption, endResumption, type FirstMember } from '../../../../agent/duties/archive/resume.ts';
@@ -32,7 +33,6 @@ import { buildEtcdCommand, type EtcdCommand } from '../../../../agent/host/etcdP
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { markersOnRoot } from '../../../../agent/host/markers.ts';
 import { supervisedChild } from '../../../../agent/host/supervisedChild.ts';
-import { type NewCluster, prepareNewCluster } from '../../../../agent/restore/newCluster.ts';
 import { openStored, restoreStored } from '../../../../agent/restore/storedData.ts';
 import { resolveEtcd } from '../../../../infra/local/etcd/resolve.ts';
 import { read, write } from '../../../../infra/local/rehearse/kv.ts';

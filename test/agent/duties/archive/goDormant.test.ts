@@ -5,16 +5,16 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import { expect, jest, test } from '@jest/globals';
-import { recordKinds } from '#model/formats/wal.ts';
 import type { DormantRecord } from '#model/record/dormant.ts';
 import { describeShortfalls } from '#model/rules/restoredCluster.ts';
+import { recordKinds } from '#storage/wal/records.ts';
 import { createDormancy } from '../../../../agent/duties/archive/goDormant.ts';
 import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { newFolder } from '../../../folders.ts';
 import type { Partly } from '../../../partly.ts';
 import { message } from '../../../protobuf.ts';
-import { entry } from '../../host/logRecords.ts';
 import { logFile } from '../../logFile.ts';
+import { entry } from '../../storage/wal/logRecords.ts';
 import { contextWith } from '../context.ts';
 import { createTrace, inOrder } from '../trace.ts';
 

@@ -7,9 +7,9 @@ import { paceBackup } from '../../../../agent/duties/archive/paceBackup.ts';
 import { newFolder } from '../../../folders.ts';
 import { startEtcdStub } from '../../etcdStub.ts';
 import { replace } from '../../host/builtins.ts';
-import { entry, hardState, logName, metadata, writeIn } from '../../host/logRecords.ts';
 import { logFile } from '../../logFile.ts';
 import { healthyMember } from '../../model/members.ts';
+import { entry, hardState, logName, metadata, writeIn } from '../../storage/wal/logRecords.ts';
 import { contextWith } from '../context.ts';
 
 const mebibyte = 1024 ** 2;

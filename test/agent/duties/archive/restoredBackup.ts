@@ -1,13 +1,13 @@
 import { createReadStream, mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { peerUrl } from '#model/dns/addresses.ts';
-import type { LogRecord } from '#model/formats/wal.ts';
 import type { StoredData } from '#model/record/dormant.ts';
+import { prepareNewCluster } from '#storage/rewrite/newCluster.ts';
+import type { LogRecord } from '#storage/wal/records.ts';
 import { restoreData } from '../../../../agent/duties/archive/restoreData.ts';
 import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import { hashFileContent } from '../../../../agent/host/checksums.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
-import { prepareNewCluster } from '../../../../agent/restore/newCluster.ts';
 import { chooseRaisingRelease } from '../../../../agent/restore/raiseRevisions.ts';
 import type { RestoreMember } from '../../../../agent/restore/restoreProcess.ts';
 import { restoreStored } from '../../../../agent/restore/storedData.ts';

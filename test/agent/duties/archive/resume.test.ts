@@ -24,7 +24,7 @@ import { fakeOnly } from '../../../jest/time.ts';
 import { partly } from '../../../partly.ts';
 import { databaseOf } from '../../../simulation/etcdDatabase.ts';
 import { answerRequests, replace } from '../../host/builtins.ts';
-import { writeIn } from '../../host/logRecords.ts';
+import { writeIn } from '../../storage/wal/logRecords.ts';
 import { contextWith } from '../context.ts';
 
 afterEach(() => void jest.useRealTimers());

@@ -5,6 +5,8 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { HashAnswer, HashOutcome, HashRequest } from '#model/data/hashRequests.ts';
 import { Compacted } from '#model/data/memberData.ts';
 import { peerUrl } from '#model/dns/addresses.ts';
+import { getDatabasePath } from '#storage/bbolt/database.ts';
+import { hashOfDatabase } from '#storage/mvcc/hash.ts';
 import { callEtcd } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { readHash } from '../../../../agent/clients/etcd/etcdHash.ts';
@@ -13,8 +15,6 @@ import { createHashAnswering } from '../../../../agent/duties/comparison/fileHas
 import { compareFiles } from '../../../../agent/duties/comparison/fileHash/compareFiles.ts';
 import type { HashFile } from '../../../../agent/duties/comparison/fileHash/hashProcess.ts';
 import type { ClusterState } from '../../../../agent/duties/ground/view/clusterView.ts';
-import { getDatabasePath } from '../../../../agent/restore/database.ts';
-import { hashOfDatabase } from '../../../../agent/restore/databaseHash.ts';
 import { write } from '../../../../infra/local/rehearse/kv.ts';
 import { readRestoredHash } from '../../../../tasks/recovery/testing/restoredHash.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
-import { recordKinds } from '#model/formats/wal.ts';
+import { recordKinds } from '#storage/wal/records.ts';
 import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import type { Observation } from '../../../../agent/duties/ground/view/observe.ts';

@@ -5,7 +5,7 @@ import { findCatchUpEntries } from '#model/process/logBound.ts';
 import { createTuning } from '../../../../agent/duties/settings/tuning.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { newFolder } from '../../../folders.ts';
-import { logName, writeIn } from '../../host/logRecords.ts';
+import { logName, writeIn } from '../../storage/wal/logRecords.ts';
 import { contextWith } from '../context.ts';
 
 let layout: ReturnType<typeof layoutBelow>;

@@ -20,12 +20,12 @@ import { freeTurns } from '../freeTurns.ts';
 await mockFunctionsOf(
   import.meta.resolve('../../../../agent/clients/etcd/etcdClient.ts'),
   import.meta.resolve('../../../../agent/clients/etcd/etcdProgress.ts'),
-  import.meta.resolve('../../../../agent/host/etcdLog.ts'),
+  import.meta.resolve('#storage/wal/state.ts'),
   import.meta.resolve('../../../../agent/host/vitalSigns.ts'),
 );
 const { createEtcdClient } = await import('../../../../agent/clients/etcd/etcdClient.ts');
 const { readProgress } = await import('../../../../agent/clients/etcd/etcdProgress.ts');
-const { readLogState } = await import('../../../../agent/host/etcdLog.ts');
+const { readLogState } = await import('#storage/wal/state.ts');
 const { lacksDescriptors, readDatabaseWriteMs, readHeldConnections, readRewrittenFiles, readThreads } = await import(
   '../../../../agent/host/vitalSigns.ts'
 );

@@ -11,7 +11,7 @@ import {
   parseBackupKey,
   parsePartKey,
 } from '#model/formats/archive.ts';
-import { field } from '#model/formats/protobuf.ts';
+import { field } from '#storage/protobuf/wire.ts';
 import { partly } from '../../../partly.ts';
 import { message } from '../../../protobuf.ts';
 

@@ -1,8 +1,8 @@
 /** The table of bypasses against real etcd. */
 import { expect, test } from '@jest/globals';
 import { clientUrl } from '#model/dns/addresses.ts';
-import { bytesIn, field, fieldsOf, repeatedIn } from '#model/formats/protobuf.ts';
 import { listRoleBypasses } from '#model/versions/roleBypasses.ts';
+import { bytesIn, field, fieldsOf, repeatedIn } from '#storage/protobuf/wire.ts';
 import { callGateway } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { grpcMessage } from '../../../../agent/clients/etcd/grpc.ts';
 import { write } from '../../../../infra/local/rehearse/kv.ts';

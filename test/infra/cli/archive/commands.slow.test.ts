@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import type { Mark } from '#model/formats/archive.ts';
-import { field } from '#model/formats/protobuf.ts';
+import { field } from '#storage/protobuf/wire.ts';
 import { healthPrefix } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { parseCommandLine } from '../../../../infra/cli/commands.ts';
 import { startCommand, startOnTerminal } from '../../../cluster/support/commands.ts';

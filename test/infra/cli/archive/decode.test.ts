@@ -1,9 +1,9 @@
 /** Requests that the random tests with a real etcd do not send, and the digests of values. */
 import { expect, test } from '@jest/globals';
-import { field } from '#model/formats/protobuf.ts';
-import { decodeEntry } from '../../../../tasks/recovery/history/replay/decode.ts';
-import { KeySpace } from '../../../../tasks/recovery/history/replay/keySpace.ts';
-import { noLease, requestedRange } from '../../../../tasks/recovery/history/replay/requests.ts';
+import { decodeEntry } from '#storage/apply/decode.ts';
+import { noLease, requestedRange } from '#storage/apply/requests.ts';
+import { KeySpace } from '#storage/mvcc/keySpace.ts';
+import { field } from '#storage/protobuf/wire.ts';
 import { expectLabelled } from '../../../jest/expectations.ts';
 import { encoded } from './namedEtcd.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { field } from '#model/formats/protobuf.ts';
-import { recordKinds } from '#model/formats/wal.ts';
+import { field } from '#storage/protobuf/wire.ts';
+import { recordKinds } from '#storage/wal/records.ts';
 import { startCommand } from '../../../cluster/support/commands.ts';
 import { localAwsFor } from '../../local/aws/localAwsFor.ts';
 import { encoded } from './namedEtcd.ts';

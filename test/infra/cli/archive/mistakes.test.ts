@@ -1,7 +1,7 @@
 /** `history` and `top` with ordinary mistakes, on an archive with one write. */
 import { beforeAll, expect, test } from '@jest/globals';
-import { field } from '#model/formats/protobuf.ts';
-import { recordKinds } from '#model/formats/wal.ts';
+import { field } from '#storage/protobuf/wire.ts';
+import { recordKinds } from '#storage/wal/records.ts';
 import { terminalFormat } from '../../../../infra/cli/archive/history/formats.ts';
 import { startCommand } from '../../../cluster/support/commands.ts';
 import { localAwsFor } from '../../local/aws/localAwsFor.ts';

@@ -2,8 +2,8 @@
 import { test } from '@jest/globals';
 import { clientUrl } from '#model/dns/addresses.ts';
 import { gatewayPrefix } from '#model/versions/minors.ts';
+import { applyEntry } from '#storage/apply/apply.ts';
 import { exchange } from '../../../../agent/clients/http.ts';
-import { applyEntry } from '../../../../tasks/recovery/history/replay/apply.ts';
 import { ladder } from '../../../etcdVersions.ts';
 import { expectLabelled, expectSoft } from '../../../jest/expectations.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';

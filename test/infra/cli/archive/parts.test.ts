@@ -1,11 +1,11 @@
 /** The parts of `top` and `history` that bound their memory, and their options. */
 import { expect, test } from '@jest/globals';
+import { prefixRange } from '#storage/apply/requests.ts';
+import { SortedKeys } from '#storage/mvcc/sortedKeys.ts';
 import { Prefixes } from '../../../../infra/cli/archive/top/prefixes.ts';
 import { Size } from '../../../../infra/cli/archive/top/sums.ts';
 import { prefixLabel } from '../../../../infra/cli/archive/top/tables.ts';
 import { parseCommandLine } from '../../../../infra/cli/commands.ts';
-import { prefixRange } from '../../../../tasks/recovery/history/replay/requests.ts';
-import { SortedKeys } from '../../../../tasks/recovery/history/replay/sortedKeys.ts';
 
 const many = (count: number, keyOf: (number: number) => string) => Array.from({ length: count }, (_, at) => keyOf(at));
 

@@ -6,8 +6,8 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { archivedBackupKey, encodePart, logPartKey, type Mark } from '#model/formats/archive.ts';
-import { type LogRecord, parseEntryPlace } from '#model/formats/wal.ts';
-import { archiveMember } from '../../../../agent/host/dataArchive.ts';
+import { archiveMember } from '#storage/dataArchive.ts';
+import { type LogRecord, parseEntryPlace } from '#storage/wal/records.ts';
 import type { TestAws } from '../../local/aws/testAws.ts';
 import type { NamedEtcd } from './namedEtcd.ts';
 
