@@ -1,7 +1,12 @@
 /** The releases of etcd that tests start. A missing binary takes a minute to build. */
+import { latestPatch } from '#model/versions/minors.ts';
+import { minors } from '#model/versions/versions.ts';
+
+/** The newest patch of each minor that `npm run releases` follows. */
+export const currentReleases: readonly string[] = minors.slice(minors.indexOf('3.5')).map(latestPatch);
 
 /** The releases of a test that upgrades through every minor, after 2.0.0, 2.0.5 and 2.1.1. */
-export const ladder = ['2.2.5', '2.3.8', '3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.37', '3.6.18', '3.7.5'];
+export const ladder = ['2.2.5', '2.3.8', '3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', ...currentReleases];
 export const newest = ladder.at(-1) ?? '';
 
 /** All that `npm test` needs. */
@@ -11,7 +16,7 @@ export const mainReleases: readonly string[] = ['2.3.8', '3.0.17', newest];
 export const releaseOfTwoThree = process.env.ETCD_2_3 || '2.3.8';
 
 /** One release for each relevant difference. */
-const everyday = ['2.3.8', '3.4.15', '3.5.31', '3.5.37', newest];
+const everyday = ['2.3.8', '3.4.15', '3.5.31', latestPatch('3.5'), newest];
 /** The defaults of earlier commits. The etcdutl of 3.5.36 also raises the revisions of older data. */
 const formerDefaults = ['3.5.36', '3.6.17'];
 const others = ['2.0.0', '2.0.5', '2.1.1', '3.6.0', releaseOfTwoThree, ...formerDefaults, ...ladder];

@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { chromium } from 'playwright-core';
+import { latestPatch } from '#model/versions/minors.ts';
 import { exitAfter } from '../infra/cli/shared/exit.ts';
 import { say } from '../infra/cli/shared/invocation.ts';
 import { localPage } from '../infra/cli/shared/outputs.ts';
@@ -12,7 +13,7 @@ import { findChromium } from './chromium.ts';
 
 const project = join(import.meta.dirname, '..');
 const picture = join(project, 'docs/page.png');
-const [from, to] = ['3.5.37', '3.6.18'];
+const [from, to] = [latestPatch('3.5'), latestPatch('3.6')];
 const timeoutMs = 600_000;
 
 function run(program: string, ...args: readonly string[]): ChildProcess {

@@ -1,5 +1,5 @@
 /** Reads versions of etcd as people type them, and as etcd prints them. Pure. */
-import { getMinorFacts } from '#model/versions/minors.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { isSupported, minorRange, minors } from '#model/versions/versions.ts';
 import { didYouMean, reader, Wrong } from './readers.ts';
 
@@ -17,7 +17,7 @@ export const release = reader<string>(allowed, (value) => {
 /** Returns the newest known release that `X.Y` or `latest` stands for. Other versions are returned as they are. */
 export function knownRelease(wanted: string): string {
   const minor = wanted === 'latest' ? minors.at(-1) : minors.find((one) => one === wanted);
-  return minor === undefined ? wanted : getMinorFacts(`${minor}.0`).latestPatch;
+  return minor === undefined ? wanted : latestPatch(minor);
 }
 
 function readVersion(value: unknown): string | Wrong {

@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { clientUrl } from '#model/dns/addresses.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { grpcMessage } from '../../agent/clients/etcd/grpc.ts';
 import { resolveEtcdctl } from '../../infra/local/etcd/resolve.ts';
 import { clientIdentity } from '../cluster/support/clientIdentity.ts';
@@ -47,7 +48,11 @@ test('top names who floods, history names who deleted, and its command brings th
   if (why !== null) throw new Error(`Kubernetes cannot use the local DNS: ${why}`);
   await installApiServer();
   const users = { ...usersOf('Kubernetes'), importer: { readWrite: ['/jobs/'] }, cleaner: { root: true } };
-  const cluster = await createdCluster({ members: 3, etcd: '3.5.37', settings: { tls: true, auth: true, users } });
+  const cluster = await createdCluster({
+    members: 3,
+    etcd: latestPatch('3.5'),
+    settings: { tls: true, auth: true, users },
+  });
   onTestFinished(() => cluster.close());
   const address = (await cluster.members())[0]?.address ?? '';
   const [url, importer] = [clientUrl(address, true), await clientIdentity(cluster, 'importer')];

@@ -2,6 +2,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { resolveEtcd, resolveEtcdctl, resolveEtcdutl } from '../../infra/local/etcd/resolve.ts';
 import { write } from '../../infra/local/rehearse/kv.ts';
 import { createdCluster, eventually, type TestCluster, within } from '../cluster/support/cluster.ts';
@@ -16,7 +17,7 @@ import { startLoad } from './load.ts';
 import { announce, expectUndisturbed, saveLogs, setCluster } from './moving.ts';
 import { createReader, recipeOf } from './recipes.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 const testWithDns = testIf((await whyNoDiscovery()) === null);
 let cluster: TestCluster;
 

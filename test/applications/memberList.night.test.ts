@@ -4,6 +4,7 @@
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { clientPort, clientUrl } from '#model/dns/addresses.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { terminateThroughEc2 } from '../cluster/support/archive.ts';
 import { clientIdentity } from '../cluster/support/clientIdentity.ts';
 import { createdCluster, eventually, succeeds, type TestCluster, within } from '../cluster/support/cluster.ts';
@@ -35,7 +36,11 @@ beforeAll(async () => {
   if (why !== null) throw new Error(`the applications cannot use the local DNS: ${why}`);
   for (const { install } of [goClient, ...followers]) await install();
   const users = Object.assign({}, ...followers.map(({ name }) => usersOf(name)));
-  const options = { members: 3, etcd: '3.5.37', settings: { tls: true, auth: true, users, advertiseNames: false } };
+  const options = {
+    members: 3,
+    etcd: latestPatch('3.5'),
+    settings: { tls: true, auth: true, users, advertiseNames: false },
+  };
   cluster = await createdCluster(options);
   logs = keepLogs(cluster);
   keepEndpoints(cluster);

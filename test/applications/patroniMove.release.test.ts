@@ -1,5 +1,6 @@
 /** Follows docs/adopting.md#moving-patroni-in, while a client inserts rows. */
 import { expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { resolveEtcd } from '../../infra/local/etcd/resolve.ts';
 import { createdCluster, eventually } from '../cluster/support/cluster.ts';
 import { kill } from '../cluster/support/commands.ts';
@@ -12,7 +13,7 @@ import { announce, saveLogs } from './moving.ts';
 import { type PatroniNode, patroni, sectionOf, startPatroni } from './patroni.ts';
 import { createReader, recipeOf, usersOf } from './recipes.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 
 async function readStart({ address }: PatroniNode): Promise<string> {
   const answer = await fetch(`http://${address}:8008/patroni`);

@@ -1,6 +1,7 @@
 /** Patroni with `failsafe_mode` and a password: a switchover, then a restore of etcd to before it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import type { RecoveryPlan } from '../../tasks/recovery/tasks.ts';
 import { clientIdentity } from '../cluster/support/clientIdentity.ts';
 import { createdCluster, eventually, succeeds, type TestCluster } from '../cluster/support/cluster.ts';
@@ -51,7 +52,7 @@ test('a restore to before a switchover makes no second primary, loses no row, an
   const program = patroni({ failsafe_mode: true });
   await program.install();
   const settings = { tls: true, auth: true, users: usersOf(program.name) };
-  const cluster = await createdCluster({ members: 3, etcd: '3.5.37', settings });
+  const cluster = await createdCluster({ members: 3, etcd: latestPatch('3.5'), settings });
   onTestFinished(() => cluster.close());
   const before = await etcdctlOf(cluster);
   await eventually('auth is on', async () => (await before('auth', 'status')).includes('Status: true'));

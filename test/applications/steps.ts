@@ -4,6 +4,7 @@ import { expect } from '@jest/globals';
 import { clientPort } from '#model/dns/addresses.ts';
 import { lastingNames } from '#model/dns/endpointNames.ts';
 import { type Failure, failures } from '#model/rules/drill.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { reportSummary } from '../../infra/cli/drill/text.ts';
 import { resolverOf } from '../../infra/local/rehearse/discovery.ts';
 import { deployCluster } from '../../infra/local/start/deploy.ts';
@@ -26,7 +27,7 @@ import { cutFromPeers } from '../cluster/support/partitions.ts';
 import { connectionsTo } from '../loopback.ts';
 import type { Load } from './load.ts';
 
-export const releases = { from: '3.5.37', to: '3.6.18' } as const;
+export const releases = { from: latestPatch('3.5'), to: latestPatch('3.6') } as const;
 
 export interface Scene {
   readonly cluster: TestCluster;

@@ -3,6 +3,7 @@
  * differences are meaningful, since the figures depend on the machine.
  */
 import { parseArgs } from 'node:util';
+import { latestPatch } from '#model/versions/minors.ts';
 import { isSupported } from '#model/versions/versions.ts';
 import { rotate } from '../cluster/support/executions.ts';
 import { reportAdoption } from './adoption.ts';
@@ -27,10 +28,10 @@ import { reportUpgrade, type Way } from './upgrade.ts';
 
 const { values } = parseArgs({
   options: {
-    etcd: { type: 'string', default: '3.5.37' },
+    etcd: { type: 'string', default: latestPatch('3.5') },
     rounds: { type: 'string', default: '3' },
     'memory-minutes': { type: 'string', default: '10' },
-    upgrades: { type: 'string', default: '3.4.15:3.5.37,2.3.8:3.0.17' },
+    upgrades: { type: 'string', default: `3.4.15:${latestPatch('3.5')},2.3.8:3.0.17` },
     adoptions: { type: 'string', default: '2.3.8:5,3.4.15:5' },
     sizes: { type: 'string' },
     seconds: { type: 'string', default: '60' },
@@ -53,7 +54,7 @@ const usage = `Usage: npm run bench -- [--etcd X.Y.Z] [--rounds N] [--memory-min
 
   boot     from nothing to every member healthy, 1, 3 and 5 members, beside a script that starts the same etcd processes
   replace  every instance replaced under 100 writes a second: RotateInstances beside the predecessor's procedure
-  upgrade  RollingUpgrade of three members (3.4.15:3.5.37,2.3.8:3.0.17) beside a bare script and the predecessor's procedure
+  upgrade  RollingUpgrade of three members (3.4.15:${latestPatch('3.5')},2.3.8:3.0.17) beside a bare script and the predecessor's procedure
   regions  writes in a cluster of 3 + 2, 25 and 80 ms apart; one of five members moved to
            the second region under 100 writes a second: MultiregionMigration beside the predecessor's procedure
   archive  how long writes take with and without the archive, and its price, at 10, 100 and 1,000 writes a second; how far
@@ -142,7 +143,7 @@ function upgrades(): readonly Way[] {
   return values.upgrades.split(',').map((way) => {
     const [from = '', to = ''] = way.split(':');
     if (isSupported(from) && isSupported(to)) return { from, to };
-    throw new Error(`--upgrades has '${way}'; allowed: FROM:TO, such as 3.4.15:3.5.37`);
+    throw new Error(`--upgrades has '${way}'; allowed: FROM:TO, such as 3.4.15:${latestPatch('3.5')}`);
   });
 }
 

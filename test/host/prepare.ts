@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { latestPatch } from '#model/versions/minors.ts';
 import { releaseArchive } from '../../infra/local/etcd/archive.ts';
 import { progressPrinter } from '../../infra/local/etcd/progress.ts';
 import { goClient } from '../applications/goClient.ts';
@@ -10,7 +11,7 @@ import { whyNoGo } from '../goProgram.ts';
 import { installPackage } from '../packages.ts';
 import { prepareImage } from './image.ts';
 
-export const etcd = { first: '3.5.37', next: '3.6.18' };
+export const etcd = { first: latestPatch('3.5'), next: latestPatch('3.6') };
 
 /** Has the console of each host of the last run, with its journal. */
 export const consoles = join(import.meta.dirname, '../../test-output/host');

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { getMinorFacts } from '#model/versions/minors.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { findNewReleases, replaceRelease } from './compare.ts';
 
-const known = getMinorFacts('3.6.0').latestPatch;
+const known = latestPatch('3.6');
 
 test('known releases and release candidates are no news', () => {
   expect(findNewReleases(['v3.5.0', `v${known}`, 'v3.6.99-rc.0', 'v3.9.0-alpha.0'])).toEqual({

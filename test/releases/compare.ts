@@ -1,5 +1,5 @@
 /** Compares the releases of etcd that the product knows with the published ones. Pure. */
-import { getMinorFacts } from '#model/versions/minors.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { compareVersions, findHighestVersion, minors } from '#model/versions/versions.ts';
 
 export interface NewPatch {
@@ -18,7 +18,7 @@ export function findNewReleases(tags: readonly string[]): NewReleases {
   const releases = tags.flatMap((tag) => /^v(\d+\.\d+\.\d+)$/.exec(tag)?.[1] ?? []);
   const getMinor = (release: string) => release.replace(/\.\d+$/, '');
   const patches = minors.flatMap((minor) => {
-    const known = getMinorFacts(`${minor}.0`).latestPatch;
+    const known = latestPatch(minor);
     const published = findHighestVersion(releases.filter((release) => getMinor(release) === minor));
     return published !== null && compareVersions(published, known) > 0 ? { known, published } : [];
   });

@@ -1,6 +1,7 @@
 /** The tests of accountLoad.night.test.ts. They run in a simulated process, one after the other on the same cluster. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createdCluster, type TestCluster, testRegions } from '../cluster/support/cluster.ts';
 import { leaderFirst, type Member, settled, terminate } from '../cluster/support/group.ts';
 import { cutPower } from '../cluster/support/instanceFaults.ts';
@@ -20,7 +21,7 @@ beforeAll(async () => {
   const settings = { recordTtlSeconds: 20 };
   cluster = await createdCluster({
     members: 3,
-    etcd: '3.5.37',
+    etcd: latestPatch('3.5'),
     links: true,
     settings,
     beforeBoot: () => sleep(bootMs),

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CloudWatchClient, SetAlarmStateCommand } from '@aws-sdk/client-cloudwatch';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { startAndEndAlarm } from '../../infra/cli/selftest/alarm.ts';
 import { parseAlarm, readAlarms } from '../../infra/cli/shared/alarms.ts';
 import { readAlarmsOn } from '../../infra/cli/status/aws.ts';
@@ -11,7 +12,7 @@ import { createdCluster, sdkOptions, type TestCluster } from '../cluster/support
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await createdCluster({ members: 1, etcd: '3.5.37', settings: { cloudWatch: 'minimal' } });
+  cluster = await createdCluster({ members: 1, etcd: latestPatch('3.5'), settings: { cloudWatch: 'minimal' } });
   const { endpoint, credentials, region } = sdkOptions(cluster.localAws);
   Object.assign(process.env, {
     AWS_ENDPOINT_URL: endpoint,

@@ -1,6 +1,7 @@
 /** The cases of archiveLag.release.test.ts, each with a new cluster. They assert seconds, so they need simulated time. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createEtcdMembership } from '../../agent/clients/etcd/etcdMembership.ts';
 import { write } from '../../infra/local/rehearse/kv.ts';
 import { listAlarms } from '../cluster/support/alarms.ts';
@@ -11,7 +12,7 @@ import { backedUp } from '../cluster/support/maintenance.ts';
 import { cutFromAws } from '../cluster/support/partitions.ts';
 import { auditTrail, causeArchiveGap } from '../cluster/support/record.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 /** The probe of S3 is not among the parts, so it succeeds. */
 const uploads = { parts: /^PUT .*\/log\/(?!probe)/, backups: /^(PUT|POST) .*\/base\// } as const;
 const faults = {

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { createMarkBook } from '#model/data/markBook.ts';
 import type { ArchiveRecord } from '#model/formats/archive.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { field } from '#storage/protobuf/wire.ts';
 import { createLogWriter } from '#storage/wal/writer.ts';
 import type { ReportedProgress } from '../../agent/clients/etcd/etcdProgress.ts';
@@ -106,7 +107,7 @@ export function archivingCluster(random: Random) {
     void everySecond(() => {
       const leading = marking.leading();
       working++;
-      return archiver.round(leading && { ...leading, version: '3.5.37' }).finally(pause);
+      return archiver.round(leading && { ...leading, version: latestPatch('3.5') }).finally(pause);
     });
     return () => {
       isAlive = false;

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { lastingNames } from '#model/dns/endpointNames.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { resolverOf } from '../../infra/local/rehearse/discovery.ts';
 import { eventually, openTestCluster, succeeds, type TestCluster, within } from '../cluster/support/cluster.ts';
 import { resolved } from '../cluster/support/dns.ts';
@@ -65,7 +66,7 @@ test('a name that is asked before it exists is known soon after', async () => {
 });
 
 test('in an upgrade, each member stops a TTL after DNS has lost it', async () => {
-  const seconds = await absentBeforeStop(await allOffered(), succeeds(upgrade(cluster, { to: '3.5.37' })));
+  const seconds = await absentBeforeStop(await allOffered(), succeeds(upgrade(cluster, { to: latestPatch('3.5') })));
   expect(Math.min(...seconds)).toBeGreaterThan(recordTtlSeconds);
 });
 
@@ -105,5 +106,5 @@ test("under the lock of a halted operation, the clients' SRV record follows the 
 test('an upgrade succeeds while Route 53 is down', async () => {
   await allOffered();
   const outage = cluster.localAws.services.disturbances.add({ service: 'route53', kind: 'drop' });
-  await succeeds(upgrade(cluster, { to: '3.6.18' })).finally(outage.remove);
+  await succeeds(upgrade(cluster, { to: latestPatch('3.6') })).finally(outage.remove);
 });

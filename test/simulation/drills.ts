@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ResumeProcessesCommand, SuspendProcessesCommand } from '@aws-sdk/client-auto-scaling';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { imagesOf } from '../../infra/local/aws/ec2/images.ts';
 import { signalProcesses } from '../../infra/local/aws/ec2/processes.ts';
 import type { Disturbance } from '../../infra/local/aws/wire/disturbanceRules.ts';
@@ -312,7 +313,7 @@ describe('a stopped drill', () => {
     await drill(cluster, { failure: 'crash' });
     expect(await lockOf(cluster)).toMatchObject({ purpose: 'Drill' });
     expect((await upgrade(cluster, { action: 'resume' })).cause).toContain('no halted upgrade');
-    await succeeds(upgrade(cluster, { to: '3.5.37' }));
+    await succeeds(upgrade(cluster, { to: latestPatch('3.5') }));
     expect((await lockOf(cluster))?.holder).toBeUndefined();
   });
 });

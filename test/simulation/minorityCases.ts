@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { write } from '../../infra/local/rehearse/kv.ts';
 import { createdCluster, eventually, statusOf, type TestCluster } from '../cluster/support/cluster.ts';
 import { leaderFirst, type Member, settled } from '../cluster/support/group.ts';
@@ -12,7 +13,7 @@ import { setAsideBy } from '../cluster/support/instanceFiles.ts';
 import { cutFromAws, cutFromPeers } from '../cluster/support/partitions.ts';
 import { clearLock, lockOf, putItem } from '../cluster/support/record.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 /** Clients have no failed request after 30 s. A request that was sent just before the restart has 10 s. */
 const shedsWithinMs = 20_000;
 /** Long enough for several restarts, and shorter than the time after which a hung agent is killed. */

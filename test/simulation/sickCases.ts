@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test } from '@jest/globals';
 import type { Diagnosis } from '#model/rules/diagnosis.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createdCluster, eventually, statusOf, succeeds, type TestCluster } from '../cluster/support/cluster.ts';
 import { runRotation } from '../cluster/support/executions.ts';
 import { leaderFirst, type Member, settled } from '../cluster/support/group.ts';
@@ -24,7 +25,7 @@ export function useSimulation(given: Simulation): void {
 }
 
 /** Each test has a cluster of its own, since remedies back off. */
-async function open(etcd = '3.5.37'): Promise<void> {
+async function open(etcd = latestPatch('3.5')): Promise<void> {
   cluster = await createdCluster({ members: 3, etcd, links: true });
   await sleep(10_000);
   const [leader, follower, third] = leaderFirst(await settled(cluster, 3));
@@ -149,7 +150,7 @@ test('a follower of 3.3 that is cut off sheds its clients, although its statisti
 });
 
 test.each<[string, Sickness]>([
-  ['3.5.37', 'crawlingDisk'],
+  [latestPatch('3.5'), 'crawlingDisk'],
   ['3.3.27', 'stalledDisk'],
 ])('a rotation replaces the named member of %s: %s', async (etcd, sickness) => {
   await open(etcd);

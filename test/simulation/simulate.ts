@@ -2,7 +2,7 @@
  * One simulated cluster: bootstrap, some hundred random operations, and a recovery without faults, all from one seed.
  */
 import { peerUrl } from '#model/dns/addresses.ts';
-import { getMinorFacts } from '#model/versions/minors.ts';
+import { getMinorFacts, latestPatch } from '#model/versions/minors.ts';
 import { createCloud } from './cloud.ts';
 import { createEtcdModel } from './etcdModel.ts';
 import { runs } from './etcdNode.ts';
@@ -30,7 +30,7 @@ interface SimulationResult extends Outcome {
 }
 
 /** Versions with and without learners, and with and without the rejection of adds while a voter is down. */
-export const versions = ['2.3.8', '3.0.17', '3.3.27', '3.4.45', '3.5.16', '3.5.37', '3.7.5'];
+export const versions = ['2.3.8', '3.0.17', '3.3.27', '3.4.45', '3.5.16', latestPatch('3.5'), latestPatch('3.7')];
 const bootstrapMs = 5 * 60_000;
 const meanGapMs = 7_000;
 /** An abandoned hook takes 15 minutes, and joining after it some more. */

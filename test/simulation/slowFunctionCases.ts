@@ -1,13 +1,14 @@
 /** The tests of slowFunctions.slow.test.ts. They share a cluster, and their times are simulated. */
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { slowTimes } from '../../infra/local/aws/slowTimes.ts';
 import { deployCluster } from '../../infra/local/start/deploy.ts';
 import { clientIdentity } from '../cluster/support/clientIdentity.ts';
 import { openTestCluster, prepareTestCluster, succeeds, type TestCluster } from '../cluster/support/cluster.ts';
 import { upgrade } from '../cluster/support/executions.ts';
 
-const options = { members: 1, etcd: '3.6.18', slow: { ...slowTimes, bootMs: 0, registrationMs: 0 } };
+const options = { members: 1, etcd: latestPatch('3.6'), slow: { ...slowTimes, bootMs: 0, registrationMs: 0 } };
 const denied = new Set<string>();
 let cluster: TestCluster;
 let deployedMs = 0;
@@ -50,7 +51,7 @@ test("an inactive function has AWS's reply, and the command waits for it", async
 });
 
 test.each([
-  ['an execution', () => succeeds(upgrade(cluster, { to: '3.7.5', dryRun: true }))],
+  ['an execution', () => succeeds(upgrade(cluster, { to: latestPatch('3.7'), dryRun: true }))],
   [
     'a deployment',
     async () => deployCluster(cluster.localAws, await prepareTestCluster({ ...options, settings: { restoreDays: 3 } })),

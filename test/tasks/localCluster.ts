@@ -5,6 +5,7 @@ import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { BatchWriteItemCommand, paginateScan, type WriteRequest } from '@aws-sdk/client-dynamodb';
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, jest } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import type { CommandEnvelope } from '../../agent/protocol.ts';
 import type { LocalAws } from '../../infra/local/aws/localAws.ts';
 import { documents } from '../../infra/local/aws/wire/documents.ts';
@@ -104,7 +105,7 @@ export function instance(instanceId: string, state = 'running', more: object = {
 /** Adds an instance whose agent answers. By default, it has data and no quorum. */
 export function member(instanceId: string, description: object = {}, more: object = {}): void {
   instance(instanceId, 'running', more);
-  const etcd = { ...quietAgent.etcd, version: '3.5.37' };
+  const etcd = { ...quietAgent.etcd, version: latestPatch('3.5') };
   agents.set(instanceId, {
     ...quietAgent,
     etcd,

@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import { test } from '@jest/globals';
 import { expectRecorded } from '../jest/expectations.ts';
+import { maskLatestPatches } from '../recordedPatches.ts';
 import { definitionOf, inputOf, machineNames, type Retrier, type State, statesOf, taskOf } from './definitions.ts';
 
 const plain = (value: unknown) => JSON.stringify(value).replaceAll('"', '').replaceAll(',', ', ');
@@ -29,5 +30,5 @@ test.each(machineNames)('%s has its outline', async (machine) => {
   const states = statesOf(definition).flatMap(([name, state]) => linesOf(name, state, retriers));
   const policies = retriers.map((retrier, index) => `retry ${index + 1}: ${retrier}`);
   const outline = [`timeout: ${definition.TimeoutSeconds} s`, ...policies, '', ...states, ''].join('\n');
-  expectRecorded(outline, join(import.meta.dirname, 'outlines', `${machine}.txt`));
+  expectRecorded(maskLatestPatches(outline), join(import.meta.dirname, 'outlines', `${machine}.txt`));
 });

@@ -2,7 +2,7 @@
 import { compareVersions, type Minor, minorRange, parseMinor } from './versions.ts';
 
 export interface MinorFacts {
-  /** Newest patch that this release knows. */
+  /** Newest patch that this release knows. `npm run releases` moves it. */
   readonly latestPatch: string;
   /** Path prefix of the v3 JSON gateway; null without a v3 API (2.x). */
   readonly gatewayPrefix: '/v3alpha' | '/v3beta' | '/v3' | null;
@@ -104,6 +104,11 @@ export function getMinorFacts(version: string): MinorFacts {
   const minor = parseMinor(version);
   if (minor === null) throw new RangeError(`etcd ${version} is not a version from ${minorRange}`);
   return table[minor];
+}
+
+/** Returns the newest known release of a minor, as X.Y.Z. */
+export function latestPatch(minor: Minor): string {
+  return table[minor].latestPatch;
 }
 
 /**

@@ -6,6 +6,7 @@
 import * as v from 'valibot';
 import { leaseChoices } from '#model/data/leases.ts';
 import { largestQuotaMiB } from '#model/process/tuning.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import {
   boolean,
   choice,
@@ -33,7 +34,7 @@ import { cidr, names, orToken, resource, setting, size } from './settingFields.t
 const longestName = 28;
 
 /** Of a minor that the etcd project maintains. Only a new cluster gets it. */
-export const defaultEtcdVersion = '3.6.18';
+export const defaultEtcdVersion: string = latestPatch('3.6');
 
 /** Also given for each of two regions. */
 const vpcFields = {

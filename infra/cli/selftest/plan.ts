@@ -1,7 +1,7 @@
 /** Decides what the selftest deploys. */
 import * as v from 'valibot';
 
-import { getMinorFacts } from '#model/versions/minors.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { type GivenSettings, parseSettings, readFields, settingsFromContext } from '../../cdk/settings/settings.ts';
 import { readSmallFile } from '../../package/smallFile.ts';
 import { refusal } from '../shared/options.ts';
@@ -17,7 +17,7 @@ export interface Plan {
   readonly context: Context;
 }
 
-export const upgrade = { from: getMinorFacts('3.5.0').latestPatch, to: getMinorFacts('3.6.0').latestPatch } as const;
+export const upgrade = { from: latestPatch('3.5'), to: latestPatch('3.6') } as const;
 /** Also with a preset that has fewer: a drill needs three. */
 export const members = 3;
 export const gatewayUser = { name: 'selftest', prefix: '/selftest/client/' } as const;

@@ -117,7 +117,7 @@ test('the operation does not repeat a release after its rollback, and reports th
 
 test.each([
   ['a new operation', 8, newer],
-  ['another release', 7, '3.5.37'],
+  ['another release', 7, '3.5.99'],
 ])('an earlier rollback does not prevent %s', async (_, token, version) => {
   const { upgrade, world, context } = broken();
   await upgrade();

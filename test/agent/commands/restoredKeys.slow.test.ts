@@ -2,6 +2,7 @@
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import type { PutOptions } from '#model/data/restoredKeys.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { requireSuccess } from '../../../agent/clients/etcd/etcdAnswers.ts';
 import * as calls from '../../../agent/clients/etcd/etcdCall.ts';
 import { createKey, keysOf, readKey, type StoredKey } from '../../../agent/clients/etcd/etcdKeys.ts';
@@ -32,7 +33,9 @@ const lines = Object.entries(archived).map(
   ([key, [value, lease]]) => `{"key":"${base64(key)}","value":"${base64(value)}"${lease ? `,"lease":${lease}` : ''}}`,
 );
 
-describe.each(isAll ? ['3.4.15', '3.5.37', '3.7.5'] : ['3.5.37'])('etcd %s', (version) => {
+const versions = isAll ? ['3.4.15', latestPatch('3.5'), latestPatch('3.7')] : [latestPatch('3.5')];
+
+describe.each(versions)('etcd %s', (version) => {
   const place = { address, version };
   const call = async (path: string, body: object) =>
     requireSuccess(await calls.callGateway({ ...place, path, body, timeoutMs: 30_000 }), path);

@@ -5,12 +5,12 @@ import { readLogState } from '#storage/wal/state.ts';
 import { runAlone } from '../../../agent/restore/runAlone.ts';
 import { resolveEtcd } from '../../../infra/local/etcd/resolve.ts';
 import { eventually } from '../../cluster/support/cluster.ts';
-import { newest, started } from '../../etcdVersions.ts';
+import { currentReleases, started } from '../../etcdVersions.ts';
 import { newFolder } from '../../folders.ts';
 import { ownAddress } from '../../loopback.ts';
 import { memberName, startEtcd } from '../etcdServer.ts';
 
-const versions = started('3.4.15', '3.5.37', '3.6.18', newest);
+const versions = started('3.4.15', ...currentReleases);
 
 test.concurrent.each(versions)('etcd %s fails with the reason, and not at its timeout', async (version) => {
   const address = ownAddress(1 + versions.indexOf(version));

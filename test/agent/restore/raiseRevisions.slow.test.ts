@@ -1,6 +1,7 @@
 /** Data with raised revisions runs with the release that wrote it, and old watches end. */
 import { expect, test } from '@jest/globals';
 import { peerUrl } from '#model/dns/addresses.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { getDatabasePath, readLastRevision } from '#storage/bbolt/database.ts';
 import { prepareNewCluster } from '#storage/rewrite/newCluster.ts';
 import { callEtcd } from '../../../agent/clients/etcd/etcdCall.ts';
@@ -23,9 +24,9 @@ import { ownAddress } from '../../loopback.ts';
 import { memberName, startEtcd } from '../etcdServer.ts';
 
 const to = 3_000_000_000_000;
-const others = ['3.2.32', '3.3.27', '3.4.15', '3.6.18', newest];
+const others = ['3.2.32', '3.3.27', '3.4.15', latestPatch('3.6'), newest];
 
-test.each(started('3.5.37', ...(isAll ? others : [])))('etcd %s', async (version) => {
+test.each(started(latestPatch('3.5'), ...(isAll ? others : [])))('etcd %s', async (version) => {
   const folder = newFolder();
   const address = ownAddress(1);
   const first = await startEtcd(version, address, folder);

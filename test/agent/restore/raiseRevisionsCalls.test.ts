@@ -14,8 +14,8 @@ import { answerRequests } from '../host/builtins.ts';
 import { writeIn, writeSnapshot } from '../storage/wal/logRecords.ts';
 
 test('data from 3.2 on is raised by etcdutl 3.5.36, and later data by its own release', () => {
-  const releases = ['3.1.20', '3.2.0', '3.5.35', '3.5.37', '3.6.0'].map(chooseRaisingRelease);
-  expect(releases).toEqual([null, '3.5.36', '3.5.36', '3.5.37', '3.6.0']);
+  const releases = ['3.1.20', '3.2.0', '3.5.35', '3.5.99', '3.6.0'].map(chooseRaisingRelease);
+  expect(releases).toEqual([null, '3.5.36', '3.5.36', '3.5.99', '3.6.0']);
 });
 
 const content = databaseOf({ index: 1, revision: 40, compacted: 0, keys: [] }, 0);

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { expect, test } from '@jest/globals';
 import { peerUrl } from '#model/dns/addresses.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { archiveMember, unpackMember } from '#storage/dataArchive.ts';
 import { prepareNewCluster } from '#storage/rewrite/newCluster.ts';
 import { openSnapshot } from '../../../agent/clients/etcd/etcdSnapshot.ts';
@@ -19,7 +20,7 @@ import { isAll } from '../../inAll.ts';
 import { ownAddress } from '../../loopback.ts';
 import { startEtcd } from '../etcdServer.ts';
 
-const others = ['2.0.5', '3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.37', '3.6.18'];
+const others = ['2.0.5', '3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', latestPatch('3.5'), latestPatch('3.6')];
 
 test.each(started('2.3.8', newest, ...(isAll ? others : [])))('etcd %s', async (version) => {
   const isV3 = !version.startsWith('2.');

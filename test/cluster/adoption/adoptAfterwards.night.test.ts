@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { expect, test } from '@jest/globals';
 import { clientPort } from '#model/dns/addresses.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
@@ -56,8 +57,8 @@ test('every operation works on an adopted cluster, and the old names follow its 
   await adopted(cluster, confirmed);
   await adopted(cluster, { action: 'finish' });
   await deployWithoutAdopt(cluster);
-  await succeeds(upgrade(cluster, { to: '3.5.37' }));
-  await expectUpgraded(cluster, '3.5.37', 3);
+  await succeeds(upgrade(cluster, { to: latestPatch('3.5') }));
+  await expectUpgraded(cluster, latestPatch('3.5'), 3);
 
   await succeeds(migrate(cluster, { to: 'both' }));
   const [member] = await cluster.members();

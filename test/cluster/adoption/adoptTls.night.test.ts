@@ -4,6 +4,7 @@ import { CreateSecretCommand, PutSecretValueCommand, SecretsManagerClient } from
 import { expect, test } from '@jest/globals';
 import { clientUrl } from '#model/dns/addresses.ts';
 import { commonNames } from '#model/security/certificates.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { readArguments } from '../../../agent/host/processes.ts';
 import { account, homeRegion } from '../../../infra/local/aws/place.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
@@ -81,7 +82,7 @@ test('with a cross-signed CA and a password, neither the old members nor their c
 });
 
 test('with a client certificate, a rollback deletes the user of the agents, and a second attempt succeeds', async () => {
-  const { old, cluster, setSecret, newCa } = await besideOldTls('3.5.37');
+  const { old, cluster, setSecret, newCa } = await besideOldTls(latestPatch('3.5'));
   await old.trust(newCa);
   await setSecret({ certificate: old.root.certificate, key: old.root.key });
   const state = () => Promise.all([old.etcdctl('user', 'list'), old.etcdctl('member', 'list')]);

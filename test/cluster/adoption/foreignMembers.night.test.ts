@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createEtcdMembership } from '../../../agent/clients/etcd/etcdMembership.ts';
 import { resolveEtcd } from '../../../infra/local/etcd/resolve.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
@@ -11,7 +12,7 @@ import { kill } from '../support/commands.ts';
 import { recover } from '../support/executions.ts';
 import { gone, type Member, replace, settled, terminate, updateGroup } from '../support/group.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 let cluster: TestCluster;
 const running = new Map<string, ChildProcess>();
 const initialClusters = new Map<string, readonly string[]>();

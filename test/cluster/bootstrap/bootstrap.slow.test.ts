@@ -1,6 +1,7 @@
 /** ClusterBootstrap as synthesized, with real agents and real etcd. */
 
 import { afterEach, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { isAll, testInAll } from '../../inAll.ts';
 import { createdCluster, openTestCluster, succeeds, type TestCluster } from '../support/cluster.ts';
@@ -15,8 +16,8 @@ const sizes: readonly [members: number, etcd: string][] = [
   [1, '2.3.8'],
   [5, '2.3.8'],
   [5, '3.4.15'],
-  [1, '3.7.5'],
-  [5, '3.7.5'],
+  [1, latestPatch('3.7')],
+  [5, latestPatch('3.7')],
 ];
 
 describe('ClusterBootstrap', () => {
@@ -43,7 +44,7 @@ describe('ClusterBootstrap', () => {
   );
 
   test('two executions at once create one cluster, and a third one succeeds', async () => {
-    cluster = await openTestCluster({ members: 3, etcd: '3.5.37' });
+    cluster = await openTestCluster({ members: 3, etcd: latestPatch('3.5') });
     const input = { cluster: cluster.outputs.ClusterName };
     await Promise.all([succeeds(cluster.ended(cluster.firstExecution)), succeeds(bootstrap(cluster, input))]);
     const clusterIds = (await cluster.members()).map(({ status }) => status?.member?.clusterId);
@@ -54,7 +55,7 @@ describe('ClusterBootstrap', () => {
 
   // All invalid inputs: test/tasks/bootstrap/decide/bootstrap.test.ts.
   testInAll('fails with an invalid input and names the field', async () => {
-    cluster = await openTestCluster({ members: 1, etcd: '3.5.37' });
+    cluster = await openTestCluster({ members: 1, etcd: latestPatch('3.5') });
     const end = await bootstrap(cluster, { cluster: 'etcd', members: 3 });
     expect(end).toMatchObject({ status: 'FAILED', error: 'InvalidInput', cause: expect.stringContaining('members') });
     expect(end.cause).toContain('docs/runbook.md#invalid-input');

@@ -5,6 +5,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { readStartTime } from '../../../agent/host/processes.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import {
@@ -19,7 +20,7 @@ import {
 import { bootstrap } from '../support/executions.ts';
 import { type Member, rejoined } from '../support/group.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 let cluster: TestCluster;
 
 afterEach(() => cluster?.close());

@@ -4,6 +4,7 @@
  */
 
 import { afterEach, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { afterScenario } from '../support/afterScenario.ts';
 import { createdCluster, eventually, statusOf, type TestCluster } from '../support/cluster.ts';
 import { leaderFirst, replace, settled } from '../support/group.ts';
@@ -15,10 +16,10 @@ let cluster: TestCluster;
 
 afterEach(() => cluster?.close());
 
-test.each(['2.3.8', '3.3.27', '3.7.5'])(
+test.each(['2.3.8', '3.3.27', latestPatch('3.7')])(
   'the cluster recovers from a killed etcd %s, a power cut and a termination',
   async (etcd) => {
-    cluster = await createdCluster({ members: 3, etcd, tls: etcd === '3.7.5' });
+    cluster = await createdCluster({ members: 3, etcd, tls: etcd === latestPatch('3.7') });
     const watch = await watchMembers(cluster, etcd);
     const [killed, lost] = await settled(cluster, 3);
     const traffic = startTraffic({ cluster, etcd });

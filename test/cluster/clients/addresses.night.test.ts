@@ -2,6 +2,7 @@
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { lastingNames } from '#model/dns/endpointNames.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { changedRecordSets } from '../../../infra/local/aws/route53/changes.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { startClients } from '../support/clients.ts';
@@ -11,7 +12,7 @@ import { checkLastingNames } from '../support/dns.ts';
 import { gone, settled, terminate, updateGroup } from '../support/group.ts';
 import { assemblyOf, lastOfOneZero } from '../support/olderSources.ts';
 
-const options = { members: 3, etcd: '3.5.37', tls: true };
+const options = { members: 3, etcd: latestPatch('3.5'), tls: true };
 const domain = 'etcd.etcd.internal';
 const ofOperator = { Name: `${domain}.`, Type: 'A' as const, TTL: 60, ResourceRecords: [{ Value: '127.0.0.99' }] };
 let cluster: TestCluster;

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { clientPort, clientUrl } from '#model/dns/addresses.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { exchange, type TlsIdentity } from '../../../agent/clients/http.ts';
 import { dnsAgrees } from '../support/afterScenario.ts';
 import { createdCluster, type TestCluster } from '../support/cluster.ts';
@@ -11,7 +12,7 @@ import { type EtcdDiscovery, openEtcdDiscovery, whyNoDiscovery } from '../suppor
 import { leaderFirst, type Member, replace, settled } from '../support/group.ts';
 import { layoutOf } from '../support/instanceFiles.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 const why = await whyNoDiscovery();
 if (why !== null) process.stderr.write(`The discovery of etcd's own programs is not tested: ${why}\n`);
 let cluster: TestCluster;

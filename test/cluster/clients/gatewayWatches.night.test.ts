@@ -3,6 +3,7 @@
 import { fail } from 'node:assert';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { callEtcd, callGateway } from '../../../agent/clients/etcd/etcdCall.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { etcdUrl } from '../../../agent/clients/etcd/etcdHttp.ts';
@@ -12,7 +13,7 @@ import { keepEndpoints, problemsNow } from '../support/commands.ts';
 import { leaderFirst, type Member, settled, terminate } from '../support/group.ts';
 import { itemOf } from '../support/record.ts';
 
-const version = '3.5.37';
+const version = latestPatch('3.5');
 let cluster: TestCluster;
 let members: readonly [Member, Member, Member, ...Member[]];
 

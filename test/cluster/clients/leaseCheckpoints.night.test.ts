@@ -6,8 +6,10 @@ import { expect, test } from '@jest/globals';
 import { peerUrl } from '#model/dns/addresses.ts';
 import { buildEtcdArguments } from '#model/process/arguments.ts';
 import { flagArguments } from '#model/process/flags.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { callGateway } from '../../../agent/clients/etcd/etcdCall.ts';
 import { resolveEtcd } from '../../../infra/local/etcd/resolve.ts';
+import { currentReleases } from '../../etcdVersions.ts';
 import { newFolder } from '../../folders.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { ownAddress } from '../../loopback.ts';
@@ -15,8 +17,8 @@ import { eventually } from '../support/cluster.ts';
 
 const leaseSeconds = 3_600;
 const cases = [
-  { version: '3.5.37', checkpoints: false },
-  ...['3.5.37', '3.6.18', '3.7.5'].map((version) => ({ version, checkpoints: true })),
+  { version: latestPatch('3.5'), checkpoints: false },
+  ...currentReleases.map((version) => ({ version, checkpoints: true })),
 ].map((one, index) => ({ ...one, addresses: [ownAddress(2 * index + 1), ownAddress(2 * index + 2)] }));
 
 test.concurrent.each(cases)(

@@ -1,5 +1,6 @@
 /** Clients that only know the load balancer. It takes 12 minutes, because each target drains for 2, as on AWS. */
 import { expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { startClients } from '../../../infra/local/rehearse/clients.ts';
 import { expectLabelled } from '../../jest/expectations.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
@@ -9,7 +10,7 @@ import { gone, terminate } from '../support/group.ts';
 import { expectUpgraded, threeHealthy } from '../support/upgrade.ts';
 
 test('during an upgrade and a replacement, few writes fail and none is lost', async () => {
-  const [from, to] = ['3.5.37', '3.6.18'];
+  const [from, to] = [latestPatch('3.5'), latestPatch('3.6')];
   const settings = { loadBalancer: true, endpointServicePrincipals: ['arn:aws:iam::210987654321:root'] };
   const cluster = await createdCluster({ members: 3, etcd: from, tls: true, settings });
   onTestFinished(cluster.close);

@@ -3,6 +3,7 @@
  * simulated time (test/simulation/minorityCases.ts). `FIGURES=1` prints those of this run.
  */
 import { expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { startApplication } from '../../applications/application.ts';
 import { goClient } from '../../applications/goClient.ts';
 import { startLoad } from '../../applications/load.ts';
@@ -27,10 +28,10 @@ const cases = (
     ['3.2.32', 'leader', {}],
     ['3.3.27', 'follower', {}],
     ['3.4.15', 'leader', {}],
-    ['3.5.37', 'follower', {}],
-    ['3.5.37', 'unheard follower', {}],
-    ['3.6.18', 'follower', { separateHttpPort: true }],
-    ['3.7.5', 'leader', {}],
+    [latestPatch('3.5'), 'follower', {}],
+    [latestPatch('3.5'), 'unheard follower', {}],
+    [latestPatch('3.6'), 'follower', { separateHttpPort: true }],
+    [latestPatch('3.7'), 'leader', {}],
   ] as const
 ).filter(([etcd]) => started(etcd).length > 0);
 

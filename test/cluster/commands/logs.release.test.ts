@@ -1,6 +1,7 @@
 /** `etcd-appliance logs` on a cluster of the preset `small`, with the warnings of real etcd. */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { markersOnRoot } from '../../../agent/host/markers.ts';
 import type { Entry } from '../../../infra/cli/logs/entries.ts';
 import { expectLabelled } from '../../jest/expectations.ts';
@@ -12,7 +13,7 @@ import { layoutOf } from '../support/instanceFiles.ts';
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await createdCluster({ members: 3, etcd: '3.5.37', settings: { preset: 'small' } });
+  cluster = await createdCluster({ members: 3, etcd: latestPatch('3.5'), settings: { preset: 'small' } });
   keepEndpoints(cluster);
 });
 afterAll(() => cluster?.close());

@@ -3,6 +3,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { StopExecutionCommand } from '@aws-sdk/client-sfn';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { shellWords } from '../../../infra/cli/shared/text.ts';
 import { resolveEtcdctl } from '../../../infra/local/etcd/resolve.ts';
 import { expectLabelled } from '../../jest/expectations.ts';
@@ -13,7 +14,7 @@ import { auditTrail, lockOf } from '../support/record.ts';
 let cluster: TestCluster;
 let env: NodeJS.ProcessEnv;
 beforeAll(async () => {
-  cluster = await createdCluster({ members: 1, etcd: '3.5.37', tls: true });
+  cluster = await createdCluster({ members: 1, etcd: latestPatch('3.5'), tls: true });
   keepEndpoints(cluster);
   const bin = join(cluster.folder, 'bin');
   mkdirSync(bin);
@@ -62,9 +63,11 @@ test('backup makes one, which backups and list show', async () => {
   expect(await stdoutOf('backup')).toMatch(/^Restore tested/);
   expect((await jsonOf('backups')).periods).not.toEqual([]);
   const { clusters } = await jsonOf('list');
-  expect(clusters).toMatchObject([{ cluster: 'etcd', stack: 'etcd-etcd', versions: ['3.5.37'], health: 'healthy' }]);
+  expect(clusters).toMatchObject([
+    { cluster: 'etcd', stack: 'etcd-etcd', versions: [latestPatch('3.5')], health: 'healthy' },
+  ]);
   expect(Date.parse(clusters[0].lastBackupAt)).toBeGreaterThan(before);
-  expect(await stdoutOf('list')).toMatch(/etcd-etcd .* 3\.5\.37 .* ago +healthy/);
+  expect(await stdoutOf('list')).toMatch(new RegExp(`etcd-etcd .* ${latestPatch('3.5')} .* ago +healthy`));
 });
 
 test('restore checks its file before it writes, and asks only on a terminal', async () => {

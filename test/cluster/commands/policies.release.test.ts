@@ -4,6 +4,7 @@ import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { SFNClient, StopExecutionCommand } from '@aws-sdk/client-sfn';
 import { SendCommandCommand, SSMClient } from '@aws-sdk/client-ssm';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { encodeCommand } from '../../../agent/protocol.ts';
 import type { OperatorAccess, OperatorPolicy } from '../../../infra/cdk/operatorPolicies.ts';
 import { variablesOf } from '../../../infra/local/account/account.ts';
@@ -23,7 +24,7 @@ let reading: OperatorPolicy;
 let reader: Credentials;
 let operator: Credentials;
 beforeAll(async () => {
-  cluster = await createdCluster({ members: [2, 1], etcd: '3.5.37', tls: true });
+  cluster = await createdCluster({ members: [2, 1], etcd: latestPatch('3.5'), tls: true });
   const printed = async (name: OperatorAccess): Promise<OperatorPolicy> =>
     JSON.parse(await stdoutOf(cluster.localAws.credentials, `policy ${name}`));
   reading = await printed('read');
@@ -81,7 +82,7 @@ test('the reading policy allows every command that changes nothing', async () =>
   expect([group.instances, dns.verdict, unread]).toMatchObject([[answering, answering, answering], 'inSync', []]);
   expect(await stdoutOf(reader, 'list')).toMatch(/etcd-etcd .* ago +healthy/);
   const [{ address = '' } = {}] = await cluster.localAws.instances();
-  await write(address, '3.5.37', '/written', 'x');
+  await write(address, latestPatch('3.5'), '/written', 'x');
   await eventually('the write', async () => (await stdoutOf(reader, 'history --prefix /')).includes('/written'));
   const watch = `bootstrap --watch ${cluster.firstExecution}`;
   for (const line of ['logs', 'backups', 'top', 'users', 'etcdctl', 'policy read', watch]) await stdoutOf(reader, line);

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DescribeTableCommand } from '@aws-sdk/client-dynamodb';
 import { expect } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { bootstrapCdk } from '../../../infra/local/account/account.ts';
 import { createdResources } from '../../../infra/local/aws/cloudformation/resources.ts';
 import { stackOf } from '../../../infra/local/aws/cloudformation/stacks.ts';
@@ -18,7 +19,7 @@ let own: TestCluster;
 let before: Awaited<ReturnType<typeof inAccount>>;
 
 export async function createOwnCluster(): Promise<TestCluster> {
-  own = await createdCluster({ members: 1, etcd: '3.5.37', tls: true });
+  own = await createdCluster({ members: 1, etcd: latestPatch('3.5'), tls: true });
   keepEndpoints(own);
   bootstrapCdk(own.localAws);
   own.localAws.services.autoscaling.rebalanceAfter(0);

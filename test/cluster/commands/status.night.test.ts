@@ -1,14 +1,17 @@
 /** `npm run status` against a running cluster. */
 import { ResumeProcessesCommand, SuspendProcessesCommand } from '@aws-sdk/client-auto-scaling';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { eventually, openTestCluster, succeeds, type TestCluster } from '../support/cluster.ts';
 import { keepEndpoints, startCli, startCommand } from '../support/commands.ts';
 import { withGroup } from '../support/group.ts';
 import { hangEtcd } from '../support/instanceFaults.ts';
 
+const release = latestPatch('3.5');
+
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await openTestCluster({ members: 3, etcd: '3.5.37', tls: true });
+  cluster = await openTestCluster({ members: 3, etcd: release, tls: true });
   keepEndpoints(cluster);
 });
 afterAll(() => cluster?.close());
@@ -28,7 +31,7 @@ test('the command exits with 0 for a healthy cluster and shows its state', async
     return seen.code === 0 ? seen.stdout : Promise.reject(new Error(seen.stdout + seen.stderr));
   });
   for (const { instanceId } of await cluster.localAws.instances()) expect(stdout).toContain(instanceId);
-  expect(stdout.match(/3\.5\.37 {2}TLS +(leader|follower) +healthy/g)).toHaveLength(3);
+  expect(stdout.match(new RegExp(`${release} {2}TLS +(leader|follower) +healthy`, 'g'))).toHaveLength(3);
   expect(stdout).toMatch(/Lock +free/);
   // Three addresses, three services, the marker, and the four lasting names with their markers.
   expect(stdout).toMatch(/DNS +in sync, 15 records/);
@@ -95,5 +98,5 @@ test('the command names services that do not answer and shows the rest', async (
   expect(stdout).toMatch(/^the executions could not be read from Step Functions: AccessDenied/m);
   expect(stdout).toMatch(/^eu-west-1 does not answer for its Auto Scaling group: /m);
   expect(stdout).toMatch(/^Lock +not known$/m);
-  expect(stdout.match(/3\.5\.37 {2}TLS +(leader|follower) +healthy/g)).toHaveLength(3);
+  expect(stdout.match(new RegExp(`${release} {2}TLS +(leader|follower) +healthy`, 'g'))).toHaveLength(3);
 });

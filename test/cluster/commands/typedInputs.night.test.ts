@@ -1,5 +1,6 @@
 /** State machines with inputs as operators type them. All forms: test/tasks/input/requests.test.ts. */
 import { afterAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { succeeds, type TestCluster } from '../support/cluster.ts';
 import { recover, upgrade } from '../support/executions.ts';
 import { createdWith, startedSince, startsOf } from '../support/upgrade.ts';
@@ -12,7 +13,7 @@ test('a dry run in quotes changes nothing, and a minor is upgraded to the releas
   const before = await startsOf(cluster);
   const typed = { Comment: 'Insert your JSON here', to: ' v3.5 ' };
   const plan = JSON.parse((await succeeds(upgrade(cluster, { ...typed, dryRun: 'true' }))).output ?? '');
-  expect(plan).toMatchObject({ from: '3.5.31', to: '3.5.37' });
+  expect(plan).toMatchObject({ from: '3.5.31', to: latestPatch('3.5') });
   expect(await startedSince(cluster, before)).toEqual([0]);
   const report = JSON.parse((await succeeds(upgrade(cluster, { ...typed, dryRun: 'false' }))).output ?? '');
   expect(report).toMatchObject({ to: plan.to, hops: [{ to: plan.to }] });

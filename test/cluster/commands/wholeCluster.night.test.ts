@@ -1,12 +1,13 @@
 /** `npm run status` reports a fault of the whole cluster as one problem. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { exchangeWithEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import { createdCluster, type TestCluster, within } from '../support/cluster.ts';
 import { keepEndpoints, problemsNow } from '../support/commands.ts';
 import { settled } from '../support/group.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 let cluster: TestCluster;
 let address: string;
 

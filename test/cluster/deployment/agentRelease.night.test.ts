@@ -4,15 +4,16 @@ import { createHash } from 'node:crypto';
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
 import { synthesizedAssembly } from '../../../infra/local/start/assembly.ts';
 import manifest from '../../../package.json' with { type: 'json' };
 import { createdCluster, eventually, type TestCluster } from '../support/cluster.ts';
 
-const settings = { members: 3, etcdVersion: '3.5.37', recordTtlSeconds: 1, tls: false };
+const settings = { members: 3, etcdVersion: latestPatch('3.5'), recordTtlSeconds: 1, tls: false };
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await createdCluster({ members: 3, etcd: '3.5.37' });
+  cluster = await createdCluster({ members: 3, etcd: latestPatch('3.5') });
 });
 afterAll(() => cluster?.close());
 

@@ -3,6 +3,7 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DeleteTableCommand } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { stackOf } from '../../../infra/local/aws/cloudformation/stacks.ts';
 import { synthesizedAssembly } from '../../../infra/local/start/assembly.ts';
 import { newFolder } from '../../folders.ts';
@@ -12,7 +13,7 @@ import { describeGroup, updateGroup } from '../support/group.ts';
 import { assemblyOf, lastOfOneZero } from '../support/olderSources.ts';
 
 const name = 'etcd-etcd';
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 const settings = { members: 1, etcdVersion: etcd, tls: false, recordTtlSeconds: 1 };
 let cluster: TestCluster;
 let oneZero: string;

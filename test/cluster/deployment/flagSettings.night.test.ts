@@ -1,6 +1,7 @@
 /** Flags of etcd through the life of one cluster: refused, corrected, restored, inherited and downgraded. */
 import { expect, test } from '@jest/globals';
 import { hasCheckpoints } from '#model/process/flags.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { readArguments } from '../../../agent/host/processes.ts';
 import { write } from '../../../infra/local/rehearse/kv.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
@@ -11,7 +12,7 @@ import { restoreKeys, upgrade } from '../support/executions.ts';
 import { gone, settled, terminate } from '../support/group.ts';
 import { itemOf } from '../support/record.ts';
 
-const options = { members: 3, etcd: '3.6.18', tls: true };
+const options = { members: 3, etcd: latestPatch('3.6'), tls: true };
 /** A number, but too large for etcd. */
 const refused = (streams: number) => ({ etcdFlags: { 'max-concurrent-streams': streams } });
 const good = {
@@ -62,7 +63,7 @@ test('members run with the last flags that etcd accepted', async () => {
   expect((await restoredKeys(cluster, { prefix: 'large', to })).get('large')?.length).toBe(large.length);
   await succeeds(restoreKeys(cluster, { prefix: 'large', to, put: true }));
 
-  const { error, cause } = await upgrade(cluster, { to: '3.5.37' });
+  const { error, cause } = await upgrade(cluster, { to: latestPatch('3.5') });
   expect([error, cause]).toEqual(['UpgradeNotPossible', expect.stringContaining('warning-unary-request-duration')]);
 
   await deploy(refused(2 ** 41));

@@ -5,8 +5,9 @@ import { buildEtcdArguments } from '#model/process/arguments.ts';
 import { tuningArguments } from '#model/process/tuning.ts';
 import { type AgentSettings, agentSettings } from '#model/record/clusterSettings.ts';
 import { resolveEtcd } from '../../../infra/local/etcd/resolve.ts';
+import { currentReleases } from '../../etcdVersions.ts';
 
-test.each(['2.0.5', '2.1.1', '2.3.8', '3.0.17', '3.2.32', '3.3.27', '3.4.15', '3.5.37', '3.6.18', '3.7.5'])(
+test.each(['2.0.5', '2.1.1', '2.3.8', '3.0.17', '3.2.32', '3.3.27', '3.4.15', ...currentReleases])(
   'the agent uses only flags that etcd %s supports',
   async (version) => {
     const timing = { heartbeatIntervalMs: 150, electionTimeoutMs: 1500 };

@@ -14,6 +14,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { GetParameterCommand, SSMClient } from '@aws-sdk/client-ssm';
 import { expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import manifest from '../../../package.json' with { type: 'json' };
 import { newFolder } from '../../folders.ts';
 import { ofType, templateIn } from '../../infra/cdk/synthesized.ts';
@@ -115,8 +116,8 @@ test.each(installations)(
     const ssm = new SSMClient({ endpoint: awsEndpoint, region, credentials });
     const Name = '/etcd-appliance/etcd/outputs/ClientEndpoints';
     expect((await ssm.send(new GetParameterCommand({ Name }))).Parameter?.Value).toBe(outputs.ClientEndpoints);
-    await command('upgrade', '--to', '3.6.18');
-    expect(await command('status')).toContain('3.6.18');
+    await command('upgrade', '--to', latestPatch('3.6'));
+    expect(await command('status')).toContain(latestPatch('3.6'));
     expect(await command('top')).toContain('Reads are not in the log');
     expect(await command('history', '/missing')).toContain('Nothing found');
     await interrupt(started);
@@ -137,8 +138,18 @@ test('init writes an app that needs only cdk.json, and export and rehearse work 
   expect(templateIn(join(cwd, 'cdk.out'), 'etcd-locks').Outputs.ClusterName).toMatchObject({ Value: 'locks' });
   await command('export', '--out', 'etcd');
   expect(readFileSync(join(cwd, 'etcd/main.tf'), 'utf8')).toContain('"etcd-locks"');
-  await command('rehearse', '--from', '3.5.31', '--to', '3.5.37', '--members', '1', '--report', 'report.html');
-  expect(readFileSync(join(cwd, 'report.html'), 'utf8')).toContain('3.5.37');
+  await command(
+    'rehearse',
+    '--from',
+    '3.5.31',
+    '--to',
+    latestPatch('3.5'),
+    '--members',
+    '1',
+    '--report',
+    'report.html',
+  );
+  expect(readFileSync(join(cwd, 'report.html'), 'utf8')).toContain(latestPatch('3.5'));
 });
 
 test('a download of Node with another hash is not used', async () => {

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CloudWatchClient, GetMetricStatisticsCommand } from '@aws-sdk/client-cloudwatch';
 import { expect, test } from '@jest/globals';
 import { type MemberMetric, metricNamespace } from '#model/reports/metrics.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createdResources } from '../../../infra/local/aws/cloudformation/resources.ts';
 import { readFolder, write } from '../../../infra/local/rehearse/kv.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
@@ -11,7 +12,7 @@ import { createdCluster, prepareTestCluster, sdkOptions, type TestCluster, withi
 import { gone, type Member, settled, updateGroup } from '../support/group.ts';
 import { assemblyOf, lastOfOneZero } from '../support/olderSources.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 
 async function valuesOf(cluster: TestCluster, StartTime: Date, MetricName: MemberMetric, more = {}) {
   const Dimensions = Object.entries({ Cluster: 'etcd', ...more }).map(([Name, Value]) => ({ Name, Value }));

@@ -1,6 +1,7 @@
 /** Deployments with other settings, which the running members apply one at a time. */
 import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { exchangeWithEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { deployCluster, prepareCluster } from '../../../infra/local/start/deploy.ts';
@@ -9,7 +10,7 @@ import { createdCluster, eventually, type TestCluster, within } from '../support
 import { layoutOf } from '../support/instanceFiles.ts';
 import { archiveIn, setInRecord } from '../support/record.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 let cluster: TestCluster;
 
 afterEach(() => cluster?.close());

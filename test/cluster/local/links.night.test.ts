@@ -1,5 +1,6 @@
 /** A cluster with links between its instances. */
 import { afterEach, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { exchangeWithEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import { hiddenAddress } from '../../../infra/local/links/configuration.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
@@ -7,7 +8,7 @@ import { connects } from '../../loopback.ts';
 import { createdCluster, eventually, type TestCluster, testRegions } from '../support/cluster.ts';
 import { cutFromAws, cutFromPeers } from '../support/partitions.ts';
 
-const version = '3.5.37';
+const version = latestPatch('3.5');
 const [home] = testRegions;
 let cluster: TestCluster;
 afterEach(() => cluster?.close());

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { AutoScalingClient, DescribeAutoScalingGroupsCommand } from '@aws-sdk/client-auto-scaling';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { chromium } from 'playwright-core';
+import { latestPatch } from '#model/versions/minors.ts';
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import type { TlsIdentity } from '../../../agent/clients/http.ts';
 import { readStartTime } from '../../../agent/host/processes.ts';
@@ -21,7 +22,7 @@ import { cdkJsonWith, dataFolder, interrupt, npmStart, ready, runPrinted } from 
 const screenshots = join(import.meta.dirname, '../../../test-output/page');
 const executable = chromiumOrInstall();
 if (executable === null) reportSkippedPart('Chromium shows the bootstrap');
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 
 afterEach(() => presentToEtcd(null));
 

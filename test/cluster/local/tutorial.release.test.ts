@@ -5,6 +5,7 @@ import { expect, test } from '@jest/globals';
 import { expectSoft } from '../../jest/expectations.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { textOf } from '../../pages.ts';
+import { maskLatestPatches } from '../../recordedPatches.ts';
 import { eventually } from '../support/cluster.ts';
 import { startCommand } from '../support/commands.ts';
 import { dataFolder, interrupt, npmStart, ready } from '../support/npmStart.ts';
@@ -41,7 +42,9 @@ const variableParts: readonly RegExp[] = [
 /** Returns a text without the parts that vary, and without the line breaks, which depend on them. */
 function normalize(text: string): string {
   const joinWords = (words: string) => words.replaceAll(/\s+/g, ' ').trim();
-  return joinWords(variableParts.reduce((rest, part) => rest.replaceAll(part, ' '), joinWords(text)));
+  return joinWords(
+    variableParts.reduce((rest, part) => rest.replaceAll(part, ' '), joinWords(maskLatestPatches(text))),
+  );
 }
 
 /** Returns the first passage of the page that the output lacks, in their order. A line with `...` is between passages. */

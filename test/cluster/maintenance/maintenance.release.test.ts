@@ -1,6 +1,7 @@
 /** A maintenance window with real etcd, and what the commands show of it. The simulation has the other cases. */
 import { expect, test } from '@jest/globals';
 import { overdueMetric } from '#model/record/maintenanceRecord.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { sceneOf, steps } from '../../applications/steps.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { createdCluster, within } from '../support/cluster.ts';
@@ -10,7 +11,7 @@ import { dayMs, publishImage } from '../support/maintenance.ts';
 import { expectNoLoss, startTraffic } from '../support/traffic.ts';
 
 test('a cluster reports its old image, gets a window, and replaces the image without losing a write', async () => {
-  const options = { members: 3, etcd: '3.6.18' };
+  const options = { members: 3, etcd: latestPatch('3.6') };
   const cluster = await createdCluster({
     ...options,
     opened: (aws) => publishImage(aws, { atMs: Date.now() - 40 * dayMs }),

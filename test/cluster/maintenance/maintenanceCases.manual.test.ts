@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
 import { succeeds, type TestCluster } from '../support/cluster.ts';
 import { entered, rotate, stopAt } from '../support/executions.ts';
@@ -9,6 +10,8 @@ import { groupOf, settled } from '../support/group.ts';
 import { foundLongAgo, maintain, publishImage, runningImages, startMaintenance } from '../support/maintenance.ts';
 import { lockOf } from '../support/record.ts';
 import { createCluster, emergencyImage, expectAtRest, inSeconds, patching, readVersions } from './maintainedCluster.ts';
+
+const newPatch = latestPatch('3.5');
 
 /** Runs Maintenance, whose time ends during the given state: its task answers only then. */
 async function maintainUntilState(cluster: TestCluster, state: string) {
@@ -36,27 +39,27 @@ test('it begins no member after its time, frees the lock, and continues later', 
   await expectAtRest(cluster);
   await settled(cluster, 3);
 
-  await foundLongAgo(cluster, '3.5.37');
+  await foundLongAgo(cluster, newPatch);
   expect(await maintainUntilState(cluster, 'Choose the next member')).toMatchObject({ error: 'TimeIsUp' });
-  expect(await readVersions(cluster)).toEqual(['3.5.31', '3.5.31', '3.5.37']);
+  expect(await readVersions(cluster)).toEqual(['3.5.31', '3.5.31', newPatch]);
   await expectAtRest(cluster);
 
   await succeeds(maintain(cluster, {}));
   await settled(cluster, 3);
   expect([await readVersions(cluster), runningImages(cluster)]).toEqual([
-    Array(3).fill('3.5.37'),
+    Array(3).fill(newPatch),
     Array(3).fill(image),
   ]);
 });
 
 test('it completes a patch during which an instance is lost', async () => {
   const cluster = await createCluster(patching);
-  await foundLongAgo(cluster, '3.5.37');
+  await foundLongAgo(cluster, newPatch);
   const execution = await startMaintenance(cluster, {});
   await entered(cluster, execution, 'Install the release');
   await cluster.localAws.services.ec2.lose((await groupOf(cluster)).instances[0] ?? '');
   await succeeds(cluster.ended(execution));
-  expect(await readVersions(cluster)).toEqual(Array(3).fill('3.5.37'));
+  expect(await readVersions(cluster)).toEqual(Array(3).fill(newPatch));
   await expectAtRest(cluster);
 });
 
@@ -81,7 +84,7 @@ test('it frees the lock of its own stopped rotation, but not that of an operator
 
 test('it does not begin the only member after its time', async () => {
   const cluster = await createCluster(patching, { members: 1 });
-  await foundLongAgo(cluster, '3.5.37');
+  await foundLongAgo(cluster, newPatch);
   const before = await groupOf(cluster);
   expect(await maintainUntilState(cluster, 'Begin the upgrade')).toMatchObject({ error: 'TimeIsUp' });
   expect([await readVersions(cluster), await groupOf(cluster)]).toEqual([['3.5.31'], before]);

@@ -3,6 +3,7 @@
 import { expect, test } from '@jest/globals';
 import { overdueMetric } from '#model/record/maintenanceRecord.ts';
 import { metricNamespace } from '#model/reports/metrics.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { imagesOf } from '../../../infra/local/aws/ec2/images.ts';
 import { succeeds, type TestCluster } from '../support/cluster.ts';
 import { runRotation } from '../support/executions.ts';
@@ -36,7 +37,7 @@ test('without a window, it reports once and changes nothing; a new window keeps 
   expect(await groupOf(cluster)).toEqual(before);
   expect((await auditTrail(cluster)).filter(({ event }) => event === 'maintenance')).toMatchObject([
     { why: 'overdue', what: expect.stringMatching(`31 days old, and ${image}`) },
-    { why: 'pending', what: expect.stringContaining('3.5.37') },
+    { why: 'pending', what: expect.stringContaining(latestPatch('3.5')) },
     { why: 'pending', what: expect.stringContaining('support') },
   ]);
   expect(overdue(cluster)).toMatchObject({ Datapoints: [{ Maximum: 1 }] });
@@ -84,13 +85,13 @@ test('with a pinned image, it replaces only instances with scheduled events, unt
 
 test('it patches one member on arm64, whose image was deregistered', async () => {
   const cluster = await createCluster({ ...patching, architecture: 'arm64' }, { members: 1 });
-  await foundLongAgo(cluster, '3.5.37');
+  await foundLongAgo(cluster, latestPatch('3.5'));
   imagesOf(cluster.localAws.context).delete(runningImages(cluster)[0] ?? '');
   const image = publishImage(cluster.localAws, { architecture: 'arm64' });
   publishImage(cluster.localAws);
   await succeeds(maintain(cluster, {}));
   await settled(cluster, 1);
-  expect([await readVersions(cluster), runningImages(cluster)]).toEqual([['3.5.37'], [image]]);
+  expect([await readVersions(cluster), runningImages(cluster)]).toEqual([[latestPatch('3.5')], [image]]);
 });
 
 test('each of two regions proves its own image', async () => {

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { StopExecutionCommand } from '@aws-sdk/client-sfn';
 import { expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { historyOf } from '../../../infra/cli/executions/follow.ts';
 import { startedExecution } from '../../../infra/cli/executions/nested.ts';
 import { eventually, succeeds, type TestCluster } from '../support/cluster.ts';
@@ -47,7 +48,7 @@ test.each([
   ['Maintenance', 'Plan the upgrade'],
 ])('after a stop of %s at "%s", only an operator repeats the patch', async (machine, state) => {
   const cluster = await createCluster(inWindow);
-  await foundLongAgo(cluster, '3.5.37');
+  await foundLongAgo(cluster, latestPatch('3.5'));
   const execution = await startMaintenance(cluster, { scheduled: true });
   await entered(cluster, execution, state);
   await stopBelow(cluster, execution, machine);
@@ -61,7 +62,7 @@ test.each([
   expect(await readVersions(cluster)).toEqual(Array(3).fill('3.5.31'));
 
   await succeeds(maintain(cluster, {}));
-  expect(await readVersions(cluster)).toEqual(Array(3).fill('3.5.37'));
+  expect(await readVersions(cluster)).toEqual(Array(3).fill(latestPatch('3.5')));
   const image = publishImage(cluster.localAws);
   await succeeds(maintain(cluster, { scheduled: true }));
   expect(runningImages(cluster)).toEqual(Array(3).fill(image));
@@ -83,7 +84,7 @@ test('a stopped rotation ends it with the group restored', async () => {
 
 test('no window installs a patch again that an operator has taken back', async () => {
   const cluster = await createCluster(inWindow);
-  await foundLongAgo(cluster, '3.5.37');
+  await foundLongAgo(cluster, latestPatch('3.5'));
   await succeeds(maintain(cluster, { scheduled: true }));
   await succeeds(upgrade(cluster, { to: '3.5.31' }));
   await expectIdleWindow(cluster);

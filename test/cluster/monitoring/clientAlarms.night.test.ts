@@ -1,6 +1,7 @@
 /** The alarms for failed requests and proposals, with real etcd under load. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { write } from '../../../infra/local/rehearse/kv.ts';
 import { startOpenLoop } from '../../../infra/local/rehearse/openLoop.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
@@ -12,7 +13,7 @@ import { runRotation, upgrade } from '../support/executions.ts';
 import { leaderFirst, settled } from '../support/group.ts';
 import { pause } from '../support/instanceFaults.ts';
 
-const options = { members: 3, etcd: '3.5.37' };
+const options = { members: 3, etcd: latestPatch('3.5') };
 const alarms = ['FailedRequests', 'FailedProposals'];
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -33,7 +34,7 @@ test('the setting reaches a running cluster without a restart of etcd', async ()
 
 test('upgrades and a rotation under load stay far from the five minutes of an alarm', async () => {
   const clients = await startClients(cluster, underUpgrade(options.etcd));
-  await succeeds(upgrade(cluster, { to: '3.7.5' }));
+  await succeeds(upgrade(cluster, { to: latestPatch('3.7') }));
   await succeeds(runRotation(cluster, { reason: 'test' }));
   await settled(cluster, 3);
   await clients.wereServed();
@@ -49,7 +50,7 @@ test('without a quorum, both alarms have a minute above their limit', async () =
   for (const { instanceId } of followers) onTestFinished((await pause(cluster.localAws, instanceId)).end);
   // The client gives up before etcd does.
   const writing = startOpenLoop({ everyMs: 500 }, () =>
-    write(leader.address, '3.7.5', 'key', 'x', 2_000).catch(() => {}),
+    write(leader.address, latestPatch('3.7'), 'key', 'x', 2_000).catch(() => {}),
   );
   onTestFinished(writing.stop);
   await within(150_000, 'both limits are exceeded', async () =>

@@ -1,6 +1,7 @@
 /** The alarm for frequent elections tells failures from operations. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { countBreaches, listAlarms, readMinutes } from '../support/alarms.ts';
 import { createdCluster, succeeds, type TestCluster } from '../support/cluster.ts';
 import { upgrade } from '../support/executions.ts';
@@ -13,7 +14,7 @@ afterEach(() => cluster.close());
 
 test('an upgrade over many minors changes the leader in many minutes, and raises no alarm', async () => {
   cluster = await createdCluster({ members: 3, etcd: '3.2.32', settings });
-  await succeeds(upgrade(cluster, { to: '3.7.5', pauseBetweenMembersSeconds: 15 }));
+  await succeeds(upgrade(cluster, { to: latestPatch('3.7'), pauseBetweenMembersSeconds: 15 }));
   await sleep(120_000);
   expect(
     readMinutes(cluster, 'LeaderChanges', 'Average', 15).filter((changes) => changes > 0.5).length,
@@ -23,7 +24,7 @@ test('an upgrade over many minors changes the leader in many minutes, and raises
 });
 
 test('the fourth leader that stalls raises the alarm', async () => {
-  cluster = await createdCluster({ members: 3, etcd: '3.5.37', settings });
+  cluster = await createdCluster({ members: 3, etcd: latestPatch('3.5'), settings });
   // Each agent also reports at its start. These records halve the average of the cluster's first minute.
   await sleep(60_000);
   const fired: boolean[] = [];

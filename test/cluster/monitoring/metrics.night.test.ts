@@ -2,6 +2,7 @@
 import { CloudWatchLogsClient, paginateFilterLogEvents } from '@aws-sdk/client-cloudwatch-logs';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { ClusterMetric, MemberMetric } from '#model/reports/metrics.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { metricsLogName } from '../../../infra/cdk/names.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { createdCluster, eventually, sdkOptions, type TestCluster, within } from '../support/cluster.ts';
@@ -9,7 +10,7 @@ import { createdCluster, eventually, sdkOptions, type TestCluster, within } from
 let cluster: TestCluster;
 let logs: CloudWatchLogsClient;
 beforeAll(async () => {
-  cluster = await createdCluster({ members: 3, etcd: '3.5.37' });
+  cluster = await createdCluster({ members: 3, etcd: latestPatch('3.5') });
   logs = new CloudWatchLogsClient(sdkOptions(cluster.localAws));
 });
 afterAll(async () => {

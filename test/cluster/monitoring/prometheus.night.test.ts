@@ -6,6 +6,8 @@ import { createServer } from 'node:http2';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
+import { currentReleases } from '../../etcdVersions.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { ownAddress } from '../../loopback.ts';
 import { createdCluster, eventually, succeeds, type TestCluster } from '../support/cluster.ts';
@@ -27,7 +29,7 @@ beforeAll(async () => {
   await once(collector.listen(4317, address), 'listening');
   const tracing = { address: `${address}:4317`, samplesPerMillion: 1_000_000 };
   const settings = { metricsSecurityGroups: ['sg-0123456789abcdef0'], tracing, etcdFlags: { metrics: 'extensive' } };
-  cluster = await createdCluster({ members: 3, etcd: '3.5.37', tls: true, settings });
+  cluster = await createdCluster({ members: 3, etcd: latestPatch('3.5'), tls: true, settings });
 });
 afterAll(async () => {
   await cluster?.close();
@@ -90,7 +92,7 @@ test('Prometheus finds the members, each panel has data, and a failed member rai
 });
 
 test('each minor from 3.5 on sends traces and serves metrics', async () => {
-  for (const to of ['3.5.37', '3.6.18', '3.7.5']) {
+  for (const to of currentReleases) {
     await eventually('healthy members', async () =>
       (await cluster.members()).every(({ status }) => status?.health.verdict === 'healthy'),
     );
@@ -105,7 +107,7 @@ test('each minor from 3.5 on sends traces and serves metrics', async () => {
         (file) => readFileSync(join(docs, file), 'utf8').match(/\b(etcd|grpc_server)_\w+/g) ?? [],
       );
       const isExpected = (name: string) =>
-        !name.includes('round_trip') && (to === '3.7.5' || !name.includes('request_duration'));
+        !name.includes('round_trip') && (to === latestPatch('3.7') || !name.includes('request_duration'));
       expect(used.filter((name) => !metrics.includes(`\n${name}`) && isExpected(name))).toEqual([]);
     }
   }

@@ -1,6 +1,7 @@
 /** A cluster with capacity 0 stores its data in the bucket, and starts with it when the capacity is raised again. */
 
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { readFolder, write } from '../../../infra/local/rehearse/kv.ts';
 import { testInAll } from '../../inAll.ts';
 import { createdCluster, eventually, type TestCluster, within } from '../support/cluster.ts';
@@ -8,7 +9,7 @@ import { gone, type Member, settled, updateGroup } from '../support/group.ts';
 import { itemOf, setInRecord } from '../support/record.ts';
 import { lostAt, startTraffic } from '../support/traffic.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 const keys = Array.from({ length: 1_354 }, (_, index) => `kept/${index}`);
 let cluster: TestCluster;
 

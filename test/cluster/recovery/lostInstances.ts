@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from '@jest/globals';
-import { getMinorFacts } from '#model/versions/minors.ts';
+import { getMinorFacts, latestPatch } from '#model/versions/minors.ts';
 import { exchangeWithEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import { keysOf, type StoredKey } from '../../../agent/clients/etcd/etcdKeys.ts';
 import { createdCluster, eventually, type TestCluster } from '../support/cluster.ts';
@@ -42,7 +42,7 @@ const during: Readonly<Record<string, (cluster: TestCluster) => Promise<string |
     return null;
   },
   async 'during an upgrade'(cluster) {
-    const execution = await startUpgrade(cluster, { to: '3.7.5' });
+    const execution = await startUpgrade(cluster, { to: latestPatch('3.7') });
     await entered(cluster, execution, 'Upgrade the member');
     return execution;
   },

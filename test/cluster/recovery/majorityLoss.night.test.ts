@@ -1,7 +1,8 @@
 /** Two of three instances are lost with their disks. */
 import { test } from '@jest/globals';
+import { currentReleases } from '../../etcdVersions.ts';
 import { expectRecoveryAfterLoss } from './lostInstances.ts';
 
-test.each(['2.3.8', '3.0.17', '3.4.15', '3.5.37', '3.6.18', '3.7.5'])('etcd %s', (etcd) =>
+test.each(['2.3.8', '3.0.17', '3.4.15', ...currentReleases])('etcd %s', (etcd) =>
   expectRecoveryAfterLoss(etcd, 'two of three'),
 );

@@ -2,12 +2,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { paginateListExecutions } from '@aws-sdk/client-sfn';
 import { expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { createdCluster, eventually, type TestCluster, testRegions } from '../support/cluster.ts';
 import { cutLink } from '../support/regionMembers.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 const cutMs = 600_000;
 
 async function cutEachMember({ localAws }: TestCluster, instanceIds: readonly string[]): Promise<void> {

@@ -3,6 +3,7 @@
  * certificates.
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { deployCluster, prepareCluster } from '../../../infra/local/start/deploy.ts';
 import { ofType, templateIn } from '../../infra/cdk/synthesized.ts';
@@ -10,7 +11,7 @@ import { createdCluster, succeeds, type TestCluster } from '../support/cluster.t
 import { entered, rotate } from '../support/executions.ts';
 import { settled } from '../support/group.ts';
 
-const etcd = '3.6.18';
+const etcd = latestPatch('3.6');
 const stack = 'etcd-etcd';
 const settings = { recordTtlSeconds: 1, restoreFrom: { cluster: 'etcd' } };
 let cluster: TestCluster;

@@ -3,13 +3,14 @@
  * writes.
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { createdCluster, eventually, type TestCluster } from '../support/cluster.ts';
 import { recovered } from '../support/executions.ts';
 import { gone, leaderFirst, settled } from '../support/group.ts';
 import { cutPower, pause } from '../support/instanceFaults.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await createdCluster({ members: 5, etcd });

@@ -1,12 +1,13 @@
 /** The groups of two regions get capacity 0, and a capacity again later. The cluster keeps every acknowledged write. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { DormantRecord } from '#model/record/dormant.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { allInstances, createdCluster, eventually, type TestCluster, testRegions, within } from '../support/cluster.ts';
 import { expectPlaced } from '../support/multiregion.ts';
 import { itemOf } from '../support/record.ts';
 import { lostAt, startTraffic, type Traffic, type TrafficResult } from '../support/traffic.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 const [home, away] = testRegions;
 let cluster: TestCluster;
 beforeAll(async () => {

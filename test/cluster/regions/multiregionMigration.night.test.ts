@@ -1,5 +1,6 @@
 /** MultiregionMigration of five members, with broken networks, and rolled back. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { setRoundTrip } from '../../../infra/local/start/deploy.ts';
 import { allInstances, succeeds, type TestCluster, within } from '../support/cluster.ts';
 import { expectPlaced } from '../support/multiregion.ts';
@@ -17,7 +18,7 @@ import {
 } from './regionNetworks.ts';
 
 test.each<[string, number, number]>([
-  ['3.5.37', 5, 80],
+  [latestPatch('3.5'), 5, 80],
   ['2.3.8', 5, 25],
 ])(
   'MultiregionMigration to a second region and back loses no write and no voter (etcd %s, %i members, %i ms)',
@@ -27,7 +28,7 @@ test.each<[string, number, number]>([
 describe('MultiregionMigration of three members', () => {
   let cluster: TestCluster;
   beforeAll(async () => {
-    cluster = await createWithRegions([3, 0], '3.5.37', 25);
+    cluster = await createWithRegions([3, 0], latestPatch('3.5'), 25);
   });
   afterAll(() => cluster?.close());
 

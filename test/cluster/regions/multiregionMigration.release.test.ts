@@ -1,5 +1,6 @@
 /** MultiregionMigration with real etcd and a round trip between the regions. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { expectAdvertised } from '../support/advertisedUrls.ts';
 import { succeeds, type TestCluster } from '../support/cluster.ts';
 import { expectPlaced } from '../support/multiregion.ts';
@@ -8,12 +9,12 @@ import { changeRegions, spread } from '../support/regionMembers.ts';
 import { createWithRegions, spreadAndGather, stopRegionChangeAt } from './regionChanges.ts';
 
 test('MultiregionMigration to a second region and back loses no write and no voter', () =>
-  spreadAndGather('3.5.37', 3, 25));
+  spreadAndGather(latestPatch('3.5'), 3, 25));
 
 describe('MultiregionMigration of three members', () => {
   let cluster: TestCluster;
   beforeAll(async () => {
-    cluster = await createWithRegions([3, 0], '3.5.37', 25);
+    cluster = await createWithRegions([3, 0], latestPatch('3.5'), 25);
   });
   afterAll(() => cluster?.close());
 
@@ -37,6 +38,6 @@ describe('MultiregionMigration of three members', () => {
     expect((await lockOf(cluster))?.holder).toBeDefined();
     await succeeds(changeRegions(cluster, { action: 'resume' }));
     await expectPlaced(cluster, [2, 1]);
-    await expectAdvertised(cluster, '3.5.37', [cluster.outputs.DiscoveryDomain ?? '']);
+    await expectAdvertised(cluster, latestPatch('3.5'), [cluster.outputs.DiscoveryDomain ?? '']);
   });
 });

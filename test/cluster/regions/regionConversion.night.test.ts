@@ -1,6 +1,7 @@
 /** Deploys a cluster of one region with a second region, and converts it back. */
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { deployCluster, prepareCluster, setRoundTrip } from '../../../infra/local/start/deploy.ts';
 import { type Clients, startClients } from '../support/clients.ts';
 import { createdCluster, succeeds, type TestCluster, testRegions } from '../support/cluster.ts';
@@ -9,7 +10,7 @@ import { missingForTiming } from '../support/record.ts';
 import { changeRegions, gatheredAtHome, spread } from '../support/regionMembers.ts';
 import { sampleVoters } from '../support/sampling.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 const [home, away] = testRegions;
 const stacks = { home: 'etcd-etcd', other: `etcd-etcd-${away}`, peering: 'etcd-etcd-peering' } as const;
 const common = { recordTtlSeconds: 1, tls: true };

@@ -1,6 +1,7 @@
 /** A cluster in two regions with a round trip of 80 ms, that loses the link between them, a region or a zone. */
 
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { createdCluster, eventually, type TestCluster, testRegions, within } from '../support/cluster.ts';
 import { cutPower } from '../support/instanceFaults.ts';
@@ -10,7 +11,7 @@ import { startRegisters } from '../support/registers.ts';
 
 /** Longer than the two checks of a silent member, 5 s apart, and several rounds of housekeeping. */
 const cutMs = 60_000;
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 const [home, away] = testRegions;
 let cluster: TestCluster;
 beforeAll(async () => {

@@ -4,6 +4,7 @@
  */
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import type { GrantedStatement } from '../../../infra/local/aws/iam/roles.ts';
 import { setRoundTrip } from '../../../infra/local/start/deploy.ts';
 import { eventually, openTestCluster, succeeds, type TestCluster, testRegions } from '../support/cluster.ts';
@@ -99,7 +100,7 @@ describe('a cluster in two regions', () => {
     succeeds(runRotation(cluster, { reason: 'new image', instances: [await remoteInstance()] })));
 
   test('is upgraded', async () => {
-    await succeeds(upgrade(cluster, { to: '3.5.37' }));
+    await succeeds(upgrade(cluster, { to: latestPatch('3.5') }));
   });
 
   test('looks for new images in both regions', () => succeeds(maintain(cluster, { dryRun: true })));

@@ -1,12 +1,13 @@
 /** RecoverCluster after the loss of all members in both regions. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { createdCluster, eventually, type TestCluster } from '../support/cluster.ts';
 import { recovered } from '../support/executions.ts';
 import { expectPlaced } from '../support/multiregion.ts';
 import { membersByRegion } from '../support/regionMembers.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await createdCluster({ members: [2, 1], etcd, roundTripMs: 25 });

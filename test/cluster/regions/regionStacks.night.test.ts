@@ -8,6 +8,7 @@ import {
 } from '@aws-sdk/client-ec2';
 import { GetHostedZoneCommand, Route53Client } from '@aws-sdk/client-route-53';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { stackOf } from '../../../infra/local/aws/cloudformation/stacks.ts';
 import type { LocalAws, LocalRegion } from '../../../infra/local/aws/localAws.ts';
 import { deployCluster, type Prepared, prepareCluster } from '../../../infra/local/start/deploy.ts';
@@ -118,7 +119,10 @@ describe('two regions', () => {
     );
     await deployCluster(localAws, prepared);
     expect(destinations(await routesInto(central))).not.toEqual(destinations(before));
-    await deployCluster(localAws, await prepareCluster({ etcd: '3.5.37' }, { ...settings, connectionRevision: 2 }));
+    await deployCluster(
+      localAws,
+      await prepareCluster({ etcd: latestPatch('3.5') }, { ...settings, connectionRevision: 2 }),
+    );
     expect(destinations(await routesInto(central))).toEqual(destinations(before));
   });
 

@@ -1,6 +1,7 @@
 /** RollingUpgrade and RotateInstances of a cluster in two regions, under load. */
 
 import { afterEach, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { startClients, underUpgrade } from '../support/clients.ts';
 import { createdCluster, succeeds, type TestCluster, testRegions } from '../support/cluster.ts';
 import { runRotation, upgrade } from '../support/executions.ts';
@@ -29,8 +30,8 @@ function watchLeader(): { stop(): Promise<number> } {
 
 describe('RollingUpgrade in two regions', () => {
   test.each<[readonly [number, number], string, string]>([
-    [[2, 1], '3.5.37', '3.6.18'],
-    [[4, 1], '3.5.37', '3.6.18'],
+    [[2, 1], latestPatch('3.5'), latestPatch('3.6')],
+    [[4, 1], latestPatch('3.5'), latestPatch('3.6')],
     [[4, 1], '2.3.8', '3.0.17'],
   ])('upgrades %j members from %s to %s under load, with the leader in the home region', async (members, from, to) => {
     await created(members, from);
@@ -46,7 +47,7 @@ describe('RollingUpgrade in two regions', () => {
 });
 
 test('RotateInstances replaces the instances of both regions with TLS, the home region last', async () => {
-  await created([2, 1], '3.5.37', true);
+  await created([2, 1], latestPatch('3.5'), true);
   const before = (await membersByRegion(cluster)).map((members) => members.map(({ instanceId }) => instanceId));
   const end = await succeeds(runRotation(cluster, { reason: 'new image' }));
   await expectPlaced(cluster, [2, 1]);

@@ -1,10 +1,11 @@
 /** Clients in two regions find all members by the cluster's domain, those of their own region first. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createdCluster, type TestCluster, testRegions, within } from '../support/cluster.ts';
 import { ranked, resolved } from '../support/dns.ts';
 import { type Member, replace } from '../support/group.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 const [home, away] = testRegions;
 let cluster: TestCluster;
 

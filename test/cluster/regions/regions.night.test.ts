@@ -1,5 +1,6 @@
 /** ClusterBootstrap in two regions with a round trip between them. */
 import { afterEach, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { setRoundTrip } from '../../../infra/local/start/deploy.ts';
 import { createdCluster, succeeds, type TestCluster, testRegions, within } from '../support/cluster.ts';
 import { bootstrap } from '../support/executions.ts';
@@ -15,7 +16,7 @@ describe('ClusterBootstrap in two regions', () => {
     [[3, 2], 25],
     [[4, 1], 80],
   ])('creates a cluster led from the home region (%j members, round trip %i ms)', async (members, roundTripMs) => {
-    cluster = await createdCluster({ members, etcd: '3.5.37', roundTripMs });
+    cluster = await createdCluster({ members, etcd: latestPatch('3.5'), roundTripMs });
     const zones = (await cluster.members()).map(({ status }) => status?.zone.slice(0, -1));
     expect([home, away].map((region) => zones.filter((zone) => zone === region).length)).toEqual(members);
     await within(120_000, 'one leader, in the home region', async () => {
@@ -27,7 +28,7 @@ describe('ClusterBootstrap in two regions', () => {
   });
 
   test('keeps the timing and restarts no member in a second execution', async () => {
-    cluster = await createdCluster({ members: [2, 1], etcd: '3.5.37', roundTripMs: 10 });
+    cluster = await createdCluster({ members: [2, 1], etcd: latestPatch('3.5'), roundTripMs: 10 });
     const before = await timingOf(cluster);
     expect(before).toMatchObject({ writtenBy: cluster.firstExecution });
     await setRoundTrip(cluster.localAws, 200);

@@ -2,6 +2,7 @@
 
 import { ChangeResourceRecordSetsCommand, Route53Client } from '@aws-sdk/client-route-53';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { chance, type Disturbance, halved } from '../../../infra/local/aws/wire/disturbanceRules.ts';
 import { afterScenario, dnsAgrees } from '../support/afterScenario.ts';
@@ -12,7 +13,7 @@ import { cutPower, pause } from '../support/instanceFaults.ts';
 import { type MemberWatch, watchMembers } from '../support/memberLists.ts';
 import { startRegisters } from '../support/registers.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 let cluster: TestCluster;
 let watch: MemberWatch;
 

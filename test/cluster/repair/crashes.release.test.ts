@@ -1,6 +1,7 @@
 /** Crashes that the agents repair at once are still reported. The test kills etcd in place of Linux. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { callEtcd } from '../../../agent/clients/etcd/etcdCall.ts';
 import { readResidentBytes } from '../../../agent/host/processes.ts';
 import { write } from '../../../infra/local/rehearse/kv.ts';
@@ -9,7 +10,7 @@ import { createdCluster, statusOf, type TestCluster, within } from '../support/c
 import { findingsNow, keepEndpoints } from '../support/commands.ts';
 import { leaderFirst, type Member, settled } from '../support/group.ts';
 
-const etcd = '3.6.18';
+const etcd = latestPatch('3.6');
 let cluster: TestCluster;
 
 beforeAll(async () => {

@@ -3,13 +3,14 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { clientUrl, peerUrl } from '#model/dns/addresses.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { createEtcdMembership } from '../../../agent/clients/etcd/etcdMembership.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { createdCluster, eventually, type TestCluster } from '../support/cluster.ts';
 import { leaderFirst, settled } from '../support/group.ts';
 
-const version = '3.5.37';
+const version = latestPatch('3.5');
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await createdCluster({ members: 3, etcd: version });

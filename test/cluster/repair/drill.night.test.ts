@@ -1,5 +1,6 @@
 /** Drills with real processes, on the v2 API and on the v3 API. test/simulation/drills.ts asserts the limits. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { signalProcesses } from '../../../infra/local/aws/ec2/processes.ts';
 import { createdCluster, type TestCluster } from '../support/cluster.ts';
 import { keepEndpoints, startCli } from '../support/commands.ts';
@@ -8,7 +9,7 @@ import { stop } from '../support/executions.ts';
 import { settled } from '../support/group.ts';
 import { lockOf } from '../support/record.ts';
 
-describe.each(['2.3.8', '3.5.37'])('etcd %s', (etcd) => {
+describe.each(['2.3.8', latestPatch('3.5')])('etcd %s', (etcd) => {
   let cluster: TestCluster;
   beforeAll(async () => {
     cluster = await createdCluster({ members: 3, etcd });

@@ -1,5 +1,6 @@
 /** The command `drill` with real etcd and TLS. test/simulation/drills.ts asserts the limits. */
 import { afterAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { connectToRunningEtcd } from '../../../agent/clients/etcd/currentClient.ts';
 import type { DrillReport } from '../../../tasks/drill/tasks.ts';
 import { createdCluster, type TestCluster, within } from '../support/cluster.ts';
@@ -18,7 +19,7 @@ async function readLasting(): Promise<object> {
 }
 
 test('a freeze needs consent, ends by itself, and writes no key', async () => {
-  cluster = await createdCluster({ members: 3, etcd: '3.5.37', tls: true });
+  cluster = await createdCluster({ members: 3, etcd: latestPatch('3.5'), tls: true });
   keepEndpoints(cluster);
   const before = await readLasting();
   expect(await startCli(cluster, 'drill freeze').ended).toMatchObject({ code: 2 });

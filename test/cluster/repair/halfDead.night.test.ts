@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import type { KeyAndCertificate } from '../../tasks/certificates/testAuthority.ts';
 import { ownAuthority } from '../support/authority.ts';
@@ -19,7 +20,7 @@ if (why !== null) process.stderr.write(`Slow disks are not tested: ${why}\n`);
 let cluster: TestCluster;
 let slow: SlowDisk | null = null;
 beforeAll(async () => {
-  cluster = await createdCluster({ members: 3, etcd: '3.5.37', tls: true });
+  cluster = await createdCluster({ members: 3, etcd: latestPatch('3.5'), tls: true });
 });
 afterAll(async () => {
   await slow?.end();

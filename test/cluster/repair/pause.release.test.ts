@@ -1,6 +1,7 @@
 /** The pause, as an operator uses it: with the command and its policy, and on an instance without DynamoDB. */
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { createdCluster, eventually, statusOf, type TestCluster, within } from '../support/cluster.ts';
 import { type Finished, keepEndpoints, startCli, startCommand } from '../support/commands.ts';
@@ -19,7 +20,7 @@ function runOnInstance(cluster: TestCluster, { instanceId }: Member, ...args: re
 }
 
 test('a stopped process stays during a pause, and is repaired after its end', async () => {
-  const cluster = await createdCluster({ members: 3, etcd: '3.6.18' });
+  const cluster = await createdCluster({ members: 3, etcd: latestPatch('3.6') });
   onTestFinished(cluster.close);
   keepEndpoints(cluster);
   const run = (command: string, ...args: string[]) => startCli(cluster, command, ...args).ended;

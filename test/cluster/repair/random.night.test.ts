@@ -6,6 +6,7 @@
  */
 
 import { afterEach, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { chooseSeeds } from '../../seeds.ts';
 import { unaudited } from '../support/afterScenario.ts';
 import { createdCluster, type TestCluster } from '../support/cluster.ts';
@@ -16,7 +17,7 @@ import { startRegisters } from '../support/registers.ts';
 import { concluded } from './randomExecutions.ts';
 import { operationsOf } from './randomOperations.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 const seeds = chooseSeeds([1, 2], 1);
 const settleMs = 150_000;
 

@@ -1,5 +1,6 @@
 /** Random operators: they start executions, stop them at any moment, and resume, roll back or abandon them. */
 import { paginateListExecutions, type SFNClient } from '@aws-sdk/client-sfn';
+import { latestPatch } from '#model/versions/minors.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import type { Random } from '../../simulation/random.ts';
 import { type TestCluster, within } from '../support/cluster.ts';
@@ -8,8 +9,8 @@ import { lockOf } from '../support/record.ts';
 
 const requests = {
   RollingUpgrade: [
-    { to: '3.6.18' },
-    { to: '3.6.18', strategy: 'replace' },
+    { to: latestPatch('3.6') },
+    { to: latestPatch('3.6'), strategy: 'replace' },
     ...['resume', 'rollBack', 'abandon'].map((action) => ({ action })),
   ],
   RotateInstances: [{ reason: 'chance' }],

@@ -1,5 +1,6 @@
 /** Changes of the cluster's size. Members join and leave one at a time, without data loss. */
 import { afterEach, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { deployCluster, prepareCluster } from '../../../infra/local/start/deploy.ts';
 import { afterScenario } from '../support/afterScenario.ts';
 import { createdCluster, type TestCluster } from '../support/cluster.ts';
@@ -7,7 +8,7 @@ import { settled, updateGroup } from '../support/group.ts';
 import { watchMembers } from '../support/memberLists.ts';
 import { expectNoLoss, startTraffic } from '../support/traffic.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 let cluster: TestCluster;
 
 afterEach(() => cluster?.close());

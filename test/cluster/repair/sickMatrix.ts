@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from '@jest/globals';
 import type { Diagnosis } from '#model/rules/diagnosis.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { startApplication } from '../../applications/application.ts';
 import { goClient } from '../../applications/goClient.ts';
 import { type Load, startLoad } from '../../applications/load.ts';
@@ -39,7 +40,7 @@ const watchedMs = 60_000;
 const writesInRow = 400;
 
 export async function openMatrixCluster(options: Partial<TestClusterOptions> = {}): Promise<TestCluster> {
-  const cluster = await createdCluster({ members: 3, etcd: '3.5.37', tls: true, ...options });
+  const cluster = await createdCluster({ members: 3, etcd: latestPatch('3.5'), tls: true, ...options });
   onTestFinished(cluster.close);
   return cluster;
 }

@@ -1,6 +1,7 @@
 /** The group terminates instances. Each member leaves first, so that the cluster keeps its quorum and all writes. */
 
 import { afterEach, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { afterScenario } from '../support/afterScenario.ts';
 import { createdCluster, type TestCluster } from '../support/cluster.ts';
 import { followDns } from '../support/dns.ts';
@@ -11,7 +12,7 @@ import { auditTrail } from '../support/record.ts';
 import { startRegisters } from '../support/registers.ts';
 import { expectNoLoss, startTraffic, type TrafficOptions } from '../support/traffic.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 let cluster: TestCluster;
 
 afterEach(() => cluster?.close());

@@ -1,6 +1,7 @@
 /** RotateInstances after a deployment that changes the launch template, with TLS and the Go client. */
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { historyOf } from '../../../infra/cli/executions/follow.ts';
 import { deployCluster, prepareCluster } from '../../../infra/local/start/deploy.ts';
 import { startApplication } from '../../applications/application.ts';
@@ -17,7 +18,7 @@ import { describeGroup, groupOf, stayingMembers } from '../support/group.ts';
 import { archiveIn, lockOf, rotationOf } from '../support/record.ts';
 import { sampleVoters } from '../support/sampling.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 let cluster: TestCluster;
 
 const leader = async () => (await cluster.members()).find(({ status }) => status?.member?.isLeader)?.instanceId ?? '';

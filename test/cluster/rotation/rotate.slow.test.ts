@@ -1,5 +1,6 @@
 /** RotateInstances under load, with real agents and real etcd. */
 import { afterEach, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { isAll } from '../../inAll.ts';
 import { startClients, underRotation } from '../support/clients.ts';
 import { createdCluster, succeeds, type TestCluster } from '../support/cluster.ts';
@@ -11,11 +12,11 @@ let cluster: TestCluster;
 afterEach(() => cluster.close());
 
 const clusters: [number, string][] = [
-  [1, '3.5.37'],
+  [1, latestPatch('3.5')],
   [3, '2.3.8'],
-  [5, '3.5.37'],
+  [5, latestPatch('3.5')],
   [3, '3.3.27'],
-  [3, '3.7.5'],
+  [3, latestPatch('3.7')],
 ];
 
 test.each(isAll ? clusters : clusters.slice(0, 1))('replaces all %i instances with etcd %s', async (size, version) => {

@@ -3,13 +3,14 @@
  * cluster.
  */
 import { afterEach, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createdCluster, eventually, succeeds, type TestCluster } from '../support/cluster.ts';
 import { entered, rotate, runRotation, stop } from '../support/executions.ts';
 import { groupOf } from '../support/group.ts';
 import { type LastingFault, pause } from '../support/instanceFaults.ts';
 import { clearLock, lockOf, rotationOf } from '../support/record.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 const suspended = ['AZRebalance', 'AlarmNotification', 'InstanceRefresh', 'ReplaceUnhealthy', 'ScheduledActions'];
 let cluster: TestCluster;
 let booted: number;

@@ -1,6 +1,7 @@
 /** What Auto Scaling does by itself: it balances the zones, and replaces an instance at its scheduled event. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { startClients, underRotation } from '../support/clients.ts';
 import { createdCluster, succeeds, type TestCluster, within } from '../support/cluster.ts';
 import { runRotation } from '../support/executions.ts';
@@ -47,14 +48,14 @@ test('Maintenance does all its work although the group rebalances at once after 
   const { autoscaling, ec2 } = cluster.localAws.services;
   autoscaling.rebalanceAfter(0);
   await backedUp(cluster);
-  await foundLongAgo(cluster, '3.5.37');
+  await foundLongAgo(cluster, latestPatch('3.5'));
   const NotBefore = new Date(Date.now() + 86_400_000).toISOString();
   ec2.announce(await instanceOfLastZone(), { events: [{ Code: 'system-reboot', Description: 'reboot', NotBefore }] });
   const image = publishImage(cluster.localAws);
   await succeeds(maintain(cluster, {}));
   await expectBalance();
   const versions = (await cluster.members()).map(({ status }) => status?.etcd.version);
-  expect([versions, runningImages(cluster)]).toEqual([Array(3).fill('3.5.37'), Array(3).fill(image)]);
+  expect([versions, runningImages(cluster)]).toEqual([Array(3).fill(latestPatch('3.5')), Array(3).fill(image)]);
 });
 
 test('without a window, the group replaces an instance at the time of its reboot', async () => {

@@ -2,6 +2,7 @@
 import { closeSync, openSync, readdirSync, readFileSync, truncateSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { afterScenario } from '../support/afterScenario.ts';
 import { createdCluster, eventually, statusOf, type TestCluster } from '../support/cluster.ts';
@@ -11,7 +12,7 @@ import { layoutOf, setAsideBy } from '../support/instanceFiles.ts';
 import { type MemberWatch, watchMembers } from '../support/memberLists.ts';
 import { setInRecord } from '../support/record.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 let cluster: TestCluster;
 let watch: MemberWatch;
 

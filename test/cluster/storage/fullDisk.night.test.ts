@@ -3,6 +3,7 @@
  */
 import { readFileSync, statSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { markersOnData } from '../../../agent/host/markers.ts';
 import { read } from '../../../infra/local/rehearse/kv.ts';
 import { afterScenario } from '../support/afterScenario.ts';
@@ -14,7 +15,7 @@ import { type MemberWatch, watchMembers } from '../support/memberLists.ts';
 import { expectNoLoss, startTraffic } from '../support/traffic.ts';
 import { type DataVolume, mountDataVolume, whyNoDataVolumes } from './dataVolumes.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 /** Enough for the two log files of 64 MB that etcd creates first, and a small database. */
 const volumeMiB = 256;
 const why = whyNoDataVolumes();

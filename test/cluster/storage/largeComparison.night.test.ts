@@ -1,5 +1,6 @@
 /** The routine comparison of a database that is too large for `HashKV`, which would stall the clients. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { requireSuccess } from '../../../agent/clients/etcd/etcdAnswers.ts';
 import { callEtcd } from '../../../agent/clients/etcd/etcdCall.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
@@ -10,7 +11,7 @@ import { leaderFirst, type Member, rejoined, settled } from '../support/group.ts
 import { itemOf } from '../support/record.ts';
 import { damage, right } from './damagedValue.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 let cluster: TestCluster;
 let members: readonly Member[];
 const leader = () => ({ address: members[0]?.address ?? '', version: etcd, timeoutMs: 30_000 });

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createEtcdMembership } from '../../../agent/clients/etcd/etcdMembership.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { createdCluster, eventually, statusOf, type TestCluster, within } from '../support/cluster.ts';
@@ -11,7 +12,7 @@ import { layoutOf } from '../support/instanceFiles.ts';
 import { itemOf, setInRecord } from '../support/record.ts';
 import { damage, right } from './damagedValue.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 let cluster: TestCluster;
 
 beforeAll(async () => {

@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { httpPort } from '#model/dns/addresses.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { errorsOf, startGoLoad } from '../../goLoad/load.ts';
 import { connects } from '../../loopback.ts';
@@ -15,7 +16,7 @@ import { settled } from '../support/group.ts';
 import { leaderChanges } from '../support/instanceFiles.ts';
 
 const settings = { quotaMiB: 128, minimumHistoryMinutes: 1, defragmentAbovePercent: 100, separateHttpPort: true };
-const options = { members: 3, etcd: '3.5.37', tls: true, settings };
+const options = { members: 3, etcd: latestPatch('3.5'), tls: true, settings };
 let cluster: TestCluster;
 
 beforeAll(async () => {

@@ -1,5 +1,6 @@
 /** A database at its quota: the agents report one problem, disarm alarms of removed members and free old history. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { createdCluster, type TestCluster, within } from '../support/cluster.ts';
@@ -7,7 +8,7 @@ import { keepEndpoints, problemsNow } from '../support/commands.ts';
 import { settled, terminate } from '../support/group.ts';
 import { putItem, setInRecord } from '../support/record.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 const quotaMiB = 24;
 const quotaBytes = quotaMiB * 1024 ** 2;
 let cluster: TestCluster;

@@ -5,6 +5,7 @@
 import { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { readLogState } from '#storage/wal/state.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { readJson } from '../../../agent/host/files.ts';
@@ -13,7 +14,7 @@ import { createdCluster, statusOf, type TestCluster, within } from '../support/c
 import { leaderFirst, type Member, rejoined, settled } from '../support/group.ts';
 import { layoutOf, setAsideBy } from '../support/instanceFiles.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 const hangMs = 60_000;
 let cluster: TestCluster;
 

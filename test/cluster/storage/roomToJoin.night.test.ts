@@ -1,5 +1,6 @@
 /** A learner with a full data volume leaves the membership, reports the cause, and joins again with free space. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { markersOnData } from '../../../agent/host/markers.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
@@ -9,7 +10,7 @@ import { delayNewMembers } from '../support/instanceFaults.ts';
 import { layoutOf } from '../support/instanceFiles.ts';
 import { type DataVolume, mountDataVolume, whyNoDataVolumes } from './dataVolumes.ts';
 
-const etcd = '3.5.37';
+const etcd = latestPatch('3.5');
 const why = whyNoDataVolumes();
 const tried = why === null ? test : test.skip;
 let cluster: TestCluster;

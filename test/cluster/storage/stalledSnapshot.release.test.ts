@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { snapshotChunks } from '../../../agent/clients/etcd/etcdCall.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
@@ -12,7 +13,7 @@ import { audited } from '../support/fragmented.ts';
 import { leaderFirst, type Member, settled } from '../support/group.ts';
 import { hangAgent } from '../support/instanceFaults.ts';
 
-const etcd = '3.6.18';
+const etcd = latestPatch('3.6');
 const quotaBytes = 128 * 1024 ** 2;
 const value = randomBytes(75_000).toString('base64');
 let cluster: TestCluster;

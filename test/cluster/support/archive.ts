@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { EC2Client, TerminateInstancesCommand } from '@aws-sdk/client-ec2';
+import { latestPatch } from '#model/versions/minors.ts';
 import type { StoredObject } from '../../../infra/local/aws/s3/store.ts';
 import { readFolder, write } from '../../../infra/local/rehearse/kv.ts';
 import { findNewestBackup, followLog, parsePartKeys } from '../../../tasks/recovery/decide/archivedState.ts';
@@ -13,7 +14,7 @@ import { gone, type Member, settled } from './group.ts';
 import { itemOf } from './record.ts';
 
 /** Release of the clusters. */
-export const etcd = '3.5.37';
+export const etcd = latestPatch('3.5');
 
 export async function writeAll(cluster: TestCluster, folder: string, count: number): Promise<void> {
   const [{ address = '' } = {}] = await cluster.members();

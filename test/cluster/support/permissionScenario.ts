@@ -6,6 +6,7 @@
 import { Readable } from 'node:stream';
 import { ResumeProcessesCommand, SetDesiredCapacityCommand } from '@aws-sdk/client-auto-scaling';
 import { expect } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createdResources } from '../../../infra/local/aws/cloudformation/resources.ts';
 import type { Operation, operations } from '../../../tasks/operations.ts';
 import { deployGeneration } from './authority.ts';
@@ -77,7 +78,7 @@ const rotation: Step = async (cluster) => {
 const maintenance: Step = async (cluster) => {
   await backedUp(cluster);
   await settled(cluster, 1);
-  await foundLongAgo(cluster, '3.5.37');
+  await foundLongAgo(cluster, latestPatch('3.5'));
   await stopAt(cluster, await startMaintenance(cluster, {}), 'Choose the next hop');
   publishImage(cluster.localAws);
   await stopAt(cluster, await startMaintenance(cluster, {}), 'Plan the rotation');
@@ -88,10 +89,10 @@ const maintenance: Step = async (cluster) => {
 
 /** Upgrades with both strategies, each with a stop and a resume. */
 const upgrades: Step = async (cluster) => {
-  const replacing = await startUpgrade(cluster, { to: '3.6.18', strategy: 'replace' });
+  const replacing = await startUpgrade(cluster, { to: latestPatch('3.6'), strategy: 'replace' });
   await stopAt(cluster, replacing, 'Install the release');
   await succeeds(upgrade(cluster, { action: 'resume' }));
-  await stopAt(cluster, await startUpgrade(cluster, { to: '3.7.5' }), 'Upgrade by one hop');
+  await stopAt(cluster, await startUpgrade(cluster, { to: latestPatch('3.7') }), 'Upgrade by one hop');
   await succeeds(upgrade(cluster, { action: 'resume' }));
 };
 
@@ -138,7 +139,14 @@ const refusedDrill: Step = async (cluster) => {
 const failures: Step = async (cluster, recording) => {
   const [member] = await cluster.members();
   const name = member?.instanceId ?? '';
-  const hop = { kind: 'patch', from: '3.7.5', to: '3.7.5', clusterVersion: '9.9.0', snapshotCount: 0, v2Api: false };
+  const hop = {
+    kind: 'patch',
+    from: latestPatch('3.7'),
+    to: latestPatch('3.7'),
+    clusterVersion: '9.9.0',
+    snapshotCount: 0,
+    v2Api: false,
+  };
   // An invalid token. Sending the result needs the permission anyway.
   const taskToken = 'A'.repeat(128);
   const [execution, leaseSeconds] = [cluster.firstExecution, 60];

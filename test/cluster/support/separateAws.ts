@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SFNClient } from '@aws-sdk/client-sfn';
+import { latestPatch } from '#model/versions/minors.ts';
 import { followExecution } from '../../../infra/cli/executions/follow.ts';
 import { type LocalAws, openLocalAws } from '../../../infra/local/aws/localAws.ts';
 import { type Prepared, prepareCluster } from '../../../infra/local/start/deploy.ts';
@@ -24,7 +25,7 @@ export async function openSeparateAws(
   settings: Readonly<Record<string, unknown>> = { tls: false },
 ): Promise<SeparateAws> {
   const folder = mkdtempSync(join(tmpdir(), 'own-home-'));
-  const prepared = await prepareCluster({ etcd: '3.5.37' }, { recordTtlSeconds: 1, ...settings });
+  const prepared = await prepareCluster({ etcd: latestPatch('3.5') }, { recordTtlSeconds: 1, ...settings });
   const localAws = await openLocalAws({ folder });
   const states = new SFNClient(sdkOptions(localAws));
   const pause = () => new Promise<void>((resolve) => setTimeout(resolve, 250));

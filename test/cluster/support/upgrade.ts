@@ -2,6 +2,7 @@
 
 import { expect } from '@jest/globals';
 import type { TransportMode } from '#model/record/start.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { createdCluster, type TestCluster, type TestClusterOptions, within } from './cluster.ts';
 import { stayingMembers } from './group.ts';
@@ -18,7 +19,7 @@ export const createdWith = (
 /** Returns the first of two releases that not every member runs. */
 export async function otherRelease(cluster: TestCluster): Promise<string> {
   const members = await cluster.members();
-  const releases = ['3.5.31', '3.5.37'];
+  const releases = ['3.5.31', latestPatch('3.5')];
   return releases.find((version) => members.some(({ status }) => status?.etcd.version !== version)) ?? '';
 }
 

@@ -1,13 +1,14 @@
 /** A rotation of the certificate authority, step by step, with the deployed signer and without members. */
 import { X509Certificate } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import type { AuthorityStep } from '../../../tasks/certificates/tasks.ts';
 import { authorityName, deployGeneration, invokeSigner, pemsIn } from '../support/authority.ts';
 import { clientIdentity } from '../support/clientIdentity.ts';
 import { openTestCluster, type TestCluster } from '../support/cluster.ts';
 import { auditTrail, putItem } from '../support/record.ts';
 
-const size = { members: 1, etcd: '3.5.37' };
+const size = { members: 1, etcd: latestPatch('3.5') };
 const holder = 'arn:aws:states:eu-west-1:123456789012:execution:etcd-etcd-RotateCertificateAuthority:test';
 const held = { execution: holder, token: 7, leaseSeconds: 60 };
 let cluster: TestCluster;

@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { authorityPartition } from '#model/record/authorityRecord.ts';
 import { certificateUses, signedKeys } from '#model/security/certificates.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import type { Instance } from '../../../infra/local/aws/ec2/instance.ts';
 import { createTestAuthority } from '../../tasks/certificates/testAuthority.ts';
 import {
@@ -28,7 +29,7 @@ beforeAll(async () => {
   // Instances without agents, so that only this test requests certificates.
   cluster = await openTestCluster({
     members: 3,
-    etcd: '3.5.37',
+    etcd: latestPatch('3.5'),
     beforeBoot() {
       throw new Error('no agent here');
     },

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { clientUrl } from '#model/dns/addresses.ts';
 import { authorityPartition } from '#model/record/authorityRecord.ts';
 import { commonNames } from '#model/security/certificates.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { metricsLogName } from '../../../infra/cdk/names.ts';
 import { resolveEtcdctl } from '../../../infra/local/etcd/resolve.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
@@ -23,7 +24,7 @@ let cluster: TestCluster;
 let address: string;
 let out: string;
 beforeAll(async () => {
-  cluster = await createdCluster({ members: 1, etcd: '3.5.37', tls: true });
+  cluster = await createdCluster({ members: 1, etcd: latestPatch('3.5'), tls: true });
   address = (await cluster.localAws.instances())[0]?.address ?? '';
   keepEndpoints({ ...cluster, outputs: { ...cluster.outputs, ClientEndpoints: clientUrl(address, true) } });
   out = join(newFolder(), 'client files');
@@ -54,7 +55,7 @@ test('status, the metric of the alarm and a plan name expired clients until they
   }
   const named = async () =>
     (await problemsNow(cluster)).flatMap(({ text }) => /of the client (\w+) ended/.exec(text)?.[1] ?? []);
-  const plan = async () => (await startCli(cluster, 'upgrade', '--to', '3.6.18', '--dry-run').ended).text;
+  const plan = async () => (await startCli(cluster, 'upgrade', '--to', latestPatch('3.6'), '--dry-run').ended).text;
   expect(await named()).toEqual(['gone', 'kube']);
   expect(await plan()).toMatch(/Warning: .* expired: kube .*, gone /);
   const logs = new CloudWatchLogsClient(sdkOptions(cluster.localAws));

@@ -1,7 +1,7 @@
 /** MigrateToTls moves a cluster from plain HTTP to TLS under load, through members that serve both. */
 
 import { expect, test } from '@jest/globals';
-import { getMinorFacts } from '#model/versions/minors.ts';
+import { getMinorFacts, latestPatch } from '#model/versions/minors.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import { exchange } from '../../../agent/clients/http.ts';
@@ -31,7 +31,7 @@ async function underLoad(cluster: TestCluster, etcd: string, to: string): Promis
 }
 
 /** `npm run test:all` adds a 2.x, which serves TLS and HTTP on different ports. */
-const versions = ['3.5.37', ...(isAll ? ['2.3.8'] : [])];
+const versions = [latestPatch('3.5'), ...(isAll ? ['2.3.8'] : [])];
 
 test.each(versions)('etcd %s migrates to both transports, then to TLS only, without losing a write', async (etcd) => {
   const cluster = await createdWith(etcd, 3);

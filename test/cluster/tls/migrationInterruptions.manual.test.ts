@@ -6,6 +6,7 @@
 import { rmSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import type { TransportMode } from '#model/record/start.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createdCluster, succeeds, type TestCluster } from '../support/cluster.ts';
 import { entered, migrate, startMigration, stopAt } from '../support/executions.ts';
 import { layoutOf } from '../support/instanceFiles.ts';
@@ -16,7 +17,7 @@ import { expectServing, startedSince, startsOf } from '../support/upgrade.ts';
 let cluster: TestCluster;
 beforeAll(async () => {
   const settings = { tls: false, memberHealthyTimeoutSeconds: 30 };
-  cluster = await createdCluster({ members: 3, etcd: '3.5.37', settings });
+  cluster = await createdCluster({ members: 3, etcd: latestPatch('3.5'), settings });
 });
 afterAll(() => cluster?.close());
 afterEach(() => cluster.localAws.services.disturbances.removeAll());

@@ -1,7 +1,7 @@
 /** Renews short-lived certificates under an open-loop load. From etcd 3.2 on, no request fails. */
 
 import { expect, test } from '@jest/globals';
-import { getMinorFacts } from '#model/versions/minors.ts';
+import { getMinorFacts, latestPatch } from '#model/versions/minors.ts';
 import type { TlsIdentity } from '../../../agent/clients/http.ts';
 import { startLoad } from '../../../infra/local/rehearse/load.ts';
 import { certificateOf } from '../support/authority.ts';
@@ -34,8 +34,8 @@ async function untilRenewed(cluster: TestCluster, identity: TlsIdentity): Promis
 test.each([
   ['3.1.20', 1],
   ['3.2.32', 2],
-  ['3.5.37', 2],
-  ['3.7.5', 2],
+  [latestPatch('3.5'), 2],
+  [latestPatch('3.7'), 2],
 ])('etcd %s serves during %d renewals of its certificate', async (etcd, times) => {
   const cluster = await createdCluster({ members: 3, etcd, settings: { tls: true }, revised: shortenCertificates });
   try {

@@ -1,5 +1,6 @@
 /** RotateCertificateAuthority as synthesized, with real agents and real etcd, under load. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import type { TlsIdentity } from '../../../agent/clients/http.ts';
 import { authorityName, deployGeneration, expectAuthorities, pemsIn, versionAt } from '../support/authority.ts';
@@ -9,7 +10,7 @@ import { rotateAuthority, startAuthorityRotation, stopAt } from '../support/exec
 import { lockOf } from '../support/record.ts';
 import { expectNoLoss, startTraffic, type Traffic } from '../support/traffic.ts';
 
-const size = { members: 3, etcd: '3.5.37' };
+const size = { members: 3, etcd: latestPatch('3.5') };
 const settings = { tls: true };
 let cluster: TestCluster;
 let app: TlsIdentity;

@@ -5,6 +5,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import type { TlsIdentity } from '../../../agent/clients/http.ts';
 import { authorityName, deployGeneration, expectAuthorities, versionAt } from '../support/authority.ts';
@@ -101,7 +102,7 @@ function delay({ task }: State): void {
 }
 
 describe('RotateCertificateAuthority under load', () => {
-  const etcd = '3.5.37';
+  const etcd = latestPatch('3.5');
   beforeAll(() => create(etcd));
   afterAll(() => end(etcd));
 
@@ -160,7 +161,7 @@ describe('RotateCertificateAuthority under load', () => {
 });
 
 describe('RotateCertificateAuthority', () => {
-  test.each(['3.1.20', '3.3.27', '3.7.5'])(
+  test.each(['3.1.20', '3.3.27', latestPatch('3.7')])(
     'completes with etcd %s, which then rejects the old client',
     async (etcd) => {
       await create(etcd);

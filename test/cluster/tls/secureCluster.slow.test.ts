@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { clientPort, peerPort } from '#model/dns/addresses.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { tokenHeader } from '../../../infra/local/page/guard.ts';
 import { startPage } from '../../../infra/local/page/server.ts';
 import { sourceOfLocalAws } from '../../../infra/local/page/sourceOfLocalAws.ts';
@@ -155,8 +156,8 @@ test('etcd identifies users by their certificate and limits them to their role, 
 });
 
 testInAll('RollingUpgrade works over TLS with authentication enabled', async () => {
-  await succeeds(upgrade(cluster, { to: '3.5.37' }));
-  await expectUpgraded(cluster, '3.5.37', 3);
+  await succeeds(upgrade(cluster, { to: latestPatch('3.5') }));
+  await expectUpgraded(cluster, latestPatch('3.5'), 3);
   const [{ address = '' } = {}] = await settled(cluster, 3);
   for (const { instanceId } of await cluster.members())
     expect((await versionAt(address, identityOf(instanceId))).status).toBe(200);
@@ -168,7 +169,7 @@ testInAll('RollingUpgrade works over TLS with authentication enabled', async () 
 testInAll('RotateInstances works with authentication enabled', async () => {
   const [first] = await cluster.members();
   await succeeds(runRotation(cluster, { reason: 'users', instances: [first?.instanceId] }));
-  await expectUpgraded(cluster, '3.5.37', 3);
+  await expectUpgraded(cluster, latestPatch('3.5'), 3);
 });
 
 test('no private key, credential or token is in any file, log or record', async () => {

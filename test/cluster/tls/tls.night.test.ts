@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { clientPort, clientUrl, peerPort } from '#model/dns/addresses.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { compareVersions } from '#model/versions/versions.ts';
+import { currentReleases } from '../../etcdVersions.ts';
 import {
   createTestAuthority,
   type KeyAndCertificate,
@@ -16,7 +17,7 @@ import { ask, offers, renew, startTlsCluster, type TlsCluster } from '../support
 
 const versions = [
   ...['2.0.5', '2.1.1', '2.2.5', '2.3.8'],
-  ...['3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.37', '3.6.18', '3.7.5'],
+  ...['3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', ...currentReleases],
 ];
 
 const noMember = { instanceId: 'i-00000009', address: '127.0.0.1', domain: 'etcd.etcd.internal' };

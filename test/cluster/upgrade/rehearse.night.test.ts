@@ -2,8 +2,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { newFolder } from '../../folders.ts';
 import { startCommand } from '../support/commands.ts';
+
+const target = latestPatch('3.5');
 
 let folder: string;
 beforeEach(() => {
@@ -20,10 +23,10 @@ const leftovers = () => readdirSync(folder).filter((name) => name.startsWith('et
 
 test('the command rehearses an upgrade under load and leaves only a self-contained report', async () => {
   const report = join(folder, 'reports', 'rehearsal.html');
-  const options = ['--from', '3.5.31', '--to', '3.5.37', '--members', '3', '--every', '20', '--report', report];
+  const options = ['--from', '3.5.31', '--to', target, '--members', '3', '--every', '20', '--report', report];
   const { code, text } = await rehearse(...options).ended;
-  expect([code, text]).toEqual([0, expect.stringContaining('Upgraded 3 members from 3.5.31 to 3.5.37')]);
-  expect(text).toContain('Plan: cluster etcd from 3.5.31 to 3.5.37 in 1 hop');
+  expect([code, text]).toEqual([0, expect.stringContaining(`Upgraded 3 members from 3.5.31 to ${target}`)]);
+  expect(text).toContain(`Plan: cluster etcd from 3.5.31 to ${target} in 1 hop`);
   expect(text).toMatch(/, 0 of \d{3,} acknowledged writes lost/);
   expect(text).toContain(`Report: ${report}`);
   const page = readFileSync(report, 'utf8');
@@ -46,7 +49,7 @@ test('the command rehearses an adoption under load', async () => {
 });
 
 test('an interrupted command deletes its files', async () => {
-  const args = ['--from', '3.5.31', '--to', '3.5.37', '--members', '1', '--report', join(folder, 'r.html')];
+  const args = ['--from', '3.5.31', '--to', target, '--members', '1', '--report', join(folder, 'r.html')];
   const { child, ended, printed } = rehearse(...args);
   await printed(/Wait until every member is healthy/);
   child.kill('SIGINT');

@@ -1,6 +1,7 @@
 /** The hop to 3.6 needs a raft snapshot, which only its own low count brings about in time. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { createdCluster, succeeds, type TestCluster } from '../support/cluster.ts';
 import { upgrade } from '../support/executions.ts';
@@ -24,8 +25,8 @@ test.each([
   const cluster = await createdCluster({ members: 3, etcd: '3.4.15', memoryMiB: 4_096, settings });
   onTestFinished(cluster.close);
   // No client writes, so etcd 3.4 has never saved its applied index. The upgrade has to make it do that.
-  await succeeds(upgrade(cluster, { to: '3.6.18', v2Keys: 'delete' }));
-  await expectUpgraded(cluster, '3.6.18', 3);
+  await succeeds(upgrade(cluster, { to: latestPatch('3.6'), v2Keys: 'delete' }));
+  await expectUpgraded(cluster, latestPatch('3.6'), 3);
 
   const starts = await readStarts(cluster);
   const usual = starts[0]?.replace('3.4: ', '');

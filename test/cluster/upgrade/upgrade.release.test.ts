@@ -1,6 +1,7 @@
 /** RollingUpgrade as synthesized, with real agents and real etcd of every minor, under load. */
 
 import { afterEach, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { ladder, newest } from '../../etcdVersions.ts';
 import { startClients, underUpgrade } from '../support/clients.ts';
 import { succeeds, type TestCluster, within } from '../support/cluster.ts';
@@ -38,7 +39,7 @@ test('one execution upgrades three members from 2.0.0 to the newest release thro
     '2.1.1',
     ...ladder.slice(0, 8),
     // Restarted without the v2 API.
-    '3.5.37',
+    latestPatch('3.5'),
     ...ladder.slice(8),
   ]);
 });

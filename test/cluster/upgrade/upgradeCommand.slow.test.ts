@@ -1,12 +1,16 @@
 /** `npm run upgrade` against a running cluster. */
 import { StopExecutionCommand } from '@aws-sdk/client-sfn';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { arnOf } from '../../../infra/cli/executions/start.ts';
 import { testInAll } from '../../inAll.ts';
 import { eventually, type TestCluster } from '../support/cluster.ts';
 import { keepEndpoints, startCli } from '../support/commands.ts';
 import { archiveIn } from '../support/record.ts';
 import { createdWith, expectUpgraded } from '../support/upgrade.ts';
+
+const target = latestPatch('3.5');
+const targetInName = target.replaceAll('.', '_');
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -21,33 +25,33 @@ const status = () => startCli(cluster, 'status').ended;
 const upgrade = (...args: string[]) => startCli(cluster, 'upgrade', ...args).ended;
 
 test('the command prints the plan of a dry run and changes nothing', async () => {
-  const { code, stdout } = await upgrade('--to', '3.5.37', '--dry-run');
+  const { code, stdout } = await upgrade('--to', target, '--dry-run');
   expect([code, stdout]).toEqual([0, expect.stringContaining('Dry run: nothing was changed')]);
-  expect(stdout).toContain('Plan: cluster etcd from 3.4.15 to 3.5.37 in 1 hop');
+  expect(stdout).toContain(`Plan: cluster etcd from 3.4.15 to ${target} in 1 hop`);
   const after = await status();
   expect([after.code, after.stdout]).toEqual([
     0,
-    expect.stringMatching(/SUCCEEDED +\S*RollingUpgrade +dry-run-to-3_5_37-/),
+    expect.stringMatching(String.raw`SUCCEEDED +\S*RollingUpgrade +dry-run-to-${targetInName}-`),
   ]);
 });
 
 test('the upgrade continues after Ctrl-C, and --watch follows it again', async () => {
   const archive = await archiveIn(cluster);
-  const { child, ended, printed } = startCli(cluster, 'upgrade', '--to', '3.5.37');
+  const { child, ended, printed } = startCli(cluster, 'upgrade', '--to', target);
   await printed(/Hop 1 of 1/);
   child.kill('SIGINT');
   const { code, stdout } = await ended;
   expect([code, stdout]).toEqual([130, expect.stringContaining('Stopped watching')]);
-  const [, name = ''] = /--watch (to-3_5_37-\S+)/.exec(stdout) ?? [];
+  const [, name = ''] = new RegExp(String.raw`--watch (to-${targetInName}-\S+)`).exec(stdout) ?? [];
   const back = await upgrade('--watch', name);
   expect([back.code, back.stderr]).toEqual([0, `Cluster etcd: local, in ${cluster.folder}\n`]);
   expect(back.stdout).toMatch(/0:\d\d {2}Plan: cluster etcd/);
-  expect(back.stdout).toContain('Hop 1 of 1: 3.4.15 to 3.5.37');
-  expect(back.stdout.match(/i-\w+: runs 3\.5\.37, \d+ ms without etcd/g)).toHaveLength(3);
+  expect(back.stdout).toContain(`Hop 1 of 1: 3.4.15 to ${target}`);
+  expect(back.stdout.match(new RegExp(String.raw`i-\w+: runs ${target}, \d+ ms without etcd`, 'g'))).toHaveLength(3);
   expect(back.stdout.match(/i-\w+, the leader: upgrade, 3 of 3/g)).toHaveLength(1);
-  expect(back.stdout).toContain('Upgraded: cluster etcd, 3.4.15 to 3.5.37, in ');
-  expect(back.stdout.match(/i-\w+ {2}3\.4\.15 {2}-> {2}3\.5\.37/g)).toHaveLength(3);
-  await expectUpgraded(cluster, '3.5.37', 3);
+  expect(back.stdout).toContain(`Upgraded: cluster etcd, 3.4.15 to ${target}, in `);
+  expect(back.stdout.match(new RegExp(String.raw`i-\w+ {2}3\.4\.15 {2}-> {2}${target}`, 'g'))).toHaveLength(3);
+  await expectUpgraded(cluster, target, 3);
   expect(await archiveIn(cluster)).toBe(archive);
 });
 
@@ -64,7 +68,7 @@ test('EventBridge has the changes of the lock, the versions and the membership',
     cluster: 'etcd',
     id: expect.stringMatching(/^audit#/),
     who: expect.stringMatching(/^i-/),
-    what: expect.stringMatching(/changed from 3\.4\.15 to 3\.5\.37$/),
+    what: expect.stringMatching(String.raw`changed from 3\.4\.15 to ${target}$`),
     why: 'a step of an upgrade',
   });
 });
@@ -101,10 +105,15 @@ testInAll('the command and `npm run status` report a stopped upgrade until it is
   expect(stdout).toContain(resume);
   const halted = await status();
   expect(halted.code).toBe(1);
-  expect(halted.stdout).toMatch(/the upgrade from 3\.5\.37 to 3\.5\.31 .* in the hop 3\.5\.37 to 3\.5\.31 .*--resume/);
+  expect(halted.stdout).toMatch(
+    new RegExp(String.raw`the upgrade from ${target} to 3\.5\.31 .* in the hop ${target} to 3\.5\.31 .*--resume`),
+  );
   expect(halted.stdout).toContain('docs/runbook.md#upgrade-halted');
   const resumed = await upgrade('--resume', '--json');
-  expect([resumed.code, resumed.stderr]).toEqual([0, expect.stringMatching(/Hop 1 of 1: 3\.5\.37 to 3\.5\.31/)]);
+  expect([resumed.code, resumed.stderr]).toEqual([
+    0,
+    expect.stringMatching(String.raw`Hop 1 of 1: ${target} to 3\.5\.31`),
+  ]);
   const report = JSON.parse(resumed.stdout) as { outcome: string; members: { after: string }[] };
   expect(report.outcome).toBe('upgraded');
   expect(report.members.map(({ after }) => after)).toEqual(['3.5.31', '3.5.31', '3.5.31']);

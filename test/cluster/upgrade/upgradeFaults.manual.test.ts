@@ -5,6 +5,7 @@ import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { minorRange } from '#model/versions/versions.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { newFolder } from '../../folders.ts';
@@ -15,7 +16,7 @@ import { lockOf } from '../support/record.ts';
 import { createdWith, otherRelease, startedSince, startsOf, threeHealthy } from '../support/upgrade.ts';
 
 const run = promisify(execFile);
-const [older, newer] = ['3.5.31', '3.5.37'];
+const [older, newer] = ['3.5.31', latestPatch('3.5')];
 const broken = { 'exits at once': '3.5.33', 'never answers': '3.5.34', 'cannot read the data': '3.5.35' } as const;
 let cluster: TestCluster;
 

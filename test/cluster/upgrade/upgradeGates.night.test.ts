@@ -1,5 +1,6 @@
 /** Conditions between two minors, which RollingUpgrade fulfils itself or reports. */
 import { afterEach, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { exchangeWithEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { eventually, succeeds, type TestCluster } from '../support/cluster.ts';
@@ -24,19 +25,19 @@ async function postV3(path: string, body: object): Promise<void> {
 test('an upgrade from 3.5.31 to 3.6 first installs the required patch', async () => {
   cluster = await createdWith('3.5.31', 1);
   await write(await address(), '3.5.31', 'color', 'green');
-  const end = await succeeds(upgrade(cluster, { to: '3.6.18' }));
-  expect(hopsOf(end.output)).toEqual(['3.5.37', '3.6.18']);
-  await expectUpgraded(cluster, '3.6.18', 1);
-  expect(await read(await address(), '3.6.18', 'color')).toBe('green');
+  const end = await succeeds(upgrade(cluster, { to: latestPatch('3.6') }));
+  expect(hopsOf(end.output)).toEqual([latestPatch('3.5'), latestPatch('3.6')]);
+  await expectUpgraded(cluster, latestPatch('3.6'), 1);
+  expect(await read(await address(), latestPatch('3.6'), 'color')).toBe('green');
 });
 
 test('an upgrade from 3.6.0 to 3.7 first installs the required patch, and a single member can go back', async () => {
   cluster = await createdWith('3.6.0', 1);
-  const end = await succeeds(upgrade(cluster, { to: '3.7.5' }));
-  expect(hopsOf(end.output)).toEqual(['3.6.18', '3.7.5']);
-  await expectUpgraded(cluster, '3.7.5', 1);
-  await succeeds(upgrade(cluster, { to: '3.6.18' }));
-  await expectUpgraded(cluster, '3.6.18', 1);
+  const end = await succeeds(upgrade(cluster, { to: latestPatch('3.7') }));
+  expect(hopsOf(end.output)).toEqual([latestPatch('3.6'), latestPatch('3.7')]);
+  await expectUpgraded(cluster, latestPatch('3.7'), 1);
+  await succeeds(upgrade(cluster, { to: latestPatch('3.6') }));
+  await expectUpgraded(cluster, latestPatch('3.6'), 1);
 });
 
 test('an upgrade to 3.6 fails with v2 keys and names them, unless the input asks to delete them', async () => {
@@ -44,14 +45,14 @@ test('an upgrade to 3.6 fails with v2 keys and names them, unless the input asks
   // Makes `write` and `read` use the v2 API.
   const ofV2 = '2.3.8';
   await write(await address(), ofV2, 'color', 'green');
-  await succeeds(upgrade(cluster, { to: '3.5.37' }));
+  await succeeds(upgrade(cluster, { to: latestPatch('3.5') }));
   expect(await read(await address(), ofV2, 'color')).toBe('green');
-  const refused = await upgrade(cluster, { to: '3.6.18' });
+  const refused = await upgrade(cluster, { to: latestPatch('3.6') });
   expect(refused).toMatchObject({ status: 'FAILED', error: 'UpgradeNotPossible' });
   expect(refused.cause).toMatch(/the v2 store contains \/color.*"v2Keys": "delete"/);
   expect((await lockOf(cluster))?.holder).toBeUndefined();
-  await succeeds(upgrade(cluster, { to: '3.6.18', v2Keys: 'delete' }));
-  await expectUpgraded(cluster, '3.6.18', 1);
+  await succeeds(upgrade(cluster, { to: latestPatch('3.6'), v2Keys: 'delete' }));
+  await expectUpgraded(cluster, latestPatch('3.6'), 1);
 });
 
 test('keys of the v2 API survive new instances in 3.5 and the loss of all members', async () => {
@@ -62,7 +63,7 @@ test('keys of the v2 API survive new instances in 3.5 and the loss of all member
     return Promise.all(members.map((member) => read(member.address, ofV2, 'color')));
   };
   await write(await address(), ofV2, 'color', 'green');
-  await succeeds(upgrade(cluster, { to: '3.5.37' }));
+  await succeeds(upgrade(cluster, { to: latestPatch('3.5') }));
   await succeeds(runRotation(cluster, { reason: 'a test' }));
   expect(await served()).toEqual(['green', 'green', 'green']);
   // The last backup is from before this key.
@@ -86,7 +87,7 @@ test('an upgrade from 3.4 fails with authentication enabled before it restarts a
   await postV3('/auth/role/add', { name: 'root' });
   await postV3('/auth/user/grant', { user: 'root', role: 'root' });
   await postV3('/auth/enable', {});
-  const end = await upgrade(cluster, { to: '3.5.37' });
+  const end = await upgrade(cluster, { to: latestPatch('3.5') });
   expect(end.status).toBe('FAILED');
   expect(end.cause).toMatch(/etcd authentication is enabled.*11943.*etcdctl auth disable/);
   expect((await lockOf(cluster))?.holder).toBeUndefined();

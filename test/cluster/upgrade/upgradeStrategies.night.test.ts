@@ -1,6 +1,7 @@
 /** RollingUpgrade in place and by replacement, with three and five members, under load. */
 
 import { afterEach, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { write } from '../../../infra/local/rehearse/kv.ts';
 import { releaseOfTwoThree } from '../../etcdVersions.ts';
 import { startClients, underUpgrade } from '../support/clients.ts';
@@ -16,8 +17,8 @@ afterEach(() => cluster?.close());
 const rows: readonly [size: number, from: string, to: string, strategy: 'inPlace' | 'replace'][] = [
   [3, releaseOfTwoThree, '3.0.17', 'replace'],
   [5, releaseOfTwoThree, '3.0.17', 'inPlace'],
-  [5, '3.5.37', '3.6.18', 'inPlace'],
-  [3, '3.5.37', '3.6.18', 'replace'],
+  [5, latestPatch('3.5'), latestPatch('3.6'), 'inPlace'],
+  [3, latestPatch('3.5'), latestPatch('3.6'), 'replace'],
 ];
 
 test.each(rows)('an upgrade of %i members from %s to %s (%s) works under load', async (size, from, to, strategy) => {

@@ -5,6 +5,7 @@
 import { mkdirSync } from 'node:fs';
 import { expect } from '@jest/globals';
 import { chromium } from 'playwright-core';
+import { latestPatch } from '#model/versions/minors.ts';
 import { startPage } from '../../../infra/local/page/server.ts';
 import { sourceOfLocalAws } from '../../../infra/local/page/sourceOfLocalAws.ts';
 import { chromiumOrInstall } from '../../chromium.ts';
@@ -17,9 +18,12 @@ import { pause } from '../support/instanceFaults.ts';
 import { lockOf } from '../support/record.ts';
 import { expectUpgraded } from '../support/upgrade.ts';
 
+const older = latestPatch('3.6');
+const newer = latestPatch('3.7');
+
 const executablePath = chromiumOrInstall();
 const screenshots = new URL('../../../test-output/page/', import.meta.url).pathname;
-const to = '3.7.5';
+const to = newer;
 
 async function openPage({ localAws }: TestCluster) {
   const source = sourceOfLocalAws(localAws);
@@ -35,15 +39,17 @@ async function openPage({ localAws }: TestCluster) {
 }
 
 testIf(executablePath !== null)('the page and the console show what is true at each point of an upgrade', async () => {
-  const cluster = await createdCluster({ members: 3, etcd: '3.6.18' });
+  const cluster = await createdCluster({ members: 3, etcd: older });
   onTestFinished(cluster.close);
   const page = await openPage(cluster);
   const shoot = (name: string) => page.screenshot({ path: `${screenshots}upgrade-${name}.png` });
   const state = (label: string) => page.getByRole('button', { name: new RegExp(`^${label}(, \\d+ retr.*)?$`) });
 
   const planned = await succeeds(upgrade(cluster, { to, dryRun: true }));
-  expect(JSON.parse(planned.output ?? '').summary).toMatch(/^Dry run: nothing is changed.*3\.6\.18 to 3\.7\.5/);
-  await page.getByRole('heading', { name: /^Dry run: Upgrade from 3.6.18/ }).waitFor();
+  expect(JSON.parse(planned.output ?? '').summary).toMatch(
+    new RegExp(`^Dry run: nothing is changed.*${older} to ${newer}`),
+  );
+  await page.getByRole('heading', { name: new RegExp(`^Dry run: Upgrade from ${older}`) }).waitFor();
   await page.locator('.plan', { hasText: 'Plan: upgrade cluster' }).waitFor();
   await expectAnswers(page, { well: /Healthy/, running: /Nothing/, member: /None/, toDo: /No$/ });
   expect(await page.getByRole('button', { name: /^Plan again/ }).count()).toBe(0);
@@ -57,7 +63,12 @@ testIf(executablePath !== null)('the page and the console show what is true at e
   const frozen = await pause(cluster.localAws, instanceId);
   held.release();
   const member = new RegExp(`(?=.*member 2 of 3).*${instanceId}.*Next after it: ${next}`);
-  await expectAnswers(page, { well: /Degraded.*quorum/, running: /3\.7\.5.*lock/, member, toDo: /Not now/ });
+  await expectAnswers(page, {
+    well: /Degraded.*quorum/,
+    running: new RegExp(`${newer}.*lock`),
+    member,
+    toDo: /Not now/,
+  });
   await shoot('running');
 
   const { cause } = await cluster.ended(execution);
@@ -94,6 +105,6 @@ testIf(executablePath !== null)('the page and the console show what is true at e
   });
   await shoot('redriven');
   const { output = '' } = await succeeds(cluster.ended(execution));
-  expect(JSON.parse(output).summary).toMatch(/runs etcd 3\.7\.5.*3\.6\.18/);
+  expect(JSON.parse(output).summary).toMatch(new RegExp(`runs etcd ${newer}.*${older}`));
   await expectUpgraded(cluster, to, 3);
 });

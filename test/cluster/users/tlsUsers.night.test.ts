@@ -12,6 +12,7 @@ import { cancelDowngrade, enableDowngrade } from '../../../agent/clients/etcd/et
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import { createEtcdMembership, type EtcdMembership } from '../../../agent/clients/etcd/etcdMembership.ts';
 import { openSnapshot } from '../../../agent/clients/etcd/etcdSnapshot.ts';
+import { currentReleases } from '../../etcdVersions.ts';
 import { testWhere } from '../../jest/lifecycle.ts';
 import { ownAddress } from '../../loopback.ts';
 import {
@@ -23,7 +24,7 @@ import { eventually, within } from '../support/cluster.ts';
 import { ask, startTlsCluster, type TlsCluster } from '../support/tlsMembers.ts';
 
 const noMember = { instanceId: 'i-00000009', address: '127.0.0.1', domain: 'etcd.etcd.internal' };
-const versions = ['3.2.32', '3.3.27', '3.4.15', '3.5.37', '3.6.18', '3.7.5'];
+const versions = ['3.2.32', '3.3.27', '3.4.15', ...currentReleases];
 
 let authority: TestAuthority;
 let agent: KeyAndCertificate;

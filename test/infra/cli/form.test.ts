@@ -148,11 +148,11 @@ describe('maintain', () => {
 
   test('says what it has done', async () => {
     const replaced = ['i-1', 'i-2'].map((old) => ({ old, newMember: 'i-9', beganAt: time, endedAt: time }));
-    events = [{ replaced }, { to: '3.6.18' }].map((Output) => ({
+    events = [{ replaced }, { to: '3.6.17' }].map((Output) => ({
       taskSucceededEventDetails: { resourceType: 'states', resource: '', output: JSON.stringify({ Output }) },
     }));
     ending({ outcome: 'Maintenance complete', output: idle });
-    expect((await runCommand('maintain --yes', 'terminal')).lastLine).toMatch(/^Maintained: .*3\.6\.18.*2 instances/);
+    expect((await runCommand('maintain --yes', 'terminal')).lastLine).toMatch(/^Maintained: .*3\.6\.17.*2 instances/);
   });
 });
 

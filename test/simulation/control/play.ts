@@ -1,5 +1,6 @@
 /** Plays one schedule with or without the agents' remedies. This file and what it imports run in a simulated process. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createdCluster } from '../../cluster/support/cluster.ts';
 import { leaderFirst, settled } from '../../cluster/support/group.ts';
 import { putItem } from '../../cluster/support/record.ts';
@@ -18,7 +19,7 @@ export interface Played extends Harm {
 
 export const controlCluster = {
   members: 3,
-  etcd: '3.6.18',
+  etcd: latestPatch('3.6'),
   links: true,
   settings: { quotaMiB: 8_192, dataVolumeGiB: 50 },
 } as const;

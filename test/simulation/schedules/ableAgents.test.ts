@@ -35,7 +35,7 @@ function isPromised(sick: string, sickness: Sickness): boolean {
     cluster: { localAws: { regions: () => [region], links: { all: () => [] } } } as object,
     serving: {
       world: { etcd },
-      disks: new Map(nodes.map((node) => [node.address, { node, version: '3.6.18' }])),
+      disks: new Map(nodes.map((node) => [node.address, { node, version: '3.6.17' }])),
     } as object,
   });
   return followAbility(scene, ['s3'])() !== null;

@@ -1,6 +1,7 @@
 /** Problems that outlast the range in which CloudWatch looks for data. alarmInvariants.ts checks the time in between. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'expect';
+import { latestPatch } from '#model/versions/minors.ts';
 import { listAlarms } from '../../cluster/support/alarms.ts';
 import { starterOf, stop } from '../../cluster/support/executions.ts';
 import { lockOf } from '../../cluster/support/record.ts';
@@ -59,7 +60,7 @@ export const archiverHangs = raises('ArchiveUnknown', (stage) =>
 );
 
 const stopAndResume = raises('RollingUpgradeAborted', async ({ scene }) => {
-  const execution = await starterOf('RollingUpgrade')(scene.cluster, { to: '3.7.5' });
+  const execution = await starterOf('RollingUpgrade')(scene.cluster, { to: latestPatch('3.7') });
   await until(async () => ((await lockOf(scene.cluster))?.holder === execution ? null : 'the lock is not taken'));
   await sleep(5_000);
   await stop(scene.cluster, execution);

@@ -1,5 +1,6 @@
 /** What a redrive does to each state machine. */
 import { expect } from 'expect';
+import { latestPatch } from '#model/versions/minors.ts';
 import { withoutPosition } from '../../../workflows/states/stateNames.ts';
 import { starterOf } from '../../cluster/support/executions.ts';
 import { publishImage } from '../../cluster/support/maintenance.ts';
@@ -68,7 +69,7 @@ export const upgradeIsInterrupted: Story = async ({ scene }) => {
   const operator = createOperator(scene);
   const upgrade = (input: object, how: Interruption) =>
     operator.interrupted('RollingUpgrade', input, 'upgradeMember', how);
-  const request = { to: '3.6.18' };
+  const request = { to: latestPatch('3.6') };
 
   const stopped = await upgrade(request, 'before');
   await expectRefusal(operator, stopped.execution, `it is a step of ${topOf(stopped)}`);

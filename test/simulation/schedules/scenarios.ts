@@ -1,6 +1,7 @@
 /** The operations that schedules run. Together they start every state machine. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { latestPatch } from '#model/versions/minors.ts';
 import { besideOld } from '../../cluster/support/adoption.ts';
 import { authorityName, pemsIn } from '../../cluster/support/authority.ts';
 import { clientIdentity } from '../../cluster/support/clientIdentity.ts';
@@ -19,7 +20,7 @@ import { patched, redeployed, year } from './year.ts';
 
 // No operation depends on events, and their function would run for each entry of the audit trail.
 const settings = { memberHealthyTimeoutSeconds: 90, events: false };
-const cluster = { members: 3, etcd: '3.5.37', links: true, settings };
+const cluster = { members: 3, etcd: latestPatch('3.5'), links: true, settings };
 const actions = ['resume', 'rollBack', 'abandon'];
 
 const refused = { failsAt: ['Check the request'] };
@@ -95,14 +96,14 @@ const operations = {
   },
   'ClusterBootstrap/twoRegions': { ...bootstrap, cluster: { ...cluster, members: [2, 1], roundTripMs: 25 }, calls: 14 },
   'RollingUpgrade/inPlace': {
-    ...upgrade('3.4.15', { to: '3.6.18', v2Keys: 'delete' }, 70),
+    ...upgrade('3.4.15', { to: latestPatch('3.6'), v2Keys: 'delete' }, 70),
     detours: abandoned('Back up the member'),
     starts: 12,
     // Once one member serves the v2 API, a new plan deletes the keys through it, and does not turn it on in the others.
     savesOnResume: 2,
   },
   'RollingUpgrade/replace': {
-    ...upgrade('3.5.37', { to: '3.6.18', strategy: 'replace' }, 70),
+    ...upgrade(latestPatch('3.5'), { to: latestPatch('3.6'), strategy: 'replace' }, 70),
     detours: [{ failsAt: ['Choose the next instance'] }],
     discardsOnResume: true,
   },
@@ -179,7 +180,7 @@ const operations = {
   },
   'AdoptCluster/2.3': adoption('2.3.8'),
   'RollingUpgrade/down': {
-    ...upgrade('3.6.18', { to: '3.5.37' }, 45),
+    ...upgrade(latestPatch('3.6'), { to: latestPatch('3.5') }, 45),
     detours: [{ failsAt: ['Upgrade member 1 of 3'] }, { input: { action: 'rollBack' } }],
   },
   'ClusterBootstrap/returning': { ...bootstrap, story: stories.stackReturns(returning), deployedLater: returning },
@@ -192,10 +193,10 @@ const operations = {
     calls: 60,
     async story({ scene }) {
       publishImage(scene.cluster.localAws);
-      await foundLongAgo(scene.cluster, '3.5.37');
+      await foundLongAgo(scene.cluster, latestPatch('3.5'));
     },
     reached: (members, first) =>
-      members.every(({ instanceId, etcd }) => !first.includes(instanceId) && etcd.version === '3.5.37'),
+      members.every(({ instanceId, etcd }) => !first.includes(instanceId) && etcd.version === latestPatch('3.5')),
   },
   'Drill/crash': { ...drill({ failure: 'crash' }, 16), detours: [refused, { failsAt: ['Begin to measure'] }] },
   'Drill/freeze': drill({ failure: 'freeze', seconds: 40 }, 16),

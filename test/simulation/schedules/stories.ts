@@ -3,6 +3,7 @@
  * acknowledged write may be missing after the operation. A story throws if the agents break its own rule.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { latestPatch } from '#model/versions/minors.ts';
 import { saveStack } from '../../../infra/local/aws/cloudformation/stacks.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { prepareTestCluster, type TestClusterOptions } from '../../cluster/support/cluster.ts';
@@ -24,7 +25,7 @@ import {
 import { converged, execute, until } from './waits.ts';
 
 const stack = 'etcd-etcd';
-export const returning = { members: 3, etcd: '3.5.37', settings: { restoreFrom: { cluster: 'etcd' } } };
+export const returning = { members: 3, etcd: latestPatch('3.5'), settings: { restoreFrom: { cluster: 'etcd' } } };
 
 export const membersAreLost =
   (count: number): Story =>

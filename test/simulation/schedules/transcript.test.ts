@@ -11,7 +11,7 @@ const trace = `70.0 OPERATOR starts Drill {"failure":"freeze"}
 71.0 ${first} etcd and the agent are frozen for a drill {"seconds":40}
 75.0 Drill "Measure": called
 76.0 ${second} etcd ended: its process ended {"lastOutput":""}
-77.0 ${second} etcd started {"pid":117,"version":"3.5.37"}
+77.0 ${second} etcd started {"pid":117,"version":"3.5.36"}
 111.1 ${first} freeze ended {"cutShort":null}
 112.0 OPERATOR sees SUCCEEDED {"at":"2026-01-01T00:01:52.000Z","revision":51,"laterWrites":0,"verdict":"passed"}
 120.0 AUDIT lock taken with token 1: Drill
@@ -40,7 +40,7 @@ test.each([
   ['another state', replace('Measure', 'Wait')],
   ['a second restart', repeat(5, 2)],
   ['another order on one instance', swap(5, 6)],
-  ['another version', replace('3.5.37', '3.6.18')],
+  ['another version', replace('3.5.36', '3.6.17')],
   ['another result', replace('passed', 'failed')],
   ['lost writes', replace('"laterWrites":0', '"laterWrites":2')],
   ['an election', insert(5, `75.5 ETCD ${second} leads`)],

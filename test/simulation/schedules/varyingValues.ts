@@ -1,4 +1,5 @@
 /** Hides values that follow the clock, the number of drawn ids, the machine or the release. Pure. */
+import { maskLatestPatches } from '../../recordedPatches.ts';
 
 const varyingTexts: readonly (readonly [RegExp, string])[] = [
   [/\b127\.\d+\.\d+\./g, '127.0.0.'],
@@ -20,7 +21,7 @@ const varyingNumbers = /^(seconds|revision|keys|unchanged|writes|laterWrites)$|(
 const longestLine = 120;
 
 export function maskText(text: string): string {
-  return varyingTexts.reduce((masked, [from, to]) => masked.replace(from, to), text);
+  return varyingTexts.reduce((masked, [from, to]) => masked.replace(from, to), maskLatestPatches(text));
 }
 
 /** Returns the output of an execution as lines, so that a difference shows the field. Short values share a line. */

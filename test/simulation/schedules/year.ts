@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'expect';
+import { latestPatch } from '#model/versions/minors.ts';
 import { imagesOf } from '../../../infra/local/aws/ec2/images.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { prepareTestCluster, type TestClusterOptions } from '../../cluster/support/cluster.ts';
@@ -67,7 +68,7 @@ export const year: Story = async ({ scene, client }) => {
     expectLabelled((Date.now() - Math.min(...created)) / dayMs, when).toBeLessThan(30);
     // The first window finds the patch. The bucket also has later minors.
     const versions = new Set((await stayingMembers(cluster)).map(({ status }) => status?.etcd.version));
-    if (week !== 2) expectLabelled([...versions], when).toEqual([week < 2 ? '3.5.31' : '3.5.37']);
+    if (week !== 2) expectLabelled([...versions], when).toEqual([week < 2 ? '3.5.31' : latestPatch('3.5')]);
   }
   expect(client.lostInCluster()).toBeNull();
 };

@@ -23,7 +23,7 @@ type Planning = keyof typeof requests;
 const tasks = Object.keys(requests) as Planning[];
 const halted = {
   regions: changeRecord({ home, second, from: { home: 3, second: 0 }, to: { home: 2, second: 1 } }),
-  upgrade: { token: 2, from: '3.5.35', to: '3.5.37', beganAt: 'then', done: [] },
+  upgrade: { token: 2, from: '3.5.35', to: '3.5.99', beganAt: 'then', done: [] },
   transport: { settled: 'both', moving: 'tls' },
 };
 
@@ -96,7 +96,7 @@ export function planTests(): void {
     await created(failed, { upgrade: halted.upgrade, backup: { last: { key: 'backup', at: 'then' } } });
     setMember({ unwell: 'i-2 lags' });
     expect(await plan('planUpgrade', { action: 'resume', to: '' })).toMatchObject({
-      releases: [{ version: '3.5.37', from: 'official' }],
+      releases: [{ version: '3.5.99', from: 'official' }],
       lastBackup: { key: 'backup', at: 'then', madeAt: 'then' },
     });
   });
@@ -109,7 +109,7 @@ export function planTests(): void {
   });
 
   test.each([
-    ['planUpgrade', { from: '3.5.35', to: '3.5.37' }],
+    ['planUpgrade', { from: '3.5.35', to: '3.5.99' }],
     ['planTlsMigration', { from: 'both', to: 'tls', transports: [] }],
     ['planAuthorityRotation', { wanted: 1, members: [] }],
     ['planRegionChange', { action: 'abandon', to: { home: 2, second: 1 } }],

@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { archiveMember } from '#storage/dataArchive.ts';
 import { testInAll } from '../../inAll.ts';
 import { at, execution, fault, member, one } from '../localCluster.ts';
@@ -10,7 +11,7 @@ import { backup, bucket, put, storedData, useLocalArchive } from './localArchive
 import { filledEtcd, linkRelease, type RunningEtcd, snapshotOf, startedWith } from './snapshotSource.ts';
 
 const releases = join(useLocalArchive(), 'etcd-releases');
-const version = '3.5.37';
+const version = latestPatch('3.5');
 const refusal = fault('PreflightFailed', 'marked the data as corrupt');
 
 async function plan(input: object) {

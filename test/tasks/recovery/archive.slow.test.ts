@@ -2,6 +2,7 @@
 import fs from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { recordKinds } from '#storage/wal/records.ts';
 import type { ChosenState } from '../../../tasks/recovery/choosing/chooseState.ts';
 import { deadlines, replace } from '../../agent/host/builtins.ts';
@@ -179,9 +180,9 @@ test('the log is listed until two parts after a time, since a new leader repeats
 });
 
 test.each([
-  ['the end of the log after an upgrade', '3.4.15', '3.4.0', '3.5.37'],
+  ['the end of the log after an upgrade', '3.4.15', '3.4.0', latestPatch('3.5')],
   ['the backup after a downgrade', '3.6.1', '3.6.0', '3.6.1'],
-  ['the end of the log if the cluster version was lowered before the backup', '3.6.1', '3.5.0', '3.5.37'],
+  ['the end of the log if the cluster version was lowered before the backup', '3.6.1', '3.5.0', latestPatch('3.5')],
 ])('a state is loaded by the release of %s', async (_what, etcdVersion, clusterVersion, expected) => {
   await Promise.all([backup(10, 1, { etcdVersion, clusterVersion }), part(11, 20, 10)]);
   expect(await archive.readStateRelease(await stateAt(null))).toBe(expected);

@@ -6,6 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import http from 'node:http';
 import http2 from 'node:http2';
 import { join } from 'node:path';
+import { latestPatch } from '#model/versions/minors.ts';
 import { readLogState } from '#storage/wal/state.ts';
 import { connectingTo } from '../../agent/clients/etcd/grpcAsJson.ts';
 import { answerRequests, replace } from '../../agent/host/builtins.ts';
@@ -14,7 +15,7 @@ import { packMember, write, writes } from './packedMember.ts';
 
 /** As `shortArchive`, with a real log. The revision after each entry is its index. */
 export async function restorableArchive(
-  { etcdVersion = '3.5.37', ...more }: Record<string, unknown> = {},
+  { etcdVersion = latestPatch('3.5'), ...more }: Record<string, unknown> = {},
   into?: string,
 ) {
   const content = await packMember(etcdVersion !== '2.3.8');

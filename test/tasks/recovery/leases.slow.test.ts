@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { beforeAll, expect, test } from '@jest/globals';
 import { calculateShortestKeptTtl } from '#model/data/leases.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { archiveMember } from '#storage/dataArchive.ts';
 import { callGateway } from '../../../agent/clients/etcd/etcdCall.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
@@ -29,7 +30,7 @@ import {
 } from './localArchive.ts';
 
 const temporary = useLocalArchive();
-const version = '3.5.37';
+const version = latestPatch('3.5');
 let planRecovery: typeof import('../../../tasks/recovery/planning/planRecovery.ts').handler;
 let store: typeof import('../../../tasks/recovery/cluster/storeRecoveredData.ts').handler;
 let restoreClone: typeof import('../../../tasks/recovery/clones/restoreClone.ts').handler;
@@ -122,10 +123,14 @@ test('the dry run of an undo counts the leases, and names the release that comes
   const copy = stoppedAt(3_500, { sha256: sha256() });
   await storeCopies([copy]);
   await put(copy.key, content);
-  member(one, { etcd: { pid: 7, version: '3.6.18' } });
+  member(one, { etcd: { pid: 7, version: latestPatch('3.6') } });
   await record({ recovering: { ...recovering, members: [two], chosenAt: at(3_510), endedAt: at(3_520) } });
   const { steps } = await plan({ action: 'undo', dryRun: true });
-  for (const text of ['runs etcd 3.5.37, although the members run 3.6.18', 'revoked: 1, kept: 2', 'password'])
+  for (const text of [
+    `runs etcd ${latestPatch('3.5')}, although the members run ${latestPatch('3.6')}`,
+    'revoked: 1, kept: 2',
+    'password',
+  ])
     expect(steps.join('\n')).toContain(text);
 });
 

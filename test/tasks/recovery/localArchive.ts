@@ -1,4 +1,4 @@
-/** The bucket of the cluster in localCluster.ts. Each test begins with the release 3.5.37 in it, and without GitHub. */
+/** The bucket of the cluster in localCluster.ts. Each test begins with the newest 3.5 in it, and without GitHub. */
 import { hash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,6 +6,7 @@ import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { beforeEach, jest } from '@jest/globals';
 import { archivedBackupKey, encodePart, type LogPart, logPartKey } from '#model/formats/archive.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { newFolder } from '../../folders.ts';
 import { at, localAws, ms, now, record, useLocalCluster } from '../localCluster.ts';
 import { packMember } from './packedMember.ts';
@@ -21,7 +22,7 @@ const store = () => localAws.services.s3.store;
 export function useLocalArchive(environment: Readonly<Record<string, string>> = {}): string {
   const TMPDIR = newFolder();
   // A restore finds these releases installed. They cannot be executed, which says nothing about the data.
-  for (const version of ['2.3.8', '3.5.37']) {
+  for (const version of ['2.3.8', latestPatch('3.5')]) {
     mkdirSync(join(TMPDIR, 'etcd-releases', version), { recursive: true });
     writeFileSync(join(TMPDIR, 'etcd-releases', version, 'etcd'), '#!/bin/sh\n');
   }
@@ -32,7 +33,7 @@ export function useLocalArchive(environment: Readonly<Record<string, string>> = 
       store().createBucket(name);
       for (const { key } of store().list(name, '', '', 1_000)) store().delete(name, key);
     }
-    offerRelease('3.5.37');
+    offerRelease(latestPatch('3.5'));
   });
   return TMPDIR;
 }
@@ -53,7 +54,7 @@ export async function put(key: string, content: Buffer | string = packed, into =
 export const remove = (key: string) => store().delete(bucket, key);
 export const exists = (key: string) => store().get(bucket, key) !== null;
 
-const file = { bytes: 4, sha256: hash('sha256', packed), etcdVersion: '3.5.37', v2Api: false };
+const file = { bytes: 4, sha256: hash('sha256', packed), etcdVersion: latestPatch('3.5'), v2Api: false };
 type Place = { readonly archive?: string; readonly into?: string };
 
 /** Stores a backup that began a second before it was complete. It can contain two entries after `from`. */
@@ -71,7 +72,14 @@ export async function backup(from: number, seconds: number, { into, ...more }: P
 export function part(first: number, last: number, seconds: number, { into, ...more }: Place & Partial<LogPart> = {}) {
   const mark = (index: number, atMs: number) => ({ index, atMs, revision: index });
   const marks = [mark(first + 4, ms(seconds - 5)), mark(last, ms(seconds))];
-  const about = { cluster: 'etcd', clusterId: 'c', etcdVersion: '3.5.37', writes: last * 10, marks, entries: [] };
+  const about = {
+    cluster: 'etcd',
+    clusterId: 'c',
+    etcdVersion: latestPatch('3.5'),
+    writes: last * 10,
+    marks,
+    entries: [],
+  };
   const key = logPartKey('etcd', { archive: more.archive ?? archive, first, last, term: 2, atMs: ms(seconds) });
   return put(key, gzipSync(encodePart({ ...about, ...more })), into);
 }

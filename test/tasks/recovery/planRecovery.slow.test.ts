@@ -5,6 +5,7 @@ import https from 'node:https';
 import { buffer } from 'node:stream/consumers';
 import timers from 'node:timers/promises';
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { replace } from '../../agent/host/builtins.ts';
 import { stubVariable } from '../../environment.ts';
 import { expiredClientWarning, recordExpiredClient } from '../expiredClient.ts';
@@ -44,7 +45,7 @@ const refuses = (text: string, more: object = {}) =>
   );
 const confirm = 'etcd';
 const undo = { action: 'undo', confirm };
-const stopped = { etcd: { pid: null, version: '3.5.37' } };
+const stopped = { etcd: { pid: null, version: latestPatch('3.5') } };
 const haltedLock = { ...lock, holder: execution.replace('second', 'first') };
 const halted = { ...recovering, to: at(15), until: 25, number: 3, writes: 7, laterWrites: 9, newestUntil: at(15) };
 
@@ -70,7 +71,9 @@ test('without members, the plan restores the whole archive and estimates the los
       'Wait until you restore the capacity of the Auto Scaling group.',
       expect.stringContaining('(entry 30 of the log)'),
       `Writes after ${at(20)} are lost: usually those of less than 5 seconds, about 50 at the recent rate of writes.`,
-      ...['etcd 3.5.37', 'watches end', 'TTL below 3,580 s', 'password'].map((text) => expect.stringContaining(text)),
+      ...[`etcd ${latestPatch('3.5')}`, 'watches end', 'TTL below 3,580 s', 'password'].map((text) =>
+        expect.stringContaining(text),
+      ),
     ],
     warnings: [notCompared],
   });

@@ -1,5 +1,6 @@
 /** The data with which a cluster starts after a recovery, or with the setting `restoreFrom`. */
 import { beforeAll, expect, jest, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { stubVariable } from '../../environment.ts';
 import { at, deny, fault, held, item, lock, now, one, record, two } from '../localCluster.ts';
 import {
@@ -234,7 +235,7 @@ const deleted = { bootstrap: { clusterToken: 'etcd', etcdVersion: '3.4.0' }, del
 test.each<[string, Record<string, object>, string, boolean]>([
   ['the cluster exists', { bootstrap: deleted.bootstrap }, '3.4.0', false],
   ['foreign members have continued it', { ...deleted, membership: { outside: {} } }, '3.4.0', false],
-  ['it has stored data', { ...deleted, dormant: { token: 1, data: storedData() } }, '3.5.37', true],
+  ['it has stored data', { ...deleted, dormant: { token: 1, data: storedData() } }, latestPatch('3.5'), true],
 ])('restoreFrom changes nothing if %s', async (_what, items, etcdVersion, isRestored) => {
   await record(items);
   expect(await clone({})).toEqual({ etcdVersion, isRestored });

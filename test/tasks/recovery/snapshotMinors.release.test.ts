@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { peerUrl } from '#model/dns/addresses.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
 import { memberName } from '../../agent/etcdServer.ts';
 import { eventually } from '../../cluster/support/cluster.ts';
@@ -117,12 +118,12 @@ describe.each(versions)('a file of etcd %s', (version) => {
 });
 
 test('a file of etcd 3.2 serves with 3.5, three minors later', async () => {
-  const etcd = await restored(await fileOf('3.2.32', {}, false), '3.5.37');
+  const etcd = await restored(await fileOf('3.2.32', {}, false), latestPatch('3.5'));
   await etcd.etcdctl('put', '/new', 'red');
   expect(await etcd.keys()).toEqual(['/color', '/new', '/session']);
 }, 600_000);
 
 test('a file of a later minor is refused', async () => {
-  const restoring = restored(await fileOf('3.6.18', {}, false), '3.5.37');
-  await expect(restoring).rejects.toThrow(/it is of etcd 3.6, and the cluster has 3.5.37/);
+  const restoring = restored(await fileOf(latestPatch('3.6'), {}, false), latestPatch('3.5'));
+  await expect(restoring).rejects.toThrow(new RegExp(`it is of etcd 3.6, and the cluster has ${latestPatch('3.5')}`));
 }, 600_000);

@@ -7,6 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { peerUrl } from '#model/dns/addresses.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { archiveMember } from '#storage/dataArchive.ts';
 import { readEtcdVersion } from '../../../agent/clients/etcd/etcdClient.ts';
 import { exchange } from '../../../agent/clients/http.ts';
@@ -22,13 +23,15 @@ import { onTestFinished } from '../../jest/lifecycle.ts';
 import { ownAddress } from '../../loopback.ts';
 import { backup, bucket, put, useLocalArchive } from './localArchive.ts';
 
+const usual = latestPatch('3.5');
+
 const tasksFolder = useLocalArchive();
 const address = ownAddress(2);
 const asRoot = '--user=root:secret';
 let etcdctl: (...args: string[]) => string;
 
 beforeAll(async () => {
-  for (const version of ['2.3.8', '3.4.15', '3.5.37', newest]) {
+  for (const version of ['2.3.8', '3.4.15', usual, newest]) {
     const folder = join(tasksFolder, 'etcd-releases', version);
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
@@ -67,7 +70,7 @@ async function saved(version: string, hasAuth = false): Promise<Buffer> {
 
 describe('a snapshot file', () => {
   const url = `s3://${bucket}/snapshots/etcd.db`;
-  async function imported(content: Buffer, version = '3.5.37', isSecure = true, acceptDatabaseFile = false) {
+  async function imported(content: Buffer, version = usual, isSecure = true, acceptDatabaseFile = false) {
     const { importSnapshot } = await import('../../../tasks/recovery/restoring/importSnapshot.ts');
     await put('snapshots/etcd.db', content);
     return importSnapshot(url, { version, isSecure, acceptDatabaseFile }, 'data/imported.tar.gz');
@@ -84,8 +87,8 @@ describe('a snapshot file', () => {
   }
 
   testInAll.each([
-    ['3.5.37', '3.5.37', gzipSync],
-    ['3.4.15', '3.5.37', zstdCompressSync],
+    [usual, usual, gzipSync],
+    ['3.4.15', usual, zstdCompressSync],
     ['3.4.15', '3.4.15', Buffer.from],
     [newest, newest, Buffer.from],
   ])('of etcd %s starts a cluster with %s', async (from, to, packed) => {
@@ -96,15 +99,15 @@ describe('a snapshot file', () => {
   });
 
   test('with auth on keeps it and gets the user of the agents, or is refused without TLS', async () => {
-    const file = await saved('3.5.37', true);
-    await expect(imported(file, '3.5.37', false)).rejects.toThrow(/auth on.*TLS/);
+    const file = await saved(usual, true);
+    await expect(imported(file, usual, false)).rejects.toThrow(/auth on.*TLS/);
     await start(await imported(file));
     expect(() => etcdctl('get', '/color')).toThrow('user name is empty');
     expect(etcdctl(asRoot, 'get', '/color', '--print-value-only')).toBe('blue');
     expect(etcdctl(asRoot, 'user', 'get', 'etcd-appliance-agent')).toMatch(/Roles: root/);
   });
 
-  test.each(isAll ? ['3.5.37', newest] : [newest])(
+  test.each(isAll ? [usual, newest] : [newest])(
     'can be the database of a killed etcd %s, on request',
     async (version) => {
       const etcd = await filled(version);
@@ -123,7 +126,7 @@ describe('a snapshot file', () => {
   );
 
   test('that cannot be used is refused with the cause', async () => {
-    const file = await saved('3.5.37');
+    const file = await saved(usual);
     const damaged = Buffer.from(file).fill(1, 9_000, 9_001);
     const cases: readonly (readonly [Buffer, RegExp, string?])[] = [
       [Buffer.alloc(0), /empty/],
@@ -143,7 +146,7 @@ describe('a snapshot file', () => {
         message: expect.stringMatching(cause),
       });
     const { importSnapshot } = await import('../../../tasks/recovery/restoring/importSnapshot.ts');
-    const missing = importSnapshot(`${url}.old`, { version: '3.5.37', isSecure: true }, null);
+    const missing = importSnapshot(`${url}.old`, { version: usual, isSecure: true }, null);
     await expect(missing).rejects.toThrow(/etcd.db.old cannot be restored: it does not exist/);
   });
 });
@@ -165,7 +168,7 @@ describe('an export', () => {
     return buffer(await openObject(object));
   }
 
-  test.each(isAll ? ['3.5.37', newest] : [newest])(
+  test.each(isAll ? [usual, newest] : [newest])(
     'of etcd %s is accepted by etcdutl, with auth still on',
     async (version) => {
       const folder = newFolder();
@@ -180,8 +183,8 @@ describe('an export', () => {
 
   test('is refused for etcd 2, and for a state with keys of the v2 API', async () => {
     await expect(exported(await filled('2.3.8'), '2.3.8')).rejects.toThrow(/only the v2 API/);
-    const etcd = await filled('3.5.37', false, ['--enable-v2=true']);
+    const etcd = await filled(usual, false, ['--enable-v2=true']);
     await exchange({ method: 'PUT', url: `http://${address}:2379/v2/keys/old?value=1`, timeoutMs: 60_000 });
-    await expect(exported(etcd, '3.5.37')).rejects.toThrow(/keys of the v2 API/);
+    await expect(exported(etcd, usual)).rejects.toThrow(/keys of the v2 API/);
   });
 });

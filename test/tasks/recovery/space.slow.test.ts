@@ -7,6 +7,7 @@ import { buffer } from 'node:stream/consumers';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { mebibyte } from '#model/data/volumeSpace.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { archiveMember } from '#storage/dataArchive.ts';
 import { stubVariable } from '../../environment.ts';
 import { newFolder } from '../../folders.ts';
@@ -97,7 +98,7 @@ describe('a snapshot file', () => {
 
   test('for a clone is compared with the volume', async () => {
     await put('snapshots/etcd.db', headOf(4_000));
-    stubVariable('RESTORE_FROM', JSON.stringify({ snapshot, etcdVersion: '3.5.37' }));
+    stubVariable('RESTORE_FROM', JSON.stringify({ snapshot, etcdVersion: latestPatch('3.5') }));
     await expect(run('restoreClone', { execution })).rejects.toMatchObject(refusal(/dataVolumeGiB from 6/));
   });
 });

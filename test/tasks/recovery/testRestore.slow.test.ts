@@ -2,6 +2,7 @@
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, jest, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { deadlines } from '../../agent/host/builtins.ts';
 import { stubVariable } from '../../environment.ts';
 import { at, deny, fault, item, localAws, lock, ms, now, record } from '../localCluster.ts';
@@ -141,7 +142,7 @@ test('the restore test also reads the log after the comparison', async () => {
 });
 
 test.each([
-  ['3.5.37', 30, 32, true],
+  [latestPatch('3.5'), 30, 32, true],
   ['2.3.8', null, 31, false],
 ])('etcd %s runs for ten minutes, without auth for v3 data', async (etcdVersion, revision, lastIndex, hasFlag) => {
   await restorableArchive({ etcdVersion, v2Api: true });

@@ -1,5 +1,6 @@
 import { createServer, type Server } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { callEtcd } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { createEtcdClient, type EtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
@@ -8,7 +9,7 @@ import { newest, started } from '../../../etcdVersions.ts';
 import { ownAddress } from '../../../loopback.ts';
 import { type EtcdServer, memberName, startEtcd } from '../../etcdServer.ts';
 
-describe.each(started('2.3.8', '3.0.17', '3.4.15', '3.5.37', newest))('etcd %s', (version) => {
+describe.each(started('2.3.8', '3.0.17', '3.4.15', latestPatch('3.5'), newest))('etcd %s', (version) => {
   let server: EtcdServer;
   let client: EtcdClient;
   beforeAll(async () => {
@@ -102,7 +103,7 @@ describe('an etcd that accepts the connection and does not respond', () => {
   let mute: Server | undefined;
   afterEach(() => new Promise((resolve) => (mute === undefined ? resolve(null) : mute.close(resolve))));
 
-  test.each(started('2.3.8', '3.0.17', '3.2.32', '3.3.27', '3.5.37'))(
+  test.each(started('2.3.8', '3.0.17', '3.2.32', '3.3.27', latestPatch('3.5')))(
     'as %s: each call fails at its deadline',
     async (version) => {
       const address = ownAddress(2);

@@ -1,6 +1,7 @@
 /** etcd's API and the log on its disk report the same progress. */
 import { expect, test } from '@jest/globals';
 import { describeMissingEntries } from '#model/data/progress.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { readLogState } from '#storage/wal/state.ts';
 import { createProgressOfMember, readProgress } from '../../../../agent/clients/etcd/etcdProgress.ts';
 import { write } from '../../../../infra/local/rehearse/kv.ts';
@@ -11,7 +12,7 @@ import { startEtcd } from '../../etcdServer.ts';
 
 const address = ownAddress(9);
 
-test.each(started('2.3.8', '3.1.20', '3.3.27', '3.5.37', newest))('of etcd %s', async (version) => {
+test.each(started('2.3.8', '3.1.20', '3.3.27', latestPatch('3.5'), newest))('of etcd %s', async (version) => {
   const server = await startEtcd(version, address);
   try {
     await eventually('a write', () => write(address, version, 'first', 'x', 1_000).then(() => true));

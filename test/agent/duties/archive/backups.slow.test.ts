@@ -2,6 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import type { BackupRecord } from '#model/data/backups.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { createBackups } from '../../../../agent/duties/archive/backups.ts';
 import type { Backups } from '../../../../agent/duties/ground/services/backups.ts';
@@ -14,7 +15,7 @@ import { partly } from '../../../partly.ts';
 import { type EtcdServer, startEtcd } from '../../etcdServer.ts';
 import { contextWith } from '../context.ts';
 
-const version = '3.5.37';
+const version = latestPatch('3.5');
 const folder = newFolder();
 let server: EtcdServer;
 beforeAll(async () => {

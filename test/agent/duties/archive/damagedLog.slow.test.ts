@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { expect, jest, test } from '@jest/globals';
 import type { BackupRecord } from '#model/data/backups.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { backUp } from '../../../../agent/commands/backUp.ts';
 import { createBackups } from '../../../../agent/duties/archive/backups.ts';
 import { createLeaderLogCheck } from '../../../../agent/duties/archive/damagedLeader.ts';
@@ -25,7 +26,7 @@ import { logName } from '../../storage/wal/logRecords.ts';
 import { contextWith } from '../context.ts';
 
 /** A member whose cluster needs a backup. */
-async function startMember(voters: number, version = '3.5.37') {
+async function startMember(voters: number, version = latestPatch('3.5')) {
   const { address, dataDir, stop } = await startEtcd(version, ownAddress(1));
   onTestFinished(stop);
   await eventually('a write', () => write(address, version, 'account', 'balance100').then(() => true), 60_000);
@@ -83,7 +84,7 @@ async function startMember(voters: number, version = '3.5.37') {
   return { address, world, context, startAgent, damage, repair };
 }
 
-const others = ['2.0.5', '3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.37', '3.6.18'];
+const others = ['2.0.5', '3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', latestPatch('3.5'), latestPatch('3.6')];
 test.each(started('2.3.8', newest, ...(isAll ? others : [])))(
   'etcd %s is backed up while clients write, but not with a wrong byte',
   async (version) => {

@@ -20,6 +20,7 @@ import { afterEach, expect, test } from '@jest/globals';
 import type { BackupRecord } from '#model/data/backups.ts';
 import type { ArchiveRecord } from '#model/formats/archive.ts';
 import { type DormantRecord, mostLostWrites, type StoredData } from '#model/record/dormant.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { type NewCluster, prepareNewCluster } from '#storage/rewrite/newCluster.ts';
 import { connectToRunningEtcd } from '../../../../agent/clients/etcd/currentClient.ts';
 import { createDormancy } from '../../../../agent/duties/archive/goDormant.ts';
@@ -104,7 +105,7 @@ function instance(name: string, address: string, around: ReturnType<typeof world
   return contextWith({ ...around, identity, layout, disk: createDisk(layout), notes, supervisor, metadata });
 }
 
-test.each(['2.3.8', '3.5.37', newest])('with %s', async (version) => {
+test.each(['2.3.8', latestPatch('3.5'), newest])('with %s', async (version) => {
   const binary = join(root, version, 'etcd');
   mkdirSync(join(root, version), { recursive: true });
   copyFileSync(await resolveEtcd(version), binary);
@@ -133,7 +134,7 @@ test.each(['2.3.8', '3.5.37', newest])('with %s', async (version) => {
   [archive, backup] = [null, partly<BackupRecord>({ last: { archive: 'a' } })];
   expect([dormancy.isStored(), await around.record.readDormant()]).toEqual([false, null]);
   // Without a quorum, the revisions are raised.
-  expect(await dormancy.store(async () => true, version !== '3.5.37')).toBe('stored');
+  expect(await dormancy.store(async () => true, version !== latestPatch('3.5'))).toBe('stored');
   expect([dormancy.isStored(), old.supervisor.pid]).toEqual([true, null]);
   // A member that left earlier and took itself for the last one, since no other member responded.
   const left = instance('i-left', '127.91.0.3', around);
@@ -160,7 +161,7 @@ test.each(['2.3.8', '3.5.37', newest])('with %s', async (version) => {
   await serves('127.91.0.2');
   expect(await read('127.91.0.2', version, 'kept')).toBe('over the night');
   const { client } = await connectToRunningEtcd('127.91.0.2', 5_000);
-  expect(((await client.revision()) ?? 0) > mostLostWrites).toBe(version === '3.5.37');
+  expect(((await client.revision()) ?? 0) > mostLostWrites).toBe(version === latestPatch('3.5'));
   const after = await client.members();
   expect(after.members).toMatchObject([{ name: 'i-new', peerUrls: ['http://127.91.0.2:2380'] }]);
   expect(after.clusterId).not.toBe(before.clusterId);

@@ -5,6 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { expect, test } from '@jest/globals';
 import { clientUrl, peerUrl } from '#model/dns/addresses.ts';
 import type { StoredData } from '#model/record/dormant.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
 import { getDatabasePath, readLeases } from '#storage/bbolt/database.ts';
 import { archiveMember } from '#storage/dataArchive.ts';
@@ -99,13 +100,13 @@ const passed = { passesRevisions: 10 };
 const others: readonly Case[] = [
   ...['3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15'].map((version): Case => [version, 2_000, passed]),
   ['3.4.15', 2_000, raised],
-  ['3.6.18', 2_000, raised],
+  [latestPatch('3.6'), 2_000, raised],
   // The remaining leases need a tree of three levels.
   [newest, 50_000, raised],
 ];
 const cases: readonly Case[] = [
   ['3.4.15', 1_000, {}],
-  ['3.5.37', 1_000, { ...raised, revokesLeases: 'all' }],
+  [latestPatch('3.5'), 1_000, { ...raised, revokesLeases: 'all' }],
   [newest, 2_000, raised],
   ...(isAll ? others : []),
 ];

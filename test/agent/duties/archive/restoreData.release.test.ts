@@ -5,12 +5,12 @@ import { pipeline } from 'node:stream/promises';
 import { expect, test } from '@jest/globals';
 import { peerUrl } from '#model/dns/addresses.ts';
 import type { StoredData } from '#model/record/dormant.ts';
-import { getMinorFacts } from '#model/versions/minors.ts';
+import { getMinorFacts, latestPatch } from '#model/versions/minors.ts';
 import { archiveMember } from '#storage/dataArchive.ts';
 import { createLogTail } from '#storage/wal/tail.ts';
 import { exchange } from '../../../../agent/clients/http.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';
-import { newest, started } from '../../../etcdVersions.ts';
+import { currentReleases, newest, started } from '../../../etcdVersions.ts';
 import { newFolder } from '../../../folders.ts';
 import { isAll } from '../../../inAll.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
@@ -92,7 +92,7 @@ async function expectRejected({ send }: Member, token: string): Promise<void> {
 
 const raised = { raisesRevisionsTo: 1_000_000_000_000 };
 
-test.each(started('3.5.37', ...(isAll ? ['3.3.27', '3.4.15', '3.6.18', newest] : [])))(
+test.each(started(latestPatch('3.5'), ...(isAll ? ['3.3.27', '3.4.15', latestPatch('3.6'), newest] : [])))(
   'etcd %s rejects old tokens and has no old locks, also after a second restore from its archive',
   async (version) => {
     const old = await withLeases(version);
@@ -135,11 +135,11 @@ test.each<[string, Partial<StoredData>, readonly string[]]>([
   ['a state of unknown age', { ...raised, revokesLeases: { stateAt: null } }, ['data', 'session']],
   ['"leases": "revoke"', { ...raised, revokesLeases: 'all' }, []],
 ])('the leases after %s', async (_, about, kept) => {
-  const { folder } = await restored('3.5.37', await backupOf(await withLeases('3.5.37')), about);
-  expect(await (await member('3.5.37', folder)).keys()).toEqual(kept);
+  const { folder } = await restored(latestPatch('3.5'), await backupOf(await withLeases(latestPatch('3.5'))), about);
+  expect(await (await member(latestPatch('3.5'), folder)).keys()).toEqual(kept);
 });
 
-const others = isAll ? ['3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.5.37', '3.6.18', newest] : [];
+const others = isAll ? ['3.0.17', '3.1.20', '3.2.32', '3.3.27', ...currentReleases] : [];
 test.each(started('3.4.15', ...others).flatMap((version) => [[version, 5] as const, [version, 10_000] as const]))(
   'a member joins etcd %s after its log was moved, with a raft snapshot every %i entries',
   async (version, count) => {
@@ -159,7 +159,7 @@ test.each(started('3.4.15', ...others).flatMap((version) => [[version, 5] as con
 
 test.each<[string, Partial<StoredData>, readonly string[]]>([
   ['3.4.15', { revokesLeases: hourAgo() }, ['data']],
-  ['3.5.37', {}, ['data', 'lock', 'session']],
+  [latestPatch('3.5'), {}, ['data', 'lock', 'session']],
 ])('etcd %s ends locks and tokens also if the revisions cannot be raised', async (version, about, kept) => {
   const old = await withLeases(version);
   await enableAuth(old);

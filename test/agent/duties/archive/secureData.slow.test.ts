@@ -15,7 +15,7 @@ import { secureData } from '../../../../agent/duties/archive/secureData.ts';
 import { resolveEtcd } from '../../../../infra/local/etcd/resolve.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';
 import { renew } from '../../../cluster/support/tlsMembers.ts';
-import { newest } from '../../../etcdVersions.ts';
+import { currentReleases, newest } from '../../../etcdVersions.ts';
 import { newFolder } from '../../../folders.ts';
 import { isAll } from '../../../inAll.ts';
 import { ownAddress } from '../../../loopback.ts';
@@ -93,7 +93,7 @@ async function restoredData(version: string, requests: readonly Request[], hasBe
 
 const secured = { isOn: true, users: ['etcd-appliance-agent', 'root', 'shop'], revisions: 1 };
 
-describe.each(isAll ? ['3.5.37', '3.6.18', newest] : [newest])('etcd %s', (version) => {
+describe.each(isAll ? currentReleases : [newest])('etcd %s', (version) => {
   test('data from before auth gets auth and the declared users, and no revision', async () => {
     const { secure, stored } = await restoredData(version, withoutAuth, true);
     await secure();

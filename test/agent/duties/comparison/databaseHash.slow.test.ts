@@ -3,13 +3,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { Compacted } from '#model/data/memberData.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { getDatabasePath, iterateBucketValues } from '#storage/bbolt/database.ts';
 import { hashOfDatabase } from '#storage/mvcc/hash.ts';
 import { requireSuccess } from '../../../../agent/clients/etcd/etcdAnswers.ts';
 import { callEtcd } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { readHash } from '../../../../agent/clients/etcd/etcdHash.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';
-import { started } from '../../../etcdVersions.ts';
+import { currentReleases, started } from '../../../etcdVersions.ts';
 import { newFolder } from '../../../folders.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
 import { ownAddress } from '../../../loopback.ts';
@@ -46,7 +47,7 @@ async function running(version: string) {
   return { member, database: getDatabasePath(server.dataDir), call, put, changes, compact };
 }
 
-test.each(started('3.3.27', '3.4.15', '3.5.37', '3.6.18', '3.7.5'))(
+test.each(started('3.3.27', '3.4.15', ...currentReleases))(
   'the file of a running etcd %s has the hash that etcd computes',
   async (version) => {
     const { member, database, call, put, changes, compact } = await running(version);
@@ -66,7 +67,7 @@ test.each(started('3.3.27', '3.4.15', '3.5.37', '3.6.18', '3.7.5'))(
 );
 
 test('a reader gets each value once, although etcd reuses the pages of the commit at which it began', async () => {
-  const { member, database, put, changes, compact } = await running('3.5.37');
+  const { member, database, put, changes, compact } = await running(latestPatch('3.5'));
   const old = await changes(40);
   await hashOfDatabase(database, old);
   const reader = iterateBucketValues(database, 'key');
@@ -85,7 +86,7 @@ test('a reader gets each value once, although etcd reuses the pages of the commi
 });
 
 test('one changed byte changes the hash: in an old value, in a new one, and in the history', async () => {
-  const { database, put, changes, compact } = await running('3.5.37');
+  const { database, put, changes, compact } = await running(latestPatch('3.5'));
   await compact(await changes(5));
   await put('account', 'balance=100');
   const revision = await put('account', 'balance=200');

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { HashAnswer, HashOutcome, HashRequest } from '#model/data/hashRequests.ts';
 import { Compacted } from '#model/data/memberData.ts';
 import { peerUrl } from '#model/dns/addresses.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { getDatabasePath } from '#storage/bbolt/database.ts';
 import { hashOfDatabase } from '#storage/mvcc/hash.ts';
 import { callEtcd } from '../../../../agent/clients/etcd/etcdCall.ts';
@@ -34,7 +35,9 @@ const hashFile: HashFile = async ({ database, revision }) => ({
   ...(await hashOfDatabase(database, revision)),
 });
 
-describe.each(started('3.5.37', ...(isAll ? ['3.3.27', '3.4.15', '3.6.18', '3.7.5'] : [])))('etcd %s', (version) => {
+describe.each(
+  started(latestPatch('3.5'), ...(isAll ? ['3.3.27', '3.4.15', latestPatch('3.6'), latestPatch('3.7')] : [])),
+)('etcd %s', (version) => {
   let servers: EtcdServer[] = [];
   const clientOf = ({ address }: EtcdServer) => createEtcdClient({ address, version, timeoutMs });
   const readRevisions = () => Promise.all(servers.map((server) => clientOf(server).revision()));

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { createSupervisor, type Supervisor } from '../../../../agent/duties/ground/supervise.ts';
 import type { EtcdCommand } from '../../../../agent/host/etcdProcess.ts';
@@ -12,7 +13,7 @@ import { ownAddress } from '../../../loopback.ts';
 import { memberName, singleMember } from '../../etcdServer.ts';
 import { contextWith } from '../context.ts';
 
-const version = '3.5.37';
+const version = latestPatch('3.5');
 const address = ownAddress(3);
 let folder: string;
 let command: EtcdCommand;

@@ -7,6 +7,7 @@ import { clientPort, peerUrl } from '#model/dns/addresses.ts';
 import { buildEtcdArguments } from '#model/process/arguments.ts';
 import { answersReads } from '#model/rules/health.ts';
 import { forgetsLeader } from '#model/versions/lostLeader.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { putKey } from '../../../../agent/clients/etcd/etcdKeys.ts';
 import { observe } from '../../../../agent/duties/ground/view/observe.ts';
 import { readDatabaseWriteMs, readHeldConnections } from '../../../../agent/host/vitalSigns.ts';
@@ -35,7 +36,7 @@ test.each([
   ['2.3.8', 31],
   ['3.0.17', 34],
   ['3.4.15', 37],
-  ['3.7.5', 40],
+  [latestPatch('3.7'), 40],
 ])('the last member of %s counts as having no leader', async (version, first) => {
   const members = await startMembers(
     version,
@@ -58,12 +59,12 @@ test.each([
 });
 
 test('etcd stops accepting connections before it lacks descriptors, and its file shows that it still writes', async () => {
-  const [member] = await startMembers('3.5.37', ['127.0.77.50'], 500);
+  const [member] = await startMembers(latestPatch('3.5'), ['127.0.77.50'], 500);
   const { address = '', dataDir = '', pid = 0, look } = member ?? {};
   const serves = async () => (await look?.())?.status.readAndWrite.ok;
   await eventually('the start', serves);
   expect(await readHeldConnections(pid)).toBeNull();
-  const write = () => putKey({ address, version: '3.5.37' }, { key: 'a2VwdA==' });
+  const write = () => putKey({ address, version: latestPatch('3.5') }, { key: 'a2VwdA==' });
   await write();
   for (let count = 0; count < 360; count++) {
     const socket = connect({ host: address, port: clientPort, localAddress: '127.0.77.51' }).on('error', () => {});

@@ -105,7 +105,7 @@ test.each([
   ['2.3.8', false, 0],
   ['3.3.27', false, 0],
   ['2.3.8', true, 1],
-  ['3.5.37', false, 1],
+  ['3.5.36', false, 1],
 ])('etcd %s names a leader, and answers reads: %s. HasLeader is %i', async (version, answersReads, HasLeader) => {
   description = { ...description, answersReads, etcd: { ...description.etcd, version } };
   await start().publish();

@@ -30,7 +30,7 @@ async function startAgent(flags: readonly string[] = [], ofPeer: object | null =
     },
     readClusterView: async () => ({ state: ofPeer && { peers: [], members: [{ name: 'i-2' }] } }),
   });
-  const tuning = createTuning(context, () => '3.6.18');
+  const tuning = createTuning(context, () => '3.6.17');
   await tuning.refresh();
   const start = (...args: string[]) => tuning.applied({ binary: 'etcd', arguments: args, dataDir: layout.dataDir });
   return { tuning, start };

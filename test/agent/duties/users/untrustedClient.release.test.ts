@@ -1,5 +1,6 @@
 /** The steps of untrustedClient.test.ts with two real members. */
 import { expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { newest } from '../../../etcdVersions.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
 import { realRig } from './realRig.ts';
@@ -7,8 +8,8 @@ import { runUntrustedClient } from './untrustedClientRun.ts';
 import { startUsersBench } from './usersBench.ts';
 
 test.each([
-  ['3.5.37', 2],
-  ['3.6.18', 2],
+  [latestPatch('3.5'), 2],
+  [latestPatch('3.6'), 2],
   [newest, 3],
 ])('etcd %s, seed %d: a client with one certificate gets no right that it was not given', async (version, seed) => {
   const bench = await startUsersBench(version);

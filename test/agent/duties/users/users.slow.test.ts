@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { LockRecord } from '#model/record/record.ts';
 import { type DeclaredUsers, passwordSecretName } from '#model/users/declaredUsers.ts';
 import { planUserChanges } from '#model/users/userChanges.ts';
-import { newest } from '../../../etcdVersions.ts';
+import { currentReleases, newest } from '../../../etcdVersions.ts';
 import { isAll, testInAll } from '../../../inAll.ts';
 import { expectLabelled } from '../../../jest/expectations.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
@@ -20,7 +20,7 @@ const users: DeclaredUsers = {
 const denied = 'etcdserver: permission denied';
 const lock = partly<LockRecord>({ holder: 'an-upgrade', purpose: 'upgrade' });
 
-describe.each(isAll ? ['3.5.37', '3.6.18', newest] : [newest])('etcd %s', (version) => {
+describe.each(isAll ? currentReleases : [newest])('etcd %s', (version) => {
   let bench: UsersBench;
   beforeAll(async () => {
     bench = await startUsersBench(version);

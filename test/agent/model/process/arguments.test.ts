@@ -8,7 +8,7 @@ import {
   toStart,
   withStart,
 } from '#model/process/arguments.ts';
-import { getMinorFacts } from '#model/versions/minors.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { minors } from '#model/versions/versions.ts';
 import { forAll } from '../../../forAll.ts';
 
@@ -46,7 +46,7 @@ describe('addresses', () => {
 
 describe('the command line', () => {
   test.each(minors)('of %s has the flags of that minor and no others', (minor) => {
-    const version = getMinorFacts(`${minor}.0`).latestPatch;
+    const version = latestPatch(minor);
     const flags = buildEtcdArguments(spec(version)).map((flag) => flag.split('=')[0]);
     expect(new Set(flags).size).toBe(flags.length);
     expect(flags.includes('--strict-reconfig-check')).toBe(!['2.0', '2.1', '2.2'].includes(minor));
@@ -75,7 +75,7 @@ describe('the command line', () => {
   };
 
   test.each(minors)('of %s with TLS requires certificates from clients and peers, at https addresses', (minor) => {
-    const version = getMinorFacts(`${minor}.0`).latestPatch;
+    const version = latestPatch(minor);
     const plain = buildEtcdArguments(spec(version));
     const given = buildEtcdArguments(spec(version, { tls }));
     const flags = given.map((flag) => flag.split('=')[0]);

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { classifyExit } from '#model/process/exits.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import type { EtcdCommand } from '../../../../agent/host/etcdProcess.ts';
 import { write } from '../../../../infra/local/rehearse/kv.ts';
@@ -14,7 +15,7 @@ import { ownAddress } from '../../../loopback.ts';
 import { singleMember } from '../../etcdServer.ts';
 
 const address = ownAddress(6);
-const versions = started('2.3.8', '3.3.27', '3.5.37', newest);
+const versions = started('2.3.8', '3.3.27', latestPatch('3.5'), newest);
 let folder: string;
 let running: ChildProcess | null;
 let output: string;

@@ -4,6 +4,7 @@ import { describe, expect, test } from '@jest/globals';
 import { classifyExit, findExitReason } from '#model/process/exits.ts';
 import { describeUnfitFlags, flagArguments, hasCheckpoints, settableFlags } from '#model/process/flags.ts';
 import { tuningArguments } from '#model/process/tuning.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { parseEtcdFlags } from '../../../../infra/cdk/settings/etcdFlags.ts';
 import { flagsOf } from '../../../../infra/cdk/settings/flagSettings.ts';
 import { resolveEtcd } from '../../../../infra/local/etcd/resolve.ts';
@@ -90,14 +91,14 @@ test.each([
   ['3.5.1', false],
   ['3.5.2', true],
   ['3.6.0', true],
-  ['3.7.5', true],
+  [latestPatch('3.7'), true],
 ])('etcd %s can have lease checkpoints: %s', (version, can) => {
   expect(hasCheckpoints(flagArguments(version, [], true))).toBe(can);
 });
 
 test('compaction in the flags replaces the hours, unless the release lacks it', () => {
   const tuning = { quotaMiB: 1, compactionHours: 24, flags: flagsOf({ compactionMinutes: 5 }) };
-  expect(tuningArguments('3.5.37', tuning).slice(1)).toEqual([
+  expect(tuningArguments(latestPatch('3.5'), tuning).slice(1)).toEqual([
     '--auto-compaction-mode=periodic',
     '--auto-compaction-retention=5m',
   ]);
@@ -105,5 +106,7 @@ test('compaction in the flags replaces the hours, unless the release lacks it', 
 });
 
 test('a flag in the record that is not in the table never reaches etcd', () => {
-  expect(flagArguments('3.5.37', ['force-new-cluster=true', 'max-txn-ops=500'])).toEqual(['--max-txn-ops=500']);
+  expect(flagArguments(latestPatch('3.5'), ['force-new-cluster=true', 'max-txn-ops=500'])).toEqual([
+    '--max-txn-ops=500',
+  ]);
 });

@@ -34,7 +34,7 @@ function createMember(memoryBytes: number, flags: readonly string[] = []) {
     files.push({ sequence: files.length, index });
   }
   function counts() {
-    const variables = buildLogVariables('3.6.18', [], flags, { ...usual, memoryBytes, ...summarizeLoad(load) });
+    const variables = buildLogVariables('3.6.17', [], flags, { ...usual, memoryBytes, ...summarizeLoad(load) });
     return { snapshot: Number(variables.ETCD_SNAPSHOT_COUNT), catchUp: findCatchUpEntries([], variables) };
   }
   return {
@@ -90,7 +90,7 @@ test('each start fits into the memory and the least volume, even if all requests
       const volumeBytes = leastVolume(quotaMiB * mebibyte);
       const bound = { ...usual, memoryBytes: gibibytes * gibibyte, quotaMiB, volumeBytes };
       const bytes =
-        most * Number(buildLogVariables('3.7.5', [], [`max-request-bytes=${most}`], bound).ETCD_SNAPSHOT_COUNT);
+        most * Number(buildLogVariables('3.7.4', [], [`max-request-bytes=${most}`], bound).ETCD_SNAPSHOT_COUNT);
       expect(bytes).toBeGreaterThan(0);
       expect(bytes).toBeLessThanOrEqual(bound.memoryBytes / 4);
       expect(bytes + 3 * fileBytes).toBeLessThanOrEqual(volumeBytes - 3 * quotaMiB * mebibyte);
@@ -150,8 +150,8 @@ test.each([
   ['2.3.8', []],
   ['3.4.15', ['ETCD_SNAPSHOT_COUNT']],
   ['3.5.13', ['ETCD_SNAPSHOT_COUNT']],
-  ['3.5.37', ['ETCD_SNAPSHOT_COUNT', 'ETCD_EXPERIMENTAL_SNAPSHOT_CATCHUP_ENTRIES']],
-  ['3.7.5', ['ETCD_SNAPSHOT_COUNT', 'ETCD_SNAPSHOT_CATCHUP_ENTRIES']],
+  ['3.5.36', ['ETCD_SNAPSHOT_COUNT', 'ETCD_EXPERIMENTAL_SNAPSHOT_CATCHUP_ENTRIES']],
+  ['3.7.4', ['ETCD_SNAPSHOT_COUNT', 'ETCD_SNAPSHOT_CATCHUP_ENTRIES']],
 ])('etcd %s gets only variables that it knows', (version, names) => {
   expect(Object.keys(buildLogVariables(version, [], [], large))).toEqual(names);
 });
@@ -160,8 +160,8 @@ test("a hop's count wins over the operator's, and the operator's over the bound"
   const own = ['snapshot-count=777'];
   const catchUp = ['--experimental-snapshot-catchup-entries=9'];
   for (const bound of [large, null]) {
-    expect(buildLogVariables('3.5.37', catchUp, own, bound)).toEqual({ ETCD_SNAPSHOT_COUNT: '777' });
-    expect(buildLogVariables('3.5.37', [...catchUp, '--snapshot-count=100'], own, bound)).toEqual({});
+    expect(buildLogVariables('3.5.36', catchUp, own, bound)).toEqual({ ETCD_SNAPSHOT_COUNT: '777' });
+    expect(buildLogVariables('3.5.36', [...catchUp, '--snapshot-count=100'], own, bound)).toEqual({});
   }
   expect(findCatchUpEntries(catchUp)).toBe(9);
 });

@@ -4,7 +4,7 @@ import { memoryVariables } from '#model/process/memory.ts';
 import { chooseTiming, longestElectionMs, timingArguments, worstRoundTripMs } from '#model/process/timing.ts';
 import { type EtcdTuning, isTunedAs, tuningArguments, withTuning } from '#model/process/tuning.ts';
 import { type AgentSettings, agentSettings } from '#model/record/clusterSettings.ts';
-import { getMinorFacts } from '#model/versions/minors.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { minors } from '#model/versions/versions.ts';
 import { forAll } from '../../../forAll.ts';
 import { partly } from '../../../partly.ts';
@@ -14,7 +14,7 @@ const backend = partly<Record<keyof AgentSettings, fc.Arbitrary<number>>>(
 );
 const timing = fc.nat({ max: 500 }).map(chooseTiming);
 const tuning = fc.oneof(fc.record(backend), fc.record({ ...backend, timing }));
-const versions = minors.map((minor) => getMinorFacts(`${minor}.0`).latestPatch);
+const versions = minors.map((minor) => latestPatch(minor));
 
 const quota = '--quota-backend-bytes=8388608';
 describe('tuning', () => {

@@ -7,7 +7,7 @@ import { callGateway } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { grpcMessage } from '../../../../agent/clients/etcd/grpc.ts';
 import { write } from '../../../../infra/local/rehearse/kv.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';
-import { newest, started } from '../../../etcdVersions.ts';
+import { currentReleases, started } from '../../../etcdVersions.ts';
 import { newFolder } from '../../../folders.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
 import { ownAddress } from '../../../loopback.ts';
@@ -47,7 +47,7 @@ async function readKeys(token: string, ...fields: readonly Buffer[]): Promise<re
   return repeatedIn(response, 2).map((keyValue) => bytesIn(fieldsOf(keyValue), 1).toString());
 }
 
-const versions = started('3.0.17', '3.3.27', '3.4.15', '3.5.31', '3.5.36', '3.5.37', '3.6.17', '3.6.18', newest);
+const versions = started('3.0.17', '3.3.27', '3.4.15', '3.5.31', '3.5.36', '3.6.17', ...currentReleases);
 
 test.each(versions)('an empty range end reads foreign keys of etcd %s only if the table says so', async (version) => {
   const etcd = await startEtcd(version, address, newFolder());

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { gatewayPrefix, getMinorFacts } from '#model/versions/minors.ts';
+import { gatewayPrefix, getMinorFacts, latestPatch } from '#model/versions/minors.ts';
 import {
   compareVersions,
   isOlderMinor,
@@ -64,7 +64,7 @@ describe('the ladder', () => {
   test('is sorted, and every minor has its latest patch', () => {
     const starts = minors.map((minor) => `${minor}.0`);
     expect([...starts].sort(compareVersions)).toEqual(starts);
-    for (const minor of minors) expect(parseMinor(getMinorFacts(`${minor}.0`).latestPatch)).toBe(minor);
+    for (const minor of minors) expect(parseMinor(latestPatch(minor))).toBe(minor);
   });
 
   test('has exactly the supported minors', () => {

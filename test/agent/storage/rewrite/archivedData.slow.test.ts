@@ -7,6 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { expect, test } from '@jest/globals';
 import { peerUrl } from '#model/dns/addresses.ts';
 import { decodeParts, encodePart, isOfClients } from '#model/formats/archive.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { archiveMember, unpackMember } from '#storage/dataArchive.ts';
 import { addArchivedLog } from '#storage/rewrite/archivedData.ts';
 import { prepareNewCluster } from '#storage/rewrite/newCluster.ts';
@@ -23,7 +24,18 @@ import { isAll } from '../../../inAll.ts';
 import { ownAddress } from '../../../loopback.ts';
 import { startEtcd } from '../../etcdServer.ts';
 
-const others = ['2.0.5', '2.1.1', '2.2.5', '3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.37', '3.6.18'];
+const others = [
+  '2.0.5',
+  '2.1.1',
+  '2.2.5',
+  '3.0.17',
+  '3.1.20',
+  '3.2.32',
+  '3.3.27',
+  '3.4.15',
+  latestPatch('3.5'),
+  latestPatch('3.6'),
+];
 
 test.each(started('2.3.8', newest, ...(isAll ? others : [])))('etcd %s', async (version) => {
   const folder = mkdtempSync(join(tmpdir(), 'archived-'));

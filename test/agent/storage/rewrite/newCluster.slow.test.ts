@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import { peerUrl } from '#model/dns/addresses.ts';
 import { buildEtcdArguments } from '#model/process/arguments.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { prepareNewCluster } from '#storage/rewrite/newCluster.ts';
 import { readLogState } from '#storage/wal/state.ts';
 import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
@@ -18,7 +19,7 @@ import { newest, started } from '../../../etcdVersions.ts';
 import { isAll } from '../../../inAll.ts';
 import { ownAddress } from '../../../loopback.ts';
 
-const others = ['2.0.5', '3.0.17', '3.4.15', '3.5.37', '3.6.18'];
+const others = ['2.0.5', '3.0.17', '3.4.15', latestPatch('3.5'), latestPatch('3.6')];
 const versions = started('2.3.8', newest, ...(isAll ? others : []));
 
 let folder: string;
@@ -109,7 +110,7 @@ test.each(versions)('etcd %s', async (version) => {
 });
 
 test('a learner with all entries continues as a voter', async () => {
-  const version = '3.5.37';
+  const version = latestPatch('3.5');
   const [voter = '', learner = ''] = names;
   const first = await start(voter, version, addressOf(voter), [voter]);
   await eventually('a first write', () => isWritten(addressOf(voter), version, 'k0', 'v0'), 60_000);

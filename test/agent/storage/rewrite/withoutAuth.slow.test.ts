@@ -1,6 +1,7 @@
 /** A restored copy of a cluster with users can be read without one. */
 import { expect, test } from '@jest/globals';
 import { peerUrl } from '#model/dns/addresses.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { prepareNewCluster } from '#storage/rewrite/newCluster.ts';
 import { callGateway } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { read, write } from '../../../../infra/local/rehearse/kv.ts';
@@ -11,7 +12,7 @@ import { isAll } from '../../../inAll.ts';
 import { ownAddress } from '../../../loopback.ts';
 import { startEtcd } from '../../etcdServer.ts';
 
-const others = ['3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', '3.5.37', '3.6.18'];
+const others = ['3.0.17', '3.1.20', '3.2.32', '3.3.27', '3.4.15', latestPatch('3.5'), latestPatch('3.6')];
 
 test.each(started(newest, ...(isAll ? others : [])))('etcd %s', async (version) => {
   const folder = newFolder();

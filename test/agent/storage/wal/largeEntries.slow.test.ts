@@ -1,6 +1,7 @@
 /** The largest request that the settings allow, in the code that reads etcd's log and its keys. */
 import { expect, test } from '@jest/globals';
 import { largestRequestBytes } from '#model/process/flags.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { readLogState } from '#storage/wal/state.ts';
 import { createLogTail } from '#storage/wal/tail.ts';
 import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
@@ -24,7 +25,7 @@ async function withValues(version: string, count: number, bytes: number) {
 
 test('a value of zeros is not taken for the end of the log, and reaches the archive', async () => {
   const bytes = largestRequestBytes - 100;
-  const { place, server } = await withValues('3.5.37', 1, bytes);
+  const { place, server } = await withValues(latestPatch('3.5'), 1, bytes);
   const index = (await createEtcdClient({ ...place, timeoutMs: 60_000 }).raftIndex()) ?? 0;
   expect(readLogState(server.dataDir, false)?.lastIndex).toBeGreaterThanOrEqual(index);
   const tail = createLogTail(server.dataDir, 1);

@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { readLogState } from '#storage/wal/state.ts';
 import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';
@@ -6,7 +7,7 @@ import { newest, started } from '../../../etcdVersions.ts';
 import { ownAddress } from '../../../loopback.ts';
 import { memberName, startEtcd } from '../../etcdServer.ts';
 
-const versions = started('2.3.8', '3.5.37', newest, '2.0.5', '3.0.17', '3.4.15', '3.6.18');
+const versions = started('2.3.8', latestPatch('3.5'), newest, '2.0.5', '3.0.17', '3.4.15', latestPatch('3.6'));
 
 describe('a real log', () => {
   test.each(versions)('of etcd %s', async (version) => {

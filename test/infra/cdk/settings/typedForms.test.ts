@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { settingsInFile, settingsOfApp } from '../../../../infra/cdk/settings/cdkJson.ts';
 import { parseSettings, settingsFromContext } from '../../../../infra/cdk/settings/settings.ts';
 import { warningsOf } from '../../../../infra/cdk/settings/warnings.ts';
@@ -11,9 +12,9 @@ const blocks = (length: number) => Array.from({ length }, (_, index) => `10.${in
 const orders = (to: string) => ({ restoreFrom: { cluster: 'orders', to } });
 
 test.each<[typed: object, plain: object]>([
-  [{ etcdVersion: 'v3.6.18' }, { etcdVersion: '3.6.18' }],
-  [{ etcdVersion: '3.6' }, { etcdVersion: '3.6.18' }],
-  [{ etcdVersion: 'latest' }, { etcdVersion: '3.7.5' }],
+  [{ etcdVersion: 'v3.6.17' }, { etcdVersion: '3.6.17' }],
+  [{ etcdVersion: '3.6' }, { etcdVersion: latestPatch('3.6') }],
+  [{ etcdVersion: 'latest' }, { etcdVersion: latestPatch('3.7') }],
   [{ members: '5' }, { members: 5 }],
   [{ tls: 'False' }, { tls: false }],
   [{ cluster: ' orders\n' }, { cluster: 'orders' }],
@@ -59,7 +60,7 @@ test.each<[object, RegExp]>([
   [orders('10m ago'), /relative time/],
   [orders('2026-12-17T14:02:10'), /no zone/],
   [{ tracing: '{address:otel:4317}' }, /not valid JSON/],
-  [{ etcd_version: '3.6.18' }, /did you mean etcd-appliance.etcdVersion\?/],
+  [{ etcd_version: '3.6.17' }, /did you mean etcd-appliance.etcdVersion\?/],
   [{ hostedZoneName: 'a.b' }, /did you mean etcd-appliance.hostedZone.name\?/],
   [{ snapshot: 's3://a/b' }, /did you mean etcd-appliance.restoreFrom.snapshot\?/],
   [{ hostedZone: { name: 'a.b', members: 5 } }, /did you mean etcd-appliance.members\?/],
@@ -77,8 +78,8 @@ const inTwoRegions = (home: number, second: number) => ({
 
 test.each<[object, string | null]>([
   [{ tags: { absent: undefined } }, null],
-  [{ etcdVersion: ' v3.6.18', zones: 2, natGateways: 2, cidr: '10.0.0.0/16', clientCidrs: blocks(59) }, null],
-  [{ etcdVersion: '3.6' }, 'a new cluster gets etcd 3.6.18'],
+  [{ etcdVersion: ' v3.6.17', zones: 2, natGateways: 2, cidr: '10.0.0.0/16', clientCidrs: blocks(59) }, null],
+  [{ etcdVersion: '3.6' }, `a new cluster gets etcd ${latestPatch('3.6')}`],
   [{ etcdVersion: '3.5.0' }, 'may corrupt its data'],
   [{ cluster: 'orders-' }, 'must not end with a dash'],
   [{ tags: ['a'] }, 'gives the tags {"0":"a"}'],
@@ -124,7 +125,7 @@ describe('cdk.json', () => {
     { Context: { 'etcd-appliance': five } },
     { watch: { 'etcd-appliance': five } },
     { context: five },
-    { context: { etcd_version: '3.6.18' } },
+    { context: { etcd_version: '3.6.17' } },
     { context: { etcdAppliance: five } },
     { context: { 'etcd-applience': five } },
     { context: { 'etcd-appliance ': five } },

@@ -6,12 +6,13 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { archivedBackupKey, encodePart, logPartKey, type Mark } from '#model/formats/archive.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { archiveMember } from '#storage/dataArchive.ts';
 import { type LogRecord, parseEntryPlace } from '#storage/wal/records.ts';
 import type { TestAws } from '../../local/aws/testAws.ts';
 import type { NamedEtcd } from './namedEtcd.ts';
 
-export const etcdVersion = '3.5.37';
+export const etcdVersion = latestPatch('3.5');
 
 /** From now on, `--data` with the folder of the local AWS reads this bucket. */
 export function createArchive(aws: TestAws, bucket: string) {

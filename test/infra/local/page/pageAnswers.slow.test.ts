@@ -16,7 +16,7 @@ describeInChromium('the first screen', (see) => {
       await expectAnswers(page, { well: /Healthy/, running: /Nothing/, member: /None/, toDo: /No$/ });
 
       const holder = rehearsal.start('tonight', '{"to": "3.7"}', machineCalled('RollingUpgrade'));
-      const hop = { hop: { from: '3.6.18', to: '3.7.5' }, [parentField]: holder };
+      const hop = { hop: { from: '3.6.17', to: '3.7.4' }, [parentField]: holder };
       rehearsal.start('inner', JSON.stringify(hop), machineCalled('UpgradeHop'));
       const holdLock = (status: string) =>
         rehearsal.setUpkeep({
@@ -26,7 +26,7 @@ describeInChromium('the first screen', (see) => {
       holdLock('RUNNING');
       rehearsal.setMembers([member(1), member(2, { health: 'converging' }), member(3)]);
       await expectAnswers(page, { well: /Degraded.*quorum/, running: /3\.7.*lock/, member: atSecond, toDo: /Not now/ });
-      await page.locator('.executions li li').getByText('from 3.6.18 to 3.7.5').waitFor();
+      await page.locator('.executions li li').getByText('from 3.6.17 to 3.7.4').waitFor();
       await page.getByRole('button', { name: 'Stop…' }).click();
       expect(await page.locator('.stop').textContent()).toMatch(/no lost member is replaced.*Redrive/);
 

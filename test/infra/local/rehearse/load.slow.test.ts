@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import type { LoadResult } from '../../../../infra/local/rehearse/load.ts';
 import { newFolder } from '../../../folders.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
@@ -21,7 +22,7 @@ function spawnLoad(address: string) {
   writeFileSync(
     script,
     `import { startLoad } from '${import.meta.resolve('../../../../infra/local/rehearse/load.ts')}';
-    const load = await startLoad({ target: { addresses: ['${address}'], version: '3.5.37' }, everyMs: ${everyMs} });
+    const load = await startLoad({ target: { addresses: ['${address}'], version: '${latestPatch('3.5')}' }, everyMs: ${everyMs} });
     await process.stdin.toArray();
     console.log(JSON.stringify(await load.stop()));`,
   );

@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { defaultEtcdVersion } from '../../../../infra/cdk/settings/settingsSchema.ts';
 import { readCdkJson } from '../../../../infra/local/start/cdkJson.ts';
 import { chooseSettings, describeCluster, describeSettings } from '../../../../infra/local/start/chooseSettings.ts';
 import type { SettingValues } from '../../../../infra/local/start/localUse.ts';
@@ -25,7 +26,7 @@ function start(cdkJson: SettingValues, line = '') {
   return { ...deployed, unused: lines.filter((one) => one.startsWith('Not used')).join('\n') };
 }
 
-const usual = { members: 3, etcdVersion: '3.6.18', tls: true };
+const usual = { members: 3, etcdVersion: defaultEtcdVersion, tls: true };
 const onAws = [
   { region: 'us-east-1', members: 4, vpcId: 'vpc-0123456789abcdef0' },
   { region: 'us-east-2', members: 1 },
@@ -64,7 +65,14 @@ describe('the setting adopt', () => {
 
 describe('cdk.json', () => {
   test('gives a new cluster the settings that apply locally, and the others are named', () => {
-    const used = { cluster: 'shop', members: 5, etcdVersion: '3.6.18', tls: false, loadBalancer: true, zones: 2 };
+    const used = {
+      cluster: 'shop',
+      members: 5,
+      etcdVersion: defaultEtcdVersion,
+      tls: false,
+      loadBalancer: true,
+      zones: 2,
+    };
     const hostedZone = { name: 'shop.internal', id: 'Z123' };
     const { settings, unused } = start({ ...used, hostedZone, vpcId: 'to do', tracing: { address: 'otel:4317' } });
     expect(settings).toEqual({ ...used, hostedZone: { name: 'shop.internal' } });
@@ -83,7 +91,7 @@ describe('cdk.json', () => {
       cluster: 'other',
       hostedZone: { name: 'other.internal' },
       zones: 2,
-      etcdVersion: '3.7.5',
+      etcdVersion: '3.7.4',
       tls: false,
       regions: onAws,
       certificateAuthorityGeneration: 4,
@@ -105,10 +113,14 @@ describe('cdk.json', () => {
     [{ members: 7, loadBalancer: true }, '--regions 2', { regions: local(3, 2) }],
     [{ members: 7 }, `--set regions=${JSON.stringify(onAws)}`, { regions: local(4, 1) }],
     [{ ...usual, members: 7 }, '--legacy 5', { members: 5, etcdVersion: '2.3.8', tls: false }],
-    [{ etcdVersion: '3.6.18', tls: true }, '--etcd 3.4.15 --no-tls', { ...usual, etcdVersion: '3.4.15', tls: false }],
+    [
+      { etcdVersion: defaultEtcdVersion, tls: true },
+      '--etcd 3.4.15 --no-tls',
+      { ...usual, etcdVersion: '3.4.15', tls: false },
+    ],
   ])('%j with "%s" creates and resumes %j', (cdkJson, line, expected) => {
     const { settings, unused } = start(cdkJson, line);
-    expect(settings).toEqual({ etcdVersion: '3.6.18', tls: true, ...expected });
+    expect(settings).toEqual({ etcdVersion: defaultEtcdVersion, tls: true, ...expected });
     for (const name of Object.keys(cdkJson)) expect(unused).toContain(name);
     expect(start(cdkJson).settings).toEqual(settings);
   });
@@ -116,9 +128,11 @@ describe('cdk.json', () => {
   test('may have the forms that people type, and the cluster keeps the release that latest was', () => {
     const cdkJson = { cluster: ' shop', members: '5', tls: 'false', etcdVersion: '3.6', hostedZone: 'Shop.Internal.' };
     const options = parseStartOptions([]);
-    expect(describeSettings(chooseSettings(folder, options, cdkJson), cdkJson).join()).toContain('gets etcd 3.6.18');
+    expect(describeSettings(chooseSettings(folder, options, cdkJson), cdkJson).join()).toContain(
+      `gets etcd ${defaultEtcdVersion}`,
+    );
     const { settings, unused } = start(cdkJson, '--set quotaMiB=1GiB');
-    const plain = { cluster: 'shop', members: 5, tls: false, etcdVersion: '3.6.18', quotaMiB: 1024 };
+    const plain = { cluster: 'shop', members: 5, tls: false, etcdVersion: defaultEtcdVersion, quotaMiB: 1024 };
     expect([settings, unused]).toEqual([{ ...plain, hostedZone: { name: 'shop.internal' } }, '']);
     expect(start({ ...cdkJson, etcdVersion: 'latest' }).settings).toEqual(settings);
   });
@@ -137,7 +151,7 @@ describe('--set', () => {
   test('takes the values of cdk -c, and the last one of a name', () => {
     const line =
       '--set quotaMiB=64 --set=quotaMiB=512 --set etcd-appliance.events=false --set cluster=shop ' +
-      '--set metricsCidrs=["127.0.0.0/8"] --set tracing={"address":"127.0.0.1:4317"} --set etcdVersion=3.6.18';
+      `--set metricsCidrs=["127.0.0.0/8"] --set tracing={"address":"127.0.0.1:4317"} --set etcdVersion=${defaultEtcdVersion}`;
     expect(start({}, line).settings).toEqual({
       ...usual,
       quotaMiB: 512,
@@ -145,7 +159,7 @@ describe('--set', () => {
       cluster: 'shop',
       metricsCidrs: ['127.0.0.0/8'],
       tracing: { address: '127.0.0.1:4317', samplesPerMillion: 1000 },
-      etcdVersion: '3.6.18',
+      etcdVersion: defaultEtcdVersion,
     });
   });
 
@@ -161,7 +175,7 @@ describe('--set', () => {
   test('names the release after an upgrade, so that its flags are accepted', () => {
     start({}, '--etcd 2.3.8');
     expect(() => start({ maxTxnOps: 500 })).toThrow('set etcdVersion to the release that runs');
-    const { settings } = start({ maxTxnOps: 500 }, '--set etcdVersion=3.6.18');
+    const { settings } = start({ maxTxnOps: 500 }, `--set etcdVersion=${defaultEtcdVersion}`);
     expect(settings).toEqual({ ...usual, maxTxnOps: 500 });
     expect(start({ maxTxnOps: 500 }, '--etcd 2.3.8').settings).toEqual(settings);
   });
@@ -217,8 +231,8 @@ describe('a folder of a release that ignored cdk.json', () => {
   test.each([
     ['{"members":5,"etcd":"3.4.15","tls":false}', { members: 5, etcdVersion: '3.4.15', tls: false }],
     [
-      '{"members":3,"secondMembers":2,"etcd":"3.5.37","tls":true,"authorityGeneration":2}',
-      { regions: local(3, 2), etcdVersion: '3.5.37', tls: true, certificateAuthorityGeneration: 2 },
+      '{"members":3,"secondMembers":2,"etcd":"3.5.36","tls":true,"authorityGeneration":2}',
+      { regions: local(3, 2), etcdVersion: '3.5.36', tls: true, certificateAuthorityGeneration: 2 },
     ],
   ])('%s opens unchanged at each start', (saved, expected) => {
     writeFileSync(join(folder, 'cluster.json'), saved);
@@ -229,7 +243,7 @@ describe('a folder of a release that ignored cdk.json', () => {
   });
 
   test('takes a setting that is added later, or named by --unset', () => {
-    writeFileSync(join(folder, 'cluster.json'), '{"members":3,"etcd":"3.6.18","tls":true}');
+    writeFileSync(join(folder, 'cluster.json'), `{"members":3,"etcd":"${defaultEtcdVersion}","tls":true}`);
     start(cdkJson);
     const { settings } = start({ ...cdkJson, events: false }, '--unset quotaMiB');
     expect(settings).toEqual({ ...usual, events: false, quotaMiB: 512 });
@@ -237,8 +251,8 @@ describe('a folder of a release that ignored cdk.json', () => {
 });
 
 test('only a new cluster is announced with a release, since an existing one can have been upgraded', () => {
-  const cluster = { members: 3, etcd: '3.5.37', tls: true };
-  expect(describeCluster(folder, cluster)).toContain('3.5.37');
+  const cluster = { members: 3, etcd: '3.5.36', tls: true };
+  expect(describeCluster(folder, cluster)).toContain('3.5.36');
   saveCluster(folder, cluster);
-  expect(describeCluster(folder, cluster)).not.toContain('3.5.37');
+  expect(describeCluster(folder, cluster)).not.toContain('3.5.36');
 });

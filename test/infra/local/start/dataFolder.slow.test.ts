@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { openLocalAws } from '../../../../infra/local/aws/localAws.ts';
 import { deleteOwnFiles, refuseTakenNames } from '../../../../infra/local/start/dataFolder.ts';
 import { saveCluster } from '../../../../infra/local/start/savedSettings.ts';
@@ -31,7 +32,7 @@ test('a cluster can share its folder, and its deletion leaves the other files', 
   const folder = folderWith({ 'notes.txt': 'mine', 'app.key': 'mine' });
   mkdirSync(join(folder, 'src'));
   refuseTakenNames(folder);
-  saveCluster(folder, { members: 1, etcd: '3.5.37', tls: true });
+  saveCluster(folder, { members: 1, etcd: latestPatch('3.5'), tls: true });
   await (await openLocalAws({ folder })).close();
   writeFileSync(join(folder, 'cluster.json'), '{"members":');
   refuseTakenNames(folder);

@@ -52,7 +52,7 @@ describe('the options of npm start', () => {
 });
 
 test('options accept values as people type them', () => {
-  const args = ['--etcd', 'v3.6.18', '--members', ' 3 + 2', '--rtt-ms', '0.1s', '--port', '8080 '];
-  expect(parseStartOptions(args)).toMatchObject({ etcd: '3.6.18', secondMembers: 2, roundTripMs: 100, port: 8080 });
+  const args = ['--etcd', 'v3.6.17', '--members', ' 3 + 2', '--rtt-ms', '0.1s', '--port', '8080 '];
+  expect(parseStartOptions(args)).toMatchObject({ etcd: '3.6.17', secondMembers: 2, roundTripMs: 100, port: 8080 });
   expect(parseStartOptions(['--etcd', '3.6']).etcd).toMatch(/^3\.6\.\d+$/);
 });

@@ -3,6 +3,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { defaultEtcdVersion } from '../../../../infra/cdk/settings/settingsSchema.ts';
 import { describeEndpoints, writeEndpoints } from '../../../../infra/local/start/endpoints.ts';
 import { parseStartOptions } from '../../../../infra/local/start/options.ts';
 import { freePort } from '../../../../infra/local/start/port.ts';
@@ -29,7 +30,7 @@ describe('the cluster of a data folder', () => {
   });
 
   test('can get another generation of its CA key, and keeps it', () => {
-    const cluster = { members: 3, etcd: '3.6.18', tls: true };
+    const cluster = { members: 3, etcd: defaultEtcdVersion, tls: true };
     expect(choose('--tls')).toEqual(cluster);
     expect(choose('--authority-generation', '2')).toEqual({ ...cluster, authorityGeneration: 2 });
     expect(choose()).toEqual({ ...cluster, authorityGeneration: 2 });
@@ -46,8 +47,8 @@ describe('the cluster of a data folder', () => {
     expect(() => choose()).toThrow('add --fresh to delete the cluster and create a new one');
   });
 
-  test('has three members of etcd 3.6.18 and TLS by default', () => {
-    expect(choose()).toEqual({ members: 3, etcd: '3.6.18', tls: true });
+  test(`has three members of etcd ${defaultEtcdVersion} and TLS by default`, () => {
+    expect(choose()).toEqual({ members: 3, etcd: defaultEtcdVersion, tls: true });
   });
 
   test('with a release that does not support TLS has none, or is rejected', () => {
@@ -60,20 +61,20 @@ describe('the cluster of a data folder', () => {
   });
 
   test('without a saved value for TLS was created without TLS', () => {
-    writeFileSync(join(folder, 'cluster.json'), '{"members":3,"etcd":"3.5.37"}');
-    expect(choose()).toEqual({ members: 3, etcd: '3.5.37', tls: false });
+    writeFileSync(join(folder, 'cluster.json'), '{"members":3,"etcd":"3.5.36"}');
+    expect(choose()).toEqual({ members: 3, etcd: '3.5.36', tls: false });
     expect(() => choose('--tls')).toThrow('was created without TLS: omit the option and start MigrateToTls');
   });
 
   test.each([
     [['--no-tls'], `--no-tls was given, but the cluster in`],
     [['--members', '1'], '--members is 1, but the cluster in'],
-    [['--etcd', '3.7.5'], '--etcd is 3.7.5, but the cluster in'],
+    [['--etcd', '3.7.4'], '--etcd is 3.7.4, but the cluster in'],
   ])('is not changed by %j', (args, message) => {
     choose();
     expect(() => choose(...args)).toThrow(message);
     expect(() => choose(...args)).toThrow('and create a new one');
-    expect(choose()).toEqual({ members: 3, etcd: '3.6.18', tls: true });
+    expect(choose()).toEqual({ members: 3, etcd: defaultEtcdVersion, tls: true });
   });
 });
 

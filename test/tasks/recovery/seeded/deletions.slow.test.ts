@@ -7,6 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { expect, jest, test } from '@jest/globals';
 import { archivedBackupKey, encodePart, formatBackupDataKey, logPartKey, type Mark } from '#model/formats/archive.ts';
 import { formatDoubtKey } from '#model/formats/doubts.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { archiveMember } from '#storage/dataArchive.ts';
 import { field } from '#storage/protobuf/wire.ts';
 import { parseEntryPlace } from '#storage/wal/records.ts';
@@ -25,7 +26,7 @@ import { at, execution, ms, now, record } from '../../localCluster.ts';
 import { archive, put, remove, useLocalArchive } from '../localArchive.ts';
 
 useLocalArchive();
-const etcdVersion = '3.6.18';
+const etcdVersion = latestPatch('3.6');
 const clients = ['ann', 'bob', null] as const;
 type Request = readonly [method: string, message: Buffer];
 type StoredKey = { readonly key: string; readonly value?: string; readonly lease?: string };

@@ -1,12 +1,13 @@
 /** Longer histories of each minor that reports revisions. `SEEDS=5-20` runs other seeds. */
+import { latestPatch } from '#model/versions/minors.ts';
 import { chooseSeeds, listSeeds } from '../../../seeds.ts';
 import { testSeededRestores } from './trials.ts';
 
 const upgrades = [
-  ['3.4.15', '3.5.37'],
-  ['3.5.37', '3.6.18'],
-  ['3.6.18', '3.7.5'],
-  ['3.7.5', '3.7.5'],
+  ['3.4.15', latestPatch('3.5')],
+  [latestPatch('3.5'), latestPatch('3.6')],
+  [latestPatch('3.6'), latestPatch('3.7')],
+  [latestPatch('3.7'), latestPatch('3.7')],
 ] as const;
 const seeds = chooseSeeds(listSeeds(1, 4), 2);
 

@@ -1,3 +1,4 @@
+import { latestPatch } from '#model/versions/minors.ts';
 import { testSeededRestores } from './trials.ts';
 
-testSeededRestores([{ seed: 1, versions: ['3.6.18', '3.7.5'], repeats: 1, restores: 5 }]);
+testSeededRestores([{ seed: 1, versions: [latestPatch('3.6'), latestPatch('3.7')], repeats: 1, restores: 5 }]);

@@ -1,3 +1,4 @@
+import { latestPatch } from '#model/versions/minors.ts';
 import { testSeededSurvivors } from './survivorTrials.ts';
 
-testSeededSurvivors([{ seed: 1, version: '3.6.18', recoveries: 2 }]);
+testSeededSurvivors([{ seed: 1, version: latestPatch('3.6'), recoveries: 2 }]);

@@ -3,16 +3,17 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { getHopFacts, nextMinor, whyKnownBad } from '#model/versions/hops.ts';
-import { getMinorFacts } from '#model/versions/minors.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { compareVersions, type Minor, minors, parseMinor } from '#model/versions/versions.ts';
 import type { LadderFacts } from '../../../../tasks/upgrade/decide/hop.ts';
 import { planLadder } from '../../../../tasks/upgrade/decide/ladder.ts';
 import type { Hop } from '../../../../tasks/upgrade/tasks.ts';
 import { forMany } from '../../../forAll.ts';
 
+const fixedPatches: Partial<Record<Minor, string>> = { '3.5': '3.5.36', '3.6': '3.6.17', '3.7': '3.7.4' };
 const newest = (minor: Minor, least: string | null) => {
-  const { latestPatch } = getMinorFacts(`${minor}.0`);
-  return least === null || compareVersions(latestPatch, least) >= 0 ? latestPatch : null;
+  const release = fixedPatches[minor] ?? latestPatch(minor);
+  return least === null || compareVersions(release, least) >= 0 ? release : null;
 };
 const facts = (versions: readonly string[], changes: Partial<LadderFacts> = {}): LadderFacts => ({
   versions,
@@ -58,7 +59,7 @@ function expectSupported(hop: Hop, at: string, from: readonly string[]): void {
 
 describe('the upgrade path', () => {
   test('goes from 2.1 to 3.7 through every minor', () => {
-    expect(path(three('2.1.3'), '3.7.5')).toEqual([
+    expect(path(three('2.1.3'), '3.7.4')).toEqual([
       'minor 2.2.5',
       'minor 2.3.8',
       'minor 3.0.17',
@@ -66,9 +67,9 @@ describe('the upgrade path', () => {
       'minor 3.2.32',
       'minor 3.3.27',
       'minor 3.4.45',
-      'minor 3.5.37',
-      'minor 3.6.18',
-      'minor 3.7.5',
+      'minor 3.5.36',
+      'minor 3.6.17',
+      'minor 3.7.4',
     ]);
   });
 
@@ -79,10 +80,10 @@ describe('the upgrade path', () => {
   });
 
   test('patches 3.5 before 3.6, and 3.6 before 3.7', () => {
-    expect(path(three('3.5.31'), '3.6.18')).toEqual(['patch 3.5.37', 'minor 3.6.18']);
-    expect(path(three('3.6.0'), '3.7.5')).toEqual(['patch 3.6.18', 'minor 3.7.5']);
-    expect(path(['3.5.37', '3.5.31', '3.5.37'], '3.6.18')).toEqual(['patch 3.5.37', 'minor 3.6.18']);
-    expect(path(three('3.5.33'), '3.6.18')).toEqual(['minor 3.6.18']);
+    expect(path(three('3.5.31'), '3.6.17')).toEqual(['patch 3.5.36', 'minor 3.6.17']);
+    expect(path(three('3.6.0'), '3.7.4')).toEqual(['patch 3.6.17', 'minor 3.7.4']);
+    expect(path(['3.5.36', '3.5.31', '3.5.36'], '3.6.17')).toEqual(['patch 3.5.36', 'minor 3.6.17']);
+    expect(path(three('3.5.33'), '3.6.17')).toEqual(['minor 3.6.17']);
   });
 
   test('patches 3.2 before 3.3 only while auth is on', () => {
@@ -91,37 +92,37 @@ describe('the upgrade path', () => {
   });
 
   test('is refused into 3.5 while auth is on', () => {
-    expect(refusal(three('3.4.45'), '3.5.37', { authEnabled: true })).toMatch(
+    expect(refusal(three('3.4.45'), '3.5.36', { authEnabled: true })).toMatch(
       /etcd authentication is enabled.*11943.*etcdctl auth disable/,
     );
-    expect(refusal(three('3.3.27'), '3.6.18', { authEnabled: true })).toContain('etcd authentication is enabled');
+    expect(refusal(three('3.3.27'), '3.6.17', { authEnabled: true })).toContain('etcd authentication is enabled');
   });
 
   test('has no downgrade below 3.5, and the refusal names the alternatives', () => {
-    expect(refusal(three('3.5.37'), '3.4.45')).toMatch(/does not support a downgrade from 3.5 to 3.4.*RecoverCluster/);
-    expect(refusal(['3.5.37', '3.4.45', '3.4.45'], '3.4.45')).toMatch(
+    expect(refusal(three('3.5.36'), '3.4.45')).toMatch(/does not support a downgrade from 3.5 to 3.4.*RecoverCluster/);
+    expect(refusal(['3.5.36', '3.4.45', '3.4.45'], '3.4.45')).toMatch(
       /an upgrade to 3.5 is unfinished. Finish it with a target of 3.5 or later, or roll it back/,
     );
   });
 
   test('goes in both directions within a minor, but never to a known bad release', () => {
-    expect(path(three('3.5.37'), '3.5.31')).toEqual(['patch 3.5.31']);
-    expect(path(three('3.5.31'), '3.5.37')).toEqual(['patch 3.5.37']);
-    expect(refusal(three('3.5.37'), '3.5.1')).toMatch(/3.5.1 must not be used: .*corrupt/);
+    expect(path(three('3.5.36'), '3.5.31')).toEqual(['patch 3.5.31']);
+    expect(path(three('3.5.31'), '3.5.36')).toEqual(['patch 3.5.36']);
+    expect(refusal(three('3.5.36'), '3.5.1')).toMatch(/3.5.1 must not be used: .*corrupt/);
     expect(refusal(three('3.4.45'), '3.5.2')).toContain('choose a later patch');
   });
 
   test('has no hop if every member runs the target', () => {
-    expect(path(three('3.6.18'), '3.6.18')).toEqual([]);
-    expect(path(['3.6.18', '3.6.14', '3.6.18'], '3.6.18')).toEqual(['patch 3.6.18']);
-    expect(hops(['3.6.18', '3.6.14', '3.6.18'], '3.6.14')).toMatchObject([
-      { kind: 'patch', from: '3.6.18', to: '3.6.14' },
+    expect(path(three('3.6.17'), '3.6.17')).toEqual([]);
+    expect(path(['3.6.17', '3.6.14', '3.6.17'], '3.6.17')).toEqual(['patch 3.6.17']);
+    expect(hops(['3.6.17', '3.6.14', '3.6.17'], '3.6.14')).toMatchObject([
+      { kind: 'patch', from: '3.6.17', to: '3.6.14' },
     ]);
   });
 
   test('continues a halted hop with its original release', () => {
-    expect(path(['3.5.33', '3.4.45', '3.4.45'], '3.6.18')).toEqual(['minor 3.5.33', 'minor 3.6.18']);
-    expect(refusal(['3.6.18', '3.4.45', '3.4.45'], '3.6.18')).toContain('more than one minor release apart');
+    expect(path(['3.5.33', '3.4.45', '3.4.45'], '3.6.17')).toEqual(['minor 3.5.33', 'minor 3.6.17']);
+    expect(refusal(['3.6.17', '3.4.45', '3.4.45'], '3.6.17')).toContain('more than one minor release apart');
   });
 
   test.each(['3.1', '3.5', '3.6', '3.7'] as const)('takes a raft snapshot before %s', (into) => {
@@ -134,26 +135,26 @@ describe('the upgrade path', () => {
 
   test('restarts members first if their logs may have entries of an older minor', () => {
     const older = { bornAt: '3.3.27' };
-    expect(path(three('3.4.45'), '3.5.37', older)).toEqual(['restart 3.4.45', 'minor 3.5.37']);
-    expect(hops(three('3.4.45'), '3.5.37', older)[0]).toMatchObject({ raftSnapshot: true, snapshotCount: 100 });
-    expect(path(three('3.4.45'), '3.5.37', { ...older, snapshotsCover: true })).toEqual(['minor 3.5.37']);
-    expect(path(three('3.4.45'), '3.5.37')).toEqual(['minor 3.5.37']);
+    expect(path(three('3.4.45'), '3.5.36', older)).toEqual(['restart 3.4.45', 'minor 3.5.36']);
+    expect(hops(three('3.4.45'), '3.5.36', older)[0]).toMatchObject({ raftSnapshot: true, snapshotCount: 100 });
+    expect(path(three('3.4.45'), '3.5.36', { ...older, snapshotsCover: true })).toEqual(['minor 3.5.36']);
+    expect(path(three('3.4.45'), '3.5.36')).toEqual(['minor 3.5.36']);
     // A patch hop also takes the snapshot.
-    expect(path(three('3.5.31'), '3.6.18', older)).toEqual(['patch 3.5.37', 'minor 3.6.18']);
-    expect(hops(three('3.5.31'), '3.6.18', older)[0]).toMatchObject({ raftSnapshot: true });
+    expect(path(three('3.5.31'), '3.6.17', older)).toEqual(['patch 3.5.36', 'minor 3.6.17']);
+    expect(hops(three('3.5.31'), '3.6.17', older)[0]).toMatchObject({ raftSnapshot: true });
   });
 
   test('keeps the v2 API in 3.4 and 3.5 while clients have v2 keys, and refuses 3.6 with them', () => {
     const keys = { v2Keys: ['/color'] };
-    expect(hops(three('3.3.27'), '3.5.37', keys).map(({ to, v2Api }) => [to, v2Api])).toEqual([
+    expect(hops(three('3.3.27'), '3.5.36', keys).map(({ to, v2Api }) => [to, v2Api])).toEqual([
       ['3.4.45', true],
-      ['3.5.37', true],
+      ['3.5.36', true],
     ]);
     expect(hops(three('2.3.8'), '3.4.45', keys).map(({ v2Api }) => v2Api)).toEqual([false, false, false, false, true]);
-    expect(refusal(three('3.3.27'), '3.6.18', keys)).toMatch(
+    expect(refusal(three('3.3.27'), '3.6.17', keys)).toMatch(
       /the v2 store contains \/color.*20870.*"v2Keys": "delete"/,
     );
-    expect(refusal(three('3.5.37'), '3.6.18', { ...keys, v2Api: true })).toContain('/color');
+    expect(refusal(three('3.5.36'), '3.6.17', { ...keys, v2Api: true })).toContain('/color');
   });
 
   test('deletes the v2 keys once before 3.6, if requested', () => {
@@ -164,27 +165,27 @@ describe('the upgrade path', () => {
           .filter(Boolean)
           .join(' '),
       );
-    expect(flags(three('3.4.45'), '3.6.18', { ...asked, v2Api: true })).toEqual([
-      'minor 3.5.37 open',
-      'restart 3.5.37 delete snapshot',
-      'minor 3.6.18 check',
+    expect(flags(three('3.4.45'), '3.6.17', { ...asked, v2Api: true })).toEqual([
+      'minor 3.5.36 open',
+      'restart 3.5.36 delete snapshot',
+      'minor 3.6.17 check',
     ]);
-    expect(flags(three('3.5.37'), '3.6.18', { v2Keys: null, deletesV2Keys: true })).toEqual([
-      'restart 3.5.37 open',
-      'restart 3.5.37 delete snapshot',
-      'minor 3.6.18 check',
+    expect(flags(three('3.5.36'), '3.6.17', { v2Keys: null, deletesV2Keys: true })).toEqual([
+      'restart 3.5.36 open',
+      'restart 3.5.36 delete snapshot',
+      'minor 3.6.17 check',
     ]);
-    expect(flags(three('3.5.37'), '3.6.18', { v2Keys: null, deletesV2Keys: false })).toEqual(['minor 3.6.18 check']);
-    expect(flags(three('3.5.37'), '3.6.18', { v2Keys: [], deletesV2Keys: true })).toEqual(['minor 3.6.18 check']);
+    expect(flags(three('3.5.36'), '3.6.17', { v2Keys: null, deletesV2Keys: false })).toEqual(['minor 3.6.17 check']);
+    expect(flags(three('3.5.36'), '3.6.17', { v2Keys: [], deletesV2Keys: true })).toEqual(['minor 3.6.17 check']);
   });
 
   test('uses larger intervals between snapshots if the data is larger', () => {
-    const counts = [1, 50, 500].map((mib) => hops(three('3.3.27'), '3.5.37', { dataBytes: mib * 1024 ** 2 })[0]);
+    const counts = [1, 50, 500].map((mib) => hops(three('3.3.27'), '3.5.36', { dataBytes: mib * 1024 ** 2 })[0]);
     expect(counts.map((hop) => hop?.snapshotCount)).toEqual([100, 1_000, 5_000]);
   });
 
   test('has the state and the source of each gate', () => {
-    const [hop] = hops(three('3.5.37'), '3.6.18');
+    const [hop] = hops(three('3.5.36'), '3.6.17');
     expect(hop?.gates.map(({ gate, state }) => [gate, state])).toEqual([
       ['leastPatch', 'met'],
       ['raftSnapshot', 'planned'],
@@ -224,39 +225,39 @@ describe('the upgrade path', () => {
 });
 
 test('the least patch itself needs no patch before it, and its gate is met', () => {
-  const gates = (version: string) => hops(three(version), '3.6.18').map(({ gates }) => gates[0]?.state);
+  const gates = (version: string) => hops(three(version), '3.6.17').map(({ gates }) => gates[0]?.state);
   expect([gates('3.5.32'), gates('3.5.31')]).toEqual([['met'], [undefined, 'planned']]);
 });
 
 test('an empty v2 store does not prevent 3.6, and needs no v2 API', () => {
-  const planned = hops(three('3.3.27'), '3.6.18', { v2Keys: [], deletesV2Keys: true });
+  const planned = hops(three('3.3.27'), '3.6.17', { v2Keys: [], deletesV2Keys: true });
   expect(planned.filter(({ v2Api, deletesV2Keys }) => v2Api || deletesV2Keys)).toEqual([]);
-  expect(refusal(three('3.5.37'), '3.6.18', { v2Keys: [] })).toBe('planned');
+  expect(refusal(three('3.5.36'), '3.6.17', { v2Keys: [] })).toBe('planned');
 });
 
 test('the v2 keys of 3.3 stay served until they are deleted before 3.6', () => {
-  const planned = hops(three('3.3.27'), '3.6.18', { v2Keys: ['/a'], deletesV2Keys: true });
+  const planned = hops(three('3.3.27'), '3.6.17', { v2Keys: ['/a'], deletesV2Keys: true });
   expect(planned.map(({ v2Api }) => v2Api)).toEqual([true, true, false, false]);
   expect(planned.map(({ deletesV2Keys }) => deletesV2Keys)).toEqual([false, false, true, false]);
 });
 
 test.each([
   [['1.9.0', '2.0.13'], '2.1.3'],
-  [['3.7.5', '9.0.0'], '3.7.5'],
-  [['3.7.5'], '9.0.0'],
+  [['3.7.4', '9.0.0'], '3.7.4'],
+  [['3.7.4'], '9.0.0'],
 ])('members with %j and the target %s are refused, because a release is not supported', (from, to) =>
   expect(refusal(from, to)).toContain(`members run ${from.join(', ')}; supported releases are`),
 );
 
 test('a release in between is one that needs no patch after it, and the path is refused without any', () => {
   const releaseOf = (_: Minor, least: string | null) => (least === '3.5.32' ? '3.5.33' : '3.5.10');
-  expect(path(three('3.4.45'), '3.6.18', { releaseOf })).toEqual(['minor 3.5.33', 'minor 3.6.18']);
-  expect(refusal(three('3.4.45'), '3.6.18', { releaseOf: () => null })).toMatch(/^no release of etcd 3.5 is available/);
+  expect(path(three('3.4.45'), '3.6.17', { releaseOf })).toEqual(['minor 3.5.33', 'minor 3.6.17']);
+  expect(refusal(three('3.4.45'), '3.6.17', { releaseOf: () => null })).toMatch(/^no release of etcd 3.5 is available/);
 });
 
 test('a halted hop is finished without a patch or a restart before it', () => {
   const more = { deletesV2Keys: true, bornAt: '3.4.45' };
-  expect(hops(['3.5.31', '3.6.18'], '3.6.18', more)).toMatchObject([
+  expect(hops(['3.5.31', '3.6.17'], '3.6.17', more)).toMatchObject([
     { kind: 'minor', gates: [{ gate: 'leastPatch', state: 'planned' }, {}, {}] },
   ]);
 });
@@ -268,13 +269,13 @@ test('no raft snapshot is taken before a hop that needs none', () =>
   ]));
 
 test('members keep the v2 API if they have it on', () => {
-  expect(hops(three('3.5.31'), '3.5.37', { v2Api: true, v2Keys: [] })).toMatchObject([{ v2Api: true, gates: [] }]);
+  expect(hops(three('3.5.31'), '3.5.36', { v2Api: true, v2Keys: [] })).toMatchObject([{ v2Api: true, gates: [] }]);
 });
 
 test.each([
   ['2.3.7', '3.0.17', ['swapOnly planned']],
   ['3.0.17', '3.1.20', ['raftSnapshot planned', 'v3Key planned']],
-  ['3.4.45', '3.5.37', ['authOff met', 'raftSnapshot planned', 'v3Key planned']],
+  ['3.4.45', '3.5.36', ['authOff met', 'raftSnapshot planned', 'v3Key planned']],
 ])('the hop from %s to %s has the gates %j', (from, to, gates) =>
   expect(hops(three(from), to)[0]?.gates.map(({ gate, state }) => `${gate} ${state}`)).toEqual(gates),
 );

@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { UpgradeRecord } from '#model/record/record.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { buildLadderFacts, type Release, upgradeProblems } from '../../../../tasks/upgrade/decide/upgradeFacts.ts';
 import { factsOf, names, silentSurvey, surveyOf } from '../../shared/decide/surveys.ts';
 
@@ -43,12 +44,12 @@ test.each([
 test.each<[string, string[], string | null, string | null]>([
   ['the newest one in the bucket', ['3.5.9', '3.5.10', '3.6.1'], null, '3.5.10'],
   ['one with exactly the least version', ['3.5.10'], '3.5.10', '3.5.10'],
-  ['the official one if that in the bucket is too old', ['3.5.9'], '3.5.10', '3.5.37'],
-  ['the official one if that in the bucket corrupts data', ['3.5.2'], null, '3.5.37'],
+  ['the official one if that in the bucket is too old', ['3.5.9'], '3.5.10', latestPatch('3.5')],
+  ['the official one if that in the bucket corrupts data', ['3.5.2'], null, latestPatch('3.5')],
   ['none if the official one is too old', [], '3.5.99', null],
 ])('the release of a minor is %s', (_what, inBucket, least, expected) => {
   const releases = inBucket.map((version): Release => ({ version, from: 'bucket', arch: null }));
-  const official = { version: '3.5.37', from: 'official', arch: null } as const;
+  const official = { version: latestPatch('3.5'), from: 'official', arch: null } as const;
   expect(factsFor(null, {}, [...releases, official]).releaseOf('3.5', least)).toBe(expected);
 });
 
@@ -65,9 +66,9 @@ test.each([
 });
 
 test.each([
-  [['3.5.37', '3.5.31', '3.5.37'], '3.5.0', 0],
-  [['3.6.18', '3.5.37', '3.6.18'], '3.5.0', 0],
-  [['3.6.18', '3.6.18', '3.6.18'], '3.5.0', 3],
+  [['3.5.36', '3.5.31', '3.5.36'], '3.5.0', 0],
+  [['3.6.17', '3.5.36', '3.6.17'], '3.5.0', 0],
+  [['3.6.17', '3.6.17', '3.6.17'], '3.5.0', 3],
 ])('with the releases %j, the cluster version %s is a problem of %i members', (versions, clusterVersion, count) => {
   const members = names.map((name, index) => surveyOf(name, { version: versions[index] ?? '' }));
   for (const { survey } of members) Object.assign(survey?.description.member ?? {}, { clusterVersion });
