@@ -12,8 +12,8 @@ import { groupFacts } from '../status/aws.ts';
 import type { PauseChange } from './text.ts';
 
 interface Request extends Omit<PauseRequest, 'who'> {
-  /** null: the cluster. For the end of a pause: also all instances. */
-  readonly instanceId: string | null;
+  /** Empty: the cluster. For the end of a pause: also all instances. */
+  readonly instanceIds: readonly string[];
 }
 
 /** Agents read the pause every 10 s. */
@@ -22,22 +22,27 @@ const pollMs = 1_000;
 const adviceWithoutRecord = 'Without DynamoDB, run "sudo etcd-agent pause --reason TEXT" or "resume" on each instance';
 
 /** @throws Fault `InvalidInput` if the cluster has no such instance; Error if DynamoDB fails */
-export async function changePause({ instanceId, ...request }: Request, outputs: Outputs): Promise<PauseChange> {
+export async function changePause({ instanceIds, ...request }: Request, outputs: Outputs): Promise<PauseChange> {
   useForTasks(outputs);
   const { instances, unread } = await listInstances(outputs);
-  if (instanceId !== null && !instances.includes(instanceId) && unread.length === 0)
+  const unknown = instanceIds.find((one) => !instances.includes(one));
+  if (unknown !== undefined && unread.length === 0)
     throw refusal(
-      `--instance is ${JSON.stringify(instanceId)}; allowed: ${instances.join(', ') || 'none, as the cluster has no instance'}`,
+      `--instance is ${JSON.stringify(unknown)}; allowed: ${instances.join(', ') || 'none, as the cluster has no instance'}`,
     );
-  const concerned = instanceId === null ? instances : [instanceId];
+  const isOfCluster = instanceIds.length === 0;
+  const concerned = isOfCluster ? instances : instanceIds;
+  const named: readonly (string | null)[] = isOfCluster ? [null] : instanceIds;
+  const ending = isOfCluster ? [null, ...instances] : named;
   const isEnd = request.minutes === 0;
-  const isMeant = (one: ScopedPause) => instanceId === null || one.instanceId === instanceId;
-  const scopes = isEnd ? (await readPauses(concerned)).filter(isMeant).map((one) => one.instanceId) : [instanceId];
+  const scopes = isEnd
+    ? (await readPauses(concerned)).map((one) => one.instanceId).filter((one) => ending.includes(one))
+    : named;
   const pause = beginPause({ ...request, who: await callerArn({}) }, Date.now());
   const changed = scopes.map((scope) => ({ ...pause, instanceId: scope }));
   for (const one of changed) await writePause(one).catch(adviseOnRecord);
   // A pause that began on an instance without DynamoDB is not in the record, so only its agent knows it.
-  const expected = isEnd ? [instanceId, ...concerned].map((scope) => ({ ...pause, instanceId: scope })) : changed;
+  const expected = isEnd ? ending.map((scope) => ({ ...pause, instanceId: scope })) : changed;
   const reasons = await Promise.all(concerned.map((one) => awaitConfirmation(one, expected, outputs)));
   return {
     changed,
@@ -45,7 +50,7 @@ export async function changePause({ instanceId, ...request }: Request, outputs: 
     confirmed: concerned.filter((_, at) => reasons[at] === null),
     unconfirmed: [
       ...concerned.flatMap((one, at) => (reasons[at] ? { instanceId: one, reason: reasons[at] } : [])),
-      ...(instanceId === null ? unread : []),
+      ...(isOfCluster ? unread : []),
     ],
   };
 }

@@ -21,7 +21,7 @@ ${exitCodes}
 
   --reason TEXT     why, for status and the audit trail
   --for DURATION    such as 30m or 8h. Default: 1h, at most 24h
-  --instance ID     pauses only the agent of this instance
+  --instance ID     pauses only the agent of this instance. Repeat it for several
 ${clusterUsage}
 `,
   resume: `Usage: ${commandLine('resume')} [options]
@@ -30,7 +30,7 @@ Ends the pauses of the cluster and of its instances. A halted operation is conti
 ${exitCodes}
 
   --reason TEXT     why, for the audit trail
-  --instance ID     ends only the pause of this instance
+  --instance ID     ends only the pause of this instance. Repeat it for several
 ${clusterUsage}
 `,
 };
@@ -39,22 +39,27 @@ const text = { type: 'string' } as const;
 
 export function parse(args: readonly string[], name: string): Invocation {
   const isPause = name === 'pause';
-  const own = { reason: text, instance: text, ...(isPause && { for: text }) };
+  const own = { reason: text, instance: { ...text, multiple: true } as const, ...(isPause && { for: text }) };
   const values = valuesOf(commandLine(name), args, { ...clusterOptions, ...own });
   if (values.help) return printing(isPause ? usages.pause : usages.resume);
-  const { reason = '', instance: instanceId = null, for: typed = pauseMinutes.usual, json } = values;
+  const { reason = '', instance = [], for: typed = pauseMinutes.usual, json } = values;
   if (isPause && reason.trim() === '') throw refusal('--reason is missing: say why, for the other operators');
   if (reason.length > longestPauseReason)
     throw refusal(`--reason has ${reason.length} characters; allowed: up to ${longestPauseReason}`);
   const minutes = isPause ? readOption('--for', duration(1, pauseMinutes.most, 'm'), String(typed)) : 0;
+  const instanceIds = [...new Set(instance.flatMap((ids) => ids.split(',')).map((id) => id.trim()))];
+  if (instanceIds.includes(''))
+    throw refusal('--instance has an empty id; name an instance, or omit it for the cluster');
   const of = locationOf(values);
+  // Without the instances, the command would also end the pauses of other operators.
+  const resume = commandFor(of, 'resume', ...(isPause ? instanceIds.flatMap((id) => ['--instance', id]) : []));
   return {
     run: () =>
       withCluster(of, async (outputs) => {
         const { changePause } = await import('./changePause.ts');
-        const change = await changePause({ instanceId, minutes, reason }, outputs);
+        const change = await changePause({ instanceIds, minutes, reason }, outputs);
         const exitCode = change.unconfirmed.length === 0 ? 0 : 1;
-        return print(json ? jsonText(change) : describeChange(change, isPause, commandFor(of, 'resume')), exitCode);
+        return print(json ? jsonText(change) : describeChange(change, isPause, resume), exitCode);
       }),
   };
 }
