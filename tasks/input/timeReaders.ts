@@ -10,8 +10,8 @@ export function duration(least: number, most: number, unit: keyof typeof duratio
     const hasUnit = typeof value === 'string' && !/^\d+$/.test(value);
     const amount = hasUnit ? parseMilliseconds(value) / ms : Number(value);
     if (Number.isInteger(amount) && amount >= least && amount <= most) return amount;
-    if (Number.isNaN(amount)) return new Wrong(`It counts ${word}, unless it has one of the units ms, s, m, h and d.`);
-    return new Wrong(hasUnit ? `That is ${amount} ${word}.` : '');
+    if (hasUnit && !Number.isNaN(amount)) return new Wrong(`That is ${amount} ${word}.`);
+    return new Wrong(`It counts ${word}, unless it has one of the units ms, s, m, h and d.`);
   });
 }
 
@@ -20,13 +20,17 @@ export function isRelativeTime(value: unknown): boolean {
   return typeof value === 'string' && / ago$/i.test(value.trim());
 }
 
+export function isNow(value: unknown): boolean {
+  return typeof value === 'string' && value.toLowerCase() === 'now';
+}
+
 /**
  * Returns ISO 8601 in UTC.
- * @param nowMs what "10m ago" counts from. Without it, such times are refused
+ * @param nowMs what "now" and "10m ago" count from. Without it, such times are refused
  */
 export function time(nowMs?: number) {
   const allowed = `a time with its zone, such as "2026-12-17T14:02:10Z"${nowMs === undefined ? '' : ' or "10m ago"'}`;
-  return reader<string>(allowed, (value) => readTime(value, nowMs));
+  return reader<string>(allowed, (value) => readTime(isNow(value) ? '0s ago' : value, nowMs));
 }
 
 /** For readers that accept a time among other values. */

@@ -15,9 +15,13 @@ const subnets = 'a list of subnet ids, subnet-...';
 const image = 'the id of an AMI, ami-..., or the name of an SSM parameter with such an id, /...';
 const host = /^(\.?[a-z0-9]([a-z0-9-]*[a-z0-9])?)(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$/;
 
-/** Blanks around a tag are part of it. */
-function verbatim(form: RegExp, allowed: string) {
-  return v.custom<string>((text) => typeof text === 'string' && form.test(text), allowed);
+/** Blanks around a tag are part of it. The form has no combining accents, so those are composed with their letters. */
+function tagText(form: RegExp, allowed: string) {
+  const compose = (text: string): string => (form.test(text) ? text : text.normalize('NFC'));
+  return v.pipe(
+    v.custom<string>((text) => typeof text === 'string' && form.test(compose(text)), allowed),
+    v.transform(compose),
+  );
 }
 
 /** Also given for each of two regions. */
@@ -44,10 +48,10 @@ export const accountFields = {
   tags: setting(
     v.record(
       v.pipe(
-        verbatim(/^[\p{L}\p{N} _.:/=+@-]{1,127}$/u, tagKey),
+        tagText(/^[\p{L}\p{N} _.:/=+@-]{1,127}$/u, tagKey),
         v.check((key) => !ownTags.test(key), tagKey),
       ),
-      orToken(verbatim(/^[\p{L}\p{N} _.:/=+@-]{1,256}$/u, tagValue)),
+      orToken(tagText(/^[\p{L}\p{N} _.:/=+@-]{1,256}$/u, tagValue)),
       'an object of tags such as {"Cost Center": "42"}',
     ),
     'Tags of all resources, also of instances, volumes and network interfaces: up to 10, or up to 40 with the `id` of an existing hosted zone.',

@@ -28,8 +28,7 @@ export function readPeriod(
   defaultHours: number,
 ): Period {
   const nowMs = Date.now();
-  const read = (option: string, text: string) =>
-    text === 'now' ? nowMs : Date.parse(readOption(option, time(nowMs), text));
+  const read = (option: string, text: string) => Date.parse(readOption(option, time(nowMs), text));
   const toMs = Math.min(nowMs, read('--to', to ?? 'now'));
   const fromMs = from === undefined ? toMs - defaultHours * 3_600_000 : read('--from', from);
   if (fromMs < toMs) return { fromMs, toMs };

@@ -1,10 +1,12 @@
 /** Parses the options of commands. All refusals name the option and the allowed values. */
 import { type ParseArgsOptionsConfig, parseArgs } from 'node:util';
 import { Fault } from '#model/reports/faults.ts';
-import { findNearest } from '../../../tasks/input/readers.ts';
+import { findNearest, formatValue } from '../../../tasks/input/readers.ts';
+import { say } from './invocation.ts';
 import { warnOfUnlikelyKey } from './keyWarning.ts';
 import { refuseSwallowed } from './swallowed.ts';
 import { shellWords } from './text.ts';
+import { isTimeOrDuration, suggestQuotes, type Token } from './unquoted.ts';
 
 /**
  * Parses the arguments after `--`.
@@ -29,7 +31,8 @@ export function argumentsOf<const Options extends ParseArgsOptionsConfig>(
   refuseSwallowed(Object.keys(options), args);
   try {
     const help = { type: 'boolean', short: 'h' } as const;
-    const parsed = parseArgs({ args: [...args], options: { ...options, help }, allowPositionals });
+    const parsed = parseArgs({ args: [...args], options: { ...options, help }, allowPositionals, tokens: true });
+    warnOfRepetitions(parsed.tokens, options);
     if ('prefix' in options) warnOfUnlikelyKey(parsed.values, parsed.positionals[0]);
     return parsed;
   } catch (error) {
@@ -37,10 +40,36 @@ export function argumentsOf<const Options extends ParseArgsOptionsConfig>(
     const unknown = /^Unknown option '-*([^']*)'/.exec(message)?.[1];
     const word = /^Unexpected argument '(.*)'\. This command/.exec(message)?.[1];
     const names = [...Object.keys(options), 'help'];
-    const near = word === undefined ? unknown && correctOption(unknown, args, names) : guessOption(word, names);
+    const near = word === undefined ? unknown && correctOption(unknown, args, names) : correctWord(word, args, options);
     const problem = word === undefined ? message : `Unexpected argument '${word}'`;
     throw refusal(`${problem}${near ? `. Did you mean --${near}?` : ';'} '${command} --help' lists the options`);
   }
+}
+
+function warnOfRepetitions(tokens: readonly Token[], options: ParseArgsOptionsConfig): void {
+  for (const [name, { multiple }] of Object.entries(options)) {
+    const given = tokens.filter((token) => token.name === name);
+    if (multiple || given.length < 2) continue;
+    const last = given.at(-1)?.value;
+    const effect = last === undefined ? 'It counts once' : `Only the last value, ${formatValue(last)}, is used`;
+    say(`Warning: --${name} is given ${given.length} times. ${effect}.`);
+  }
+}
+
+/** Keys, paths and settings. */
+const mayHaveSpaces = ['key', 'prefix', 'data', 'out', 'report', 'snapshot', 'certificates', 'cdk-json', 'set'];
+const plainWord = /^[a-z][a-z0-9-]*$/i;
+
+/** Returns the option, with its value, for the first word that belongs to none: the one before it, or another. */
+function correctWord(word: string, args: readonly string[], options: ParseArgsOptionsConfig): string | null {
+  const { values, tokens } = parseArgs({ args: [...args], options, strict: false, tokens: true });
+  const before = tokens.findIndex(({ kind }) => kind === 'positional') - 1;
+  const { name = '' }: Partial<Token> = tokens[before] ?? {};
+  const unused = [...Object.keys(options), 'help'].filter((one) => !(one in values) || options[one]?.multiple);
+  const other = guessOption(word, unused);
+  const isWeakGuess = other === null || (plainWord.test(word) && /^(name|key|stack) /.test(other));
+  const isText = name === 'reason' || (mayHaveSpaces.includes(name) && isWeakGuess);
+  return suggestQuotes(tokens, before, (value) => isText || isTimeOrDuration(value)) ?? other;
 }
 
 /** Options by the form of their values. The first that fits, and that the command has, is suggested. */
@@ -52,7 +81,7 @@ const likelyOptions: readonly (readonly [value: RegExp, options: readonly string
   [/\/$/, ['prefix']],
   [/^\//, ['key', 'prefix']],
   [/^[a-z]+(-[a-z]+)+-\d$/, ['region']],
-  [/^[a-z][a-z0-9-]*$/i, ['name', 'key', 'stack']],
+  [plainWord, ['name', 'key', 'stack']],
 ];
 
 /** Returns the option, with its value, that a word without an option may stand for. */

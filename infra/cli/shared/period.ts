@@ -1,8 +1,9 @@
 /** The options of a period, which `logs`, `top` and `history` each take in both spellings. */
 import { parseArgs } from 'node:util';
 import { reader, readOption, Wrong } from '../../../tasks/input/readers.ts';
-import { readTime } from '../../../tasks/input/timeReaders.ts';
+import { isNow, readTime } from '../../../tasks/input/timeReaders.ts';
 import { refusal } from './options.ts';
+import { isTime, suggestQuotes } from './unquoted.ts';
 
 const text = { type: 'string' } as const;
 const options = { from: text, since: text, to: text, until: text };
@@ -11,7 +12,7 @@ const options = { from: text, since: text, to: text, until: text };
 const timeOrDuration = reader<string>(
   'a duration such as 1h, or a time with its zone such as 2026-12-17T14:02:10Z',
   (typed) => {
-    const ago = typed === 'now' ? '0s ago' : `${typed} ago`;
+    const ago = isNow(typed) ? '0s ago' : `${typed} ago`;
     if (!(readTime(ago, Date.now()) instanceof Wrong)) return ago;
     const time = readTime(typed, Date.now());
     return time instanceof Wrong ? time : String(typed);
@@ -34,6 +35,8 @@ export function respellPeriod(args: readonly string[], start: 'from' | 'since'):
   const respelled = [...args];
   for (const token of tokens.toReversed()) {
     if (token.kind !== 'option' || !Object.hasOwn(options, token.name)) continue;
+    const quoted = suggestQuotes(tokens, tokens.indexOf(token), isTime);
+    if (quoted !== null) throw refusal(`The value of ${token.rawName} needs quotes. Did you mean --${quoted}?`);
     const name = ['to', 'until'].includes(token.name) ? 'to' : start;
     const time = readOption(token.rawName, timeOrDuration, token.value ?? '');
     respelled.splice(token.index, token.inlineValue ? 1 : 2, `--${name}=${time}`);

@@ -4,7 +4,7 @@ import type { RestorePoint } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { dryRun, field, InputFault, machineInput, refuseWith } from '../../input/machineInput.ts';
 import { boolean, choice, didYouMean, list, name, parseWhole, reader, Wrong } from '../../input/readers.ts';
-import { isRelativeTime, readTime } from '../../input/timeReaders.ts';
+import { isNow, isRelativeTime, readTime } from '../../input/timeReaders.ts';
 import type { CheckedRecovery } from '../tasks.ts';
 import { parseSnapshotUrl, snapshotUrlForm } from './snapshotRules.ts';
 
@@ -15,6 +15,7 @@ import { parseSnapshotUrl, snapshotUrlForm } from './snapshotRules.ts';
 export function restorePoint(nowMs?: number) {
   const allowed = 'a time with its zone, such as "2026-12-17T14:02:10Z" or "10m ago", or {"revision": 123456}';
   return reader<RestorePoint>(allowed, (value) => {
+    if (isNow(value)) return new Wrong('Omit it for the newest state.');
     if (typeof value !== 'object') {
       const [time, revision] = [readTime(value, nowMs), parseWhole(value, 1, Number.MAX_SAFE_INTEGER)];
       return time instanceof Wrong && revision !== null ? new Wrong(time.hint, didYouMean({ revision })) : time;

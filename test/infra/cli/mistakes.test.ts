@@ -27,6 +27,20 @@ test.each([
   ['logs --from 1h --to 2h', /a time before --to/],
   // This option names a state that replaces the data, and no period.
   ['recover --to 1h', /1h ago/],
+  ['recover --to now', /Omit it for the newest state/],
+  ['pause --reason disk is slow --for 2h', /--reason 'disk is slow'\?/],
+  ['rotate --reason=replace i-0abc', /--reason 'replace i-0abc'\?/],
+  ['pause --reason slow --for 2 hours', /--for '2 hours'\?/],
+  ['pause --reason slow --for 3600', /counts minutes/],
+  ['resume --instance i-0a i-0b', /--instance i-0b\?/],
+  ['restore --prefix /a/ --deleted-since 5m ago', /--deleted-since '5m ago'\?/],
+  ['restore --prefix /my shop/', /--prefix '\/my shop\/'\?/],
+  ['recover --to 2026-12-17 14:02:10 UTC', /--to '2026-12-17 14:02:10 UTC'\?/],
+  ['logs --from 1h ago', /--from '1h ago'\?/],
+  ['history --since 5 minutes ago /a', /--since '5 minutes ago'\?/],
+  ['status --data my cluster', /--data 'my cluster'\?/],
+  ['status --stack etcd-a please', /^(?!.*Did you mean)/],
+  ['upgrade --data here 3.7', /--to 3\.7\?/],
 ])('%s is refused with %s', async (line, hint) => {
   await expect(parseCommandLine(line.split(' '))).rejects.toMatchObject({
     name: 'InvalidInput',
@@ -70,7 +84,26 @@ test.each([
   'top --prefix=',
   'restore --key a,b',
   'restore --prefix /shop',
+  'restore --prefix /shop/ --deleted-since 2020-01-01T00:00Z --deleted-until now',
+  'history --from 1h /shop/a',
+  'resume --instance i-0a --instance i-0b',
 ])('%s gets no warning', async (line) => expect(await readWarnings(line.split(' '))).toBe(''));
+
+test.each([
+  ['upgrade --to 3.6 --to=3.7', /^Warning: --to .*"3\.7".*\n$/],
+  ['restore --key a --key b --key c', /^Warning: --key .*"c".*\n$/],
+  ['status --json --json', /^Warning: --json .*\n$/],
+])('%s warns once of the repeated option', async (line, warning) => {
+  expect(await readWarnings(line.split(' '))).toMatch(warning);
+});
+
+test('decomposed accents in tags are composed, and a tag that AWS accepts stays as it is', () => {
+  const angstromSign = '\u212b';
+  const { tags } = parseSettings({
+    tags: { ['Équipe'.normalize('NFD')]: 'Zürich'.normalize('NFD'), unit: angstromSign },
+  });
+  expect(tags).toEqual({ Équipe: 'Zürich', unit: angstromSign });
+});
 
 test('help begins with the everyday commands, in a group of their own', async () => {
   const [, everyday] = (await runCommand('help', 'pipe')).stdout.split('\n\n');
