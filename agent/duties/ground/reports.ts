@@ -18,6 +18,8 @@ export interface Reports {
    * @param reason null ends the wait
    */
   setWait(remedy: string, reason: string | null, reportedAfterMs: number): void;
+  /** Hides each wait of `setWait` until it is set again. Its time keeps counting. */
+  markWaitsStale(): void;
   /** Notes a wait until the work has ended, and returns its result. */
   during<Result>(remedy: string, reason: string, reportedAfterMs: number, work: Promise<Result>): Promise<Result>;
   /** The waits that have lasted beyond their limits. */
@@ -29,6 +31,7 @@ interface Wait {
   readonly reason: string;
   readonly sinceMs: number;
   readonly reportedAfterMs: number;
+  readonly isStale?: true;
 }
 
 const mostReasonBytes = 400;
@@ -50,15 +53,20 @@ export function createReports(): Reports {
       if (reason === null) waits.delete(remedy);
       else waits.set(remedy, { remedy, reason, sinceMs, reportedAfterMs });
     },
+    markWaitsStale() {
+      for (const [key, wait] of waits) if (key === wait.remedy) waits.set(key, { ...wait, isStale: true });
+    },
     during(remedy, reason, reportedAfterMs, work) {
       const key = Symbol(remedy);
       waits.set(key, { remedy, reason, sinceMs: performance.now(), reportedAfterMs });
       return work.finally(() => waits.delete(key));
     },
     longWaits: () =>
-      [...waits.values()].flatMap(({ remedy, reason, sinceMs, reportedAfterMs }) => {
+      [...waits.values()].flatMap(({ remedy, reason, sinceMs, reportedAfterMs, isStale }) => {
         const forMs = Math.round(performance.now() - sinceMs);
-        return forMs < reportedAfterMs ? [] : { remedy, reason: shortenText(reason, mostReasonBytes), forMs };
+        return isStale || forMs < reportedAfterMs
+          ? []
+          : { remedy, reason: shortenText(reason, mostReasonBytes), forMs };
       }),
   };
 }

@@ -246,6 +246,8 @@ export function createSupervisor(
     if (etcd.pid() === null) return;
     interventions.admitStop(purpose);
     log('etcd is stopped', { purpose });
+    // The duty that has waited for this stop reports again only after the whole restart.
+    reports.markWaitsStale();
     const exited = deferred();
     expectedExit = exited.resolve;
     const printStacks = async () =>

@@ -43,3 +43,16 @@ test('a remedy is reported with its newest reason once it has waited too long, a
   }
   expect(seen).toEqual([[], [{ remedy: 'the restart', reason: 'i-3 has the turn', forMs: 20_000 }], []]);
 });
+
+test('once etcd is stopped, only a remedy that finds an obstacle again is reported, with its whole wait', async () => {
+  const reports = createReports();
+  const { supervisor } = supervised(null, null, {}, { reports });
+  await supervisor.keepRunning(old);
+  for (const remedy of ['the restart', 'the defragmentation']) reports.setWait(remedy, 'no quorum', 15_000);
+  await pass(20_000);
+  void supervisor.restart('hung');
+  await pass(1_000);
+  expect(reports.longWaits()).toEqual([]);
+  reports.setWait('the defragmentation', 'i-2 is down', 15_000);
+  expect(reports.longWaits()).toEqual([{ remedy: 'the defragmentation', reason: 'i-2 is down', forMs: 21_000 }]);
+});
