@@ -27,6 +27,7 @@ import { createReleaseTaking, startTrial } from './duties/releases/takeRelease.t
 import { startStatus } from './duties/status.ts';
 import { startDuties } from './duties/table.ts';
 import { hashFileContent } from './host/checksums.ts';
+import { describeError, sendProgrammingErrorsTo } from './host/errors.ts';
 import { writeDurably } from './host/files.ts';
 import { type AgentEnvironment, type Layout, layoutBelow } from './host/layout.ts';
 import { type Log, openLog } from './host/log.ts';
@@ -49,6 +50,7 @@ const statusPatienceMs = 700;
 export async function runAgent(environment: AgentEnvironment): Promise<void> {
   const layout = layoutBelow(environment.root);
   const log = openLog(layout.agentLog, (line) => process.stdout.write(line));
+  sendProgrammingErrorsTo(log);
   const logFailure = (error: Error) => log('agent failed', { error: error?.stack ?? String(error) }, 'error');
   process.on('uncaughtExceptionMonitor', logFailure);
   await run(environment, layout, log).catch((error: Error) => {
@@ -131,7 +133,7 @@ async function recordStart(layout: Layout, log: Log): Promise<RecordedStart> {
 /** A killed agent can have left the folder of a restore, which takes the space that the member needs to join again. */
 async function removeUnfinishedRestore(layout: Layout, log: Log): Promise<void> {
   await rm(restoreFolder(layout), { recursive: true, force: true }).catch((error: Error) =>
-    log('unfinished restore not deleted', { error: error.message }, 'error'),
+    log('unfinished restore not deleted', { error: describeError(error) }, 'error'),
   );
 }
 

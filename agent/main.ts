@@ -4,6 +4,7 @@
  */
 import { parseArgs } from 'node:util';
 import { describePause, parseMinutes, pauseMinutes } from '#model/record/pause.ts';
+import { describeError } from './host/errors.ts';
 import { agentEnvironment, layoutBelow } from './host/layout.ts';
 import { sendToAgent } from './host/socket.ts';
 import { type CommandReply, type Commands, type Description, encodeCommand } from './protocol.ts';
@@ -72,7 +73,7 @@ function parsePause(verb: 'pause' | 'resume', args: string[]): Commands['pause']
     const isAllowed = Number.isInteger(minutes) && minutes >= 1 && minutes <= pauseMinutes.most;
     return isAllowed ? { minutes, who, reason } : `--for is "${duration}"; allowed: whole minutes from 1m to 24h`;
   } catch (error) {
-    return (error as Error).message;
+    return describeError(error);
   }
 }
 
@@ -161,7 +162,7 @@ main(process.argv.slice(2)).then(
     process.exitCode = code;
   },
   (error: Error) => {
-    process.stderr.write(`etcd-agent: ${error.message}\n`);
+    process.stderr.write(`etcd-agent: ${describeError(error)}\n`);
     // What already runs would keep a half-started agent alive, and systemd would not restart it.
     process.exit(1);
   },

@@ -62,7 +62,7 @@ const rules: readonly Rule[] = [
       pure,
       'tasks/(aws|input|shared)/',
       'tasks/\\w+/decide/',
-      'agent/protocol',
+      'agent/(protocol|host/errors)',
       '@aws-sdk/',
       '@smithy/core/retry$',
       'node:(https|stream)',
@@ -70,14 +70,14 @@ const rules: readonly Rule[] = [
   },
   {
     who: /^tasks\/certificates\//,
-    may: within(pure, 'tasks/', 'agent/protocol', 'node:', '@peculiar/x509$', 'reflect-metadata$'),
+    may: within(pure, 'tasks/', 'agent/(protocol|host/errors)', 'node:', '@peculiar/x509$', 'reflect-metadata$'),
   },
   // Restores run a separate etcd, with the agent's code.
   {
     who: /^tasks\/recovery\/(?!decide)/,
     may: within(pure, 'tasks/', 'agent/(protocol|restore/|storage/|host/|clients/etcd/)', 'node:'),
   },
-  { who: /^tasks\//, may: within(pure, 'tasks/', 'agent/protocol', 'node:') },
+  { who: /^tasks\//, may: within(pure, 'tasks/', 'agent/(protocol|host/errors)', 'node:') },
   { who: /^workflows\//, may: within(pure, 'workflows/', 'tasks/operations.ts', 'aws-cdk-lib', 'constructs') },
   { who: /^infra\//, may: /^(?!test\/)/ },
 ];

@@ -8,6 +8,7 @@ import type { OldAccess } from '../duties/certificates/oldAccess.ts';
 import type { DnsWithOldNames } from '../duties/ground/services/dns.ts';
 import type { Transport } from '../duties/ground/services/transport.ts';
 import type { ClusterState } from '../duties/ground/view/clusterView.ts';
+import { describeError } from '../host/errors.ts';
 import { abandonedReason, type CommandContext, requireLock } from './commandContext.ts';
 import { poll } from './poll.ts';
 
@@ -46,7 +47,7 @@ export function retry<Result extends object>(
     () =>
       requireLock(context)
         .then<Result | string>(() => (context.isAbandoned() ? abandonedReason : attempt()))
-        .catch((error: Error) => (error.name === 'StaleToken' ? Promise.reject(error) : error.message)),
+        .catch((error: Error) => (error.name === 'StaleToken' ? Promise.reject(error) : describeError(error))),
     (why) => new Fault('AdoptionStalled', `${failure} within ${timeoutMs / 1_000} s: ${why}`),
   );
 }

@@ -17,6 +17,7 @@ import {
 } from '../duties/archive/makeBackup.ts';
 import { compareData } from '../duties/comparison/compareData.ts';
 import type { ClusterState } from '../duties/ground/view/clusterView.ts';
+import { describeError, fallBackTo } from '../host/errors.ts';
 import type { BackedUp, BackUpInput } from '../protocol.ts';
 import type { CommandContext } from './commandContext.ts';
 import { poll } from './poll.ts';
@@ -74,7 +75,7 @@ async function makeOrShareBackup(
     const claim = createBackupClaim(context);
     const isFree = recorded !== undefined && busyUntilMs <= clock.awsMs();
     // The claim only saves work, so the operation continues if it cannot be written.
-    const mayBegin = isFree && (await claim.take(recorded).catch(() => true));
+    const mayBegin = isFree && (await claim.take(recorded).catch(fallBackTo(true)));
     const leftMs = Math.ceil(timeoutMs - (clock.monotonicMs() - beganMs));
     if (mayBegin || (!isAwaited(running) && leftMs <= timeoutMs / 2))
       return makeAndRecordBackup(context, claim, Math.max(leftMs, 1));
@@ -94,10 +95,10 @@ async function makeAndRecordBackup(
   const made = await claim.backUp({ timeoutMs }).catch(async (error: Error) => {
     if (!(error instanceof LogDamage)) throw error;
     await record.requestBackup(clock.preciseMs());
-    throw new Error(`${error.message}. Replace the instance (docs/runbook.md#log-damaged)`);
+    throw new Error(`${describeError(error)}. Replace the instance (docs/runbook.md#log-damaged)`);
   });
   // A recovery finds the backup in the bucket, so the operation can continue without the record.
-  await claim.end(made).catch((error: Error) => log('backup not recorded', { error: error.message }, 'warn'));
+  await claim.end(made).catch((error: Error) => log('backup not recorded', { error: describeError(error) }, 'warn'));
   return made;
 }
 
@@ -154,7 +155,7 @@ export async function backUpStopped({ operation, timeoutMs }: BackUpInput, conte
       ...(await uploadArchive(content, await buildCopyKey(operation, context), {}, timeoutMs, context)),
     };
   } catch (error) {
-    throw new Fault('BackupFailed', `the data of ${member} was not copied: ${(error as Error).message}`, {
+    throw new Fault('BackupFailed', `the data of ${member} was not copied: ${describeError(error)}`, {
       cause: error,
     });
   }

@@ -10,6 +10,7 @@ import { newestSnapshotIndex } from '#storage/dataDir.ts';
 import { type CurrentClient, connectToRunningEtcd } from '../clients/etcd/currentClient.ts';
 import { readEtcdVersion } from '../clients/etcd/etcdClient.ts';
 import { cancelDowngrade, enableDowngrade } from '../clients/etcd/etcdDowngrade.ts';
+import { describeError, fallBackTo } from '../host/errors.ts';
 import type { AwaitClusterVersionInput, Commands, ReportedVersion } from '../protocol.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
 
@@ -43,7 +44,7 @@ export async function prepareDowngrade(
       }
     } catch (error) {
       if (error instanceof Fault) throw error;
-      last = (error as Error).message;
+      last = describeError(error);
     }
     await sleep(downgradePollMs);
   }
@@ -70,14 +71,14 @@ export async function awaitClusterVersion(
       const { client, server: version, cluster } = await ownClient(context);
       if (clusterVersion === '' || cluster === clusterVersion) {
         await client.writeAndRead(identity.instanceId);
-        await client.forgetV2Health().catch(() => undefined);
+        await client.forgetV2Health().catch(fallBackTo(undefined));
         return { member: identity.instanceId, clusterVersion: cluster ?? '', raftIndex: await client.raftIndex() };
       }
       last = `it reports ${cluster ?? 'none'}`;
       if (mayBeDowngrading(version, cluster) && isOlderMinor(cluster, clusterVersion) && !context.isSuperseded())
         await cancelDowngrade({ address: identity.address, version });
     } catch (error) {
-      last = (error as Error).message;
+      last = describeError(error);
     }
     await sleep(pollMs);
   }
@@ -107,7 +108,7 @@ export async function takeRaftSnapshot(
       last = `its newest snapshot is at ${snapshotIndex}, and its log was at ${past}`;
       await Promise.all(Array.from({ length: writers }, () => client.writeAndRead(identity.instanceId)));
     } catch (error) {
-      last = (error as Error).message;
+      last = describeError(error);
       await sleep(pollMs);
     }
   }

@@ -6,6 +6,7 @@ import { shortenText } from '#model/reports/shortTexts.ts';
 import type { TaskTokens } from '../clients/aws/taskToken.ts';
 import type { Tuning } from '../duties/ground/services/tuning.ts';
 import { readAuthState } from '../duties/ground/view/authState.ts';
+import { describeError } from '../host/errors.ts';
 import type { Log } from '../host/log.ts';
 import { markersOnRoot } from '../host/markers.ts';
 import type { CommandEnvelope, CommandName, CommandOutcome, CommandReply, Commands, Description } from '../protocol.ts';
@@ -116,7 +117,7 @@ export function createCommands(options: CommandsOptions): CommandReceiver {
     try {
       return note();
     } catch (error) {
-      log('not noted in the ledger', { error: (error as Error).message }, 'error');
+      log('not noted in the ledger', { error: describeError(error) }, 'error');
       return null;
     }
   }
@@ -245,6 +246,7 @@ function createFencing(state: string) {
 
 function failed(error: unknown): Extract<CommandOutcome, { status: 'failed' }> {
   const isFault = error instanceof Fault;
-  const cause = isFault ? error.message : `the agent failed: ${(error as Error)?.message ?? error}`;
+  const message = describeError(error);
+  const cause = isFault ? message : `the agent failed: ${message}`;
   return { status: 'failed', fault: isFault ? error.name : 'CommandFailed', cause: shortenText(cause, mostCauseBytes) };
 }

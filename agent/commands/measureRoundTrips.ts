@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clientPort, peerPort } from '#model/dns/addresses.ts';
+import { fallBackTo } from '../host/errors.ts';
 import { roundTripMs } from '../host/roundTrip.ts';
 import type { MeasuredRoundTrips, MeasureRoundTripsInput, RoundTrip } from '../protocol.ts';
 
@@ -50,7 +51,7 @@ async function waitFor(silent: RoundTrip, timeoutMs: number, untilMs: number): P
 
 async function measure(address: string, timeoutMs: number): Promise<RoundTrip> {
   const times = await Promise.all(
-    [peerPort, clientPort].map((port) => roundTripMs({ address, port, tries, timeoutMs }).catch(() => null)),
+    [peerPort, clientPort].map((port) => roundTripMs({ address, port, tries, timeoutMs }).catch(fallBackTo(null))),
   );
   const reached = times.filter((ms) => ms !== null);
   const ms = reached.length < times.length ? null : Math.max(...reached);

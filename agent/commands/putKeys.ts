@@ -20,6 +20,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { keyWriting } from '#model/rules/deadlines.ts';
 import { connectToRunningEtcd } from '../clients/etcd/currentClient.ts';
 import { createKey, hasLease, type KeyServer, putKey, readKey, type StoredKey } from '../clients/etcd/etcdKeys.ts';
+import { describeError } from '../host/errors.ts';
 import type { PutKeys } from '../protocol/recovery.ts';
 import type { Commands } from '../protocol.ts';
 import { abandonedReason, type CommandContext } from './commandContext.ts';
@@ -64,7 +65,8 @@ export async function putKeys(
 
   const planned = createTally();
   const progress = createTally();
-  const stopped = ({ message }: Error) => {
+  const stopped = (error: Error) => {
+    const message = describeError(error);
     const { written } = progress.result();
     const extent = written === 0 ? 'no key was' : `${written} of ${planned.result().written} keys were`;
     const text = `${extent} written: ${message}. The same request can be repeated, and skips the keys that are right`;

@@ -4,6 +4,7 @@ import { toStart } from '#model/process/arguments.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { inactiveFunctionErrors, longestActivationMs } from '#model/reports/inactiveFunction.ts';
 import { AwsCallError } from '../clients/aws/awsErrors.ts';
+import { describeError } from '../host/errors.ts';
 import type { ReconfiguredMember, ReconfigureMemberInput } from '../protocol.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
 import { poll } from './poll.ts';
@@ -43,7 +44,7 @@ async function obtainCertificates(input: ReconfigureMemberInput, context: Comman
       return null;
     } catch (error) {
       if (error instanceof AwsCallError && inactiveFunctionErrors.includes(error.code)) return error.message;
-      throw buildFault((error as Error).message);
+      throw buildFault(describeError(error));
     }
   }
   await poll(untilActive, attempt, buildFault);

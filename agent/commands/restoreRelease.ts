@@ -12,6 +12,7 @@ import { whyNoWayBack } from '#model/versions/hops.ts';
 import type { TurnInHand } from '../duties/ground/membershipTurns.ts';
 import { judge } from '../duties/ground/view/observe.ts';
 import { toStopFacts } from '../duties/stopping/stopFacts.ts';
+import { describeError, fallBackTo } from '../host/errors.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
 import { poll } from './poll.ts';
 import { getCurrentStart } from './stepActions.ts';
@@ -41,7 +42,7 @@ export async function giveUp(start: Start, wrong: string, context: CommandContex
   const { identity, disk, supervisor, fencingToken, log } = context;
   const before = findEarlierFailure(start, context);
   // Redacted before it is cut: a cut could separate a secret value from the label by which it is found.
-  const lastLines = redact(await supervisor.lastOutput().catch(() => ''))
+  const lastLines = redact(await supervisor.lastOutput().catch(fallBackTo('')))
     .trim()
     .slice(-shownCharacters);
   const why = before ?? `${wrong}; the last lines of etcd's log: ${lastLines}`;
@@ -49,10 +50,10 @@ export async function giveUp(start: Start, wrong: string, context: CommandContex
     disk.noteFailedSwap({ start, fencingToken, why });
   } catch (error) {
     // The disk is full. If the agent exits now, the next one tries the release once more.
-    log('failed release not recorded', { error: (error as Error).message }, 'error');
+    log('failed release not recorded', { error: describeError(error) }, 'error');
   }
   const outcome = await restoreRelease(start, context).catch(
-    (error: Error) => `the old release was not restored: ${error.message}`,
+    (error: Error) => `the old release was not restored: ${describeError(error)}`,
   );
   return new Fault(
     'MemberNotUpgraded',
@@ -76,7 +77,7 @@ async function restoreRelease(failed: Start, context: CommandContext): Promise<s
       return `it runs ${version} again and is healthy`;
     await sleep(pollMs);
   }
-  if (!refusesDowngrade.test(await supervisor.lastOutput().catch(() => '')))
+  if (!refusesDowngrade.test(await supervisor.lastOutput().catch(fallBackTo(''))))
     return `${identity.instanceId} was rolled back to ${version} and is not healthy yet`;
   // A single member raised the cluster version itself before it failed.
   await swapWhenSafe(previous, withStart(previous, failed, context.transport.files), context);
@@ -119,7 +120,7 @@ async function runWhenSafe(context: CommandContext, work: (turn: TurnInHand) => 
   await poll(untilSafe, () =>
     attempt().catch((error: Error) => {
       if (hasBegun || error instanceof Fault) throw error;
-      return error.message;
+      return describeError(error);
     }),
   );
 }

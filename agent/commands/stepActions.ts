@@ -7,6 +7,7 @@ import { describeMissingHttp2 } from '#model/rules/health.ts';
 import type { ClusterView } from '../duties/ground/view/clusterView.ts';
 import { judge, type Observation } from '../duties/ground/view/observe.ts';
 import type { RestartProgress } from '../duties/stopping/restartMember.ts';
+import { describeError } from '../host/errors.ts';
 import type { CommandContext } from './commandContext.ts';
 import { swapEtcd } from './swapEtcd.ts';
 
@@ -76,7 +77,7 @@ export async function logAndWaitOnError(
 ): Promise<void> {
   await work.catch((error: Error) => {
     if (error instanceof Fault) throw error;
-    return logAndWait(progress, error.message, context);
+    return logAndWait(progress, describeError(error), context);
   });
 }
 
@@ -114,7 +115,7 @@ function countFailedSwap(error: Error, progress: StepProgress, { identity }: Com
   if (progress.failedSwaps < mostFailedSwaps) throw error;
   throw new Fault(
     'CommandFailed',
-    `etcd on ${identity.instanceId} was not restarted as requested, and runs as before: ${error.message} (tried ${mostFailedSwaps} times)`,
+    `etcd on ${identity.instanceId} was not restarted as requested, and runs as before: ${describeError(error)} (tried ${mostFailedSwaps} times)`,
   );
 }
 
@@ -122,6 +123,6 @@ function countFailedSwap(error: Error, progress: StepProgress, { identity }: Com
 export async function undrainMember({ state }: ClusterView, { undrain, log }: CommandContext): Promise<void> {
   if (state === null) return;
   await undrain(state).catch((error: Error) =>
-    log('member not put back into the client DNS records', { error: error.message }, 'warn'),
+    log('member not put back into the client DNS records', { error: describeError(error) }, 'warn'),
   );
 }

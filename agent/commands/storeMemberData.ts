@@ -4,6 +4,7 @@ import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { type LogSurvey, surveyLog } from '#storage/wal/beyondArchive.ts';
 import { readLogState } from '#storage/wal/state.ts';
 import { healthKeys } from '../clients/etcd/etcdClient.ts';
+import { fallBackTo } from '../host/errors.ts';
 import { isShortage } from '../host/files.ts';
 import { markersOnRoot } from '../host/markers.ts';
 import type { Commands } from '../protocol.ts';
@@ -35,7 +36,7 @@ export async function storeMemberData(
     const survey = await record
       .readArchive()
       .then((archive) => surveyLog(layout.dataDir, archive, healthKeys))
-      .catch(() => null);
+      .catch(fallBackTo(null));
     const data = { ...backup, etcdVersion, v2Api: member?.v2Api === true, log, ...describeWrites(log, survey) };
     // Without this, the data would be unknown if the execution and this instance ended now.
     await record.writeCopy({ dormantToken, data });

@@ -7,6 +7,7 @@ import { dataSize, newestSnapshotIndex } from '#storage/dataDir.ts';
 import { listV2Keys } from '#storage/snap/v2Store.ts';
 import { createEtcdClient, readEtcdVersion } from '../clients/etcd/etcdClient.ts';
 import { createCopies } from '../host/copies.ts';
+import { describeError, fallBackTo } from '../host/errors.ts';
 import { freeBytes } from '../host/files.ts';
 import { installedVersions } from '../host/releases.ts';
 import type { MemberSecurity, Survey } from '../protocol.ts';
@@ -57,16 +58,16 @@ function describeSecurity({ disk, transport }: CommandContext): MemberSecurity {
 type Answers = Pick<Survey, 'raftIndex' | 'authEnabled' | 'v2Keys' | 'v2Problem'>;
 
 async function queryEtcd(address: string, dataDir: string): Promise<Answers> {
-  const versions = await readEtcdVersion(address, callTimeoutMs).catch(() => null);
+  const versions = await readEtcdVersion(address, callTimeoutMs).catch(fallBackTo(null));
   if (versions === null) return { raftIndex: null, authEnabled: null, v2Keys: null, v2Problem: '' };
   const { server: version, cluster: clusterVersion } = versions;
   const client = createEtcdClient({ address, version, clusterVersion, timeoutMs: callTimeoutMs });
   const [raftIndex, authEnabled, v2] = await Promise.all([
-    client.raftIndex().catch(() => null),
-    client.authEnabled().catch(() => null),
+    client.raftIndex().catch(fallBackTo(null)),
+    client.authEnabled().catch(fallBackTo(null)),
     listV2Keys(client, dataDir).then(
       (keys) => ({ v2Keys: keys && selectFirstNames(keys), v2Problem: '' }),
-      (error: Error) => ({ v2Keys: null, v2Problem: shortenText(error.message, mostProblemBytes) }),
+      (error: Error) => ({ v2Keys: null, v2Problem: shortenText(describeError(error), mostProblemBytes) }),
     ),
   ]);
   return { raftIndex, authEnabled, ...v2 };

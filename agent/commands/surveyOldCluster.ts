@@ -17,6 +17,7 @@ import { presentedToEtcd } from '../clients/etcd/etcdHttp.ts';
 import { readV2Key, readV2State } from '../clients/etcd/etcdLockKeys.ts';
 import { parseMetric, readCommandLine, readMetricsPage } from '../clients/etcd/etcdMetrics.ts';
 import { exchange } from '../clients/http.ts';
+import { describeError } from '../host/errors.ts';
 import type { OldClusterSurvey, SurveyedMember } from '../protocol.ts';
 import type { AdoptionContext } from './adoptionContext.ts';
 
@@ -27,7 +28,7 @@ export async function surveyOldCluster(context: AdoptionContext): Promise<OldClu
   const { adopt, legacyNames } = (await context.record.readSettings()) ?? {};
   if (adopt === undefined) throw new Fault('PreflightFailed', 'the cluster record does not have the setting adopt');
   await context.transport.trustOldCluster().catch((error: Error) => {
-    throw new Fault('PreflightFailed', error.message);
+    throw new Fault('PreflightFailed', describeError(error));
   });
   const [oldNames, ...endpoints] = await Promise.all([
     readOldNames(legacyNames, context),
@@ -146,13 +147,7 @@ async function tryToInstallRelease(members: readonly SurveyedMember[], { install
   const [lowest] = members.flatMap(({ state }) => state?.version ?? []).sort(compareVersions);
   if (lowest === undefined) return '';
   const late = sleep(timeoutMs).then(() => `etcd ${lowest} is still being installed`);
-  return Promise.race([
-    install(lowest).then(
-      () => '',
-      (error: Error) => error.message,
-    ),
-    late,
-  ]);
+  return Promise.race([install(lowest).then(() => '', describeError), late]);
 }
 
 async function readOldNames(names: LegacyNames | undefined, { aws }: AdoptionContext) {
@@ -168,6 +163,6 @@ const longestProblem = 300;
 function attempt<T>(call: Promise<T>): Promise<readonly [result: T | null, problem: string]> {
   return call.then(
     (result) => [result, ''],
-    (error: Error) => [null, error.message.trim().slice(0, longestProblem)],
+    (error: Error) => [null, describeError(error).trim().slice(0, longestProblem)],
   );
 }

@@ -10,6 +10,7 @@ import { isOlderMinor } from '#model/versions/versions.ts';
 import { changeTimeoutMs } from '../clients/etcd/etcdMembership.ts';
 import { type ClusterState, isAlone } from '../duties/ground/view/clusterView.ts';
 import { choosePeerForChanges } from '../duties/ground/view/peers.ts';
+import { describeError } from '../host/errors.ts';
 import { buildEtcdCommand } from '../host/etcdProcess.ts';
 import type { CommandContext } from './commandContext.ts';
 import { poll } from './poll.ts';
@@ -52,7 +53,9 @@ export async function swapEtcd(
       before: toStart(from),
       after: toStart(to),
     })
-    .catch((error: Error) => log('release change not recorded in the audit trail', { error: error.message }, 'warn'));
+    .catch((error: Error) =>
+      log('release change not recorded in the audit trail', { error: describeError(error) }, 'warn'),
+    );
 }
 
 /** If this member led, the others elect a new leader first. */
@@ -105,6 +108,6 @@ async function changePeerUrl(state: ClusterState, url: string, context: CommandC
     log('peer URL changed', { from: own.peerUrls, to: url, through: through.address });
     return null;
   } catch (error) {
-    return (error as Error).message;
+    return describeError(error);
   }
 }

@@ -9,6 +9,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { selectFirstNames } from '#model/reports/shortTexts.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { topKeysInSnapshot, v2KeysInSnapshot } from '#storage/snap/v2Store.ts';
+import { describeError } from '../host/errors.ts';
 import { findInstalled } from '../host/releases.ts';
 import type { Commands } from '../protocol.ts';
 import { ownClient } from './clusterVersion.ts';
@@ -46,7 +47,7 @@ export async function checkV2Store(context: CommandContext): Promise<Commands['c
       timeout: longestCheckMs,
     }).then(
       () => null,
-      (error: { stderr?: string; message: string }) => (error.stderr || error.message).trim(),
+      (error: { stderr?: string; message: string }) => (error.stderr || describeError(error)).trim(),
     );
     if (found === null) return { member: identity.instanceId };
     output = found;

@@ -1,6 +1,7 @@
 /** What the leader's agent does with each view of the cluster: membership, DNS, and the space of the databases. */
 import { isMixed } from '#model/record/adoption.ts';
 import { listForeignAndOddMembers } from '#model/rules/memberViews.ts';
+import { describeError } from '../host/errors.ts';
 import type { Description, HousekeepingRound } from '../protocol.ts';
 import { reconcileDns } from './dns/clusterDns.ts';
 import { type Draining, drainMember } from './dns/drain.ts';
@@ -69,7 +70,7 @@ export function createLeaderWork(context: AgentContext): LeaderWork {
     async lead(own) {
       if (results.known?.regions.every(({ group }) => group?.suspendedProcesses.length === 0) !== true)
         await resumeLeftovers(context).catch((error: Error) =>
-          log('interrupted rotation not checked', { error: error.message }, 'warn'),
+          log('interrupted rotation not checked', { error: describeError(error) }, 'warn'),
         );
       const outcome = await housekeeping.round();
       const { round, state, locked } = outcome;

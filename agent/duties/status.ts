@@ -1,5 +1,6 @@
 /** Serves `GET /status` and `GET /health` on a loopback address. */
 import { createServer, type Server } from 'node:http';
+import { describeError } from '../host/errors.ts';
 import { type Description, statusPort } from '../protocol.ts';
 
 /** Allowed Host headers. A web page that resolves its name to this address (DNS rebinding) sends another one. */
@@ -30,7 +31,7 @@ export function startStatus(address: string, describe: () => Promise<Description
         const body = request.url === '/health' ? description.health : description;
         response.writeHead(status, { 'content-type': 'application/json' }).end(`${JSON.stringify(body)}\n`);
       },
-      (error: Error) => response.writeHead(500, { 'content-type': 'text/plain' }).end(`${error.message}\n`),
+      (error: Error) => response.writeHead(500, { 'content-type': 'text/plain' }).end(`${describeError(error)}\n`),
     );
   });
   return new Promise((resolve, reject) => {

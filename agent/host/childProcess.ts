@@ -4,9 +4,11 @@
  */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { parseLoggedStack } from '#model/reports/logLines.ts';
 import { createAws } from '../clients/aws/aws.ts';
 import { createMetadata } from '../clients/aws/metadata.ts';
 import type { Download } from './bucket.ts';
+import { logStack } from './errors.ts';
 import { type AgentEnvironment, type Layout, layoutBelow } from './layout.ts';
 
 /** The message is what the child has written to its standard error. */
@@ -50,10 +52,22 @@ export function runChild(args: readonly string[], input = '', options: ChildOpti
     child.stdin.write(`${input}\n`);
     child.once('error', reject);
     child.once('close', (code, signal) => {
+      const message = forwardStacks(stderr);
       if (code === 0) resolve(stdout);
-      else reject(new ChildFailed(stderr.trim() || `${args[0]} failed: ${signal ?? `exit ${code}`}`, code));
+      else reject(new ChildFailed(message || `${args[0]} failed: ${signal ?? `exit ${code}`}`, code));
     });
   });
+}
+
+/** Logs the programming errors in a child's standard error. Returns its other lines. */
+function forwardStacks(stderr: string): string {
+  const others: string[] = [];
+  for (const line of stderr.split('\n')) {
+    const stack = parseLoggedStack(line);
+    if (stack === null) others.push(line);
+    else logStack(stack);
+  }
+  return others.join('\n').trim();
 }
 
 /** Returns the line that the agent has sent to this child. From then on, the child exits with the agent. */

@@ -2,6 +2,7 @@
 import { Fault } from '#model/reports/faults.ts';
 import { isSupported, minorRange } from '#model/versions/versions.ts';
 import { accessOfChild, runChild } from './childProcess.ts';
+import { describeError } from './errors.ts';
 import type { AgentEnvironment } from './layout.ts';
 import { openLog } from './log.ts';
 import { createReleases, type Installed, type Releases } from './releases.ts';
@@ -15,7 +16,7 @@ export function releasesByChild(there: Installed): Releases {
       const known = installed(version);
       if (known !== null) return known;
       await runChild(['install', version]).catch((error: Error) => {
-        throw new Fault('ReleaseUnavailable', error.message);
+        throw new Fault('ReleaseUnavailable', describeError(error));
       });
       const binary = installed(version);
       if (binary === null) throw new Fault('ReleaseUnavailable', `etcd ${version} is missing after its installation`);

@@ -1,4 +1,6 @@
 /** A value that the next agent finds, if the disk has space. A full disk must not prevent etcd from starting. */
+
+import { describeError } from './errors.ts';
 import type { Log } from './log.ts';
 import type { Marker } from './markers.ts';
 
@@ -24,7 +26,7 @@ export function keptNote<Value>(marker: Marker<Value> | null, first: NoInfer<Val
       try {
         marker?.write(value);
       } catch (error) {
-        log('note not written', { file: marker?.path, error: (error as Error).message }, 'error');
+        log('note not written', { file: marker?.path, error: describeError(error) }, 'error');
       }
       return true;
     },

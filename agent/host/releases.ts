@@ -10,6 +10,7 @@ import { open } from '../clients/http.ts';
 import { bucketKeys } from '../protocol.ts';
 import type { Download } from './bucket.ts';
 import { unpackVerified } from './checksums.ts';
+import { describeError } from './errors.ts';
 import { makeFolder, removeDurably, renameDurably, syncTree } from './files.ts';
 import type { Log } from './log.ts';
 import { readStartTime } from './processes.ts';
@@ -88,7 +89,7 @@ export function createReleases(folder: string, bucket: string, download: Downloa
           }
           tried.push(`${where}: ${source === fromBucket ? 'not there' : 'no SHA-256 of it is known'}`);
         } catch (error) {
-          tried.push(`${where}: ${(error as Error).message}`);
+          tried.push(`${where}: ${describeError(error)}`);
         }
       }
       throw new Fault('ReleaseUnavailable', `etcd ${version} for ${arch} could not be installed (${tried.join('; ')})`);

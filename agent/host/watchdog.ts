@@ -4,6 +4,7 @@
  * socket, and `systemd-notify` would be a new process for each beat.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { describeError } from './errors.ts';
 import type { Log } from './log.ts';
 
 /** Counted singly, so that a step of the clock or a pause of the whole machine costs only one of them. */
@@ -47,7 +48,7 @@ export function startWatchdog(seconds: number, logFile: string, log: Log): void 
       watchdog ??= start();
       watchdog.stdin?.write('\n');
     } catch (error) {
-      log('watchdog not started', { error: (error as Error).message }, 'error');
+      log('watchdog not started', { error: describeError(error) }, 'error');
     }
   }
 

@@ -2,6 +2,7 @@
 import type { StoredData } from '#model/record/dormant.ts';
 import { prepareNewCluster } from '#storage/rewrite/newCluster.ts';
 import { accessOfChild, ChildFailed, inputOfChild, runChild } from '../host/childProcess.ts';
+import { describeError } from '../host/errors.ts';
 import type { AgentEnvironment } from '../host/layout.ts';
 import { NotLoaded, rethrowDamage } from './loadFailures.ts';
 import { openStored, type RestoredCluster, restoreStored } from './storedData.ts';
@@ -37,7 +38,7 @@ export async function restoreForAgent(environment: AgentEnvironment): Promise<vo
     await (content === null ? prepareNewCluster(member).catch(rethrowDamage) : restoreStored(content, member));
   } catch (error) {
     if (!(error instanceof NotLoaded)) throw error;
-    process.stderr.write(error.message);
+    process.stderr.write(describeError(error));
     process.exit(damagedExit);
   }
 }

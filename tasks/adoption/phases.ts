@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type AdoptionRecord, hasReached } from '#model/record/adoption.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { describeError } from '../../agent/host/errors.ts';
 import { environment } from '../aws/environment.ts';
 import { emptyGroup, findGroup, resumeProcesses, suspendProcesses } from '../aws/group.ts';
 import { audit, protectTable, readAdoption, readSettings, writeBootstrapOnce } from '../aws/record.ts';
@@ -119,7 +120,7 @@ async function whyStillRunning(name: string): Promise<string | null> {
         const staying = group === null ? [] : stayingIds([group]);
         return staying.length === 0 ? null : `${name} has the size 0, but does not terminate ${staying.join(', ')}`;
       },
-      (error: Error) => `the instances of ${name} cannot be read (${error.message})`,
+      (error: Error) => `the instances of ${name} cannot be read (${describeError(error)})`,
     );
     if (why === null || Date.now() > deadline) return why;
   }

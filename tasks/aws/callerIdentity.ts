@@ -2,6 +2,7 @@
 
 import { buildServiceUrl } from '#model/dns/endpoints.ts';
 import { type IdentityProof, identityRequest, proofHeaders } from '#model/security/callerIdentity.ts';
+import { describeError } from '../../agent/host/errors.ts';
 import type { CertificateRefusal } from '../certificates/decide/certificateRefusal.ts';
 
 const timeoutMs = 5_000;
@@ -29,6 +30,6 @@ export async function callerOf(proof: IdentityProof, keysHash: string): Promise<
     if (answer.status >= 500) return { refused: 'failed', why: `STS could not verify the proof of identity: ${code}` };
     return { refused: 'wrongCaller', why: `STS rejected the proof of identity: ${code}` };
   } catch (error) {
-    return { refused: 'failed', why: `STS could not verify the proof of identity: ${(error as Error).message}` };
+    return { refused: 'failed', why: `STS could not verify the proof of identity: ${describeError(error)}` };
   }
 }

@@ -1,5 +1,6 @@
 /** Finds out whether the account allows a function of a size. Lambda has no call that returns these limits. */
 import { LambdaClient, UpdateFunctionConfigurationCommand } from '@aws-sdk/client-lambda';
+import { describeError } from '../../agent/host/errors.ts';
 
 const client = new LambdaClient({});
 
@@ -15,7 +16,9 @@ export async function trySize(memoryMiB: number, storageMiB: number): Promise<st
   });
   return client.send(command).then(
     () => null,
-    ({ message }: Error) =>
-      /(MemorySize|EphemeralStorage).*failed to satisfy constraint/i.test(message) ? message : null,
+    (error: Error) =>
+      /(MemorySize|EphemeralStorage).*failed to satisfy constraint/i.test(describeError(error))
+        ? describeError(error)
+        : null,
   );
 }

@@ -16,6 +16,7 @@ import {
   S3Client,
   UploadPartCopyCommand,
 } from '@aws-sdk/client-s3';
+import { fallBackTo } from '../../agent/host/errors.ts';
 import { inParallel } from '../shared/parallel.ts';
 import { environment } from './environment.ts';
 
@@ -105,7 +106,8 @@ export async function openObject(Key: string, Bucket = environment('BUCKET')): P
   const { Body } = await client.send(new GetObjectCommand({ Bucket, Key })).catch(async (error: Error) => {
     // S3 denies a missing key to a role that may not list the bucket (API reference: GetObject), and the tasks may only
     // list some prefixes. Only a list shows that the key is missing.
-    const found = error.name === 'AccessDenied' ? await listKeys(Key, { bucket: Bucket }).catch(() => null) : null;
+    const found =
+      error.name === 'AccessDenied' ? await listKeys(Key, { bucket: Bucket }).catch(fallBackTo(null)) : null;
     if (found === null || found.includes(Key)) throw error;
     throw Object.assign(new Error(`The specified key does not exist: ${Key}`), { name: 'NoSuchKey' });
   });

@@ -8,6 +8,7 @@ import {
   SSMClient,
 } from '@aws-sdk/client-ssm';
 import { Fault } from '#model/reports/faults.ts';
+import { describeError } from '../../agent/host/errors.ts';
 import { type CommandEnvelope, type CommandName, type CommandReply, encodeCommand } from '../../agent/protocol.ts';
 import { environment } from './environment.ts';
 import { readGroup } from './group.ts';
@@ -145,7 +146,7 @@ async function send(instanceId: string, document: DocumentCall): Promise<Sent> {
     if (!['InvalidInstanceId', 'AccessDeniedException'].includes((error as Error).name)) throw error;
     throw new Fault(
       'InstanceNotReachable',
-      `the instance ${instanceId} is not registered with Systems Manager in ${region}: ${(error as Error).message}`,
+      `the instance ${instanceId} is not registered with Systems Manager in ${region}: ${describeError(error)}`,
       {
         cause: error,
       },

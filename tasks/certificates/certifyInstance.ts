@@ -5,6 +5,7 @@ import {
   type PublicKeys,
   signedKeys,
 } from '#model/security/certificates.ts';
+import { describeError } from '../../agent/host/errors.ts';
 import { callerOf } from '../aws/callerIdentity.ts';
 import { countRefusal, countRequest } from '../aws/certificateRecord.ts';
 import { environment } from '../aws/environment.ts';
@@ -61,7 +62,7 @@ async function certify(pems: PublicKeys, callerArn: string): Promise<Certificate
   return issue(keys, instance).catch((error: Error) => {
     console.error(error);
     // The agent reports this reason, because the operator may not know that there is a signer.
-    return { refused: 'failed', why: `${error.name}: ${error.message}` };
+    return { refused: 'failed', why: `${error.name}: ${describeError(error)}` };
   });
 }
 

@@ -1,3 +1,4 @@
+import { describeError } from '../../agent/host/errors.ts';
 import { readAuthority } from '../aws/authorityRecord.ts';
 import { deleteKey } from '../aws/keys.ts';
 import { hasBucket } from '../aws/names.ts';
@@ -39,7 +40,7 @@ async function storeRunningRelease(): Promise<void> {
     const version = upgrade?.done.at(-1)?.to ?? upgrade?.from ?? bootstrap?.etcdVersion;
     if (version !== undefined) await storeRelease({ version });
   } catch (error) {
-    console.warn(`The deployment continues: ${(error as Error).message}`);
+    console.warn(`The deployment continues: ${describeError(error)}`);
   }
 }
 
@@ -51,7 +52,7 @@ async function endCluster(bucket: string, keys: readonly string[], status: strin
     () => [],
   );
   const wasCreated = !(await isNeverCreated());
-  if (wasCreated) await recordDeletion().catch((error: Error) => console.warn(`Not recorded: ${error.message}`));
+  if (wasCreated) await recordDeletion().catch((error: Error) => console.warn(`Not recorded: ${describeError(error)}`));
   const isRemoved = !wasCreated && (await removeUnused(bucket, status));
   // CloudFormation itself deletes the keys of a failed creation.
   if (status === 'DELETE_IN_PROGRESS') for (const arn of isRemoved ? keys : unused) await deleteKey(arn);

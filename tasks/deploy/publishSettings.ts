@@ -1,3 +1,4 @@
+import { describeError } from '../../agent/host/errors.ts';
 import { protectTable, putSettings, readBootstrap, readSettings } from '../aws/record.ts';
 import { settingsFrom } from './decide/clusterSettings.ts';
 import type { CustomResourceEvent, Outcome } from './respond.ts';
@@ -12,7 +13,7 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
   if (RequestType === 'Delete') return outcome;
   await putSettings(settingsFrom(properties, new Date().toISOString(), await readSettings()));
   if (RequestType === 'Update')
-    await protectAgain().catch((error: Error) => console.warn(`The deployment continues: ${error.message}`));
+    await protectAgain().catch((error: Error) => console.warn(`The deployment continues: ${describeError(error)}`));
   return outcome;
 }
 

@@ -4,6 +4,7 @@ import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { measureJsonBytes, shortenText } from '#model/reports/shortTexts.ts';
+import { describeError } from '../../agent/host/errors.ts';
 import { onceGranted } from '../aws/granted.ts';
 
 /** Types of the custom resources, without the prefix `Custom::`. */
@@ -74,7 +75,7 @@ async function outcomeOf(event: CustomResourceEvent, work: () => Promise<Outcome
   } catch (error) {
     const { RequestId, StackId, LogicalResourceId, PhysicalResourceId = `failed-${RequestId}` } = event;
     const leftBytes = mostValueBytes - measureJsonBytes([RequestId, StackId, LogicalResourceId, PhysicalResourceId]);
-    const Reason = shortenText(`${(error as Error).name}: ${(error as Error).message}`, leftBytes);
+    const Reason = shortenText(`${(error as Error).name}: ${describeError(error)}`, leftBytes);
     return { Status: 'FAILED', Reason, PhysicalResourceId };
   }
 }

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RegionChangeRecord } from '#model/record/record.ts';
+import { describeError } from '../../agent/host/errors.ts';
 import type { Handler } from '../operations.ts';
 import { renewLease } from '../shared/lease.ts';
 import { readOwnRecord } from '../shared/operationRecord.ts';
@@ -39,7 +40,7 @@ async function removeUnjoined(execution: string, record: RegionChangeRecord): Pr
     return [];
   } catch (error) {
     return [
-      `check that the desired capacity of each region's Auto Scaling group equals its number of members, because this could not be verified: ${(error as Error).message}`,
+      `check that the desired capacity of each region's Auto Scaling group equals its number of members, because this could not be verified: ${describeError(error)}`,
     ];
   }
 }

@@ -1,5 +1,6 @@
 /** The entry of a Lambda function that runs several tasks. */
 import { Fault } from '#model/reports/faults.ts';
+import { describeError } from '../../agent/host/errors.ts';
 import { namePassingError } from '../aws/passingErrors.ts';
 import type { Handler, Operation, operations, TaskName } from '../operations.ts';
 import { refuseStaleTask } from './redrive.ts';
@@ -37,7 +38,7 @@ export async function dispatch<Names extends TaskName>(handlers: Handlers<Names>
     log('succeeded');
     return output;
   } catch (error) {
-    log(`${(error as Error).name}: ${(error as Error).message}`);
+    log(`${(error as Error).name}: ${describeError(error)}`);
     throw namePassingError(error as Error);
   }
 }

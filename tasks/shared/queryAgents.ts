@@ -1,5 +1,6 @@
 /** Queries the agents of several members at the same time. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { describeError } from '../../agent/host/errors.ts';
 import type { Commands } from '../../agent/protocol.ts';
 import { sendToAgent } from '../aws/runCommand.ts';
 import type { MemberSurvey } from './decide/clusterFacts.ts';
@@ -116,7 +117,7 @@ export async function queryAgent<Name extends keyof typeof timeoutProblems>(
     if (outcome.status === 'succeeded') return { result: outcome.result as Commands[Name]['result'], problem: '' };
     return { result: null, problem: outcome.status === 'failed' ? outcome.cause : timeoutProblems[command] };
   } catch (error) {
-    return { result: null, problem: (error as Error).message };
+    return { result: null, problem: describeError(error) };
   }
 }
 

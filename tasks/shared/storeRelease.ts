@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { Fault } from '#model/reports/faults.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { findSha256, officialSha256, officialSumsUrl, officialUrl } from '#model/versions/releases.ts';
+import { describeError } from '../../agent/host/errors.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
 import { listReleases, putObject } from '../aws/objects.ts';
 import { download } from '../aws/officialReleases.ts';
@@ -35,7 +36,7 @@ async function downloadAndVerify(version: string, arch: Arch, deadline: AbortSig
   const unavailable = (error: Error) =>
     new Fault(
       error instanceof Fault ? error.name : 'ReleaseUnavailable',
-      `etcd ${version} for ${arch} could not be copied to the cluster's bucket: ${error.message}. Upload the archive to the bucket as ${key}, and its SHA-256 as ${key}.sha256. Then start the execution again`,
+      `etcd ${version} for ${arch} could not be copied to the cluster's bucket: ${describeError(error)}. Upload the archive to the bucket as ${key}, and its SHA-256 as ${key}.sha256. Then start the execution again`,
     );
   try {
     const sha256 =

@@ -5,6 +5,7 @@ import type { LockRecord } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { metricRecord } from '#model/reports/metrics.ts';
 import { freed } from '#model/rules/lockRules.ts';
+import { fallBackTo } from '../../agent/host/errors.ts';
 import { environment } from '../aws/environment.ts';
 import { hasEnded } from '../aws/executions.ts';
 import { audit, readLock, replaceLock } from '../aws/record.ts';
@@ -51,7 +52,7 @@ export const takeLock: Handler<'takeLock'> = async (request) => {
  */
 async function endAlarmOfHalt(cluster: string, execution: string, atMs: number): Promise<void> {
   // The task of a stopped execution can still run, and has then left another halt.
-  if (await hasEnded(execution).catch(() => true)) return;
+  if (await hasEnded(execution).catch(fallBackTo(true))) return;
   process.stdout.write(`${JSON.stringify(metricRecord({ LockHeldFor: 0 }, { cluster, member: null, atMs }))}\n`);
 }
 
@@ -89,6 +90,8 @@ export const explainFailure: Handler<'explainFailure'> = async ({ failure, halti
   const explanation = explain(failure);
   if (halting === undefined) return explanation;
   // The table can be the reason for the halt, which must still be explained in time.
-  const lock = await Promise.race([readLock(), sleep(lockWithinMs, undefined, { ref: false })]).catch(() => undefined);
+  const lock = await Promise.race([readLock(), sleep(lockWithinMs, undefined, { ref: false })]).catch(
+    fallBackTo(undefined),
+  );
   return { ...explanation, summary: summarizeHalt(halting, explanation, lock) };
 };

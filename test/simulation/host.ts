@@ -15,6 +15,7 @@ import { createHousekeeping } from '../../agent/duties/membership/housekeeping.t
 import { leaveWhenTerminated } from '../../agent/duties/membership/leave.ts';
 import { createPromotion } from '../../agent/duties/membership/promote.ts';
 import type { Clock } from '../../agent/host/clock.ts';
+import { describeError } from '../../agent/host/errors.ts';
 import { layoutBelow } from '../../agent/host/layout.ts';
 import { contextWith } from '../agent/duties/context.ts';
 import { interventionsWith } from '../agent/duties/interventionsWith.ts';
@@ -189,7 +190,7 @@ export function startAgent(world: World, host: Host): void {
     void (async () => {
       for (;;) {
         await clock.sleep(everyMs);
-        await work().catch((error: Error) => log('duty failed', { error: error.message }));
+        await work().catch((error: Error) => log('duty failed', { error: describeError(error) }));
       }
     })();
   };

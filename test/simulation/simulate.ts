@@ -3,6 +3,7 @@
  */
 import { peerUrl } from '#model/dns/addresses.ts';
 import { getMinorFacts, latestPatch } from '#model/versions/minors.ts';
+import { sendProgrammingErrorsTo } from '../../agent/host/errors.ts';
 import { createCloud } from './cloud.ts';
 import { createEtcdModel } from './etcdModel.ts';
 import { runs } from './etcdNode.ts';
@@ -47,6 +48,7 @@ export async function simulate({
   const random = seeded(seed);
   const timeline = createTimeline();
   const watch = createWatch(timeline, keepTrace);
+  sendProgrammingErrorsTo((_, fields) => watch.violated(`a programming error: ${fields?.stack}`));
   const weather = createWeather();
   const hosts = new Map<string, Host>();
   const version = random.pick(versions);

@@ -2,6 +2,8 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parseLoggedStack } from '#model/reports/logLines.ts';
+import { findProgrammingError } from '../../agent/host/errors.ts';
 import { buildableVersions } from '../../infra/local/etcd/build.ts';
 import { cachePath } from '../../infra/local/etcd/resolve.ts';
 import { findMemberName, type TaskEvent } from '../../tasks/shared/dispatch.ts';
@@ -54,6 +56,7 @@ export function createSimulation({ seed, keepTrace, packages = {} }: SimulationO
   const [conditions, proxies] = createConditions(weather, clusters);
   const programs = [
     ...(keepTrace ? [narrated(watch)] : []),
+    watchForProgrammingErrors(watch),
     tests,
     proxies,
     lambda,
@@ -94,6 +97,21 @@ export function createSimulation({ seed, keepTrace, packages = {} }: SimulationO
       if (!done) throw new Error(`it did not end within ${longestMs / 3_600_000} simulated hours`);
       return work;
     },
+  };
+}
+
+/** Fails the simulation if a process logs a programming error, or does not catch one. */
+function watchForProgrammingErrors(watch: Watch): Program {
+  function report(stack: string | null | undefined): void {
+    if (stack) watch.violated(`a programming error: ${stack}`);
+  }
+  return ({ stdout, stderr, events }) => {
+    for (const stream of [stdout, stderr])
+      stream.on('data', (chunk: Buffer) => {
+        for (const line of String(chunk).split('\n')) report(parseLoggedStack(line));
+      });
+    events.on('uncaught', (error) => report(findProgrammingError(error)?.stack));
+    return false;
   };
 }
 

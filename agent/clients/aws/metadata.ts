@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { type Clock, systemClock } from '../../host/clock.ts';
+import { describeError } from '../../host/errors.ts';
 import type { ClusterPlace } from '../../protocol.ts';
 import { exchange, type HttpAnswer, type HttpRequest } from '../http.ts';
 import type { AwsCredentials, Identity } from './identity.ts';
@@ -111,7 +112,7 @@ export async function awaitIdentity(metadata: Metadata, onFailure: (reason: stri
     try {
       return await metadata.identity();
     } catch (error) {
-      onFailure((error as Error).message);
+      onFailure(describeError(error));
       await systemClock.sleep(pauseMs);
     }
   }

@@ -1,6 +1,7 @@
 /** Sends heartbeats and outcomes for Step Functions task tokens. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { maxCauseLength } from '#model/reports/faults.ts';
+import { describeError } from '../../host/errors.ts';
 import type { Log } from '../../host/log.ts';
 import type { CommandOutcome } from '../../protocol.ts';
 import type { Aws } from './aws.ts';
@@ -27,7 +28,7 @@ export function createTaskTokens(aws: Aws, log: Log): TaskTokens {
       } catch (error) {
         if (error instanceof AwsCallError && over.has(error.code)) return false;
         // Not delivered. The next heartbeat may succeed.
-        log('heartbeat failed', { error: (error as Error).message }, 'warn');
+        log('heartbeat failed', { error: describeError(error) }, 'warn');
       }
       return true;
     },
@@ -46,10 +47,10 @@ export function createTaskTokens(aws: Aws, log: Log): TaskTokens {
           return;
         } catch (error) {
           if (error instanceof AwsCallError && over.has(error.code)) {
-            log('no task waits for this outcome', { outcome: outcome.status, error: error.message }, 'warn');
+            log('no task waits for this outcome', { outcome: outcome.status, error: describeError(error) }, 'warn');
             return;
           }
-          log('outcome not delivered yet', { error: (error as Error).message }, 'warn');
+          log('outcome not delivered yet', { error: describeError(error) }, 'warn');
           await sleep(pauseMs);
         }
       }

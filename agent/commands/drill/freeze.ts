@@ -1,6 +1,7 @@
 /** The agent's side of a freeze: it starts the process that stops it, and continues etcd whatever happens to that. */
 import { presentedToEtcd } from '../../clients/etcd/etcdHttp.ts';
 import { runChild } from '../../host/childProcess.ts';
+import { describeError } from '../../host/errors.ts';
 import { signalEtcd } from '../../host/etcdSignals.ts';
 import { type AgentEnvironment, layoutBelow } from '../../host/layout.ts';
 import type { Log } from '../../host/log.ts';
@@ -19,7 +20,7 @@ export async function runFreeze(
   const task: FreezeTask = { ...input, others, agentPid: process.pid, identity: presentedToEtcd() };
   const state = await runChild(['freeze'], JSON.stringify(task))
     .then((output): FreezeState => JSON.parse(output))
-    .catch(({ message }: Error) => ({ hasEnded: true, cutShort: `its process failed (${message})` }));
+    .catch((error: Error) => ({ hasEnded: true, cutShort: `its process failed (${describeError(error)})` }));
   await endFreeze(state, environment, log);
 }
 
@@ -34,12 +35,12 @@ async function endFreeze(freeze: FreezeState, environment: AgentEnvironment, log
     const note = marker.read();
     if (note?.freeze === undefined || note.freeze.hasEnded) return;
     // After a reboot, no etcd runs yet.
-    await signalEtcd(environment, 'SIGCONT').catch(({ message }: Error) =>
-      log('etcd not continued after a freeze', { error: message }, 'warn'),
+    await signalEtcd(environment, 'SIGCONT').catch((error: Error) =>
+      log('etcd not continued after a freeze', { error: describeError(error) }, 'warn'),
     );
     log('freeze ended', { cutShort: freeze.cutShort ?? null });
     marker.write({ ...note, freeze });
   } catch (error) {
-    log('end of a freeze not noted', { error: (error as Error).message }, 'error');
+    log('end of a freeze not noted', { error: describeError(error) }, 'error');
   }
 }

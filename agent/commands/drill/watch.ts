@@ -13,6 +13,7 @@ import { createHostedZone } from '../../clients/aws/hostedZone.ts';
 import { createEtcdClient, readEtcdVersion } from '../../clients/etcd/etcdClient.ts';
 import { writeNothing } from '../../clients/etcd/etcdProbeWrite.ts';
 import { findPeer } from '../../duties/ground/view/peers.ts';
+import { describeError, fallBackTo } from '../../host/errors.ts';
 import type { WatchDrillInput, WatchedDrill } from '../../protocol.ts';
 import type { CommandContext } from '../commandContext.ts';
 import { poll } from '../poll.ts';
@@ -36,7 +37,7 @@ const silentAllowedMs = 5_000;
 export function startWatch(input: WatchDrillInput, context: CommandContext, aws: Aws): Promise<DrillWatch> {
   return poll(
     drillPatience,
-    () => beginSampling(input, context, aws).catch(({ message }: Error) => message),
+    () => beginSampling(input, context, aws).catch(describeError),
     (reason) => new Fault('UnsafeToStop', `the drill has caused no failure, because it cannot measure: ${reason}`),
   );
 }
@@ -123,18 +124,18 @@ async function beginSampling(
       await read();
       delete unread[what];
     } catch (error) {
-      unread[what] = (error as Error).message;
+      unread[what] = describeError(error);
     }
   }
 
   /** A request that fails gives no sample, which lengthens the measured time. */
   async function repeat(pauseMs: number, sample: () => Promise<unknown>): Promise<void> {
-    for (; !isOver(); await clock.sleep(pauseMs)) await sample().catch(() => undefined);
+    for (; !isOver(); await clock.sleep(pauseMs)) await sample().catch(fallBackTo(undefined));
   }
 
   /** Does not wait for the answers: a request to a leader that has failed only times out. */
   const repeatAtPace = (pauseMs: number, sample: () => Promise<unknown>) =>
-    repeat(pauseMs, async () => void sample().catch(() => undefined));
+    repeat(pauseMs, async () => void sample().catch(fallBackTo(undefined)));
 
   await Promise.all([readNames(), writeForArchive()]);
   await Promise.all([sampleWrite(), sampleServing()]);

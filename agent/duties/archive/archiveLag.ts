@@ -9,6 +9,7 @@ import type { Coverage } from '#model/record/presence.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { createLogTail, type LogTail } from '#storage/wal/tail.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
+import { fallBackTo, logIfProgrammingError } from '../../host/errors.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import type { AgentContext } from '../ground/context.ts';
@@ -80,7 +81,8 @@ export function createArchiveLag(
       const recorded = getRecordedCoverage(archive, backup?.last);
       // After a gap, only the record counts: this member's log may not continue the entries that were archived before.
       known = recorded.next === 'write' ? recorded : selectFurther(known, recorded);
-    } catch {
+    } catch (error) {
+      logIfProgrammingError(error);
       // The known coverage stays true, and the archiver logs that the record does not answer.
     } finally {
       isReadingRecord = false;
@@ -97,7 +99,7 @@ export function createArchiveLag(
     }
     if (tail?.next !== before.index + 1) tail = createLogTail(layout.dataDir, before.index + 1);
     // Entries that the log lacks stay unread, so they count as writes.
-    const entries = await tail.read(progress.commit).catch(() => []);
+    const entries = await tail.read(progress.commit).catch(fallBackTo([]));
     known = selectFurther(known, extendCoverage(before, { entries, progress, markBook, healthKeys }));
   }
 

@@ -17,6 +17,7 @@ import type { AgreedData, ArchiveRecord } from '#model/formats/archive.ts';
 import type { LogFiles } from '#storage/wal/files.ts';
 import { type LogRecord, parseEntryPlace } from '#storage/wal/records.ts';
 import { LogGap } from '#storage/wal/tail.ts';
+import { describeError } from '../../host/errors.ts';
 import { logChanges } from '../../host/log.ts';
 import type { AgentContext } from '../ground/context.ts';
 import { createLockingUpload } from './makeBackup.ts';
@@ -194,7 +195,7 @@ export function createArchiver(
       const fields = { id, clusterId, last, bytes, writes, at, ...optional };
       if (!(await record.advanceArchive(fields))) rejectedPosition = current;
     } catch (error) {
-      log('archive not noted', { error: (error as Error).message }, 'warn');
+      log('archive not noted', { error: describeError(error) }, 'warn');
     }
   }
 
@@ -211,8 +212,8 @@ export function createArchiver(
   /** Prepares the next round, which tries again. */
   function handleFailure(error: Error): void {
     // The message differs for each part, so the error's name decides whether the line is logged again.
-    logChange(error.name, 'log not archived', { error: error.message }, 'warn');
-    failure = error.message;
+    logChange(error.name, 'log not archived', { error: describeError(error) }, 'warn');
+    failure = describeError(error);
     if (error instanceof LogGap) {
       gapCount++;
       missingIndex = error.index;

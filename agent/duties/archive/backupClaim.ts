@@ -5,6 +5,7 @@
 import { claimMs, decideClaimStep, planClaimEnd, renewClaimEveryMs } from '#model/data/backupClaim.ts';
 import type { BackupRecord, LastBackup, RunningBackup } from '#model/data/backups.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { describeError, logIfProgrammingError } from '../../host/errors.ts';
 import { repeatDuring } from '../../host/repeatDuring.ts';
 import { backUpAndMark, type DoubtAccess } from './doubts.ts';
 import type { Packing } from './makeBackup.ts';
@@ -88,13 +89,14 @@ export function createBackupClaim(access: ClaimAccess, isPaced = false): BackupC
 
   async function backUp(options: ClaimedBackupOptions): Promise<LastBackup> {
     const through: Packing['through'] = (blocks) => followProgress(options.through?.(blocks) ?? blocks);
-    const logFailure = (error: Error) => log('claim of the backup not renewed', { error: error.message }, 'warn');
+    const logFailure = (error: Error) =>
+      log('claim of the backup not renewed', { error: describeError(error) }, 'warn');
     try {
       const backup = backUpAndMark(access, options.timeoutMs, { ...options, through });
       return await repeatDuring(backup, renewClaimEveryMs, () => renew(options).catch(logFailure));
     } catch (error) {
       // The claim also lapses by itself.
-      await end().catch(() => {});
+      await end().catch(logIfProgrammingError);
       throw error;
     }
   }

@@ -17,6 +17,7 @@ import { dataSize } from '#storage/dataDir.ts';
 import { LogDamage } from '#storage/wal/damage.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import { countOpenSnapshots } from '../../clients/etcd/etcdSnapshot.ts';
+import { describeError, fallBackTo, logIfProgrammingError } from '../../host/errors.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 import type { Backups } from '../ground/services/backups.ts';
 import type { Observation } from '../ground/view/observe.ts';
@@ -166,7 +167,9 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
   async function copyDamaged(): Promise<void> {
     const { key } = await uploadCopy(parts, 'damaged');
     const what = `the data of ${identity.instanceId} is copied to ${key}`;
-    await record.audit({ what, why: 'its log is damaged, and no other member has made a backup' }).catch(() => {});
+    await record
+      .audit({ what, why: 'its log is damaged, and no other member has made a backup' })
+      .catch(logIfProgrammingError);
   }
 
   /**
@@ -197,7 +200,7 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
 
   function handleFailure(error: Error): null {
     if (error instanceof BackupGaveWay) {
-      log('backup stopped', { reason: error.message });
+      log('backup stopped', { reason: describeError(error) });
       return null;
     }
     retryAtMs = nowMs() + Math.min(retryAfterMs.first * 2 ** failures++, retryAfterMs.longest);
@@ -217,7 +220,7 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
       hasDamagedLog: await watchDamage(own?.id ?? null),
       revision: await connectToRunningEtcd(identity.address, callTimeoutMs).then(
         ({ client }) => client.revision(),
-        () => undefined,
+        fallBackTo(undefined),
       ),
     };
     const step = decideLastBackupStep({ record: recorded, nowMs: nowMs(), sinceMs, member });
@@ -230,17 +233,16 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
     async makeLastBackup() {
       isLeaving = true;
       // No client knows this cluster, and its backup would keep the bucket.
-      const isNew = await record.readBootstrap().then(
-        (bootstrap) => bootstrap !== null && bootstrap.createdAt === undefined,
-        () => false,
-      );
+      const isNew = await record
+        .readBootstrap()
+        .then((bootstrap) => bootstrap !== null && bootstrap.createdAt === undefined, fallBackTo(false));
       if (isNew) return;
       const sinceMs = nowMs();
       const untilMs = sinceMs + stepTimeoutMs(lastBackupMs, dataSize(layout.dataDir));
       let failure = 'the time is over';
       while (nowMs() < untilMs) {
         const mayLeave = await takeLastBackupStep(sinceMs).catch((error: Error) => {
-          failure = error.message;
+          failure = describeError(error);
           log('no last backup yet', { error: failure }, 'warn');
           return false;
         });
@@ -249,7 +251,7 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
       }
       // The record outlives the instance and its log.
       const what = `${identity.instanceId} leaves without a last backup of the cluster`;
-      await record.audit({ what, why: failure }).catch(() => {});
+      await record.audit({ what, why: failure }).catch(logIfProgrammingError);
     },
     get openSnapshots() {
       return countOpenSnapshots();

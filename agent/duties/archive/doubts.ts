@@ -10,6 +10,7 @@ import { type DataVerdict, listDiffering } from '#model/data/memberData.ts';
 import { type Doubt, formatDoubtKey } from '#model/formats/doubts.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import type { Upload } from '../../host/bucket.ts';
+import { describeError } from '../../host/errors.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 import {
   type BackupAccess,
@@ -51,10 +52,12 @@ export async function noteComparison<Comparison extends { readonly result: DataV
   }
   if (listDiffering(verdict).length === 0) {
     // An earlier agreement only makes more backups doubtful.
-    await note().catch((error: Error) => log('agreement not noted', { error: error.message }, 'warn'));
+    await note().catch((error: Error) => log('agreement not noted', { error: describeError(error) }, 'warn'));
   } else {
     await note();
-    await markDoubts(access).catch((error: Error) => log('backups not marked yet', { error: error.message }, 'warn'));
+    await markDoubts(access).catch((error: Error) =>
+      log('backups not marked yet', { error: describeError(error) }, 'warn'),
+    );
   }
   return comparison;
 }

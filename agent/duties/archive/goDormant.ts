@@ -12,6 +12,7 @@ import type { Uploaded } from '../../clients/aws/awsUploads.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
 import { hashStream } from '../../host/checksums.ts';
+import { describeError, logIfProgrammingError } from '../../host/errors.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import { bucketKeys } from '../../protocol.ts';
 import type { AgentBasics } from '../ground/basics.ts';
@@ -91,7 +92,8 @@ async function isBehindArchive({ layout, record }: Parts): Promise<boolean> {
     // An archive that has just begun again has no backup before its log. Only the last backup can be restored then.
     if (last.archive !== archive.id) return last.clusterId === own.clusterId && last.raftIndex > own.lastIndex;
     return reachesFurther({ lastTerm: archive.last.term, lastIndex: archive.last.index }, own);
-  } catch {
+  } catch (error) {
+    logIfProgrammingError(error);
     return true;
   }
 }
@@ -109,7 +111,8 @@ async function compareWithArchive({ layout, record }: Parts): Promise<Pick<Store
     if (!isOwn || !reachesFurther({ lastTerm: archive.last.term, lastIndex: archive.last.index }, end)) return { end };
     const text = `the stored log ends at entry ${end.lastIndex}, and the archived one at ${archive.last.index}, so writes until ${archive.at} may be lost (their number is unknown). No backup has them (docs/runbook.md#writes-lost)`;
     return { end, loss: { writes: 0, text } };
-  } catch {
+  } catch (error) {
+    logIfProgrammingError(error);
     // This may be the only copy of the data, so nothing prevents its record.
     return {};
   }
@@ -123,7 +126,8 @@ async function readRaftPosition({ identity }: Parts): Promise<RaftPosition> {
     const { client } = await connectToRunningEtcd(identity.address, callTimeoutMs);
     const [{ clusterId }, raftIndex] = await Promise.all([client.members(), client.raftIndex()]);
     return { clusterId, raftIndex };
-  } catch {
+  } catch (error) {
+    logIfProgrammingError(error);
     return { clusterId: null, raftIndex: null };
   }
 }
@@ -138,9 +142,9 @@ async function uploadLastCopy(parts: Parts, key: string, etcdVersion: string): P
   const content = archiveMember(layout.dataDir, undefined, failure === null ? 'needed' : 'whole');
   const file = await uploadData(key, content, { 'etcd-version': etcdVersion }, transferTimeoutMs);
   if (failure !== null) {
-    log('stored log not verified', { key, reason: failure.message }, 'error');
+    log('stored log not verified', { key, reason: describeError(failure) }, 'error');
     const what = `the log of ${identity.instanceId} in ${key} may be damaged. If the cluster does not start with it, start RecoverCluster`;
-    await record.audit({ what, why: failure.message }).catch(() => {});
+    await record.audit({ what, why: failure.message }).catch(logIfProgrammingError);
   }
   return file;
 }

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { hasSpaceToHold, selectUnarchivedFiles } from '#model/data/heldLog.ts';
 import { dataSize } from '#storage/dataDir.ts';
 import { getLogFilesOnDisk, getLogFolder, type LogFiles } from '#storage/wal/files.ts';
+import { fallBackTo } from '../../host/errors.ts';
 import { freeBytes } from '../../host/files.ts';
 import type { AgentContext } from '../ground/context.ts';
 
@@ -43,7 +44,7 @@ export function createHeldLog({ layout, record, supervisor, volume, log }: Agent
 
   async function releaseArchived(): Promise<void> {
     // While the record does not answer, any file can be needed.
-    const archive = await record.readArchive().catch(() => 'unknown' as const);
+    const archive = await record.readArchive().catch(fallBackTo('unknown'));
     if (archive === 'unknown') return;
     await releaseExcept(archive === null ? [] : selectUnarchivedFiles(list(), archive.last.index));
   }

@@ -14,6 +14,7 @@ import { etcdQuotaBytes } from '../../clients/etcd/etcdMetrics.ts';
 import { openSnapshot } from '../../clients/etcd/etcdSnapshot.ts';
 import type { Upload } from '../../host/bucket.ts';
 import type { Clock } from '../../host/clock.ts';
+import { fallBackTo } from '../../host/errors.ts';
 import { freeBytes } from '../../host/files.ts';
 import { spooling } from '../../host/spool.ts';
 import { bucketKeys } from '../../protocol.ts';
@@ -82,7 +83,7 @@ export async function makeArchivedBackup(
   let positionAfterData: Promise<MemberPosition | null> = Promise.resolve(null);
   async function* through(blocks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     yield* packing.through?.(blocks) ?? blocks;
-    positionAfterData = readPosition(address).catch(() => null);
+    positionAfterData = readPosition(address).catch(fallBackTo(null));
   }
   const made = await makeBackup(
     { ...access, uploadData: upload },
@@ -175,11 +176,7 @@ export async function makeBackup(
     () => '',
   );
   const { dataApi } = getMinorFacts(server);
-  const servesV2Keys = () =>
-    client.v2Keys().then(
-      (keys) => keys !== null,
-      () => true,
-    );
+  const servesV2Keys = () => client.v2Keys().then((keys) => keys !== null, fallBackTo(true));
   const v2Api = servesV2Api(server, needsV2Flag(server) && (await servesV2Keys()));
   const revision = await client.revision();
   const raftIndex = await client.appliedIndex();
@@ -258,7 +255,7 @@ async function takeBriefSnapshot(
       if (ended.aborted) return;
       quotaBytes ??= await etcdQuotaBytes(address, callTimeoutMs);
       // The next round reads an unknown size again.
-      const database = await client.database(quotaBytes ?? undefined).catch(() => null);
+      const database = await client.database(quotaBytes ?? undefined).catch(fallBackTo(null));
       if (database !== null && isSnapshotUrgent(bytes, database)) break;
     }
     if ((freeBytes(layout.dataVolume) ?? 0) < bytes + spaceToRun(bytes))

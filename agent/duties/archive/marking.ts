@@ -6,6 +6,7 @@ import type { MarkBook, Sample } from '#model/data/markBook.ts';
 import type { RaftProgress } from '#model/data/progress.ts';
 import type { ReportedProgress } from '../../clients/etcd/etcdProgress.ts';
 import type { Clock } from '../../host/clock.ts';
+import { fallBackTo, logIfProgrammingError } from '../../host/errors.ts';
 
 /** Where the samples come from. */
 export interface MarkSources {
@@ -93,7 +94,7 @@ export function createMarking(
   async function sampleLeader(): Promise<boolean> {
     const id = getOtherLeaderId();
     if (id === null) return false;
-    const answer = await takeSample(() => sources.readMember(id)).catch(() => null);
+    const answer = await takeSample(() => sources.readMember(id)).catch(fallBackTo(null));
     return answer?.sample.leaderId === id;
   }
 
@@ -102,7 +103,7 @@ export function createMarking(
     isSamplingWrites = true;
     for (; busySamplesLeft > 0; busySamplesLeft--) {
       const paused = sleep(busyEveryMs);
-      if (!(await sampleLeader())) await sampleOwnMember().catch(() => {});
+      if (!(await sampleLeader())) await sampleOwnMember().catch(logIfProgrammingError);
       await paused;
     }
     isSamplingWrites = false;
@@ -129,7 +130,7 @@ export function createMarking(
       commitAtRoundStart = newestSample?.commit ?? commitAtRoundStart;
       const { memberId, clusterId, term, commit } = await readProgress();
       if (busySamplesLeft > 0 && !isSamplingWrites) void sampleWhileWriting();
-      if (markBook.size >= forgetAtSize) forgetArchived(clusterId).catch(() => {});
+      if (markBook.size >= forgetAtSize) forgetArchived(clusterId).catch(logIfProgrammingError);
       return { memberId, clusterId, term, commit };
     },
     ownSample: () =>

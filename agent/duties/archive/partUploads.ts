@@ -11,6 +11,7 @@ import { type LogRecord, parseEntryPlace } from '#storage/wal/records.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
 import type { Upload } from '../../host/bucket.ts';
 import type { Clock } from '../../host/clock.ts';
+import { logIfProgrammingError } from '../../host/errors.ts';
 import { compressBlock, compressStream } from '../../host/gzip.ts';
 
 interface PartPlace {
@@ -100,7 +101,8 @@ export function createPartUploads(upload: Upload, { monotonicMs, sleep }: Clock)
       try {
         await send(part, inTimeMs);
         if (latePart === part) latePart = null;
-      } catch {
+      } catch (error) {
+        logIfProgrammingError(error);
         // The repetitions of a large part must leave the link to etcd.
         await sleep(getSlowTransferMs(part));
       }

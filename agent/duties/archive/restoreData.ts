@@ -10,6 +10,7 @@ import { getMinorFacts, servesV2Api } from '#model/versions/minors.ts';
 import { dataSize, logSize } from '#storage/dataDir.ts';
 import type { NewCluster } from '#storage/rewrite/newCluster.ts';
 import { chooseIndexAboveAll } from '#storage/rewrite/raiseIndex.ts';
+import { describeError, fallBackTo } from '../../host/errors.ts';
 import { findInstalled } from '../../host/releases.ts';
 import { MachineUnfit, NotLoaded } from '../../restore/loadFailures.ts';
 import {
@@ -59,8 +60,8 @@ export async function restoreData(
   const problems: Problem[] = [];
   /** A cluster that serves is more important than watches and tokens. */
   async function restoreAgain(problem: string, error: Error): Promise<void> {
-    log('restored data not raised', { problem, error: error.message }, 'error');
-    problems.push({ text: `${problem}: ${error.message}`, heading: 'revisions-not-raised' });
+    log('restored data not raised', { problem, error: describeError(error) }, 'error');
+    problems.push({ text: `${problem}: ${describeError(error)}`, heading: 'revisions-not-raised' });
     reports.set('revisions', problems);
     setTimeout(() => reports.set('revisions', []), shortfallsReportedMs).unref();
     rmSync(dataDir, { recursive: true, force: true });
@@ -86,7 +87,7 @@ export async function restoreData(
   };
   await restore(null, { ...describeMember(), ...ending }).catch((error: Error) => {
     // A lock that comes back can have two owners. The data itself is sound.
-    if (revokes) throw new Error(`its leases were not revoked ("leases": "keep" omits that): ${error.message}`);
+    if (revokes) throw new Error(`its leases were not revoked ("leases": "keep" omits that): ${describeError(error)}`);
     const problem =
       'the raft index is not higher than before the recovery, so restart the clients that log in with a password';
     return restoreAgain(problem, error);
@@ -133,7 +134,7 @@ async function endOldWatches(
     // The tool that raises revisions drops the keys of the v2 API.
     if (to !== undefined && !(servesV2Api(version, v2Api) && (await hasV2Keys(address, member.dataDir))))
       // Refused while auth is on.
-      return { to, least: await writeProbeKey(address, version).catch(() => null) };
+      return { to, least: await writeProbeKey(address, version).catch(fallBackTo(null)) };
     if (passesRevisions > mostPassed)
       throw new Error(
         `clients may have seen ${passesRevisions.toLocaleString('en')} newer revisions, and the agent can add at most ${mostPassed.toLocaleString('en')}`,

@@ -21,6 +21,7 @@ import { corruptText, describeShortfalls, noSpaceText } from '#model/rules/resto
 import { listAlarmNames } from '#storage/schema/alarmMessages.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
+import { describeError } from '../../host/errors.ts';
 import { syncTree } from '../../host/files.ts';
 import { NotLoaded } from '../../restore/loadFailures.ts';
 import type { AgentContext } from '../ground/context.ts';
@@ -89,8 +90,8 @@ export function createResumption(context: AgentContext): Resumption {
    */
   async function releaseClaim(dormant: DormantRecord, error: Error): Promise<string> {
     if (disk.hasMember()) throw error;
-    const reason = `${identity.instanceId} could not load ${dormant.data.key}, and another instance may claim it: ${error.message}`;
-    log('claim of the stored data released', { error: error.message }, 'error');
+    const reason = `${identity.instanceId} could not load ${dormant.data.key}, and another instance may claim it: ${describeError(error)}`;
+    log('claim of the stored data released', { error: describeError(error) }, 'error');
     lastFailure = { atMs: clock.monotonicMs(), reason };
     const notLoaded = (dormant.notLoaded ?? 0) + Number(error instanceof NotLoaded);
     await record.replaceDormant(dormant, { data: dormant.data, notLoaded });

@@ -14,6 +14,7 @@ import { authRefusal } from '../../clients/etcd/etcdCall.ts';
 import { createEtcdClient, type EtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { presentedToEtcd } from '../../clients/etcd/etcdHttp.ts';
 import type { Clock } from '../../host/clock.ts';
+import { describeError } from '../../host/errors.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 import { secureRestoredUsers } from '../users/secureUsers.ts';
 import { describeNewCluster, type RestoreTarget, runEtcdAlone } from './restoreData.ts';
@@ -74,7 +75,7 @@ export async function secureData(
     if ((await secureUsers(true)) !== 'done') throw new Error('etcd still rejects the agent');
   } catch (error) {
     const remedy = 'To start the cluster without auth, deploy "auth": false';
-    throw new Error(`auth was not enabled in the restored data: ${(error as Error).message}. ${remedy}`);
+    throw new Error(`auth was not enabled in the restored data: ${describeError(error)}. ${remedy}`);
   }
 }
 

@@ -3,6 +3,7 @@ import { type MemberSpec, toTransportFields } from '#model/process/arguments.ts'
 import type { BootstrapRecord } from '#model/record/record.ts';
 import type { AgentPhase } from '#model/reports/phase.ts';
 import { type BootDecision, decideBoot, describeLostDisk } from '#model/rules/bootstrap.ts';
+import { describeError } from '../../host/errors.ts';
 import { buildEtcdCommand, type EtcdCommand } from '../../host/etcdProcess.ts';
 import { logChanges } from '../../host/log.ts';
 import { createResumption, type Resumption } from '../archive/resume.ts';
@@ -41,9 +42,9 @@ async function awaitMemberToRun(context: AgentContext): Promise<MemberSpec> {
       const level = phase === 'awaitingJoin' ? 'error' : 'info';
       logChange(reason, 'waiting', { phase, reason, instance: identity.instanceId }, level);
     } catch (error) {
-      const reason = `cannot decide what to start: ${(error as Error).message}`;
+      const reason = `cannot decide what to start: ${describeError(error)}`;
       enter(mayBeClaimed(disk) ? 'starting' : 'awaitingBootstrap', reason);
-      log('start not decided', { error: (error as Error).message }, 'warn');
+      log('start not decided', { error: describeError(error) }, 'warn');
     }
     await clock.sleep(pollMs);
   }
@@ -182,8 +183,8 @@ async function ensureInstalled(context: AgentContext, version: string): Promise<
     try {
       return await releases.install(version);
     } catch (error) {
-      enter('installingRelease', (error as Error).message);
-      log('release not installed', { version, error: (error as Error).message }, 'error');
+      enter('installingRelease', describeError(error));
+      log('release not installed', { version, error: describeError(error) }, 'error');
       await clock.sleep(installPauseMs);
     }
   }

@@ -11,6 +11,7 @@
  * | `failing` | etcd fails at each start for another reason | startGuard.ts, failingData.ts |
  */
 import type { Clock } from '../../host/clock.ts';
+import { describeError } from '../../host/errors.ts';
 import type { Log } from '../../host/log.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { Disk } from '../ground/disk.ts';
@@ -27,7 +28,7 @@ export async function keepMember(context: AgentContext): Promise<never> {
     try {
       await keepUntilGivenUp(context);
     } catch (error) {
-      log('member not kept running', { error: (error as Error).message }, 'error');
+      log('member not kept running', { error: describeError(error) }, 'error');
       await clock.sleep(tryAgainMs);
     }
 }
@@ -65,8 +66,8 @@ function noteFirstRun(disk: Disk, clock: Clock, log: Log): () => void {
     } catch (error) {
       // The disk may be full: retry.
       if (failed !== (error as Error).message)
-        log('first start not recorded', { error: (error as Error).message }, 'error');
-      failed = (error as Error).message;
+        log('first start not recorded', { error: describeError(error) }, 'error');
+      failed = describeError(error);
       return false;
     }
   };

@@ -11,6 +11,7 @@ import { joinWithNames, toMemberStates } from '#model/rules/knownMembers.ts';
 import { judgeSafety } from '#model/rules/membership.ts';
 import { failuresThatProve } from '#model/rules/replacement.ts';
 import { VolumeFault } from '../../host/dataVolume.ts';
+import { describeError } from '../../host/errors.ts';
 import type { EtcdCommand } from '../../host/etcdProcess.ts';
 import { isShortage } from '../../host/files.ts';
 import type { StartCause, StartDecision } from '../ground/supervise.ts';
@@ -73,7 +74,7 @@ export function createStartGuard(parts: GuardParts, host: HostChecks): StartGuar
       return logEnd?.memberId === '0' ? null : logEnd;
     } catch (error) {
       if (isShortage(error)) throw error;
-      log('write-ahead log not read', { error: (error as Error).message }, 'warn');
+      log('write-ahead log not read', { error: describeError(error) }, 'warn');
       return null;
     }
   }
@@ -122,7 +123,7 @@ export function createStartGuard(parts: GuardParts, host: HostChecks): StartGuar
     const isDamaged = classifyExit(cause.lastOutput) === 'corrupt';
     if (cause.failures === 0 && !isDamaged) return null;
     const ownId = (view.state && findOwnMember(view.state)?.id) ?? null;
-    const keptBecause = await whyKeepData(parts, host, cause, ownId, view).catch((error: Error) => error.message);
+    const keptBecause = await whyKeepData(parts, host, cause, ownId, view).catch(describeError);
     if (keptBecause === null) return { giveUp: isDamaged ? 'corrupt' : 'failing' };
     plan = `its data is not replaced: ${keptBecause}`;
     return null;
@@ -140,7 +141,7 @@ export function createStartGuard(parts: GuardParts, host: HostChecks): StartGuar
       } catch (error) {
         if (!(error instanceof VolumeFault)) throw error;
         lackedVolume = true;
-        return { hold: error.message };
+        return { hold: describeError(error) };
       }
     },
     get plan() {

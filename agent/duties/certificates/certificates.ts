@@ -23,6 +23,7 @@ import type { CertificateFiles } from '#model/security/transport.ts';
 import { parseDnsNames } from '../../clients/etcd/etcdHandshake.ts';
 import type { TlsIdentity } from '../../clients/http.ts';
 import { createCertificateStore } from '../../host/certificateStore.ts';
+import { describeError, logIfProgrammingError } from '../../host/errors.ts';
 import { remembered } from '../../host/remembered.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 
@@ -138,7 +139,7 @@ export function createCertificates({ identity, layout, volume, aws, clock, log }
       await replace();
       failure = null;
     } catch (error) {
-      failure = (error as Error).message;
+      failure = describeError(error);
       throw error;
     }
   }
@@ -192,7 +193,7 @@ export function createCertificates({ identity, layout, volume, aws, clock, log }
         return true;
       } catch (error) {
         if (before !== 'due') throw error;
-        log('certificates not renewed yet', { error: (error as Error).message }, 'warn');
+        log('certificates not renewed yet', { error: describeError(error) }, 'warn');
         return false;
       }
     },
@@ -249,7 +250,8 @@ function derivePublicKey(privateKey: string): string {
 function parseOrNull<T>(read: () => T): T | null {
   try {
     return read();
-  } catch {
+  } catch (error) {
+    logIfProgrammingError(error);
     return null;
   }
 }

@@ -15,6 +15,7 @@ import {
 } from '#model/security/transport.ts';
 import { type Handshake, handshakeWith } from '../../clients/etcd/etcdHandshake.ts';
 import { presentToEtcd } from '../../clients/etcd/etcdHttp.ts';
+import { describeError, fallBackTo } from '../../host/errors.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import type { AgentBasics } from '../ground/basics.ts';
@@ -88,7 +89,7 @@ export function createTransport(
     async secureWithNewCertificates() {
       if (!(await certificates.ensure(undefined, await oldAccess.trust())))
         await certificates.renew().catch((error: Error) => {
-          log('new certificates not requested', { error: error.message }, 'warn');
+          log('new certificates not requested', { error: describeError(error) }, 'warn');
         });
       present();
       return certificates.files;
@@ -118,11 +119,11 @@ export function createTransport(
     problems: () => (disk.member()?.tls === undefined ? [] : certificates.problems()),
     async renew() {
       if (disk.member()?.tls === undefined) return;
-      const settings = await record.readSettings().catch(() => null);
+      const settings = await record.readSettings().catch(fallBackTo(null));
       const domain = settings && clusterDomain(settings.cluster, settings.hostedZone.name).replace(/\.$/, '');
       const names = [domain ? lastingNames(domain) : [], settings?.loadBalancer?.dnsName ?? []].flat();
       // If the secret cannot be read, the old CA stays trusted.
-      const old = await oldAccess.trust().catch(() => undefined);
+      const old = await oldAccess.trust().catch(fallBackTo(undefined));
       if (await certificates.ensure(names, old)) present();
     },
     async refresh() {

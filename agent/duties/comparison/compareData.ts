@@ -3,6 +3,7 @@
 import { hashFileFromBytes } from '#model/data/hashRequests.ts';
 import { type DataVerdict, listDiffering } from '#model/data/memberData.ts';
 import { longestPlannedMs } from '#model/data/sharedComparison.ts';
+import { logIfProgrammingError } from '../../host/errors.ts';
 import { repeatDuring } from '../../host/repeatDuring.ts';
 import { noteComparison } from '../archive/doubts.ts';
 import type { AgentContext } from '../ground/context.ts';
@@ -74,7 +75,9 @@ export function withDataComparison(context: AgentContext, compare: CompareData =
     const mayCompare = need !== 'fresh' || nextAtMs === Number.NEGATIVE_INFINITY;
     if (view.state !== null && mayCompare && clock.monotonicMs() >= nextAtMs) {
       // Without its note, the other agents would take this one for hung.
-      await repeatDuring(compareNow(view.state), noteLeavingEveryMs, () => record.noteLeaving().catch(() => {}));
+      await repeatDuring(compareNow(view.state), noteLeavingEveryMs, () =>
+        record.noteLeaving().catch(logIfProgrammingError),
+      );
       // A comparison can take minutes, and the caller judges the quorum by this view.
       view = await readClusterView(need);
     }

@@ -11,6 +11,7 @@ import type { AgreedData } from '#model/formats/archive.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { isCompactedAt, readHash } from '../../clients/etcd/etcdHash.ts';
 import type { Clock } from '../../host/clock.ts';
+import { fallBackTo } from '../../host/errors.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
 import { findPeer, type Peer } from '../ground/view/peers.ts';
 
@@ -66,7 +67,7 @@ export async function planComparison(state: Compared): Promise<ComparisonPlan | 
         ? null
         : createEtcdClient({ ...peer, timeoutMs: callTimeoutMs })
             .revision()
-            .catch(() => null),
+            .catch(fallBackTo(null)),
     ),
   );
   const known = revisions.filter((one) => one !== null);
@@ -80,7 +81,7 @@ export async function planComparison(state: Compared): Promise<ComparisonPlan | 
   const revision = Math.min(...known);
   // A member that does not answer now is checked again with its hash.
   const compactions = await Promise.all(
-    voters.map(({ peer }) => peer && isCompactedAt(peer, revision, callTimeoutMs).catch(() => null)),
+    voters.map(({ peer }) => peer && isCompactedAt(peer, revision, callTimeoutMs).catch(fallBackTo(null))),
   );
   return { revision, isCompacted: compactions.includes(true), voters, agreedVoters };
 }
@@ -103,7 +104,7 @@ export async function compareByEtcd(plan: ComparisonPlan, clock: Clock): Promise
   let slowestMs = 0;
   for (const { memberId, peer } of plan.voters) {
     const beganAtMs = clock.monotonicMs();
-    const hash = await (peer && readHash(peer, plan.revision, hashTimeoutMs).catch(() => null));
+    const hash = await (peer && readHash(peer, plan.revision, hashTimeoutMs).catch(fallBackTo(null)));
     slowestMs = Math.max(slowestMs, clock.monotonicMs() - beganAtMs);
     if (hash !== null) hashes.set(memberId, hash);
   }
@@ -133,6 +134,6 @@ export async function concludeComparison(
   const index = await (peer &&
     createEtcdClient({ ...peer, timeoutMs: callTimeoutMs })
       .appliedIndex()
-      .catch(() => null));
+      .catch(fallBackTo(null)));
   return { result, agreed: hash && index ? { ...hash, revision, index } : null, slowestMs };
 }

@@ -5,6 +5,7 @@
 import { type DataVerdict, listDiffering } from '#model/data/memberData.ts';
 import { type ComparisonRecord, isRunning, plannedComparisonMs } from '#model/data/sharedComparison.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
+import { describeError } from '../../host/errors.ts';
 import { repeatDuring } from '../../host/repeatDuring.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
@@ -51,7 +52,7 @@ export const compareOrShare: CompareLarge = async (access, state, databaseBytes)
       const comparison = await takeStep();
       if (comparison !== null) return comparison;
     } catch (error) {
-      reason = (error as Error).message;
+      reason = describeError(error);
     }
   return withoutVerdict(reason);
 };
@@ -93,7 +94,7 @@ async function compareUnderClaim(
       const busyUntilMs = clock.preciseMs() + (result === undefined ? claimMs : 0);
       await record.replaceComparison(current, { ...own, busyUntilMs, ...(result && { result }) });
     } catch (error) {
-      log('comparison not noted', { error: (error as Error).message }, 'warn');
+      log('comparison not noted', { error: describeError(error) }, 'warn');
     }
   }
 

@@ -1,4 +1,6 @@
 /** A new cluster with the setting `auth` gets no names and no targets of the load balancer until auth is on. */
+
+import { describeError } from '../../host/errors.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 import type { Dns } from '../ground/services/dns.ts';
 import { nothingWritten } from './dns.ts';
@@ -21,7 +23,7 @@ export function withWaitForAuth(dns: Dns, { record }: Pick<AgentBasics, 'record'
       isPublished ||= !(await awaitsAuth());
       return isPublished ? null : awaitingAuth;
     } catch (error) {
-      return `the record does not tell whether the names wait for auth: ${(error as Error).message}`;
+      return `the record does not tell whether the names wait for auth: ${describeError(error)}`;
     }
   }
 

@@ -15,6 +15,7 @@ import {
 } from '#model/dns/dnsRecords.ts';
 import { AwsCallError } from '../../clients/aws/awsErrors.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
+import { describeError } from '../../host/errors.ts';
 import { logChanges } from '../../host/log.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 import type { Dns, DnsState, ReconcileFacts, WrittenSets } from '../ground/services/dns.ts';
@@ -121,7 +122,7 @@ export function createDns({ identity: { cluster }, aws, record, log, clock }: Ag
         if (again || !batch.doubtful || !isRefusal(error)) throw error;
         // Route 53 rejected this batch only. The same records for both regions are better than none, or outdated ones.
         alikeUntilMs = clock.monotonicMs() + withoutLatencyMs;
-        log('latency records rejected', { reason: (error as Error).message, until: answeredAlike }, 'warn');
+        log('latency records rejected', { reason: describeError(error), until: answeredAlike }, 'warn');
         return reconcileOnce(facts, true);
       }
     }
@@ -154,7 +155,7 @@ export function createDns({ identity: { cluster }, aws, record, log, clock }: Ag
         before: changed(actual),
         after: changed(desired),
       })
-      .catch((error: Error) => log('dns change not in the audit trail', { reason: error.message }, 'error'));
+      .catch((error: Error) => log('dns change not in the audit trail', { reason: describeError(error) }, 'error'));
     return changeId;
   }
 
@@ -162,7 +163,7 @@ export function createDns({ identity: { cluster }, aws, record, log, clock }: Ag
     pauseMs = Math.min(Math.max(pausesMs.first, pauseMs * 2), pausesMs.longest);
     const isThrottled = isSlowDown(error);
     const what = isThrottled ? 'Route 53 throttles the requests' : 'the request to Route 53 failed';
-    const why = `${what} (${error.message})`;
+    const why = `${what} (${describeError(error)})`;
     // Jitter: other clusters of the account are throttled at the same moment.
     const waitMs = isThrottled ? pauseMs * (1 + Math.random()) : pauseMs;
     const state = unknown(`${why}; next retry in ${Math.ceil(waitMs / 1_000)} s`);

@@ -4,6 +4,7 @@ import { leadsTo, selectClientSets } from '#model/dns/clientSets.ts';
 import { clusterDomain, isMarked } from '#model/dns/dnsRecords.ts';
 import { longestPropagationMs } from '#model/dns/propagation.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
+import { describeError } from '../../host/errors.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { ReconcileFacts, WrittenSets } from '../ground/services/dns.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
@@ -136,8 +137,8 @@ export async function awaitUnusedTarget(
 ): Promise<void> {
   if (drainTarget === undefined || loadBalancer === undefined) return;
   let reason = 'it is still draining';
-  const failed = ({ message }: Error) => {
-    reason = message;
+  const failed = (error: Error) => {
+    reason = describeError(error);
     return false;
   };
   do {

@@ -6,6 +6,7 @@ import { formatSetTitle } from '#model/dns/dnsRecords.ts';
 import { buildOldSets, buildRollbackSets, listForeignValues, selectOldSets } from '#model/dns/oldNames.ts';
 import { hasReached } from '#model/record/adoption.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
+import { describeError } from '../../host/errors.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 import type { Dns, DnsWithOldNames, ReconcileFacts, WrittenSets } from '../ground/services/dns.ts';
 import { requireCurrentView } from './currentView.ts';
@@ -46,7 +47,7 @@ export function withOldNames(dns: Dns, { identity, aws, record, log, reports, cl
     );
     await record
       .audit({ what: 'old DNS names changed', why: foreign.length > 0 ? text : adoption.phase, before, after })
-      .catch((error: Error) => log('dns change not in the audit trail', { reason: error.message }, 'error'));
+      .catch((error: Error) => log('dns change not in the audit trail', { reason: describeError(error) }, 'error'));
     return { desired, actual, changeIds: [changeId] };
   }
 
@@ -56,7 +57,7 @@ export function withOldNames(dns: Dns, { identity, aws, record, log, reports, cl
       return overwritten !== null && clock.monotonicMs() - overwritten.atMs < reportedMs ? overwritten.text : null;
     } catch (error) {
       checked = null;
-      return `the names below ${facts.oldNames?.domain} are not up to date: ${(error as Error).message}`;
+      return `the names below ${facts.oldNames?.domain} are not up to date: ${describeError(error)}`;
     }
   }
 

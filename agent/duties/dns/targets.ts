@@ -2,6 +2,7 @@
 
 import { decideDrainStep, planTargetChanges } from '#model/dns/targets.ts';
 import { createTargetGroup } from '../../clients/aws/targetGroup.ts';
+import { describeError } from '../../host/errors.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 import type { Dns, ReconcileFacts } from '../ground/services/dns.ts';
 import { lookAgainMs } from './readPace.ts';
@@ -31,7 +32,8 @@ export function withTargets(dns: Dns, { identity: { address }, aws, log, reports
     if (register.length + deregister.length > 0) log('targets changed', { register, deregister });
   }
 
-  function report({ message }: Error): void {
+  function report(error: Error): void {
+    const message = describeError(error);
     const text = `the targets of the load balancer are not up to date: ${message}`;
     reports.set('targets', [{ text, heading: 'load-balancer' }], 2 * lookAgainMs);
   }

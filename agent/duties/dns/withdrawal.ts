@@ -11,6 +11,7 @@ import type { RecordSet } from '#model/dns/dnsRecords.ts';
 import { longestPropagationMs, usualPropagationMs } from '#model/dns/propagation.ts';
 import type { HostedZone } from '../../clients/aws/hostedZone.ts';
 import type { Clock } from '../../host/clock.ts';
+import { describeError } from '../../host/errors.ts';
 import type { WrittenSets } from '../ground/services/dns.ts';
 
 export interface Withdrawal {
@@ -120,7 +121,7 @@ function follow(withdrawal: Withdrawal, zone: HostedZone, nowMs: () => number) {
       change.pendingIds = change.pendingIds.filter((_, at) => !inSync[at]);
       change.doubt = change.pendingIds.length === 0 ? null : `${change.pendingIds.join()} is still PENDING`;
     } catch (error) {
-      change.doubt = (error as Error).message;
+      change.doubt = describeError(error);
       longestMs = usualPropagationMs;
     }
     if (change.doubt === null || nowMs() - change.atMs >= longestMs) change.propagatedAtMs = nowMs();
@@ -133,7 +134,7 @@ function follow(withdrawal: Withdrawal, zone: HostedZone, nowMs: () => number) {
       names = listOutdatedNames(await read(), desired, isWithdrawn);
       readFailure = null;
     } catch (error) {
-      readFailure = `the records could not be read again: ${(error as Error).message}`;
+      readFailure = `the records could not be read again: ${describeError(error)}`;
       return;
     }
     if (names.length === 0) return;
@@ -149,7 +150,7 @@ function follow(withdrawal: Withdrawal, zone: HostedZone, nowMs: () => number) {
     if (accepted !== null) await checkUndone(accepted);
     if (undone > mostUndone) return null;
     accepted ??= await write().catch((error: Error) => {
-      failure = error.message;
+      failure = describeError(error);
       return null;
     });
     if (accepted?.propagatedAtMs === null && accepted.desired.length > 0) await checkPropagation(accepted);

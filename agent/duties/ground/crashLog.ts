@@ -7,6 +7,7 @@ import {
   unknownExit,
   withCrash,
 } from '#model/process/crashes.ts';
+import { logIfProgrammingError } from '../../host/errors.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import { countOomKills } from '../../host/processes.ts';
@@ -39,7 +40,8 @@ export function createCrashLog({ layout, clock, log }: Pick<AgentBasics, 'layout
       const drill = markers.drill.read();
       if (drill === null || drill.freeze !== undefined || drill.token === kept.value.drillToken) return null;
       return Math.abs(clock.awsMs() - Date.parse(drill.causedAt)) <= drillKillsWithinMs ? drill.token : null;
-    } catch {
+    } catch (error) {
+      logIfProgrammingError(error);
       // A failing root volume must not prevent the restart.
       return null;
     }

@@ -14,6 +14,7 @@ import {
   selectRecent,
 } from '#model/rules/interventions.ts';
 import { hasChecks, type StopPurpose, type StopRequest, whyNotStop } from '#model/rules/stopping.ts';
+import { describeError } from '../../host/errors.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import type { InterventionReport } from '../../protocol.ts';
@@ -154,7 +155,9 @@ export function createInterventions(
     async countMove(move, why) {
       const done = count(move, why);
       if (isShared(move))
-        await share(done).catch(({ message }: Error) => log('move not counted for others', { error: message }, 'warn'));
+        await share(done).catch((error: Error) =>
+          log('move not counted for others', { error: describeError(error) }, 'warn'),
+        );
     },
     report() {
       forgetEnded();

@@ -6,6 +6,7 @@
 
 import type { AddedMember, MembershipTurn, OutsideMembers } from '#model/record/record.ts';
 import { EtcdRefusal } from '../../clients/etcd/etcdMembership.ts';
+import { describeError, fallBackTo } from '../../host/errors.ts';
 import type { AgentBasics } from './basics.ts';
 
 export interface TurnInHand {
@@ -136,7 +137,7 @@ export function createMembershipTurns({ identity, record, clock }: AgentBasics):
         ? { token, ...lastingFields, changedAtMs: clock.awsMs() }
         : { token, ...pickLastingFields({ ...before, ...known }) };
       // If this fails, the turn expires.
-      await record.replaceTurn(addKey(ownTurn), after).catch(() => false);
+      await record.replaceTurn(addKey(ownTurn), after).catch(fallBackTo(false));
     };
     try {
       const { changed, result } = await work({ check: () => requireTimeLeft(monotonicMs() - takenAtMs), renew });
@@ -151,10 +152,7 @@ export function createMembershipTurns({ identity, record, clock }: AgentBasics):
       }
       // A change without a response may have been made. If the audit entry cannot be written, the turn stays, and the
       // next holder writes it.
-      const isAudited = await auditUnknownOutcome(ownTurn, (error as Error).message).then(
-        () => true,
-        () => false,
-      );
+      const isAudited = await auditUnknownOutcome(ownTurn, describeError(error)).then(() => true, fallBackTo(false));
       if (isAudited) await release(true);
       throw error;
     }

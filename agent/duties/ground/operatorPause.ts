@@ -19,6 +19,7 @@ import {
 import type { Identity } from '../../clients/aws/identity.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import type { Clock } from '../../host/clock.ts';
+import { describeError } from '../../host/errors.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import type { Log } from '../../host/log.ts';
 import { type KnownPause, markersOnRoot } from '../../host/markers.ts';
@@ -88,8 +89,8 @@ export function createOperatorPause(
     keep(scope, merge(known.value[scope], item));
     const { pause = null, unrecorded } = known.value[scope] ?? {};
     if (unrecorded && pause !== null)
-      await publish(scope, item, pause).catch(({ message }: Error) =>
-        log('pause not recorded', { error: message }, 'warn'),
+      await publish(scope, item, pause).catch((error: Error) =>
+        log('pause not recorded', { error: describeError(error) }, 'warn'),
       );
   }
 

@@ -3,6 +3,7 @@
  * recognized.
  */
 import { type RaftProgress, updateProgressNote } from '#model/data/progress.ts';
+import { fallBackTo } from '../../host/errors.ts';
 import type { MemberNotes } from './memberNotes.ts';
 
 export const noteProgressEveryMs = 1_000;
@@ -22,7 +23,7 @@ export function createProgressNoting(
   let before: { readonly pid: number; readonly progress: RaftProgress } | null = null;
   return async () => {
     const running = pid();
-    const progress = running === null ? null : await read().catch(() => null);
+    const progress = running === null ? null : await read().catch(fallBackTo(null));
     const last = before;
     before = running === null || progress === null || pid() !== running ? null : { pid: running, progress };
     if (last === null || last.pid !== before?.pid) return;

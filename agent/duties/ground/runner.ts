@@ -4,6 +4,7 @@
  */
 
 import { VolumeFault } from '../../host/dataVolume.ts';
+import { findProgrammingError, logIfProgrammingError } from '../../host/errors.ts';
 import { logChanges } from '../../host/log.ts';
 import type { AgentContext } from './context.ts';
 import type { Observation } from './view/observe.ts';
@@ -51,6 +52,7 @@ export async function keepRunning(duty: Duty, context: AgentContext, isLeaving: 
     const pause = clock.sleep(nextRoundAtMs - nowMs);
     await (duty.wakeUp?.during(pause) ?? pause);
     await round().catch((error: Error) => {
+      if (findProgrammingError(error) !== null) return logIfProgrammingError(error);
       // The duty `volumes` reports a fault of the data volume. The others would log it several times a second.
       if (!(error instanceof VolumeFault)) log('duty failed', { duty: name, error: error.message }, 'warn');
     });

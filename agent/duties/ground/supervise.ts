@@ -3,6 +3,7 @@ import { type ExitFacts, whyEtcdEnded } from '#model/process/crashes.ts';
 import { type EtcdExit, keepsFailing, listFailedRuns, planNextStart } from '#model/process/restarts.ts';
 import type { StopPurpose } from '#model/rules/stopping.ts';
 import { deferred } from '../../host/deferred.ts';
+import { describeError, fallBackTo } from '../../host/errors.ts';
 import type { EtcdCommand, EtcdProcess } from '../../host/etcdProcess.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot } from '../../host/markers.ts';
@@ -163,13 +164,13 @@ export function createSupervisor(
     } catch (error) {
       if (!isCurrent()) return;
       const nowMs = clock.monotonicMs();
-      const how = `not started: ${(error as Error).message}`;
+      const how = `not started: ${describeError(error)}`;
       void handleExit(command, { startedAtMs: nowMs, exitedAtMs: nowMs }, { how });
     }
   }
 
   async function readExitFacts(ending: Ending): Promise<ExitFacts> {
-    return { ...ending, lastOutput: await etcd.lastOutput().catch(() => ''), memoryBytes };
+    return { ...ending, lastOutput: await etcd.lastOutput().catch(fallBackTo('')), memoryBytes };
   }
 
   async function handleExit(command: EtcdCommand, exit: EtcdExit, ending: Ending): Promise<void> {
@@ -251,7 +252,7 @@ export function createSupervisor(
     const exited = deferred();
     expectedExit = exited.resolve;
     const printStacks = async () =>
-      requestStacks?.().catch(({ message }: Error) => log('stacks not requested', { error: message }, 'warn'));
+      requestStacks?.().catch((error: Error) => log('stacks not requested', { error: describeError(error) }, 'warn'));
     try {
       const reason = `the process ${etcd.pid()} has not ended, although it was killed. It may wait for the data volume`;
       const ended = endEtcd(purpose, { stop: etcd.stop, requestStacks: printStacks, exited: exited.resolved }, clock);

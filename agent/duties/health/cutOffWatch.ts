@@ -3,6 +3,7 @@ import type { Problem } from '#model/reports/problems.ts';
 import type { Evidence } from '#model/rules/diagnosis.ts';
 import { decideMinorityStep, isFresh, type MinorityStep, type Position, type Sighting } from '#model/rules/minority.ts';
 import { readProgress } from '../../clients/etcd/etcdProgress.ts';
+import { fallBackTo } from '../../host/errors.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot, type Shedding } from '../../host/markers.ts';
 import type { AgentContext } from '../ground/context.ts';
@@ -76,7 +77,7 @@ export function createCutOffWatch(context: AgentContext, lastProgress: () => Rep
     const found = await Promise.all(
       members.map(async (member): Promise<readonly Read[]> => {
         // Without an answer there is no evidence. The duty `presence` reports that DynamoDB fails.
-        const presence = await record.readPresence(member).catch(() => null);
+        const presence = await record.readPresence(member).catch(fallBackTo(null));
         if (presence?.progress === undefined) return [];
         const { clusterId, commit } = presence.progress;
         return [{ member, clusterId, commit, notedAtMs: Date.parse(presence.at), readAtMs }];
@@ -106,7 +107,7 @@ export function createCutOffWatch(context: AgentContext, lastProgress: () => Rep
     async confirm() {
       const { pid, version } = supervisor;
       if (pid === null || version === null) return null;
-      const progress = await readProgress(identity.address, version).catch(() => null);
+      const progress = await readProgress(identity.address, version).catch(fallBackTo(null));
       if (progress === null || supervisor.pid !== pid) return null;
       const step = decide({ ...progress, atMs: clock.preciseMs() });
       return step.action === 'shed' ? step.others : null;

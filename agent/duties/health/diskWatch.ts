@@ -15,6 +15,7 @@ import {
 } from '#model/reports/latency.ts';
 import { createEtcdClient, type ListedMember } from '../../clients/etcd/etcdClient.ts';
 import { exchangeWithEtcd } from '../../clients/etcd/etcdHttp.ts';
+import { fallBackTo, logIfProgrammingError } from '../../host/errors.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { Observation } from '../ground/view/observe.ts';
 
@@ -56,7 +57,8 @@ const overHttp: LatencyAccess = {
     try {
       const page = await exchangeWithEtcd({ address, method: 'GET', path: '/metrics', timeoutMs });
       return page.status === 200 ? parseLatencies(page.body) : null;
-    } catch {
+    } catch (error) {
+      logIfProgrammingError(error);
       return null;
     }
   },
@@ -102,7 +104,7 @@ export function createDiskWatch(
   /** Returns the other voters with faster disks. */
   async function readFasterVoters({ status, member }: Observation, own: LatencyP99, timesOut: boolean) {
     if (status.serverVersion === null) return [];
-    const listed = await access.members(identity.address, status.serverVersion).catch(() => []);
+    const listed = await access.members(identity.address, status.serverVersion).catch(fallBackTo([]));
     const voters = listed.filter(({ id, isLearner }) => id !== member?.id && !isLearner);
     const answers = new Map((await Promise.all(voters.map(readFsyncLatency))).filter((answer) => answer !== null));
     const faster = listFasterVoters({ own, timesOut, others: answers });

@@ -5,6 +5,7 @@ import type { Heading } from '#model/reports/headings.ts';
 import { isTimeout } from '#model/reports/latency.ts';
 import { type Condition, type Diagnosis, diagnose, type Evidence } from '#model/rules/diagnosis.ts';
 import type { SheddingFacts } from '#model/rules/shedding.ts';
+import { fallBackTo } from '../../host/errors.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import { readRewrittenFiles } from '../../host/vitalSigns.ts';
@@ -85,7 +86,7 @@ export function createMemberHealth(context: AgentContext, sources: HealthSources
   async function listLeftovers(): Promise<void> {
     if (isListingLeftovers) return;
     isListingLeftovers = true;
-    leftovers = await readRewrittenFiles(layout.dataDir).catch(() => null);
+    leftovers = await readRewrittenFiles(layout.dataDir).catch(fallBackTo(null));
     isListingLeftovers = false;
   }
 

@@ -6,6 +6,7 @@
 import { listClientAddresses } from '#model/dns/addresses.ts';
 import { fastRoundTripMs, slowRoundTripMs } from '#model/reports/latency.ts';
 import { readEtcdVersion } from '../../clients/etcd/etcdClient.ts';
+import { fallBackTo } from '../../host/errors.ts';
 import type { AgentContext } from '../ground/context.ts';
 
 export interface NetworkState {
@@ -68,7 +69,7 @@ export function createNetworkWatch({ identity, observe, readClusterView, clock }
       const memberList = member === null ? neighbours.memberList : JSON.stringify(member.members);
       if (isSuspect && memberList !== neighbours.memberList) await updateNeighbours(memberList);
       const roundTripMs =
-        isSuspect && status.serverVersion !== null ? await measureRoundTrip().catch(() => null) : null;
+        isSuspect && status.serverVersion !== null ? await measureRoundTrip().catch(fallBackTo(null)) : null;
       slowSinceMs = (roundTripMs ?? 0) > slowRoundTripMs ? (slowSinceMs ?? beganAtMs) : null;
       state = { roundTripMs, slowForMs: beganAtMs - (slowSinceMs ?? beganAtMs) };
     },

@@ -9,6 +9,7 @@ import { answersReads } from '#model/rules/health.ts';
 import { volumeFaultHeading, whyReplacementMustWait } from '#model/rules/volumeFault.ts';
 import { isTerminating } from '../../clients/aws/group.ts';
 import type { VolumeFault } from '../../host/dataVolume.ts';
+import { describeError } from '../../host/errors.ts';
 import { freeBytes } from '../../host/files.ts';
 import type { AgentContext } from '../ground/context.ts';
 import { readInterventionPauseReason } from '../ground/view/operationLock.ts';
@@ -68,7 +69,7 @@ export function createVolumeWatch(context: AgentContext): (isLeaving: boolean) =
       await transport.trustOldCluster();
       report(fault, isLeaving ? 'The instance is being terminated' : await replace(fault));
     } catch (error) {
-      report(fault, describeDelay((error as Error).message));
+      report(fault, describeDelay(describeError(error)));
     }
   }
 

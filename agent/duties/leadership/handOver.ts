@@ -1,6 +1,7 @@
 /** Moves the leadership to another member. model/rules/successors.ts lists when, and chooses that member. */
 
 import type { Move } from '#model/rules/interventions.ts';
+import { describeError } from '../../host/errors.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 import type { EtcdAccess } from '../ground/view/etcdAccess.ts';
 import type { Peer } from '../ground/view/peers.ts';
@@ -29,7 +30,7 @@ export async function handOver(
   try {
     await membership({ address, version, timeoutMs }).moveLeader(to);
   } catch (error) {
-    log('leadership not handed over', { to, error: (error as Error).message }, 'warn');
+    log('leadership not handed over', { to, error: describeError(error) }, 'warn');
     return false;
   }
   log('leadership handed over', { to });

@@ -14,6 +14,7 @@ import {
   type LeadershipFacts,
   slowAllowedMs,
 } from '#model/rules/leadership.ts';
+import { describeError, fallBackTo } from '../../host/errors.ts';
 import { logChanges } from '../../host/log.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
@@ -84,7 +85,7 @@ export function createLeadership(context: AgentContext): Leadership {
 
   /** The view is also missing if all members are sick. A record that does not answer must not keep a slow leader. */
   async function addNotedDiagnosis(member: KnownMember): Promise<KnownMember> {
-    const presence = member.name === '' ? null : await record.readPresence(member.name).catch(() => null);
+    const presence = member.name === '' ? null : await record.readPresence(member.name).catch(fallBackTo(null));
     return presence?.diagnosis === undefined ? member : { ...member, diagnosis: presence.diagnosis };
   }
 
@@ -104,7 +105,7 @@ export function createLeadership(context: AgentContext): Leadership {
     if (relieve)
       await record
         .relieve(identity.instanceId)
-        .catch((error: Error) => log('relieved member not recorded', { error: error.message }, 'warn'));
+        .catch((error: Error) => log('relieved member not recorded', { error: describeError(error) }, 'warn'));
     const leader = { address: identity.address, version };
     const access = { membership: etcd.membership, interventions, log };
     const moved = await handOver({ leader, to: successor.id, move, why: reason }, access);

@@ -2,6 +2,7 @@
 import type { Sample } from '#model/data/markBook.ts';
 import { type PresenceRecord, presenceEveryMs } from '#model/record/presence.ts';
 import { type Diagnosis, isSick } from '#model/rules/diagnosis.ts';
+import { describeError } from '../../host/errors.ts';
 import { freeBytes } from '../../host/files.ts';
 import { logChanges } from '../../host/log.ts';
 import type { Archiving } from '../archive/archiving.ts';
@@ -61,7 +62,7 @@ export function createPresenceNoting(context: AgentContext, sources: PresenceSou
       noted = { news, atMs };
       logChange(null, 'presence noted');
     } catch (error) {
-      logChange('failed', 'presence not noted', { error: (error as Error).message }, 'warn');
+      logChange('failed', 'presence not noted', { error: describeError(error) }, 'warn');
     }
   };
 }

@@ -4,6 +4,7 @@ import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { moveLeaderFrom } from '#model/rules/successors.ts';
 import { listTakeoverTimes, rankForTakeover } from '#model/rules/takeover.ts';
 import { compareVersions } from '#model/versions/versions.ts';
+import { describeError } from '../../host/errors.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
 import { findPeer, type Peer } from '../ground/view/peers.ts';
@@ -46,6 +47,6 @@ export async function takeOver(
   if (!(await handOver({ leader: peer, to: own.id, move: 'takeover', why }, access))) return false;
   await record
     .audit({ what: `leadership moved to ${own.name}`, why })
-    .catch((error: Error) => log('takeover not in the audit trail', { reason: error.message }, 'error'));
+    .catch((error: Error) => log('takeover not in the audit trail', { reason: describeError(error) }, 'error'));
   return true;
 }

@@ -7,6 +7,7 @@ import { findOldInstance, hasReached, isMixed, parseEndpointAddress } from '#mod
 import { selectHealthyVoters, selectSide, whyRemovalIsUnsafe } from '#model/rules/adoptionSteps.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { findFirstAnswering } from '../../clients/etcd/currentClient.ts';
+import { describeError } from '../../host/errors.ts';
 import { reconcileDns } from '../dns/clusterDns.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { TurnInHand } from '../ground/membershipTurns.ts';
@@ -111,7 +112,9 @@ export function createAdoptionWait({ record, releases, transport, clock }: Agent
     const { adopt } = (await record.readSettings()) ?? {};
     if (adopt === undefined) return isAdopted ? 'the adoption was rolled back' : null;
     if (prepared === null || clock.monotonicMs() - prepared.atMs >= prepareEveryMs) {
-      const reason = await prepare(adopt.endpoints).catch((error: Error) => `it is not prepared: ${error.message}`);
+      const reason = await prepare(adopt.endpoints).catch(
+        (error: Error) => `it is not prepared: ${describeError(error)}`,
+      );
       prepared = { reason, atMs: clock.monotonicMs() };
     }
     return prepared.reason;

@@ -5,6 +5,7 @@
  */
 
 import type { Instances } from '../../clients/aws/group.ts';
+import { describeError } from '../../host/errors.ts';
 import type { Log } from '../../host/log.ts';
 import { clusterTag, getGroupName, terminationHook } from '../../protocol.ts';
 import type { AgentBasics } from '../ground/basics.ts';
@@ -30,8 +31,12 @@ export async function releaseEnded(
         released.add(instanceId);
         log('lifecycle action of a terminated instance completed', { instanceId });
       },
-      ({ message }: Error) =>
-        log('lifecycle action of a terminated instance not completed', { instanceId, error: message }, 'warn'),
+      (error: Error) =>
+        log(
+          'lifecycle action of a terminated instance not completed',
+          { instanceId, error: describeError(error) },
+          'warn',
+        ),
     );
   }
 }
@@ -49,6 +54,6 @@ export async function releaseEndedHere({
     ]);
     await releaseEnded({ group, instances: known }, instances, log);
   } catch (error) {
-    log('terminated instances not found', { error: (error as Error).message }, 'warn');
+    log('terminated instances not found', { error: describeError(error) }, 'warn');
   }
 }

@@ -6,6 +6,7 @@ import { decideHousekeeping } from '#model/rules/housekeeping.ts';
 import { getPauseReason, isLapsedDrill } from '#model/rules/lockRules.ts';
 import { sumWanted } from '#model/rules/regions.ts';
 import { mayBeDowngrading } from '#model/versions/hops.ts';
+import { describeError } from '../../host/errors.ts';
 import { logChanges } from '../../host/log.ts';
 import type { HousekeepingRound as Round } from '../../protocol.ts';
 import type { AgentContext } from '../ground/context.ts';
@@ -81,8 +82,8 @@ export function createHousekeeping(context: AgentContext): Housekeeping {
       (peer) => peer.healthy && mayBeDowngrading(peer.version, peer.clusterVersion),
     );
     if (aheadOfCluster !== undefined)
-      await endDowngrade(aheadOfCluster, context).catch(({ message }: Error) =>
-        log('downgrade not checked', { error: message }, 'warn'),
+      await endDowngrade(aheadOfCluster, context).catch((error: Error) =>
+        log('downgrade not checked', { error: describeError(error) }, 'warn'),
       );
     const { remove, findings } = decide(view.state);
     if (remove !== null) {
@@ -118,7 +119,7 @@ export function createHousekeeping(context: AgentContext): Housekeeping {
 
   return {
     async round() {
-      const result = await round().catch((error: Error) => paused(error.message, getReasonCode(error)));
+      const result = await round().catch((error: Error) => paused(describeError(error), getReasonCode(error)));
       const { paused: why, findings } = result.round;
       const fields = { paused: why, findings: findings.map((one) => one.text) };
       const level = why === null && findings.length === 0 ? 'info' : 'warn';

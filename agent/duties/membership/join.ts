@@ -16,6 +16,7 @@ import { isTerminating } from '../../clients/aws/group.ts';
 import type { Identity } from '../../clients/aws/identity.ts';
 import { changeTimeoutMs } from '../../clients/etcd/etcdMembership.ts';
 import { createCopies } from '../../host/copies.ts';
+import { describeError } from '../../host/errors.ts';
 import { freeBytes } from '../../host/files.ts';
 import { logChanges } from '../../host/log.ts';
 import type { AgentContext } from '../ground/context.ts';
@@ -54,7 +55,7 @@ export async function join(
   // Earlier answers may be from before the first member of a resumed cluster was launched.
   for (let need: Need = 'fresh'; ; need = 'waiting') {
     const step = await takeNextStep(joiner, { hasOperationEnded, secondMember, need }).catch((error: Error) =>
-      wait(error.message, getReasonCode(error)),
+      wait(describeError(error), getReasonCode(error)),
     );
     if (step === 'outdated') return null;
     if (step.spec !== null) return step.spec;

@@ -3,6 +3,7 @@
 import type { ReasonCode } from '#model/reports/reasons.ts';
 import { answersReads } from '#model/rules/health.ts';
 import { areAllOthersGone, type LeaveStep } from '#model/rules/leaveStep.ts';
+import { describeError, logIfProgrammingError } from '../../host/errors.ts';
 import { getGroupName, terminationHook } from '../../protocol.ts';
 import type { AgentContext } from '../ground/context.ts';
 import { mayHoldMember } from '../ground/disk.ts';
@@ -34,7 +35,7 @@ export function holdInstance(context: AgentContext): { end(): void; isHookEnding
         await instances.renewLifecycleAction(getGroupName(identity.cluster), terminationHook, identity.instanceId);
         renewedAtMs = clock.awsMs();
       } catch (error) {
-        log('lifecycle action not renewed', { error: (error as Error).message }, 'warn');
+        log('lifecycle action not renewed', { error: describeError(error) }, 'warn');
       }
     }
   })();
@@ -52,7 +53,7 @@ function noteBeginning({ notes, log, clock }: AgentContext): number {
   try {
     return notes.noteLeavingSince(clock.awsMs());
   } catch (error) {
-    log('beginning of the termination not noted', { error: (error as Error).message }, 'warn');
+    log('beginning of the termination not noted', { error: describeError(error) }, 'warn');
     return clock.awsMs();
   }
 }
@@ -92,7 +93,7 @@ export async function storeLastMember(context: AgentContext, isLast = () => isUn
     reports.set('dormancy', []);
     return { action: 'go', reason: 'the data of the cluster is stored for its next start' };
   } catch (error) {
-    const why = (error as Error).message;
+    const why = describeError(error);
     const text = `${identity.instanceId} holds the last copy of the data, which is not stored in the bucket: ${why}`;
     reports.set('dormancy', [{ text, heading: 'last-copy-not-stored' }]);
     await clock.sleep(storeAgainMs);
@@ -106,7 +107,7 @@ async function leaveCopy({ identity, record, storeCopy }: AgentContext): Promise
   const reason = `the archive has newer writes than ${identity.instanceId}. Its data is in ${key}. Start RecoverCluster`;
   await record
     .audit({ event: 'membership', what: `${identity.instanceId} was the last member, and left`, why: reason })
-    .catch(() => {});
+    .catch(logIfProgrammingError);
   return { action: 'go', reason };
 }
 

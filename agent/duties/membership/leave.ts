@@ -6,6 +6,7 @@
 import { getReasonCode, type ReasonCode } from '#model/reports/reasons.ts';
 import { decideLeaveStep, type LeaveProgress, type LeaveStep } from '#model/rules/leaveStep.ts';
 import type { Need } from '#model/rules/regionReads.ts';
+import { describeError, fallBackTo } from '../../host/errors.ts';
 import { logChanges } from '../../host/log.ts';
 import { getGroupName, terminationHook } from '../../protocol.ts';
 import { noteLeavingEveryMs } from '../comparison/compareData.ts';
@@ -34,7 +35,7 @@ const stopGraceMs = 10_000;
 export async function leaveWhenTerminated(context: AgentContext, drain: Leaving['drain']): Promise<void> {
   const { metadata, log, clock } = context;
   for (;;) {
-    const target = await metadata.targetLifecycleState().catch(() => null);
+    const target = await metadata.targetLifecycleState().catch(fallBackTo(null));
     if (target === 'Terminated') break;
     await clock.sleep(watchMs);
   }
@@ -57,10 +58,12 @@ async function leave(context: AgentContext, drain: Leaving['drain']): Promise<vo
   for (let need: Need = 'fresh'; ; need = 'waiting') {
     if (clock.monotonicMs() - notedAtMs >= noteLeavingEveryMs) {
       notedAtMs = clock.monotonicMs();
-      await record.noteLeaving().catch((error: Error) => log('leaving not noted', { error: error.message }, 'warn'));
+      await record
+        .noteLeaving()
+        .catch((error: Error) => log('leaving not noted', { error: describeError(error) }, 'warn'));
     }
     const { code, ...step } = await takeNextStep(context, leaving, need).catch(
-      (error: Error): StepOutcome => ({ action: 'wait', reason: error.message, code: getReasonCode(error) }),
+      (error: Error): StepOutcome => ({ action: 'wait', reason: describeError(error), code: getReasonCode(error) }),
     );
     if (step.action === 'handOver') leaving.handedOver = true;
     enter('leaving', step.reason, code);
@@ -157,7 +160,7 @@ async function completeTermination(context: AgentContext): Promise<void> {
       log('lifecycle action completed');
       return;
     } catch (error) {
-      log('lifecycle action not completed', { error: (error as Error).message }, 'warn');
+      log('lifecycle action not completed', { error: describeError(error) }, 'warn');
       await clock.sleep(pause);
     }
   }

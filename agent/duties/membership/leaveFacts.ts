@@ -10,6 +10,7 @@ import type {
   WithQuorum,
 } from '#model/rules/leaveStep.ts';
 import { countMembersIn, sumWanted, sumWantedOrCurrent } from '#model/rules/regions.ts';
+import { describeError } from '../../host/errors.ts';
 import type { AgentContext } from '../ground/context.ts';
 import { mayHoldMember } from '../ground/disk.ts';
 import { whyStoppedByRecovery } from '../ground/diskState.ts';
@@ -87,7 +88,7 @@ async function readFactsWithoutQuorum(
     fails: supervisor.crashLooping || supervisor.keepsFailing || supervisor.whyNotStarted !== null,
     listed,
     voters,
-    rest: await readOtherInstances(context, names).catch((error: Error) => ({ unknown: error.message })),
+    rest: await readOtherInstances(context, names).catch((error: Error) => ({ unknown: describeError(error) })),
   };
 }
 

@@ -8,6 +8,7 @@ import { isAt } from '#model/dns/addresses.ts';
 import { getPeerUrl } from '#model/process/arguments.ts';
 import { answersReads } from '#model/rules/health.ts';
 import { changeTimeoutMs } from '../../clients/etcd/etcdMembership.ts';
+import { describeError } from '../../host/errors.ts';
 import type { AgentContext } from '../ground/context.ts';
 import { readPauseReason } from '../ground/view/operationLock.ts';
 import { choosePeerForChanges } from '../ground/view/peers.ts';
@@ -69,7 +70,7 @@ async function correctPeerUrl(context: AgentContext): Promise<'fits' | 'unknown'
       await etcd.membership({ ...through, timeoutMs: changeTimeoutMs }).update(own.id, peer);
       return { changed: false, result: true };
     })
-    .catch((error: Error) => ({ busy: error.message }));
+    .catch((error: Error) => ({ busy: describeError(error) }));
   if (busy !== null) return wrong(busy);
   log('peer URL corrected', { from: own.peerUrls, to: peer }, 'warn');
   await record.audit({ what: `peer URL of ${identity.instanceId} corrected`, why: 'etcd listens there', after: peer });

@@ -2,6 +2,7 @@
 
 import type { LeaveStep } from '#model/rules/leaveStep.ts';
 import { whyNotStop } from '#model/rules/stopping.ts';
+import { describeError } from '../../host/errors.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { TurnInHand } from '../ground/membershipTurns.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
@@ -51,7 +52,7 @@ function noteStop({ notes, log }: AgentContext): boolean {
     notes.noteStoppedToLeave();
     return true;
   } catch (error) {
-    log('etcd is not stopped before its removal', { error: (error as Error).message }, 'warn');
+    log('etcd is not stopped before its removal', { error: describeError(error) }, 'warn');
     return false;
   }
 }

@@ -6,6 +6,7 @@
 
 import { confirmations, type DataFinding, decideReplacement } from '#model/data/memberData.ts';
 import type { Need } from '#model/rules/regionReads.ts';
+import { describeError } from '../../host/errors.ts';
 import { logChanges } from '../../host/log.ts';
 import { noteComparison } from '../archive/doubts.ts';
 import { type CompareData, compareData } from '../comparison/compareData.ts';
@@ -59,7 +60,7 @@ export function createReplacement(
   return async (memberId) => {
     const finding = (await record.readData())?.findings.find((one) => one.memberId === memberId);
     if (finding === undefined) return reports.set('replacement', []);
-    const reason = await takeStep(finding).catch((error: Error) => error.message);
+    const reason = await takeStep(finding).catch(describeError);
     logChange(reason, 'replacement of this member', { memberId, reason }, 'warn');
     // Until then the difference is only observed, which the leader's agent reports.
     if (finding.times < confirmations) return;

@@ -11,6 +11,7 @@ import {
   parseEtcdLine,
 } from '#model/reports/logLines.ts';
 import { putLogEvents } from '../../clients/aws/logEvents.ts';
+import { describeError } from '../../host/errors.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { logChanges } from '../../host/log.ts';
 import { type Appended, fileSource, type LogSource } from '../../host/logSources.ts';
@@ -46,7 +47,7 @@ export function createLogShipping(
   /** Returns the new lines of a log; none if it cannot be read, so that the other log is still sent. */
   async function readAppended(source: keyof typeof sources): Promise<Appended> {
     const cursor = sent[source]?.cursor ?? '';
-    const read = await sources[source].read(cursor).catch((error: Error) => error.message);
+    const read = await sources[source].read(cursor).catch(describeError);
     const error = typeof read === 'string' ? read : null;
     sources[source].report(error, 'log not read', { source, error }, 'warn');
     return typeof read === 'string' ? { lines: [], cursor } : read;
@@ -84,7 +85,7 @@ export function createLogShipping(
       .then(() => send(isLast))
       .then(
         () => report(null, ''),
-        (error: Error) => report('failed', 'logs not in CloudWatch', { reason: error.message }, 'warn'),
+        (error: Error) => report('failed', 'logs not in CloudWatch', { reason: describeError(error) }, 'warn'),
       );
     return sending;
   }

@@ -28,6 +28,7 @@ import { forgetsLeader } from '#model/versions/lostLeader.ts';
 import { putLogEvents } from '../../clients/aws/logEvents.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { listConnectedAddresses } from '../../host/connections.ts';
+import { describeError, fallBackTo, logIfProgrammingError } from '../../host/errors.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import type { Log } from '../../host/log.ts';
 import { markersOnRoot } from '../../host/markers.ts';
@@ -59,7 +60,7 @@ export async function keepPublishing(metrics: Metrics, { clock, log }: AgentCont
     await clock.sleep(pauseMs);
     await metrics
       .publish()
-      .catch((error: Error) => log('metrics not in CloudWatch', { reason: error.message }, 'warn'));
+      .catch((error: Error) => log('metrics not in CloudWatch', { reason: describeError(error) }, 'warn'));
   }
 }
 
@@ -79,7 +80,7 @@ export function createMetrics(context: AgentContext): Metrics {
 
   /** Returns undefined if a read fails or is late: alarms are needed most while other services of AWS are down. */
   function awaitBriefly<Result>(read: Promise<Result>): Promise<Result | undefined> {
-    return Promise.race([read.catch(() => undefined), clock.sleep(readPatienceMs).then(() => undefined)]);
+    return Promise.race([read.catch(fallBackTo(undefined)), clock.sleep(readPatienceMs).then(() => undefined)]);
   }
 
   function saw(leaderId: string | null): void {
@@ -181,7 +182,7 @@ export function createMetrics(context: AgentContext): Metrics {
     try {
       clients = await record.readCertifiedClients();
     } catch (error) {
-      log('client certificates not read', { reason: (error as Error).message }, 'warn');
+      log('client certificates not read', { reason: describeError(error) }, 'warn');
     }
   }
 
@@ -222,7 +223,8 @@ async function allAlarms(address: string, version: string): Promise<readonly str
   try {
     const alarms = await createEtcdClient({ address, version, timeoutMs: callTimeoutMs }).alarms();
     return alarms.map(({ alarm }) => alarm);
-  } catch {
+  } catch (error) {
+    logIfProgrammingError(error);
     return null;
   }
 }

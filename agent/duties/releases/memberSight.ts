@@ -1,6 +1,7 @@
 /** Passes what an agent sees of its member to the release that follows it, whose trial needs as much. */
 import { statSync } from 'node:fs';
 import { type Sight, seesAsMuch } from '#model/rules/agentTrial.ts';
+import { fallBackTo } from '../../host/errors.ts';
 import { logChanges } from '../../host/log.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import type { AgentBasics } from '../ground/basics.ts';
@@ -29,7 +30,7 @@ export function createMemberSight(
   let isProven = false;
 
   async function readSight(): Promise<Sight> {
-    const [own] = await etcd.peers([identity.address]).catch(() => []);
+    const [own] = await etcd.peers([identity.address]).catch(fallBackTo([]));
     if (own === undefined) return 'none';
     return own.healthy ? 'healthy' : 'answers';
   }

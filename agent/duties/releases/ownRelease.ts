@@ -1,4 +1,6 @@
 /** Keeps the release of this member installed. etcd runs on without its file, but could not be started again. */
+
+import { describeError } from '../../host/errors.ts';
 import type { AgentContext } from '../ground/context.ts';
 
 export async function keepReleaseInstalled({
@@ -16,7 +18,7 @@ export async function keepReleaseInstalled({
     }
     reports.set('own release', []);
   } catch (error) {
-    const text = `the files of etcd ${version} are missing on ${identity.instanceId}, so its member cannot restart: ${(error as Error).message}`;
+    const text = `the files of etcd ${version} are missing on ${identity.instanceId}, so its member cannot restart: ${describeError(error)}`;
     reports.set('own release', [{ text, heading: 'release-unavailable' }]);
   }
 }

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { type AgentReleaseRecord, decideReleaseStep, provesItselfWithinMs } from '#model/record/agentRelease.ts';
 import { listBlockingSettings, listLackedFlags, type NeededFlag } from '#model/rules/agentTrial.ts';
 import { saveVerified } from '../../host/checksums.ts';
+import { describeError } from '../../host/errors.ts';
 import { makeFolder, removeDurably, renameDurably, sync } from '../../host/files.ts';
 import type { Log } from '../../host/log.ts';
 import { markersOnRoot } from '../../host/markers.ts';
@@ -172,7 +173,7 @@ export function createReleaseTaking(
     // Before its turn begins: an expired turn means that the release failed.
     const part = await fetchRelease(wanted).catch((error: Error) => {
       report(
-        `${nameRelease(wanted)} cannot be fetched by ${instanceId}, which keeps the previous release: ${error.message}`,
+        `${nameRelease(wanted)} cannot be fetched by ${instanceId}, which keeps the previous release: ${describeError(error)}`,
       );
       throw error;
     });

@@ -15,6 +15,7 @@ import { listSnapshotFilesInThread, parseSnapshotIndex } from '#storage/dataDir.
 import { getLogFolder } from '#storage/wal/files.ts';
 import { parseLogName } from '#storage/wal/records.ts';
 import { listLogFilesInThread } from '#storage/wal/state.ts';
+import { describeError } from '../../host/errors.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { logChanges } from '../../host/log.ts';
 import { markersOnRoot } from '../../host/markers.ts';
@@ -54,7 +55,7 @@ export function createLogWatch({ layout, record, memoryBytes: exactBytes, clock,
 
   return {
     async readVolume() {
-      const error = await readFiles().catch(({ message }: Error) => message);
+      const error = await readFiles().catch(describeError);
       logChange(error, 'size of the log not read', { error });
     },
     async inheritFrom(members) {

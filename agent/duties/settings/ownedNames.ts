@@ -3,6 +3,7 @@ import { listOwnedNames } from '#model/dns/advertisedName.ts';
 import { clusterDomain } from '#model/dns/dnsRecords.ts';
 import { type ClusterSettings, resolveLaterSettings } from '#model/record/clusterSettings.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
+import { describeError } from '../../host/errors.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 
 /** Returns the names that the member may advertise: none without `advertiseNames`, null if unknown. Never throws. */
@@ -20,7 +21,7 @@ export function createOwnedNames({ aws, clock, log }: Pick<AgentBasics, 'aws' | 
     try {
       return listOwnedNames(cluster, name, await zone.recordSets(id, clusterDomain(cluster, name)));
     } catch (error) {
-      log('owners of the lasting names not read', { error: (error as Error).message }, 'warn');
+      log('owners of the lasting names not read', { error: describeError(error) }, 'warn');
       return null;
     }
   }

@@ -4,6 +4,7 @@ import { hasReached } from '#model/record/adoption.ts';
 import { answersReads } from '#model/rules/health.ts';
 import type { StopPurpose } from '#model/rules/stopping.ts';
 import { etcdUptimeSeconds } from '../../clients/etcd/etcdMetrics.ts';
+import { describeError } from '../../host/errors.ts';
 import { buildEtcdCommand } from '../../host/etcdProcess.ts';
 import type { Draining } from '../dns/drain.ts';
 import type { AgentContext } from '../ground/context.ts';
@@ -26,7 +27,7 @@ export async function restartForSettings(
     const observation = await observe();
     await tuning
       .review(observation, () => supervisor.restart('failedFlags'))
-      .catch((error: Error) => context.log('flags not reviewed', { error: error.message }, 'warn'));
+      .catch((error: Error) => context.log('flags not reviewed', { error: describeError(error) }, 'warn'));
     return observation;
   }
 

@@ -13,6 +13,7 @@ import { type ClusterSettings, resolveLaterSettings } from '#model/record/cluste
 import { compareVersions } from '#model/versions/versions.ts';
 import { dataSize } from '#storage/dataDir.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
+import { fallBackTo } from '../../host/errors.ts';
 import type { EtcdCommand } from '../../host/etcdProcess.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { type KnownTuning, markersOnRoot } from '../../host/markers.ts';
@@ -98,7 +99,7 @@ export function createTuning(
       noteClusterVersion(peers.map((peer) => peer.clusterVersion));
       await logWatch.inheritFrom(state?.members.flatMap(({ name }) => name || []) ?? []);
     }
-    const sizes = await Promise.all(peers.map((peer) => readDatabaseBytes(peer).catch(() => null)));
+    const sizes = await Promise.all(peers.map((peer) => readDatabaseBytes(peer).catch(fallBackTo(null))));
     // A running etcd reports its own size. Its file is up to 16 MiB larger (bbolt: DefaultOptions, AllocSize).
     const stored = running === null ? dataSize(layout.dataDir) : 0;
     const bytes = Math.max(stored, ...sizes.map((size) => size ?? 0));
@@ -150,7 +151,7 @@ export function createTuning(
 
   return {
     async refresh() {
-      const fresh = await read().catch(() => null);
+      const fresh = await read().catch(fallBackTo(null));
       if (fresh !== null && known.set(fresh)) log('settings of etcd', { ...fresh });
       await logWatch.readVolume();
     },

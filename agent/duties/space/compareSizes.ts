@@ -2,6 +2,7 @@
 import { getUsedBytes, judgeOversize, type Oversize } from '#model/data/oversize.ts';
 import type { DatabaseSize } from '#model/reports/metrics.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
+import { describeError } from '../../host/errors.ts';
 import type { AgentContext } from '../ground/context.ts';
 import { findPeer } from '../ground/view/peers.ts';
 
@@ -40,8 +41,8 @@ export function createSizeComparison({ identity, readClusterView, log }: AgentCo
       contradicting = [];
       return null;
     }
-    const others = await readOthers().catch(({ message }: Error) => {
-      log('sizes of the databases not compared', { error: message }, 'warn');
+    const others = await readOthers().catch((error: Error) => {
+      log('sizes of the databases not compared', { error: describeError(error) }, 'warn');
       return null;
     });
     if (others === null) return judgeOversize(own, contradicting);

@@ -9,6 +9,7 @@ import {
 } from '#model/data/databaseSpace.ts';
 import { compactsHistory } from '#model/process/tuning.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
+import { describeError } from '../../host/errors.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
 import { readPauseReason } from '../ground/view/operationLock.ts';
@@ -105,7 +106,7 @@ export function createDatabaseSpace(context: AgentContext): DatabaseSpace {
         const current = state ?? (await readClusterView()).state;
         if (current !== null) await relieve(current);
       } catch (error) {
-        log('database space not checked', { error: (error as Error).message }, 'warn');
+        log('database space not checked', { error: describeError(error) }, 'warn');
       } finally {
         busy = false;
       }

@@ -10,6 +10,7 @@ import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { whyNotStop } from '#model/rules/stopping.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { etcdQuotaBytes, readSnapshotStreams } from '../../clients/etcd/etcdMetrics.ts';
+import { fallBackTo } from '../../host/errors.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { ClusterState } from '../ground/view/clusterView.ts';
 import { readFreeSpace } from '../ground/view/freeSpace.ts';
@@ -46,7 +47,7 @@ export function createDefragmentation(context: AgentContext): Defragmentation {
       name,
       healthy: peer?.healthy ?? false,
       isLeader: memberId === state.leaderId,
-      database: (await client?.database(quota).catch(() => null)) ?? null,
+      database: (await client?.database(quota).catch(fallBackTo(null))) ?? null,
       sinceDefragmentedMs: clock.monotonicMs() - (defragmentedAtMs.get(memberId) ?? Number.NEGATIVE_INFINITY),
       ...(foreign && { foreign }),
       ...(free && { freeBytes: free.bytes }),

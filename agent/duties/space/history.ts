@@ -18,6 +18,7 @@ import { compactsHistory } from '#model/process/tuning.ts';
 import { type ClusterSettings, resolveLaterSettings } from '#model/record/clusterSettings.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { etcdKeyspace } from '../../clients/etcd/etcdMetrics.ts';
+import { describeError } from '../../host/errors.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { Observation } from '../ground/view/observe.ts';
 import { createSizeComparison } from './compareSizes.ts';
@@ -67,13 +68,13 @@ export async function compactEarly(
     try {
       await record.audit({ what, why });
     } catch (error) {
-      log('compaction not in the audit trail', { error: (error as Error).message }, 'error');
+      log('compaction not in the audit trail', { error: describeError(error) }, 'error');
     }
   }
   try {
     await createEtcdClient({ address: identity.address, version, timeoutMs: compactTimeoutMs }).compact(revision);
   } catch (error) {
-    await audit(`compaction to revision ${revision} requested, but not confirmed: ${(error as Error).message}`);
+    await audit(`compaction to revision ${revision} requested, but not confirmed: ${describeError(error)}`);
     throw error;
   }
   await audit(`history compacted to revision ${revision}`);

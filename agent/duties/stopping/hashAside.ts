@@ -6,6 +6,7 @@ import type { HashOutcome } from '#model/data/hashRequests.ts';
 import { Compacted } from '#model/data/memberData.ts';
 import { readHash } from '../../clients/etcd/etcdHash.ts';
 import { etcdUptimeSeconds } from '../../clients/etcd/etcdMetrics.ts';
+import { describeError, logIfProgrammingError } from '../../host/errors.ts';
 import { repeatDuring } from '../../host/repeatDuring.ts';
 import type { ComputeHash } from '../comparison/fileHash/answerRequests.ts';
 import type { Draining } from '../dns/drain.ts';
@@ -41,7 +42,7 @@ export function createHashAside(
     };
     const restart: Restart['restart'] = async (turn) => {
       // The hash cannot be stopped, also if the turn is lost.
-      outcome = await repeatDuring(hash(), renewTurnEveryMs, () => turn.renew().catch(() => {}));
+      outcome = await repeatDuring(hash(), renewTurnEveryMs, () => turn.renew().catch(logIfProgrammingError));
     };
     for (; clock.monotonicMs() < deadlineMs; await clock.sleep(retryAfterMs)) {
       const withheld = await context.interventions.readObstacle('hash');
@@ -58,6 +59,6 @@ export function createHashAside(
 
   return (revision, timeoutMs) =>
     hashAside(revision, clock.monotonicMs() + timeoutMs).catch((error: Error) =>
-      error instanceof Compacted ? { state: 'compacted' } : { state: 'failed', reason: error.message },
+      error instanceof Compacted ? { state: 'compacted' } : { state: 'failed', reason: describeError(error) },
     );
 }

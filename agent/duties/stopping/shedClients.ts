@@ -7,6 +7,7 @@ import { decideShedding, getLongestAbsenceMs, type SheddingPurpose } from '#mode
 import { type StopFacts, whyNotStop } from '#model/rules/stopping.ts';
 import { readLogState } from '#storage/wal/state.ts';
 import { hangsAfterMs } from '../../host/dataVolume.ts';
+import { describeError } from '../../host/errors.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import type { Draining } from '../dns/drain.ts';
 import type { AgentContext } from '../ground/context.ts';
@@ -60,7 +61,7 @@ export function createShedding(
       await drain(state, { wait, untilMs });
       isOver = true;
     }
-    if (!isOver) followNames().catch(({ message }: Error) => log('names not followed', { reason: message }));
+    if (!isOver) followNames().catch((error: Error) => log('names not followed', { reason: describeError(error) }));
     while (!isOver) {
       await clock.sleep(watchQuorumEveryMs);
       const late = clock.sleep(viewWithinMs).then(() => 'no view of the cluster');
@@ -74,7 +75,7 @@ export function createShedding(
     log('shedding clients', { why }, 'warn');
     void record
       .audit({ what: `etcd on ${identity.instanceId} was restarted to end its client connections`, why })
-      .catch((error: Error) => log('restart not in the audit trail', { error: error.message }, 'error'));
+      .catch((error: Error) => log('restart not in the audit trail', { error: describeError(error) }, 'error'));
     await supervisor.restart(purpose, async (command) => {
       // A new process has free descriptors.
       if (purpose === 'slow' && diagnosis.cause !== 'fileDescriptors') await awaitNamesMoved();
@@ -125,7 +126,7 @@ export function createShedding(
     const obstacle =
       (await readObstacle(purpose)) ??
       (await interventions.readObstacle(purpose)) ??
-      (await shedInTurn(purpose).catch(({ message }: Error) => message));
+      (await shedInTurn(purpose).catch(describeError));
     if (obstacle !== null) await clock.sleep(attemptAgainMs);
     return obstacle;
   };

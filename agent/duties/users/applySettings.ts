@@ -5,6 +5,7 @@ import { listDifferenceProblems } from '#model/users/differences.ts';
 import { identifyLastRestore } from '#model/users/distrust.ts';
 import { listObstaclesToAuth, listUnusedPasswords, toNotAppliedProblem } from '#model/users/userProblems.ts';
 import type { AuthStatus } from '../../clients/etcd/etcdAuth.ts';
+import { describeError } from '../../host/errors.ts';
 import { readPauseReason } from '../ground/view/operationLock.ts';
 import { readGatewayPasswords } from './gatewayPasswords.ts';
 import { type CheckParts, createUserCheck, type UserCheck } from './userCheck.ts';
@@ -85,7 +86,7 @@ async function enableAgain(
   if (obstacle !== null) return obstacle;
   await check
     .prepare(clock.monotonicMs() + urgent.prepareMs)
-    .catch((error: Error) => log('auth is enabled before the users match', { error: error.message }, 'warn'));
+    .catch((error: Error) => log('auth is enabled before the users match', { error: describeError(error) }, 'warn'));
   await clock.sleep(settleMs);
   const since = await readObstacle();
   if (since !== null) return since;

@@ -13,6 +13,7 @@ import {
 } from '#model/users/userProblems.ts';
 import { createEtcdAuth, type EtcdAuth } from '../../clients/etcd/etcdAuth.ts';
 import { readEtcdVersion } from '../../clients/etcd/etcdClient.ts';
+import { describeError, fallBackTo } from '../../host/errors.ts';
 import type { AgentContext } from '../ground/context.ts';
 import { type Applied, applyAndEnable, applyAndWait, type SettingsParts } from './applySettings.ts';
 import { createAuthWriter } from './authWriter.ts';
@@ -69,7 +70,7 @@ export function createUserKeeping(
       const isSettled = checked.problems.every(({ heading }) => heading === 'users-differ');
       last = { settings: text, nextAtMs: clock.monotonicMs() + (isSettled ? checkEveryMs : retryEveryMs), checked };
     } catch (error) {
-      if (++failures >= reportedFailures) reports.set('users', [toNotAppliedProblem((error as Error).message)]);
+      if (++failures >= reportedFailures) reports.set('users', [toNotAppliedProblem(describeError(error))]);
       throw error;
     }
   }
@@ -78,7 +79,7 @@ export function createUserKeeping(
     if (last?.settings !== JSON.stringify(settings) || clock.monotonicMs() >= last.nextAtMs) return true;
     const { isCurrent } = last.checked ?? {};
     // After a read that fails, the check reports the reason.
-    return isCurrent === undefined ? settings.auth === true : !(await isCurrent().catch(() => false));
+    return isCurrent === undefined ? settings.auth === true : !(await isCurrent().catch(fallBackTo(false)));
   }
 
   async function check(settings: ClusterSettings): Promise<Checked> {

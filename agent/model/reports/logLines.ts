@@ -104,3 +104,11 @@ export function formatLogEvent(source: string, { level, message, fields = {} }: 
   const kept = all.length > longestFields ? JSON.stringify({ cut: all.slice(0, longestText) }) : all;
   return `{"source":"${source}","level":"${level}","message":${JSON.stringify(safe('', message))},"fields":${kept}}`;
 }
+
+export const programmingErrorEvent = 'programming error';
+
+/** Returns the stack in a line that reports a programming error; null for any other line. */
+export function parseLoggedStack(line: string): string | null {
+  const { event, stack } = (line.includes(programmingErrorEvent) && parseObject(line)) || {};
+  return event === programmingErrorEvent ? String(stack) : null;
+}

@@ -1,6 +1,13 @@
 /** Converts the events of the two log groups to one form, and to text. Pure. */
 import type { FilteredLogEvent } from '@aws-sdk/client-cloudwatch-logs';
-import { type LogLevel, levels, logStreamPrefix, parseObject } from '#model/reports/logLines.ts';
+import {
+  type LogLevel,
+  levels,
+  logStreamPrefix,
+  parseLoggedStack,
+  parseObject,
+  programmingErrorEvent,
+} from '#model/reports/logLines.ts';
 import { unprintable } from '../archive/text.ts';
 
 export interface Entry {
@@ -33,6 +40,8 @@ export function entryOf({ timestamp = 0, logStreamName = '', message: text = '' 
 }
 
 function ofTask(text: string): Omit<Entry, 'time' | 'source'> | null {
+  const stack = parseLoggedStack(text);
+  if (stack !== null) return { instance: null, level: 'error', message: programmingErrorEvent, fields: { stack } };
   // The line of tasks/shared/dispatch.ts.
   const { execution, state, outcome, member, ms, _aws } = parseObject(text) ?? {};
   if (_aws !== undefined) return null;

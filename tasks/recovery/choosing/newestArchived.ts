@@ -1,6 +1,7 @@
 /** Reads the newest state of the archive for a recovery that can have other sources, and why it lacks writes. */
 import type { ArchiveRecord } from '#model/formats/archive.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { describeError } from '../../../agent/host/errors.ts';
 import type { Flaw } from '../decide/trust.ts';
 import { type ChosenState, findState, type StateOptions } from './chooseState.ts';
 import { NoUsableBackup } from './missingState.ts';
@@ -34,7 +35,7 @@ export async function readNewestArchived(
     return await judgeNewestState(await findState(null, options), record);
   } catch (error) {
     if (!isOptional || !(error instanceof Fault)) throw error;
-    if (!(error instanceof NoUsableBackup)) return withoutState(error.message);
+    if (!(error instanceof NoUsableBackup)) return withoutState(describeError(error));
     const earlier = error.earlierAt === null ? '' : `. The archive also has the state of ${error.earlierAt}`;
     return { ...withoutState(error.problem), damagedObject: error.key, remedy: `${remedy}${earlier}` };
   }

@@ -4,6 +4,7 @@ import { type ArchiveRecord, changesData, isOfClients, type LogPart, type LogPar
 import type { DataEnd, LogEnd } from '#model/record/logEnd.ts';
 import { parseEntryPlace } from '#storage/wal/records.ts';
 import { healthKeys } from '../../../agent/clients/etcd/etcdClient.ts';
+import { fallBackTo } from '../../../agent/host/errors.ts';
 import { readBackup } from '../../aws/record.ts';
 import { inParallel } from '../../shared/parallel.ts';
 import { limitPartsInMemory, listPartsAfter, readClusterToken, readDescription, readPart } from '../archive/archive.ts';
@@ -118,7 +119,7 @@ async function readNewestBackup(bucket: string | undefined, sinceMs: number): Pr
       description: recorded,
     };
   if (listed === undefined || listed.beganMs < sinceMs) return null;
-  return { ...listed, isListed: true, description: await readDescription(listed.key, bucket).catch(() => null) };
+  return { ...listed, isListed: true, description: await readDescription(listed.key, bucket).catch(fallBackTo(null)) };
 }
 
 /** Returns whether the archived log has each write of a backup, so that its count includes them. */
@@ -153,7 +154,7 @@ const mostReadParts = 64;
 async function countParts(parts: readonly LogPartKey[], end: LogEnd | null, bucket: string | undefined) {
   const selected = parts.filter((_, position) => position < mostReadParts || position === parts.length - 1);
   // A part that cannot be read leaves the number unknown, and must not keep the cluster down.
-  const read = async (key: LogPartKey) => ({ key, part: await readPart(key, bucket).catch(() => null) });
+  const read = async (key: LogPartKey) => ({ key, part: await readPart(key, bucket).catch(fallBackTo(null)) });
   const counted = new Map<string, CountedPart>();
   let revision: number | null = null;
   for await (const { key, part } of inParallel(selected, limitPartsInMemory(16), read)) {

@@ -4,6 +4,7 @@ import { type DormantRecord, isDormant, type StoredData } from '#model/record/do
 import type { Damage } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { clonesPrefix, getSourceName, isRejectedClone } from '#model/rules/recovery.ts';
+import { describeError } from '../../../agent/host/errors.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
 import { environment, recoveryLimits } from '../../aws/environment.ts';
 import {
@@ -190,7 +191,7 @@ async function prepareFromArchive(
       error.name === 'AccessDenied'
         ? '. If another account owns the bucket, add this account to the setting archiveReaders there'
         : '';
-    throw new Fault('PreflightFailed', `${source} cannot be read: ${error.message}${help}`);
+    throw new Fault('PreflightFailed', `${source} cannot be read: ${describeError(error)}${help}`);
   });
   if (state === null) {
     const missing = to === null ? 'no backup yet' : `no backup from ${to} or before: set a later time`;
@@ -267,7 +268,7 @@ async function testClone(archived: StateToRestore, until: number | null): Promis
     return { contents, difference: await findReplayDifference(state, until, contents.revision) };
   } catch (error) {
     if (error instanceof DamagedObject) throw error;
-    console.warn(`the archived state was not tested: ${(error as Error).message}`);
+    console.warn(`the archived state was not tested: ${describeError(error)}`);
     return null;
   }
 }

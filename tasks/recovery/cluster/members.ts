@@ -3,6 +3,7 @@
 import { isDormant } from '#model/record/dormant.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { hasChosen } from '#model/rules/recovery.ts';
+import { describeError } from '../../../agent/host/errors.ts';
 import { clusterInstances, terminateInstances } from '../../aws/instances.ts';
 import { endBackup, readData, readDormant, readLock, readRecovering } from '../../aws/record.ts';
 import type { Handler } from '../../operations.ts';
@@ -37,7 +38,7 @@ export const beginRecovery: Handler<'beginRecovery'> = async (input) => {
   const { execution, token, plan } = input;
   await renewLease(input);
   const [found, lastRecovery, lock] = await Promise.all([
-    findInstances(execution).catch((error: Error) => `the instances cannot be listed: ${error.message}`),
+    findInstances(execution).catch((error: Error) => `the instances cannot be listed: ${describeError(error)}`),
     readRecovering(),
     readLock(),
   ]);
@@ -113,7 +114,7 @@ async function checkStateStillExists({ to, from, damaged }: RecoveryPlan): Promi
       ? [`the archive no longer has the state of ${describeRestorePoint(to)}`]
       : [];
   } catch (error) {
-    return [`the archive cannot be read: ${(error as Error).message}`];
+    return [`the archive cannot be read: ${describeError(error)}`];
   }
 }
 

@@ -3,6 +3,7 @@
 import type { LogEndRecord } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { createAuthReader } from '../../../agent/host/authParts.ts';
+import { describeError, fallBackTo } from '../../../agent/host/errors.ts';
 import { readCertifiedClients } from '../../aws/authorityRecord.ts';
 import { environment } from '../../aws/environment.ts';
 import {
@@ -33,7 +34,7 @@ export type ClusterFacts = PhaseFacts &
 /** @throws Fault `PreflightFailed` if the instances cannot be listed; Error if the record cannot be read */
 export async function readCluster(execution: string): Promise<ClusterFacts> {
   const foundInstances = await findInstances(execution).catch((error: Error) => {
-    const cause = `the instances cannot be listed, so members may still run. Repair that, then start the recovery again: ${error.message}`;
+    const cause = `the instances cannot be listed, so members may still run. Repair that, then start the recovery again: ${describeError(error)}`;
     throw new Fault('PreflightFailed', cause);
   });
   const { reports } = foundInstances;
@@ -92,7 +93,7 @@ export async function readAuthFacts(): Promise<RecordedAuth> {
     readAuth(),
     readBootstrap(),
     readTransport(),
-    readCertifiedClients().catch(() => null),
+    readCertifiedClients().catch(fallBackTo(null)),
   ]);
   return { settings, auth, bootstrap, transport, clients };
 }

@@ -10,6 +10,7 @@ import { isOneKey } from '#storage/apply/requests.ts';
 import { readState, type State } from '#storage/apply/state.ts';
 import type { KeySpace } from '#storage/mvcc/keySpace.ts';
 import { healthPrefix, v2Folder } from '../../../agent/clients/etcd/etcdClient.ts';
+import { describeError } from '../../../agent/host/errors.ts';
 import { type Bucket, listBackups, readDescription } from './bucket.ts';
 import { type Note, type Period, readLog, type Stretch } from './log.ts';
 
@@ -195,7 +196,7 @@ class Replay {
       this.#restorableFromMs = Math.min(this.#restorableFromMs, backup.atMs);
       this.#loadedBackupMs = backup.beganMs;
     } catch (error) {
-      this.#forgetState((error as Error).message);
+      this.#forgetState(describeError(error));
       this.#observer.skipped?.(backup, error as Error);
     }
   }

@@ -11,6 +11,7 @@ import {
   parsePartKey,
 } from '#model/formats/archive.ts';
 import type { LogRecord } from '#storage/wal/records.ts';
+import { describeError } from '../../../agent/host/errors.ts';
 import { inParallel } from '../../shared/parallel.ts';
 import type { Bucket } from './bucket.ts';
 
@@ -195,7 +196,7 @@ async function unpackPart({ key, first, last }: LogPartKey, content: Buffer | nu
     if (part?.entries.length !== last - first + 1) throw new Error('it has other entries than its name');
     return part;
   } catch (error) {
-    return new Error(`${key} is damaged: ${(error as Error).message}`);
+    return new Error(`${key} is damaged: ${describeError(error)}`);
   }
 }
 

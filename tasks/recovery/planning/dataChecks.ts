@@ -3,6 +3,7 @@
 import { withoutOversized } from '#model/data/oversize.ts';
 import { type DataSize, spaceToRestore } from '#model/data/volumeSpace.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { describeError } from '../../../agent/host/errors.ts';
 import { functionMemoryBytes, recoveryLimits } from '../../aws/environment.ts';
 import { readDescription } from '../archive/archive.ts';
 import { readLeastSize } from '../archive/backupSize.ts';
@@ -65,7 +66,7 @@ export async function checkPlannedReplay(
   }
   const result = await compare(archived).catch((error: Error) => {
     if (error instanceof DamagedObject) throw error;
-    return error.message;
+    return describeError(error);
   });
   if (typeof result === 'string') return [`the archived state was not compared with the members' revisions: ${result}`];
   // The members of a recovery that is continued are stopped already.

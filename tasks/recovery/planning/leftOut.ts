@@ -3,6 +3,7 @@ import { isOfClients, type LogPart, type LogPartKey, type Mark } from '#model/fo
 import type { RecoveringRecord, RestorePoint } from '#model/record/recoveryRecord.ts';
 import { type LogRecord, parseEntryPlace } from '#storage/wal/records.ts';
 import { healthKeys } from '../../../agent/clients/etcd/etcdClient.ts';
+import { fallBackTo } from '../../../agent/host/errors.ts';
 import { readDescription, readPart } from '../archive/archive.ts';
 import type { ArchivedState } from '../decide/archivedState.ts';
 import type { CheckedRecovery } from '../tasks.ts';
@@ -75,7 +76,7 @@ export function findNewestUntilMs(
 /** Returns the rate of clients' writes in the last part of the log; null if it is unknown. */
 export async function readWritesPerSecond(state: ArchivedState | null): Promise<number | null> {
   // A damaged part must not prevent a recovery.
-  const read = (part: LogPartKey) => readPart(part).catch(() => undefined);
+  const read = (part: LogPartKey) => readPart(part).catch(fallBackTo(undefined));
   const [before, last] = await Promise.all((state?.parts.slice(-2) ?? []).map(read));
   const seconds = ((last?.marks.at(-1)?.atMs ?? 0) - (before?.marks.at(-1)?.atMs ?? 0)) / 1_000;
   return before === undefined || last === undefined ? null : (last.writes - before.writes) / Math.max(seconds, 1);

@@ -1,6 +1,7 @@
 /** Tests the data that a recovery can use, in the order in which the recovery tries it. */
 import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { describeError } from '../../../agent/host/errors.ts';
 import { DamagedObject } from '../archive/damage.ts';
 import { rankCopies } from '../decide/recoveryPlan.ts';
 import { type Contents, testStoredData } from '../restoring/restored.ts';
@@ -37,7 +38,7 @@ export async function testInOrder(tests: readonly DataTest[], rules: TestRules):
       return await run();
     } catch (error) {
       if (error instanceof DamagedObject) throw error;
-      const { message } = error as Error;
+      const message = describeError(error);
       if (!rules.isRejection(error as Error)) return message;
       rejections.push(`${source}: ${message}`);
     }

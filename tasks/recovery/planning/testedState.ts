@@ -4,6 +4,7 @@ import type { RestorePoint } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { clusterTransport } from '#model/security/transport.ts';
 import { compareVersions } from '#model/versions/versions.ts';
+import { describeError } from '../../../agent/host/errors.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
 import { MachineUnfit } from '../../../agent/restore/loadFailures.ts';
 import { recoveryLimits } from '../../aws/environment.ts';
@@ -78,7 +79,7 @@ async function testEarlierState(
   function refuse(error: Error): never {
     if (error instanceof DamagedObject) throw error;
     const wayOut = `To restore it without a test, ${isTime ? '' : 'name it by its time, and '}add "ignore": ["test"]`;
-    const cause = `${error.message}. ${isFunctionTooSmall(error) ? wayOut : 'Choose another state'}`;
+    const cause = `${describeError(error)}. ${isFunctionTooSmall(error) ? wayOut : 'Choose another state'}`;
     throw new Fault('PreflightFailed', `${name} cannot be restored from the backup ${state.backup.key}: ${cause}`);
   }
 

@@ -18,6 +18,7 @@ import { createEtcdAuth } from '../../../agent/clients/etcd/etcdAuth.ts';
 import { readEtcdVersion } from '../../../agent/clients/etcd/etcdClient.ts';
 import { addAgentUser } from '../../../agent/clients/etcd/etcdUsers.ts';
 import { hashFileContent } from '../../../agent/host/checksums.ts';
+import { describeError } from '../../../agent/host/errors.ts';
 import { isShortage } from '../../../agent/host/files.ts';
 import { runProgram } from '../../../agent/host/program.ts';
 import { NotLoaded } from '../../../agent/restore/loadFailures.ts';
@@ -61,7 +62,7 @@ export async function importSnapshot(
     return await withWorkspace((workspace) => convertSnapshot(url, target, key, workspace));
   } catch (error) {
     if (!(error instanceof UnusableFile || error instanceof NotLoaded)) throw error;
-    throw new Fault('PreflightFailed', `${url} cannot be restored: ${error.message}`);
+    throw new Fault('PreflightFailed', `${url} cannot be restored: ${describeError(error)}`);
   }
 }
 
@@ -118,7 +119,7 @@ function readDatabase(file: string) {
     return { ...readDatabaseFacts(file), contents: readDatabaseContents(file) };
   } catch (error) {
     if (error instanceof UnusableFile || isShortage(error)) throw error;
-    throw new UnusableFile(`its database is damaged (${(error as Error).message}). Use another copy`);
+    throw new UnusableFile(`its database is damaged (${describeError(error)}). Use another copy`);
   }
 }
 
@@ -144,12 +145,12 @@ async function pack(dataDir: string, file: string): Promise<number> {
   return size;
 }
 
-function rejectFile({ message }: Error): never {
-  throw new UnusableFile(message);
+function rejectFile(error: Error): never {
+  throw new UnusableFile(describeError(error));
 }
 
 function rejectForEtcdutl(error: Error): never {
-  throw new UnusableFile(`etcdutl rejects it, so use another copy: ${error.message.slice(-500)}`);
+  throw new UnusableFile(`etcdutl rejects it, so use another copy: ${describeError(error).slice(-500)}`);
 }
 
 /** Opens the file in S3. Without the permission to list its bucket, S3 answers `AccessDenied` for a missing object. */

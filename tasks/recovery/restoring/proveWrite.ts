@@ -1,5 +1,6 @@
 /** Proves on a copy that restored data takes writes. That etcd loads it does not show that. */
 import { getMinorFacts } from '#model/versions/minors.ts';
+import { describeError } from '../../../agent/host/errors.ts';
 import { passRevisions, writeProbeKey } from '../../../agent/restore/raiseRevisions.ts';
 
 /**
@@ -18,7 +19,7 @@ export async function proveWrite(address: string, version: string): Promise<void
     if (getMinorFacts(version).dataApi === 'v3') await writeProbeKey(address, version);
     else await passRevisions(address, { version }, 1);
   } catch (error) {
-    const { message } = error as Error;
+    const message = describeError(error);
     if (!expectedRefusals.test(message))
       throw new Error(`etcd ${version} loads the data, but refuses a write: ${message}`);
   }

@@ -5,6 +5,7 @@ import { type DormantRecord, mostLostWrites, type StoredData } from '#model/reco
 import type { RecoveringRecord, StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { getSourceName } from '#model/rules/recovery.ts';
 import { getMinorFacts, needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
+import { fallBackTo } from '../../../agent/host/errors.ts';
 import { chooseRaisingRelease } from '../../../agent/restore/raiseRevisions.ts';
 import { environment } from '../../aws/environment.ts';
 import { copyFrom } from '../../aws/objects.ts';
@@ -93,7 +94,7 @@ async function planNewRevisions(
   const release = chooseRaisingRelease(etcdVersion);
   if (release === null) return passes;
   // If the bucket lacks this release, the instances download it themselves.
-  await storeRelease({ version: release }).catch(() => undefined);
+  await storeRelease({ version: release }).catch(fallBackTo(undefined));
   return { raisesRevisionsTo: number * revisionsPerRecovery, ...(servesV2Api(etcdVersion, v2Api) && passes) };
 }
 

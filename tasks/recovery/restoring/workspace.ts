@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { mebibyte } from '#model/data/volumeSpace.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { describeError } from '../../../agent/host/errors.ts';
 import { freeBytes } from '../../../agent/host/files.ts';
 import { createReleases, type Tool } from '../../../agent/host/releases.ts';
 import { environment, recoveryLimits } from '../../aws/environment.ts';
@@ -62,7 +63,7 @@ export async function withWorkspace<Result>(use: (workspace: Workspace) => Promi
   try {
     return await use({ folder, install: releases.install, tool, freeBytes: free });
   } catch (error) {
-    const { message } = error as Error;
+    const message = describeError(error);
     if (!/no space left on device/i.test(message)) throw error;
     throw new FunctionTooSmall(`the storage of the function is full: ${storageRemedy} (${message.slice(-300)})`);
   } finally {

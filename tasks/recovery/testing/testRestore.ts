@@ -5,6 +5,7 @@ import type { Damage } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { stepTimeoutMs } from '#model/rules/deadlines.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
+import { describeError } from '../../../agent/host/errors.ts';
 import { environment } from '../../aws/environment.ts';
 import { listKeys } from '../../aws/objects.ts';
 import { putRestoreTest, readArchive, readBackupRequest, readDormant } from '../../aws/record.ts';
@@ -88,7 +89,7 @@ async function testArchive(
   } catch (error) {
     if (error instanceof DamagedObject && parseBackupKey(error.damage.key) !== null) throw error;
     const at = new Date(withWholeLog.atMs).toISOString();
-    const failure = `restoring the backup ${key} with the log until ${at} failed: ${(error as Error).message}`;
+    const failure = `restoring the backup ${key} with the log until ${at} failed: ${describeError(error)}`;
     throw createFailure(flaw?.hasBegunAgain ? `${failure}. Also, ${flaw.problem}` : failure);
   }
   // The test fails, so that a new backup is due, and the log of the earlier one is not deleted.

@@ -27,5 +27,6 @@ test.each([
   ['REPORT RequestId: 1\tDuration: 60000 ms\tStatus: timeout\n', 'error'],
   ['2026-12-27T10:00:00.000Z\t1-2\tWARN\tNot recorded\n', 'warn'],
   ['{"_aws":{}}\n', undefined],
+  ['{"level":"error","event":"programming error","stack":"TypeError"}', 'error'],
   ['{"not JSON', 'info'],
 ])('the line %j of Lambda has the level %s', (message, level) => expect(entryOf({ message })?.level).toBe(level));

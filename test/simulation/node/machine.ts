@@ -24,7 +24,7 @@ export interface SimulatedProcess {
   readonly wires: Set<Wire>;
   readonly closings: Set<() => void>;
   readonly children: Set<number>;
-  /** Emits `exit`, `close`, and `message` for its parent, and `paused` with a boolean. */
+  /** Emits `exit`, `close`, and `message` for its parent, `paused` with a boolean, and `uncaught` with an error. */
   readonly events: EventEmitter;
   readonly isPaused: boolean;
   /** Its pause stands for a long computation, so the kernel shows it as running. */

@@ -129,6 +129,7 @@ function createProcess(
       try {
         run();
       } catch (error) {
+        events.emit('uncaught', error);
         owner.stderr.write(`${(error as Error).stack}\n`);
         owner.end(1, null);
       }

@@ -46,6 +46,7 @@ export const lambda: Program = (owner) => {
       const payload = JSON.stringify((await handler(event, context)) ?? null);
       object.send?.({ kind: 'result', id, payload });
     } catch (error) {
+      owner.events.emit('uncaught', error);
       const { name: errorType, message: errorMessage, stack } = error as Error;
       const payload = JSON.stringify({ errorType, errorMessage, trace: stack?.split('\n') });
       object.send?.({ kind: 'error', id, payload });

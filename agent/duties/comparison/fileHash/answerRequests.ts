@@ -3,6 +3,7 @@
 import type { HashOutcome, HashRequest } from '#model/data/hashRequests.ts';
 import type { Fields } from '#model/record/items.ts';
 import { getDatabasePath } from '#storage/bbolt/database.ts';
+import { fallBackTo } from '../../../host/errors.ts';
 import { repeatDuring } from '../../../host/repeatDuring.ts';
 import type { AgentContext } from '../../ground/context.ts';
 import { type HashFile, hashByChild } from './hashProcess.ts';
@@ -22,7 +23,7 @@ export function createHashAnswering(
   function hashUntilReplaced({ at, revision }: HashRequest, timeoutMs: number): Promise<HashOutcome> {
     const replaced = new AbortController();
     async function checkRequest(): Promise<void> {
-      const newest = await context.record.readHashRequest().catch(() => null);
+      const newest = await context.record.readHashRequest().catch(fallBackTo(null));
       if (newest !== null && newest.at > at) replaced.abort();
     }
     const task = { database: getDatabasePath(context.layout.dataDir), revision };

@@ -7,6 +7,7 @@ import { type DataHash, listDiffering } from '#model/data/memberData.ts';
 import { selectNextForEtcdHash } from '#model/data/sharedComparison.ts';
 import type { ClusterRecord } from '../../../clients/aws/record.ts';
 import { readHash } from '../../../clients/etcd/etcdHash.ts';
+import { fallBackTo } from '../../../host/errors.ts';
 import type { ClusterState } from '../../ground/view/clusterView.ts';
 import {
   type ComparisonPlan,
@@ -113,5 +114,5 @@ async function readEtcdHash(
     if (limits.deadlineMs === undefined) return null;
   }
   const timeoutMs = getTimeoutMs(access, limits);
-  return peer === null || timeoutMs <= 0 ? null : readHash(peer, revision, timeoutMs).catch(() => null);
+  return peer === null || timeoutMs <= 0 ? null : readHash(peer, revision, timeoutMs).catch(fallBackTo(null));
 }

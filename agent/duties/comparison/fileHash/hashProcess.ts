@@ -3,6 +3,7 @@ import type { HashOutcome } from '#model/data/hashRequests.ts';
 import { Compacted } from '#model/data/memberData.ts';
 import { hashOfDatabase } from '#storage/mvcc/hash.ts';
 import { inputOfChild, runChild } from '../../../host/childProcess.ts';
+import { describeError } from '../../../host/errors.ts';
 
 interface HashTask {
   readonly database: string;
@@ -15,7 +16,7 @@ export type HashFile = (task: HashTask, timeoutMs: number, signal?: AbortSignal)
 export const hashByChild: HashFile = (task, timeoutMs, signal) =>
   runChild(['hash'], JSON.stringify(task), { inBackground: true, timeoutMs, signal })
     .then((output): HashOutcome => JSON.parse(output))
-    .catch((error: Error) => ({ state: 'failed', reason: error.message }));
+    .catch((error: Error) => ({ state: 'failed', reason: describeError(error) }));
 
 /** Computes the hash that the agent requests on the standard input. */
 export async function hashForAgent(): Promise<HashOutcome> {

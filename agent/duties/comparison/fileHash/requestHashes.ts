@@ -10,6 +10,7 @@ import {
 import type { DataHash } from '#model/data/memberData.ts';
 import type { Fields } from '#model/record/items.ts';
 import type { ClusterRecord } from '../../../clients/aws/record.ts';
+import { fallBackTo } from '../../../host/errors.ts';
 import type { AgentContext } from '../../ground/context.ts';
 import type { ClusterState } from '../../ground/view/clusterView.ts';
 import { type ComparisonPlan, type DataComparison, withoutVerdict } from '../comparisonPlan.ts';
@@ -127,7 +128,7 @@ async function awaitOutcome(
   while (clock.monotonicMs() - beganMs < request.timeoutMs) {
     await clock.sleep(pollMs);
     // One failed read must not waste minutes of work, or make the agent seem idle.
-    const answer = await record.readHash(instanceId).catch(() => 'unknown' as const);
+    const answer = await record.readHash(instanceId).catch(fallBackTo('unknown'));
     if (answer === 'unknown' || answer?.outcome.state === 'reading') busyAtMs = clock.monotonicMs();
     if (answer !== 'unknown') outcome = findOutcome(request, memberId, answer);
     if (!awaitsHash(outcome, clock.monotonicMs() - busyAtMs) || (await isFutile())) break;

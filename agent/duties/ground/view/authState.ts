@@ -1,5 +1,6 @@
 import { getMinorFacts, servesV2Api } from '#model/versions/minors.ts';
 import { createEtcdClient } from '../../../clients/etcd/etcdClient.ts';
+import { logIfProgrammingError } from '../../../host/errors.ts';
 import type { ObservedAuth } from '../../../protocol/description.ts';
 import type { AgentBasics } from '../basics.ts';
 import type { Disk } from '../disk.ts';
@@ -18,7 +19,8 @@ export async function readAuthState({
     const etcd = createEtcdClient({ address: identity.address, version, timeoutMs: callTimeoutMs });
     const servesV2 = getMinorFacts(version).dataApi === 'v3' && servesV2Api(version, v2Api);
     return { enabled: await etcd.authEnabled(), servesV2 };
-  } catch {
+  } catch (error) {
+    logIfProgrammingError(error);
     return null;
   }
 }

@@ -15,6 +15,7 @@ import { forgetsLeader } from '#model/versions/lostLeader.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import type { AutoScalingGroup, Ec2Instance } from '../../../clients/aws/group.ts';
 import type { ListedMember } from '../../../clients/etcd/etcdClient.ts';
+import { describeError } from '../../../host/errors.ts';
 import type { AgentBasics } from '../basics.ts';
 import type { MembershipTurns } from '../membershipTurns.ts';
 import { createConfirmations } from './confirmations.ts';
@@ -258,7 +259,7 @@ export function createClusterView(
     try {
       return await readClusterView(need);
     } catch (error) {
-      return unknown((error as Error).message, getReasonCode(error as Error));
+      return unknown(describeError(error), getReasonCode(error as Error));
     }
   };
 }

@@ -7,6 +7,7 @@ import {
   type EtcdMembership,
   type EtcdMembershipOptions,
 } from '../../../clients/etcd/etcdMembership.ts';
+import { fallBackTo } from '../../../host/errors.ts';
 import { type Peer, queryPeers } from './peers.ts';
 
 export interface EtcdAccess {
@@ -29,7 +30,7 @@ export const etcdOverHttp: EtcdAccess = {
   peers: queryPeers,
   async databaseBytes(peer) {
     const client = createEtcdClient({ ...peer, timeoutMs: callTimeoutMs });
-    return (await client.database().catch(() => null))?.bytes ?? 0;
+    return (await client.database().catch(fallBackTo(null)))?.bytes ?? 0;
   },
   async servesV2(peer) {
     const { enableV2, v2ByDefault } = getMinorFacts(peer.version);

@@ -5,6 +5,7 @@
 import { regionOfZone } from '#model/rules/regions.ts';
 import type { AutoScalingGroup, Ec2Instance, Instances } from '../../../clients/aws/group.ts';
 import type { ClusterRecord } from '../../../clients/aws/record.ts';
+import { describeError, logIfProgrammingError } from '../../../host/errors.ts';
 import type { RegionView } from './regionViews.ts';
 
 export interface MemberPlace {
@@ -51,7 +52,7 @@ export function createMemberPlaces(record: Pick<ClusterRecord, 'readStarted'>, o
     const claim = await record.readStarted(instanceId).catch((error: Error) => {
       // AWS has shown that it is ours, so only its zone stays unknown.
       if (isListed) return null;
-      throw new Error(`it is unknown whether ${instanceId} belongs to this cluster: ${error.message}`);
+      throw new Error(`it is unknown whether ${instanceId} belongs to this cluster: ${describeError(error)}`);
     });
     if (claim === null) return isListed ? null : undefined;
     zones.set(instanceId, claim.zone ?? null);
@@ -97,7 +98,8 @@ async function isGone(
       try {
         const answer = await instancesIn(region).byId(instanceId);
         return answer === null || answer.state === 'terminated';
-      } catch {
+      } catch (error) {
+        logIfProgrammingError(error);
         // One failed request: this member counts as existing, and the results for the others stay valid.
         return false;
       }

@@ -9,6 +9,7 @@ import { isSupported } from '#model/versions/versions.ts';
 import type { Identity } from '../../../clients/aws/identity.ts';
 import { createEtcdClient, type MemberList, readEtcdVersion } from '../../../clients/etcd/etcdClient.ts';
 import { shakeHands } from '../../../clients/etcd/etcdHttp.ts';
+import { describeError, fallBackTo, logIfProgrammingError } from '../../../host/errors.ts';
 import { readArguments } from '../../../host/processes.ts';
 import type { Description } from '../../../protocol.ts';
 import type { Transport } from '../services/transport.ts';
@@ -67,10 +68,10 @@ export async function observe(
     orNull(client.database(parseQuotaBytes(readArguments(pid)))),
     orNull(client.alarms()),
     getMinorFacts(version).tls.v3Api === 'overHttp2Offered' ? orNull(readOffersHttp2(address)) : null,
-    transport.refusesTls().catch(() => true),
+    transport.refusesTls().catch(fallBackTo(true)),
     newClient.probe(identity.instanceId).then(
       () => ({ ok: true }) as const,
-      (error: Error) => ({ ok: false, error: error.message, code: classifyFailure(error) }) as const,
+      (error: Error) => ({ ok: false, error: describeError(error), code: classifyFailure(error) }) as const,
     ),
   ]);
   const raftStatus = reported instanceof Error ? null : reported;
@@ -127,7 +128,8 @@ function describeMember(
 async function orNull<T>(call: Promise<T>): Promise<T | null> {
   try {
     return await call;
-  } catch {
+  } catch (error) {
+    logIfProgrammingError(error);
     return null;
   }
 }

@@ -1,6 +1,7 @@
 /** Reads the operation lock for duties that pause under it. */
 import { getPauseReason, type InterveningDuty, type PausingDuty } from '#model/rules/lockRules.ts';
 import type { ClusterRecord } from '../../../clients/aws/record.ts';
+import { describeError } from '../../../host/errors.ts';
 import type { AgentBasics } from '../basics.ts';
 
 /**
@@ -31,6 +32,6 @@ async function readLockReason(
   try {
     return getPauseReason(duty, await record.readLock(), nowMs);
   } catch (error) {
-    return `the lock cannot be read: ${(error as Error).message}`;
+    return `the lock cannot be read: ${describeError(error)}`;
   }
 }

@@ -8,6 +8,7 @@ import {
   type MemberList,
   readEtcdVersion,
 } from '../../../clients/etcd/etcdClient.ts';
+import { fallBackTo } from '../../../host/errors.ts';
 
 export interface Peer {
   readonly address: string;
@@ -26,7 +27,7 @@ const timeoutMs = 1_500;
 
 /** Returns healthy members first, and omits those that do not answer. */
 export async function queryPeers(addresses: readonly string[]): Promise<readonly Peer[]> {
-  const answers = await Promise.all(addresses.map((address) => queryPeer(address).catch(() => null)));
+  const answers = await Promise.all(addresses.map((address) => queryPeer(address).catch(fallBackTo(null))));
   return answers.filter((peer) => peer !== null).sort((a, b) => Number(b.healthy) - Number(a.healthy));
 }
 
@@ -35,10 +36,7 @@ async function queryPeer(address: string): Promise<Peer | null> {
   if (!isSupported(version)) return null;
   const how = { address, version, clusterVersion, timeoutMs };
   const client = createEtcdClient(how);
-  const leader = client.status().then(
-    (status) => status.leaderId,
-    () => null,
-  );
+  const leader = client.status().then((status) => status.leaderId, fallBackTo(null));
   const [list, leaderId, reads] = await Promise.all([
     client.members(),
     leader,
@@ -51,10 +49,7 @@ async function queryPeer(address: string): Promise<Peer | null> {
 }
 
 function isRead(client: EtcdClient): Promise<boolean> {
-  return client.linearizableRead().then(
-    () => true,
-    () => false,
-  );
+  return client.linearizableRead().then(() => true, fallBackTo(false));
 }
 
 /** Returns the member's own answer. Members that this cluster did not start can have other ports. */

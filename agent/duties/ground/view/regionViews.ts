@@ -6,6 +6,7 @@
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import type { RegionDemand } from '#model/rules/regions.ts';
 import { type AutoScalingGroup, type Ec2Instance, type Instances, NoSuchGroup } from '../../../clients/aws/group.ts';
+import { describeError } from '../../../host/errors.ts';
 import { clusterTag } from '../../../protocol.ts';
 import type { AgentBasics } from '../basics.ts';
 
@@ -55,7 +56,7 @@ export function createRegionViews({ identity, instancesIn, clock }: AgentBasics)
     try {
       return await readRegion(region, groupName, before);
     } catch (error) {
-      const unknown = { region, wanted: null, group: null, instances: [], reason: (error as Error).message };
+      const unknown = { region, wanted: null, group: null, instances: [], reason: describeError(error) };
       silent.set(region, { view: unknown, untilMs: clock.monotonicMs() + silentForMs });
       return unknown;
     }

@@ -2,6 +2,8 @@
  * Detects that the cluster is being deleted with its stack. A desired capacity of 0 alone is not a deletion: the data
  * is kept then. It asks CloudFormation, because a mark in the record could remain after a failed deletion.
  */
+
+import { describeError } from '../../../host/errors.ts';
 import type { AgentBasics } from '../basics.ts';
 import { getWantedCapacity, listRegions, readGroupIfExists } from './regionViews.ts';
 
@@ -43,7 +45,7 @@ export function createStackDeletion({
   return async () => {
     if (clock.monotonicMs() < last.untilMs) return last.deleted;
     const deleted = await isDeleted().catch((error: Error) => {
-      log('cannot determine whether the stack is being deleted', { error: error.message }, 'warn');
+      log('cannot determine whether the stack is being deleted', { error: describeError(error) }, 'warn');
       return false;
     });
     last = { deleted, untilMs: clock.monotonicMs() + askEveryMs };
