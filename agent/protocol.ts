@@ -5,46 +5,22 @@
  */
 
 import { formatKeyTime } from '#model/formats/archive.ts';
-import type { PauseRequest, ScopedPause } from '#model/record/pause.ts';
 import type { FaultName } from '#model/reports/faults.ts';
-import type { AdoptionCommands } from './protocol/adoption.ts';
-import type { Description, LedgerEntry } from './protocol/description.ts';
-import type { DrillCommands } from './protocol/drill.ts';
-import type { RecoveryCommands } from './protocol/recovery.ts';
-import type { RegionCommands } from './protocol/regions.ts';
-import type { SecurityCommands } from './protocol/security.ts';
-import type { UpgradeCommands } from './protocol/upgrade.ts';
+import type { commands } from './protocol/commands.ts';
+import type { TypesOf } from './protocol/declaration.ts';
+import type { LedgerEntry } from './protocol/description.ts';
 
 export type * from './protocol/adoption.ts';
 export type * from './protocol/description.ts';
 export type * from './protocol/drill.ts';
+export type * from './protocol/member.ts';
 export type * from './protocol/recovery.ts';
 export type * from './protocol/regions.ts';
 export type * from './protocol/security.ts';
 export type * from './protocol/upgrade.ts';
 
 /** The commands of an agent: name -> input and result. */
-export interface Commands
-  extends UpgradeCommands,
-    SecurityCommands,
-    RegionCommands,
-    RecoveryCommands,
-    DrillCommands,
-    AdoptionCommands {
-  /** Returns the state of this member, and with `commandId` the ledger entry of that command. */
-  describe: { input: { readonly commandId?: string }; result: Description };
-  /** Begins or ends the pause of this instance, also without DynamoDB. Returns all pauses that apply afterwards. */
-  pause: { input: PauseRequest; result: { readonly pauses: readonly ScopedPause[] } };
-  /**
-   * Waits until etcd on this instance is healthy: it answers a linearizable read and write, with the expected version
-   * and member list.
-   */
-  awaitHealthy: { input: AwaitHealthyInput; result: HealthyMember };
-  /** Waits until this member is healthy and lists a voter that is not in `knownMembers`. */
-  awaitNewMember: { input: AwaitNewMemberInput; result: NewMember };
-  /** Waits until this member is healthy and no longer lists that member. */
-  awaitMemberGone: { input: AwaitMemberGoneInput; result: { readonly gone: string; readonly waitedMs: number } };
-}
+export type Commands = TypesOf<typeof commands>;
 
 export type CommandName = keyof Commands;
 
@@ -63,55 +39,6 @@ export interface CommandEnvelope<Name extends CommandName = CommandName> {
   readonly heartbeatSeconds?: number;
   /** Fencing token of the operation lock; absent in operations that take no lock. */
   readonly fencingToken?: number;
-}
-
-export interface AwaitHealthyInput {
-  /** Names of the members that the cluster must list; empty: any. */
-  readonly members: readonly string[];
-  /** X.Y.Z that etcd must report; null: any. */
-  readonly etcdVersion: string | null;
-  /** Milliseconds before the command fails with `MemberNotHealthy`. */
-  readonly timeoutMs: number;
-  /** The cluster has started from stored data, which can have brought alarms: NOSPACE is accepted. */
-  readonly isRestored?: boolean;
-}
-
-/** Result of `awaitHealthy`. Ids are lower-case hex without leading zeros, as etcdctl prints them. */
-export interface HealthyMember {
-  readonly member: string;
-  readonly memberId: string;
-  readonly clusterId: string;
-  readonly etcdVersion: string;
-  /** Cluster version X.Y.Z; null for etcd 2.0, which has none. */
-  readonly clusterVersion: string | null;
-  readonly isLeader: boolean;
-  /** Names of all listed members, sorted. */
-  readonly members: readonly string[];
-  /** Set if the alarm NOSPACE was accepted. */
-  readonly hasNoSpace?: true;
-  /** Milliseconds since the command was received. */
-  readonly waitedMs: number;
-}
-
-export interface AwaitNewMemberInput {
-  /** Names; a member is named after its instance. */
-  readonly knownMembers: readonly string[];
-  /** Milliseconds before the command fails with `NoNewMember`. */
-  readonly timeoutMs: number;
-}
-
-/** Result of `awaitNewMember`. */
-export interface NewMember {
-  readonly name: string;
-  readonly instanceId: string;
-  /** Milliseconds since the command was received. */
-  readonly waitedMs: number;
-}
-
-export interface AwaitMemberGoneInput {
-  readonly name: string;
-  /** Milliseconds before the command fails with `MemberNotGone`. */
-  readonly timeoutMs: number;
 }
 
 /** The line that `etcd-agent command` prints (Run Command keeps the first 24,000 characters). */

@@ -26,7 +26,7 @@ const within = (...parts: string[]) => new RegExp(`^(${parts.join('|')})`);
 /** The first matching rule applies. */
 const rules: readonly Rule[] = [
   { who: within(pure, parsers), may: within(pure, parsers) },
-  { who: /^agent\/protocol/, may: within(pure, 'agent/protocol') },
+  { who: /^agent\/protocol/, may: within(pure, 'agent/protocol', 'valibot$') },
   {
     who: /^agent\/clients\/aws\//,
     may: within(pure, 'agent/(host/|clients/|protocol)', 'node:', '@aws-sdk/', '@smithy/', 'valibot$'),

@@ -3,7 +3,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { type AgentPhase, phaseText } from '#model/reports/phase.ts';
 import { corruptText } from '#model/rules/restoredCluster.ts';
 import { judge, type Observation } from '../duties/ground/view/observe.ts';
-import type { AwaitHealthyInput, HealthyMember } from '../protocol.ts';
+import type { Commands, HealthyMember } from '../protocol.ts';
 
 export interface AwaitHealthyContext {
   readonly name: string;
@@ -25,7 +25,10 @@ const pollMs = 200;
  * @throws Fault `MemberNotHealthy` at the deadline, with what was missing, or at once for restored data with the alarm
  * CORRUPT; `MemberCrashLooping` at once
  */
-export async function awaitHealthy(input: AwaitHealthyInput, context: AwaitHealthyContext): Promise<HealthyMember> {
+export async function awaitHealthy(
+  input: Commands['awaitHealthy']['input'],
+  context: AwaitHealthyContext,
+): Promise<HealthyMember> {
   const expected = { version: input.etcdVersion, members: input.members };
   for (;;) {
     const observation = await context.observe();

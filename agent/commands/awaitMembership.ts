@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Fault } from '#model/reports/faults.ts';
 import { judge } from '../duties/ground/view/observe.ts';
-import type { AwaitMemberGoneInput, AwaitNewMemberInput, Commands, NewMember } from '../protocol.ts';
+import type { Commands, NewMember } from '../protocol.ts';
 import type { AwaitHealthyContext } from './awaitHealthy.ts';
 import { poll } from './poll.ts';
 
@@ -15,7 +15,7 @@ const pollMs = 200;
  * @throws Fault `NoNewMember` at the deadline, with what this member lists
  */
 export async function awaitNewMember(
-  { knownMembers, timeoutMs }: AwaitNewMemberInput,
+  { knownMembers, timeoutMs }: Commands['awaitNewMember']['input'],
   context: Context,
 ): Promise<NewMember> {
   for (;;) {
@@ -42,7 +42,7 @@ export async function awaitNewMember(
  * @throws Fault `MemberNotGone` at the deadline
  */
 export function awaitMemberGone(
-  { name, timeoutMs }: AwaitMemberGoneInput,
+  { name, timeoutMs }: Commands['awaitMemberGone']['input'],
   context: Context,
 ): Promise<Commands['awaitMemberGone']['result']> {
   const attempt = async () => {

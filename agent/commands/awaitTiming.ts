@@ -4,7 +4,7 @@ import { sameTiming } from '#model/process/timing.ts';
 import { Fault } from '#model/reports/faults.ts';
 import type { Tuning } from '../duties/ground/services/tuning.ts';
 import { judge } from '../duties/ground/view/observe.ts';
-import type { AwaitTimingInput, TimedMember } from '../protocol.ts';
+import type { Commands, TimedMember } from '../protocol.ts';
 import type { AwaitHealthyContext } from './awaitHealthy.ts';
 import type { CommandContext } from './commandContext.ts';
 
@@ -15,7 +15,7 @@ export type AwaitTimingContext = Pick<CommandContext, 'identity' | 'observe' | '
 
 /** @throws Fault `MemberNotHealthy` at the deadline, with what is missing */
 export async function awaitTiming(
-  { timing, timeoutMs }: AwaitTimingInput,
+  { timing, timeoutMs }: Commands['awaitTiming']['input'],
   { identity, observe, receivedAtMs, withDataMs, tuning }: AwaitTimingContext,
 ): Promise<TimedMember> {
   let members = 1;

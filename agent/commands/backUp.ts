@@ -18,7 +18,7 @@ import {
 import { compareData } from '../duties/comparison/compareData.ts';
 import type { ClusterState } from '../duties/ground/view/clusterView.ts';
 import { describeError, fallBackTo } from '../host/errors.ts';
-import type { BackedUp, BackUpInput } from '../protocol.ts';
+import type { BackedUp, Commands } from '../protocol.ts';
 import type { CommandContext } from './commandContext.ts';
 import { poll } from './poll.ts';
 
@@ -28,7 +28,7 @@ import { poll } from './poll.ts';
  * Another member then makes a backup.
  * @throws Fault `BackupFailed`
  */
-export async function backUp(input: BackUpInput, context: CommandContext): Promise<BackedUp> {
+export async function backUp(input: Commands['backUp']['input'], context: CommandContext): Promise<BackedUp> {
   // The comparison can take minutes, and a backup that begins meanwhile is new enough.
   const requestedAtMs = context.clock.preciseMs();
   const state = await awaitClusterState(context);
@@ -145,7 +145,10 @@ export async function storeStopped(context: BackupAccess & Pick<CommandContext, 
  * Uploads the whole data directory of this member, database included. etcd must be stopped.
  * @throws Fault `BackupFailed`
  */
-export async function backUpStopped({ operation, timeoutMs }: BackUpInput, context: BackupAccess): Promise<BackedUp> {
+export async function backUpStopped(
+  { operation, timeoutMs }: Commands['backUp']['input'],
+  context: BackupAccess,
+): Promise<BackedUp> {
   const { identity, layout } = context;
   const member = identity.instanceId;
   try {

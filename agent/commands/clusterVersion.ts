@@ -11,7 +11,7 @@ import { type CurrentClient, connectToRunningEtcd } from '../clients/etcd/curren
 import { readEtcdVersion } from '../clients/etcd/etcdClient.ts';
 import { cancelDowngrade, enableDowngrade } from '../clients/etcd/etcdDowngrade.ts';
 import { describeError, fallBackTo } from '../host/errors.ts';
-import type { AwaitClusterVersionInput, Commands, ReportedVersion } from '../protocol.ts';
+import type { Commands, ReportedVersion } from '../protocol.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
 
 const pollMs = 200;
@@ -26,7 +26,7 @@ const writers = 8;
  * @throws Fault `ClusterVersionNotReached` at the deadline; `StaleToken`
  */
 export async function prepareDowngrade(
-  { clusterVersion, timeoutMs }: AwaitClusterVersionInput,
+  { clusterVersion, timeoutMs }: Commands['awaitClusterVersion']['input'],
   context: CommandContext,
 ): Promise<{ readonly member: string }> {
   const { identity, receivedAtMs, disk } = context;
@@ -61,7 +61,7 @@ export async function prepareDowngrade(
  * @throws Fault `ClusterVersionNotReached` at the deadline
  */
 export async function awaitClusterVersion(
-  { clusterVersion, timeoutMs }: AwaitClusterVersionInput,
+  { clusterVersion, timeoutMs }: Commands['awaitClusterVersion']['input'],
   context: CommandContext,
 ): Promise<ReportedVersion> {
   const { identity, receivedAtMs } = context;

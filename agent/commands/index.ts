@@ -9,6 +9,7 @@ import { readAuthState } from '../duties/ground/view/authState.ts';
 import { describeError } from '../host/errors.ts';
 import type { Log } from '../host/log.ts';
 import { markersOnRoot } from '../host/markers.ts';
+import { onlyReads } from '../protocol/commands.ts';
 import type { CommandEnvelope, CommandName, CommandOutcome, CommandReply, Commands, Description } from '../protocol.ts';
 import {
   awaitNewVoter,
@@ -29,7 +30,7 @@ import { describe } from './describe.ts';
 import type { Drills } from './drill/index.ts';
 import { parseEnvelope } from './envelope.ts';
 import { installRelease } from './installRelease.ts';
-import { onlyReads, openLedger, type StoredCommand, undelivered } from './ledger.ts';
+import { openLedger, type StoredCommand, undelivered } from './ledger.ts';
 import { measureOldValues } from './measureOldValues.ts';
 import { measureRoundTrips } from './measureRoundTrips.ts';
 import { observeOldMembers } from './observeOldMembers.ts';
@@ -237,7 +238,7 @@ function createFencing(state: string) {
       try {
         if (fencingToken > written()) marker.write(String(fencingToken));
       } catch (error) {
-        if (!onlyReads(envelope)) throw error;
+        if (!onlyReads(envelope.command)) throw error;
         unwritten = fencingToken;
       }
     },

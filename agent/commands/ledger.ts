@@ -4,7 +4,8 @@ import { rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { listFolder, readJson, writeDurably } from '../host/files.ts';
 import type { Log } from '../host/log.ts';
-import type { CommandEnvelope, CommandName, CommandOutcome, LedgerEntry } from '../protocol.ts';
+import { onlyReads } from '../protocol/commands.ts';
+import type { CommandEnvelope, CommandOutcome, LedgerEntry } from '../protocol.ts';
 
 export interface StoredCommand {
   readonly entry: LedgerEntry;
@@ -34,30 +35,9 @@ const keptDays = 30;
 /** How many ended commands stay in memory while the disk is full. */
 const keptInMemory = 200;
 
-/** These change nothing, so that it does no harm if an agent forgets them. */
-const reading: readonly CommandName[] = [
-  'describe',
-  'survey',
-  'surveyOldCluster',
-  'measureOldValues',
-  'observeOldMembers',
-  'measureRoundTrips',
-  'checkV2Store',
-  'awaitHealthy',
-  'awaitNewMember',
-  'awaitMemberGone',
-  'awaitNewVoter',
-  'awaitTiming',
-  'describeDrill',
-];
-
-export function onlyReads({ command }: CommandEnvelope): boolean {
-  return reading.includes(command);
-}
-
 /** A pause must work on a full root volume too, and the agent keeps it in memory then. */
-function mustBeNoted(envelope: CommandEnvelope): boolean {
-  return !onlyReads(envelope) && envelope.command !== 'pause';
+function mustBeNoted({ command }: CommandEnvelope): boolean {
+  return !onlyReads(command) && command !== 'pause';
 }
 
 export function openLedger(folder: string, log: Log = () => {}): Ledger {

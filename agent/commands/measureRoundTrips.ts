@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { clientPort, peerPort } from '#model/dns/addresses.ts';
 import { fallBackTo } from '../host/errors.ts';
 import { roundTripMs } from '../host/roundTrip.ts';
-import type { MeasuredRoundTrips, MeasureRoundTripsInput, RoundTrip } from '../protocol.ts';
+import type { Commands, MeasuredRoundTrips, RoundTrip } from '../protocol.ts';
 
 const tries = 6;
 const longestPauseMs = 1_000;
@@ -30,7 +30,7 @@ export interface MeasureContext {
  * ports, since members need both. Silent addresses are retried in parallel.
  */
 export async function measureRoundTrips(
-  { addresses, timeoutMs }: MeasureRoundTripsInput,
+  { addresses, timeoutMs }: Commands['measureRoundTrips']['input'],
   { identity, receivedAtMs }: MeasureContext,
 ): Promise<MeasuredRoundTrips> {
   const untilMs = receivedAtMs + silentDeadlines * timeoutMs;

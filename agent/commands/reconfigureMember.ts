@@ -5,7 +5,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { inactiveFunctionErrors, longestActivationMs } from '#model/reports/inactiveFunction.ts';
 import { AwsCallError } from '../clients/aws/awsErrors.ts';
 import { describeError } from '../host/errors.ts';
-import type { ReconfiguredMember, ReconfigureMemberInput } from '../protocol.ts';
+import type { Commands, ReconfiguredMember } from '../protocol.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
 import { poll } from './poll.ts';
 import { upgradeMember } from './upgradeMember.ts';
@@ -17,7 +17,7 @@ const untilActive = { everyMs: 5_000, withinMs: longestActivationMs };
 
 /** @throws Fault `CertificatesNotIssued` if the signer returns no matching certificates; as upgradeMember */
 export async function reconfigureMember(
-  input: ReconfigureMemberInput,
+  input: Commands['reconfigureMember']['input'],
   context: CommandContext,
 ): Promise<ReconfiguredMember> {
   const { identity, disk, transport } = context;
@@ -35,7 +35,10 @@ export async function reconfigureMember(
   return { ...security, member: identity.instanceId, downMs, waitedMs };
 }
 
-async function obtainCertificates(input: ReconfigureMemberInput, context: CommandContext): Promise<void> {
+async function obtainCertificates(
+  input: Commands['reconfigureMember']['input'],
+  context: CommandContext,
+): Promise<void> {
   const buildFault = (why: string) =>
     new Fault('CertificatesNotIssued', `${context.identity.instanceId} has no matching certificates: ${why}`);
   async function attempt(): Promise<string | null> {

@@ -1,41 +1,44 @@
 /** The commands of AdoptCluster, with input and result. */
 
+import * as v from 'valibot';
 import type { RecordSet } from '#model/dns/dnsRecords.ts';
 import type { Flags } from '#model/process/flags.ts';
 import type { OldRequests } from '#model/record/adoption.ts';
+import { type Declarations, returns, type TypesOf, timeoutMs, whole } from './declaration.ts';
 
-/** name -> input and result. All but the first two need the lock, and fail with `AdoptionStalled` after `timeoutMs`. */
-export interface AdoptionCommands {
-  /** Queries the cluster in the setting `adopt` from this instance. Changes nothing there. */
-  surveyOldCluster: { input: Record<never, never>; result: OldClusterSurvey };
-  /** Reads the old cluster's keys for a few seconds. `from`: the first one as base64; empty: the first of all. */
-  measureOldValues: { input: { readonly from: string }; result: MeasuredValues };
-  /** Creates the agents' user and the old lock keys, as far as they are needed. Waits until members may join. */
-  holdOldCluster: Step<object>;
-  /** Waits until `round` instances are healthy voters. */
-  awaitNewVoter: Step<Round>;
-  /** Moves the leadership to a new member, if the release can do that. */
-  takeLeadership: Step<object>;
-  /** Changes the old DNS names as the phase requires, and waits until the previous answers have expired. */
-  switchOldNames: Step<object>;
-  /** Returns the old members that still serve clients. */
-  observeOldMembers: { input: { readonly seconds: number; readonly timeoutMs: number }; result: InUse };
-  /** Removes one old member, or one new member during a rollback. */
-  removeAdoptionMember: Step<Round>;
-  /** Deletes the old lock keys. After a rollback, it also deletes the agents' user. */
-  releaseOldCluster: Step<object>;
-}
-
-interface Step<Result> {
-  input: AdoptionStep;
-  result: Result;
-}
-
-export interface AdoptionStep {
+const step = {
   /** Counts the repetitions of a state, from 1. */
-  readonly round: number;
-  readonly timeoutMs: number;
-}
+  round: whole(1, 1_000),
+  timeoutMs,
+};
+
+/** All but the first two run under the lock, and fail with `AdoptionStalled` after `timeoutMs`. */
+export const adoptionCommands = {
+  /** Queries the cluster in the setting `adopt` from this instance. Changes nothing there. */
+  surveyOldCluster: { input: {}, result: returns<OldClusterSurvey>(), onlyReads: true },
+  /** Reads the old cluster's keys for a few seconds. `from`: the first one as base64; empty: the first of all. */
+  measureOldValues: {
+    input: { from: v.pipe(v.string('text'), v.base64('a key as base64')) },
+    result: returns<MeasuredValues>(),
+    onlyReads: true,
+  },
+  /** Creates the agents' user and the old lock keys, as far as they are needed. Waits until members may join. */
+  holdOldCluster: { input: step, result: returns<object>(), needsLock: true },
+  /** Waits until `round` instances are healthy voters. */
+  awaitNewVoter: { input: step, result: returns<Round>(), onlyReads: true },
+  /** Moves the leadership to a new member, if the release can do that. */
+  takeLeadership: { input: step, result: returns<object>(), needsLock: true },
+  /** Changes the old DNS names as the phase requires, and waits until the previous answers have expired. */
+  switchOldNames: { input: step, result: returns<object>(), needsLock: true },
+  /** Returns the old members that still serve clients. */
+  observeOldMembers: { input: { seconds: whole(1, 3_600), timeoutMs }, result: returns<InUse>(), onlyReads: true },
+  /** Removes one old member, or one new member during a rollback. */
+  removeAdoptionMember: { input: step, result: returns<Round>(), needsLock: true },
+  /** Deletes the old lock keys. After a rollback, it also deletes the agents' user. */
+  releaseOldCluster: { input: step, result: returns<object>(), needsLock: true },
+} satisfies Declarations;
+
+export type AdoptionStep = TypesOf<typeof adoptionCommands>['awaitNewVoter']['input'];
 
 export interface Round {
   /** Number of the next round. */

@@ -1,34 +1,39 @@
 /** The commands of Drill, with input and result. The fencing token says which drill a command belongs to. */
 import type { DrillMeasures } from '#model/reports/drillMeasures.ts';
+import { freezeSeconds } from '#model/rules/drill.ts';
+import { boolean, type Declarations, memberName, returns, timeoutMs, whole } from './declaration.ts';
 
-/** name -> input and result */
-export interface DrillCommands {
+export const drillCommands = {
   /** Makes a follower's agent measure the cluster until the drill has ended. Returns after the first samples. */
-  watchDrill: { input: WatchDrillInput; result: { readonly watching: true } };
+  watchDrill: {
+    input: {
+      /** Name of the member that will fail. */
+      member: memberName,
+      /** Whether a new member takes its place. Otherwise it returns. */
+      isReplaced: boolean,
+      /** Milliseconds after which the agent stops measuring, also if it cannot read the lock. */
+      timeoutMs,
+    },
+    result: returns<{ readonly watching: true }>(),
+    needsLock: true,
+  },
   /** Fails with `UnsafeToStop` unless this member leads, and all members and their agents are healthy. */
-  confirmQuorum: { input: Record<never, never>; result: { readonly confirmed: true } };
+  confirmQuorum: { input: {}, result: returns<{ readonly confirmed: true }>(), needsLock: true },
   /** After the same check, kills etcd. The agent treats that as any crash. */
-  killEtcd: { input: Record<never, never>; result: CausedFailure };
+  killEtcd: { input: {}, result: returns<CausedFailure>(), needsLock: true },
   /** After the same check, stops etcd and the agent for a time. Returns just before they stand still. */
-  freezeMember: { input: FreezeInput; result: CausedFailure };
+  freezeMember: {
+    input: {
+      seconds: whole(freezeSeconds.least, freezeSeconds.most),
+      /** The freeze ends early if the other members have no quorum for this many milliseconds. */
+      writeGapMs: timeoutMs,
+    },
+    result: returns<CausedFailure>(),
+    needsLock: true,
+  },
   /** Returns what this agent knows about the drill. */
-  describeDrill: { input: Record<never, never>; result: DrillDescription };
-}
-
-export interface WatchDrillInput {
-  /** Name of the member that will fail. */
-  readonly member: string;
-  /** Whether a new member takes its place. Otherwise it returns. */
-  readonly isReplaced: boolean;
-  /** Milliseconds after which the agent stops measuring, also if it cannot read the lock. */
-  readonly timeoutMs: number;
-}
-
-export interface FreezeInput {
-  readonly seconds: number;
-  /** The freeze ends early if the other members have no quorum for this many milliseconds. */
-  readonly writeGapMs: number;
-}
+  describeDrill: { input: {}, result: returns<DrillDescription>(), needsLock: true, onlyReads: true },
+} satisfies Declarations;
 
 export interface CausedFailure {
   /** ISO 8601 */

@@ -1,19 +1,30 @@
 /** The commands of RecoverCluster and RestoreKeys, with input and result. */
 
+import * as v from 'valibot';
 import type { KeyOutcome, PutOptions } from '#model/data/restoredKeys.ts';
 import type { Space } from '#model/data/spaceForKeys.ts';
 import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
+import { type Declarations, type FieldsOf, matching, option, returns, timeoutMs } from './declaration.ts';
 
-/** name -> input and result */
-export interface RecoveryCommands {
+const putOptions = {
+  onlyMissing: option,
+  withLeases: option,
+  dryRun: option,
+  ignore: v.exactOptional(v.pipe(v.array(v.literal('space', 'space'), 'a list'), v.readonly())),
+} satisfies FieldsOf<PutOptions>;
+
+export const recoveryCommands = {
   /**
    * Stops etcd and uploads its data, so that RecoverCluster can replace this member. etcd stays down while it holds the
    * lock.
    */
-  storeMemberData: { input: { readonly timeoutMs: number }; result: StoredMemberData | null };
+  storeMemberData: { input: { timeoutMs }, result: returns<StoredMemberData | null>(), needsLock: true },
   /** Writes the keys in an object of the bucket, or compares them with the cluster. */
-  putKeys: { input: { readonly object: string } & PutOptions; result: PutKeys };
-}
+  putKeys: {
+    input: { object: matching(/^data\/[\w./-]{1,300}$/, 'a key that begins with data/'), ...putOptions },
+    result: returns<PutKeys>(),
+  },
+} satisfies Declarations;
 
 /** Numbers of keys. Agents of 1.0 return only `written` and `skipped`. */
 export interface PutKeys extends Readonly<Partial<Record<KeyOutcome, number>>> {

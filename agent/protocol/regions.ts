@@ -1,20 +1,42 @@
 /** The commands for members in two regions, their inputs and results. */
-import type { RaftTiming } from '#model/process/timing.ts';
 
-/** name -> input and result */
-export interface RegionCommands {
+import * as v from 'valibot';
+import { longestElectionMs, type RaftTiming } from '#model/process/timing.ts';
+import { type Declarations, type FieldsOf, returns, timeoutMs, whole } from './declaration.ts';
+
+const ipv4 = v.pipe(v.string('text'), v.ipv4('an IPv4 address'));
+const timing = v.strictObject<FieldsOf<RaftTiming>>({
+  heartbeatIntervalMs: whole(10, 10_000),
+  electionTimeoutMs: whole(50, longestElectionMs),
+});
+
+export const regionCommands = {
   /** Measures the round-trip time to other instances, whether or not their etcd runs. */
-  measureRoundTrips: { input: MeasureRoundTripsInput; result: MeasuredRoundTrips };
+  measureRoundTrips: {
+    input: {
+      /** Private IPv4 addresses. */
+      addresses: v.pipe(
+        v.array(ipv4, 'a list of IPv4 addresses'),
+        v.maxLength(15, 'at most 15 addresses'),
+        v.readonly(),
+      ),
+      /** Milliseconds for each attempt. A silent address is retried for thirty times as long. */
+      timeoutMs: whole(1, 60_000),
+    },
+    result: returns<MeasuredRoundTrips>(),
+    onlyReads: true,
+  },
   /** Waits until this member's etcd runs with a timing and is healthy. Its agent restarts it. */
-  awaitTiming: { input: AwaitTimingInput; result: TimedMember };
-}
-
-export interface MeasureRoundTripsInput {
-  /** Private IPv4 addresses. */
-  readonly addresses: readonly string[];
-  /** Milliseconds for each attempt. A silent address is retried for thirty times as long. */
-  readonly timeoutMs: number;
-}
+  awaitTiming: {
+    input: {
+      timing,
+      /** Milliseconds for this member and all that restart before it. The agent adds the time for reading their data. */
+      timeoutMs,
+    },
+    result: returns<TimedMember>(),
+    onlyReads: true,
+  },
+} satisfies Declarations;
 
 export interface RoundTrip {
   readonly address: string;
@@ -25,12 +47,6 @@ export interface RoundTrip {
 export interface MeasuredRoundTrips {
   readonly member: string;
   readonly roundTrips: readonly RoundTrip[];
-}
-
-export interface AwaitTimingInput {
-  readonly timing: RaftTiming;
-  /** Milliseconds for this member and all that restart before it. The agent adds the time for reading their data. */
-  readonly timeoutMs: number;
 }
 
 export interface TimedMember {

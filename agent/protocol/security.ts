@@ -1,22 +1,33 @@
 /** The commands that change a member's transport and certificates, their inputs and results. */
 
-import type { TransportMode } from '#model/record/start.ts';
+import * as v from 'valibot';
+import { type TransportMode, transports } from '#model/record/start.ts';
 import type { WantedCertificates } from '#model/security/transport.ts';
+import { type Declarations, type FieldsOf, matching, returns, timeoutMs } from './declaration.ts';
 
-/** name -> input and result */
-export interface SecurityCommands {
+const fingerprint = matching(/^[0-9a-f]{64}$/, 'a SHA-256 fingerprint: 64 hex digits');
+const wantedSecurity: FieldsOf<WantedSecurity> = {
+  transport: v.picklist(transports, transports.join(', ')),
+  trusted: v.pipe(v.array(fingerprint, 'a list of fingerprints'), v.maxLength(4, 'at most 4 fingerprints')),
+  issuer: v.union([fingerprint, v.literal('')], 'a fingerprint, or nothing'),
+};
+
+export const securityCommands = {
   /** Changes the transport or authority of a member: obtains matching certificates, and restarts etcd if necessary. */
-  reconfigureMember: { input: ReconfigureMemberInput; result: ReconfiguredMember };
-}
+  reconfigureMember: {
+    input: {
+      ...wantedSecurity,
+      /** Time to become healthy, in milliseconds. The time for reading its data is added. */
+      timeoutMs,
+    },
+    result: returns<ReconfiguredMember>(),
+    needsLock: true,
+  },
+} satisfies Declarations;
 
 /** The transport and certificates that a member must use. */
 export interface WantedSecurity extends WantedCertificates {
   readonly transport: TransportMode;
-}
-
-export interface ReconfigureMemberInput extends WantedSecurity {
-  /** Time to become healthy, in milliseconds. The time for reading its data is added. */
-  readonly timeoutMs: number;
 }
 
 export interface ReconfiguredMember extends WantedSecurity {

@@ -1,33 +1,62 @@
 /** The commands of an upgrade, their inputs and results. */
+
+import { boolean, type Declarations, matching, release, returns, timeoutMs, whole } from './declaration.ts';
 import type { Description } from './description.ts';
 import type { MemberSecurity } from './security.ts';
 
-/** name -> input and result */
-export interface UpgradeCommands {
+const versionWait = {
+  /** X.Y.0; empty: any. */
+  clusterVersion: matching(/^(\d\.\d\.0)?$/, 'X.Y.0, or nothing'),
+  /** Milliseconds before the command fails with `ClusterVersionNotReached`. */
+  timeoutMs,
+};
+
+export const upgradeCommands = {
   /** Collects what an upgrade has to know about this member. */
-  survey: { input: Record<never, never>; result: Survey };
+  survey: { input: {}, result: returns<Survey>(), onlyReads: true },
   /** Installs an etcd release beside the existing ones. */
-  installRelease: { input: { readonly version: string }; result: { readonly version: string } };
+  installRelease: { input: { version: release }, result: returns<{ readonly version: string }>() },
   /**
    * Upgrades a member: drains it, hands over the leadership, restarts etcd with the release, waits until it is healthy.
    */
-  upgradeMember: { input: UpgradeMemberInput; result: UpgradedMember };
+  upgradeMember: {
+    input: {
+      /** X.Y.Z */
+      version: release,
+      /** Entries between two raft snapshots; 0: etcd's own default. */
+      snapshotCount: whole(0, 1_000_000),
+      /** Whether the v2 API is enabled where that is not the default: 3.4 and 3.5. */
+      v2Api: boolean,
+      /** Time to become healthy, in milliseconds. The time for reading its data is added. */
+      timeoutMs,
+    },
+    result: returns<UpgradedMember>(),
+    needsLock: true,
+  },
   /** Enables a downgrade, and waits until this member has the older storage version. */
-  prepareDowngrade: { input: AwaitClusterVersionInput; result: { readonly member: string } };
+  prepareDowngrade: { input: versionWait, result: returns<{ readonly member: string }>(), needsLock: true },
   /** Waits until this member reports the cluster version and has answered a write and a read. */
-  awaitClusterVersion: { input: AwaitClusterVersionInput; result: ReportedVersion };
+  awaitClusterVersion: { input: versionWait, result: returns<ReportedVersion>() },
   /** Uploads a backup of this member to the cluster's bucket. */
-  backUp: { input: BackUpInput; result: BackedUp };
+  backUp: {
+    input: {
+      /** Part of the object's name. */
+      operation: matching(/^[\w.-]{1,100}$/, 'up to 100 letters, digits and . _ -'),
+      /** Milliseconds for the whole backup. */
+      timeoutMs,
+    },
+    result: returns<BackedUp>(),
+  },
   /** Deletes every key of the v2 store, through this member. */
-  deleteV2Keys: { input: Record<never, never>; result: { readonly deleted: readonly string[] } };
+  deleteV2Keys: { input: {}, result: returns<{ readonly deleted: readonly string[] }>(), needsLock: true },
   /** Searches this member's newest snapshot and log for keys of the v2 API. */
-  checkV2Store: { input: Record<never, never>; result: { readonly member: string } };
+  checkV2Store: { input: {}, result: returns<{ readonly member: string }>(), onlyReads: true },
   /** Writes entries until this member has taken a raft snapshot that covers all entries present at the start. */
   takeRaftSnapshot: {
-    input: { readonly timeoutMs: number };
-    result: { readonly member: string; readonly snapshotIndex: number };
-  };
-}
+    input: { timeoutMs },
+    result: returns<{ readonly member: string; readonly snapshotIndex: number }>(),
+  },
+} satisfies Declarations;
 
 /** Result of `survey`; sizes in bytes. */
 export interface Survey {
@@ -59,17 +88,6 @@ export interface Survey {
   readonly v2Problem: string;
 }
 
-export interface UpgradeMemberInput {
-  /** X.Y.Z */
-  readonly version: string;
-  /** Entries between two raft snapshots; 0: etcd's own default. */
-  readonly snapshotCount: number;
-  /** Whether the v2 API is enabled where that is not the default: 3.4 and 3.5. */
-  readonly v2Api: boolean;
-  /** Time to become healthy, in milliseconds. The time for reading its data is added. */
-  readonly timeoutMs: number;
-}
-
 export interface UpgradedMember {
   readonly member: string;
   readonly version: string;
@@ -81,13 +99,6 @@ export interface UpgradedMember {
   readonly waitedMs: number;
 }
 
-export interface BackUpInput {
-  /** Part of the object's name. */
-  readonly operation: string;
-  /** Milliseconds for the whole backup. */
-  readonly timeoutMs: number;
-}
-
 export interface BackedUp {
   readonly member: string;
   /** Key in the cluster's bucket. */
@@ -95,13 +106,6 @@ export interface BackedUp {
   readonly bytes: number;
   /** Hex. */
   readonly sha256: string;
-}
-
-export interface AwaitClusterVersionInput {
-  /** X.Y.0; empty: any. */
-  readonly clusterVersion: string;
-  /** Milliseconds before the command fails with `ClusterVersionNotReached`. */
-  readonly timeoutMs: number;
 }
 
 export interface ReportedVersion {

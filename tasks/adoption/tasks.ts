@@ -1,6 +1,6 @@
 /** The tasks of AdoptCluster. */
 import type { AdoptionPhase, OldCluster, OldRequests } from '#model/record/adoption.ts';
-import type { AdoptionCommands } from '../../agent/protocol.ts';
+import type { adoptionCommands } from '../../agent/protocol.ts';
 import { commandAccess, lockAccess, type Permissions } from '../shared/permissions.ts';
 import type { AgentTask, LockHolder } from '../shared/tasks.ts';
 
@@ -24,7 +24,9 @@ export interface AdoptionTasks {
   reportAdoption: { input: LockHolder & { request: AdoptionRequest; plan?: AdoptionPlan }; output: AdoptionReport };
 }
 
-export type AdoptionCommand = Exclude<keyof AdoptionCommands, 'surveyOldCluster' | 'measureOldValues'> | 'backUp';
+export type AdoptionCommand =
+  | Exclude<keyof typeof adoptionCommands, 'surveyOldCluster' | 'measureOldValues'>
+  | 'backUp';
 
 export interface AdoptionRequest {
   readonly action: 'adopt' | 'resume' | 'rollBack' | 'abandon' | 'finish';

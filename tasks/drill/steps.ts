@@ -1,7 +1,7 @@
 /** The tasks of Drill under the lock. Each can be repeated: an agent causes the failure of one drill only once. */
 import { Fault } from '#model/reports/faults.ts';
 import { freezeSeconds } from '#model/rules/drill.ts';
-import type { Commands, DrillCommands, WatchedDrill } from '../../agent/protocol.ts';
+import type { Commands, drillCommands, WatchedDrill } from '../../agent/protocol.ts';
 import { hasEnded } from '../aws/executions.ts';
 import { findInstance, terminateWithoutShutdown } from '../aws/instances.ts';
 import { audit } from '../aws/record.ts';
@@ -94,7 +94,7 @@ async function readWitness(drill: OfDrill): Promise<WatchedDrill> {
  * @param attempt an agent answers the same attempt with its first outcome
  * @throws Fault of the command, or `InstanceNotReachable` if it has not ended yet, so that the state repeats it
  */
-async function runCommand<Name extends keyof DrillCommands>(
+async function runCommand<Name extends keyof typeof drillCommands>(
   { execution, token }: LockHolder,
   instanceId: string,
   command: Name,

@@ -97,7 +97,7 @@ export function queryEach<Name extends Question>(instanceIds: readonly string[],
   return Promise.all(
     instanceIds.map(async (instanceId) => {
       const askedAtMs = Date.now();
-      const answer = await queryAgent(instanceId, execution, command, {});
+      const answer = await queryAgent(instanceId, execution, command, {} as Commands[Name]['input']);
       return { instanceId, ...answer, askedAtMs, answeredAtMs: Date.now() };
     }),
   );

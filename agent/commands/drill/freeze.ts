@@ -6,13 +6,13 @@ import { signalEtcd } from '../../host/etcdSignals.ts';
 import { type AgentEnvironment, layoutBelow } from '../../host/layout.ts';
 import type { Log } from '../../host/log.ts';
 import { markersOnRoot } from '../../host/markers.ts';
-import type { FreezeInput, FreezeState } from '../../protocol.ts';
+import type { Commands, FreezeState } from '../../protocol.ts';
 import type { FreezeTask } from './freezeProcess.ts';
 import type { OtherMember } from './lastCheck.ts';
 
 /** Freezes this agent and its etcd, and resolves after the thaw. Never throws. */
 export async function runFreeze(
-  input: FreezeInput,
+  input: Commands['freezeMember']['input'],
   others: readonly OtherMember[],
   environment: AgentEnvironment,
   log: Log,

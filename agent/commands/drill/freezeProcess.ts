@@ -10,16 +10,16 @@ import { inputOfChild } from '../../host/childProcess.ts';
 import { signalCommand, signalEtcd } from '../../host/etcdSignals.ts';
 import type { AgentEnvironment } from '../../host/layout.ts';
 import { startThawTimer } from '../../host/thawTimer.ts';
-import type { FreezeInput, FreezeState } from '../../protocol.ts';
+import type { Commands, FreezeState } from '../../protocol.ts';
 import type { OtherMember } from './lastCheck.ts';
 
 /** The line that the agent sends to this process. */
-export interface FreezeTask extends FreezeInput {
+export type FreezeTask = Commands['freezeMember']['input'] & {
   readonly agentPid: number;
   readonly others: readonly OtherMember[];
   /** null: plain HTTP. */
   readonly identity: TlsIdentity | null;
-}
+};
 
 const callTimeoutMs = 1_500;
 const checkEveryMs = 250;

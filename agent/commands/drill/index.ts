@@ -4,7 +4,7 @@ import type { AgentBasics } from '../../duties/ground/basics.ts';
 import { signalEtcd } from '../../host/etcdSignals.ts';
 import type { AgentEnvironment } from '../../host/layout.ts';
 import { markersOnRoot } from '../../host/markers.ts';
-import type { CausedFailure, DrillDescription, FreezeInput, WatchDrillInput } from '../../protocol.ts';
+import type { CausedFailure, Commands, DrillDescription } from '../../protocol.ts';
 import type { CommandContext } from '../commandContext.ts';
 import { runFreeze } from './freeze.ts';
 import { afterLastCheck } from './lastCheck.ts';
@@ -12,10 +12,10 @@ import { type DrillWatch, startWatch } from './watch.ts';
 
 /** protocol/drill.ts describes them. */
 export interface Drills {
-  watch(input: WatchDrillInput, context: CommandContext): Promise<{ readonly watching: true }>;
+  watch(input: Commands['watchDrill']['input'], context: CommandContext): Promise<{ readonly watching: true }>;
   confirmQuorum(context: CommandContext): Promise<{ readonly confirmed: true }>;
   killEtcd(context: CommandContext): Promise<CausedFailure>;
-  freeze(input: FreezeInput, context: CommandContext): Promise<CausedFailure>;
+  freeze(input: Commands['freezeMember']['input'], context: CommandContext): Promise<CausedFailure>;
   describe(fencingToken: number): DrillDescription;
 }
 

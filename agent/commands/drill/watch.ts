@@ -14,7 +14,7 @@ import { createEtcdClient, readEtcdVersion } from '../../clients/etcd/etcdClient
 import { writeNothing } from '../../clients/etcd/etcdProbeWrite.ts';
 import { findPeer } from '../../duties/ground/view/peers.ts';
 import { describeError, fallBackTo } from '../../host/errors.ts';
-import type { WatchDrillInput, WatchedDrill } from '../../protocol.ts';
+import type { Commands, WatchedDrill } from '../../protocol.ts';
 import type { CommandContext } from '../commandContext.ts';
 import { poll } from '../poll.ts';
 import { drillPatience, listMembersBesides, readWhetherDrillRuns } from './lastCheck.ts';
@@ -34,7 +34,11 @@ const silentAllowedMs = 5_000;
  * Takes the first samples, and continues in the background until the drill has ended.
  * @throws Fault `UnsafeToStop` if the cluster cannot be measured
  */
-export function startWatch(input: WatchDrillInput, context: CommandContext, aws: Aws): Promise<DrillWatch> {
+export function startWatch(
+  input: Commands['watchDrill']['input'],
+  context: CommandContext,
+  aws: Aws,
+): Promise<DrillWatch> {
   return poll(
     drillPatience,
     () => beginSampling(input, context, aws).catch(describeError),
@@ -44,7 +48,7 @@ export function startWatch(input: WatchDrillInput, context: CommandContext, aws:
 
 /** @throws Error if a first sample fails. Nothing continues then */
 async function beginSampling(
-  { member, isReplaced, timeoutMs }: WatchDrillInput,
+  { member, isReplaced, timeoutMs }: Commands['watchDrill']['input'],
   context: CommandContext,
   aws: Aws,
 ): Promise<DrillWatch> {

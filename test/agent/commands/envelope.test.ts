@@ -77,7 +77,7 @@ describe('a command', () => {
     [
       'an unknown verb',
       encode({ ...describeCommand, command: 'destroy' }),
-      'command is "destroy"; allowed: describe, awaitHealthy, awaitNewMember, awaitMemberGone, survey, installRelease',
+      'command is "destroy"; allowed: describe, awaitHealthy, awaitNewMember, awaitMemberGone, pause, survey, installRelease',
     ],
     ['no verb', encode({ id: 'a', input: {} }), 'command'],
     ['no id', encode({ command: 'describe', input: {} }), 'the command lacks the field id'],
