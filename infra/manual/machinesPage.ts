@@ -1,5 +1,6 @@
 /** The text of docs/state-machines.md and its pictures, from the definitions and the inputs' schemas. */
 import * as v from 'valibot';
+import { latestPatch } from '#model/versions/minors.ts';
 import type { MachineInput } from '../../tasks/input/machineInput.ts';
 import { internalMachines, machineInputs } from '../../tasks/inputs.ts';
 import { stateNames } from '../../workflows/states/stateNames.ts';
@@ -29,7 +30,7 @@ An invalid input fails with \`InvalidInput\`, and changes nothing. \`Comment\` i
 
 | value | also accepted | refused |
 | --- | --- | --- |
-| version | \`"v3.6.18"\`. For \`"3.6"\` and \`"latest"\`, the plan names the newest available release | the number \`3.6\` |
+| version | \`"v${latestPatch('3.6')}"\`. For \`"3.6"\` and \`"latest"\`, the plan names the newest available release | the number \`3.6\` |
 | time | \`"2026-12-17 15:02:10 +0100"\`, the output of \`date -u\`, \`"10m ago"\` | no zone, \`CST\`, November 31 |
 | seconds, milliseconds | \`"5m"\`, \`"1h30m"\`, \`"250ms"\` | \`"1:30"\` |
 

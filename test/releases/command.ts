@@ -2,24 +2,28 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defaultLambdaRuntime, listPlatformEnds, preferredNode } from '#model/versions/platforms.ts';
+import { defaultEtcdVersion } from '../../infra/cdk/settings/settingsSchema.ts';
 import { goEnvironment } from '../../infra/local/etcd/build.ts';
 import { runProgram } from '../../infra/local/etcd/program.ts';
-import { findNewReleases, type NewPatch, replaceRelease } from './compare.ts';
+import { currentReleases } from '../etcdVersions.ts';
+import { listUnpinned, pinChecksums } from './checksums.ts';
+import { findNewReleases, type NewPatch } from './compare.ts';
 
 const usage = `Usage: npm run releases -- [--apply]
 
 Compares the releases of etcd that this project knows with the published ones, and checks the ends of
-its platforms. Exits with 1, and prints the steps to take, if something has aged. It needs Go.
+its platforms. Exits with 1, and prints the steps to take, if something has aged, or if a current release
+has no pinned checksums. It needs Go.
 
-  --apply   writes the recipes of the new patch releases, and names them in the code, the tests and the manual`;
+  --apply   moves to the new patch releases, and pins the missing checksums, which it reads from GitHub`;
 
 const stepsByHand = [
   "Read etcd's changelog. Add a fix of auth to agent/model/versions/roleBypasses.ts and docs/users.md, and a defect to hops.ts.",
-  'Tests that deploy an earlier commit keep the former release: add it to formerDefaults in test/etcdVersions.ts.',
-  'Review the difference, add a line to CHANGELOG.md, and run npm run docs and .ci/run.',
+  'Review the difference, add a line to CHANGELOG.md, and run .ci/run.',
 ];
 
 const project = join(import.meta.dirname, '../..');
+const checksumsFile = join(project, 'agent/model/versions/checksums.json');
 
 /** etcd has Go modules since 3.5. The minors before it get no more releases. */
 async function readTags(): Promise<readonly string[]> {
@@ -42,13 +46,28 @@ async function writeRecipe(program: 'etcd' | 'etcdutl', { known, published }: Ne
 
 async function apply(patch: NewPatch): Promise<void> {
   for (const program of ['etcd', 'etcdutl'] as const) await writeRecipe(program, patch);
-  const found = await runProgram('git', ['grep', '-I', '--name-only', '--fixed-strings', patch.known], {
-    cwd: project,
-  });
-  for (const file of found.trim().split('\n')) {
-    const path = join(project, file);
-    writeFileSync(path, replaceRelease(file, readFileSync(path, 'utf8'), patch));
+  moveField('agent/model/versions/minors.ts', (release) => `latestPatch: '${release}'`, patch);
+  // Users copy these settings.
+  if (patch.known === defaultEtcdVersion)
+    for (const file of ['cdk.json', 'docs/deploying.md'])
+      moveField(file, (release) => `"etcdVersion": "${release}"`, patch);
+}
+
+function moveField(file: string, formatField: (release: string) => string, { known, published }: NewPatch): void {
+  const text = readFileSync(join(project, file), 'utf8');
+  if (!text.includes(formatField(known))) throw new Error(`${file} does not contain ${formatField(known)}`);
+  writeFileSync(join(project, file), text.replace(formatField(known), formatField(published)));
+}
+
+/** Pins the checksums that the newest releases lack. Returns the releases for which that has failed. */
+async function pinMissing(patches: readonly NewPatch[]): Promise<readonly string[]> {
+  // This process has loaded the table before it was changed.
+  const newest = currentReleases.map((release) => patches.find(({ known }) => known === release)?.published ?? release);
+  for (const release of listUnpinned(checksumsFile, newest)) {
+    console.log(`Pinning the checksums of etcd ${release}`);
+    await pinChecksums(checksumsFile, release).catch((error: Error) => console.error(error.message));
   }
+  return listUnpinned(checksumsFile, newest);
 }
 
 function printSteps(heading: string, steps: readonly string[]): void {
@@ -61,6 +80,7 @@ async function main(isApplying: boolean): Promise<number> {
   const published = patches.map((patch) => patch.published).join(', ');
   if (patches.length > 0 && isApplying) {
     for (const patch of patches) await apply(patch);
+    await runProgram(process.execPath, ['infra/manual/command.ts'], { cwd: project });
     printSteps(`The project now names etcd ${published}. Left to do:`, stepsByHand);
   } else if (patches.length > 0)
     printSteps(`etcd has released ${published}:`, ['Run npm run releases -- --apply.', ...stepsByHand]);
@@ -70,8 +90,14 @@ async function main(isApplying: boolean): Promise<number> {
     console.log(
       `The product reports: "${text}". Move to its successor, and add that to agent/model/versions/platforms.ts.`,
     );
-  if (patches.length + minors.length + ends.length === 0) console.log('Nothing has aged.');
-  return (isApplying ? 0 : patches.length) + minors.length + ends.length > 0 ? 1 : 0;
+  const unpinned = isApplying ? await pinMissing(patches) : listUnpinned(checksumsFile, currentReleases);
+  for (const release of unpinned)
+    console.log(
+      `etcd ${release} has no pinned checksums. Run npm run releases -- --apply on a machine that reaches GitHub.`,
+    );
+  const otherFindings = minors.length + ends.length + unpinned.length;
+  if (patches.length + otherFindings === 0) console.log('Nothing has aged.');
+  return (isApplying ? 0 : patches.length) + otherFindings > 0 ? 1 : 0;
 }
 
 const given = process.argv.slice(2).join(' ');

@@ -1,6 +1,10 @@
+import { globSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
-import { findNewReleases, replaceRelease } from './compare.ts';
+import { currentReleases } from '../etcdVersions.ts';
+import { expectLabelled } from '../jest/expectations.ts';
+import { project, textOf } from '../pages.ts';
+import { findNewReleases } from './compare.ts';
 
 const known = latestPatch('3.6');
 
@@ -18,10 +22,14 @@ test('the highest new patch and each new minor are found', () => {
   });
 });
 
-test('only that release is replaced, and not where a fact is about it', () => {
-  const patch = { known: '3.6.1', published: '3.6.2' };
-  const text = "'3.6.1', 3.6.10, 13.6.1, 10.3.6.1 and v3.6.1.";
-  expect(replaceRelease('cdk.json', text, patch)).toBe("'3.6.2', 3.6.10, 13.6.1, 10.3.6.1 and v3.6.2.");
-  for (const file of ['agent/model/versions/roleBypasses.ts', 'agent/model/versions/releases.ts', 'CHANGELOG.md'])
-    expect(replaceRelease(file, text, patch)).toBe(text);
+test('no test names a current release, unless it has a fact about that number', () => {
+  const withFacts = /recordedPatches|authWarnings|roleBypasses|etcdVersions|earlierReleases|olderSources/;
+  // Also with the escapes of a regular expression, and as in the name of an execution.
+  const anySpelling = currentReleases.join('|').replaceAll('.', '[._\\\\]+');
+  const current = new RegExp(`(?<![0-9.])(${anySpelling})(?![0-9])`);
+  const files = globSync('test/**/*.ts', { cwd: project }).filter((file) => !withFacts.test(file));
+  expectLabelled(
+    files.filter((file) => current.test(textOf(file))),
+    "use latestPatch('X.Y') in these files",
+  ).toEqual([]);
 });

@@ -25,13 +25,3 @@ export function findNewReleases(tags: readonly string[]): NewReleases {
   const unknown = releases.map(getMinor).filter((minor) => !minors.some((known) => known === minor));
   return { patches, minors: [...new Set(unknown)] };
 }
-
-/** These state facts about a certain release, which stay true. */
-const lastingFiles =
-  /^(CHANGELOG\.md|docs\/(users|updating|sizing|internals\/performance)\.md|infra\/local\/etcd\/recipes\/|.*\/roleBypasses\.|.*\/(authWarnings|releases)\.(test\.)?ts)/;
-
-/** Returns the text of a file of the project with the published release in place of the known one. */
-export function replaceRelease(file: string, text: string, { known, published }: NewPatch): string {
-  if (lastingFiles.test(file)) return text;
-  return text.replaceAll(new RegExp(`(?<![\\d.])${known.replaceAll('.', '\\.')}(?!\\d|\\.\\d)`, 'g'), published);
-}

@@ -39,8 +39,9 @@ const downgrade = {
   source: 'etcd Documentation downgrade_3_6, downgrade_3_7',
 } as const;
 
-/** By the minor that the hop leads to. A minor without a row has no requirements. */
-const table: Readonly<Partial<Record<Minor, HopFacts>>> = {
+/** By the minor that the hop leads to. */
+const table: Readonly<Record<Minor, HopFacts>> = {
+  '2.0': {},
   '2.1': {
     leastPatch: {
       value: '2.0.3',
@@ -48,6 +49,8 @@ const table: Readonly<Partial<Record<Minor, HopFacts>>> = {
       source: 'etcd Documentation/upgrade_2_1.md',
     },
   },
+  '2.2': {},
+  '2.3': {},
   '3.0': {
     swapOnly: {
       value: true,
@@ -73,6 +76,7 @@ const table: Readonly<Partial<Record<Minor, HopFacts>>> = {
       source: oldEntries,
     },
   },
+  '3.2': {},
   '3.3': {
     leastPatchWithAuth: {
       value: '3.2.31',
@@ -80,6 +84,7 @@ const table: Readonly<Partial<Record<Minor, HopFacts>>> = {
       source: 'etcd issue 11689',
     },
   },
+  '3.4': {},
   '3.5': {
     v3Key: {
       value: true,
@@ -132,9 +137,12 @@ const table: Readonly<Partial<Record<Minor, HopFacts>>> = {
   },
 };
 
+/** The minors from which etcd can return to the previous one, newest first. */
+export const downgradableMinors: readonly Minor[] = minors.filter((minor) => table[minor].downgrade).reverse();
+
 /** Returns the requirements of the hop to this minor. */
 export function getHopFacts(minor: Minor): HopFacts {
-  return table[minor] ?? {};
+  return table[minor];
 }
 
 /** Returns why a member cannot be rolled back to the older release; null if its data allows it. */

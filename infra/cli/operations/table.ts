@@ -1,5 +1,7 @@
 /** The commands that start a state machine: their options, and what they destroy. Pure. */
 import { type Failure, freezeSeconds } from '#model/rules/drill.ts';
+import { downgradableMinors } from '#model/versions/hops.ts';
+import { latestPatch } from '#model/versions/minors.ts';
 import { minors } from '#model/versions/versions.ts';
 import type { machineInputs } from '../../../tasks/inputs.ts';
 
@@ -74,9 +76,9 @@ export const operations = {
   upgrade: {
     machine: 'RollingUpgrade',
     synopsis: '--to X.Y.Z',
-    about: `Upgrades etcd, ${minors[0]} to ${minors.at(-1)}, one minor and one member at a time. From 3.7 and 3.6, it can go back as far as 3.5.\nA halted or paused upgrade holds the lock until you resume, roll back or abandon it.`,
+    about: `Upgrades etcd, ${minors[0]} to ${minors.at(-1)}, one minor and one member at a time. From ${downgradableMinors.join(' and ')}, it can go back as far as 3.5.\nA halted or paused upgrade holds the lock until you resume, roll back or abandon it.`,
     options: {
-      to: { field: 'to', argument: 'X.Y.Z', text: 'target release, such as 3.6.18, 3.6 or latest' },
+      to: { field: 'to', argument: 'X.Y.Z', text: `target release, such as ${latestPatch('3.6')}, 3.6 or latest` },
       'dry-run': dryRun,
       strategy: {
         field: 'strategy',

@@ -1,5 +1,5 @@
 /** Plans the hops to an older minor release, by etcd's downgrade protocol. Pure. */
-import { getHopFacts, previousMinor } from '#model/versions/hops.ts';
+import { downgradableMinors, getHopFacts, previousMinor } from '#model/versions/hops.ts';
 import { compareVersions, findHighestVersion, type Minor, parseMinor } from '#model/versions/versions.ts';
 import type { Hop } from '../tasks.ts';
 import { type Ladder, type LadderFacts, plainHop } from './hop.ts';
@@ -34,7 +34,8 @@ function whyNoDowngrade({ versions }: LadderFacts, from: string, to: string): st
   const [lowest = from] = [...versions].sort(compareVersions);
   if (parseMinor(lowest) === parseMinor(to))
     return `members run ${lowest} and ${from}: an upgrade to ${parseMinor(from)} is unfinished. Finish it with a target of ${parseMinor(from)} or later, or roll it back while it is halted. If it was abandoned, terminate the instances that run ${from}, one by one`;
-  return `etcd does not support a downgrade from ${parseMinor(from)} to ${parseMinor(to)}, only from 3.7 to 3.6 and from 3.6 to 3.5. RecoverCluster with {"to": TIME} returns the cluster to a time before the upgrade, with the release of that time and without the later writes. To keep them, deploy a new cluster with ${parseMinor(to)} and copy the keys`;
+  const supported = downgradableMinors.map((minor) => `from ${minor} to ${previousMinor(minor)}`).join(' and ');
+  return `etcd does not support a downgrade from ${parseMinor(from)} to ${parseMinor(to)}, only ${supported}. RecoverCluster with {"to": TIME} returns the cluster to a time before the upgrade, with the release of that time and without the later writes. To keep them, deploy a new cluster with ${parseMinor(to)} and copy the keys`;
 }
 
 function refused(reason: string): Ladder {

@@ -3,13 +3,13 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { latestPatch } from '#model/versions/minors.ts';
 import { releaseArchive } from '../../../infra/local/etcd/archive.ts';
 import { createdCluster, type TestCluster } from '../support/cluster.ts';
 import { replace, settled } from '../support/group.ts';
 import { layoutOf } from '../support/instanceFiles.ts';
 
-const etcd = latestPatch('3.5');
+/** It has no pinned checksum, so the tasks accept the archive that this test packs. */
+const etcd = '3.5.36';
 /** Module that simulates GitHub in the processes of the tasks. */
 const github = join(tmpdir(), `github-${process.pid}.mjs`);
 let cluster: TestCluster;
@@ -55,7 +55,7 @@ test('a new member installs the release from the bucket', async () => {
   await replace(cluster, first?.instanceId ?? '');
   const members = await settled(cluster, 3);
   expect(members.map(({ instanceId }) => instanceId)).not.toContain(first?.instanceId);
-  const source = expect.stringMatching(`^s3://.*/releases/etcd-v${latestPatch('3.5')}-linux-`);
+  const source = expect.stringMatching(`^s3://.*/releases/etcd-v${etcd}-linux-`);
   expect(await sources()).toEqual([[source], [source], [source]]);
 });
 
