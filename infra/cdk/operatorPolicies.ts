@@ -114,6 +114,8 @@ function rowsOf({ cluster, partition, account, regions, hostedZoneId = '*' }: Op
       when: { StringEquals: { [`ssm:resourceTag/${clusterTag}`]: cluster } },
     },
     Record: { read: ['dynamodb:GetItem'], operate: ['dynamodb:PutItem'], on: table, when: ofPartition(cluster) },
+    // For a pause in DynamoDB's console.
+    Table: { operate: ['dynamodb:DescribeTable'], on: table },
     Clients: { read: ['dynamodb:Query'], on: table, when: ofPartition(authorityPartition(cluster)) },
     Names: { read: ['route53:ListResourceRecordSets'], on: [`arn:${partition}:route53:::hostedzone/${hostedZoneId}`] },
     Logs: {
@@ -132,6 +134,7 @@ function rowsOf({ cluster, partition, account, regions, hostedZoneId = '*' }: Op
         'cloudwatch:ListDashboards',
         'states:ListStateMachines',
       ],
+      operate: ['dynamodb:ListTables'],
       on: ['*'],
     },
     Dashboard: {

@@ -73,6 +73,8 @@ const ofConsoles: readonly (readonly [action: string, resource: string, least: O
   ['states:DescribeStateMachineForExecution', upgrade, 'read'],
   ['states:RedriveExecution', upgrade, 'operate'],
   ['states:StopExecution', upgrade, 'operate'],
+  ['dynamodb:ListTables', '*', 'operate'],
+  ['dynamodb:DescribeTable', 'arn:aws:dynamodb:eu-west-1:123456789012:table/etcd-shop', 'operate'],
   ['cloudwatch:ListDashboards', '*', 'read'],
   ['cloudwatch:GetDashboard', 'arn:aws:cloudwatch::123456789012:dashboard/etcd-shop-eu-west-1', 'read'],
   ['cloudwatch:GetDashboard', 'arn:aws:cloudwatch::123456789012:dashboard/etcd-shop', 'read'],
