@@ -1,4 +1,5 @@
 /** Keeps groups at their desired capacity. Launches and terminations run one after the other. */
+
 import type { Ec2 } from '../ec2/index.ts';
 import type { LaunchSpecification } from '../ec2/instance.ts';
 import { atomically, type Documents, documents } from '../wire/documents.ts';
@@ -12,8 +13,9 @@ import {
   nextSteps,
   zoneToFill,
 } from './group.ts';
+import { type Habits, predictableHabits } from './habits.ts';
 import { createLifecycle, type Lifecycle } from './lifecycle.ts';
-import { createTimers, nextEventMs, usualRebalanceDelayMs } from './timers.ts';
+import { createTimers, nextEventMs } from './timers.ts';
 
 export interface AutoScalingOptions {
   readonly ec2: Ec2;
@@ -41,8 +43,8 @@ export interface Capacity {
   stable(name: string): Promise<string | null>;
   /** Resolves once the group and all its instances are deleted. */
   deleted(name: string): Promise<void>;
-  /** See `AutoScaling.rebalanceAfter`. */
-  rebalanceAfter(delayMs: number): void;
+  /** See `AutoScaling.changeHabits`. */
+  changeHabits(changes: Partial<Habits>): void;
   reconcile(): Promise<void>;
   start(): void;
   stop(): Promise<void>;
@@ -53,7 +55,7 @@ export function createCapacity(context: LocalContext, { ec2, specification }: Au
   const members = documents<GroupMember>(context.database, 'autoscaling_instances');
   const failures = new Map<string, string>();
   const timers = createTimers();
-  let rebalanceDelayMs = usualRebalanceDelayMs;
+  let habits = predictableHabits;
   let running = false;
   let turn: Promise<void> = Promise.resolve();
   const deletions = new Map<string, () => void>();
@@ -93,7 +95,7 @@ export function createCapacity(context: LocalContext, { ec2, specification }: Au
 
   function step(group: Group): void {
     checkHealth(group);
-    const next = nextSteps(group, membersOf(group));
+    const next = nextSteps(group, membersOf(group), habits);
     for (const { instanceId, cause } of next.terminate) terminate(memberOf(instanceId), cause);
     for (const zone of next.launch) launch(group, zone);
     planRebalancing(group);
@@ -103,12 +105,12 @@ export function createCapacity(context: LocalContext, { ec2, specification }: Au
 
   function planRebalancing(group: Group): void {
     const timer = `zones of ${group.name}`;
-    if (zoneToFill(group, membersOf(group)) === null) timers.cancel(timer);
-    else timers.ensure(timer, rebalanceDelayMs, () => rebalance(find(group.name)));
+    if (zoneToFill(group, membersOf(group), habits) === null) timers.cancel(timer);
+    else timers.ensure(timer, habits.drawRebalanceDelayMs(), () => rebalance(find(group.name)));
   }
 
   function rebalance(group: Group): void {
-    const zone = zoneToFill(group, membersOf(group));
+    const zone = zoneToFill(group, membersOf(group), habits);
     if (zone === null) return;
     context.log(`${group.name}: launching an instance in ${zone} to balance the zones`);
     launch(group, zone, { rebalances: true });
@@ -208,8 +210,8 @@ export function createCapacity(context: LocalContext, { ec2, specification }: Au
     setCapacity,
     terminate,
     reconcile,
-    rebalanceAfter(delayMs) {
-      rebalanceDelayMs = delayMs;
+    changeHabits(changes) {
+      habits = { ...habits, ...changes };
       timers.cancelAll();
       void reconcile();
     },

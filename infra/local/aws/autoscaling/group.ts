@@ -1,4 +1,5 @@
 /** Decides the next steps of an Auto Scaling group. Pure. */
+import { type Habits, predictableHabits } from './habits.ts';
 
 export interface Group {
   readonly name: string;
@@ -75,7 +76,11 @@ const unhealthy = 'an instance was taken out of service in response to a health 
  * fewest, and terminates the oldest surplus ones in the zone with the most. Skips suspended processes unless the group
  * is being deleted.
  */
-export function nextSteps(group: Group, members: readonly GroupMember[]): NextSteps {
+export function nextSteps(
+  group: Group,
+  members: readonly GroupMember[],
+  habits: Habits = predictableHabits,
+): NextSteps {
   if (group.deleting) {
     const left = members.filter((member) => !isTerminating(member));
     return { terminate: left.map(({ instanceId }) => ({ instanceId, cause: 'the group is deleted' })), launch: [] };
@@ -87,7 +92,7 @@ export function nextSteps(group: Group, members: readonly GroupMember[]): NextSt
   const terminate = failing.map(({ instanceId }) => ({ instanceId, cause: unhealthy }));
   let kept = live.filter((member) => !failing.includes(member));
   while (terminates && kept.filter((member) => !isAhead(member)).length > group.desiredCapacity) {
-    const zone = most(group, kept);
+    const zone = habits.breakTie(listFullestZones(group, kept));
     const oldest = kept.find((member) => member.zone === zone) ?? kept[0];
     if (oldest === undefined) break;
     terminate.push({ instanceId: oldest.instanceId, cause: `the desired capacity is ${group.desiredCapacity}` });
@@ -95,7 +100,9 @@ export function nextSteps(group: Group, members: readonly GroupMember[]): NextSt
   }
   const launch: string[] = [];
   while (!isSuspended(group, 'Launch') && kept.length + launch.length < group.desiredCapacity) {
-    launch.push(fewest(group, [...kept.map(({ zone }) => zone), ...launch]));
+    const zone = chooseLaunchZone(group, [...kept.map(({ zone }) => zone), ...launch], habits);
+    if (zone === undefined) break;
+    launch.push(zone);
   }
   return { terminate, launch };
 }
@@ -112,25 +119,36 @@ function isAhead({ rebalances, lifecycleState }: GroupMember): boolean {
  * Returns the zone in which a group at rest launches an instance to balance its zones; null if it launches none. The
  * instance may exceed the maximum size (the same section of the guide).
  */
-export function zoneToFill(group: Group, members: readonly GroupMember[]): string | null {
+export function zoneToFill(
+  group: Group,
+  members: readonly GroupMember[],
+  habits: Habits = predictableHabits,
+): string | null {
   if (group.deleting || isSuspended(group, 'AZRebalance') || isSuspended(group, 'Launch')) return null;
   if (members.length !== group.desiredCapacity || members.length === 0) return null;
   if (members.some(({ lifecycleState }) => lifecycleState !== 'InService')) return null;
   const zones = members.map(({ zone }) => zone);
-  const countIn = (wanted: string | undefined) => zones.filter((zone) => zone === wanted).length;
-  const emptiest = fewest(group, zones);
-  return countIn(most(group, members)) - countIn(emptiest) > 1 ? emptiest : null;
+  const emptiest = chooseLaunchZone(group, zones, habits);
+  const [fullest] = listFullestZones(group, members);
+  if (emptiest === undefined || fullest === undefined) return null;
+  return countIn(fullest, zones) - countIn(emptiest, zones) > 1 ? emptiest : null;
 }
 
-function fewest(group: Group, zones: readonly string[]): string {
-  const counts = group.subnets.map(({ zone }) => ({ zone, count: zones.filter((other) => other === zone).length }));
-  return counts.reduce((least, next) => (next.count < least.count ? next : least)).zone;
+const countIn = (zone: string, used: readonly string[]): number => used.filter((other) => other === zone).length;
+
+/**
+ * Returns the emptiest zone that has capacity; undefined if none has.
+ * @param used the zone of each instance
+ */
+function chooseLaunchZone(group: Group, used: readonly string[], habits: Habits): string | undefined {
+  const zones = group.subnets.map(({ zone }) => zone).filter((zone) => !habits.zonesWithoutCapacity.includes(zone));
+  const fewest = Math.min(...zones.map((zone) => countIn(zone, used)));
+  return habits.breakTie(zones.filter((zone) => countIn(zone, used) === fewest));
 }
 
-function most(group: Group, members: readonly GroupMember[]): string | undefined {
-  const counts = group.subnets.map(({ zone }) => ({
-    zone,
-    count: members.filter((member) => member.zone === zone).length,
-  }));
-  return counts.reduce((greatest, next) => (next.count > greatest.count ? next : greatest)).zone;
+function listFullestZones(group: Group, members: readonly GroupMember[]): readonly string[] {
+  const zones = group.subnets.map(({ zone }) => zone);
+  const used = members.map(({ zone }) => zone);
+  const most = Math.max(...zones.map((zone) => countIn(zone, used)));
+  return zones.filter((zone) => countIn(zone, used) === most);
 }

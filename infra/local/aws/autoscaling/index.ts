@@ -7,10 +7,12 @@
  * TerminateInstanceInAutoScalingGroup works while the process Terminate is suspended, because that only suspends
  * terminations by the group.
  */
+
 import { randomUUID } from 'node:crypto';
 import { AwsError, type LocalContext, type Service } from '../wire/service.ts';
 import { type AutoScalingOptions, type Capacity, createCapacity } from './capacity.ts';
 import { type Group, type ScalingProcess, scalingProcesses } from './group.ts';
+import type { Habits } from './habits.ts';
 import { actionResults, type HookInput, hookFrom, type LifecycleAction, oneOf } from './hooks.ts';
 import { autoScalingOperations } from './operations.ts';
 
@@ -30,6 +32,8 @@ export interface AutoScaling extends Service {
   countInService(name: string): number;
   /** Sets how long the zones of a group at rest stay unbalanced. */
   rebalanceAfter(delayMs: number): void;
+  /** Changes what AWS leaves open, for all groups of the region. */
+  changeHabits(changes: Partial<Habits>): void;
   start(): void;
   /** Stops launches and terminations. The instances keep running. */
   stop(): Promise<void>;
@@ -49,7 +53,8 @@ export function createAutoScaling(context: LocalContext, options: AutoScalingOpt
     groupOf: (instanceId) => capacity.members.get(instanceId)?.group ?? null,
     countInService: (name) =>
       capacity.members.all().filter((one) => one.group === name && one.lifecycleState === 'InService').length,
-    rebalanceAfter: capacity.rebalanceAfter,
+    rebalanceAfter: (delayMs) => capacity.changeHabits({ drawRebalanceDelayMs: () => delayMs }),
+    changeHabits: capacity.changeHabits,
     start: capacity.start,
     stop: capacity.stop,
     createGroup(given) {

@@ -1,9 +1,6 @@
 /** What a group does after some time: it balances its zones, and it replaces instances with a scheduled event. */
 import type { Instance } from '../ec2/instance.ts';
 
-/** AWS gives no time, and can begin at once. With this one, the instances of a short test stay as they are. */
-export const usualRebalanceDelayMs = 600_000;
-
 /** `setTimeout` fires at once for more than 24 days. */
 const longestTimerMs = 86_400_000;
 

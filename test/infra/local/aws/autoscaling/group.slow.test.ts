@@ -8,6 +8,7 @@ import {
   scalingProcesses,
   zoneToFill,
 } from '../../../../../infra/local/aws/autoscaling/group.ts';
+import { predictableHabits } from '../../../../../infra/local/aws/autoscaling/habits.ts';
 import { forAll } from '../../../../forAll.ts';
 
 const zones = ['a', 'b', 'c'];
@@ -43,6 +44,18 @@ function member(instanceId: string, zone: string, changes: Partial<GroupMember> 
 describe('nextSteps', () => {
   test('an empty group of three launches one instance in each zone', () => {
     expect(nextSteps(groupOf(3), [])).toEqual({ terminate: [], launch: ['a', 'b', 'c'] });
+  });
+
+  test('a tie can go to any zone, but no launch goes to a fuller one', () => {
+    const habits = { ...predictableHabits, breakTie: (tied: readonly string[]) => tied.at(-1) };
+    expect(nextSteps(groupOf(4), [], habits).launch).toEqual(['c', 'b', 'a', 'c']);
+  });
+
+  test('a zone without capacity gets no launch and no rebalancing', () => {
+    const habits = { ...predictableHabits, zonesWithoutCapacity: ['c'] };
+    expect(nextSteps(groupOf(3), [], habits).launch).toEqual(['a', 'b', 'a']);
+    expect(zoneToFill(groupOf(3), [member('1', 'b'), member('2', 'a'), member('3', 'a')], habits)).toBeNull();
+    expect(nextSteps(groupOf(3), [], { ...habits, zonesWithoutCapacity: zones }).launch).toEqual([]);
   });
 
   test('a lost instance is replaced in its zone', () => {
