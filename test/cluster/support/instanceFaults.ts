@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { readPidFile, readStartTime } from '../../../agent/host/processes.ts';
 import type { Machine } from '../../../infra/local/aws/ec2/machine.ts';
-import { killProcesses, processesOf, signalProcesses } from '../../../infra/local/aws/ec2/processes.ts';
+import { freezeProcesses, killProcesses, signalProcesses } from '../../../infra/local/aws/ec2/processes.ts';
 import type { LocalAws } from '../../../infra/local/aws/localAws.ts';
 import type { DisturbanceHandle } from '../../../infra/local/aws/wire/disturbances.ts';
 import { newFolder } from '../../folders.ts';
@@ -41,14 +41,7 @@ export async function crash(region: Region, instanceId: string): Promise<void> {
  * them.
  */
 export async function pause(region: Region, instanceId: string): Promise<LastingFault> {
-  const { root } = machineOf(region, instanceId);
-  // A running process may start another one before it gets the signal.
-  let stopped = processesOf(root);
-  for (let before = -1; stopped.length !== before; stopped = processesOf(root)) {
-    before = stopped.length;
-    signalProcesses(stopped, 'SIGSTOP');
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
+  const stopped = await freezeProcesses(machineOf(region, instanceId).root);
   return { end: () => signalProcesses(stopped, 'SIGCONT') };
 }
 

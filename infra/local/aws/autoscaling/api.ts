@@ -1,4 +1,5 @@
 /** Converts groups and their instances to the form of the API. */
+import { randomUUID } from 'node:crypto';
 import { AwsError } from '../wire/service.ts';
 import type { Group, GroupMember } from './group.ts';
 
@@ -41,6 +42,19 @@ export function memberToApi(member: GroupMember): Record<string, unknown> {
     LifecycleState: member.lifecycleState,
     ProtectedFromScaleIn: false,
     LaunchTemplate: templateToApi(member.launchTemplate),
+  };
+}
+
+/** Returns the activity with which a group answers a user's request for one instance. */
+export function activityToApi({ instanceId, group }: GroupMember, description: string): Record<string, unknown> {
+  return {
+    ActivityId: randomUUID(),
+    AutoScalingGroupName: group,
+    Description: `${description}: ${instanceId}`,
+    Cause: 'in response to a user request',
+    StartTime: new Date(),
+    StatusCode: 'InProgress',
+    Progress: 0,
   };
 }
 

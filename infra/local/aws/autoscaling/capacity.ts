@@ -91,7 +91,9 @@ export function createCapacity(context: LocalContext, { ec2, specification }: Au
     return turn;
   }
 
-  const membersOf = (group: Group) => members.all().filter(({ group: name }) => name === group.name);
+  /** An instance on standby counts neither for the capacity nor for the zones, and has no health check. */
+  const membersOf = ({ name, deleting }: Group) =>
+    members.all().filter(({ group, lifecycleState }) => group === name && (deleting || lifecycleState !== 'Standby'));
 
   function step(group: Group): void {
     checkHealth(group);
@@ -116,7 +118,7 @@ export function createCapacity(context: LocalContext, { ec2, specification }: Au
     launch(group, zone, { rebalances: true });
   }
 
-  /** Uses EC2's status only: an instance is unhealthy once it is terminated, or its scheduled event is due. */
+  /** Uses EC2's status only: an instance is unhealthy once it does not run, or at the time of `nextEventMs`. */
   function checkHealth(group: Group): void {
     if (isSuspended(group, 'HealthCheck')) return;
     const nowMs = Date.now();

@@ -39,7 +39,13 @@ export function isSuspended({ suspendedProcesses = [] }: Group, process: Scaling
   return suspendedProcesses.some(({ name }) => name === process);
 }
 
-export type LifecycleState = 'Pending' | 'InService' | 'Terminating' | 'Terminating:Wait' | 'Terminating:Proceed';
+export type LifecycleState =
+  | 'Pending'
+  | 'InService'
+  | 'Standby'
+  | 'Terminating'
+  | 'Terminating:Wait'
+  | 'Terminating:Proceed';
 
 export interface GroupMember {
   readonly instanceId: string;

@@ -1,7 +1,7 @@
 /**
  * Auto Scaling: groups that launch and terminate instances to keep their desired capacity, and to balance their zones.
  *
- * Not supported: scaling policies, notifications of lifecycle hooks, launch hooks, instance refreshes, standby, warm
+ * Not supported: scaling policies, notifications of lifecycle hooks, launch hooks, instance refreshes, warm
  * pools, instance maintenance policies, mixed instances, grace periods.
  *
  * TerminateInstanceInAutoScalingGroup works while the process Terminate is suspended, because that only suspends
@@ -15,6 +15,7 @@ import { type Group, type ScalingProcess, scalingProcesses } from './group.ts';
 import type { Habits } from './habits.ts';
 import { actionResults, type HookInput, hookFrom, type LifecycleAction, oneOf } from './hooks.ts';
 import { autoScalingOperations } from './operations.ts';
+import { standbyOperations } from './standby.ts';
 
 export interface AutoScaling extends Service {
   createGroup(group: Omit<Group, 'arn' | 'deleting'>): Group;
@@ -46,6 +47,7 @@ export function createAutoScaling(context: LocalContext, options: AutoScalingOpt
     name: 'autoscaling',
     operations: {
       ...autoScalingOperations(capacity),
+      ...standbyOperations(capacity, options.ec2),
       ...hookOperations(capacity),
       ...processOperations(capacity),
     },

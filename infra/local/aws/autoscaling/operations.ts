@@ -1,7 +1,7 @@
 /** The operations of the Auto Scaling API. */
 import { randomUUID } from 'node:crypto';
 import { AwsError, type Service } from '../wire/service.ts';
-import { groupToApi, matches, memberToApi, type TagFilter } from './api.ts';
+import { activityToApi, groupToApi, matches, memberToApi, type TagFilter } from './api.ts';
 import type { Capacity } from './capacity.ts';
 import { type Group, isTerminating } from './group.ts';
 
@@ -74,17 +74,7 @@ export function autoScalingOperations(capacity: Capacity): Service['operations']
         terminate(member, cause);
       });
       void reconcile();
-      return {
-        Activity: {
-          ActivityId: randomUUID(),
-          AutoScalingGroupName: group.name,
-          Description: `Terminating EC2 instance: ${member.instanceId}`,
-          Cause: cause,
-          StartTime: new Date(),
-          StatusCode: 'InProgress',
-          Progress: 0,
-        },
-      };
+      return { Activity: activityToApi(member, 'Terminating EC2 instance') };
     },
   };
 }

@@ -5,12 +5,12 @@ import type { Instance } from '../ec2/instance.ts';
 const longestTimerMs = 86_400_000;
 
 /**
- * Returns when an instance becomes unhealthy for a scheduled event, in epoch milliseconds; infinity without one. Every
- * kind of event counts (Auto Scaling guide: About the health checks, Scheduled events).
+ * Returns when an instance becomes unhealthy for a scheduled event or a dead host, in epoch milliseconds; otherwise
+ * infinity. Every kind of event counts (Auto Scaling guide: About the health checks, Scheduled events).
  */
-export function nextEventMs({ events = [] }: Instance): number {
+export function nextEventMs({ events = [], deadHost }: Instance): number {
   const open = events.filter(({ Description }) => !/^\[(Completed|Canceled)\]/.test(Description));
-  return Math.min(...open.map(({ NotBefore }) => Date.parse(NotBefore)));
+  return Math.min(deadHost?.unhealthyAtMs ?? Infinity, ...open.map(({ NotBefore }) => Date.parse(NotBefore)));
 }
 
 export interface Timers {

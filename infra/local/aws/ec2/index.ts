@@ -1,12 +1,13 @@
 /**
  * EC2: instances as local processes, launch templates, and networks that can be described and peered.
  *
- * Not supported: RunInstances, stopping and starting, creating networks by API (CloudFormation does). Networks
+ * Not supported: RunInstances, hibernation, creating networks by API (CloudFormation does). Networks
  * have no effect on traffic: instances communicate over loopback, with any routes and security groups.
  */
 
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { InstanceLinks } from '../../links/index.ts';
 import type { Account } from '../account/index.ts';
@@ -16,10 +17,17 @@ import type { Callers } from '../wire/callers.ts';
 import { type Documents, documents } from '../wire/documents.ts';
 import { AwsError, type LocalContext, type Service } from '../wire/service.ts';
 import { imageOperations } from './images.ts';
-import { type Instance, isNoLongerShown, type LaunchSpecification, tagNotForMetadata } from './instance.ts';
+import {
+  type DeadHost,
+  type Instance,
+  isNoLongerShown,
+  type LaunchSpecification,
+  tagNotForMetadata,
+} from './instance.ts';
 import { createMachine, type Machine } from './machine.ts';
 import type { MetadataSource } from './metadata.ts';
 import { ec2Operations } from './operations.ts';
+import { freezeProcesses } from './processes.ts';
 import { templateOperations } from './templateOperations.ts';
 import { typeOperations } from './typeOperations.ts';
 import { type PeeringParts, peeringOperations } from './vpc/peeringOperations.ts';
@@ -40,11 +48,13 @@ export interface Ec2 extends Service {
   terminate(instanceId: string, reason: string): Promise<void>;
   /** Simulates a failed host: kills the processes, deletes the disk and sets the state to terminated. */
   lose(instanceId: string): Promise<void>;
+  /** Simulates a host that dies without a change of its state: connections stay open, and nothing answers. */
+  freeze(instanceId: string, deadHost: DeadHost): Promise<void>;
   /** Stops the processes and starts them again with the same disk. */
   reboot(instanceId: string): Promise<void>;
-  /** Changes the target lifecycle state in the instance metadata, or the scheduled events. */
-  announce(instanceId: string, notice: Pick<Instance, 'targetLifecycleState' | 'events'>): void;
-  /** Calls the listener after each change of an instance's state or its scheduled events. */
+  /** Changes the target lifecycle state in the instance metadata, the scheduled events or the tags. */
+  announce(instanceId: string, notice: Partial<Pick<Instance, 'targetLifecycleState' | 'events' | 'tags'>>): void;
+  /** Calls the listener after each change of an instance's state, its scheduled events or its host. */
   onChange(listener: (instance: Instance) => void): void;
   /** Starts the instances that were running when the local AWS was closed. */
   start(): Promise<void>;
@@ -83,8 +93,10 @@ export function createEc2(context: LocalContext, options: Ec2Options): Ec2 {
   const machines = new Map<string, Machine>();
   const listeners: ((instance: Instance) => void)[] = [];
   const ending = new Map<string, Promise<void>>();
+  const stopping = new Map<string, Promise<void>>();
 
   let closing = false;
+  const closed = Promise.withResolvers<void>();
   let createOther: ((source: MetadataSource) => Machine) | undefined;
 
   function find(instanceId: string): Instance {
@@ -105,7 +117,8 @@ export function createEc2(context: LocalContext, options: Ec2Options): Ec2 {
     const changed = { ...before, ...changes };
     table.put(instanceId, changed);
     context.events.emit('change', { topic: 'instances', id: instanceId });
-    if (changed.state !== before.state || 'events' in changes) for (const listener of listeners) listener(changed);
+    if (changed.state !== before.state || 'events' in changes || 'deadHost' in changes)
+      for (const listener of listeners) listener(changed);
   }
 
   function machineOf(instanceId: string): Machine {
@@ -130,8 +143,8 @@ export function createEc2(context: LocalContext, options: Ec2Options): Ec2 {
 
   async function run(instanceId: string): Promise<void> {
     if (closing) return;
-    const { state, rebooting } = find(instanceId);
-    if (state !== 'pending' && state !== 'running') return;
+    const { state, rebooting, deadHost } = find(instanceId);
+    if (deadHost || (state !== 'pending' && state !== 'running')) return;
     const machine = machineOf(instanceId);
     machines.set(instanceId, machine);
     // EC2 reports `running` before user data has run.
@@ -151,8 +164,8 @@ export function createEc2(context: LocalContext, options: Ec2Options): Ec2 {
   }
 
   async function reboot(instanceId: string): Promise<void> {
-    const { state } = find(instanceId);
-    if (state !== 'running') return;
+    const { state, deadHost } = find(instanceId);
+    if (deadHost || state !== 'running') return;
     change(instanceId, { rebooting: true });
     context.log(`${instanceId}: rebooting`);
     await machines.get(instanceId)?.reboot();
@@ -174,16 +187,41 @@ export function createEc2(context: LocalContext, options: Ec2Options): Ec2 {
     );
   }
 
+  /** The disks and the private address stay (EC2 guide: How EC2 instance stop and start works). */
+  function stopInstance(instanceId: string, how: 'stop' | 'cutPower'): Promise<void> {
+    const { state, deadHost } = find(instanceId);
+    if (state === 'stopped' || stopping.has(instanceId)) return Promise.resolve();
+    const time = new Date().toISOString().slice(0, 19).replace('T', ' ');
+    const done = (async () => {
+      change(instanceId, { state: 'stopping', stateReason: `User initiated (${time} GMT)`, deadHost: undefined });
+      const machine = machines.get(instanceId) ?? machineOf(instanceId);
+      await machine[deadHost ? 'cutPower' : how]();
+      machines.delete(instanceId);
+      rmSync(join(machine.root, 'run'), { recursive: true, force: true });
+      if (find(instanceId).state === 'stopping') change(instanceId, { state: 'stopped' });
+    })().finally(() => stopping.delete(instanceId));
+    stopping.set(instanceId, done);
+    return done;
+  }
+
+  function startInstance(instanceId: string): void {
+    if (find(instanceId).state !== 'stopped') return;
+    change(instanceId, { state: 'pending', stateReason: '', launchedAt: new Date().toISOString() });
+    setImmediate(() => void run(instanceId));
+  }
+
   function end(instanceId: string, reason: string, how: 'stop' | 'cutPower'): Promise<void> {
-    const { state } = find(instanceId);
+    const { state, deadHost } = find(instanceId);
     if (state === 'terminated') return Promise.resolve();
     const running = ending.get(instanceId);
     if (running !== undefined) return running;
     const done = (async () => {
       change(instanceId, { state: 'shutting-down', stateReason: reason });
+      if (stopping.has(instanceId)) await stopping.get(instanceId);
+      if (deadHost) await Promise.race([sleep(deadHost.shutdownMs, undefined, { ref: false }), closed.promise]);
       // Without a machine, the local AWS was closed during the termination. The remaining processes are stopped now.
       const machine = machines.get(instanceId) ?? machineOf(instanceId);
-      await machine[how]();
+      await machine[deadHost ? 'cutPower' : how]();
       machines.delete(instanceId);
       rmSync(machine.root, { recursive: true, force: true });
       change(instanceId, { state: 'terminated', terminatedAt: new Date().toISOString() });
@@ -206,6 +244,11 @@ export function createEc2(context: LocalContext, options: Ec2Options): Ec2 {
     onChange: (listener) => void listeners.push(listener),
     terminate,
     lose: (instanceId) => powerOff(instanceId, 'Server.InternalError: the host failed'),
+    async freeze(instanceId, deadHost) {
+      const machine = machines.get(instanceId);
+      if (machine !== undefined) await freezeProcesses(machine.root);
+      change(instanceId, { deadHost });
+    },
     reboot,
     announce: change,
     launch(specification, place) {
@@ -241,6 +284,7 @@ export function createEc2(context: LocalContext, options: Ec2Options): Ec2 {
       await Promise.all(
         live.map(({ instanceId, state }) => {
           if (state === 'shutting-down') return terminate(instanceId, 'User initiated');
+          if (state === 'stopping') return stopInstance(instanceId, 'stop');
           const booted = run(instanceId);
           return Promise.race([booted, machines.get(instanceId)?.waiting ?? booted]);
         }),
@@ -248,12 +292,15 @@ export function createEc2(context: LocalContext, options: Ec2Options): Ec2 {
     },
     async stop() {
       closing = true;
-      await Promise.all(ending.values());
-      await Promise.all([...machines.values()].map((machine) => machine.stop()));
+      closed.resolve();
+      await Promise.all([...ending.values(), ...stopping.values()]);
+      await Promise.all(
+        [...machines].map(([id, machine]) => (table.get(id)?.deadHost ? machine.cutPower() : machine.stop())),
+      );
       machines.clear();
     },
     operations: {
-      ...ec2Operations({ all, find, terminate, powerOff, reboot }),
+      ...ec2Operations({ all, find, terminate, powerOff, reboot, stopInstance, startInstance }),
       ...templateOperations(context),
       ...imageOperations(context),
       ...typeOperations(context),

@@ -1,7 +1,7 @@
 /** The data of an instance. */
 import { typeOf } from '../account/instanceTypes.ts';
 
-export type InstanceState = 'pending' | 'running' | 'shutting-down' | 'terminated';
+export type InstanceState = 'pending' | 'running' | 'stopping' | 'stopped' | 'shutting-down' | 'terminated';
 
 export interface Instance {
   readonly instanceId: string;
@@ -32,9 +32,18 @@ export interface Instance {
   readonly targetLifecycleState?: TargetLifecycleState;
   /** Scheduled events, with a time in ISO 8601. EC2 only describes them, and Auto Scaling acts on them. */
   readonly events?: readonly { readonly Code: string; readonly Description: string; readonly NotBefore: string }[];
+  readonly deadHost?: DeadHost | undefined;
 }
 
-export type TargetLifecycleState = 'InService' | 'Terminated';
+/** A host that runs nothing, while EC2 reports its instance as running. A stop moves the instance to another host. */
+export interface DeadHost {
+  /** When its group acts on the failed status checks, in epoch milliseconds. AWS promises only "a few minutes". */
+  readonly unhealthyAtMs: number;
+  /** How long a termination stays in `shutting-down`. */
+  readonly shutdownMs: number;
+}
+
+export type TargetLifecycleState = 'InService' | 'Standby' | 'Detached' | 'Terminated';
 
 /** EC2 shows terminated instances "for a while", about an hour according to its guide. */
 const shownAfterTerminationMs = 3_600_000;
@@ -73,6 +82,8 @@ const stateCodes: Readonly<Record<InstanceState, number>> = {
   running: 16,
   'shutting-down': 32,
   terminated: 48,
+  stopping: 64,
+  stopped: 80,
 };
 
 /** Returns the `InstanceState` of the EC2 API. */

@@ -2,7 +2,7 @@
 import { AwsError, type Service } from '../wire/service.ts';
 import { type DescribeInput, describing } from './describing.ts';
 import { instanceAttributes } from './filters.ts';
-import { type Instance, stateOf, toApi } from './instance.ts';
+import { type Instance, type InstanceState, stateOf, toApi } from './instance.ts';
 
 export interface Ec2Actions {
   /** Returns the instances that EC2 still shows, oldest first. */
@@ -13,14 +13,45 @@ export interface Ec2Actions {
   /** Terminates an instance without a shutdown of its processes. */
   powerOff(instanceId: string, reason: string): Promise<void>;
   reboot(instanceId: string): Promise<void>;
+  stopInstance(instanceId: string, how: 'stop' | 'cutPower'): Promise<void>;
+  startInstance(instanceId: string): void;
 }
 
 interface IdsInput {
   readonly InstanceIds?: readonly string[];
 }
 
+interface ShutdownInput extends IdsInput {
+  /** Runs no shutdown scripts, and flushes nothing (EC2 guide: Methods for terminating an instance). */
+  readonly SkipOsShutdown?: boolean;
+  readonly Hibernate?: boolean;
+}
+
 export function ec2Operations(actions: Ec2Actions): Service['operations'] {
-  const { all, find, terminate, powerOff, reboot } = actions;
+  const { all, find, terminate, powerOff, reboot, stopInstance, startInstance } = actions;
+
+  /** Returns the states before and after. Rejects the whole request if one instance is in a refused state. */
+  function changeStates(
+    { InstanceIds = [] }: IdsInput,
+    refused: readonly InstanceState[],
+    change: (id: string) => unknown,
+  ): readonly object[] {
+    refuseUnknown(InstanceIds, find);
+    const before = InstanceIds.map(find);
+    const wrong = before.find(({ state }) => refused.includes(state));
+    if (wrong !== undefined)
+      throw new AwsError(
+        'IncorrectInstanceState',
+        `The instance '${wrong.instanceId}' is not in a state that allows this: it is ${wrong.state}.`,
+      );
+    for (const { instanceId } of before) change(instanceId);
+    return before.map(({ instanceId, state }) => ({
+      InstanceId: instanceId,
+      PreviousState: stateOf(state),
+      CurrentState: stateOf(find(instanceId).state),
+    }));
+  }
+
   return {
     DescribeInstances: (input: DescribeInput & IdsInput) => {
       refuseBoth(input);
@@ -45,19 +76,20 @@ export function ec2Operations(actions: Ec2Actions): Service['operations'] {
         })),
       };
     },
-    /** `SkipOsShutdown` runs no shutdown scripts, and flushes nothing (EC2 guide: Methods for terminating an instance). */
-    TerminateInstances: ({ InstanceIds = [], SkipOsShutdown }: IdsInput & { readonly SkipOsShutdown?: boolean }) => {
-      refuseUnknown(InstanceIds, find);
-      const before = InstanceIds.map(find);
-      for (const { instanceId } of before) void (SkipOsShutdown ? powerOff : terminate)(instanceId, 'User initiated');
-      return {
-        TerminatingInstances: before.map(({ instanceId, state }) => ({
-          InstanceId: instanceId,
-          PreviousState: stateOf(state),
-          CurrentState: stateOf(find(instanceId).state),
-        })),
-      };
+    TerminateInstances: (input: ShutdownInput) => ({
+      TerminatingInstances: changeStates(input, [], (id) =>
+        (input.SkipOsShutdown ? powerOff : terminate)(id, 'User initiated'),
+      ),
+    }),
+    StopInstances: (input: ShutdownInput) => {
+      if (input.Hibernate)
+        throw new AwsError('UnsupportedHibernationConfiguration', 'The instances were launched without hibernation.');
+      const stop = (id: string) => stopInstance(id, input.SkipOsShutdown ? 'cutPower' : 'stop');
+      return { StoppingInstances: changeStates(input, ['pending', 'shutting-down', 'terminated'], stop) };
     },
+    StartInstances: (input: IdsInput) => ({
+      StartingInstances: changeStates(input, ['stopping', 'shutting-down', 'terminated'], startInstance),
+    }),
     RebootInstances: ({ InstanceIds = [] }: IdsInput) => {
       refuseUnknown(InstanceIds, find);
       const chosen = InstanceIds.map(find);

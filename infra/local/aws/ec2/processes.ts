@@ -80,3 +80,15 @@ function read(pid: number, file: 'cmdline' | 'environ'): readonly string[] {
     return [];
   }
 }
+
+/** Stops all processes of an instance with SIGSTOP, and returns them. */
+export async function freezeProcesses(root: string): Promise<ReturnType<typeof processesOf>> {
+  // A running process may start another one before it gets the signal.
+  let stopped = processesOf(root);
+  for (let before = -1; stopped.length !== before; stopped = processesOf(root)) {
+    before = stopped.length;
+    signalProcesses(stopped, 'SIGSTOP');
+    await new Promise((resolve) => setTimeout(resolve, 10));
+  }
+  return stopped;
+}

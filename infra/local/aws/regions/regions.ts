@@ -29,6 +29,7 @@ export interface LocalInstance {
   readonly address: string;
   readonly zone: string;
   readonly state: string;
+  readonly stateReason?: string;
 }
 
 export interface LocalRegion {
@@ -118,7 +119,13 @@ export async function openRegions(
         services.ec2
           .instances()
           .filter(({ state, imageId }) => state !== 'terminated' && imageId !== oldImage)
-          .map(({ instanceId, address, zone, state }) => ({ instanceId, address, zone, state })),
+          .map(({ instanceId, address, zone, state, stateReason }) => ({
+            instanceId,
+            address,
+            zone,
+            state,
+            ...(stateReason && { stateReason }),
+          })),
     };
     views.set(shown.name, shown);
     return shown;

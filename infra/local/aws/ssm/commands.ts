@@ -59,7 +59,8 @@ export function createCommands(
     const instance = ec2.instances().find((candidate) => candidate.instanceId === instanceId);
     const isRegistered = (launchedAt: string) =>
       context.slow === undefined || Date.now() >= Date.parse(launchedAt) + context.slow.registrationMs;
-    if (instance?.state === 'running' && ec2.machine(instanceId) !== null && isRegistered(instance.launchedAt)) return;
+    const isAlive = instance?.state === 'running' && !instance.deadHost && ec2.machine(instanceId) !== null;
+    if (isAlive && isRegistered(instance.launchedAt)) return;
     throw new AwsError(
       'InvalidInstanceId',
       `Instances [[${instanceId}]] not in a valid state for account ${context.account}`,

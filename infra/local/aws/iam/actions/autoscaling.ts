@@ -17,7 +17,11 @@ function onGroup(operation: string, name: string, facts: Facts): readonly Access
 }
 
 const named = [
+  'AttachInstances',
   'CompleteLifecycleAction',
+  'DetachInstances',
+  'EnterStandby',
+  'ExitStandby',
   'RecordLifecycleActionHeartbeat',
   'ResumeProcesses',
   'SetDesiredCapacity',

@@ -27,6 +27,11 @@ function onTagged(action: string, facts: Facts, resource: string, tags: Tags, mo
 const onVpc = (action: string, id: string, facts: Facts) =>
   onTagged(action, facts, `vpc/${id}`, facts.networkTags(id), { 'ec2:VpcID': [id] });
 
+function onInstances(action: string): Row {
+  return ({ InstanceIds = [] }: Input, facts) =>
+    InstanceIds.map((id) => onTagged(action, facts, `instance/${id}`, facts.instanceTags(id)));
+}
+
 function onRouteTable(action: string): Row {
   return ({ RouteTableId: id = '' }: Input, facts) => {
     const vpc = facts.vpcOfRouteTable(id);
@@ -100,6 +105,7 @@ export const ec2Actions: Readonly<Record<string, Row>> = {
   DeleteVpcPeeringConnection: ({ VpcPeeringConnectionId: id = '' }: Input, facts) => [
     onPeering('DeleteVpcPeeringConnection', id, facts),
   ],
-  TerminateInstances: ({ InstanceIds = [] }: Input, facts) =>
-    InstanceIds.map((id) => onTagged('TerminateInstances', facts, `instance/${id}`, facts.instanceTags(id))),
+  StartInstances: onInstances('StartInstances'),
+  StopInstances: onInstances('StopInstances'),
+  TerminateInstances: onInstances('TerminateInstances'),
 };
