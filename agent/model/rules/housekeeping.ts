@@ -1,4 +1,5 @@
 /** Decides which dead member the leader's agent removes, at most one per round. Pure. */
+import { whyDead } from './deadHosts.ts';
 import {
   isNewMember,
   joinWithNames,
@@ -36,8 +37,10 @@ export const newMemberDeadlineMs = 120_000;
 
 export function decideHousekeeping(facts: HousekeepingFacts): HousekeepingDecision {
   const dead = facts.members.filter((member) => isDead(member, facts));
+  const describeDead = (member: KnownMember): string =>
+    `the instance of ${nameMember(member)} ${whyDead(member, facts.members)}`;
   const findings = [
-    ...dead.map((member): Finding => ({ kind: 'deadMember', text: `the instance of ${nameMember(member)} is gone` })),
+    ...dead.map((member): Finding => ({ kind: 'deadMember', text: describeDead(member) })),
     ...findLateNewMembers(facts),
     ...findWrongCount(facts, dead.length),
     ...findEvenSize(facts),
@@ -50,15 +53,11 @@ export function decideHousekeeping(facts: HousekeepingFacts): HousekeepingDecisi
     return { remove: null, findings: [...findings, { kind: 'deadMember', text }] };
   }
   if (facts.sinceChangeMs < settleMs) return { remove: null, findings };
-  return { remove: { memberId: first.id, reason: `the instance of ${nameMember(first)} is gone` }, findings };
+  return { remove: { memberId: first.id, reason: describeDead(first) }, findings };
 }
 
-/**
- * A member that answers is alive, even if AWS reports that its instance is gone. Foreign members are never removed
- * here.
- */
-function isDead(member: KnownMember, { seenForMs }: HousekeepingFacts): boolean {
-  if (member.instance !== 'gone' || member.healthy || member.foreign) return false;
+function isDead(member: KnownMember, { members, seenForMs }: HousekeepingFacts): boolean {
+  if (whyDead(member, members) === null) return false;
   return !isNewMember(member) || (seenForMs.get(member.id) ?? 0) >= newMemberDeadlineMs;
 }
 

@@ -1,6 +1,7 @@
 /** Decides the next step of a new instance that joins a running cluster. Pure. */
 
 import { getMinorFacts } from '../versions/minors.ts';
+import { whyDead } from './deadHosts.ts';
 import {
   isNewMember,
   joinWithNames,
@@ -63,10 +64,9 @@ export function decideJoin(facts: JoinFacts): JoinDecision {
   if (ownEntry !== undefined)
     return decideRemoval(facts, ownEntry, `its data is not on this disk, so this instance joins under a new member id`);
   const own = selectOwnMembers(members);
-  const gone = own.filter(({ instance }) => instance === 'gone').sort((a, b) => rank(a, self) - rank(b, self));
-  const dead = gone.find(({ healthy }) => !healthy);
-  if (dead !== undefined) return decideRemoval(facts, dead, 'its instance is gone');
-  const [stillAnswering] = gone;
+  const dead = own.toSorted((a, b) => rank(a, self) - rank(b, self)).find((one) => whyDead(one, members) !== null);
+  if (dead !== undefined) return decideRemoval(facts, dead, `its instance ${whyDead(dead, members)}`);
+  const stillAnswering = own.find(({ instance }) => instance === 'gone');
   // A member that answers is alive, even if AWS reports that its instance is gone.
   if (stillAnswering !== undefined)
     return wait(`${nameMember(stillAnswering)} answers, although EC2 reports that its instance is gone`);

@@ -14,9 +14,11 @@ export interface KnownMember {
   readonly healthy: boolean;
   /**
    * `live`: EC2 or Auto Scaling knows the instance. `gone`: EC2 reports the id as terminated, or as not found while the
-   * group does not contain it, confirmed seconds later. `unknown`: anything else, which never justifies a removal.
+   * group does not contain it, confirmed seconds later. `unknown`: anything else, which alone justifies no removal.
    */
   readonly instance: 'live' | 'gone' | 'unknown';
+  /** For `deadHostAfterMs`, it has not answered while its group or EC2 was terminating its instance. */
+  readonly isSilentInTermination?: boolean;
   /** Availability zone; null: unknown. */
   readonly zone: string | null;
   /** Region of its instance; null: unknown. */

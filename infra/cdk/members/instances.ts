@@ -19,6 +19,7 @@ import {
 import { ManagedPolicy, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import { Key } from 'aws-cdk-lib/aws-kms';
 import type { Construct } from 'constructs';
+import { hookTimeoutMs } from '#model/rules/deadHosts.ts';
 import { clusterTag, getGroupName, terminationHook } from '../../../agent/protocol.ts';
 import { widestLimits } from '../customResources/capacity.ts';
 import type { AgentRelease } from '../customResources/deployment.ts';
@@ -30,9 +31,6 @@ import { isBurstable } from '../settings/instanceTypes.ts';
 import type { Place } from '../settings/regions.ts';
 import type { Settings } from '../settings/settings.ts';
 import { dataDevice, userData } from './userData.ts';
-
-/** Maximum time for which a terminating instance waits until its member can leave safely. */
-const leaveTimeout = Duration.minutes(15);
 
 export interface InstancesProps {
   readonly settings: Settings;
@@ -90,7 +88,7 @@ export function createGroup(scope: Construct, props: InstancesProps): AutoScalin
   const leaves: CfnAutoScalingGroup.LifecycleHookSpecificationProperty = {
     lifecycleHookName: terminationHook,
     lifecycleTransition: 'autoscaling:EC2_INSTANCE_TERMINATING',
-    heartbeatTimeout: leaveTimeout.toSeconds(),
+    heartbeatTimeout: hookTimeoutMs / 1000,
     // If an agent never completes the action, the instance is terminated, and housekeeping removes its member.
     defaultResult: 'CONTINUE',
   };

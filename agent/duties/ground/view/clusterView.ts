@@ -7,6 +7,7 @@ import { findAgentFault } from '#model/record/presence.ts';
 import type { OutsideMembers } from '#model/record/record.ts';
 import type { TransportMode } from '#model/record/start.ts';
 import { getReasonCode, type ReasonCode } from '#model/reports/reasons.ts';
+import { deadHostAfterMs } from '#model/rules/deadHosts.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { chooseMemberView, type OddView } from '#model/rules/memberViews.ts';
 import type { Need, Signs } from '#model/rules/regionReads.ts';
@@ -20,7 +21,7 @@ import type { AgentBasics } from '../basics.ts';
 import type { MembershipTurns } from '../membershipTurns.ts';
 import { createConfirmations } from './confirmations.ts';
 import { createMemberInstances, findInstanceId } from './memberInstances.ts';
-import { hasEnded } from './memberPlaces.ts';
+import { hasEnded, isBeingTerminated } from './memberPlaces.ts';
 import { createMemberQuery, listRunningAddresses } from './memberQuery.ts';
 import type { Peer } from './peers.ts';
 import type { RegionView } from './regionViews.ts';
@@ -205,6 +206,8 @@ export function createClusterView(
         const { zone, region, instance, foreign } = await findInstance(member.id, instanceId, reading);
         const noted = foreign ? {} : await readAgentNote(instanceId);
         const { id, name, peerUrls, isLearner } = member;
+        const isSilent = !answers.some(({ address }) => answersAt(member, address));
+        const seemsDead = isSilent && isBeingTerminated(instanceId, regions);
         return {
           id,
           name,
@@ -214,6 +217,7 @@ export function createClusterView(
           region,
           healthy: healthy.some(({ address }) => answersAt(member, address)),
           instance,
+          ...(confirmations.confirmed(`dead ${id}`, seemsDead, deadHostAfterMs) && { isSilentInTermination: true }),
           ...(foreign && { foreign }),
           ...(relieved.includes(name) && { relieved: true }),
           ...noted,

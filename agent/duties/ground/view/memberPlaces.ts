@@ -3,7 +3,7 @@
  * not existing. An instance is therefore gone only if its own region says so.
  */
 import { regionOfZone } from '#model/rules/regions.ts';
-import type { AutoScalingGroup, Ec2Instance, Instances } from '../../../clients/aws/group.ts';
+import { type AutoScalingGroup, type Ec2Instance, type Instances, isTerminating } from '../../../clients/aws/group.ts';
 import type { ClusterRecord } from '../../../clients/aws/record.ts';
 import { describeError, logIfProgrammingError } from '../../../host/errors.ts';
 import type { RegionView } from './regionViews.ts';
@@ -110,6 +110,15 @@ async function isGone(
 
 export function hasEnded({ state }: Ec2Instance): boolean {
   return state === 'terminated' || state === 'shutting-down';
+}
+
+/** Returns whether its group or EC2 has begun to terminate an instance. Neither can take that back. */
+export function isBeingTerminated(instanceId: string | null, regions: readonly RegionView[]): boolean {
+  return regions.some(
+    ({ group, instances }) =>
+      group?.instances.some((one) => one.instanceId === instanceId && isTerminating(one)) ||
+      instances.some((one) => one.instanceId === instanceId && one.state === 'shutting-down'),
+  );
 }
 
 function isInGroup(instanceId: string, { instances }: AutoScalingGroup): boolean {

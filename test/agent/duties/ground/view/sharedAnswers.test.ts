@@ -109,6 +109,25 @@ describe('a member that falls silent', () => {
     expect(await cluster.third('fresh')).toBe('gone');
   });
 
+  test.each([
+    ['running', 'Terminating:Wait', true],
+    ['stopped', 'Terminating:Wait', true],
+    ['shutting-down', 'InService', true],
+    ['running', 'InService', false],
+    ['stopped', 'Standby', false],
+  ])('on an instance that is %s and %s has a dead host after a minute: %s', async (state, lifecycleState, isDead) => {
+    const instances = [{ instanceId: running[2]?.instanceId ?? '', lifecycleState, zone: '' }];
+    const cluster = await idle({ group: async () => ({ instances }) });
+    const isDeadAt = async (second: number) => {
+      await cluster.until(second);
+      return (await cluster.readClusterView()).state?.members[2]?.isSilentInTermination === true;
+    };
+    cluster.setState(state);
+    expect(await isDeadAt(200)).toBe(false);
+    cluster.silent.push('10.0.0.3');
+    expect([await isDeadAt(250), await isDeadAt(270)]).toEqual([false, isDead]);
+  });
+
   test('is not removed on old answers: a fresh view finds an instance that EC2 had denied twice', async () => {
     const cluster = await idle();
     cluster.silent.push('10.0.0.3');

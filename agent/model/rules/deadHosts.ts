@@ -1,0 +1,24 @@
+/**
+ * Decides when the agents remove a member whose instance EC2 has not terminated yet. A dead or stopped host cannot leave,
+ * so its successor would wait for the whole lifecycle hook, and then for a shutdown that can take hours. Only the member
+ * is removed: completing the hook would delete a disk that a second failure may still need. Pure.
+ */
+import { canPause, type KnownMember } from './knownMembers.ts';
+
+/** How long a terminating instance waits for its agent, unless that renews the lifecycle hook. */
+export const hookTimeoutMs = 900_000;
+
+/** A working agent removes its own member long before this time. */
+export const deadHostAfterMs = 60_000;
+
+/**
+ * Returns why a member will never serve again, as words that follow "its instance"; null if it may. A member that
+ * answers is alive, whatever AWS reports. Foreign members are never removed.
+ */
+export function whyDead(member: KnownMember, members: readonly KnownMember[]): string | null {
+  if (member.healthy || member.foreign) return null;
+  if (member.instance === 'gone') return 'is gone';
+  const sound = members.map((one) => ({ ...one, healthy: one.healthy && !one.differs }));
+  if (!member.isSilentInTermination || !canPause(member.id, sound)) return null;
+  return `is being terminated, and has been silent for ${deadHostAfterMs / 1000} s`;
+}
