@@ -1,6 +1,7 @@
 /** Keeps an instance that may have the only copy of the data until another member or the bucket has it. */
 
 import type { ReasonCode } from '#model/reports/reasons.ts';
+import { hookTimeoutMs } from '#model/rules/deadHosts.ts';
 import { answersReads } from '#model/rules/health.ts';
 import { areAllOthersGone, type LeaveStep } from '#model/rules/leaveStep.ts';
 import { describeError, logIfProgrammingError } from '../../host/errors.ts';
@@ -10,8 +11,8 @@ import { mayHoldMember } from '../ground/disk.ts';
 
 export type StepOutcome = Pick<LeaveStep, 'action' | 'reason'> & { readonly code?: ReasonCode };
 
-/** Without a renewal (infra/cdk/members/instances.ts). */
-const hookTimeoutMs = 900_000;
+/** An instance that was stopped can start with only seconds of its hook left. */
+const lateRenewalMs = 5_000;
 const renewHookEveryMs = 60_000;
 /** With renewals (Auto Scaling guide, "Considerations and limitations for lifecycle hooks"). */
 const longestHookMs = 100 * hookTimeoutMs;
@@ -20,15 +21,18 @@ const leavesWithinMs = 300_000;
 /** Pause between two attempts to store the last copy. Each attempt stops etcd. */
 const storeAgainMs = 15_000;
 
-/** Renews the lifecycle hook while this member cannot leave, since it may hold data that no other member has. */
-export function holdInstance(context: AgentContext): { end(): void; isHookEnding(): boolean } {
+/**
+ * Renews the lifecycle hook while this member cannot leave, since it may hold data that no other member has.
+ * @param isLate whether the termination began before this agent started
+ */
+export function holdInstance(context: AgentContext, isLate = false): { end(): void; isHookEnding(): boolean } {
   const { disk, instances, identity, log, clock } = context;
   const beganAtMs = noteBeginning(context);
   let renewedAtMs = clock.awsMs();
   let isOver = false;
   void (async () => {
-    for (;;) {
-      await clock.sleep(renewHookEveryMs);
+    for (let pauseMs = isLate ? lateRenewalMs : renewHookEveryMs; ; pauseMs = renewHookEveryMs) {
+      await clock.sleep(pauseMs);
       if (isOver) return;
       if (!mayHoldMember(disk)) continue;
       try {

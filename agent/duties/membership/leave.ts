@@ -34,23 +34,25 @@ const stopGraceMs = 10_000;
  */
 export async function leaveWhenTerminated(context: AgentContext, drain: Leaving['drain']): Promise<void> {
   const { metadata, log, clock } = context;
+  let isLate = true;
   for (;;) {
     const target = await metadata.targetLifecycleState().catch(fallBackTo(null));
     if (target === 'Terminated') break;
+    if (target !== null) isLate = false;
     await clock.sleep(watchMs);
   }
   log('this instance is being terminated');
   // A join may be in progress, which would add the member again after it has left.
   const settled = context.turns.settled();
   await context.reports.during('leaving', 'an earlier change by this agent has not ended', 2 * turnMs, settled);
-  await leave(context, drain);
+  await leave(context, drain, isLate);
   await completeTermination(context);
 }
 
-async function leave(context: AgentContext, drain: Leaving['drain']): Promise<void> {
+async function leave(context: AgentContext, drain: Leaving['drain'], isLate: boolean): Promise<void> {
   const { enter, log, record, clock } = context;
   const logChange = logChanges(log);
-  const hookRenewal = holdInstance(context);
+  const hookRenewal = holdInstance(context, isLate);
   const { isHookEnding } = hookRenewal;
   const leaving = { drain, isHookEnding, drained: drain === null, handedOver: false, backedUp: false };
   let notedAtMs = Number.NEGATIVE_INFINITY;

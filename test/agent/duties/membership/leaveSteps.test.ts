@@ -119,9 +119,10 @@ test('a leader tries once to hand over, and is then removed through another memb
 test('a member is drained once, and stays until clients no longer use it', async () => {
   const drain = drainingFor(20_000);
   const { done, reasons } = await leaving([follows], { drain }, 19_999);
-  expect([done, reasons]).toEqual([[], ['leaving: draining: clients use the other members']]);
+  const renewal = 'renew etcd-test etcd-member-leaves i-1';
+  expect([done, reasons]).toEqual([[renewal], ['leaving: draining: clients use the other members']]);
   await jest.advanceTimersByTimeAsync(1_000);
-  expect([done, drain.mock.calls.length]).toEqual([[...removal, ...end], 1]);
+  expect([done, drain.mock.calls.length]).toEqual([[renewal, ...removal, ...end], 1]);
 });
 
 test('a leader that had to wait still hands over, and each reason is logged once, a wait as a warning', async () => {
@@ -136,7 +137,7 @@ test('a leader that had to wait still hands over, and each reason is logged once
 
 test('during a long drain, the agent renews the hook, and keeps noting that it is leaving', async () => {
   const { done, record } = await leaving([follows], { drain: drainingFor(120_000) }, 119_000);
-  expect(done).toEqual(['renew etcd-test etcd-member-leaves i-1']);
+  expect(done).toEqual(Array(2).fill('renew etcd-test etcd-member-leaves i-1'));
   expect(record.noteLeaving).toHaveBeenCalledTimes(6);
 });
 
