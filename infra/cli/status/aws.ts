@@ -12,15 +12,24 @@ import { clusterTag } from '../../../agent/protocol.ts';
 import { readItem } from '../../../tasks/aws/items.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { readAlarms } from '../shared/alarms.ts';
-import type { ExecutionFacts, GroupFacts, StatusFacts } from './facts.ts';
+import type { ExecutionFacts, GroupFacts, InstanceFacts, StatusFacts } from './facts.ts';
 import { unknownState } from './problems.ts';
+
+export interface RegionGroup extends Omit<GroupFacts, 'instances'> {
+  readonly region: string;
+  /** Number of zones in which it can launch. Absent if Auto Scaling does not answer. */
+  readonly zones?: number;
+  readonly instances: readonly GroupInstance[];
+}
+
+export type GroupInstance = Pick<InstanceFacts, 'instanceId' | 'zone' | 'lifecycleState' | 'isUnhealthy'>;
 
 /** @throws Error if the group does not exist */
 export async function groupFacts(
   region: string,
   name: string,
-): Promise<Omit<GroupFacts, 'instances'> & { region: string; instances: GroupInstance[] }> {
-  const client = new AutoScalingClient({ region });
+  client = new AutoScalingClient({ region }),
+): Promise<RegionGroup> {
   const pages = paginateDescribeAutoScalingGroups({ client }, { AutoScalingGroupNames: [name] });
   const [group] = await listed(pages, (page) => page.AutoScalingGroups);
   if (group === undefined) throw new Error(`the Auto Scaling group ${name} does not exist in ${region}`);
@@ -28,11 +37,15 @@ export async function groupFacts(
     region,
     name,
     desired: group.DesiredCapacity ?? 0,
-    instances: (group.Instances ?? []).map(({ InstanceId = '', AvailabilityZone = '', LifecycleState = '' }) => ({
-      instanceId: InstanceId,
-      zone: AvailabilityZone,
-      lifecycleState: LifecycleState,
-    })),
+    zones: new Set(group.AvailabilityZones).size,
+    instances: (group.Instances ?? []).map(
+      ({ InstanceId = '', AvailabilityZone = '', LifecycleState = '', HealthStatus }) => ({
+        instanceId: InstanceId,
+        zone: AvailabilityZone,
+        lifecycleState: LifecycleState,
+        ...(HealthStatus?.toLowerCase() === 'unhealthy' && { isUnhealthy: true as const }),
+      }),
+    ),
     suspended: (group.SuspendedProcesses ?? []).map(({ ProcessName = '', SuspensionReason = '' }) => ({
       process: ProcessName,
       reason: SuspensionReason,
@@ -40,11 +53,11 @@ export async function groupFacts(
   };
 }
 
-/** Returns running instances by the cluster's tag, if Auto Scaling does not answer in a region. */
+/** Returns the running and stopped instances with the cluster's tag, which a detached one keeps. */
 export async function taggedInstances(region: string, cluster: string): Promise<GroupInstance[]> {
   const Filters = [
     { Name: `tag:${clusterTag}`, Values: [cluster] },
-    { Name: 'instance-state-name', Values: ['running'] },
+    { Name: 'instance-state-name', Values: ['running', 'stopping', 'stopped'] },
   ];
   const pages = paginateDescribeInstances({ client: new EC2Client({ region }) }, { Filters });
   const instances = await listed(pages, (page) => page.Reservations?.flatMap(({ Instances = [] }) => Instances));
@@ -53,12 +66,6 @@ export async function taggedInstances(region: string, cluster: string): Promise<
     zone: Placement?.AvailabilityZone ?? '',
     lifecycleState: unknownState,
   }));
-}
-
-interface GroupInstance {
-  readonly instanceId: string;
-  readonly zone: string;
-  readonly lifecycleState: string;
 }
 
 export function readSettings(TableName: string, cluster: string): Promise<ClusterSettings | null> {

@@ -101,7 +101,12 @@ const consequences: Readonly<Partial<Record<Cause, readonly Consequence[]>>> = {
 };
 
 /** In rising urgency. Agents without access cannot tell whether anything else about etcd is true. */
-const firstOnes: readonly Heading[] = ['log-too-large', 'agents-without-etcd-user', volumeFaultHeading];
+const firstOnes: readonly Heading[] = [
+  'log-too-large',
+  'agents-without-etcd-user',
+  volumeFaultHeading,
+  'quorum-needs-instances',
+];
 
 /** Removes the consequences of other problems. Problems that explain others come first, after `firstOnes`. */
 export function withoutConsequences(symptoms: readonly Symptom[], known: readonly Cause[]): readonly Problem[] {

@@ -11,6 +11,7 @@ import { commandLine, valuesOf } from '../shared/options.ts';
 import { type Outputs, withCluster } from '../shared/outputs.ts';
 import { printOutcome } from '../shared/terminal.ts';
 import { problemsOf } from './problems.ts';
+import { judgeSurvival } from './survival.ts';
 import { statusText } from './text.ts';
 import { statusOutcome } from './view.ts';
 import { warningsOf } from './warnings.ts';
@@ -37,7 +38,7 @@ async function status(of: ClusterLocation, outputs: Outputs, json = false): Prom
   const problems = problemsOf(facts);
   const ok = problems.length === 0;
   const warnings = warningsOf(facts);
-  if (json) return print(jsonText({ ok, problems, warnings, ...facts }), ok ? 0 : 1);
+  if (json) return print(jsonText({ ok, problems, warnings, survives: judgeSurvival(facts), ...facts }), ok ? 0 : 1);
   // Programs cannot resolve the names of a local cluster, so a person is not told to advertise them.
   const { advertiseNames, ...withoutSetting } = facts;
   const shown = 'data' in of && advertiseNames === false ? withoutSetting : facts;

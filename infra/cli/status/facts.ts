@@ -22,6 +22,8 @@ export interface StatusFacts {
   readonly bootstrap: BootstrapRecord | null;
   /** Groups of all regions that answer. */
   readonly group: GroupFacts;
+  /** The layout that the settings intend, the home region first. Absent if it could not be read. */
+  readonly intended?: readonly { readonly region: string; readonly members: number; readonly zones: number }[];
   /** Regions whose Auto Scaling does not answer. The desired capacity there is unknown. */
   readonly silent: readonly { readonly region: string; readonly reason: string }[];
   /** Other services that do not answer. Their data is missing. */
@@ -112,8 +114,14 @@ export interface GroupFacts {
 export interface InstanceFacts {
   readonly instanceId: string;
   readonly zone: string;
-  /** Lifecycle state in Auto Scaling: `InService`, `Terminating:Wait`, ... */
+  /** Lifecycle state in Auto Scaling: `InService`, `Terminating:Wait`, ... `Detached`: the group does not list it. */
   readonly lifecycleState: string;
+  /** Set if the group has marked it as unhealthy. */
+  readonly isUnhealthy?: true;
+  /** State in EC2: `running`, `stopped`, ... Absent if EC2 does not answer, or does not list it. */
+  readonly state?: string;
+  /** ISO 8601. Absent unless it is stopped, and EC2 reports since when. */
+  readonly stoppedAt?: string;
   readonly address: string | null;
   /** Set if the group lists it as terminating, and EC2 has released its address. */
   readonly isTerminated?: true;

@@ -12,7 +12,7 @@ import type { Description } from '../../../agent/protocol.ts';
 import { describeStep } from '../../../tasks/shared/decide/haltSummary.ts';
 import { awaitsAdoption, ofAdoption } from './adoption.ts';
 import { type Found, once, reportedBy, withRestoreTest } from './agentProblems.ts';
-import { ofAllLost } from './allLost.ts';
+import { ofAllLost, waitsToJoin } from './allLost.ts';
 import { isBlind, ofBlindAgents, ofBlindLeader } from './blindness.ts';
 import {
   allCertificatesEnded,
@@ -28,6 +28,7 @@ import { ofDatabases } from './databases.ts';
 import { dnsProblems } from './dns.ts';
 import { type InstanceFacts, isUnread, type StatusFacts } from './facts.ts';
 import { describeWait, haltedUpgradeText, offerRedrive } from './haltedUpgrade.ts';
+import { findHostProblems, isOutsideGroup } from './hosts.ts';
 import { describeMissingQuorum, hasSlowQuorum, ofDamagedMajority, ofSickMembers, slowCluster } from './sickMembers.ts';
 import { withUserTrust } from './userTrust.ts';
 
@@ -72,6 +73,8 @@ function symptomsOf(facts: StatusFacts): readonly Symptom[] {
     ),
     ...withUserTrust(fromAgents, facts.userTrust),
     ...faultsOfAll(descriptions).filter(({ heading }) => reported.every((one) => one.heading !== heading)),
+    // A recovery terminates the instances that do not answer.
+    ...(operating(facts) && facts.lock?.purpose === 'RecoverCluster' ? [] : findHostProblems(facts)),
     ...ofSickMembers(facts.group),
     ...ofCluster(facts),
     ...once(facts.group.instances.flatMap(notReached)),
@@ -226,8 +229,9 @@ function notReached({ instanceId, lifecycleState, agent, unreachable }: Instance
 }
 
 function ofInstance({ instanceId, lifecycleState, agent }: InstanceFacts): Symptom[] {
+  const isStaying = isInService(lifecycleState) || (isOutsideGroup({ lifecycleState }) && !waitsToJoin(agent));
   // The group's number of instances covers starting and terminating ones.
-  if (agent === null || (!isInService(lifecycleState) && agent.phase !== 'leaving')) return [];
+  if (agent === null || (!isStaying && agent.phase !== 'leaving')) return [];
   const { phase, reason, health, code = classifyOldText('waiting', reason) } = agent;
   const said = (heading: Heading) => [{ text: `${instanceId} is ${phaseText[phase]}: ${reason}`, heading, code }];
   if (phase === 'crashLooping') return said('member-crash-looping');

@@ -6,7 +6,6 @@ import { freed } from '#model/rules/lockRules.ts';
 import { createAuthReader } from '../../../agent/host/authParts.ts';
 import { readCertifiedClients } from '../../../tasks/aws/authorityRecord.ts';
 import { hasEnded } from '../../../tasks/aws/executions.ts';
-import { privateAddresses } from '../../../tasks/aws/instances.ts';
 import {
   readAdoption,
   readArchive,
@@ -25,11 +24,12 @@ import { describeUnlikelyPrefixes } from '../../../tasks/input/unlikelyKeys.ts';
 import { readStop } from '../../../tasks/maintenance/stops.ts';
 import { readPauses } from '../../../tasks/shared/pauses.ts';
 import { type Outputs, output, useForTasks } from '../shared/outputs.ts';
-import { describeAgent } from './agent.ts';
 import { readUnrestorable } from './archiveGaps.ts';
-import { groupFacts, lastExecutions, readAlarmsOn, readSettings, taggedInstances } from './aws.ts';
+import { lastExecutions, type RegionGroup, readAlarmsOn, readSettings } from './aws.ts';
 import { dnsStatus } from './dns.ts';
 import type { DnsStatus, InstanceFacts, StatusFacts } from './facts.ts';
+import { withoutStrays } from './hosts.ts';
+import { describeInstances, readGroups } from './readInstances.ts';
 import { userTrustOf } from './userTrust.ts';
 
 const executionsShown = 3;
@@ -83,7 +83,9 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
   const [first] = unread();
   // For example, the credentials have expired.
   if (found.groups.length === 0 && first !== undefined) throw new Error(first.reason);
-  const instances = (await Promise.all(found.groups.map((one) => describeAll(one, outputs)))).flat();
+  const instances = withoutStrays(
+    (await Promise.all(found.groups.map((one) => describeInstances(one, outputs)))).flat(),
+  );
   const drained = settings === null ? undefined : await read('DynamoDB', readDrainedInstance, undefined);
   return {
     cluster,
@@ -95,6 +97,7 @@ export async function readStatus(outputs: Outputs): Promise<StatusFacts> {
       instances,
       suspended: found.groups.flatMap(({ suspended }) => suspended),
     },
+    ...selectIntendedLayout(settings, found.groups),
     silent: found.silent,
     unread: unread(),
     lock,
@@ -135,6 +138,16 @@ function selectAdvisedSettings(settings: ClusterSettings): Pick<StatusFacts, 'ad
   return { advertiseNames, upkeep: { compareDataSeconds: settings.compareDataSeconds, compareDataMiB, tuneMemory } };
 }
 
+function selectIntendedLayout(
+  settings: ClusterSettings | null,
+  groups: readonly RegionGroup[],
+): Pick<StatusFacts, 'intended'> {
+  const intended = settings?.regions?.map(({ region, members }) => {
+    return { region, members, zones: groups.find((group) => group.region === region)?.zones ?? 0 };
+  });
+  return intended?.every(({ zones }) => zones > 0) ? { intended } : {};
+}
+
 type Service = StatusFacts['unread'][number]['service'];
 
 /** Records which services do not answer, so that the rest of the status can be shown. */
@@ -165,49 +178,6 @@ async function withHolder(lock: StatusFacts['lock']): Promise<Pick<StatusFacts, 
   if (lock.isDrill) return { lock: freed(lock), holderEnded: false };
   const again = await readLock();
   return { lock: again, holderEnded: again?.holder === lock.holder };
-}
-
-type Found = Awaited<ReturnType<typeof groupFacts>>;
-
-/** Returns the groups. If Auto Scaling does not answer in a region, the instances come from EC2. */
-async function readGroups(
-  regions: readonly string[],
-  name: string,
-  cluster: string,
-): Promise<{ readonly groups: readonly Found[]; readonly silent: StatusFacts['silent'] }> {
-  const groups: Found[] = [];
-  const silent: { region: string; reason: string }[] = [];
-  const readGroup = async (region: string) => {
-    try {
-      groups.push(await groupFacts(region, name));
-    } catch (error) {
-      silent.push({ region, reason: (error as Error).message });
-      const instances = await taggedInstances(region, cluster).catch(() => null);
-      if (instances !== null) groups.push({ region, name, desired: instances.length, instances, suspended: [] });
-    }
-  };
-  await Promise.all(regions.map(readGroup));
-  return { groups, silent };
-}
-
-async function describeAll({ region, instances: listed }: Found, outputs: Outputs): Promise<readonly InstanceFacts[]> {
-  // Agents report their addresses as well.
-  const addresses = await privateAddresses(
-    region,
-    listed.map(({ instanceId }) => instanceId),
-  ).catch(() => null);
-  const described = listed.map(async (one): Promise<InstanceFacts> => {
-    const isTerminated = one.lifecycleState.startsWith('Terminat') && addresses?.has(one.instanceId) === false;
-    const place = { ...one, address: addresses?.get(one.instanceId) ?? null, ...(isTerminated && { isTerminated }) };
-    try {
-      return { ...place, agent: await describeAgent(one.instanceId, outputs), unreachable: null };
-    } catch (error) {
-      return { ...place, agent: null, unreachable: (error as Error).message };
-    }
-  });
-  return (await Promise.all(described)).sort((a, b) =>
-    `${a.zone} ${a.instanceId}` < `${b.zone} ${b.instanceId}` ? -1 : 1,
-  );
 }
 
 async function readDrainedInstance(): Promise<string | undefined> {

@@ -16,6 +16,7 @@ import { differences } from './dns.ts';
 import { type EndpointStatus, type InstanceFacts, isUnread, type StatusFacts } from './facts.ts';
 import { interventionLines } from './interventions.ts';
 import { operating } from './problems.ts';
+import { describeSurvival } from './survival.ts';
 import { warningsOf } from './warnings.ts';
 
 const notKnown = 'not known';
@@ -71,6 +72,7 @@ export function clusterLines(facts: StatusFacts): readonly string[] {
   const suspended = group.suspended.map(({ process, reason }) => `${process}${reason === '' ? '' : ` (${reason})`}`);
   return [
     ...(dns.endpoints === undefined ? [] : ['Endpoints for clients', ...table(dns.endpoints.map(endpointRow)), '']),
+    `Survives   ${describeSurvival(facts)}`,
     `Lock       ${lockText(facts)}`,
     ...(facts.upgrade === null ? [] : [`Upgrade    ${upgradeText(facts.upgrade)}`]),
     `DNS        ${dns.verdict === 'inSync' ? `in sync, ${dns.actual.length} records` : `${dns.verdict}: ${dns.reason}`}`,

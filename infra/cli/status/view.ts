@@ -7,6 +7,7 @@ import { commandLine } from '../shared/options.ts';
 import { table } from '../shared/text.ts';
 import { describeAlarmsOn } from './alarms.ts';
 import type { InstanceFacts, StatusFacts } from './facts.ts';
+import { isStopped } from './hosts.ts';
 import { cellsOf, clusterLines, describeResult, memberRemarks, titleLine } from './text.ts';
 import { warningsOf } from './warnings.ts';
 
@@ -21,6 +22,10 @@ export function statusOutcome(facts: StatusFacts, problems: readonly Problem[], 
   const existing = group.instances.filter(({ isTerminated }) => !isTerminated);
   return {
     details: paragraphs(
+      // Time can run out for this one, so it is also the first line.
+      problems.flatMap(({ text, heading }) =>
+        heading === 'quorum-needs-instances' ? inCommandWords(text, null, typed) : [],
+      ),
       [titleLine(facts)],
       [
         'Members',
@@ -58,6 +63,7 @@ type Column = keyof ReturnType<typeof cellsOf>;
 function instanceTable(instances: readonly InstanceFacts[], columns: readonly Column[]): readonly string[] {
   const rows = instances.map((instance) => ({
     ...cellsOf(instance),
+    ...(isStopped(instance) && { state: `${instance.lifecycleState}, ${instance.state}` }),
     ...(instance.isTerminated && { state: 'terminated' }),
     agent: instance.agent?.agentVersion ?? '-',
   }));

@@ -7,14 +7,18 @@ import { authWarnings } from './authWarnings.ts';
 import { warnOfCrashes } from './crashWarnings.ts';
 import { warnOfOversize } from './databases.ts';
 import type { StatusFacts, Warning } from './facts.ts';
+import { warnOfHosts } from './hosts.ts';
 import { warnOfInterventions } from './interventions.ts';
 import { warnOfLargeLog } from './largeLog.ts';
 import { warnOfSlowMembers } from './sickMembers.ts';
 import { warnOfSize } from './sizeWarnings.ts';
+import { warnOfLayout } from './survival.ts';
 import { recommendUpkeep } from './upkeepWarnings.ts';
 
 export function warningsOf(facts: StatusFacts): readonly Warning[] {
   return [
+    ...warnOfLayout(facts),
+    ...warnOfHosts(facts),
     ...warnOfInterventions(facts),
     ...warnOfCrashes(facts),
     ...warnOfLargeLog(facts),

@@ -13,6 +13,8 @@ export interface InstanceFacts {
   readonly address: string;
   readonly zone: string;
   readonly state: string;
+  /** EC2's reason for the last change of the state. */
+  readonly stateReason?: string;
 }
 
 /** @param status the agent's status, or why there is none */
@@ -86,6 +88,7 @@ function isOnlyAlarmed({ reasons, alarms = [] }: MemberView): boolean {
 
 /** Describes the cluster in one sentence: the most urgent problem, whether it serves, and how many members are healthy. */
 export function clusterHealth(members: readonly MemberView[], upkeep: Partial<UpkeepView> = {}): ClusterHealth {
+  if (upkeep.emergency !== undefined) return { verdict: 'down', summary: upkeep.emergency };
   const health = judgeMembers(members, upkeep);
   // As in `status`, a lock that an execution has left is a problem.
   if (health.verdict !== 'healthy' || !isKept(upkeep.lock?.held)) return health;
@@ -93,9 +96,9 @@ export function clusterHealth(members: readonly MemberView[], upkeep: Partial<Up
 }
 
 function judgeMembers(members: readonly MemberView[], upkeep: Partial<UpkeepView>): ClusterHealth {
-  const { problem, awaitsAdoption } = upkeep;
+  const { problem, awaitsAdoption, surplus = [] } = upkeep;
   if (awaitsAdoption) return { verdict: 'starting', summary: 'The instances wait for AdoptCluster' };
-  const voting = members.filter(({ role }) => role !== 'learner');
+  const voting = members.filter(({ role, instanceId }) => role !== 'learner' && !surplus.includes(instanceId));
   const healthy = voting.filter((member) => member.health === 'healthy' || isOnlyAlarmed(member)).length;
   if (members.length === 0) return { verdict: 'starting', summary: 'No instances yet' };
   const leader = members.find(({ role }) => role === 'leader');

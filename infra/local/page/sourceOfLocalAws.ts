@@ -1,6 +1,7 @@
 /** Reads the cluster for the page, through the Step Functions API and the agents' status endpoints. */
 import type { EventEmitter } from 'node:events';
 import { get } from 'node:http';
+import { AutoScalingClient, type AutoScalingClientConfig } from '@aws-sdk/client-auto-scaling';
 import { CloudWatchClient, type CloudWatchClientConfig } from '@aws-sdk/client-cloudwatch';
 import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
 import { paginateListObjectsV2, S3Client, type S3ClientConfig } from '@aws-sdk/client-s3';
@@ -23,6 +24,8 @@ import { listed } from '../../../tasks/aws/pages.ts';
 import { describeArchive } from '../../cli/backups/objects.ts';
 import { backupsText } from '../../cli/backups/text.ts';
 import { readAlarms } from '../../cli/shared/alarms.ts';
+import { groupFacts, type RegionGroup } from '../../cli/status/aws.ts';
+import { type HostsView, hostsView, noHostFindings, withRemarks } from './hosts.ts';
 import { type InstanceFacts, memberView } from './members.ts';
 import type { Change, PageSource, StatesCalls } from './source.ts';
 import { upkeepView } from './upkeep.ts';
@@ -64,6 +67,7 @@ export function sourceOfLocalAws(localAws: WatchedAws, statusDeadlineMs = usualD
   // The default of the setting, until an agent reports the cluster's name.
   let cluster = 'etcd';
   let described: readonly Description[] = [];
+  let hosts: HostsView = noHostFindings;
 
   return {
     get cluster() {
@@ -74,12 +78,14 @@ export function sourceOfLocalAws(localAws: WatchedAws, statusDeadlineMs = usualD
     async members() {
       const all = await Promise.all(localAws.regions().map((region) => region.instances()));
       const instances = all.flat().filter(({ state }) => state !== 'terminated');
+      const groups = readGroups(config, localAws);
       const statuses = await Promise.all(
         instances.map(async (instance) => [instance, await statusOf(instance, statusDeadlineMs)] as const),
       );
       described = statuses.flatMap(([, status]) => ('unanswered' in status ? [] : [status]));
       cluster = described[0]?.cluster ?? cluster;
-      const members = statuses.map(([instance, status]) => memberView(instance, status));
+      hosts = hostsView(instances, described, await groups, new Date().toISOString());
+      const members = statuses.map(([instance, status]) => withRemarks(memberView(instance, status), hosts));
       const rank = ({ zone }: MemberView) => localAws.links.regions().indexOf(regionOfZone(zone) ?? '');
       return members.sort((a, b) => rank(a) - rank(b) || a.zone.localeCompare(b.zone) || a.name.localeCompare(b.name));
     },
@@ -90,7 +96,11 @@ export function sourceOfLocalAws(localAws: WatchedAws, statusDeadlineMs = usualD
       // The holder is not an execution if the record was edited by hand.
       const status = await description?.then((answer) => answer.status ?? null).catch(() => null);
       const alarms = await readAlarmsOn(config, localAws);
-      return { ...upkeepView(described, lock, status ?? null, await backups.oldest()), ...(alarms && { alarms }) };
+      return {
+        ...hosts.upkeep,
+        ...upkeepView(described, lock, status ?? null, await backups.oldest()),
+        ...(alarms && { alarms }),
+      };
     },
     restorable: backups.text,
     onChange(listener) {
@@ -99,6 +109,20 @@ export function sourceOfLocalAws(localAws: WatchedAws, statusDeadlineMs = usualD
       return () => localAws.context.events.off('change', forward);
     },
   };
+}
+
+/** Returns none during the deployment, and if a region does not answer. */
+async function readGroups(
+  config: AutoScalingClientConfig,
+  { outputs, links }: WatchedAws,
+): Promise<readonly RegionGroup[]> {
+  const { GroupName: name } = outputs;
+  if (name === undefined) return [];
+  const reads = links.regions().map((region) => {
+    const client = new AutoScalingClient({ ...config, region });
+    return groupFacts(region, name, client).finally(() => client.destroy());
+  });
+  return Promise.all(reads).catch(() => []);
 }
 
 /** Returns undefined during the deployment, and if a region does not answer. */

@@ -135,6 +135,10 @@ export interface UpkeepView {
   readonly alarms?: readonly ClusterAlarm[];
   /** Absent: the instances do not wait for AdoptCluster. */
   readonly awaitsAdoption?: true;
+  /** What to do about instances that the quorum needs. Absent: none is down, or there is a quorum. */
+  readonly emergency?: string;
+  /** Ids of the instances without a member, while the cluster has all its members. */
+  readonly surplus?: readonly string[];
   /** Members that this cluster did not start. Absent: none. */
   readonly foreign?: readonly { readonly name: string; readonly healthy: boolean; readonly leads: boolean }[];
   /** Null if unknown. */

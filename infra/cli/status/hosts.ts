@@ -1,0 +1,194 @@
+/**
+ * Reports instances that are stopped, dead, unhealthy, on standby or detached, for `status` and the page. It is a
+ * problem if the instance has a member, and otherwise a warning. Pure.
+ */
+import type { Problem } from '#model/reports/problems.ts';
+import { deadHostAfterMs, hookTimeoutMs } from '#model/rules/deadHosts.ts';
+import { quorum } from '#model/rules/membership.ts';
+import { regionOfZone } from '#model/rules/regions.ts';
+import type { Description } from '../../../agent/protocol.ts';
+import { countText } from '../shared/text.ts';
+import { waitsToJoin } from './allLost.ts';
+import type { GroupFacts, InstanceFacts, StatusFacts, Warning } from './facts.ts';
+
+export type HostFacts = Pick<StatusFacts, 'at' | 'group'>;
+type Instances = readonly InstanceFacts[];
+
+export const hostActionsPage = 'docs/maintenance.md#actions-in-the-ec2-console';
+
+/** @param reason EC2's StateTransitionReason, such as `User initiated (2026-06-23 10:39:15 GMT)` */
+export function parseEc2State(state: string, reason = ''): Pick<InstanceFacts, 'state' | 'stoppedAt'> {
+  const [, day, time] = /\((\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) GMT\)/.exec(reason) ?? [];
+  return { state, ...(isStopped({ state }) && day !== undefined && { stoppedAt: `${day}T${time}Z` }) };
+}
+
+export function isStopped({ state }: Pick<InstanceFacts, 'state'>): boolean {
+  return state === 'stopping' || state === 'stopped';
+}
+
+export function isOutsideGroup({ lifecycleState }: Pick<InstanceFacts, 'lifecycleState'>): boolean {
+  return /Standby|Detach/.test(lifecycleState);
+}
+
+const isTerminating = ({ lifecycleState }: InstanceFacts): boolean => lifecycleState.startsWith('Terminat');
+const isShuttingDown = ({ state }: InstanceFacts): boolean => state === 'shutting-down';
+const isSilentInHook = ({ agent, lifecycleState, state }: InstanceFacts): boolean =>
+  agent === null && lifecycleState === 'Terminating:Wait' && state === 'running';
+
+/** Returns the member list of the quorum; null if no agent has shown that there is one. */
+export function listCurrentMembers(instances: Instances): NonNullable<Description['member']>['members'] | null {
+  const serving = instances.flatMap(({ agent }) => (agent?.answersReads && agent.member ? agent.member : []));
+  return (serving.find(({ isLeader }) => isLeader) ?? serving[0])?.members ?? null;
+}
+
+/** Without a quorum, every instance that does not answer may have a member. */
+function selectMembers(instances: Instances): Instances {
+  const listed = listCurrentMembers(instances);
+  return instances.filter(({ instanceId, agent }) =>
+    listed === null ? !waitsToJoin(agent) : listed.some(({ name }) => name === instanceId),
+  );
+}
+
+/** Leaves out detached instances without a member: they are no part of the cluster. */
+export function withoutStrays(instances: Instances): Instances {
+  const members = selectMembers(instances);
+  return instances.filter((one) => one.lifecycleState !== 'Detached' || members.includes(one));
+}
+
+/** Returns the most urgent problem first. */
+export function findHostProblems(facts: HostFacts): readonly Problem[] {
+  const { group } = facts;
+  const members = selectMembers(group.instances);
+  const down =
+    listCurrentMembers(group.instances) === null
+      ? describeNeeded(members, facts).map((text): Problem => ({ text, heading: 'quorum-needs-instances' }))
+      : members
+          .flatMap((one) => describeDown(one, group) ?? [])
+          .map((text): Problem => ({ text, heading: 'instance-down' }));
+  return [...down, ...findOutsideMembers(members, group)];
+}
+
+/** Describes the instances that are down while no member is known to serve. */
+function describeNeeded(members: Instances, facts: HostFacts): readonly string[] {
+  const { desired } = facts.group;
+  const stopped = members.filter(isStopped);
+  const silent = members.filter(isSilentInHook);
+  const lost = members.filter(isShuttingDown);
+  const texts = stopped.length === 0 ? [] : [describeStopped(stopped, facts)];
+  // Otherwise Systems Manager may have failed during an ordinary replacement.
+  const lacksQuorum =
+    desired - stopped.length - silent.length - lost.length < quorum(desired) ||
+    members.some(({ agent }) => agent?.seesNoLeader);
+  if (silent.length > 0 && lacksQuorum)
+    texts.push(
+      `no agent answers on ${joinIds(silent)}, and Auto Scaling deletes the data volumes within ${hookTimeoutMs / 60_000} minutes. If clients fail too, and the instances are not booting, move them to other hosts now: run ${formatEc2Commands('stop-instances --force', silent)}, and then start them`,
+    );
+  if (desired > 0 && desired - lost.length < quorum(desired))
+    texts.push(
+      `EC2 is terminating ${joinIds(lost)}, which cannot be undone. Once they are terminated, start the state machine RecoverCluster, first with {"dryRun": true}`,
+    );
+  return texts;
+}
+
+function describeStopped(stopped: Instances, { at, group }: HostFacts): string {
+  const what = `${joinIds(stopped)} ${stopped.length === 1 ? 'is' : 'are'} stopped`;
+  const advice = `Starting the instances keeps their data: run ${formatEc2Commands('start-instances', stopped)}`;
+  const doomed = stopped.filter((one) => whyNotReplaced(one, group) === null);
+  if (doomed.length === 0) return `${what}, and no member is known to serve. ${advice}`;
+  return `${what}, and Auto Scaling deletes the data volumes ${describeTimeLeft(doomed, at)}. ${advice}`;
+}
+
+/** No API returns the deadline of a lifecycle action. It begins soon after the stop, and a heartbeat postpones it. */
+function describeTimeLeft(doomed: Instances, at: string): string {
+  const firstStopMs = Math.min(...doomed.map(({ stoppedAt = '' }) => Date.parse(stoppedAt)));
+  if (Number.isNaN(firstStopMs)) return `within ${hookTimeoutMs / 60_000} minutes`;
+  const minutes = Math.floor((firstStopMs + hookTimeoutMs - Date.parse(at)) / 60_000);
+  if (minutes < 1) return 'at any moment';
+  return `within about ${countText(minutes, 'minute')} (${hookTimeoutMs / 60_000} minutes after it found them unhealthy)`;
+}
+
+/** Returns why the group keeps an instance that fails its health check; null if it replaces it. */
+function whyNotReplaced(instance: InstanceFacts, { suspended }: GroupFacts): string | null {
+  if (isTerminating(instance)) return null;
+  if (isOutsideGroup(instance)) return `it is ${describePlace(instance)}`;
+  const needed = ['ReplaceUnhealthy', 'Terminate', ...(instance.isUnhealthy ? [] : ['HealthCheck'])];
+  const blocking = suspended.find(({ process }) => needed.includes(process));
+  return blocking === undefined ? null : `the process ${blocking.process} is suspended`;
+}
+
+/** Describes a member's instance while the others serve; null unless it is down. */
+function describeDown(instance: InstanceFacts, group: GroupFacts): string | null {
+  const { instanceId } = instance;
+  const repair = `Wait: the agents remove its member once that has been silent for ${deadHostAfterMs / 1000} s, and a new instance joins`;
+  if (isShuttingDown(instance)) return `${instanceId} is shutting down. ${repair}`;
+  if (isSilentInHook(instance))
+    return `the agent of ${instanceId} does not answer, and Auto Scaling is terminating the instance. ${repair}`;
+  if (!isStopped(instance)) return null;
+  const obstacle = whyNotReplaced(instance, group);
+  if (obstacle === null) return `${instanceId} is stopped, so Auto Scaling replaces it. ${repair}`;
+  return `${instanceId} is stopped, and is not replaced while ${obstacle}: run ${formatEc2Commands('start-instances', [instance])}`;
+}
+
+/** Advises on one instance at a time: its return raises the desired capacity, and the group has room for one more. */
+function findOutsideMembers(members: Instances, { name, desired }: GroupFacts): readonly Problem[] {
+  const outside = members.filter((one) => isOutsideGroup(one) && !isShuttingDown(one) && one.state !== 'terminated');
+  const [first] = outside;
+  if (first === undefined) return [];
+  const { instanceId, lifecycleState, zone } = first;
+  const format = (words: string): string => `'aws autoscaling ${words} --region ${regionOfZone(zone)}'`;
+  const action = lifecycleState.includes('Standby') ? 'exit-standby' : 'attach-instances';
+  const sentences = [
+    `${outside.map((one) => `${one.instanceId} is ${describePlace(one)}`).join(', ')}: such an instance stays a member, but Auto Scaling no longer replaces it`,
+    `Run ${format(`${action} --auto-scaling-group-name ${name} --instance-ids ${instanceId}`)}`,
+  ];
+  if (desired >= members.filter((one) => !isTerminating(one)).length)
+    sentences.push(
+      `The group then has one instance too many: once it is in service, run ${format(`terminate-instance-in-auto-scaling-group --instance-id ${instanceId} --should-decrement-desired-capacity`)}`,
+    );
+  if (outside.length > 1) sentences.push('Then check the status for the next one');
+  return [{ text: sentences.join('. '), heading: 'instance-outside-group' }];
+}
+
+export function warnOfHosts({ group }: HostFacts): readonly Warning[] {
+  const members = selectMembers(group.instances);
+  return group.instances
+    .filter(({ isTerminated }) => !isTerminated)
+    .flatMap((one) => (members.includes(one) ? describeMarked(one, group) : describeWithoutMember(one, group)) ?? [])
+    .map((text) => ({ text, page: hostActionsPage }));
+}
+
+function describeMarked(instance: InstanceFacts, group: GroupFacts): string | null {
+  if (!instance.isUnhealthy || describeDown(instance, group) !== null) return null;
+  const obstacle = whyNotReplaced(instance, group);
+  const outcome =
+    obstacle === null ? 'is replaced as soon as its member can leave safely' : `is not replaced while ${obstacle}`;
+  return `${instance.instanceId} is marked as unhealthy in its group, and ${outcome}`;
+}
+
+function describeWithoutMember(instance: InstanceFacts, group: GroupFacts): string | null {
+  const { instanceId, state, isUnhealthy } = instance;
+  if (isOutsideGroup(instance))
+    return `${instanceId} is ${describePlace(instance)}, and has no member: you can terminate it`;
+  if (!isStopped(instance) && !isUnhealthy) return null;
+  const obstacle = whyNotReplaced(instance, group);
+  const outcome = obstacle === null ? 'terminates it' : `keeps it while ${obstacle}`;
+  return `${instanceId} is ${isStopped(instance) ? state : 'marked as unhealthy'}, and has no member. Auto Scaling ${outcome}`;
+}
+
+function describePlace({ lifecycleState }: InstanceFacts): string {
+  return lifecycleState.includes('Standby') ? 'on standby' : 'detached from its group';
+}
+
+function joinIds(instances: Instances, separator = ', '): string {
+  return instances.map(({ instanceId }) => instanceId).join(separator);
+}
+
+/** Returns one command for each region. */
+function formatEc2Commands(action: string, instances: Instances): string {
+  const regions = [...new Set(instances.map(({ zone }) => regionOfZone(zone)))];
+  const commands = regions.map((region) => {
+    const there = instances.filter(({ zone }) => regionOfZone(zone) === region);
+    return `'aws ec2 ${action} --instance-ids ${joinIds(there, ' ')} --region ${region}'`;
+  });
+  return commands.join(' and ');
+}

@@ -1,0 +1,59 @@
+/** Reads the instances of a cluster from Auto Scaling, EC2 and their agents. */
+import { listInstances } from '../../../tasks/aws/instances.ts';
+import type { Outputs } from '../shared/outputs.ts';
+import { describeAgent } from './agent.ts';
+import { groupFacts, type RegionGroup, taggedInstances } from './aws.ts';
+import type { InstanceFacts, StatusFacts } from './facts.ts';
+import { isStopped, parseEc2State } from './hosts.ts';
+
+/** Returns the groups with their detached instances. If Auto Scaling does not answer, the instances come from EC2. */
+export async function readGroups(
+  regions: readonly string[],
+  name: string,
+  cluster: string,
+): Promise<{ readonly groups: readonly RegionGroup[]; readonly silent: StatusFacts['silent'] }> {
+  const groups: RegionGroup[] = [];
+  const silent: { region: string; reason: string }[] = [];
+  const readGroup = async (region: string) => {
+    // In the other order, an instance that is launched between the two requests would seem detached.
+    const tagged = await taggedInstances(region, cluster).catch(() => null);
+    try {
+      const group = await groupFacts(region, name);
+      const detached = (tagged ?? [])
+        .filter(({ instanceId }) => group.instances.every((one) => one.instanceId !== instanceId))
+        .map((one) => ({ ...one, lifecycleState: 'Detached' }));
+      groups.push({ ...group, instances: [...group.instances, ...detached] });
+    } catch (error) {
+      silent.push({ region, reason: (error as Error).message });
+      if (tagged !== null) groups.push({ region, name, desired: tagged.length, instances: tagged, suspended: [] });
+    }
+  };
+  await Promise.all(regions.map(readGroup));
+  return { groups, silent };
+}
+
+export async function describeInstances(
+  { region, instances }: RegionGroup,
+  outputs: Outputs,
+): Promise<readonly InstanceFacts[]> {
+  if (instances.length === 0) return [];
+  const Filters = [{ Name: 'instance-id', Values: instances.map(({ instanceId }) => instanceId) }];
+  // Agents report their addresses as well.
+  const inEc2 = await listInstances(region, { Filters }).catch(() => null);
+  const described = instances.map(async (one): Promise<InstanceFacts> => {
+    const found = inEc2?.find(({ InstanceId }) => InstanceId === one.instanceId);
+    const address = found?.PrivateIpAddress ?? null;
+    const isTerminated = one.lifecycleState.startsWith('Terminat') && inEc2 !== null && address === null;
+    const state = found?.State?.Name && parseEc2State(found.State.Name, found.StateTransitionReason);
+    const place = { ...one, ...state, address, ...(isTerminated && { isTerminated }) };
+    if (isStopped(place)) return { ...place, agent: null, unreachable: `the instance is ${place.state}` };
+    try {
+      return { ...place, agent: await describeAgent(one.instanceId, outputs), unreachable: null };
+    } catch (error) {
+      return { ...place, agent: null, unreachable: (error as Error).message };
+    }
+  });
+  return (await Promise.all(described)).sort((a, b) =>
+    `${a.zone} ${a.instanceId}` < `${b.zone} ${b.instanceId}` ? -1 : 1,
+  );
+}

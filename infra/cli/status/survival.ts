@@ -1,0 +1,105 @@
+/** Reports which losses the cluster survives now, and warns if the settings intend more. Pure. */
+import {
+  describeCriticalZone,
+  judgeLayout,
+  type PlacedVoter,
+  type Survival,
+  spreadEvenly,
+} from '#model/rules/layout.ts';
+import { regionOfZone } from '#model/rules/regions.ts';
+import { countText } from '../shared/text.ts';
+import type { StatusFacts, Warning } from './facts.ts';
+import { hostActionsPage, listCurrentMembers } from './hosts.ts';
+import { operating } from './problems.ts';
+
+/** The field `survives` of `status --json`. A voter whose agent does not answer counts as lost. */
+export interface SurvivedLosses {
+  readonly members: number;
+  /** Null if that depends on foreign members, whose zones are unknown. */
+  readonly anyZone: boolean | null;
+  /** Absent in one region. */
+  readonly secondRegion?: boolean;
+}
+
+/** Returns null if the answers show no quorum. */
+function judgeVoters({ group: { instances } }: StatusFacts): (Survival & { voters: readonly PlacedVoter[] }) | null {
+  const foreign = instances.flatMap(({ agent }) => agent?.foreignMembers ?? []);
+  const voters = (listCurrentMembers(instances) ?? [])
+    .filter(({ isLearner }) => !isLearner)
+    .map(({ id, name }): PlacedVoter => {
+      const instance = instances.find(({ instanceId }) => instanceId === name);
+      if (instance === undefined) return { isDown: !foreign.some((one) => one.id === id && one.healthy) };
+      const { zone, agent } = instance;
+      return { zone, region: regionOfZone(zone) ?? undefined, isDown: !agent?.answersReads };
+    });
+  const survival = judgeLayout(voters);
+  return survival.spareVoters < 0 ? null : { ...survival, voters };
+}
+
+function needsSecondRegion({ criticalRegions }: Survival, { intended }: StatusFacts): boolean {
+  return criticalRegions.some(({ name }) => name === intended?.[1]?.region);
+}
+
+/** Returns null if the answers show no quorum. */
+export function judgeSurvival(facts: StatusFacts): SurvivedLosses | null {
+  const now = judgeVoters(facts);
+  if (now === null) return null;
+  const hasUnknownZone = now.voters.some(({ zone, isDown }) => zone === undefined && !isDown);
+  const survivesKnownZones = now.criticalZones.length === 0;
+  return {
+    members: now.spareVoters,
+    anyZone: survivesKnownZones && hasUnknownZone ? null : survivesKnownZones,
+    ...(facts.intended?.length === 2 && { secondRegion: !needsSecondRegion(now, facts) }),
+  };
+}
+
+export function describeSurvival(facts: StatusFacts): string {
+  const survived = judgeSurvival(facts);
+  if (survived === null) return 'not known: no quorum of healthy members has answered';
+  const { members, anyZone, secondRegion } = survived;
+  return [
+    describeLoss(members),
+    `of any zone: ${anyZone === null ? 'not known' : formatAnswer(anyZone)}`,
+    ...(secondRegion === undefined ? [] : [`of the second region: ${formatAnswer(secondRegion)}`]),
+  ].join('; ');
+}
+
+const formatAnswer = (isTrue: boolean): string => (isTrue ? 'yes' : 'no');
+const describeLoss = (members: number): string =>
+  `the loss of ${members === 0 ? 'no member' : countText(members, 'member')}`;
+
+export function warnOfLayout(facts: StatusFacts): readonly Warning[] {
+  const now = judgeVoters(facts);
+  if (now === null || facts.intended === undefined) return [];
+  const planned = facts.intended.flatMap(({ region, members, zones }) => spreadEvenly(members, zones, region));
+  const intended = judgeLayout(planned);
+  const { desired } = facts.group;
+  const findings: string[] = [];
+  if (now.spareVoters < intended.spareVoters)
+    findings.push(
+      `the cluster survives ${describeLoss(now.spareVoters)}, but the settings intend ${intended.spareVoters}`,
+    );
+  // Without a spare voter, every zone is critical.
+  if (now.spareVoters > 0 && intended.criticalZones.length === 0)
+    findings.push(...now.criticalZones.map((zone) => describeCriticalZone(zone, now.voters.length)));
+  if (needsSecondRegion(now, facts) && !needsSecondRegion(intended, facts))
+    findings.push(`the loss of ${facts.intended[1]?.region} stops the cluster`);
+  if (desired > 0 && desired % 2 === 0 && desired !== planned.length && !operating(facts))
+    findings.push(`the desired capacity is even: ${desired} members tolerate no more failures than ${desired - 1}`);
+  if (findings.length === 0) return [];
+  return [
+    { text: `${findings.join('; ')}. ${adviseOnLayout(facts, now.voters, planned.length)}`, page: hostActionsPage },
+  ];
+}
+
+/** @param members number in the settings */
+function adviseOnLayout(facts: StatusFacts, voters: readonly PlacedVoter[], members: number): string {
+  const { desired } = facts.group;
+  if (operating(facts)) return 'Check again after the running operation';
+  if (desired !== members) return `Set the desired capacity from ${desired} to ${members}, or change the settings`;
+  if (voters.length !== members || voters.some(({ isDown }) => isDown))
+    return 'Stop no other member until all are healthy';
+  if (needsSecondRegion(judgeLayout(voters), facts))
+    return "Give each region's group the desired capacity of the settings";
+  return 'Auto Scaling balances the zones, unless AZRebalance is suspended or a zone lacks capacity';
+}
