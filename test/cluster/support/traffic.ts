@@ -12,6 +12,8 @@ export interface TrafficOptions {
   /** Called before each attempt. Default: the addresses of all instances. */
   readonly addresses?: () => readonly string[] | Promise<readonly string[]>;
   readonly everyMs?: number;
+  /** Of the keys. A second run on one cluster needs its own, or the keys of the first would hide a loss. */
+  readonly prefix?: string;
 }
 
 export interface TrafficResult {
@@ -36,6 +38,7 @@ export function startTraffic({
   etcd,
   addresses = () => addressesOf(cluster),
   everyMs = 50,
+  prefix = 'traffic',
 }: TrafficOptions): Traffic {
   const acknowledged: string[] = [];
   const failed: string[] = [];
@@ -60,7 +63,7 @@ export function startTraffic({
   }
 
   const pace = { everyMs, longestDelayMs: everyMs, signal: cluster.closing };
-  const loop = startOpenLoop(pace, (number) => operation(`traffic-${number + 1}`, number + 1));
+  const loop = startOpenLoop(pace, (number) => operation(`${prefix}-${number + 1}`, number + 1));
   return {
     acknowledged,
     async stop() {

@@ -88,9 +88,16 @@ export const agent: Program = (owner) => {
     runBundle(owner, args[0]);
     return true;
   }
-  const [, payload] = /etcd-agent command '(.*)'/.exec(args[1] ?? '') ?? [];
+  const payload = findPayload(args[1] ?? '', owner);
   return payload !== undefined && runAgent(owner, owner.env.ETCD_AGENT_ROOT ?? '', ['command', payload]);
 };
+
+/** The query document has a shell build its payload, with an id that is new each time. */
+function findPayload(script: string, { pid }: SimulatedProcess): string | undefined {
+  const [, query] = /etcd-agent command "\$\(printf '([^']*)'/.exec(script) ?? [];
+  if (query !== undefined) return Buffer.from(query.replace('%s', String(pid))).toString('base64');
+  return /etcd-agent command '(.*)'/.exec(script)?.[1];
+}
 
 /** Chooses a release as the launcher does. */
 function runAgent(owner: SimulatedProcess, root: string, args: readonly string[]): boolean {

@@ -23,7 +23,7 @@ import { clientsCanWrite, clocksIgnored, oneCluster, quorumKept, votersKept } fr
 import { complete } from './operator.ts';
 import { holdPromises } from './promises.ts';
 import { scenarios } from './scenarios.ts';
-import { hostsOf, type Scene } from './scene.ts';
+import { createScene, hostsOf, type Scene } from './scene.ts';
 import { fitToSchedule, type Schedule } from './schedule.ts';
 import { execute, failureOf, until } from './waits.ts';
 
@@ -31,18 +31,7 @@ import { execute, failureOf, until } from './waits.ts';
 export async function play(simulation: Simulation, schedule: Schedule): Promise<void> {
   const scenario = scenarios[schedule.scenario];
   const cluster = await openTestCluster(fitToSchedule(schedule, chooseCluster(schedule)));
-  const scene: Scene = {
-    ...simulation,
-    cluster,
-    serving: undefined,
-    mayRestart: false,
-    faults: 0,
-    struckAtMs: 0,
-    lasting: new Set(),
-    disturbed: new Set(),
-    doomed: new Set(),
-    successes: new Set(),
-  };
+  const scene = createScene(simulation, cluster);
   scene.checks.add(oneCluster(scene)).add(quorumKept(scene)).add(remediesEnd(scene)).add(clientsCanWrite(scene));
   scene.checks.add(votersKept(scene));
   clocksIgnored(scene);

@@ -29,6 +29,21 @@ export interface Scene extends Simulation {
   readonly successes: Set<Success>;
 }
 
+export function createScene(simulation: Simulation, cluster: TestCluster): Scene {
+  return {
+    ...simulation,
+    cluster,
+    serving: undefined,
+    mayRestart: false,
+    faults: 0,
+    struckAtMs: 0,
+    lasting: new Set(),
+    disturbed: new Set(),
+    doomed: new Set(),
+    successes: new Set(),
+  };
+}
+
 export interface Success {
   readonly machine: string;
   readonly isDryRun: boolean;
