@@ -45,7 +45,12 @@ export function logIfProgrammingError(error: unknown): void {
 
 /** Logs the stack of a programming error, unless it was logged recently. */
 export function logStack(stack: string): void {
-  const frames = stack.match(/^ +at .*/gm)?.join() ?? '';
+  // The function and its caller. Node's own frames depend on what has resumed them.
+  const frames =
+    stack
+      .match(/^ +at (?!.*\bnode:).*/gm)
+      ?.slice(0, 2)
+      .join() ?? '';
   const lastAtMs = loggedAtMs.get(frames);
   if (lastAtMs !== undefined && performance.now() - lastAtMs < repeatAfterMs) return;
   loggedAtMs.set(frames, performance.now());

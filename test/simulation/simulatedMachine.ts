@@ -102,15 +102,15 @@ export function createSimulation({ seed, keepTrace, packages = {} }: SimulationO
 
 /** Fails the simulation if a process logs a programming error, or does not catch one. */
 function watchForProgrammingErrors(watch: Watch): Program {
-  function report(stack: string | null | undefined): void {
-    if (stack) watch.violated(`a programming error: ${stack}`);
+  function report(how: 'logged' | 'uncaught', stack: string | null | undefined): void {
+    if (stack) watch.violated(`a programming error was ${how}: ${stack}`);
   }
   return ({ stdout, stderr, events }) => {
     for (const stream of [stdout, stderr])
       stream.on('data', (chunk: Buffer) => {
-        for (const line of String(chunk).split('\n')) report(parseLoggedStack(line));
+        for (const line of String(chunk).split('\n')) report('logged', parseLoggedStack(line));
       });
-    events.on('uncaught', (error) => report(findProgrammingError(error)?.stack));
+    events.on('uncaught', (error) => report('uncaught', findProgrammingError(error)?.stack));
     return false;
   };
 }

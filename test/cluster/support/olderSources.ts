@@ -54,7 +54,11 @@ export function sourcesOf(commit: string): string {
 
 /** Synthesizes a commit. Returns the folder of the assembly. */
 export function assemblyOf(commit: string, settings: object): string {
-  const folder = sourcesOf(commit);
+  return synthesizeSources(sourcesOf(commit), settings);
+}
+
+/** Synthesizes the sources in a folder. Returns the folder of the assembly. */
+export function synthesizeSources(folder: string, settings: object): string {
   const given = JSON.stringify({ recordTtlSeconds: 1, ...settings });
   const env = { ...process.env, CDK_DEFAULT_ACCOUNT: account, CDK_DEFAULT_REGION: homeRegion };
   execFileSync(process.execPath, ['infra/synthesize.ts', '--settings', given], { cwd: folder, env });
