@@ -1,4 +1,5 @@
 import type { Config } from 'jest';
+import './infra/package/requireLinux.mjs';
 
 /** Ends only a test that hangs: nothing may fail because the machine is busy. */
 const timeoutMs = 1_800_000;

@@ -97,7 +97,7 @@ const infraRooms = [
   /^infra\/cdk\/(etcdClusterProps|operatorPolicies|userGrants)\./,
   /^infra\/cdk\/settings\//,
   /^infra\/cdk\/names\./,
-  /^infra\/package\/(install|packaged|smallFile)\./,
+  /^infra\/package\/(install|packaged|requireLinux|smallFile)\./,
 ];
 /** The same for `agent/duties/`. Its own files are the top, and `ground` has what all subjects use. */
 const dutyRooms = [

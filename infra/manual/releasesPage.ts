@@ -23,7 +23,8 @@ const tools = `## Node, the CDK and Linux
 | --- | --- |
 | the construct and the command | Node 20 (from ${manifest.engines.node.replace('>=', '')}), 22 and 24 |
 | the CDK | \`aws-cdk-lib\` ${manifest.peerDependencies['aws-cdk-lib'].replace('^', '')} and later, and \`cdk-nag\` 2 and 3 |
-| a local cluster | Linux and macOS, on x64 and arm64 |
+| deployments, and commands for a cluster on AWS | Linux and macOS, on x64 and arm64 |
+| a local cluster, and the tests | Linux on x64 and arm64. [Elsewhere](local.md#macos-and-windows), a dev container or WSL 2 |
 | the instances | Amazon Linux 2023, or an [image](maintenance.md#images) that derives from it, on \`x86_64\` and \`arm64\` |
 
 ## Ends of support

@@ -8,6 +8,11 @@ import { join } from 'node:path';
 const project = join(import.meta.dirname, '../..');
 const sources = join(project, 'infra/cli/main.ts');
 
+const [command, ...options] = process.argv.slice(2);
+const runsLocalCluster =
+  ['start', 'rehearse'].includes(command) || (command === 'selftest' && options.includes('--local'));
+if (runsLocalCluster && !options.includes('--help') && !options.includes('-h')) await import('./requireLinux.mjs');
+
 if (existsSync(sources)) {
   await import('./install.mjs');
   if (Number.parseInt(process.versions.node, 10) >= 24) await import('../cli/main.ts');

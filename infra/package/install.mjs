@@ -16,6 +16,9 @@ const major = Number(process.versions.node.split('.')[0]);
 if (major < oldestNode)
   fail(`Node ${oldestNode} or newer is required, but this is ${process.version}: install it from https://nodejs.org`);
 
+if (process.platform === 'win32')
+  fail('A clone does not work on Windows itself. Use WSL 2 or the dev container: docs/local.md#macos-and-windows');
+
 if (!isInstalled()) install();
 if (!existsSync(join(project, 'node_modules', '.bin', 'node')))
   fail(

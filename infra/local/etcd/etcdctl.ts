@@ -4,7 +4,7 @@ import { print } from '../../cli/shared/invocation.ts';
 import { progressPrinter } from './progress.ts';
 import { resolveEtcdctl } from './resolve.ts';
 
-/** The newest with a recipe, so that it is also available on macOS and without GitHub. */
+/** The newest with a recipe, so that it is also available without GitHub. */
 const version = '3.5.36';
 
 const progress = progressPrinter(process.stderr);

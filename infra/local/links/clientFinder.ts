@@ -2,7 +2,7 @@
  * Finds the instance that opened a connection. All processes connect from 127.0.0.1, so the kernel's socket table
  * identifies them.
  *
- * Without /proc (macOS) the client is unknown and counts as local to its target. Links then only affect clients that
+ * Without /proc/net/tcp, the client is unknown and counts as local to its target. Links then only affect clients that
  * bind an address of their region.
  */
 import { existsSync } from 'node:fs';

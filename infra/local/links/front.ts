@@ -119,7 +119,6 @@ export async function openFront(options: FrontOptions): Promise<Front> {
   }
 
   await Promise.all(proxiedPorts.map(listen));
-  await requireAddress(behind);
   return {
     instance,
     async configurationChanged() {
@@ -157,11 +156,4 @@ function isServed(host: string, port: number): Promise<boolean> {
     });
     probe.on('error', () => resolve(false)).resume();
   });
-}
-
-/** Checks the address here, because etcd would report it in its log only. */
-async function requireAddress(host: string): Promise<void> {
-  const probe = createServer();
-  await listening(probe, 0, host);
-  probe.close();
 }

@@ -41,7 +41,11 @@ export function refusalOf(
 ): Refusal | null {
   const host = request.host?.toLowerCase();
   if (host === undefined || !hosts.includes(host)) {
-    return { status: 421, field: 'Host', message: `this server only accepts requests for ${hosts.join(' and ')}` };
+    return {
+      status: 421,
+      field: 'Host',
+      message: `this server only accepts requests for ${hosts.join(' and ')}. Forward its port under the same number, or choose another with --port`,
+    };
   }
   if (request.origin !== undefined && request.origin !== `http://${host}`) {
     return { status: 403, field: 'Origin', message: 'requests from pages of another origin are not allowed' };

@@ -20,9 +20,7 @@ export interface Listening {
   readonly wire: Wire;
 }
 
-/**
- * Each DNS server has its own address, so that it can use port 53. On macOS the address must have been added before.
- */
+/** Each DNS server has its own address, so that it can use port 53. */
 export function startRegionDns(
   { network, region, log }: LocalContext,
   { route53 }: SharedServices,

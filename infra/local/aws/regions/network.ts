@@ -56,18 +56,6 @@ async function isFree(host: string): Promise<boolean> {
   }
 }
 
-/** Starts a server. Throws an error with the command to type, if this machine lacks the address. */
 export async function listening(server: Server, port: number, host: string): Promise<void> {
-  await once(server.listen({ port, host, backlog: 1024 }), 'listening').catch((error) => {
-    throw explained(error, host);
-  });
-}
-
-function explained(error: NodeJS.ErrnoException, host: string): Error {
-  if (error.code !== 'EADDRNOTAVAIL') return error;
-  const network = host.slice(0, host.lastIndexOf('.'));
-  const command = `for host in 1 $(seq 10 20); do sudo ifconfig lo0 alias ${network}.$host up; done`;
-  return new Error(
-    `this machine has no loopback address ${host}. On macOS, add the addresses with this command after each boot: ${command}`,
-  );
+  await once(server.listen({ port, host, backlog: 1024 }), 'listening');
 }

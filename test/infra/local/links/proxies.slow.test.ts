@@ -289,13 +289,6 @@ describe('links', () => {
     await waitFor(async () => expect(await outcome()).toBe('ECONNREFUSED'), { timeout: 60_000 });
   });
 
-  test('return the command to type if the machine lacks the address', async () => {
-    const elsewhere = { ...instanceIn(0, 23), address: '192.0.2.1' };
-    const said =
-      /^no proxy for 192\.0\.2\.1: this machine has no loopback address 192\.0\.2\.1\. On macOS, .*ifconfig lo0 alias/;
-    await expect(place.links.open(elsewhere)).rejects.toThrow(said);
-  });
-
   test('end when the local AWS is killed', async () => {
     const program = fileURLToPath(new URL('./heldPlace.ts', import.meta.url));
     const home = spawn(process.execPath, [program], { stdio: ['ignore', 'pipe', 'inherit'] });
