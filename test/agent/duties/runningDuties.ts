@@ -7,6 +7,7 @@ import { createDisk } from '../../../agent/duties/ground/disk.ts';
 import { createReports } from '../../../agent/duties/ground/reports.ts';
 import type { ReconcileFacts } from '../../../agent/duties/ground/services/dns.ts';
 import { startDuties } from '../../../agent/duties/table.ts';
+import { sendProgrammingErrorsTo } from '../../../agent/host/errors.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { newFolder } from '../../folders.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
@@ -104,6 +105,8 @@ export function runningDuties(more: object = {}) {
     // The archiver reads the record in each round until the cluster is created.
     readBootstrap: async () => ({}),
   };
+  // The fakes lack what a test does not need, so other duties can fail with a TypeError.
+  sendProgrammingErrorsTo(note);
   const options = {
     layout,
     record,

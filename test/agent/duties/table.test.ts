@@ -190,3 +190,16 @@ test('a member of a cluster that was not adopted reads the adoption once', async
   await until(30);
   expect(readAdoption).toHaveBeenCalledTimes(1);
 });
+
+test('a duty continues after a programming error, which is logged once, as an error with its stack', async () => {
+  const round = jest.fn(function readMissing() {
+    return JSON.parse('{}').missing.field;
+  });
+  const { calls } = runningDuties({ backups: { round } });
+  await until(60);
+  expect(round.mock.calls.length).toBeGreaterThan(1);
+  expect(calls('duty failed')).toEqual([]);
+  expect(calls('programming error')).toEqual([
+    [expect.any(Number), { stack: expect.stringContaining('readMissing') }, 'error'],
+  ]);
+});
