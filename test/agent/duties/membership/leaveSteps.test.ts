@@ -5,10 +5,14 @@ import type { Draining } from '../../../../agent/duties/dns/drain.ts';
 import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import { leaveWhenTerminated } from '../../../../agent/duties/membership/leave.ts';
+import { sendProgrammingErrorsTo } from '../../../../agent/host/errors.ts';
 import type { Partly } from '../../../partly.ts';
 import { knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';
 import { boundedEnter, busyTurns, createTrace, inOrder, membershipOf, noView, viewOf } from '../trace.ts';
+
+// The fakes lack the parts whose failure a leaving member ignores.
+sendProgrammingErrorsTo(() => {});
 
 beforeEach(() => void jest.useFakeTimers({ now: 0 }));
 afterEach(() => void jest.useRealTimers());
