@@ -1,7 +1,9 @@
 /**
  * Keeps the full files of the log open until the archive has their entries. etcd deletes them after a raft snapshot,
  * which would leave a gap in an archive that is behind. Every agent does it, since its member can be the next leader.
+ * The files stay open while etcd restarts with the same data.
  */
+import { statSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hasSpaceToHold, selectUnarchivedFiles } from '#model/data/heldLog.ts';
@@ -20,12 +22,27 @@ export interface HeldLog extends LogFiles {
 export function createHeldLog({ layout, record, supervisor, volume, log }: AgentContext): HeldLog {
   const onDisk = getLogFilesOnDisk(layout.dataDir);
   const held = new Map<string, FileHandle>();
-  /** The etcd that has written the held files. The next one can have other data, in files with the same names. */
+  const getPath = (name: string): string => join(getLogFolder(layout.dataDir), name);
+  const readInode = (name: string): number | undefined => statSync(getPath(name), { throwIfNoEntry: false })?.ino;
+  /** The last etcd that is known to continue the held files. */
   let writerPid: number | null = null;
+  /** The file to which it was appending when a file was last held. etcd deletes that one last. */
+  let appendedFile: { readonly name: string; readonly inode: number | undefined } | null = null;
   /** The newest file that was ever held. */
   let newestName = '';
 
-  const isCurrent = (): boolean => supervisor.pid === writerPid;
+  /** Returns whether the held files belong to the member's data. Other data can have files with the same names. */
+  function isCurrent(): boolean {
+    if (supervisor.pid !== null && supervisor.pid === writerPid) return true;
+    if (held.size === 0) return false;
+    try {
+      return appendedFile?.inode !== undefined && readInode(appendedFile.name) === appendedFile.inode;
+    } catch {
+      // The files are closed then, so that the volume can be mounted again.
+      return false;
+    }
+  }
+
   const list = (): readonly string[] => [...new Set([...(isCurrent() ? held.keys() : []), ...onDisk.list()])].sort();
 
   async function releaseExcept(kept: readonly string[]): Promise<void> {
@@ -35,9 +52,12 @@ export function createHeldLog({ layout, record, supervisor, volume, log }: Agent
   }
 
   async function holdFullFiles(): Promise<void> {
-    for (const name of onDisk.list().slice(0, -1)) {
+    const names = onDisk.list();
+    const lastName = names.at(-1) ?? '';
+    for (const name of names.slice(0, -1)) {
       if (name <= newestName) continue;
-      held.set(name, await open(join(getLogFolder(layout.dataDir), name)));
+      held.set(name, await open(getPath(name)));
+      appendedFile = { name: lastName, inode: readInode(lastName) };
       newestName = name;
     }
   }
@@ -67,15 +87,17 @@ export function createHeldLog({ layout, record, supervisor, volume, log }: Agent
     },
     async round() {
       // Open files would keep a failed volume from being mounted again.
-      const pid = volume.fault() === null ? supervisor.pid : null;
-      if (pid !== writerPid) {
-        writerPid = pid;
+      const hasVolume = volume.fault() === null;
+      const pid = hasVolume ? supervisor.pid : null;
+      const keepsFiles = hasVolume && isCurrent();
+      writerPid = pid;
+      if (!keepsFiles) {
+        appendedFile = null;
         newestName = '';
         await releaseExcept([]);
       }
-      if (pid === null) return;
       try {
-        await holdFullFiles();
+        if (pid !== null) await holdFullFiles();
       } finally {
         if (held.size > 0) await releaseIfSpaceIsShort().then(releaseArchived);
       }

@@ -1,6 +1,6 @@
 /** The archiver behind a slow link, while etcd writes faster and deletes its old files. */
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -76,6 +76,7 @@ function member(valueBytes: number) {
   const held = createHeldLog(context);
   onTestFinished(() => {
     supervisor.pid = null;
+    rmSync(folder, { recursive: true });
     return held.round();
   });
   const archiver = createArchiver(context, createMarkBook(), () => null, held);
@@ -90,6 +91,11 @@ function member(valueBytes: number) {
     archive: () => archiver.round({ ...progress, atMs: Date.now() }),
     deleteOldFiles() {
       for (const name of readdirSync(folder).sort().slice(0, -1)) rmSync(join(folder, name));
+    },
+    replaceData(pid: number | null) {
+      renameSync(folder, `${folder}.old`);
+      cpSync(`${folder}.old`, folder, { recursive: true });
+      supervisor.pid = pid;
     },
     countOpenFiles: () => openFilesIn(dataDir).length,
     hasAllEntries() {
@@ -133,9 +139,34 @@ test('a new leader archives the files that its etcd has deleted, and then frees 
   expect(readArchive).not.toHaveBeenCalled();
 });
 
+test.each([
+  ['before the next round', []],
+  ['after rounds without etcd', [null, null]],
+  ['repeatedly', [8, null, 9]],
+])('deleted files are archived although etcd has restarted %s', async (_, pids) => {
+  const { held, supervisor, archive, deleteOldFiles, hasAllEntries } = member(10);
+  await held.round();
+  deleteOldFiles();
+  for (const pid of pids) {
+    supervisor.pid = pid;
+    await held.round();
+  }
+  supervisor.pid = 10;
+  await archive();
+  expect(hasAllEntries()).toBe(true);
+});
+
 test.each<[string, (given: ReturnType<typeof member>) => unknown]>([
   ['etcd needs their space', ({ world }) => Object.assign(world, { freeMiB: 65 })],
-  ['another etcd runs, whose data can differ', ({ supervisor }) => Object.assign(supervisor, { pid: 8 })],
+  [
+    'a stopped etcd needs their space',
+    ({ world, supervisor }) => {
+      world.freeMiB = 65;
+      supervisor.pid = null;
+    },
+  ],
+  ['etcd runs with other data, whose files have the same names', ({ replaceData }) => replaceData(8)],
+  ['the data of a stopped etcd is replaced', ({ replaceData }) => replaceData(null)],
 ])('deleted files are given up if %s, and the record shows the gap', async (_, change) => {
   const given = member(100_000);
   await given.held.round();
