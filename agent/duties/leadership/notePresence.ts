@@ -47,7 +47,6 @@ export function createPresenceNoting(context: AgentContext, sources: PresenceSou
     if (noted?.news === news && atMs - noted.atMs < paceMs(leads) - toleranceMs) return;
     const progress = sample && { clusterId: sample.clusterId, term: sample.term, commit: sample.commit, leads };
     const coverage = leads ? sources.coverage() : null;
-    const largeEntries = tuning.largeEntries();
     try {
       await record.writePresence({
         ...(progress && { progress }),
@@ -56,7 +55,7 @@ export function createPresenceNoting(context: AgentContext, sources: PresenceSou
         ...(diagnosis.condition !== 'serving' && { diagnosis }),
         ...(roundTripMs !== null && { roundTripMs }),
         ...(coverage && { coverage }),
-        ...(largeEntries.length > 0 && { largeEntries }),
+        ...tuning.sharedLoad(),
         ...measureFreeSpace(context),
       });
       noted = { news, atMs };

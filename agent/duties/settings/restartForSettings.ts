@@ -9,11 +9,14 @@ import { buildEtcdCommand } from '../../host/etcdProcess.ts';
 import type { Draining } from '../dns/drain.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { Tuning } from '../ground/services/tuning.ts';
-import type { ClusterView } from '../ground/view/clusterView.ts';
+import { type ClusterView, isAlone } from '../ground/view/clusterView.ts';
 import type { Observation } from '../ground/view/observe.ts';
 import { readPauseReason } from '../ground/view/operationLock.ts';
 import { decideRestartStep, restartAndUndrain, waitBecause } from '../stopping/restartForDuty.ts';
 import type { RestartStep } from '../stopping/restartMember.ts';
+
+const burstPollMs = 1_000;
+const noLongerNeeded = 'the restart is no longer needed';
 
 /** Returns why a necessary restart was not done; null if it was done, or none is necessary. */
 export async function restartForSettings(
@@ -73,6 +76,10 @@ export async function restartForSettings(
     const view = await readClusterView();
     const pausedBy = await readPaused();
     if (pausedBy !== null) return { view, step: waitBecause(pausedBy) };
+    if (readWhy() === null) return { view, step: waitBecause(noLongerNeeded) };
+    // Other members wait at the end of their drain.
+    if (tuning.awaitsEndOfBurst() && isAlone(view))
+      return { view, step: waitBecause('the burst of large values may end') };
     const mayRestoreLeader = view.state === null && view.leaderless === true && mayElect();
     const { status } = await observe();
     wasHealthy = !mayRestoreLeader && answersReads(status);
@@ -93,7 +100,21 @@ export async function restartForSettings(
   };
 
   const plan = { purpose: 'restart', why, next, restart, observe: review };
-  return restartAndUndrain(plan, progress, { ...context, ...draining, uptimeSeconds });
+  const drain = tuning.getCatchUpChange() === null ? draining.drain : withBurstWatch(draining.drain, tuning);
+  const obstacle = await restartAndUndrain(plan, progress, { ...context, ...draining, drain, uptimeSeconds });
+  return obstacle === noLongerNeeded ? null : obstacle;
+}
+
+/** Returns a drain that keeps measuring the log, and lasts while the restart can still be cancelled. */
+function withBurstWatch(drain: Draining['drain'], tuning: Tuning): Draining['drain'] {
+  return async (state, limits) => {
+    async function wait(ms: number): Promise<void> {
+      await limits.wait(ms);
+      await tuning.readLog();
+    }
+    await drain(state, { ...limits, wait });
+    while (tuning.awaitsEndOfBurst()) await wait(burstPollMs);
+  };
 }
 
 function describeTuningChange(catchUp: ReturnType<Tuning['getCatchUpChange']>): string {

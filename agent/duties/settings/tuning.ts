@@ -149,25 +149,35 @@ export function createTuning(
     return buildVariables(running, trial.due(versionOf(running)));
   }
 
+  const getRunningCatchUp = (): number => findCatchUpEntries(started.value?.arguments ?? [], started.value?.variables);
+
+  function getCatchUpChange(): ReturnType<Tuning['getCatchUpChange']> {
+    if (started.value === null || !known.value?.boundLog) return null;
+    const from = getRunningCatchUp();
+    const to = findCatchUpEntries(started.value.arguments, getWantedVariables(started.value));
+    return from === to ? null : { from, to };
+  }
+
+  async function readLog(): Promise<void> {
+    await logWatch.readVolume();
+    const { from = 0, to = 0 } = getCatchUpChange() ?? {};
+    await logWatch.watchBurst(getRunningCatchUp(), to < from);
+  }
+
   return {
     async refresh() {
       const fresh = await read().catch(fallBackTo(null));
       if (fresh !== null && known.set(fresh)) log('settings of etcd', { ...fresh });
-      await logWatch.readVolume();
+      await readLog();
     },
-    readLog: logWatch.readVolume,
-    largeEntries: logWatch.largeEntries,
+    readLog,
+    sharedLoad: logWatch.sharedLoad,
+    awaitsEndOfBurst: logWatch.awaitsEndOfBurst,
     logSize() {
-      const catchUpEntries = findCatchUpEntries(started.value?.arguments ?? [], started.value?.variables);
       const isBounded = known.value?.boundLog === true;
-      return logWatch.hasRead() ? { ...logWatch.measure(catchUpEntries), isBounded } : undefined;
+      return logWatch.hasRead() ? { ...logWatch.measure(getRunningCatchUp()), isBounded } : undefined;
     },
-    getCatchUpChange() {
-      if (started.value === null || !known.value?.boundLog) return null;
-      const from = findCatchUpEntries(started.value.arguments, started.value.variables);
-      const to = findCatchUpEntries(started.value.arguments, getWantedVariables(started.value));
-      return from === to ? null : { from, to };
-    },
+    getCatchUpChange,
     applied(command) {
       const version = versionOf(command);
       const bootstraps = command.arguments.includes('--initial-cluster-state=new');
@@ -183,6 +193,7 @@ export function createTuning(
       const tuning = known.value && { ...buildTuning(version, known.value), ...own };
       const tuned = tuning && { ...command, arguments: withTuning(command.arguments, version, tuning) };
       const next = tuned === null ? command : { ...tuned, variables: buildVariables(tuned, own.flags) };
+      logWatch.noteStart();
       started.set(next);
       return { ...next, arguments: [...next.arguments, ...once.splice(0)] };
     },

@@ -10,8 +10,15 @@ export interface LogFileName {
   readonly index: number;
 }
 
-/** When entries of each size last filled the memory for catching up, in epoch milliseconds. */
-export type LargeEntries = readonly { readonly bytes: number; readonly atMs: number }[];
+export interface LargeEntry {
+  readonly bytes: number;
+  /** When entries of this size last filled the memory for catching up, in epoch milliseconds. */
+  readonly atMs: number;
+  /** Of the lower count for this size (logBurst.ts). Absent once etcd has started with it. */
+  readonly state?: 'pending' | 'cancelled';
+}
+
+export type LargeEntries = readonly LargeEntry[];
 
 /** What an agent remembers. Times are epoch milliseconds. */
 export interface LogLoad {
@@ -33,7 +40,7 @@ export interface LogOnVolume {
 }
 
 /** etcd: wal.SegmentSizeBytes */
-const fileBytes = 64_000_000;
+export const fileBytes = 64_000_000;
 /** etcd keeps five files (max-wals), of which the newest is not full. */
 const fullFilesOnVolume = 4;
 /** More than a day, so that a daily job restarts nothing. */
@@ -51,11 +58,13 @@ export function followLoad(before: LogLoad, log: LogOnVolume, memoryBytes: numbe
   const hasNewFile = files.at(-1)?.index !== before.files.at(-1)?.index;
   const bytes = hasNewFile ? measureLargeEntries(files, memoryBytes) : null;
   const earlier = before.largeEntries.filter((one) => isRecent(one.atMs) && one.bytes !== bytes);
+  const isAllowedFor = before.largeEntries.some((one) => one.state === undefined && one.bytes >= (bytes ?? 0));
+  const state = isAllowedFor ? {} : { state: 'pending' as const };
   // In whole hours, since each change is written to the disk.
   const storeAtMs = log.snapshotBytes > largeV2StoreBytes ? nowMs - (nowMs % 3_600_000) : before.largeV2StoreAtMs;
   return {
     files,
-    largeEntries: bytes === null ? earlier : [...earlier, { bytes, atMs: nowMs }],
+    largeEntries: bytes === null ? earlier : [...earlier, { bytes, atMs: nowMs, ...state }],
     largeV2StoreAtMs: storeAtMs !== null && isRecent(storeAtMs) ? storeAtMs : null,
   };
 }
@@ -67,12 +76,17 @@ function continueFiles(known: readonly LogFileName[], onVolume: readonly LogFile
   return [...known.slice(0, Math.max(at, 0)), ...onVolume];
 }
 
+/** Returns how many full files the entries for catching up may take. */
+export function countFittingFiles(memoryBytes: number): number {
+  return Math.max(1, Math.round(calculateCatchUpBytes(memoryBytes) / fileBytes));
+}
+
 /**
  * Returns the size of the entries if fewer than the usual catch-up entries have filled their memory; otherwise null. It
  * is rounded up in steps of four, so that a changing load causes few restarts.
  */
 function measureLargeEntries(files: readonly LogFileName[], memoryBytes: number): number | null {
-  const fitting = Math.max(1, Math.round(calculateCatchUpBytes(memoryBytes) / fileBytes));
+  const fitting = countFittingFiles(memoryBytes);
   const indexes = files.slice(-fitting - 1).map(({ index }) => index);
   const fullFiles = indexes.length - 1;
   // Files that the agent has not seen count as like those that it has.
@@ -86,14 +100,31 @@ function measureLargeEntries(files: readonly LogFileName[], memoryBytes: number)
   return usualRequestBytes * 4 ** Math.ceil(Math.log2(entryBytes / usualRequestBytes) / 2);
 }
 
-/** Returns the load with what other members have seen: for each size, the latest time. */
-export function withLargeEntries(load: LogLoad, others: LargeEntries): LogLoad {
-  const all = [...load.largeEntries, ...others].sort((a, b) => a.atMs - b.atMs);
-  return { ...load, largeEntries: [...new Map(all.map((one) => [one.bytes, one])).values()] };
+/** What the first start of a new member takes over from the other agents. */
+export interface SharedLoad {
+  /** Absent while clients write small values. */
+  readonly largeEntries?: LargeEntries;
+  /** Absent while the v2 store is small. */
+  readonly largeV2StoreAtMs?: number;
+}
+
+export function shareLoad({ largeEntries: all, largeV2StoreAtMs }: LogLoad): SharedLoad {
+  const largeEntries = all.filter(({ state }) => state !== 'cancelled');
+  return { ...(largeEntries.length > 0 && { largeEntries }), ...(largeV2StoreAtMs !== null && { largeV2StoreAtMs }) };
+}
+
+/** Returns the load with what another member has seen: for each size, the latest time. */
+export function inheritLoad(load: LogLoad, { largeEntries = [], largeV2StoreAtMs }: SharedLoad): LogLoad {
+  const all = [...load.largeEntries, ...largeEntries].sort((a, b) => a.atMs - b.atMs);
+  return {
+    ...load,
+    largeEntries: [...new Map(all.map((one) => [one.bytes, one])).values()],
+    largeV2StoreAtMs: load.largeV2StoreAtMs ?? largeV2StoreAtMs ?? null,
+  };
 }
 
 export function summarizeLoad(load: LogLoad): Pick<LogBound, 'largeEntryBytes' | 'hasLargeV2Store'> {
-  const sizes = load.largeEntries.map(({ bytes }) => bytes);
+  const sizes = shareLoad(load).largeEntries?.map(({ bytes }) => bytes) ?? [];
   return {
     largeEntryBytes: sizes.length === 0 ? null : Math.max(...sizes),
     hasLargeV2Store: load.largeV2StoreAtMs !== null,

@@ -1,5 +1,5 @@
 /** The note by which an agent shows the others that it runs, and which services it reaches. Pure. */
-import type { LargeEntries } from '../process/logLoad.ts';
+import type { SharedLoad } from '../process/logLoad.ts';
 import type { Diagnosis } from '../rules/diagnosis.ts';
 
 /** The services that the leader's duties need besides DynamoDB, without which an agent writes no note at all. */
@@ -21,7 +21,7 @@ export interface Coverage {
 }
 
 /** Item `presence#INSTANCE`. Agents of earlier releases write none, and leave an existing one unchanged. */
-export interface PresenceRecord {
+export interface PresenceRecord extends SharedLoad {
   readonly cluster: string;
   readonly item: `presence#${string}`;
   /** ISO 8601, by AWS's clock. It differs in each note. */
@@ -46,8 +46,6 @@ export interface PresenceRecord {
   readonly roundTripMs?: number;
   /** Of its data volume. Absent if that has a fault. */
   readonly freeBytes?: number;
-  /** For the first start of a new member. Absent while clients write small values. */
-  readonly largeEntries?: LargeEntries;
 }
 
 /**

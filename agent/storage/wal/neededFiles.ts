@@ -4,17 +4,11 @@
  * (etcd: wal/util.go, searchIndex; wal/wal.go, ReadAll). Each file repeats the checksum, the ids and the hard state
  * (wal.go, cut), so any file can be the first.
  */
+
 import type { FileHandle } from 'node:fs/promises';
 import { parseSnapshotName } from '../dataDir.ts';
-import { chunkBytes } from './damage.ts';
-import {
-  type EntryPlace,
-  parseHardState,
-  parseLogName,
-  parseSnapshotPlace,
-  type SkimmedRecords,
-  skimRecords,
-} from './records.ts';
+import { type EntryPlace, parseHardState, parseLogName, parseSnapshotPlace } from './records.ts';
+import { skimFile } from './skim.ts';
 import { findDamageIn, readVerifiedSnapshot } from './verified.ts';
 
 /** Open files by name, oldest first. */
@@ -61,17 +55,4 @@ async function findFirstLogFile(log: OpenFiles, snapshot: EntryPlace): Promise<s
       if (isRecorded && commit >= snapshot.index) return firstName;
     }
   return null;
-}
-
-async function* skimFile(file: FileHandle): AsyncGenerator<SkimmedRecords> {
-  const chunk = Buffer.allocUnsafe(chunkBytes);
-  const { size } = await file.stat();
-  // A damaged length can lead anywhere.
-  for (let position = 0; position < size; ) {
-    const { bytesRead } = await file.read(chunk, 0, chunkBytes, position);
-    const skimmed = skimRecords(chunk.subarray(0, bytesRead));
-    if (skimmed.bytes === 0) return;
-    yield skimmed;
-    position += skimmed.bytes;
-  }
 }

@@ -21,7 +21,7 @@ export function contextWith(given: Partly<AgentContext>): AgentContext {
     reports: createReports(),
     memoryBytes: 8 * 1024 ** 3,
     ...given,
-    tuning: { largeEntries: () => [], getCatchUpChange: () => null, ...given.tuning },
+    tuning: { sharedLoad: () => ({}), awaitsEndOfBurst: () => false, getCatchUpChange: () => null, ...given.tuning },
     clock: { ...systemClock, ...given.clock },
     etcd: { ...etcdOverHttp, ...given.etcd },
   });

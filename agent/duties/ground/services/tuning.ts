@@ -2,7 +2,7 @@
 
 import type { Flags } from '#model/process/flags.ts';
 import type { FlagsRecord } from '#model/process/flagTrial.ts';
-import type { LargeEntries, LogSize } from '#model/process/logLoad.ts';
+import type { LogSize, SharedLoad } from '#model/process/logLoad.ts';
 import type { EtcdTuning } from '#model/process/tuning.ts';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import type { EtcdCommand } from '../../../host/etcdProcess.ts';
@@ -13,7 +13,9 @@ export interface Tuning extends Pick<FlagTrial, 'isTrying' | 'whileTrying' | 'ex
   refresh(): Promise<void>;
   /** Reads only the size of the log, which the counts of the next start follow. */
   readLog(): Promise<void>;
-  largeEntries(): LargeEntries;
+  sharedLoad(): SharedLoad;
+  /** Whether a restart for fewer catch-up entries should wait, because it can still be cancelled. */
+  awaitsEndOfBurst(): boolean;
   /** undefined: not read yet. */
   logSize(): LogSize | undefined;
   /** Returns the catch-up entries of the running etcd and those that fit the load; null if they are the same. */

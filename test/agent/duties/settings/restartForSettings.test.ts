@@ -76,16 +76,19 @@ describe('a member of three', () => {
     elections: false,
     lockedFromMs: 1e9,
     healthyFromMs: 0,
+    /** Until when the end of a burst is awaited, and whether it has ended then. */
+    burst: null as { untilMs: number; ends: boolean } | null,
   };
 
   /** @returns what happened at which second, and why there was no restart */
   async function restart(changes: Partial<typeof usual>): Promise<(string | null)[]> {
     useTimersWithSleep();
-    const { view, later, pid, stale, elections, lockedFromMs, healthyFromMs } = { ...usual, ...changes };
+    const { view, later, pid, stale, elections, lockedFromMs, healthyFromMs, burst } = { ...usual, ...changes };
     const done: string[] = [];
     const note = (what: string) => async () => void done.push(`${what} ${Date.now() / 1_000}`);
     const readLock = async () => (Date.now() >= lockedFromMs ? { holder: 'upgrade-1', purpose: 'Upgrade' } : null);
     let isRead = false;
+    let measuredAtMs = 0;
     const context = contextWith({
       identity: { instanceId: 'i-0' },
       disk: { member: () => null },
@@ -102,7 +105,12 @@ describe('a member of three', () => {
         async refresh() {
           isRead = true;
         },
-        isPending: () => isRead,
+        async readLog() {
+          measuredAtMs = Date.now();
+        },
+        getCatchUpChange: () => burst && { from: 5_000, to: 85 },
+        awaitsEndOfBurst: () => burst !== null && measuredAtMs < burst.untilMs,
+        isPending: () => isRead && !(burst?.ends && measuredAtMs >= burst.untilMs),
         changesElections: () => elections,
       },
     });
@@ -127,6 +135,12 @@ describe('a member of three', () => {
   test.each<[string, Partial<typeof usual>, (string | null)[]]>([
     ['waits while the data of another differs', { view: differing }, ['i-2 holds different data']],
     ['restarts for certificates even then', { view: differing, stale: true }, [...restarted, 'undrain 2', null]],
+    ['is only drained if a burst ends', { burst: { untilMs: 9_000, ends: true } }, ['drain 0', 'undrain 9', null]],
+    [
+      'restarts if it continues',
+      { burst: { untilMs: 9_000, ends: false } },
+      ['drain 0', 'hand over 9', 'restart 9', 'undrain 9', null],
+    ],
     ['returns to DNS once it is healthy', { healthyFromMs: 60_000 }, [...restarted, 'undrain 60', null]],
     ['waits 10 s and 5 minutes for its health', { healthyFromMs: 1e9 }, [...restarted, 'undrain 312', null]],
     ['is drained for certificates while there is a leader', { stale: true }, [...restarted, 'undrain 2', null]],
