@@ -12,7 +12,7 @@ import type { LogLoad } from '#model/process/logLoad.ts';
 import type { EtcdTuning } from '#model/process/tuning.ts';
 import type { StoredData } from '#model/record/dormant.ts';
 import type { Pause } from '#model/record/pause.ts';
-import type { Coverage } from '#model/record/presence.ts';
+import type { Coverage, OverdueWrite } from '#model/record/presence.ts';
 import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
 import type { Start } from '#model/record/start.ts';
 import type { Allowance } from '#model/reports/logLimit.ts';
@@ -50,6 +50,8 @@ export function markersOnRoot(folder: string) {
     progress: json<RaftProgress>(folder, 'progress.json'),
     /** How far the archive reaches while it is behind, for an agent that starts without AWS; otherwise null. */
     coverage: json<Coverage | null>(folder, 'coverage.json'),
+    /** The newest write that waits too long for the archive, so that the next agent's notes keep it. */
+    overdueWrite: json<OverdueWrite | null>(folder, 'overdue-write.json'),
     /** Names of the voters when the member was last healthy. */
     voters: json<readonly string[]>(folder, 'voters.json'),
     replaced: json<Replaced>(folder, 'replaced.json'),

@@ -4,20 +4,23 @@ import {
   DeleteTableCommand,
   DynamoDBClient,
   PutItemCommand,
+  paginateQuery,
   UpdateItemCommand,
   UpdateTableCommand,
 } from '@aws-sdk/client-dynamodb';
-import { marshall } from '@aws-sdk/util-dynamodb';
+import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
 import type { RestoreTestItem } from '#model/data/backups.ts';
 import type { AuditRecord } from '#model/record/audit.ts';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import type { DormantRecord } from '#model/record/dormant.ts';
 import type { Fields, ItemName, Items } from '#model/record/items.ts';
 import { namePauseItem, type ScopedPause, toPauseRecord } from '#model/record/pause.ts';
+import type { PresenceRecord } from '#model/record/presence.ts';
 import type { BootstrapRecord, DeletionRecord, LockRecord, TimingRecord } from '#model/record/record.ts';
 import type { CopyRecord } from '#model/record/recoveryRecord.ts';
 import { environment } from './environment.ts';
 import { readItem } from './items.ts';
+import { listed } from './pages.ts';
 import { homeRegion, perRegion } from './regions.ts';
 
 const clientIn = perRegion((region) => new DynamoDBClient({ region }));
@@ -45,6 +48,27 @@ export const readTransport = () => read('transport');
 export const readLogEnd = (member: string) => read(`log#${member}`);
 export const readMembershipTurn = () => read('membership');
 export const readUpgrade = () => read('upgrade');
+
+/** Where the record of a cluster is, in the home region. */
+export interface RecordPlace {
+  readonly table: string;
+  readonly cluster: string;
+}
+
+/** Returns the notes of all agents, also of instances that EC2 no longer lists. Needs the permission `queryRecord`. */
+export async function listPresences(
+  place: RecordPlace = { table: table(), cluster: environment('CLUSTER') },
+): Promise<readonly PresenceRecord[]> {
+  const query = {
+    TableName: place.table,
+    KeyConditionExpression: '#cluster = :cluster AND begins_with(#item, :prefix)',
+    ExpressionAttributeNames: { '#cluster': 'cluster', '#item': 'item' },
+    ExpressionAttributeValues: marshall({ ':cluster': place.cluster, ':prefix': 'presence#' }),
+    ConsistentRead: true,
+  };
+  const items = await listed(paginateQuery({ client: client() }, query), (page) => page.Items);
+  return items.map((item) => unmarshall(item) as PresenceRecord);
+}
 
 /** As `readSettings`, but also returns null while the home region is not deployed. */
 export function findSettings(): ReturnType<typeof readSettings> {

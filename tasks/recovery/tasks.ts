@@ -142,6 +142,8 @@ export interface RecoveryPlan
   readonly acceptCorrupt?: true;
   /** Only for the newest state: the writes that it lacks, and what would save them. `laterWrites` has their number. */
   readonly loss?: string;
+  /** ISO 8601, only for the newest state: no record shows whether it has all writes after this time. */
+  readonly unknownSince?: string;
   /** Names of etcd's alarms in the data. Absent: it has none, or they are not known yet. */
   readonly alarms?: readonly string[];
   /** How many leases of the restored state are revoked, and how many are kept. Absent: they were not counted. */
@@ -175,6 +177,8 @@ export interface RecoveryReport {
   readonly notLoaded?: readonly string[];
   /** Only for the newest state: the writes that a source knew of and it lacks, and what would save them. */
   readonly loss?: string;
+  /** ISO 8601, only for the newest state: no record shows whether it has all writes after this time. */
+  readonly unknownSince?: string;
   /** Key of a damaged object of the archive. The writes that only the archive had from there on are lost. */
   readonly damagedObject?: string;
 }
@@ -186,6 +190,7 @@ export const recoveryTasks: Permissions<RecoveryTasks> = {
     'keepData',
     'readClientCertificates',
     'readRecord',
+    'queryRecord',
     'describeGroup',
     'describeInstances',
     'sendCommand',
@@ -204,12 +209,12 @@ export const recoveryTasks: Permissions<RecoveryTasks> = {
   beginRecovery: [...lockAccess, 'describeGroup', 'describeInstances', 'sendCommand', 'readArchive', 'keepData'],
   storeMemberData: commandAccess,
   terminateMembers: [...lockAccess, 'describeInstances', 'terminateMembers'],
-  storeRecoveredData: [...lockAccess, 'readArchive', 'storeData', 'listReleases', 'storeReleases'],
+  storeRecoveredData: [...lockAccess, 'queryRecord', 'readArchive', 'storeData', 'listReleases', 'storeReleases'],
   checkRecovered: [...lockAccess, 'describeInstances', 'sendCommand'],
-  restoreClone: ['readRecord', 'writeRecord', 'readArchive', 'readSource', 'readSnapshots', 'storeData'],
+  restoreClone: ['readRecord', 'queryRecord', 'writeRecord', 'readArchive', 'readSource', 'readSnapshots', 'storeData'],
   checkClone: ['readRecord'],
   checkKeys: [],
-  readKeys: ['readRecord', 'describeInstances', 'sendCommand', 'readArchive', 'storeData'],
+  readKeys: ['readRecord', 'queryRecord', 'describeInstances', 'sendCommand', 'readArchive', 'storeData'],
   putKeys: ['describeInstances', 'sendCommand'],
   testRestore: ['readRecord', 'writeRecord', 'readArchive'],
   recordFailedTest: ['readRecord', 'writeRecord'],

@@ -2,6 +2,7 @@
 
 export type Permission =
   | 'readRecord'
+  | 'queryRecord'
   | 'writeRecord'
   | 'updateRecord'
   | 'readClientCertificates'

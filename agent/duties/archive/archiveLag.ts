@@ -3,9 +3,11 @@
  * whose rounds can hang, and needs no call of AWS: followers keep the coverage from the notes of the leader's agent, the
  * disk keeps it for the next agent, and the member's own log shows whether a client has written since.
  */
+
 import { extendCoverage, getRecordedCoverage, measureLagMs, selectFurther } from '#model/data/coverage.ts';
 import type { MarkBook } from '#model/data/markBook.ts';
-import type { Coverage } from '#model/record/presence.ts';
+import { createOverdueFollowing } from '#model/data/overdueWrites.ts';
+import type { Coverage, OverdueWrite } from '#model/record/presence.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { createLogTail, type LogTail } from '#storage/wal/tail.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
@@ -26,6 +28,8 @@ export interface ArchiveLag {
   behindMs(): number | null;
   /** The furthest coverage that this agent knows; null if it knows none. */
   coverage(): Coverage | null;
+  /** The newest write that this agent has seen waiting too long; null once the archive has it. */
+  overdueWrite(): OverdueWrite | null;
   /** Takes the coverage that the leader's agent has noted. */
   adoptCoverage(ofLeader: Coverage): void;
 }
@@ -44,6 +48,8 @@ export function createArchiveLag(
 ): ArchiveLag {
   const nowMs = clock.preciseMs;
   const kept = keptNote(markersOnRoot(layout.state).coverage, null, log);
+  const overdueWrite = keptNote(markersOnRoot(layout.state).overdueWrite, null, log);
+  const followOverdue = createOverdueFollowing();
   let known = kept.value;
   /** The progress of the last complete round; null if this member does not lead. */
   let leading: LeaderProgress | null = null;
@@ -128,6 +134,7 @@ export function createArchiveLag(
   return {
     behindMs,
     coverage: updateCoverage,
+    overdueWrite: () => overdueWrite.value,
     adoptCoverage(ofLeader) {
       known = ofLeader;
     },
@@ -137,6 +144,7 @@ export function createArchiveLag(
       leading = progress;
       unknownSinceMs = leading !== null && behindMs() === null ? (unknownSinceMs ?? nowMs()) : null;
       kept.set(isOverdue(known) ? known : null);
+      overdueWrite.set(followOverdue(overdueWrite.value, known, progress));
       reports.set('archive', listProblems());
     },
   };

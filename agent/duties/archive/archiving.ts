@@ -60,6 +60,7 @@ export function createArchiving(context: AgentContext, getAgreedData: () => Agre
     measureLag: () => lag.round(getLeaderProgress()),
     behindMs: lag.behindMs,
     coverage: lag.coverage,
+    overdueWrite: lag.overdueWrite,
     adoptCoverage: lag.adoptCoverage,
     ownSample: marking.ownSample,
   };

@@ -3,7 +3,11 @@
  * all other members are lost. etcd is stopped first, so that no write is acknowledged after the data was read.
  */
 
+import { getRecordedCoverage } from '#model/data/coverage.ts';
+import { compareWithNotes, describeLateArchive } from '#model/data/overdueWrites.ts';
+import type { ArchiveRecord } from '#model/formats/archive.ts';
 import { isSuperseded, mostLostWrites, type StoredData } from '#model/record/dormant.ts';
+import type { LogEnd } from '#model/record/logEnd.ts';
 import { reachesFurther } from '#model/rules/recovery.ts';
 import { archiveMember, findLogDamage } from '#storage/dataArchive.ts';
 import { surveyLog } from '#storage/wal/beyondArchive.ts';
@@ -12,7 +16,7 @@ import type { Uploaded } from '../../clients/aws/awsUploads.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
 import { hashStream } from '../../host/checksums.ts';
-import { describeError, logIfProgrammingError } from '../../host/errors.ts';
+import { describeError, fallBackTo, logIfProgrammingError } from '../../host/errors.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import { bucketKeys } from '../../protocol.ts';
 import type { AgentBasics } from '../ground/basics.ts';
@@ -102,13 +106,16 @@ async function isBehindArchive({ layout, record }: Parts): Promise<boolean> {
  * Returns the end of the stored log, and what it lacks. A member that is behind stores its data only if the archive has
  * no backup to restore instead.
  */
-async function compareWithArchive({ layout, record }: Parts): Promise<Pick<StoredData, 'end' | 'loss'>> {
+async function compareWithArchive(parts: Parts): Promise<Pick<StoredData, 'end' | 'loss'>> {
+  const { layout, record } = parts;
   try {
     const archive = await record.readArchive();
     const end = surveyLog(layout.dataDir, archive, healthKeys)?.end;
     if (end === undefined) return {};
     const isOwn = archive !== null && archive.clusterId === readLogState(layout.dataDir, false)?.clusterId;
-    if (!isOwn || !reachesFurther({ lastTerm: archive.last.term, lastIndex: archive.last.index }, end)) return { end };
+    if (!isOwn) return { end };
+    if (!reachesFurther({ lastTerm: archive.last.term, lastIndex: archive.last.index }, end))
+      return { end, ...(await readOverdueLoss(parts, end, archive)) };
     const text = `the stored log ends at entry ${end.lastIndex}, and the archived one at ${archive.last.index}, so writes until ${archive.at} may be lost (their number is unknown). No backup has them (docs/runbook.md#writes-lost)`;
     return { end, loss: { writes: 0, text } };
   } catch (error) {
@@ -116,6 +123,26 @@ async function compareWithArchive({ layout, record }: Parts): Promise<Pick<Store
     // This may be the only copy of the data, so nothing prevents its record.
     return {};
   }
+}
+
+/** Returns the writes that only lost members had, because this one was behind them while the archive was late. */
+async function readOverdueLoss(
+  { identity, layout, record }: Parts,
+  end: LogEnd,
+  archive: ArchiveRecord,
+): Promise<Pick<StoredData, 'loss'>> {
+  const others = (markersOnRoot(layout.state).voters.read() ?? []).filter((name) => name !== identity.instanceId);
+  const read = await Promise.all(others.map((name) => record.readPresence(name))).catch(fallBackTo(null));
+  const backup = await record.readBackup().catch(fallBackTo(null));
+  const late = compareWithNotes(end, {
+    notes: read?.filter((note) => note !== null) ?? null,
+    clusterId: archive.clusterId,
+    archivedUntilMs: getRecordedCoverage(archive, backup?.last).untilMs,
+  });
+  if (late.verdict === 'none') return {};
+  const isLost = late.verdict === 'lost';
+  const text = `${describeLateArchive(late)}, so the writes that only lost members had ${isLost ? 'are' : 'may be'} lost (their number is unknown, docs/runbook.md#writes-lost)`;
+  return { loss: { writes: Number(isLost), text } };
 }
 
 type RaftPosition = Pick<StoredData, 'clusterId' | 'raftIndex'>;

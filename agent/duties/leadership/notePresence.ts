@@ -11,7 +11,7 @@ import type { AwsReach } from './awsReach.ts';
 
 export interface PresenceSources
   extends Pick<AwsReach, 'unreachable'>,
-    Pick<Archiving, 'hasUnstoredPart' | 'coverage'> {
+    Pick<Archiving, 'hasUnstoredPart' | 'coverage' | 'overdueWrite'> {
   /** What this member has reported within the last seconds; null if it does not answer. */
   readonly ownSample: () => Sample | null;
   readonly isOnlyMember: () => boolean;
@@ -22,7 +22,7 @@ export interface PresenceSources
 /** Rounds begin a little early or late, which must not delay a note by a whole round. */
 const toleranceMs = 500;
 
-/** Returns one round, to be called every second. A new role, a sickness or a lost service is noted at once. */
+/** Returns one round, to be called every second. A new role, a sickness, a lost service or a late archive is noted at once. */
 export function createPresenceNoting(context: AgentContext, sources: PresenceSources): () => Promise<void> {
   const { record, supervisor, tuning, clock, log } = context;
   const logChange = logChanges(log);
@@ -30,7 +30,10 @@ export function createPresenceNoting(context: AgentContext, sources: PresenceSou
 
   function paceMs(leads: boolean): number {
     if (!leads) return presenceEveryMs.follower;
-    return sources.isOnlyMember() ? presenceEveryMs.onlyMember : presenceEveryMs.leader;
+    // A recovery needs the note of the only member while the archive is late.
+    return sources.isOnlyMember() && sources.overdueWrite() === null
+      ? presenceEveryMs.onlyMember
+      : presenceEveryMs.leader;
   }
 
   return async () => {
@@ -42,7 +45,8 @@ export function createPresenceNoting(context: AgentContext, sources: PresenceSou
     const hasUnstoredPart = sources.hasUnstoredPart();
     const diagnosis = sources.diagnosis();
     const roundTripMs = sources.roundTripMs();
-    const news = `${isSick(diagnosis)} ${leads} ${unreachable} ${hasUnstoredPart}`;
+    const overdueWrite = sources.overdueWrite();
+    const news = `${isSick(diagnosis)} ${leads} ${unreachable} ${hasUnstoredPart} ${overdueWrite === null}`;
     const atMs = clock.monotonicMs();
     if (noted?.news === news && atMs - noted.atMs < paceMs(leads) - toleranceMs) return;
     const progress = sample && { clusterId: sample.clusterId, term: sample.term, commit: sample.commit, leads };
@@ -55,6 +59,7 @@ export function createPresenceNoting(context: AgentContext, sources: PresenceSou
         ...(diagnosis.condition !== 'serving' && { diagnosis }),
         ...(roundTripMs !== null && { roundTripMs }),
         ...(coverage && { coverage }),
+        ...(overdueWrite && { overdueWrite }),
         ...tuning.sharedLoad(),
         ...measureFreeSpace(context),
       });

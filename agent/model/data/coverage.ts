@@ -10,7 +10,7 @@ import type { LastBackup } from './backups.ts';
 import type { MarkBook, Sample } from './markBook.ts';
 
 /** An acknowledged write may wait this long for the archive. */
-const currentForMs = 5_000;
+export const currentForMs = 5_000;
 
 export function isCurrent(coverage: Coverage | null, nowMs: number): boolean {
   return coverage !== null && nowMs - coverage.untilMs < currentForMs;

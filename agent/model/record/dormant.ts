@@ -70,6 +70,8 @@ export interface StoredData {
   readonly end?: DataEnd;
   /** Writes that another source knew of, and that this data lacks: how many at least, and a sentence with the remedy. */
   readonly loss?: { readonly writes: number; readonly text: string };
+  /** ISO 8601, for a recovery of the newest state: no record shows whether it has all writes after this time. */
+  readonly unknownSince?: string;
   /** Why this state may never have existed. */
   readonly doubt?: string;
 }

@@ -124,7 +124,7 @@ export interface Items {
   // Each instance
   /** Its zone, and the claim that keeps it from forming a cluster twice. Written by its agent. */
   [instance: `started#${string}`]: StartedRecord;
-  /** When its agent last ran, the progress of its etcd, and the services that it lacks. Written by its agent. */
+  /** When its agent last ran, the progress of its etcd and of the archive, and the services that it lacks. Written by its agent. */
   [instance: `presence#${string}`]: PresenceRecord;
   /** The hash of its database file for the last comparison. Written by its agent. */
   [instance: `hash#${string}`]: HashAnswer;

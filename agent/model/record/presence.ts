@@ -20,6 +20,17 @@ export interface Coverage {
   readonly next: 'write' | 'unread' | 'nothing';
 }
 
+/** A client's write that has waited for the archive longer than its guarantee. */
+export interface OverdueWrite {
+  /** etcd's id, lower-case hex. */
+  readonly clusterId: string;
+  /** Its entry has at least this term and this raft index. */
+  readonly term: number;
+  readonly index: number;
+  /** When it was found overdue: epoch milliseconds. */
+  readonly atMs: number;
+}
+
 /** Item `presence#INSTANCE`. Agents of earlier releases write none, and leave an existing one unchanged. */
 export interface PresenceRecord extends SharedLoad {
   readonly cluster: string;
@@ -40,6 +51,11 @@ export interface PresenceRecord extends SharedLoad {
   readonly hasUnstoredPart?: boolean;
   /** How far the archive reaches. Only in the note of the leader's agent, and only if it knows. */
   readonly coverage?: Coverage;
+  /**
+   * The newest one that the agent has found as the leader's. It stays until the archive has it, because a cluster
+   * usually loses its leader before its last member. Absent with agents of earlier releases.
+   */
+  readonly overdueWrite?: OverdueWrite;
   /** Of its member. Absent while that serves, and with agents of earlier releases. */
   readonly diagnosis?: Diagnosis;
   /** To the nearest voter of its region. Measured only while its member's requests are slow. */
@@ -55,7 +71,7 @@ export interface PresenceRecord extends SharedLoad {
 export const presenceEveryMs = { leader: 2_000, follower: 5_000, onlyMember: 30_000 } as const;
 
 /** By this much, the agents' idea of AWS's clock can differ. */
-const clockErrorMs = 2_000;
+export const clockErrorMs = 2_000;
 /** Two missed notes of a follower. */
 const silentAfterMs = 2 * presenceEveryMs.follower + clockErrorMs;
 

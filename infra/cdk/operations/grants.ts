@@ -21,6 +21,8 @@ export interface Resources {
   readonly bucket: Pick<IBucket, 'bucketName' | 'bucketArn' | 'arnForObjects'>;
   /** Bucket with the archive of another cluster, from which this one is created. */
   readonly source?: string | undefined;
+  /** The record of that bucket's cluster, if the setting names the cluster. */
+  readonly sourceRecord?: { readonly table: string; readonly cluster: string } | undefined;
   /** URL of the snapshot file from which it is created. */
   readonly snapshot?: string | undefined;
   /** Only present for the functions of the operations. */
@@ -117,7 +119,7 @@ export function readingClients({ table, cluster }: Resources): Grant {
 }
 
 /** Permissions for the items of one partition. */
-export function itemsOf(partition: string, { tableArn }: RecordTable, ...actions: string[]): Grant {
+export function itemsOf(partition: string, { tableArn }: Pick<RecordTable, 'tableArn'>, ...actions: string[]): Grant {
   const conditions = { 'ForAllValues:StringEquals': { 'dynamodb:LeadingKeys': [partition] } };
   return allowing({ actions, resources: [tableArn], conditions });
 }

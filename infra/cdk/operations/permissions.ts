@@ -8,6 +8,7 @@ import { documentName } from '../names.ts';
 import {
   allowing,
   type Grant,
+  itemsOf,
   joined,
   ofGroups,
   ofMachine,
@@ -23,6 +24,8 @@ export function grantOf(permission: Permission, resources: Resources): Grant {
   switch (permission) {
     case 'readRecord':
       return ownItems(resources, 'dynamodb:GetItem');
+    case 'queryRecord':
+      return ownItems(resources, 'dynamodb:Query');
     case 'writeRecord':
       return ownItems(resources, 'dynamodb:PutItem');
     case 'updateRecord':
@@ -109,7 +112,7 @@ export function grantOf(permission: Permission, resources: Resources): Grant {
         ),
       );
     case 'readSource':
-      return sourceOf(resources);
+      return joined(sourceOf(resources), sourceRecordOf(resources));
     case 'readSnapshots':
       return snapshotsOf(resources);
     case 'removeBackups':
@@ -218,6 +221,13 @@ function sourceOf({ source, scope }: Resources): Grant {
       { resource: /:s3:::.+\/(base|log)\/\*$/, reason },
     ),
   );
+}
+
+/** Permission to read whether the archive of a clone's source was late. */
+function sourceRecordOf({ sourceRecord, scope }: Resources): Grant {
+  if (sourceRecord === undefined) return joined();
+  const tableArn = scope.formatArn({ service: 'dynamodb', resource: 'table', resourceName: sourceRecord.table });
+  return itemsOf(sourceRecord.cluster, { tableArn }, 'dynamodb:Query');
 }
 
 /** Permissions to read the snapshot files that operators upload, and the one in the setting `restoreFrom`. */

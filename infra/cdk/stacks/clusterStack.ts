@@ -16,7 +16,7 @@ import { onlyMetrics } from '../monitoring/clusterAlarms.ts';
 import { createDashboard } from '../monitoring/dashboard.ts';
 import { createEvents } from '../monitoring/events.ts';
 import { createMetricsLog } from '../monitoring/metrics.ts';
-import { bucketName } from '../names.ts';
+import { bucketName, tableName } from '../names.ts';
 import {
   createHostedZone,
   grantRecords,
@@ -222,13 +222,15 @@ function originOf(stack: Stack, settings: Settings) {
   if (restoreFrom === undefined) return { variables: {} };
   const { cluster, bucket, to, leases, acceptCorrupt, acceptDatabaseFile } = restoreFrom;
   const snapshot = restoreFrom.snapshot?.trim();
-  const source = cluster === undefined || returns(settings) ? bucket : bucketName(cluster, stack.region, stack);
+  const sourceRecord = cluster === undefined || returns(settings) ? undefined : { table: tableName(cluster), cluster };
+  const source = sourceRecord === undefined ? bucket : bucketName(sourceRecord.cluster, stack.region, stack);
   const from = {
     bucket: source,
+    sourceRecord,
     to,
     leases,
     acceptCorrupt,
     ...(snapshot !== undefined && { snapshot, etcdVersion, acceptDatabaseFile }),
   };
-  return { source, snapshot, variables: { RESTORE_FROM: stack.toJsonString(from) } };
+  return { source, sourceRecord, snapshot, variables: { RESTORE_FROM: stack.toJsonString(from) } };
 }

@@ -1,11 +1,14 @@
 /** Reads what the sources know of writes that the chosen data lacks. decide/loss.ts compares. */
+
 import type { LastBackup } from '#model/data/backups.ts';
+import { getRecordedCoverage } from '#model/data/coverage.ts';
+import { compareWithNotes, type LateArchive } from '#model/data/overdueWrites.ts';
 import { type ArchiveRecord, changesData, isOfClients, type LogPart, type LogPartKey } from '#model/formats/archive.ts';
-import type { DataEnd, LogEnd } from '#model/record/logEnd.ts';
+import { type DataEnd, type LogEnd, lacksEntry } from '#model/record/logEnd.ts';
 import { parseEntryPlace } from '#storage/wal/records.ts';
 import { healthKeys } from '../../../agent/clients/etcd/etcdClient.ts';
 import { fallBackTo } from '../../../agent/host/errors.ts';
-import { readBackup } from '../../aws/record.ts';
+import { listPresences, type RecordPlace, readBackup } from '../../aws/record.ts';
 import { inParallel } from '../../shared/parallel.ts';
 import { limitPartsInMemory, listPartsAfter, readClusterToken, readDescription, readPart } from '../archive/archive.ts';
 import { openUsableArchive } from '../archive/usableArchive.ts';
@@ -13,13 +16,13 @@ import { type ArchivedState, getLastArchivedIndex, parseBackupKeys } from '../de
 import { hasWritesOf } from '../decide/backupChoice.ts';
 import {
   type ArchiveLoss,
+  addLateArchive,
   type CountedPart,
   compareWithLog,
   compareWithMembers,
   joinLosses,
   type LogFacts,
   type Loss,
-  lacksEntry,
   lacksPart,
   type UnusedData,
 } from '../decide/loss.ts';
@@ -35,26 +38,73 @@ export interface LossSources {
   readonly resumedAt?: string | undefined;
   /** The bucket with the archive of another cluster. */
   readonly bucket?: string | undefined;
+  /** The record of that cluster; absent if it is not known. */
+  readonly sourceRecord?: RecordPlace | undefined;
+}
+
+export interface FoundLoss {
+  /** The writes that a source knows of, and that the chosen data lacks; null if there are none. */
+  readonly loss: Loss | null;
+  /** ISO 8601: no source shows whether the data has all writes after this time. Absent without an archive. */
+  readonly unknownSince?: string;
+}
+
+interface ComparedData {
+  /** Null unless the chosen data is a state of the archive. */
+  readonly state: ArchivedState | null;
+  readonly end: DataEnd | null;
+  /** The newest one. */
+  readonly backup: KnownBackup | null;
 }
 
 /**
- * Returns the writes that a source knows of, and that the chosen data lacks; null if there are none.
+ * Compares the chosen data with all sources.
  * @param chosen the newest state of the archive, the data with which the cluster last started, or a member's log
  */
-export async function readLoss(chosen: 'archive' | 'lastStart' | DataEnd, sources: LossSources): Promise<Loss | null> {
-  const { archived, unused = [], resumedAt, bucket } = sources;
+export async function readLoss(chosen: 'archive' | 'lastStart' | DataEnd, sources: LossSources): Promise<FoundLoss> {
+  const { archived, resumedAt, bucket } = sources;
   const sinceMs = resumedAt === undefined ? 0 : Date.parse(resumedAt);
   const record = sources.record !== null && Date.parse(sources.record.at) >= sinceMs ? sources.record : null;
   const state = chosen === 'archive' && !isOlderThanLastStart(archived.state, sources) ? archived.state : null;
   const end = typeof chosen === 'object' ? chosen : state && getEndOfState(state, record);
   const backup = await readNewestBackup(bucket, sinceMs);
+  const compared = { state, end, backup };
+  const late = await readLateArchive(compared, { ...sources, record }, sinceMs);
+  const loss = addLateArchive(await readStoredLoss(compared, { ...sources, record }), late);
+  return { loss, ...(late.untilMs > 0 && { unknownSince: new Date(late.untilMs).toISOString() }) };
+}
+
+/** @param startedMs when the cluster last started from stored data; 0 if it never has */
+async function readLateArchive(
+  { state, end, backup }: ComparedData,
+  { record, bucket, sourceRecord }: LossSources,
+  startedMs: number,
+): Promise<LateArchive> {
+  // Notes that cannot be read leave the loss unknown, and must not keep the cluster down.
+  const hasRecord = bucket === undefined || sourceRecord !== undefined;
+  const notes = hasRecord ? await listPresences(sourceRecord).catch(fallBackTo(null)) : null;
+  const description = backup?.description ?? undefined;
+  const recordedMs = record === null ? 0 : getRecordedCoverage(record, description).untilMs;
+  const archivedUntilMs = Math.max(startedMs, recordedMs || 0, state?.atMs ?? 0);
+  // The archive has only committed entries, so its index decides.
+  const committed = state && { lastTerm: Infinity, lastIndex: getLastArchivedIndex(state) };
+  return compareWithNotes(committed ?? end, {
+    notes,
+    clusterId: record?.clusterId ?? description?.clusterId ?? undefined,
+    archivedUntilMs,
+  });
+}
+
+/** Returns the lacking writes that the archive or the data of a member has; null if there are none. */
+async function readStoredLoss({ state, end, backup }: ComparedData, sources: LossSources): Promise<Loss | null> {
+  const { archived, record, unused = [] } = sources;
   // For a state of the archive, the flaw has judged all objects in the bucket already.
   const flaw = state && archived.flaw;
   const isBackupOpen = backup !== null && backup.from > (end?.lastIndex ?? 0) && (state === null || !backup.isListed);
   const isLogOpen = state === null || flaw !== null;
   if (!isBackupOpen && !isLogOpen && unused.length === 0) return null;
 
-  const log = await readLogFacts(end, record?.id ?? backup?.archive, { ...sources, record });
+  const log = await readLogFacts(end, record?.id ?? backup?.archive, sources);
   const ofLog = isLogOpen ? compareWithLog(end, log) : null;
   const losses: ArchiveLoss[] = ofLog === null ? [] : [ofLog];
   if (flaw !== null) losses.push({ writes: 0, isCounted: ofLog !== null, untilMs: Date.parse(flaw.until) });

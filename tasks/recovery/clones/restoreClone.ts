@@ -9,6 +9,7 @@ import { bucketKeys } from '../../../agent/protocol.ts';
 import { environment, recoveryLimits } from '../../aws/environment.ts';
 import {
   isDeleted,
+  type RecordPlace,
   readArchive,
   readBootstrap,
   readDormant,
@@ -44,6 +45,8 @@ import { type Contents, type StateToRestore, testState } from '../restoring/rest
 export interface CloneSource {
   /** Absent: this cluster returns after its stack was deleted. */
   readonly bucket?: string;
+  /** Absent unless the setting names another cluster. */
+  readonly sourceRecord?: RecordPlace;
   /** ISO 8601. Absent: the newest state. */
   readonly to?: string;
   readonly leases?: LeaseChoice;
@@ -180,7 +183,7 @@ function findVolumeRefusal(size: DataSize): string | null {
 }
 
 async function prepareFromArchive(
-  { bucket, to: given, acceptCorrupt }: CloneSource,
+  { bucket, sourceRecord, to: given, acceptCorrupt }: CloneSource,
   damaged: readonly Damage[],
 ): Promise<PreparedSource> {
   const to = given ?? null;
@@ -208,7 +211,7 @@ async function prepareFromArchive(
   const leasesAndDoubt = {
     revokesLeases: getArchiveLeaseRule(state, to),
     ...(difference && { doubt: describeDoubt(difference) }),
-    ...(to === null && (await describeCloneLoss(state))),
+    ...(to === null && (await describeCloneLoss(state, sourceRecord))),
   };
   const prepareData = async (folder: string) => ({
     ...(await prepareArchivedData(state, until, folder)),
@@ -218,10 +221,15 @@ async function prepareFromArchive(
 }
 
 /** A clone replaces no data, so a loss that `findTrustedState` accepts is only reported. */
-async function describeCloneLoss(state: ChosenState): Promise<Pick<StoredData, 'loss'>> {
+async function describeCloneLoss(state: ChosenState, sourceRecord?: RecordPlace): Promise<Pick<StoredData, 'loss'>> {
   const { bucket } = state;
   const record = bucket === undefined ? await readArchive() : null;
-  const loss = await readLoss('archive', { archived: await judgeNewestState(state, record), record, bucket });
+  const { loss } = await readLoss('archive', {
+    archived: await judgeNewestState(state, record),
+    record,
+    bucket,
+    sourceRecord,
+  });
   return loss === null ? {} : { loss: { writes: loss.writes, text: describeLoss(loss, 'are') } };
 }
 

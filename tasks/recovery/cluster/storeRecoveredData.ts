@@ -37,7 +37,7 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
   if (planned.leftOut === undefined) await writeOwnRecord(record);
   const { cluster, notLoaded = [], damaged = [] } = record;
   const { laterWrites, isCounted } = leftOut;
-  const buildReport = ({ member: source, storedAt: to, damagedObject, loss }: StoredData) => ({
+  const buildReport = ({ member: source, storedAt: to, damagedObject, loss, unknownSince }: StoredData) => ({
     cluster,
     source,
     to,
@@ -46,6 +46,7 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
     laterWritesAre: isCounted ? ('counted' as const) : ('atLeast' as const),
     ...reportNotLoaded(notLoaded, source),
     ...(loss !== undefined && { loss: loss.text }),
+    ...(unknownSince !== undefined && { unknownSince }),
     ...(damagedObject !== undefined && { damagedObject }),
   });
   const dormant = await readDormant();
@@ -118,11 +119,12 @@ async function chooseNewestData(
     dormant?.data.end && dormant.resumedAt === undefined ? [describeLastMember(dormant.data, dormant.data.end)] : [];
   const storedKeys = [...copies, ...lastMember].map(({ key }) => key);
   const unused = listUnusedCopies([...(await readRecordedCopies(record)), ...lastMember], { ...record, storedKeys });
-  const loss = await readLoss(chosen, { archived, record: archive, unused, resumedAt });
+  const { loss, ...unknownTime } = await readLoss(chosen, { archived, record: archive, unused, resumedAt });
   if (loss?.isKnown && !acceptsLoss) throw new Fault('PreflightFailed', describeUnconfirmedLoss(loss, cluster));
   const { damagedObject } = archived;
   return {
     ...(await prepare()),
+    ...unknownTime,
     ...(loss !== null && { loss: { writes: loss.writes, text: describeLoss(loss, 'are') } }),
     ...(loss !== null && damagedObject !== undefined && { damagedObject }),
   };
@@ -206,6 +208,6 @@ function createNoDataError(notLoaded: readonly string[]): Error {
 }
 
 function reuseStartData(data: StoredData): StoredData {
-  const { raisesRevisionsTo: _, damagedObject: _object, loss: _loss, end: _end, ...kept } = data;
+  const { raisesRevisionsTo: _, damagedObject: _object, loss: _loss, unknownSince: _since, end: _end, ...kept } = data;
   return kept;
 }

@@ -5,8 +5,9 @@
  * Entries alone prove no loss, because health checks extend the log of an idle cluster. So the comparison uses the
  * number of clients' writes, which the item `archive`, each part and each member's copy have for their last entry.
  */
+import { describeLateArchive, type LateArchive } from '#model/data/overdueWrites.ts';
 import type { ArchiveRecord, LogPartKey } from '#model/formats/archive.ts';
-import type { DataEnd, LogEnd } from '#model/record/logEnd.ts';
+import { type DataEnd, type LogEnd, lacksEntry } from '#model/record/logEnd.ts';
 import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { reachesFurther } from '#model/rules/recovery.ts';
 
@@ -60,14 +61,6 @@ export interface LogFacts {
 
 /** The writes that the archive knows of, and the chosen data lacks. */
 export type ArchiveLoss = Pick<Loss, 'writes' | 'isCounted'> & { readonly untilMs: number };
-
-/**
- * Returns whether data lacks a committed entry. A leader that was cut off has entries of its own term in its place.
- * @param end null: the data is from before the cluster's log began
- */
-export function lacksEntry(end: LogEnd | null, { term, index }: ArchiveRecord['last']): boolean {
-  return end === null || index > end.lastIndex || term > end.lastTerm;
-}
 
 export const lacksPart = (end: LogEnd | null, { term, last }: LogPartKey): boolean =>
   lacksEntry(end, { term, index: last });
@@ -135,6 +128,26 @@ export function joinLosses(ofArchive: Loss | null, ofMembers: Loss | null): Loss
     isKnown: true,
     remedy: `${ofArchive.remedy}. ${ofMembers.remedy}`,
   };
+}
+
+/** Adds the writes that only the agents' notes know of. Another source can have counted the same ones. */
+export function addLateArchive(other: Loss | null, late: LateArchive): Loss | null {
+  if (late.verdict === 'none') return other;
+  const isLost = late.verdict === 'lost';
+  const remedy = 'Only the members of that time can have them (docs/runbook.md#writes-lost)';
+  return {
+    problem: `${other === null ? '' : `${other.problem}, and `}${describeLateArchive(late)}`,
+    until: null,
+    writes: Math.max(other?.writes ?? 0, Number(isLost)),
+    isCounted: false,
+    isKnown: isLost || other?.isKnown === true,
+    remedy: other?.remedy ?? remedy,
+  };
+}
+
+/** Returns the sentence about the time that no record covers. */
+export function describeUnknownTime(since: string): string {
+  return `No record covers the time after ${since}, so it is unknown how long clients still wrote.`;
 }
 
 export interface UnusedReasons {

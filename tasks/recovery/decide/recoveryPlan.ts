@@ -42,6 +42,8 @@ export interface RecoveryFacts {
   readonly logEnds: ReadonlyMap<string, LogEnd>;
   /** The writes that the newest state will lack; null: none is known, or an earlier state is restored. */
   readonly loss: Loss | null;
+  /** As in the plan. */
+  readonly unknownSince?: string | undefined;
   /** Whether the operator has confirmed a loss. */
   readonly acceptsLoss: boolean;
   /** ISO 8601: end of the archive; null: there is none. */

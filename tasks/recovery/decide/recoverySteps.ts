@@ -1,6 +1,6 @@
 /** Describes what a recovery does, and what it restores. Pure. */
 import { getLastArchivedIndex } from './archivedState.ts';
-import { describeLoss } from './loss.ts';
+import { describeLoss, describeUnknownTime } from './loss.ts';
 import { describeRestorePoint, listObstacles, listOldMembers, type RecoveryFacts } from './recoveryPlan.ts';
 import { describeMayServe } from './serving.ts';
 import { findSnapshotUrl } from './snapshotRules.ts';
@@ -10,7 +10,7 @@ const archivedWithinSeconds = 5;
 
 /** Returns the steps of the plan, one sentence for each. */
 export function describeRecoverySteps(facts: RecoveryFacts): readonly string[] {
-  const { archived, copies, isChosen, loss, laterWrites, newestAt, request, writesPerSecond } = facts;
+  const { archived, isChosen, loss, laterWrites, newestAt } = facts;
   const capacitySteps = facts.isUnwanted ? ['Wait until you restore the capacity of the Auto Scaling group.'] : [];
   if (isChosen) return [...capacitySteps, 'Wait for the new cluster, whose data an earlier execution has chosen.'];
   const oldMembers = listOldMembers(facts);
@@ -25,14 +25,7 @@ export function describeRecoverySteps(facts: RecoveryFacts): readonly string[] {
       : [`Leave out about ${laterWrites.toLocaleString('en')} newer writes${period}. They stay in the bucket.`]),
     `Terminate ${members}.${facts.isUnwanted ? '' : ' The Auto Scaling group launches new instances.'}`,
   ];
-  const isNewest = request.to === null && facts.from === null;
-  const isArchiveOnlySource = isNewest && !hasMembers && copies.length === 0 && stateAt !== null;
   const confirmStep = `Not possible yet: writes would be lost. To accept that, add "confirm": "${facts.cluster}"`;
-  const writes =
-    writesPerSecond === null
-      ? ''
-      : `, about ${Math.round(writesPerSecond * archivedWithinSeconds)} at the recent rate of writes`;
-  const amount = `usually those of less than ${archivedWithinSeconds} seconds${writes}`;
   const { differing } = facts;
   const differingStep = `The data of ${differing.join(', ')} differs from that of the other members, and is only used if there is no other.`;
   return [
@@ -44,10 +37,27 @@ export function describeRecoverySteps(facts: RecoveryFacts): readonly string[] {
     `Start a new cluster with the data of ${describeSource(facts)}. The other instances join it.`,
     ...(hasMembers && differing.length > 0 ? [differingStep] : []),
     ...(loss === null ? [] : [`Loss: ${describeLoss(loss, 'would be')}.`]),
-    ...(isArchiveOnlySource ? [`Writes after ${stateAt} are lost: ${amount}.`] : []),
-    ...(isNewest && hasMembers && newestAt !== null
-      ? [`Writes after ${newestAt} are missing if only the lost members had them: ${amount}.`]
+    ...describeLastWrites(facts, stateAt),
+  ];
+}
+
+/** Describes the writes that no source of the newest state can have. */
+function describeLastWrites(facts: RecoveryFacts, stateAt: string | null): readonly string[] {
+  const { request, from, copies, loss, newestAt, unknownSince, writesPerSecond } = facts;
+  if (request.to !== null || from !== null) return [];
+  const hasMembers = listOldMembers(facts).length > 0;
+  const isArchiveOnlySource = !hasMembers && copies.length === 0 && stateAt !== null;
+  const writes =
+    writesPerSecond === null
+      ? ''
+      : `, about ${Math.round(writesPerSecond * archivedWithinSeconds)} at the recent rate of writes`;
+  const amount = loss !== null ? '' : `: usually those of less than ${archivedWithinSeconds} seconds${writes}`;
+  return [
+    ...(isArchiveOnlySource ? [`Writes after ${stateAt} are lost${amount}.`] : []),
+    ...(hasMembers && newestAt !== null
+      ? [`Writes after ${newestAt} are missing if only the lost members had them${amount}.`]
       : []),
+    ...(unknownSince === undefined ? [] : [describeUnknownTime(unknownSince)]),
   ];
 }
 

@@ -1,4 +1,5 @@
 /** The tasks of RestoreKeys. */
+
 import { stat } from 'node:fs/promises';
 import { Fault } from '#model/reports/faults.ts';
 import { getMinorFacts, needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
@@ -7,11 +8,14 @@ import { keysOf } from '../../../agent/clients/etcd/etcdKeys.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
 import { hasV2Keys } from '../../../agent/restore/raiseRevisions.ts';
 import { clusterInstances } from '../../aws/instances.ts';
+import { readArchive } from '../../aws/record.ts';
 import { startCommand } from '../../aws/runCommand.ts';
 import type { Handler } from '../../operations.ts';
 import { describeRunning } from '../../shared/queryAgents.ts';
 import { avoidDamage } from '../archive/damage.ts';
 import { type ChosenState, findLastEntry } from '../choosing/chooseState.ts';
+import { judgeNewestState } from '../choosing/newestArchived.ts';
+import { readLoss } from '../choosing/readLoss.ts';
 import { findTrustedState } from '../choosing/trustedState.ts';
 import { hasStarted } from '../cluster/findInstances.ts';
 import type { ArchivedState } from '../decide/archivedState.ts';
@@ -38,11 +42,23 @@ export const readKeys: Handler<'readKeys'> = async ({ execution, request }) => {
   const isOnlyRead = !put && !dryRun && !('snapshot' in request);
   const behindMs = to === null && !isOnlyRead ? await readBehindMs(execution) : undefined;
   return avoidDamage(async (damaged) => {
-    const state = await findTrustedState(to, { behindMs, isOnlyRead, damaged });
+    const state = await findTrustedState(to, {
+      behindMs: behindMs === 'noMembers' ? 0 : behindMs,
+      isOnlyRead,
+      damaged,
+    });
     if (state === null) throw new Fault('PreflightFailed', describeMissingState(to));
-    return exportState(state, request, executionName);
+    const late = behindMs === 'noMembers' ? await warnOfLostWrites(state) : [];
+    return exportState({ ...state, warnings: [...state.warnings, ...late] }, request, executionName);
   });
 };
+
+/** Without members, the archive will not catch up, so its newest state is returned with a warning. */
+async function warnOfLostWrites(state: ChosenState): Promise<readonly string[]> {
+  const record = await readArchive();
+  const { loss } = await readLoss('archive', { archived: await judgeNewestState(state, record), record });
+  return loss === null ? [] : [`${loss.problem}, so this state ${loss.isKnown ? 'lacks' : 'can lack'} writes`];
+}
 
 async function exportState(
   state: ChosenState,
@@ -74,7 +90,7 @@ async function exportState(
 }
 
 /** Returns how long writes have waited for their upload according to the leader's agent. */
-async function readBehindMs(execution: string): Promise<number | 'unknown'> {
+async function readBehindMs(execution: string): Promise<number | 'unknown' | 'noMembers'> {
   const reports = await describeRunning(await clusterInstances(), execution);
   const reported = reports.flatMap(({ description }) => description?.archiveBehindMs ?? []);
   if (reported.length > 0) return Math.max(...reported);
@@ -83,7 +99,7 @@ async function readBehindMs(execution: string): Promise<number | 'unknown'> {
   // The leader can be among the members whose agent does not answer.
   const silent = reports.filter(({ description }) => description === null);
   const areMembers = await Promise.all(silent.map(({ instanceId }) => hasStarted(instanceId)));
-  return areMembers.includes(true) ? 'unknown' : 0;
+  return areMembers.includes(true) ? 'unknown' : 'noMembers';
 }
 
 /**

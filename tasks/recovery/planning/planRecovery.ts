@@ -172,9 +172,10 @@ function chooseRecordedValues(
   };
 }
 
-function describeLossAndDamage({ loss, acceptsLoss }: RecoveryFacts, damaged: readonly Damage[] = []) {
+function describeLossAndDamage({ loss, unknownSince, acceptsLoss }: RecoveryFacts, damaged: readonly Damage[] = []) {
   return {
     ...(loss !== null && { laterWrites: loss.writes, loss: describeLoss(loss, 'would be') }),
+    ...(unknownSince !== undefined && { unknownSince }),
     ...(acceptsLoss && { acceptsLoss }),
     ...(damaged.length > 0 && { damaged }),
   };
@@ -223,6 +224,7 @@ async function readArchiveFacts(recovery: ResolvedRequest, clusterFacts: Cluster
     archived,
     verified: newest?.isVerified && archived !== null ? { verifiedBackup: archived.backup.key } : {},
     loss: newest?.loss ?? null,
+    unknownSince: newest?.unknownSince,
     logEnds: newest?.logEnds ?? clusterFacts.logEnds,
     newestAt: archiveRecord?.at ?? null,
     laterWrites: archiveRecord && (await estimateLaterWrites(archiveRecord.writes, earlierState, to)),

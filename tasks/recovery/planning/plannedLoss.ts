@@ -1,21 +1,20 @@
 /** Predicts the data that a recovery of the newest state will choose, and the writes that it lacks. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LogEnd } from '#model/record/logEnd.ts';
+import { type LogEnd, lacksEntry } from '#model/record/logEnd.ts';
 import type { Damage } from '#model/record/recoveryRecord.ts';
 import { type NewestArchived, readNewestArchived } from '../choosing/newestArchived.ts';
-import { readLoss } from '../choosing/readLoss.ts';
+import { type FoundLoss, readLoss } from '../choosing/readLoss.ts';
 import { readRecordedCopies } from '../cluster/copies.ts';
 import { type ClusterFacts, readLogEnds } from '../cluster/readCluster.ts';
-import { type Loss, lacksEntry, listUnusedCopies } from '../decide/loss.ts';
+import { type Loss, listUnusedCopies } from '../decide/loss.ts';
 import { findLastStart, findWaitingData, type ResolvedRequest } from '../decide/recoveryPhase.ts';
 import { chooseBestCopy, holdsData, isOlderThanLastStart } from '../decide/recoveryPlan.ts';
 
-export interface PlannedNewest {
+export interface PlannedNewest extends FoundLoss {
   readonly archived: NewestArchived;
   /** Whether that state is the only source, and its objects were checked. */
   readonly isVerified: boolean;
   readonly logEnds: ClusterFacts['logEnds'];
-  readonly loss: Loss | null;
 }
 
 /** @throws Fault `PreflightFailed` if the archive is the only source, and has no usable backup */
@@ -52,7 +51,7 @@ export async function planNewestState(
     storedKeys: copies.map(({ key }) => key),
   });
   const chosen = member?.log ? { ...member.log, ...('writes' in member && { writes: member.writes }) } : null;
-  const loss = await readLoss(chosen ?? (archived.state === null ? 'lastStart' : 'archive'), {
+  const { loss, ...unknownTime } = await readLoss(chosen ?? (archived.state === null ? 'lastStart' : 'archive'), {
     archived,
     record,
     unused,
@@ -60,7 +59,7 @@ export async function planNewestState(
   });
   const unknown = listUnknownMembers(recovery, cluster, logEnds);
   const planned = loss === null || unknown.length === 0 ? loss : withUnknownLogs(loss, unknown, listed.flaw !== null);
-  return { archived, isVerified: isVerified && !hasMemberData, logEnds, loss: planned };
+  return { archived, isVerified: isVerified && !hasMemberData, logEnds, loss: planned, ...unknownTime };
 }
 
 /**

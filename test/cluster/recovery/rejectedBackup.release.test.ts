@@ -55,6 +55,10 @@ test('a clone has all keys from the earlier backup, and says so', async () => {
     },
   });
   const { output = '' } = await succeeds(cluster.ended(cluster.firstExecution));
-  expect(JSON.parse(output)).toMatchObject(namingRejected());
+  // This account has only the bucket of the source, and not its table.
+  expect(JSON.parse(output).warnings).toEqual([
+    expect.stringContaining('cannot be read'),
+    ...namingRejected().warnings,
+  ]);
   expect(await countAt(cluster, 'kept')).toEqual([40, 40, 40]);
 });

@@ -67,10 +67,12 @@ test('without members, the plan restores the whole archive and estimates the los
     writes: 300,
     laterWrites: 0,
     newestUntil: now,
+    unknownSince: at(20),
     steps: [
       'Wait until you restore the capacity of the Auto Scaling group.',
       expect.stringContaining('(entry 30 of the log)'),
       `Writes after ${at(20)} are lost: usually those of less than 5 seconds, about 50 at the recent rate of writes.`,
+      expect.stringContaining(`after ${at(20)}, so it is unknown`),
       ...[`etcd ${latestPatch('3.5')}`, 'watches end', 'TTL below 3,580 s', 'password'].map((text) =>
         expect.stringContaining(text),
       ),

@@ -1,11 +1,20 @@
 /** A clone of a small archive is restored in the function first. */
+
 import { expect, test } from '@jest/globals';
 import { describeShortfalls } from '#model/rules/restoredCluster.ts';
-import { execution, item, ms } from '../localCluster.ts';
+import { stubVariable } from '../../environment.ts';
+import { at, execution, item, ms, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import { part, useLocalArchive } from './localArchive.ts';
 
-useLocalArchive({ RESTORE_FROM: JSON.stringify({ bucket: 'other' }) });
+const source = { bucket: 'other', sourceRecord: { table: 'etcd-etcd', cluster: 'other' } };
+useLocalArchive({ RESTORE_FROM: JSON.stringify(source) });
+
+async function cloneAndReport(): Promise<readonly string[]> {
+  const { handler } = await import('../../../tasks/recovery/index.ts');
+  await handler({ task: 'restoreClone', input: { execution }, state: 'Restore', redrives: 0, execution });
+  return describeShortfalls((await item('dormant')) as never);
+}
 
 test.each([
   [30, []],
@@ -15,8 +24,23 @@ test.each([
   const marks = [20, 25].map((seconds) => ({ index: 30, atMs: ms(seconds), tookMs: 0, revision }));
   await part(31, 40, 25, { marks, into: 'other' });
   const { starts } = fakeEtcd();
-  const { handler } = await import('../../../tasks/recovery/index.ts');
-  await handler({ task: 'restoreClone', input: { execution }, state: 'Restore', redrives: 0, execution });
+  expect(await cloneAndReport()).toEqual(shortfalls);
   expect(starts).not.toEqual([]);
-  expect(describeShortfalls((await item('dormant')) as never)).toEqual(shortfalls);
+});
+
+test.each([
+  ['lost, with its table', source, /the archive was late .* are lost/],
+  ['unknown, with only its bucket', { bucket: 'other' }, /cannot be read.* unknown/],
+  [
+    'unknown, if its table is gone',
+    { ...source, sourceRecord: { table: 'gone', cluster: 'other' } },
+    /cannot be read.* unknown/,
+  ],
+])('the overdue writes of the source are reported as %s', async (_, from, text) => {
+  stubVariable('RESTORE_FROM', JSON.stringify(from));
+  await restorableArchive({}, 'other');
+  const overdueWrite = { clusterId: 'c', term: 2, index: 99, atMs: ms(90) };
+  await record({ 'presence#i-1': { cluster: 'other', at: at(90), overdueWrite } });
+  fakeEtcd();
+  expect(await cloneAndReport()).toEqual([expect.stringMatching(text)]);
 });

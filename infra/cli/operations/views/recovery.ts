@@ -1,4 +1,5 @@
 /** The plan and the outcome of `recover`. */
+import { describeUnknownTime } from '../../../../tasks/recovery/decide/loss.ts';
 import { describeRestorePoint } from '../../../../tasks/recovery/decide/recoveryPlan.ts';
 import { findSnapshotUrl } from '../../../../tasks/recovery/decide/snapshotRules.ts';
 import type { RecoveryPlan, RecoveryReport } from '../../../../tasks/recovery/tasks.ts';
@@ -13,7 +14,7 @@ const kinds = {
   release: /^The new cluster runs/,
   clients: /^Clients /,
   space: /^The database takes /,
-  loss: /^(Writes after|A part of the archive is missing|Revoke )/,
+  loss: /^(Writes after|No record covers|A part of the archive is missing|Revoke )/,
   // The plan has it as a field too.
   knownLoss: /^Loss: /,
   // An estimate. The plan's field has the exact number.
@@ -57,7 +58,7 @@ export const recoveryView: View<RecoveryPlan, RecoveryReport> = {
       details: labelledLines([
         ['Warning', [...unloaded, ...warnings.filter((text) => text !== report.loss)].map(sentence)],
         ['Source', [source === 'archive' ? 'The archive.' : `The data of ${source}.`]],
-        ['Lost', lost],
+        ['Lost', [...lost, ...(report.unknownSince === undefined ? [] : [describeUnknownTime(report.unknownSince)])]],
         ['Undo', mayUndo ? undoOf(true, context) : []],
         ['Next', ['Further members join one at a time. Until they have, the status lists them as problems.']],
       ]),

@@ -151,6 +151,7 @@ const archiving = (lagMs: number, countGaps: () => number) => ({
   behindMs: () => lagMs,
   countGaps,
   coverage: () => null,
+  overdueWrite: () => null,
   ownSample: () => null,
 });
 

@@ -1,4 +1,5 @@
 /** The last member stores its data: only a verified copy that is not outdated gets into the record. */
+
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
@@ -10,6 +11,7 @@ import { describeShortfalls } from '#model/rules/restoredCluster.ts';
 import { recordKinds } from '#storage/wal/records.ts';
 import { createDormancy } from '../../../../agent/duties/archive/goDormant.ts';
 import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
+import { markersOnRoot } from '../../../../agent/host/markers.ts';
 import { newFolder } from '../../../folders.ts';
 import type { Partly } from '../../../partly.ts';
 import { message } from '../../../protobuf.ts';
@@ -58,7 +60,7 @@ function member({ record, damaged, ...more }: Partly<AgentContext> & { readonly 
       ...more,
     }),
   );
-  return { ...dormancy, done, call, replaceDormant, file };
+  return { ...dormancy, done, call, replaceDormant, file, folder };
 }
 
 test.each([
@@ -175,3 +177,34 @@ test.each([
   const [, dormant] = replaceDormant.mock.calls[0] as unknown as [null, DormantRecord];
   expect(describeShortfalls(dormant)).toEqual(warnings);
 });
+
+test.each([
+  [7, []],
+  [8, [expect.stringMatching(/the archive was late .* are lost/)]],
+])(
+  'a lost member has noted the overdue write %i, and the next start reports what the log lacks',
+  async (index, reported) => {
+    const archive = {
+      id: '19700101T000000Z-i-2',
+      clusterId: 'c1',
+      last: { term: 4, index: 5 },
+      writes: 0,
+      at: storedAt,
+    };
+    const overdueWrite = { clusterId: 'c1', term: 4, index, atMs: 60_000 };
+    let stored: readonly string[] | undefined;
+    const { store, folder } = member({
+      record: {
+        readArchive: async () => archive,
+        readPresence: async () => ({ overdueWrite }),
+        async replaceDormant(_before, after) {
+          stored = describeShortfalls(after);
+          return true;
+        },
+      },
+    });
+    markersOnRoot(folder).voters.write(['i-1', 'i-2']);
+    await store(isLast, false);
+    expect(stored).toEqual(reported);
+  },
+);

@@ -52,6 +52,7 @@ function follower(note: Partial<PresenceRecord> | 'silent') {
     isOnlyMember: () => false,
     hasUnstoredPart: () => world.hasUnstoredPart,
     coverage: () => coverage,
+    overdueWrite: () => null,
     adoptCoverage(ofLeader) {
       coverage = ofLeader;
     },
