@@ -5,7 +5,7 @@ import { name, readOption } from '../../../tasks/input/readers.ts';
 import { time } from '../../../tasks/input/timeReaders.ts';
 import { listBackups } from '../../../tasks/recovery/history/bucket.ts';
 import type { Source, Step } from '../../../tasks/recovery/history/changes.ts';
-import { type Note, narrowToArchive, type Period } from '../../../tasks/recovery/history/log.ts';
+import { type ForEachDoubt, type Note, narrowToArchive, type Period } from '../../../tasks/recovery/history/log.ts';
 import { type ClusterLocation, clusterOptions } from '../shared/clusterLocation.ts';
 import { onInterruption } from '../shared/exit.ts';
 import { refusal } from '../shared/options.ts';
@@ -47,7 +47,17 @@ export async function fitPeriod({ bucket }: Session, period: Period, json: boole
   return isForPerson(json) ? narrowToArchive(bucket, await listBackups(bucket), period) : period;
 }
 
-export const chooseExitCode = (notes: readonly Note[]) => (notes.some(({ kind }) => kind === 'diverged') ? 1 : 0);
+/** Each note is printed. Only one that makes the other output wrong is a failure. */
+const isFailure: ForEachDoubt<boolean> = {
+  gap: false,
+  restored: false,
+  end: false,
+  untimed: false,
+  attempted: false,
+  diverged: true,
+};
+
+export const chooseExitCode = (notes: readonly Note[]) => (notes.some(({ kind }) => isFailure[kind]) ? 1 : 0);
 
 export interface Session extends Source {
   readonly cluster: string;

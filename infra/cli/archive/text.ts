@@ -1,6 +1,6 @@
 /** Formats keys, names and notes. Clients choose their bytes, which must not control a terminal. Pure. */
 import { isUtf8 } from 'node:buffer';
-import type { Note, Period } from '../../../tasks/recovery/history/log.ts';
+import type { ForEachDoubt, Note, Period } from '../../../tasks/recovery/history/log.ts';
 import { bytesText } from '../shared/text.ts';
 
 /** Control characters, and those that are invisible or change the direction of the text. */
@@ -42,7 +42,7 @@ export const beginningLines = ({ fromMs, beginsWithArchive }: Period) =>
 export const periodJson = ({ fromMs, toMs }: Period) => ({ from: isoText(fromMs), to: isoText(toMs) });
 export const sizeText = (bytes: number) => (bytes < 10_240 ? `${Math.round(bytes)} B` : bytesText(bytes));
 
-const noteTexts: Readonly<Record<Note['kind'], string>> = {
+const noteTexts: ForEachDoubt<string> = {
   gap: 'Gap %: the archive has no log',
   restored: 'Gap %: the cluster was restored, which can undo earlier changes and end leases',
   end: 'No log %: clients wrote nothing, or their writes are not archived yet',

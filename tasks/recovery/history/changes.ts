@@ -64,7 +64,10 @@ export async function readChanges(
   replay.interrupt();
 }
 
-/** Reports the writes that clients have requested in a period. That needs no replay, but their outcomes are unknown. */
+/**
+ * Reports the writes that clients have requested in a period. That needs no replay, but their outcomes are unknown. It
+ * is only a preview of `readChanges`, which also reports what the archive lacks.
+ */
 export async function readRequests(
   { bucket }: Source,
   period: Period,

@@ -29,6 +29,9 @@ export interface Note extends Period {
   readonly reason?: string | undefined;
 }
 
+/** What a reader of the history makes of each kind of note. With this type, a new kind fails to compile until each has it. */
+export type ForEachDoubt<Handling> = Readonly<Record<Note['kind'], Handling>>;
+
 /** The entries that were committed between two marks. */
 export interface Stretch extends Period {
   readonly kind: 'entries';
@@ -67,7 +70,7 @@ export async function* readLog(
       continue;
     }
     const { part, key, nextIndex } = read;
-    const beganMs = part.marks[0]?.atMs ?? key.atMs;
+    const beganMs = findBeginMs(read);
     const isBeginning = period.beginsWithArchive && clusterId === undefined;
     if (key.first > nextIndex && beganMs >= period.fromMs && !isBeginning) {
       const kind = (clusterId ?? part.clusterId) === part.clusterId ? 'gap' : 'restored';
@@ -80,6 +83,12 @@ export async function* readLog(
     if (reachedMs >= period.toMs) return;
   }
   yield { kind: damage === undefined ? 'end' : 'gap', fromMs: reachedMs, toMs: period.toMs, reason: damage };
+}
+
+/** Returns a time after all entries before a part. Its first mark is older than that if no agent has timed them. */
+function findBeginMs({ key, part, findLaterMs }: ReadPart): number {
+  if (part.marks.length === 0) return key.atMs;
+  return part.marks.find(({ index }) => index >= key.first - 1)?.atMs ?? findLaterMs();
 }
 
 /** Returns the period without the time before the oldest part of the log, such as that before the cluster existed. */

@@ -1,8 +1,8 @@
 /** Reads the keys that were deleted in a period, each with its last value, for RestoreKeys. */
+
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { exactMs } from '#model/data/timeline.ts';
 import type { ArchiveRecord } from '#model/formats/archive.ts';
 import type { Damage } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
@@ -15,25 +15,24 @@ import { readArchive } from '../../aws/record.ts';
 import { parseBackupKeys } from '../decide/archivedState.ts';
 import { describeDamage, doubtReason, findDoubtfulBackups } from '../decide/backupChoice.ts';
 import type { Bucket } from '../history/bucket.ts';
-import { type Note, narrowToArchive } from '../history/log.ts';
+import { narrowToArchive } from '../history/log.ts';
 import { withWorkspace } from '../restoring/workspace.ts';
 import type { CheckedKeys, RestoredKeys } from '../tasks.ts';
 import { type DeletionSearch, type Deletions, findDeletions } from './findDeletions.ts';
 import { storeKeys } from './keysFile.ts';
+import { getReachedMs, judgeUndo } from './undoDoubts.ts';
 
-const formatTime = (atMs: number) => new Date(atMs).toISOString();
 const toBytes = (text: string) => Buffer.from(text).toString('latin1');
 
 /**
  * Stores the deleted keys in the bucket. If the archive does not tell all deletions, the result says so in `incomplete`.
- * @throws Fault `InvalidInput` for a period in the future; `PreflightFailed` as `findDeletions`, or if the keys would be
- * written although the replay differs from the members
+ * @throws Fault `InvalidInput` for a period in the future; `PreflightFailed` as `findDeletions`, or if `judgeUndo` refuses
  */
 export async function readDeletedKeys(
   request: CheckedKeys & KeyRange & { readonly deletedSince: string },
   object: string,
 ): Promise<RestoredKeys> {
-  const { deletedSince, deletedUntil, deletedBy, put, dryRun, ignore } = request;
+  const { deletedSince, deletedUntil, deletedBy } = request;
   const fromMs = Date.parse(deletedSince);
   const toMs = Math.min(Date.now(), deletedUntil === undefined ? Number.POSITIVE_INFINITY : Date.parse(deletedUntil));
   if (fromMs >= toMs) throw new Fault('InvalidInput', `deletedSince is "${deletedSince}"; allowed: a time in the past`);
@@ -45,22 +44,13 @@ export async function readDeletedKeys(
       range: 'key' in request ? requestedRange(toBytes(request.key)) : prefixRange(toBytes(request.prefix)),
       client: deletedBy === undefined ? undefined : toBytes(deletedBy),
     });
-    const differing = found.notes.find(({ kind }) => kind === 'diverged');
-    if (differing !== undefined) {
-      const text = `${differing.reason}, so some of these keys and values can be wrong`;
-      if (put && !dryRun && !ignore?.includes('replay'))
-        throw new Fault('PreflightFailed', `${text}. To write them anyway, add "ignore": ["replay"]`);
-      warnings.push(text);
-    }
-    if (found.leaseEnds > 0)
-      warnings.push(`keys that have ended with their lease cannot be put back: ${found.leaseEnds}`);
-    if (found.notes.some(({ kind }) => kind === 'restored'))
-      warnings.push('the cluster was restored in this period, and the deletions before that count too');
-    const incomplete = describeUnknownDeletions(found, record, toMs);
+    const { refusal, incomplete, warnings: doubts } = judgeUndo({ request, period: { fromMs, toMs }, found, record });
+    if (refusal !== null) throw new Fault('PreflightFailed', refusal);
+    warnings.push(...doubts);
     return {
       object,
       keys: await storeKeys([listStoredKeys(found)], folder, object),
-      at: formatTime(toMs),
+      at: new Date(toMs).toISOString(),
       deletedSince,
       ...(incomplete !== null && { incomplete }),
       ...(warnings.length > 0 && { warnings }),
@@ -71,10 +61,6 @@ export async function readDeletedKeys(
 /** The archive or its record reach a time within this long (agent/duties/archive/archiver.ts). */
 const reachedWithinMs = 20_000;
 const pollMs = 1_000;
-
-/** Returns until when the archive has all writes of clients, in epoch milliseconds. */
-const getReachedMs = (record: ArchiveRecord | null) =>
-  record === null ? 0 : Date.parse(record.quietUntil ?? record.at);
 
 /** Waits until the archive has a time of the last seconds, and returns its record. */
 async function awaitArchive(toMs: number): Promise<ArchiveRecord | null> {
@@ -127,26 +113,6 @@ async function searchWithBestBackups(search: Omit<DeletionSearch, 'backups'>) {
       : []),
   ];
   return { found: isDoubtful ? lastResort : sound, warnings };
-}
-
-/** Returns why further keys can have been deleted, and what can still be done; null if all deletions are known. */
-function describeUnknownDeletions({ notes, attempted }: Deletions, record: ArchiveRecord | null, toMs: number) {
-  // The log of an idle cluster ends with its last write, and only the record knows that none has followed.
-  const lacksWrites = ({ kind, fromMs }: Note) =>
-    kind === 'end'
-      ? record === null ||
-        getReachedMs(record) < toMs - exactMs ||
-        fromMs < Math.min(Date.parse(record.at), toMs) - exactMs
-      : kind === 'gap';
-  const describeGap = (note: Note) =>
-    `the archive has no log from ${formatTime(note.fromMs)} to ${formatTime(note.toMs)}`;
-  const reason = notes.find(({ kind }) => kind === 'attempted')?.reason;
-  const causes = [
-    ...notes.filter(lacksWrites).slice(0, 5).map(describeGap),
-    ...(attempted > 0 ? [`the outcome of ${attempted} requests to delete is unknown (${reason})`] : []),
-  ];
-  if (causes.length === 0) return null;
-  return `further keys can have been deleted, because ${causes.join(', and ')}. To put back what existed at one time, use "to" and "onlyMissing": true`;
 }
 
 function* listStoredKeys({ keys }: Deletions): Generator<StoredKey> {

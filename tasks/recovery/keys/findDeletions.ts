@@ -25,12 +25,16 @@ export interface DeletedKey {
   readonly value: string;
   /** As in a `Change`. */
   readonly lease: string;
+  /** It was deleted at some time between these two marks, which can lie outside the searched period. */
+  readonly when: Period;
 }
 
 export interface Deletions {
   readonly keys: ReadonlyMap<string, DeletedKey>;
   /** How many requests can have deleted further keys: their outcome is unknown. */
   readonly attempted: number;
+  /** How many requests of the v2 API can have deleted keys. The replay does not know their values. */
+  readonly v2Requests: number;
   /** How many keys have ended with their lease. */
   readonly leaseEnds: number;
   readonly notes: readonly Note[];
@@ -71,7 +75,9 @@ async function replay(
   const keys = new Map<string, DeletedKey>();
   const notes: Note[] = [];
   const unreadable: Damage[] = [];
-  const counts = { attempted: 0, leaseEnds: 0 };
+  const counts = { attempted: 0, v2Requests: 0, leaseEnds: 0 };
+  /** The keys of one stretch share it. The stretch itself would keep its entries in memory. */
+  let when = period;
   /** The newest value of each wanted key; null once they have exceeded the limit. */
   let values: Map<string, string> | null = new Map();
   let heldBytes = 0;
@@ -85,11 +91,15 @@ async function replay(
     if (heldBytes > mostBytes) values = null;
   }
 
-  function noteChange(change: Change): void {
+  function noteChange(change: Change, { fromMs, toMs }: Period): void {
     const { kind, outcome, key, write, isV2 } = change;
-    if ((kind !== 'delete' && kind !== 'lease-end') || isV2) return;
+    if (kind !== 'delete' && kind !== 'lease-end') return;
+    if (when.fromMs !== fromMs || when.toMs !== toMs) when = { fromMs, toMs };
     const isOfClient = client === undefined || change.client === client;
-    if (outcome === 'attempted' && isOfClient && write !== null && overlap(write, range)) counts.attempted++;
+    const isInRange = write !== null && overlap(write, range);
+    // The log does not name the clients of the v2 API.
+    if (isV2 && isInRange) counts.v2Requests++;
+    else if (outcome === 'attempted' && isOfClient && isInRange) counts.attempted++;
     if (outcome === 'applied' && isWanted(key)) noteRemoval(change, isOfClient);
   }
 
@@ -99,7 +109,7 @@ async function replay(
     if (isOfClient && kind === 'lease-end') counts.leaseEnds++;
     const isUndone = isOfClient && kind === 'delete';
     heldBytes -= measure(key, isUndone ? keys.get(key)?.value : value);
-    if (isUndone) keys.set(key, { value: value ?? '', lease });
+    if (isUndone) keys.set(key, { value: value ?? '', lease, when });
     if (keys.size * entryBytes > mostBytes) throw createSizeFailure(mostBytes);
   }
 

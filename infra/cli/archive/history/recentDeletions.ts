@@ -3,11 +3,12 @@
  * operator waits for the newest.
  */
 
+import { farApartMs } from '#model/data/timeline.ts';
 import { isOneKey, overlap, type Range } from '#storage/apply/requests.ts';
 import { readRequests } from '../../../../tasks/recovery/history/changes.ts';
 import type { Period } from '../../../../tasks/recovery/history/log.ts';
 import type { Session } from '../session.ts';
-import { clientText, quote, timeText } from '../text.ts';
+import { clientText, periodText, quote, timeText } from '../text.ts';
 import { rangeText } from './formats.ts';
 
 /** The replay of a shorter period takes only seconds. */
@@ -23,7 +24,9 @@ export async function reportRecentDeletions(session: Session, period: Period, sh
   await readRequests(session, recent, ({ client, write }, when) => {
     if (write?.kind !== 'delete' || !overlap(write, shownKeys)) return;
     const keys = isOneKey(write) ? quote(write.key) : rangeText(write);
-    newest.push(`at ${timeText(when.toMs)}, ${clientText(client)} requested the deletion of ${keys}`);
+    const time =
+      when.toMs - when.fromMs > farApartMs ? `at some time ${periodText(when)}` : `at ${timeText(when.toMs)}`;
+    newest.push(`${time}, ${clientText(client)} requested the deletion of ${keys}`);
     if (newest.length > mostFindings) newest.shift();
   });
   for (const finding of newest) session.reportEarly(`${finding}. Its outcome is not known yet.`);
