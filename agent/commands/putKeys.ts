@@ -36,6 +36,8 @@ const atOnce = 16;
 const batchBytes = 16 * 1024 ** 2;
 /** Run Command returns at most 24,000 characters, and JSON can need six for one of a key. */
 const [listedKeys, listedLength] = [20, 150];
+/** What is left of those characters for the list of missing keys. */
+const missingListLength = 3_500;
 
 /**
  * Compares all keys first, and writes those that differ only if they fit. Can be repeated. Keys that the first attempt
@@ -78,7 +80,9 @@ export async function putKeys(
   const refusal = spaceRefusal(space) ?? unknownQuotaRefusal(capacities);
   const warnings = [...(refusal === null ? [] : [refusal]), ...spaceWarnings(space)];
   const warned = warnings.length > 0 && { warnings };
-  if (options.dryRun) return { ...planned.result(), written: 0, dryRun: true, ...(space && { space }), ...warned };
+  const missing = options.onlyMissing && planned.missing.length > 0 && { missing: planned.missing };
+  if (options.dryRun)
+    return { ...planned.result(), ...missing, written: 0, dryRun: true, ...(space && { space }), ...warned };
   if (planned.result().written === 0) return planned.result();
   if (refusal !== null && !isForced) throw new Fault('PreflightFailed', `no key was written: ${refusal}`);
   await writeAll(batches(), place, options, watch, progress).catch(stopped);
@@ -128,18 +132,24 @@ async function writeAll(batches: Batches, place: KeyServer, options: PutOptions,
 
 const demandOf = (keys: readonly Compared[]) => keys.map(({ restored }) => restored).reduce(withKey, noDemand);
 
+const formatKey = ({ key }: StoredKey): string => Buffer.from(key, 'base64').toString().slice(0, listedLength);
+
 type Tally = ReturnType<typeof createTally>;
 
 function createTally() {
   const counts: Record<KeyOutcome, number> = { created: 0, overwritten: 0, unchanged: 0, kept: 0, skipped: 0 };
   const differing: string[] = [];
+  const missing: string[] = [];
   let demand = noDemand;
   return {
+    missing,
     add({ restored, outcome }: Compared): void {
       counts[outcome]++;
       if (needsWrite(outcome)) demand = withKey(demand, restored);
       if ((outcome === 'overwritten' || outcome === 'kept') && differing.length < listedKeys)
-        differing.push(Buffer.from(restored.key, 'base64').toString().slice(0, listedLength));
+        differing.push(formatKey(restored));
+      if (outcome === 'created' && counts.created <= listedKeys && JSON.stringify(missing).length < missingListLength)
+        missing.push(formatKey(restored));
     },
     demand: (): Demand => demand,
     result: (): PutKeys => ({ written: counts.created + counts.overwritten, ...counts, differing }),

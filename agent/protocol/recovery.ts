@@ -33,6 +33,8 @@ export interface PutKeys extends Readonly<Partial<Record<KeyOutcome, number>>> {
   readonly skipped: number;
   /** The first keys that are overwritten or kept, as text. */
   readonly differing?: readonly string[];
+  /** Only in a dry run with `onlyMissing`: the first keys that would be created, as text. */
+  readonly missing?: readonly string[];
   readonly dryRun?: true;
   /** Only in a dry run: what the keys need, and what is free. */
   readonly space?: Space;

@@ -15,6 +15,7 @@ export function describePut(put: PutKeys): string {
   if (put.space) lines.push(`Space: ${spaceText(put.space)}`);
   lines.push(...(put.warnings ?? []).map((warning) => `Warning: ${warning}`));
   // A key can contain any character.
+  lines.push(...(put.missing ?? []).map((key) => `  missing: ${JSON.stringify(key)}`));
   lines.push(...differing.map((key) => `  differs: ${JSON.stringify(key)}`));
   const unlisted = overwritten + kept - differing.length;
   return [...lines, ...(unlisted > 0 ? [`  and ${unlisted} more`] : [])].join('\n');

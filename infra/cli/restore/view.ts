@@ -33,7 +33,11 @@ export function restorePlan(planned: Restored | null, context: Context, beforeMs
     title: `restore ${range === undefined ? 'keys' : what} in cluster ${cluster}${planned ? `, ${describeOrigin(planned)}` : ''}`,
     steps: [],
     details: put
-      ? paragraphs(differingLines(put), labelledLines([['Space', put.space ? [sentence(spaceText(put.space))] : []]]))
+      ? paragraphs(
+          keyLines('Keys that would return', put.missing ?? [], put.created ?? 0),
+          differingLines(put),
+          labelledLines([['Space', put.space ? [sentence(spaceText(put.space))] : []]]),
+        )
       : [],
     warnings: [...(planned?.warnings ?? []), ...(put?.warnings ?? [])],
     changes: describeChanges(planned),
@@ -49,7 +53,8 @@ export function restorePlan(planned: Restored | null, context: Context, beforeMs
 function describeChanges(planned: Restored | null): readonly string[] {
   if (planned?.put === undefined) return ['The keys get their earlier values.'];
   const hasNoDeletion = planned.deletedSince !== undefined && 'keys' in planned && planned.keys === 0;
-  return hasNoDeletion ? ['No such key was deleted in that period.'] : countSentences(planned.put, 'would be');
+  if (!hasNoDeletion) return countSentences(planned.put, 'would be');
+  return [planned.incomplete === undefined ? 'No such key was deleted in that period.' : 'No key would be written.'];
 }
 
 function undoOf({ input, typed }: Context, beforeMs: number): readonly string[] {
@@ -75,12 +80,15 @@ function countSentences(put: PutKeys, tense: 'would be' | 'were'): readonly stri
 }
 
 function differingLines({ differing = [], overwritten = 0, kept = 0 }: PutKeys): readonly string[] {
-  const unlisted = overwritten + kept - differing.length;
-  if (differing.length === 0) return [];
+  return keyLines('Keys whose value differs from the restored one', differing, overwritten + kept);
+}
+
+function keyLines(heading: string, first: readonly string[], count: number): readonly string[] {
+  if (first.length === 0) return [];
   return [
-    'Keys whose value differs from the restored one',
-    ...differing.map((key) => `  ${quoteText(key)}`),
-    ...(unlisted > 0 ? [`  and ${unlisted} more`] : []),
+    heading,
+    ...first.map((key) => `  ${quoteText(key)}`),
+    ...(count > first.length ? [`  and ${count - first.length} more`] : []),
   ];
 }
 

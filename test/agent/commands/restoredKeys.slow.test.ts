@@ -82,6 +82,7 @@ describe.each(versions)('etcd %s', (version) => {
       unchanged: 1,
       written: 0,
       dryRun: true,
+      ...(options.onlyMissing && { missing: ['deleted'] }),
       space: expect.any(Object),
     });
     expect(await call('/kv/range', { key: 'AA==' })).toEqual(before);
