@@ -3,8 +3,12 @@
  * state `Write the keys` only compares them with the cluster.
  *
  *   Receive the request -> Check the request -> Read the keys -> Write the keys?
- *     yes -> Write the keys -> Keys restored
- *     no -> Keys restored
+ *     yes -> Write the keys -> Summarize the result
+ *     no -> Summarize the result
+ *
+ *   Summarize the result -> Result complete?
+ *     yes -> Keys restored
+ *     no -> Not all keys restored
  *
  *   a failure -> Explain the failure -> Keys not restored
  *
@@ -53,13 +57,21 @@ export function restoreKeys(machine: MachineScope): IChainable {
     },
   );
   const restored = new Succeed(scope, 'Keys restored', { outputPath: '$.restored' });
+  const summarize = step(machine, 'Summarize the result', 'summarizeKeys', { restored: '$.restored' }, '$.restored');
+  // It succeeds too, because scripts need the output with the keys that were found.
+  const incomplete = new Succeed(scope, 'Not all keys restored', { outputPath: '$.restored' });
+  summarize.next(
+    new Choice(scope, 'Result complete?')
+      .when(Condition.booleanEquals('$.restored.isComplete', true), restored, yes)
+      .otherwise(incomplete),
+  );
   const explain = explainFailure(machine, 'Explain the failure');
-  for (const state of [check, read, write]) state.addCatch(explain, caught);
+  for (const state of [check, read, write, summarize]) state.addCatch(explain, caught);
   explain.next(failExplained(scope, 'Keys not restored'));
   const shouldWriteKeys = new Choice(scope, 'Write the keys?').when(
     Condition.or(Condition.booleanEquals('$.request.put', true), Condition.booleanEquals('$.request.dryRun', true)),
-    write.next(restored),
+    write.next(summarize),
     yes,
   );
-  return receive.next(check).next(read).next(shouldWriteKeys.otherwise(restored));
+  return receive.next(check).next(read).next(shouldWriteKeys.otherwise(summarize));
 }

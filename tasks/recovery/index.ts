@@ -12,6 +12,7 @@ import { handler as checkRecovered } from './cluster/checkRecovered.ts';
 import * as members from './cluster/members.ts';
 import { handler as storeRecoveredData } from './cluster/storeRecoveredData.ts';
 import { keysInput } from './decide/keysRequest.ts';
+import { summarizeKeys } from './decide/keysSummary.ts';
 import { recoveryInput } from './decide/recoveryRequest.ts';
 import * as keys from './keys/keys.ts';
 import { handler as planRecovery } from './planning/planRecovery.ts';
@@ -30,6 +31,7 @@ const tasks: HandlersOf<'recovery'> = {
   checkRecovered,
   checkKeys: async ({ request }) => keysInput.read(request, Date.now()),
   ...keys,
+  summarizeKeys: async ({ restored }) => summarizeKeys(restored),
   restoreClone,
   checkClone,
   testRestore,

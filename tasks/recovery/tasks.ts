@@ -1,8 +1,10 @@
 /** The tasks of RecoverCluster, RestoreKeys and TestRestore, and of the setting `restoreFrom`. */
+
 import type { RestoreTestRecord } from '#model/data/backups.ts';
 import type { LeaseChoice } from '#model/data/leases.ts';
 import type { PutOptions } from '#model/data/restoredKeys.ts';
 import type { RecoveringRecord, RestorePoint, StoredMemberData } from '#model/record/recoveryRecord.ts';
+import type { PutKeys } from '../../agent/protocol/recovery.ts';
 import { commandAccess, lockAccess, type Permissions } from '../shared/permissions.ts';
 import type { AgentTask, Caught, LockHolder } from '../shared/tasks.ts';
 import type { DataSpace } from './decide/dataFit.ts';
@@ -30,6 +32,7 @@ export interface RecoveryTasks {
     input: { execution: string; object: string; request?: Partial<CheckedKeys>; taskToken: string };
     output: { commandId: string };
   };
+  summarizeKeys: { input: { restored: KeysResult }; output: SummarizedKeys };
   testRestore: { input: Record<never, never>; output: RestoreTestRecord & Pick<RestoredKeys, 'warnings'> };
   recordFailedTest: { input: { failure: Caught }; output: { at: string } };
   requestBackup: { input: { request: unknown }; output: RequestedBackup };
@@ -114,6 +117,18 @@ export interface ExportedSnapshot extends Omit<RestoredKeys, 'keys'> {
   readonly bytes: number;
   /** X.Y.Z that wrote the data. */
   readonly etcdVersion: string;
+}
+
+/** What was read and written. A snapshot has no `keys`. */
+export interface KeysResult extends Partial<RestoredKeys> {
+  readonly put?: PutKeys;
+}
+
+/** The output of RestoreKeys. */
+export interface SummarizedKeys extends KeysResult {
+  readonly summary: string;
+  /** False if the command exits with 1. */
+  readonly isComplete: boolean;
 }
 
 /** The plan, which is the output of a dry run. */
@@ -216,6 +231,7 @@ export const recoveryTasks: Permissions<RecoveryTasks> = {
   checkKeys: [],
   readKeys: ['readRecord', 'queryRecord', 'describeInstances', 'sendCommand', 'readArchive', 'storeData'],
   putKeys: ['describeInstances', 'sendCommand'],
+  summarizeKeys: [],
   testRestore: ['readRecord', 'writeRecord', 'readArchive'],
   recordFailedTest: ['readRecord', 'writeRecord'],
   requestBackup: ['readRecord', 'writeRecord'],

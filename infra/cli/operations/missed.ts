@@ -1,5 +1,7 @@
 /** Finds what an execution has left undone although it has succeeded. The command then exits with 1. Pure. */
+
 import { declinedConfirmation } from '../../../tasks/adoption/decide/declined.ts';
+import { describeMissedKeys } from '../../../tasks/recovery/decide/keysSummary.ts';
 import { stateNames } from '../../../workflows/states/stateNames.ts';
 import type { Input, OperationName } from './table.ts';
 
@@ -31,18 +33,7 @@ const checks: { readonly [Name in OperationName]?: (execution: Succeeded) => str
   maintain: ({ outcome }) =>
     outcome === stateNames.workLeft &&
     'The time was over before the work in steps was done. Do not count the cluster as patched. Run the command again.',
-  restore: ({ output: { keys, put, deletedSince, incomplete } }) => {
-    if (typeof incomplete === 'string') return `The result is incomplete: ${incomplete}.`;
-    const { dryRun, skipped } = (put ?? {}) as Input;
-    if (put === undefined || dryRun || skipped !== keys) return false;
-    const none =
-      deletedSince === undefined
-        ? 'that state has no such key. Check the key or prefix, and choose a state from before the deletion'
-        : 'no such key was deleted in that period. Check the key or prefix, the period and the client with history';
-    const why =
-      keys === 0 ? none : 'each of them had a lease. --with-leases restores a missing key whose lease still exists';
-    return `No key was restored, because ${why}. Do not start clients that need these keys yet.`;
-  },
+  restore: ({ output }) => describeMissedKeys(output) ?? false,
 };
 
 export function missedBy(name: OperationName, execution: Succeeded): string | false {

@@ -1,6 +1,8 @@
 /** Reads, starts, stops and redrives executions through the Step Functions API. */
+
 import type { HistoryEvent } from '@aws-sdk/client-sfn';
 import { listed } from '../../../tasks/aws/pages.ts';
+import { describeMissedKeys } from '../../../tasks/recovery/decide/keysSummary.ts';
 import { startedExecution } from '../../cli/executions/nested.ts';
 import { parseDefinition } from './definition.ts';
 import { describeDryRun } from './dryRunPlan.ts';
@@ -45,18 +47,26 @@ export async function executions(source: PageSource, stateMachineArn: string | n
     .flat()
     .sort((a, b) => (b.startDate?.getTime() ?? 0) - (a.startDate?.getTime() ?? 0))
     .slice(0, mostExecutions);
-  return Promise.all(newest.map(async (one) => summary(one, await readInput(source, one.executionArn ?? ''))));
+  return Promise.all(newest.map(async (one) => summary({ ...one, ...(await readContent(source, one)) })));
 }
 
-/** By source and ARN. A list has no inputs, and an input never changes. */
-const knownInputs = new WeakMap<PageSource, Map<string, string>>();
+type Content = Pick<AwsExecution, 'input' | 'output'>;
 
-async function readInput(source: PageSource, executionArn: string): Promise<string> {
-  const inputs = knownInputs.get(source) ?? new Map<string, string>();
-  knownInputs.set(source, inputs);
-  const input = inputs.get(executionArn) ?? (await source.call('DescribeExecution', { executionArn })).input ?? '{}';
-  inputs.set(executionArn, input);
-  return input;
+/** By source and ARN. A list has no inputs and outputs, and they never change. */
+const knownContents = new WeakMap<PageSource, Map<string, Content>>();
+
+const hasRestoredKeys = ({ stateMachineArn = '', status }: AwsExecution): boolean =>
+  status === 'SUCCEEDED' && shortName(stateMachineArn) === 'RestoreKeys';
+
+async function readContent(source: PageSource, listedExecution: AwsExecution): Promise<Content> {
+  const { executionArn = '' } = listedExecution;
+  const contents = knownContents.get(source) ?? new Map<string, Content>();
+  knownContents.set(source, contents);
+  const known = contents.get(executionArn);
+  if (known !== undefined && (known.output !== undefined || !hasRestoredKeys(listedExecution))) return known;
+  const { input, output } = await source.call('DescribeExecution', { executionArn });
+  contents.set(executionArn, { input, output });
+  return { input, output };
 }
 
 interface AwsExecution {
@@ -66,10 +76,15 @@ interface AwsExecution {
   readonly status?: string | undefined;
   readonly startDate?: Date | undefined;
   readonly stopDate?: Date | undefined;
+  readonly input?: string | undefined;
+  readonly output?: string | undefined;
 }
 
-function summary(execution: AwsExecution, input: string): ExecutionSummary {
+function summary(execution: AwsExecution): ExecutionSummary {
+  const { input = '{}', output } = execution;
+  const missed = hasRestoredKeys(execution) && output !== undefined ? describeMissedKeys(parseFields(output)) : null;
   return {
+    ...(missed !== null && { missed }),
     executionArn: execution.executionArn ?? '',
     stateMachineArn: execution.stateMachineArn ?? '',
     name: execution.name ?? '',
@@ -84,7 +99,7 @@ export async function execution(source: PageSource, executionArn: string): Promi
   // The status is read before the history, so that the history of an ended execution contains its last event.
   const described = await source.call('DescribeExecution', { executionArn });
   const [definition, events] = await Promise.all([definitionOf(source, executionArn), historyOf(source, executionArn)]);
-  const summarized = summary(described, described.input ?? '{}');
+  const summarized = summary(described);
   return {
     ...summarized,
     purpose: purposeOf(events),

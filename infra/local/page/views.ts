@@ -78,6 +78,8 @@ export interface ExecutionSummary {
   /** ARN of the execution that has started this one; null if an operator or a schedule has. */
   readonly parent: string | null;
   readonly status: string;
+  /** What a restore of keys has left undone although it has succeeded, in the words of its command. */
+  readonly missed?: string;
   readonly startDate: string | null;
   readonly stopDate: string | null;
 }

@@ -159,8 +159,13 @@ const operations = {
     cluster,
     request: { prefix: 'client/', put: true },
     story: largeKeysAreDeleted,
-    detours: [refused, { input: undoingDeletion }, { input: { key: 'client/11', to: { revision: 13 } } }],
-    calls: 9,
+    detours: [
+      refused,
+      { input: undoingDeletion },
+      { input: { key: 'client/11', to: { revision: 13 } } },
+      { input: { key: 'never/written', put: true } },
+    ],
+    calls: 10,
   },
   TestRestore: {
     ...restoreTest,

@@ -1,4 +1,5 @@
 /** One execution: its status, its live step graph and the selected state. */
+
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { durationText } from '../../../cli/shared/text.ts';
 import type { HeldLock } from '../heldLock.ts';
@@ -11,7 +12,7 @@ import { focusState, StepGraph } from './graph.tsx';
 import { useLoaded } from './loaded.ts';
 import { hashOf } from './selection.ts';
 import { Text } from './text.tsx';
-import { describePlace, executionStatus, statusLine } from './words.ts';
+import { describePlace, executionStatus, markOf, statusLine } from './words.ts';
 
 interface Props {
   readonly arn: string;
@@ -56,7 +57,7 @@ export function Execution({ arn, version, mayChange, held, state, select }: Prop
       <Title view={view} />
       {execution.error !== null && <p class="fault">{execution.error}</p>}
       <p
-        class={`status ${view === null || view.plan !== null ? 'waiting' : executionStatus(view.status)}`}
+        class={`status ${view === null ? 'waiting' : markOf(view).status}`}
         role="status"
         aria-label="Execution status"
       >

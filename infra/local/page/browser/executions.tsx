@@ -1,7 +1,7 @@
 import type { ExecutionSummary } from '../views.ts';
 import { Mark } from './mark.tsx';
 import { hashOf } from './selection.ts';
-import { dateTimeOf, executionStatus, executionWords } from './words.ts';
+import { dateTimeOf, markOf } from './words.ts';
 
 interface Props {
   /** Null until the first response. */
@@ -41,9 +41,8 @@ interface EntryProps {
 
 /** An execution, and below it those that it has started, in their order. */
 function Entry({ execution, list, shown }: EntryProps) {
-  const { executionArn, title, name, status, isDryRun, startDate } = execution;
+  const { executionArn, title, name, startDate } = execution;
   const steps = list.filter(({ parent }) => parent === executionArn).reverse();
-  const isPlan = isDryRun && status === 'SUCCEEDED';
   return (
     <li>
       <a
@@ -51,11 +50,7 @@ function Entry({ execution, list, shown }: EntryProps) {
         aria-current={executionArn === shown ? 'true' : undefined}
       >
         <strong>{title}</strong>
-        <Mark
-          status={isPlan ? 'waiting' : executionStatus(status)}
-          word={isPlan ? 'Planned' : (executionWords[status] ?? status)}
-        />{' '}
-        <small class="whole">{dateTimeOf(startDate)}</small>
+        <Mark {...markOf(execution)} /> <small class="whole">{dateTimeOf(startDate)}</small>
         {!hasUuid(name) && <small>{name}</small>}
       </a>
       {steps.length > 0 && (

@@ -4,7 +4,7 @@ import { splitSummary } from '../../../../tasks/shared/decide/explanation.ts';
 import { stateNames } from '../../../../workflows/states/stateNames.ts';
 import { durationText } from '../../../cli/shared/text.ts';
 import { describeWaysOut, type HeldLock, isKept } from '../heldLock.ts';
-import type { ExecutionView, MemberView, StateProgress, StateStatus, UpkeepView } from '../views.ts';
+import type { ExecutionSummary, ExecutionView, MemberView, StateProgress, StateStatus, UpkeepView } from '../views.ts';
 
 export const stateMarks: Readonly<Record<StateStatus, string>> = {
   waiting: '',
@@ -31,7 +31,17 @@ export function executionStatus(status: string): StateStatus {
   return status === 'ABORTED' ? 'aborted' : 'failed';
 }
 
-export const executionWords: Readonly<Record<string, string>> = {
+/** Returns the colour and the word for an execution. */
+export function markOf({ status, isDryRun, missed }: ExecutionSummary): {
+  readonly status: StateStatus;
+  readonly word: string;
+} {
+  if (missed !== undefined) return { status: 'failed', word: 'Incomplete' };
+  if (isDryRun && status === 'SUCCEEDED') return { status: 'waiting', word: 'Planned' };
+  return { status: executionStatus(status), word: executionWords[status] ?? status };
+}
+
+const executionWords: Readonly<Record<string, string>> = {
   RUNNING: 'Running',
   SUCCEEDED: 'Succeeded',
   FAILED: 'Failed',
@@ -60,6 +70,7 @@ export function statusLine(view: ExecutionView): string {
   const { status, error, cause, startDate, stopDate, isDryRun } = view;
   if (executionStatus(status) === 'running') return describePlace(view);
   const took = startDate && stopDate ? ` after ${durationText(Date.parse(stopDate) - Date.parse(startDate))}` : '';
+  if (view.missed !== undefined) return view.missed;
   if (status === 'SUCCEEDED') return isDryRun ? 'Dry run: nothing was changed' : `${describeSuccess(view)}${took}`;
   // The details are in the cause, below.
   const { summary } = splitSummary(cause ?? '');

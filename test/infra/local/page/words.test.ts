@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { bytesText } from '../../../../infra/cli/shared/text.ts';
 import { hashOf, selectionOf } from '../../../../infra/local/page/browser/selection.ts';
-import { countOf, lockAdvice, lockWords, statusLine } from '../../../../infra/local/page/browser/words.ts';
+import { countOf, lockAdvice, lockWords, markOf, statusLine } from '../../../../infra/local/page/browser/words.ts';
 import type { ExecutionView, StateProgress } from '../../../../infra/local/page/views.ts';
 
 const visits = { running: 0, succeeded: 0, failed: 0, caught: 0, aborted: 0 };
@@ -45,6 +45,11 @@ const map = state('Each', {
   iterations: { total: 3, running: 1, succeeded: 2, failed: 0, aborted: 0 },
 });
 const inside = state('Wait', { status: 'running', outOf: 3, visits: { ...visits, running: 1, succeeded: 2 } });
+
+test('a restore that has succeeded without its keys is no success', () => {
+  const view = execution('SUCCEEDED', [], { ...ended, missed: 'No key was restored.' });
+  expect([statusLine(view), markOf(view).status]).toEqual(['No key was restored.', 'failed']);
+});
 
 describe('statusLine', () => {
   test.each([
