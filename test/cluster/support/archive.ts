@@ -68,6 +68,12 @@ export async function putObject({ localAws, outputs }: TestCluster, key: string,
   await localAws.services.s3.store.put(outputs.BucketName ?? '', key, Readable.from([content]));
 }
 
+/** Rejects the parts of the log until the result is removed. */
+export function failUploads({ localAws }: TestCluster): { remove(): void } {
+  const parts = { service: 's3', operation: /^PUT .*\/log\// } as const;
+  return localAws.services.disturbances.add({ ...parts, kind: 'error', code: 'AccessDenied', statusCode: 403 });
+}
+
 export function flipByte(file: string): void {
   const content = readFileSync(file);
   const middle = Math.floor(content.length / 2);

@@ -58,6 +58,10 @@ export const elsewhere: readonly { readonly of: RegExp; readonly why: string }[]
     why: 'The data of a cluster with capacity 0, before an earlier state is restored: test/cluster/recovery/dormant.night.test.ts.',
   },
   {
+    of: /^RecoveryTasksRole\w* dynamodb:Query /,
+    why: 'A recovery of the newest state: test/cluster/recovery/lateArchive.release.test.ts.',
+  },
+  {
     of: /^RecoveryTasksRole\w* ec2:DescribeImages /,
     why: 'A drill in a cluster without a maintenance window, whose template names an image: test/simulation/drills.ts.',
   },

@@ -12,16 +12,20 @@ import { contextWith } from '../../../agent/duties/context.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';
 import type { Member, Members } from './members.ts';
 
+export type Agents = ReturnType<typeof createAgents>;
+
 export function createAgents(members: Members, nowMs: () => number) {
   const objects = new Map<string, Buffer>();
   const table: { archive: ArchiveRecord | null } = { archive: null };
   let lastBackup: LastBackup | undefined;
-  const markBook = createMarkBook();
+  const faults = { uploadsFail: false };
+  let markBook = createMarkBook();
   let leading: { member: Member; archiver: Archiver } | null = null;
   /** The last two positions in the record. */
   let positions: ArchiveRecord[] = [];
 
   async function upload(key: string, content: AsyncIterable<Buffer>) {
+    if (faults.uploadsFail) throw new Error('SlowDown');
     const bytes = await buffer(content);
     objects.set(key, bytes);
     return { bytes: bytes.length, sha256: hash('sha256', bytes) };
@@ -47,6 +51,9 @@ export function createAgents(members: Members, nowMs: () => number) {
   return {
     objects,
     table,
+    faults,
+    buildContext,
+    lastBackup: () => lastBackup,
     needsBackup: () => table.archive?.id !== lastBackup?.archive,
 
     /** Notes the leader's index, and runs a round of its archiver. */
@@ -60,6 +67,13 @@ export function createAgents(members: Members, nowMs: () => number) {
       await leading.archiver.round({ ...sample, version: member.version });
       if (table.archive && table.archive.last.index !== positions.at(-1)?.last.index)
         positions = [...positions.slice(-1), table.archive];
+      return { ...leading, markBook, sample };
+    },
+
+    /** All agents lose what they have in memory, such as the times of the entries. */
+    restart() {
+      markBook = createMarkBook();
+      leading = null;
     },
 
     /** The leader's agent ends between a part and its note in the record, so the next one repeats these entries. */

@@ -102,6 +102,7 @@ export function createClients(members: Members, random: Random, nowMs: () => num
 
   return {
     seen,
+    send,
     put: requests.put,
     sendAny: () => (random.chance(0.3) ? requests.put() : random.pick(Object.values(requests))()),
 

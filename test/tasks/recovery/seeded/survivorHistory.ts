@@ -12,7 +12,7 @@ import { createClients } from './clients.ts';
 import { parseDescription } from './damage.ts';
 import { listBackups } from './expected.ts';
 import { type History, shuffle } from './history.ts';
-import { call, createMembers } from './members.ts';
+import { call, createMembers, type Member } from './members.ts';
 
 export interface KeptMember {
   readonly dataDir: string;
@@ -30,6 +30,16 @@ export interface SurvivorHistory extends History {
 
 /** etcd commits its database within 100 ms, and a copy must not meet that. */
 const commitMs = 250;
+
+/** Returns a copy of a member's data with all writes so far. */
+export async function copyData(member: Member): Promise<string> {
+  // A linearizable read waits until this member has applied all entries.
+  await call(member, '/kv/range', { key: 'AA==' });
+  await sleep(commitMs);
+  const dataDir = join(newFolder(), 'data');
+  cpSync(member.dataDir, dataDir, { recursive: true });
+  return dataDir;
+}
 
 export async function playWithSurvivors(random: Random, version: string, beginMs: number): Promise<SurvivorHistory> {
   let nowMs = beginMs;
@@ -61,13 +71,7 @@ export async function playWithSurvivors(random: Random, version: string, beginMs
   }
 
   async function keepMember() {
-    const member = random.pick(members.all);
-    // A linearizable read waits until this member has applied all entries.
-    await call(member, '/kv/range', { key: 'AA==' });
-    await sleep(commitMs);
-    const dataDir = join(newFolder(), 'data');
-    cpSync(member.dataDir, dataDir, { recursive: true });
-    kept.push({ dataDir, revision: getRevision() });
+    kept.push({ dataDir: await copyData(random.pick(members.all)), revision: getRevision() });
   }
 
   async function backUp() {

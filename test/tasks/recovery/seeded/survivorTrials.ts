@@ -66,7 +66,7 @@ function planTrials(history: SurvivorHistory, count: number, random: Random): re
   ];
 }
 
-async function storeObjects(objects: Iterable<readonly [string, Buffer | null | undefined]>): Promise<void> {
+export async function storeObjects(objects: Iterable<readonly [string, Buffer | null | undefined]>): Promise<void> {
   for (const [key, content] of objects)
     if (content == null) remove(key);
     else await put(key, content);
@@ -138,17 +138,22 @@ function judgeMessages({ survivors, damage }: Trial, { stops, plan, report }: Re
   return hasCause ? null : `the stop lacks its cause: ${stops}`;
 }
 
+/** @param temporary the folder of the tasks */
+export async function installRelease(temporary: string, version: string): Promise<void> {
+  const folder = join(temporary, 'etcd-releases', version);
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder);
+  symlinkSync(await resolveEtcd(version), join(folder, 'etcd'));
+  offerRelease('3.5.36', version);
+}
+
 /** Registers a test for each run. `TRIAL=7` repeats only one recovery of it. */
 export function testSeededSurvivors(runs: readonly SurvivorRun[]): void {
   const temporary = useLocalArchive();
 
   test.each([...runs])('seed $seed with etcd $version: no recovery beside survivors loses silently', async (run) => {
     jest.spyOn(console, 'warn').mockImplementation(() => {});
-    const folder = join(temporary, 'etcd-releases', run.version);
-    rmSync(folder, { recursive: true, force: true });
-    mkdirSync(folder);
-    symlinkSync(await resolveEtcd(run.version), join(folder, 'etcd'));
-    offerRelease('3.5.36', run.version);
+    await installRelease(temporary, run.version);
     jest.useRealTimers();
     const history = await playWithSurvivors(seeded(run.seed), run.version, ms(0));
     fakeOnly(['Date'], history.endMs + 60_000);
