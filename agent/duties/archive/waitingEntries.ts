@@ -1,7 +1,7 @@
 /** The committed entries that wait in the leader's agent for the archive's next part, and when that part is due. */
 import { extendCoverage } from '#model/data/coverage.ts';
 import type { MarkBook } from '#model/data/markBook.ts';
-import { isOfClients } from '#model/formats/archive.ts';
+import { isOfClients } from '#storage/wal/entries.ts';
 import type { LogRecord } from '#storage/wal/records.ts';
 import { readBytes } from '#storage/wal/tail.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';

@@ -3,8 +3,9 @@
  * acknowledged write that this state lacks. A coverage stays true, so an old one only overstates the lag. Pure.
  */
 
+import { changesData } from '#storage/wal/entries.ts';
 import type { LogRecord } from '#storage/wal/records.ts';
-import { type ArchiveRecord, changesData, parseArchiveTime } from '../formats/archive.ts';
+import { type ArchiveRecord, parseArchiveTime } from '../formats/archive.ts';
 import type { Coverage } from '../record/presence.ts';
 import type { LastBackup } from './backups.ts';
 import type { MarkBook, Sample } from './markBook.ts';

@@ -4,8 +4,9 @@
  */
 
 import { bytesIn, fieldsOf } from '#storage/protobuf/wire.ts';
+import { changesData } from '#storage/wal/entries.ts';
 import { ofEntry, parseEntryPlace } from '#storage/wal/records.ts';
-import { changesData, type LogPart, type Mark } from '../formats/archive.ts';
+import type { LogPart, Mark } from '../formats/archive.ts';
 
 /** A restore has every write acknowledged this long before its time, and none sent this long after it. */
 export const exactMs = 1_000;

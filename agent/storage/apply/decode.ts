@@ -1,7 +1,8 @@
 /** Decodes the entries of etcd's log (etcd: api/etcdserverpb/{raft_internal,rpc,etcdserver}.proto). */
-import { v2RequestIn } from '#model/formats/archive.ts';
+
 import { FieldReader } from '../protobuf/fieldReader.ts';
 import { bytesIn, fieldsOf, type RawFields } from '../protobuf/wire.ts';
+import { v2RequestIn } from '../wal/entries.ts';
 import { ofEntry } from '../wal/records.ts';
 import {
   type Comparison,

@@ -6,7 +6,6 @@ import { closeSync, fstatSync, fsyncSync, openSync, readSync, writeSync } from '
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hashFileContent } from '../../host/checksums.ts';
-import { fieldsOf, numberIn, repeatedIn } from '../protobuf/wire.ts';
 
 export const getDatabasePath = (dataDir: string) => join(dataDir, 'member', 'snap', 'db');
 
@@ -238,60 +237,6 @@ function* readLeaves(
     return { key: bytes.subarray(key, value), value: bytes.subarray(value, end), at: at + value };
   });
   yield after === undefined ? values : values.filter(({ key }) => key.compare(after) > 0);
-}
-
-export interface Lease {
-  /** Unsigned. */
-  readonly id: bigint;
-  /** As granted. */
-  readonly ttlSeconds: number;
-}
-
-/** Field numbers of leasepb.Lease. */
-const ofLease = { ttl: 2 } as const;
-
-/** Returns the leases, each of which is stored under its id, big-endian. Throws like `readBucketValues`. */
-export function readLeases(database: string): readonly Lease[] {
-  return readBucketValues(database, 'lease').map(({ key, value }) => ({
-    id: key.readBigUInt64BE(),
-    ttlSeconds: numberIn(fieldsOf(value), ofLease.ttl),
-  }));
-}
-
-/** Field numbers of authpb.User. */
-const ofUser = { roles: 3 } as const;
-
-/** Returns the roles of each user, by name. Throws like `readBucketValues`. */
-export function readUsers(database: string): ReadonlyMap<string, readonly string[]> {
-  return new Map(
-    readBucketValues(database, 'authUsers').map(({ key, value }) => [
-      String(key),
-      repeatedIn(value, ofUser.roles).map(String),
-    ]),
-  );
-}
-
-function findAppliedIndex(database: string): BucketValue | undefined {
-  return readBucketValues(database, 'meta').find(({ key }) => String(key) === 'consistent_index');
-}
-
-/** Returns the index of the last entry that the database has applied; 0: none. Throws like `readBucketValues`. */
-export function readAppliedIndex(database: string): number {
-  return Number(findAppliedIndex(database)?.value.readBigUInt64BE() ?? 0);
-}
-
-/**
- * Adds to the index of the last entry that the database has applied. Only meta pages have a checksum.
- * @param least index of the raft snapshot
- * @returns false, and changes nothing, if the database has not recorded that index or a later one
- */
-export function raiseAppliedIndex(database: string, least: number, by: number): boolean {
-  const found = findAppliedIndex(database);
-  if (found === undefined || found.value.readBigUInt64BE() < least) return false;
-  const raised = Buffer.alloc(8);
-  raised.writeBigUInt64BE(found.value.readBigUInt64BE() + BigInt(by));
-  overwriteDatabase(database, [{ at: found.at, bytes: raised }]);
-  return true;
 }
 
 /** Replaces bytes in the database of a stopped etcd, and syncs it once. */

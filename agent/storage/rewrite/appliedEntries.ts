@@ -7,7 +7,8 @@
  * then never begins at index 1: a new member gets the database, and cannot be given the incomplete log instead.
  */
 
-import { getDatabasePath, readAppliedIndex } from '../bbolt/database.ts';
+import { getDatabasePath } from '../bbolt/database.ts';
+import { readAppliedIndex } from '../schema/consistentIndex.ts';
 import { type LogRecord, parseEntryPlace } from '../wal/records.ts';
 import type { LogSurvey, RaftSnapshot } from '../wal/survey.ts';
 import { raiseEntry } from './raiseIndex.ts';

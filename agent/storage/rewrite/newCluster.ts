@@ -13,10 +13,11 @@ import { open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { compareVersions } from '#model/versions/versions.ts';
 import { sync } from '../../host/files.ts';
-import { getDatabasePath, readLeases } from '../bbolt/database.ts';
+import { getDatabasePath } from '../bbolt/database.ts';
 import { parseSnapshotIndex, snapshotFiles } from '../dataDir.ts';
 import { encodeAlarmRequest } from '../schema/alarmMessages.ts';
 import { planAlarmChanges, readStoredAlarms } from '../schema/alarms.ts';
+import { readLeases } from '../schema/leases.ts';
 import {
   type EntryPlace,
   type LogRecord,

@@ -6,9 +6,10 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sync } from '../../host/files.ts';
-import { getDatabasePath, raiseAppliedIndex } from '../bbolt/database.ts';
+import { getDatabasePath } from '../bbolt/database.ts';
 import { snapshotName } from '../dataDir.ts';
 import { fieldsOf, messageOf, numberIn } from '../protobuf/wire.ts';
+import { raiseAppliedIndex } from '../schema/consistentIndex.ts';
 import { encodeSnapshotFile, encodeSnapshotRecord, parseSnapshotFile } from '../snap/file.ts';
 import { type LogRecord, ofEntry } from '../wal/records.ts';
 import type { RaftSnapshot } from '../wal/survey.ts';

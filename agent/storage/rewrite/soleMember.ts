@@ -2,8 +2,9 @@
  * Creates the log entries that reduce a lost cluster to one member, as `--force-new-cluster` does (etcd:
  * server/etcdserver/raft.go, createConfigChangeEnts), and set its peer URL.
  */
-import { v2RequestIn } from '#model/formats/archive.ts';
+
 import { bytesIn, fieldsOf, idIn, messageOf, numberIn } from '../protobuf/wire.ts';
+import { v2RequestIn } from '../wal/entries.ts';
 import { type EntryPlace, type LogRecord, ofEntry, recordKinds } from '../wal/records.ts';
 
 /** Member ids in raft's format. */

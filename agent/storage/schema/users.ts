@@ -4,7 +4,7 @@ import { root } from '#model/users/declaredUsers.ts';
 import type { EtcdUsers } from '#model/users/userChanges.ts';
 import { withDefaults } from '../../clients/etcd/etcdAuth.ts';
 import { permission } from '../../clients/etcd/etcdMethods.ts';
-import { readBucketValues, readUsers } from '../bbolt/database.ts';
+import { readBucketValues } from '../bbolt/database.ts';
 import { decode, repeatedIn } from '../protobuf/wire.ts';
 
 /** Field numbers of authpb.Role. */
@@ -28,4 +28,17 @@ export function readStoredUsers(database: string, revision: string): EtcdUsers |
   const roles = [...permissionsOf.keys()];
   permissionsOf.delete(root);
   return { users: [...rolesOf.keys()], roles, rolesOf, permissionsOf };
+}
+
+/** Field numbers of authpb.User. */
+const ofUser = { roles: 3 } as const;
+
+/** Returns the roles of each user, by name. Throws like `readBucketValues`. */
+export function readUsers(database: string): ReadonlyMap<string, readonly string[]> {
+  return new Map(
+    readBucketValues(database, 'authUsers').map(({ key, value }) => [
+      String(key),
+      repeatedIn(value, ofUser.roles).map(String),
+    ]),
+  );
 }

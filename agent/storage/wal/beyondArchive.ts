@@ -3,8 +3,9 @@
  * etcd would reject still shows which writes a recovery lacks.
  */
 import { join } from 'node:path';
-import { type ArchiveRecord, isOfClients } from '#model/formats/archive.ts';
+import type { ArchiveRecord } from '#model/formats/archive.ts';
 import type { DataEnd } from '#model/record/logEnd.ts';
+import { isOfClients } from './entries.ts';
 import {
   type EntryPlace,
   findRecordBefore,

@@ -1,7 +1,6 @@
 /** Reads a whole write-ahead log, and finds the snapshot that etcd would start from. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isKeyRequest } from '#model/formats/archive.ts';
 import { snapshotFiles } from '../dataDir.ts';
 import {
   type Configuration,
@@ -10,6 +9,7 @@ import {
   parseStartedMember,
 } from '../rewrite/soleMember.ts';
 import { encodeSnapshotRecord, hasRightChecksum, parseConfiguration, parseSnapshotFile } from '../snap/file.ts';
+import { isKeyRequest } from './entries.ts';
 import {
   type EntryPlace,
   type LogRecord,

@@ -3,8 +3,9 @@
 import type { LastBackup } from '#model/data/backups.ts';
 import { getRecordedCoverage } from '#model/data/coverage.ts';
 import { compareWithNotes, type LateArchive } from '#model/data/overdueWrites.ts';
-import { type ArchiveRecord, changesData, isOfClients, type LogPart, type LogPartKey } from '#model/formats/archive.ts';
+import type { ArchiveRecord, LogPart, LogPartKey } from '#model/formats/archive.ts';
 import { type DataEnd, type LogEnd, lacksEntry } from '#model/record/logEnd.ts';
+import { changesData, isOfClients } from '#storage/wal/entries.ts';
 import { parseEntryPlace } from '#storage/wal/records.ts';
 import { healthKeys } from '../../../agent/clients/etcd/etcdClient.ts';
 import { fallBackTo } from '../../../agent/host/errors.ts';

@@ -1,6 +1,7 @@
 /** Finds out which writes the cluster does not have after a recovery. */
-import { isOfClients, type LogPart, type LogPartKey, type Mark } from '#model/formats/archive.ts';
+import type { LogPart, LogPartKey, Mark } from '#model/formats/archive.ts';
 import type { RecoveringRecord, RestorePoint } from '#model/record/recoveryRecord.ts';
+import { isOfClients } from '#storage/wal/entries.ts';
 import { type LogRecord, parseEntryPlace } from '#storage/wal/records.ts';
 import { healthKeys } from '../../../agent/clients/etcd/etcdClient.ts';
 import { fallBackTo } from '../../../agent/host/errors.ts';

@@ -4,7 +4,6 @@ import {
   archiveTime,
   decodeParts,
   encodePart,
-  isOfClients,
   type LogPart,
   logPartKey,
   logPartsAfter,
@@ -12,6 +11,7 @@ import {
   parsePartKey,
 } from '#model/formats/archive.ts';
 import { field } from '#storage/protobuf/wire.ts';
+import { isOfClients } from '#storage/wal/entries.ts';
 import { partly } from '../../../partly.ts';
 import { message } from '../../../protobuf.ts';
 
