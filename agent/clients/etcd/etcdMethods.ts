@@ -1,4 +1,23 @@
 /** The v3 methods that an agent calls, by the path of the JSON gateway (etcd: api/etcdserverpb/rpc.proto). */
+import {
+  AlarmAction,
+  AlarmMember,
+  AlarmRequest,
+  AlarmType,
+  AuthRoleGrantPermissionRequest,
+  AuthRoleRevokePermissionRequest,
+  AuthUserGrantRoleRequest,
+  AuthUserRevokeRoleRequest,
+  CompactionRequest,
+  Compare,
+  DeleteRangeRequest,
+  KeyValue,
+  Permission,
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+  TxnRequest,
+} from '#storage/protobuf/messages.ts';
 import type { Field, Message } from '#storage/protobuf/wire.ts';
 
 export interface EtcdMethod {
@@ -21,18 +40,30 @@ const texts = (number: number): Field => ({ ...text(number), repeated: true });
 
 const header = one(1, { cluster_id: integer(1), member_id: integer(2), revision: integer(3), raft_term: integer(4) });
 const member = { ID: integer(1), name: text(2), peerURLs: texts(3), clientURLs: texts(4), isLearner: bool(5) };
-const revisions = { create_revision: integer(2), mod_revision: integer(3), version: integer(4) };
+const revisions = {
+  create_revision: integer(KeyValue.createRevision),
+  mod_revision: integer(KeyValue.modRevision),
+  version: integer(KeyValue.version),
+};
 /** Clients can choose the id of a lease, also a negative one. */
-const keyValue = { key: bytes(1), ...revisions, value: bytes(5), lease: signed(6) };
-const keyRange = { key: bytes(1), range_end: bytes(2) };
+const keyValue = {
+  key: bytes(KeyValue.key),
+  ...revisions,
+  value: bytes(KeyValue.value),
+  lease: signed(KeyValue.lease),
+};
+const keyRange = ({ key, rangeEnd }: Readonly<Record<'key' | 'rangeEnd', number>>): Message => ({
+  key: bytes(key),
+  range_end: bytes(rangeEnd),
+});
+const put = { key: bytes(PutRequest.key), value: bytes(PutRequest.value) };
 const memberList = { header, members: many(2, member) };
-const actions: Field = { number: 1, kind: 'enum', names: ['GET', 'ACTIVATE', 'DEACTIVATE'] };
-const alarm = (number: number): Field => ({ number, kind: 'enum', names: ['NONE', 'NOSPACE', 'CORRUPT'] });
-const range = { key: bytes(2), range_end: bytes(3) };
+const actions: Field = { number: AlarmRequest.action, kind: 'enum', names: AlarmAction };
+const alarm = (number: number): Field => ({ number, kind: 'enum', names: AlarmType });
 /** api/authpb/auth.proto */
 export const permission: Message = {
-  permType: { number: 1, kind: 'enum', names: ['READ', 'WRITE', 'READWRITE'] },
-  ...range,
+  permType: { number: Permission.permType, kind: 'enum', names: ['READ', 'WRITE', 'READWRITE'] },
+  ...keyRange(Permission),
 };
 
 const status = {
@@ -63,21 +94,32 @@ export const snapshotResponse = { header, remaining_bytes: integer(2), blob: byt
 const table: Readonly<Record<string, EtcdMethod>> = {
   '/kv/range': reading(
     'KV/Range',
-    { ...keyRange, limit: integer(3), revision: integer(4), serializable: bool(7) },
+    {
+      ...keyRange(RangeRequest),
+      limit: integer(RangeRequest.limit),
+      revision: integer(RangeRequest.revision),
+      serializable: bool(RangeRequest.serializable),
+    },
     { header, kvs: many(2, keyValue), more: bool(3) },
   ),
-  '/kv/put': method('KV/Put', { key: bytes(1), value: bytes(2) }, { header }),
+  '/kv/put': method('KV/Put', put, { header }),
   '/kv/txn': method(
     'KV/Txn',
     {
-      compare: many(1, { key: bytes(3), version: integer(4) }),
-      success: many(2, { request_put: one(2, { key: bytes(1), value: bytes(2), lease: integer(3) }) }),
+      compare: many(TxnRequest.compare, { key: bytes(Compare.key), version: integer(Compare.version) }),
+      success: many(TxnRequest.success, {
+        request_put: one(RequestOp.requestPut, { ...put, lease: integer(PutRequest.lease) }),
+      }),
     },
     { header, succeeded: bool(2) },
   ),
   '/kv/lease/timetolive': reading('Lease/LeaseTimeToLive', { ID: integer(1) }, { header, grantedTTL: integer(4) }),
-  '/kv/deleterange': method('KV/DeleteRange', keyRange, { header }),
-  '/kv/compaction': method('KV/Compact', { revision: integer(1), physical: bool(2) }, { header }),
+  '/kv/deleterange': method('KV/DeleteRange', keyRange(DeleteRangeRequest), { header }),
+  '/kv/compaction': method(
+    'KV/Compact',
+    { revision: integer(CompactionRequest.revision), physical: bool(CompactionRequest.physical) },
+    { header },
+  ),
   '/cluster/member/list': reading('Cluster/MemberList', { linearizable: bool(1) }, memberList),
   '/cluster/member/add': method(
     'Cluster/MemberAdd',
@@ -89,26 +131,42 @@ const table: Readonly<Record<string, EtcdMethod>> = {
   '/cluster/member/promote': method('Cluster/MemberPromote', { ID: integer(1) }, memberList),
   '/auth/authenticate': method('Auth/Authenticate', { name: text(1), password: text(2) }, { header, token: text(2) }),
   '/auth/user/add': method('Auth/UserAdd', { name: text(1), password: text(2) }, { header }),
-  '/auth/user/grant': method('Auth/UserGrantRole', { user: text(1), role: text(2) }, { header }),
+  '/auth/user/grant': method(
+    'Auth/UserGrantRole',
+    { user: text(AuthUserGrantRoleRequest.user), role: text(AuthUserGrantRoleRequest.role) },
+    { header },
+  ),
   '/auth/user/delete': method('Auth/UserDelete', { name: text(1) }, { header }),
   '/auth/user/list': method('Auth/UserList', {}, { header, users: texts(2) }),
   '/auth/user/get': method('Auth/UserGet', { name: text(1) }, { header, roles: texts(2) }),
   '/auth/user/changepw': method('Auth/UserChangePassword', { name: text(1), password: text(2) }, { header }),
-  '/auth/user/revoke': method('Auth/UserRevokeRole', { name: text(1), role: text(2) }, { header }),
+  '/auth/user/revoke': method(
+    'Auth/UserRevokeRole',
+    { name: text(AuthUserRevokeRoleRequest.name), role: text(AuthUserRevokeRoleRequest.role) },
+    { header },
+  ),
   '/auth/role/add': method('Auth/RoleAdd', { name: text(1) }, { header }),
   '/auth/role/delete': method('Auth/RoleDelete', { role: text(1) }, { header }),
   '/auth/role/list': method('Auth/RoleList', {}, { header, roles: texts(2) }),
   '/auth/role/get': method('Auth/RoleGet', { role: text(1) }, { header, perm: many(2, permission) }),
-  '/auth/role/grant': method('Auth/RoleGrantPermission', { name: text(1), perm: one(2, permission) }, { header }),
-  '/auth/role/revoke': method('Auth/RoleRevokePermission', { role: text(1), ...range }, { header }),
+  '/auth/role/grant': method(
+    'Auth/RoleGrantPermission',
+    { name: text(AuthRoleGrantPermissionRequest.name), perm: one(AuthRoleGrantPermissionRequest.perm, permission) },
+    { header },
+  ),
+  '/auth/role/revoke': method(
+    'Auth/RoleRevokePermission',
+    { role: text(AuthRoleRevokePermissionRequest.role), ...keyRange(AuthRoleRevokePermissionRequest) },
+    { header },
+  ),
   '/auth/status': method('Auth/AuthStatus', {}, { header, enabled: bool(2), authRevision: integer(3) }),
   '/auth/enable': method('Auth/AuthEnable', {}, { header }),
   '/auth/disable': method('Auth/AuthDisable', {}, { header }),
   '/maintenance/status': reading('Maintenance/Status', {}, status),
   '/maintenance/alarm': method(
     'Maintenance/Alarm',
-    { action: actions, memberID: integer(2), alarm: alarm(3) },
-    { header, alarms: many(2, { memberID: integer(1), alarm: alarm(2) }) },
+    { action: actions, memberID: integer(AlarmRequest.memberId), alarm: alarm(AlarmRequest.alarm) },
+    { header, alarms: many(2, { memberID: integer(AlarmMember.memberId), alarm: alarm(AlarmMember.alarm) }) },
   ),
   '/maintenance/hashkv': method(
     'Maintenance/HashKV',

@@ -3,9 +3,10 @@
  * tasks/recovery/decide/restorePlan.ts chooses the entry of a time with it. Pure.
  */
 
+import { Entry } from '#storage/protobuf/messages.ts';
 import { bytesIn, fieldsOf } from '#storage/protobuf/wire.ts';
 import { changesData } from '#storage/wal/entries.ts';
-import { ofEntry, parseEntryPlace } from '#storage/wal/records.ts';
+import { parseEntryPlace } from '#storage/wal/records.ts';
 import type { LogPart, Mark } from '../formats/archive.ts';
 
 /** A restore has every write acknowledged this long before its time, and none sent this long after it. */
@@ -36,7 +37,7 @@ export function buildTimeline(
     // A new leader begins with index and time from the record, and that time can belong to an earlier entry.
     marks: marks.filter(({ index, tookMs }) => index >= first || tookMs !== undefined),
     writes: listIndexes(entries.filter((entry) => changesData(entry, healthKeys))),
-    elections: listIndexes(entries.filter(({ data }) => bytesIn(fieldsOf(data), ofEntry.data).length === 0)),
+    elections: listIndexes(entries.filter(({ data }) => bytesIn(fieldsOf(data), Entry.data).length === 0)),
   };
 }
 

@@ -1,4 +1,12 @@
 /** Applies an entry of the log to the state as etcd did, and reports what happened to each key. */
+import {
+  AlarmAction,
+  AlarmRequest,
+  CompactionRequest,
+  InternalRaftRequest,
+  LeaseGrantRequest,
+  LeaseRevokeRequest,
+} from '../protobuf/messages.ts';
 import { idIn, numberIn, type RawFields } from '../protobuf/wire.ts';
 import type { LogRecord } from '../wal/records.ts';
 import { decideOutcome, type Failure, revokes } from './decide.ts';
@@ -6,7 +14,6 @@ import { decodeEntry } from './decode.ts';
 import {
   listWrites,
   noLease,
-  ofRequest,
   type Put,
   readLease,
   readMessage,
@@ -38,9 +45,6 @@ export interface Change {
 
 type Report = (change: Change) => void;
 
-const ofGrant = { ttl: 1, id: 2 } as const;
-const ofAlarm = { action: 1, member: 2, type: 3 } as const;
-const actions = { activate: 1, deactivate: 2 } as const;
 /** etcd: lease.MaxLeaseTTL */
 const longestTtlSeconds = 9_000_000_000;
 
@@ -113,15 +117,21 @@ function removeKey(state: State, key: string, write: Write | null, client: strin
 /** Applies a request for leases, alarms, compaction or users. Returns false if its outcome is unknown. */
 function applyOther(state: State, sender: Sender, request: RawFields, report: Report): boolean {
   const hasAlarm = state.alarms.noSpace.size + state.alarms.corrupt.size > 0;
-  if (request[ofRequest.leaseRevoke])
-    return endLease(state, sender, readLease(readMessage(request, ofRequest.leaseRevoke), 1), report);
-  if (request[ofRequest.alarm]) return setAlarm(state, readMessage(request, ofRequest.alarm));
-  if (request[ofRequest.leaseGrant] && !hasAlarm) {
-    const grant = readMessage(request, ofRequest.leaseGrant);
-    if (readSigned(grant, ofGrant.ttl) <= longestTtlSeconds) state.keys.setLease(readLease(grant, ofGrant.id), true);
+  if (request[InternalRaftRequest.leaseRevoke])
+    return endLease(
+      state,
+      sender,
+      readLease(readMessage(request, InternalRaftRequest.leaseRevoke), LeaseRevokeRequest.id),
+      report,
+    );
+  if (request[InternalRaftRequest.alarm]) return setAlarm(state, readMessage(request, InternalRaftRequest.alarm));
+  if (request[InternalRaftRequest.leaseGrant] && !hasAlarm) {
+    const grant = readMessage(request, InternalRaftRequest.leaseGrant);
+    if (readSigned(grant, LeaseGrantRequest.ttl) <= longestTtlSeconds)
+      state.keys.setLease(readLease(grant, LeaseGrantRequest.id), true);
   }
-  if (request[ofRequest.compaction] && state.alarms.corrupt.size === 0) {
-    const revision = readSigned(readMessage(request, ofRequest.compaction), 1);
+  if (request[InternalRaftRequest.compaction] && state.alarms.corrupt.size === 0) {
+    const revision = readSigned(readMessage(request, InternalRaftRequest.compaction), CompactionRequest.revision);
     if (revision <= state.revision) state.compacted = Math.max(state.compacted, revision);
   }
   return editUsers(state.users, request, sender.client, hasAlarm);
@@ -140,9 +150,9 @@ function endLease(state: State, sender: Sender, lease: string, report: Report): 
 
 /** Returns false if both alarms are raised: it depends on the release and on their order which one etcd obeys. */
 function setAlarm(state: State, fields: RawFields): boolean {
-  const members = selectAlarm(state, numberIn(fields, ofAlarm.type));
-  const action = numberIn(fields, ofAlarm.action);
-  if (action === actions.activate) members?.add(idIn(fields, ofAlarm.member));
-  if (action === actions.deactivate) members?.delete(idIn(fields, ofAlarm.member));
+  const members = selectAlarm(state, numberIn(fields, AlarmRequest.alarm));
+  const action = AlarmAction[numberIn(fields, AlarmRequest.action)];
+  if (action === 'ACTIVATE') members?.add(idIn(fields, AlarmRequest.memberId));
+  if (action === 'DEACTIVATE') members?.delete(idIn(fields, AlarmRequest.memberId));
   return state.alarms.noSpace.size === 0 || state.alarms.corrupt.size === 0;
 }

@@ -1,9 +1,20 @@
 /** Decodes the entries of etcd's log (etcd: api/etcdserverpb/{raft_internal,rpc,etcdserver}.proto). */
 
 import { FieldReader } from '../protobuf/fieldReader.ts';
+import {
+  Compare,
+  DeleteRangeRequest,
+  Entry,
+  InternalRaftRequest,
+  PutRequest,
+  RangeRequest,
+  Request,
+  RequestHeader,
+  RequestOp,
+  TxnRequest,
+} from '../protobuf/messages.ts';
 import { bytesIn, fieldsOf, type RawFields } from '../protobuf/wire.ts';
 import { v2RequestIn } from '../wal/entries.ts';
-import { ofEntry } from '../wal/records.ts';
 import {
   type Comparison,
   comparisonResults,
@@ -12,7 +23,6 @@ import {
   leaseText,
   noLease,
   type Operation,
-  ofRequest,
   type Put,
   prefixRange,
   type Read,
@@ -25,20 +35,10 @@ import {
 } from './requests.ts';
 
 /** `other`: a request for leases, alarms, compaction, users or members. */
-export type Request =
+export type DecodedRequest =
   | { readonly kind: 'keys'; readonly sender: Sender; readonly operation: Operation }
   | { readonly kind: 'other'; readonly sender: Sender; readonly fields: RawFields }
   | { readonly kind: 'v2'; readonly writes: readonly Write[] };
-
-const ofHeader = { username: 2, authRevision: 3 } as const;
-const ofOperation = { read: 1, put: 2, deletion: 3, transaction: 4 } as const;
-const ofPut = { key: 1, value: 2, lease: 3, previous: 4, ignoreValue: 5, ignoreLease: 6 } as const;
-/** RangeRequest and DeleteRangeRequest. */
-const ofRange = { key: 1, end: 2, previous: 3, revision: 4 } as const;
-const ofTransaction = { comparison: 1, success: 2, failure: 3 } as const;
-/** The operands follow in the order of `comparisonTargets`. */
-const ofComparison = { result: 1, target: 2, key: 3, operands: 4, end: 64 } as const;
-const ofV2 = { method: 2, path: 3, value: 4, recursive: 12 } as const;
 
 const noBytes: Buffer = Buffer.alloc(0);
 const noSender: Sender = { client: '', authRevision: 0 };
@@ -50,38 +50,38 @@ const latest = { key: '', client: '' };
  * Returns null for an entry without a request: a change of the members, or the first entry of a leader.
  * @throws RangeError if the bytes are not an entry
  */
-export function decodeEntry(entry: Buffer): Request | null {
+export function decodeEntry(entry: Buffer): DecodedRequest | null {
   const field = new FieldReader(entry);
   for (const end = field.enter(); field.next(end); ) {
-    if (field.number === ofEntry.type && field.readInteger() !== 0) return null;
-    if (field.number === ofEntry.data) return decodeRequest(field, entry);
+    if (field.number === Entry.type && field.readInteger() !== 0) return null;
+    if (field.number === Entry.data) return decodeRequest(field, entry);
   }
   return null;
 }
 
-function decodeRequest(field: FieldReader, entry: Buffer): Request {
+function decodeRequest(field: FieldReader, entry: Buffer): DecodedRequest {
   let sender = noSender;
   let operation: Operation | null = null;
   for (const end = field.enter(); field.next(end); ) {
-    if (field.number === ofRequest.v2) return decodeV2Request(v2RequestIn(readRequestFields(entry)));
-    if (field.number === ofRequest.put) operation = decodePut(field);
-    else if (field.number === ofRequest.deletion) operation = decodeDeletion(field);
-    else if (field.number === ofRequest.transaction) operation = decodeTransaction(field);
-    else if (field.number === ofRequest.header) sender = decodeSender(field);
+    if (field.number === InternalRaftRequest.v2) return decodeV2Request(v2RequestIn(readRequestFields(entry)));
+    if (field.number === InternalRaftRequest.put) operation = decodePut(field);
+    else if (field.number === InternalRaftRequest.deleteRange) operation = decodeDeletion(field);
+    else if (field.number === InternalRaftRequest.txn) operation = decodeTransaction(field);
+    else if (field.number === InternalRaftRequest.header) sender = decodeSender(field);
   }
   if (operation === null) return { kind: 'other', sender, fields: readRequestFields(entry) };
   return { kind: 'keys', sender, operation };
 }
 
 /** For the rarer requests, whose speed matters less. */
-const readRequestFields = (entry: Buffer) => readMessage(fieldsOf(entry), ofEntry.data);
+const readRequestFields = (entry: Buffer) => readMessage(fieldsOf(entry), Entry.data);
 
 function decodeSender(field: FieldReader): Sender {
   let client = '';
   let authRevision = 0;
   for (const end = field.enter(); field.next(end); )
-    if (field.number === ofHeader.username) client = field.readText(latest.client);
-    else if (field.number === ofHeader.authRevision) authRevision = field.readInteger();
+    if (field.number === RequestHeader.username) client = field.readText(latest.client);
+    else if (field.number === RequestHeader.authRevision) authRevision = field.readInteger();
   latest.client = client;
   return { client, authRevision };
 }
@@ -94,18 +94,18 @@ function readKey(field: FieldReader): string {
 function decodeTransaction(field: FieldReader): Transaction {
   const transaction: Transaction = { kind: 'transaction', comparisons: [], success: [], failure: [] };
   for (const end = field.enter(); field.next(end); )
-    if (field.number === ofTransaction.comparison) transaction.comparisons.push(decodeComparison(field));
-    else if (field.number === ofTransaction.success) addOperation(field, transaction.success);
-    else if (field.number === ofTransaction.failure) addOperation(field, transaction.failure);
+    if (field.number === TxnRequest.compare) transaction.comparisons.push(decodeComparison(field));
+    else if (field.number === TxnRequest.success) addOperation(field, transaction.success);
+    else if (field.number === TxnRequest.failure) addOperation(field, transaction.failure);
   return transaction;
 }
 
 function addOperation(field: FieldReader, branch: Operation[]): void {
   for (const end = field.enter(); field.next(end); )
-    if (field.number === ofOperation.read) branch.push(decodeRead(field));
-    else if (field.number === ofOperation.put) branch.push(decodePut(field));
-    else if (field.number === ofOperation.deletion) branch.push(decodeDeletion(field));
-    else if (field.number === ofOperation.transaction) branch.push(decodeTransaction(field));
+    if (field.number === RequestOp.requestRange) branch.push(decodeRead(field));
+    else if (field.number === RequestOp.requestPut) branch.push(decodePut(field));
+    else if (field.number === RequestOp.requestDeleteRange) branch.push(decodeDeletion(field));
+    else if (field.number === RequestOp.requestTxn) branch.push(decodeTransaction(field));
 }
 
 /** etcd writes the fields in the order of their numbers, and omits a bool that is false. */
@@ -115,12 +115,12 @@ function decodePut(field: FieldReader): Put {
   let lease: string | null = noLease;
   let readsPrevious = false;
   for (const end = field.enter(); field.next(end); )
-    if (field.number === ofPut.key) key = readKey(field);
-    else if (field.number === ofPut.value) value = field.readBytes();
-    else if (field.number === ofPut.lease) lease = leaseText(field.readId());
-    else if (field.number === ofPut.previous) readsPrevious = true;
-    else if (field.number === ofPut.ignoreValue) value = null;
-    else if (field.number === ofPut.ignoreLease) lease = null;
+    if (field.number === PutRequest.key) key = readKey(field);
+    else if (field.number === PutRequest.value) value = field.readBytes();
+    else if (field.number === PutRequest.lease) lease = leaseText(field.readId());
+    else if (field.number === PutRequest.prevKv) readsPrevious = true;
+    else if (field.number === PutRequest.ignoreValue) value = null;
+    else if (field.number === PutRequest.ignoreLease) lease = null;
   return { kind: 'put', key, end: requestedRange(key).end, value, lease, readsPrevious };
 }
 
@@ -129,9 +129,9 @@ function decodeDeletion(field: FieldReader): Deletion {
   let givenEnd = '';
   let readsPrevious = false;
   for (const end = field.enter(); field.next(end); )
-    if (field.number === ofRange.key) key = readKey(field);
-    else if (field.number === ofRange.end) givenEnd = field.readText();
-    else if (field.number === ofRange.previous) readsPrevious = true;
+    if (field.number === DeleteRangeRequest.key) key = readKey(field);
+    else if (field.number === DeleteRangeRequest.rangeEnd) givenEnd = field.readText();
+    else if (field.number === DeleteRangeRequest.prevKv) readsPrevious = true;
   return { kind: 'delete', key, end: requestedRange(key, givenEnd).end, readsPrevious };
 }
 
@@ -140,9 +140,9 @@ function decodeRead(field: FieldReader): Read {
   let givenEnd = '';
   let revision = 0;
   for (const end = field.enter(); field.next(end); )
-    if (field.number === ofRange.key) key = readKey(field);
-    else if (field.number === ofRange.end) givenEnd = field.readText();
-    else if (field.number === ofRange.revision) revision = field.readInteger();
+    if (field.number === RangeRequest.key) key = readKey(field);
+    else if (field.number === RangeRequest.rangeEnd) givenEnd = field.readText();
+    else if (field.number === RangeRequest.revision) revision = field.readInteger();
   return { kind: 'read', key, end: requestedRange(key, givenEnd).end, revision };
 }
 
@@ -154,11 +154,11 @@ function decodeComparison(field: FieldReader): Comparison {
   let givenEnd = '';
   let operand: Comparison['operand'];
   for (const end = field.enter(); field.next(end); )
-    if (field.number === ofComparison.result) result = field.readInteger();
-    else if (field.number === ofComparison.target) target = field.readInteger();
-    else if (field.number === ofComparison.key) key = readKey(field);
-    else if (field.number === ofComparison.end) givenEnd = field.readText();
-    else if (field.number === ofComparison.operands + target) operand = readOperand(field, comparisonTargets[target]);
+    if (field.number === Compare.result) result = field.readInteger();
+    else if (field.number === Compare.target) target = field.readInteger();
+    else if (field.number === Compare.key) key = readKey(field);
+    else if (field.number === Compare.rangeEnd) givenEnd = field.readText();
+    else if (field.number === Compare.version + target) operand = readOperand(field, comparisonTargets[target]);
   return {
     key,
     end: requestedRange(key, givenEnd).end,
@@ -175,21 +175,21 @@ function readOperand(field: FieldReader, target: Comparison['target']): Comparis
 }
 
 /** etcd keeps the clients' keys of the v2 API below `/1`. */
-function decodeV2Request(fields: RawFields): Request {
-  const path = readText(fields, ofV2.path);
+function decodeV2Request(fields: RawFields): DecodedRequest {
+  const path = readText(fields, Request.path);
   return { kind: 'v2', writes: path.startsWith('/1/') ? listV2Writes(fields, path.slice('/1'.length)) : [] };
 }
 
 function listV2Writes(fields: RawFields, key: string): readonly Write[] {
-  const method = readText(fields, ofV2.method);
+  const method = readText(fields, Request.method);
   const own = requestedRange(key);
   const below = prefixRange(`${key}/`);
   if (method === 'DELETE') {
-    const ranges = fields[ofV2.recursive] ? [own, below] : [own];
+    const ranges = fields[Request.recursive] ? [own, below] : [own];
     return ranges.map((range) => ({ kind: 'delete', ...range, readsPrevious: false }));
   }
   if (method !== 'PUT' && method !== 'POST') return [];
   // POST creates a key in a directory, and etcd chooses its name.
   const range = method === 'PUT' ? own : below;
-  return [{ kind: 'put', ...range, value: bytesIn(fields, ofV2.value), lease: noLease, readsPrevious: false }];
+  return [{ kind: 'put', ...range, value: bytesIn(fields, Request.val), lease: noLease, readsPrevious: false }];
 }

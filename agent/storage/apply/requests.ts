@@ -54,18 +54,6 @@ export interface Sender {
   readonly authRevision: number;
 }
 
-/** Field numbers of InternalRaftRequest. */
-export const ofRequest = {
-  v2: 2,
-  put: 4,
-  deletion: 5,
-  transaction: 6,
-  compaction: 7,
-  leaseGrant: 8,
-  leaseRevoke: 9,
-  alarm: 10,
-  header: 100,
-} as const;
 /** In the order of etcd's enums. */
 export const comparisonResults = ['equal', 'greater', 'less', 'notEqual'] as const;
 export const comparisonTargets = ['version', 'created', 'modified', 'value', 'lease'] as const;

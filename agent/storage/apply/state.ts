@@ -1,7 +1,9 @@
 /** Reads from etcd's database all that decides the outcome of a request (etcd: server/storage/schema). */
+
 import { setImmediate } from 'node:timers/promises';
 import { iterateBucketValues, readBucketValues } from '../bbolt/database.ts';
 import { KeySpace } from '../mvcc/keySpace.ts';
+import { AlarmMember, KeyValue, Role, User } from '../protobuf/messages.ts';
 import { bytesIn, fieldsOf, idIn, numberIn, repeatedIn } from '../protobuf/wire.ts';
 import { readLease, readText } from './requests.ts';
 import { decodePermission, type Users } from './users.ts';
@@ -18,10 +20,6 @@ export interface State {
   readonly alarms: { readonly noSpace: Set<bigint>; readonly corrupt: Set<bigint> };
 }
 
-/** Field numbers of mvccpb.KeyValue, etcdserverpb.AlarmMember, authpb.User and authpb.Role. */
-const ofKey = { key: 1, created: 2, modified: 3, version: 4, value: 5, lease: 6 } as const;
-const ofAlarm = { member: 1, type: 2 } as const;
-const [rolesField, permissionsField] = [3, 2];
 /** The bucket `key` names a value by its revision. A deletion has one more byte. */
 const revisionBytes = 17;
 
@@ -53,16 +51,16 @@ export async function readState(
       revision: readCounter(auth.get('authRevision')),
       rolesByUser: readBucket(
         'authUsers',
-        (user) => new Set(repeatedIn(user, rolesField).map((role) => role.toString('latin1'))),
+        (user) => new Set(repeatedIn(user, User.roles).map((role) => role.toString('latin1'))),
       ),
       permissionsByRole: readBucket('authRoles', (role) =>
-        repeatedIn(role, permissionsField).map((one) => decodePermission(fieldsOf(one))),
+        repeatedIn(role, Role.keyPermission).map((one) => decodePermission(fieldsOf(one))),
       ),
     },
     alarms: { noSpace: new Set(), corrupt: new Set() },
   };
   for (const alarm of readBucketValues(database, 'alarm').map(({ key }) => fieldsOf(key)))
-    selectAlarm(state, numberIn(alarm, ofAlarm.type))?.add(idIn(alarm, ofAlarm.member));
+    selectAlarm(state, numberIn(alarm, AlarmMember.alarm))?.add(idIn(alarm, AlarmMember.memberId));
   for (const { key } of iterateBucketValues(database, 'lease')) state.keys.setLease(key.toString('hex'), true);
   let count = 0;
   for (const stored of iterateBucketValues(database, 'key')) {
@@ -70,17 +68,17 @@ export async function readState(
     if (++count % 10_000 === 0) await setImmediate();
     state.revision = Math.max(state.revision, readCounter(stored.key));
     const fields = fieldsOf(stored.value);
-    const key = readText(fields, ofKey.key);
-    const value = bytesIn(fields, ofKey.value);
+    const key = readText(fields, KeyValue.key);
+    const value = bytesIn(fields, KeyValue.value);
     // etcdutl raises the revision with an empty record.
     if (key === '') continue;
     eachRevision?.(key, key.length + value.length, value);
     const found = {
-      created: numberIn(fields, ofKey.created),
-      modified: numberIn(fields, ofKey.modified),
-      version: numberIn(fields, ofKey.version),
+      created: numberIn(fields, KeyValue.createRevision),
+      modified: numberIn(fields, KeyValue.modRevision),
+      version: numberIn(fields, KeyValue.version),
       valueBytes: value.length,
-      lease: readLease(fields, ofKey.lease),
+      lease: readLease(fields, KeyValue.lease),
     };
     if (stored.key.length > revisionBytes) state.keys.delete(key);
     else state.keys.set(key, found, value);

@@ -1,8 +1,15 @@
 /** Follows etcd's users and roles (etcd: server/auth/store.go, api/authpb/auth.proto). Pure. */
+import {
+  AuthRoleGrantPermissionRequest,
+  AuthUserGrantRoleRequest,
+  AuthUserRevokeRoleRequest,
+  InternalRaftRequest,
+  Permission,
+} from '../protobuf/messages.ts';
 import { numberIn, type RawFields } from '../protobuf/wire.ts';
 import { type Range, readMessage, readText, requestedRange, type Sender } from './requests.ts';
 
-export interface Permission extends Range {
+export interface GrantedRange extends Range {
   /** Its end as it was granted, which a revocation has to repeat. */
   readonly givenEnd: string;
   readonly access: Access | 'both' | undefined;
@@ -15,17 +22,16 @@ export interface Users {
   /** Counts the changes. etcd refuses a request that was sent before the last one. */
   revision: number;
   readonly rolesByUser: Map<string, Set<string>>;
-  readonly permissionsByRole: Map<string, Permission[]>;
+  readonly permissionsByRole: Map<string, GrantedRange[]>;
 }
 
 export const root = 'root';
-/** The request that revokes a permission has its range in the same fields. */
-const ofPermission = { access: 1, key: 2, end: 3 } as const;
 
-export function decodePermission(fields: RawFields): Permission {
-  const givenEnd = readText(fields, ofPermission.end);
-  const access = (['read', 'write', 'both'] as const)[numberIn(fields, ofPermission.access)];
-  return { ...requestedRange(readText(fields, ofPermission.key), givenEnd), givenEnd, access };
+/** Also reads an AuthRoleRevokePermissionRequest, which has its range in the same fields. */
+export function decodePermission(fields: RawFields): GrantedRange {
+  const givenEnd = readText(fields, Permission.rangeEnd);
+  const access = (['read', 'write', 'both'] as const)[numberIn(fields, Permission.permType)];
+  return { ...requestedRange(readText(fields, Permission.key), givenEnd), givenEnd, access };
 }
 
 export const isRoot = (users: Users, client: string) => users.rolesByUser.get(client)?.has(root) === true;
@@ -52,7 +58,8 @@ export function findFirstForbiddenKey(users: Users, client: string, access: Acce
 type Edit = (users: Users, name: string, fields: RawFields) => boolean | null;
 
 const isProtected = (users: Users, name: string) => users.isEnabled && name === root;
-const isSameRange = (one: Permission, other: Permission) => one.key === other.key && one.givenEnd === other.givenEnd;
+const isSameRange = (one: GrantedRange, other: GrantedRange) =>
+  one.key === other.key && one.givenEnd === other.givenEnd;
 
 function addIfNew<Value>(all: Map<string, Value>, name: string, empty: Value): boolean {
   if (name === '' || all.has(name)) return false;
@@ -60,54 +67,39 @@ function addIfNew<Value>(all: Map<string, Value>, name: string, empty: Value): b
   return true;
 }
 
-/** Field numbers of InternalRaftRequest. */
-const ofEdit = {
-  enable: 1000,
-  disable: 1011,
-  addUser: 1100,
-  deleteUser: 1101,
-  changePassword: 1103,
-  grantRole: 1104,
-  revokeRole: 1105,
-  addRole: 1200,
-  deleteRole: 1201,
-  grant: 1203,
-  revoke: 1204,
-} as const;
-
-const edits: Readonly<Record<keyof typeof ofEdit, Edit>> = {
-  enable(users) {
+const edits = {
+  authEnable(users) {
     users.isEnabled ||= isRoot(users, root);
     return false;
   },
-  disable(users) {
+  authDisable(users) {
     const { isEnabled } = users;
     users.isEnabled = false;
     return isEnabled;
   },
-  addUser: ({ rolesByUser }, name) => addIfNew(rolesByUser, name, new Set()),
-  deleteUser: (users, name) => !isProtected(users, name) && users.rolesByUser.delete(name),
-  changePassword: ({ rolesByUser }, name) => rolesByUser.has(name),
-  grantRole({ rolesByUser, permissionsByRole }, name, fields) {
+  authUserAdd: ({ rolesByUser }, name) => addIfNew(rolesByUser, name, new Set()),
+  authUserDelete: (users, name) => !isProtected(users, name) && users.rolesByUser.delete(name),
+  authUserChangePassword: ({ rolesByUser }, name) => rolesByUser.has(name),
+  authUserGrantRole({ rolesByUser, permissionsByRole }, name, fields) {
     const roles = rolesByUser.get(name);
-    const role = readText(fields, 2);
+    const role = readText(fields, AuthUserGrantRoleRequest.role);
     if (roles === undefined || roles.has(role) || (role !== root && !permissionsByRole.has(role))) return false;
     roles.add(role);
     return true;
   },
-  revokeRole(users, name, fields) {
-    const role = readText(fields, 2);
+  authUserRevokeRole(users, name, fields) {
+    const role = readText(fields, AuthUserRevokeRoleRequest.role);
     return !(isProtected(users, name) && role === root) && users.rolesByUser.get(name)?.delete(role) === true;
   },
-  addRole: ({ permissionsByRole }, name) => (name === '' ? null : addIfNew(permissionsByRole, name, [])),
-  deleteRole(users, name) {
+  authRoleAdd: ({ permissionsByRole }, name) => (name === '' ? null : addIfNew(permissionsByRole, name, [])),
+  authRoleDelete(users, name) {
     if (isProtected(users, name) || !users.permissionsByRole.delete(name)) return false;
     for (const roles of users.rolesByUser.values()) roles.delete(name);
     return true;
   },
-  grant({ permissionsByRole }, name, fields) {
+  authRoleGrantPermission({ permissionsByRole }, name, fields) {
     const all = permissionsByRole.get(name);
-    const granted = decodePermission(readMessage(fields, 2));
+    const granted = decodePermission(readMessage(fields, AuthRoleGrantPermissionRequest.perm));
     if (all === undefined) return false;
     if (granted.key === '' || granted.end <= granted.key) return null;
     // etcd replaces only the first permission with this key.
@@ -115,23 +107,25 @@ const edits: Readonly<Record<keyof typeof ofEdit, Edit>> = {
     all[first !== undefined && isSameRange(first, granted) ? all.indexOf(first) : all.length] = granted;
     return true;
   },
-  revoke({ permissionsByRole }, name, fields) {
+  authRoleRevokePermission({ permissionsByRole }, name, fields) {
     const all = permissionsByRole.get(name) ?? [];
     const kept = all.filter((one) => !isSameRange(one, decodePermission(fields)));
     if (kept.length < all.length) permissionsByRole.set(name, kept);
     return kept.length < all.length;
   },
-};
+} satisfies Partial<Record<keyof typeof InternalRaftRequest, Edit>>;
 
 /**
  * Applies a request if it changes users or roles. Returns false if its outcome depends on the release.
  * @param hasAlarm some releases then check no permissions (etcd issue 22386)
  */
 export function editUsers(users: Users, request: RawFields, client: string, hasAlarm: boolean): boolean {
-  const kind = (Object.keys(ofEdit) as (keyof typeof ofEdit)[]).find((one) => request[ofEdit[one]] !== undefined);
+  const kind = (Object.keys(edits) as (keyof typeof edits)[]).find(
+    (one) => request[InternalRaftRequest[one]] !== undefined,
+  );
   if (kind === undefined) return true;
   if (users.isEnabled && !isRoot(users, client)) return !hasAlarm;
-  const fields = readMessage(request, ofEdit[kind]);
+  const fields = readMessage(request, InternalRaftRequest[kind]);
   const isChange = edits[kind](users, readText(fields, 1), fields);
   if (isChange) users.revision++;
   return isChange !== null;

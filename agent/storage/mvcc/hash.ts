@@ -3,16 +3,16 @@
  * the same from 3.3 to 3.7 (etcd: server/storage/mvcc/hash.go, and `keep` in key_index.go): the CRC-32C of all
  * revisions since the last compaction, and of the older ones that are still the value of their key.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Compacted, type DataHash } from '#model/data/memberData.ts';
 import { NewestRevisions, type Revision } from '#model/data/newestRevisions.ts';
 import { type BucketValue, iterateBucketValues, readBucketValues } from '../bbolt/database.ts';
 import { crc32c } from '../crc32c.ts';
+import { KeyValue } from '../protobuf/messages.ts';
 import { bytesIn, fieldsOf } from '../protobuf/wire.ts';
 
 const bucket = 'key';
-/** Field numbers of mvccpb.KeyValue. */
-const ofKeyValue = { key: 1 } as const;
 /** etcd writes applied entries to the file every 100 ms (`--backend-batch-interval`). */
 const written = { everyMs: 100, attempts: 100 };
 /** Works a third of the time. A low priority would not keep it from the disk, or from the other thread of a core. */
@@ -26,7 +26,7 @@ const pace = { workMs: 2, pauseMs: 4, checkEveryBytes: 64 * 1024 };
 export async function hashOfDatabase(database: string, revision: number, isPaced = true): Promise<DataHash> {
   const compactRevision = await untilWritten(database, revision);
   const newest = new NewestRevisions();
-  const userKeyOf = ({ value }: BucketValue) => bytesIn(fieldsOf(value), ofKeyValue.key);
+  const userKeyOf = ({ value }: BucketValue) => bytesIn(fieldsOf(value), KeyValue.key);
   const read = async (visit: Visit) => {
     await visitRevisions(database, revision, isPaced, visit);
     if (compactRevisionIn(database) !== compactRevision) throw new Compacted('the database was compacted meanwhile');

@@ -13,10 +13,8 @@ import {
   readDeclaredBytes,
 } from '../bbolt/database.ts';
 import { pruneBucket } from '../bbolt/pruneBucket.ts';
+import { KeyValue } from '../protobuf/messages.ts';
 import { fieldsOf, idIn } from '../protobuf/wire.ts';
-
-/** Field numbers of mvccpb.KeyValue. */
-const ofKeyValue = { lease: 6 } as const;
 
 /** A merge reads all keys. So many bytes of them take about as long as one commit of etcd. */
 const bytesPerCommit = 1024 ** 2;
@@ -44,10 +42,10 @@ export function mergeLeases(database: string, ids: readonly bigint[]): readonly 
 /** Yields the new lease field of each revision of a key that has one of these leases. */
 function* listMovedKeys(database: string, from: ReadonlySet<bigint>, to: bigint): Generator<PlacedBytes> {
   for (const { value, at } of iterateBucketValues(database, 'key')) {
-    if (!from.has(idIn(fieldsOf(value), ofKeyValue.lease))) continue;
+    if (!from.has(idIn(fieldsOf(value), KeyValue.lease))) continue;
     // The lease is the last field. Its tag is the first byte before the end without the bit "more follows".
     const tagAt = value.subarray(0, -1).findLastIndex((byte) => byte < 128);
-    if (value[tagAt] !== ofKeyValue.lease << 3) throw new Error(`the key at byte ${at} does not end with its lease`);
+    if (value[tagAt] !== KeyValue.lease << 3) throw new Error(`the key at byte ${at} does not end with its lease`);
     yield { at: at + tagAt + 1, bytes: encodePaddedVarint(to, value.length - tagAt - 1) };
   }
 }

@@ -3,15 +3,17 @@
  * does not answer before it has applied that index (etcd: server/auth/simple_token.go, isValidSimpleToken). Above all
  * indexes of the old cluster, it rejects an old token at once, and the client logs in again (etcd issue 11377).
  */
+
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sync } from '../../host/files.ts';
 import { getDatabasePath } from '../bbolt/database.ts';
 import { snapshotName } from '../dataDir.ts';
+import { Entry } from '../protobuf/messages.ts';
 import { fieldsOf, messageOf, numberIn } from '../protobuf/wire.ts';
 import { raiseAppliedIndex } from '../schema/consistentIndex.ts';
 import { encodeSnapshotFile, encodeSnapshotRecord, parseSnapshotFile } from '../snap/file.ts';
-import { type LogRecord, ofEntry } from '../wal/records.ts';
+import type { LogRecord } from '../wal/records.ts';
 import type { RaftSnapshot } from '../wal/survey.ts';
 
 /**
@@ -54,8 +56,8 @@ const emptySnapshot = { store: Buffer.from('{}'), confState: Buffer.alloc(0) };
 export function raiseEntry(record: LogRecord, by: number): LogRecord {
   if (by === 0) return record;
   const entry = fieldsOf(record.data);
-  const type = numberIn(entry, ofEntry.type);
-  const term = numberIn(entry, ofEntry.term);
-  const index = numberIn(entry, ofEntry.index) + by;
-  return { ...record, data: messageOf(ofEntry, { type, term, index, data: entry[ofEntry.data] }) };
+  const type = numberIn(entry, Entry.type);
+  const term = numberIn(entry, Entry.term);
+  const index = numberIn(entry, Entry.index) + by;
+  return { ...record, data: messageOf(Entry, { type, term, index, data: entry[Entry.data] }) };
 }

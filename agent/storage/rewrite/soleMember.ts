@@ -3,33 +3,24 @@
  * server/etcdserver/raft.go, createConfigChangeEnts), and set its peer URL.
  */
 
+import {
+  ClusterMemberAttrSetRequest,
+  ConfChange,
+  Entry,
+  InternalRaftRequest,
+  LeaseRevokeRequest,
+  Request,
+  RequestHeader,
+} from '../protobuf/messages.ts';
 import { bytesIn, fieldsOf, idIn, messageOf, numberIn } from '../protobuf/wire.ts';
 import { v2RequestIn } from '../wal/entries.ts';
-import { type EntryPlace, type LogRecord, ofEntry, recordKinds } from '../wal/records.ts';
+import { type EntryPlace, type LogRecord, recordKinds } from '../wal/records.ts';
 
 /** Member ids in raft's format. */
 export interface Configuration {
   readonly voters: ReadonlySet<bigint>;
   readonly learners: ReadonlySet<bigint>;
 }
-
-/**
- * Field numbers of raftpb.ConfChange, and of etcdserverpb.InternalRaftRequest, RequestHeader and LeaseRevokeRequest.
- */
-const ofChange = { id: 1, type: 2, member: 3, context: 4 } as const;
-const ofRequest = {
-  leaseGrant: 8,
-  leaseRevoke: 9,
-  alarm: 10,
-  header: 100,
-  authDisable: 1011,
-  memberAttributes: 1301,
-} as const;
-const ofHeader = { user: 2, authRevision: 3 } as const;
-const ofRevocation = { id: 1 } as const;
-/** Field numbers of membershippb.ClusterMemberAttrSetRequest and etcdserverpb.Request. */
-const ofAttributes = { member: 1 } as const;
-const ofV2 = { path: 3 } as const;
 
 /** A membership change in the log. */
 export interface LoggedChange {
@@ -46,12 +37,12 @@ const membershipEntry = 1;
 /** Returns the membership change in a log entry; null for any other entry. */
 export function parseMembershipChange({ data }: LogRecord): LoggedChange | null {
   const entry = fieldsOf(data);
-  if (numberIn(entry, ofEntry.type) !== membershipEntry) return null;
-  const change = fieldsOf(bytesIn(entry, ofEntry.data));
+  if (numberIn(entry, Entry.type) !== membershipEntry) return null;
+  const change = fieldsOf(bytesIn(entry, Entry.data));
   return {
-    index: numberIn(entry, ofEntry.index),
-    type: numberIn(change, ofChange.type),
-    member: idIn(change, ofChange.member),
+    index: numberIn(entry, Entry.index),
+    type: numberIn(change, ConfChange.type),
+    member: idIn(change, ConfChange.nodeId),
   };
 }
 
@@ -63,11 +54,14 @@ export function parseStartedMember({ data }: LogRecord): bigint | null {
   // Saves parsing most entries of a long log.
   if (!data.includes('://')) return null;
   try {
-    const request = fieldsOf(bytesIn(fieldsOf(data), ofEntry.data));
-    if (request[ofRequest.memberAttributes] !== undefined)
-      return idIn(fieldsOf(bytesIn(request, ofRequest.memberAttributes)), ofAttributes.member);
+    const request = fieldsOf(bytesIn(fieldsOf(data), Entry.data));
+    if (request[InternalRaftRequest.clusterMemberAttrSet] !== undefined)
+      return idIn(
+        fieldsOf(bytesIn(request, InternalRaftRequest.clusterMemberAttrSet)),
+        ClusterMemberAttrSetRequest.memberId,
+      );
     const [, id] =
-      /^\/0\/members\/([\da-f]+)\/attributes$/.exec(String(bytesIn(v2RequestIn(request), ofV2.path))) ?? [];
+      /^\/0\/members\/([\da-f]+)\/attributes$/.exec(String(bytesIn(v2RequestIn(request), Request.path))) ?? [];
     return id === undefined ? null : BigInt(`0x${id}`);
   } catch {
     // The request has another form.
@@ -78,8 +72,8 @@ export function parseStartedMember({ data }: LogRecord): bigint | null {
 /** Returns whether a log entry grants a lease. */
 export function grantsLease({ data }: LogRecord): boolean {
   const entry = fieldsOf(data);
-  if (numberIn(entry, ofEntry.type) === membershipEntry) return false;
-  return fieldsOf(bytesIn(entry, ofEntry.data))[ofRequest.leaseGrant] !== undefined;
+  if (numberIn(entry, Entry.type) === membershipEntry) return false;
+  return fieldsOf(bytesIn(entry, Entry.data))[InternalRaftRequest.leaseGrant] !== undefined;
 }
 
 /** Returns the configuration after these changes, as if etcd had refused none of them. */
@@ -117,39 +111,39 @@ export function buildSoleMemberEntries({ voters, learners }: Configuration, sole
   const changes = [
     // Comes first, since raft panics without a voter.
     ...(learners.has(member)
-      ? [{ type: changeTypes.addVoter, member, context: encodeAttributes(`${attributes},"isPromote":true`) }]
+      ? [{ type: changeTypes.addVoter, nodeId: member, context: encodeAttributes(`${attributes},"isPromote":true`) }]
       : []),
-    ...others.map((id) => ({ type: changeTypes.remove, member: id })),
-    { type: changeTypes.update, member, context: encodeAttributes(attributes) },
+    ...others.map((id) => ({ type: changeTypes.remove, nodeId: id })),
+    { type: changeTypes.update, nodeId: member, context: encodeAttributes(attributes) },
   ];
   return changes.map((change, at) =>
-    buildEntry(membershipEntry, { term, index: lastIndex + 1 + at }, messageOf(ofChange, { id: 0, ...change })),
+    buildEntry(membershipEntry, { term, index: lastIndex + 1 + at }, messageOf(ConfChange, { id: 0, ...change })),
   );
 }
 
 /** Returns the entry that disables auth, from 3.0 on. */
 export function buildDisableAuthEntry(place: EntryPlace): LogRecord {
-  return buildRootEntry(place, messageOf(ofRequest, { authDisable: Buffer.alloc(0) }));
+  return buildRootEntry(place, messageOf(InternalRaftRequest, { authDisable: Buffer.alloc(0) }));
 }
 
 /** Returns the entry that revokes a lease and deletes its keys. */
 export function buildRevokeLeaseEntry(place: EntryPlace, id: bigint): LogRecord {
-  return buildRootEntry(place, messageOf(ofRequest, { leaseRevoke: messageOf(ofRevocation, { id }) }));
+  return buildRootEntry(place, messageOf(InternalRaftRequest, { leaseRevoke: messageOf(LeaseRevokeRequest, { id }) }));
 }
 
 /** Returns the entry that raises or disarms an alarm, from the result of `encodeAlarmRequest`. */
 export function buildAlarmEntry(place: EntryPlace, alarm: Buffer): LogRecord {
-  return buildRootEntry(place, messageOf(ofRequest, { alarm }));
+  return buildRootEntry(place, messageOf(InternalRaftRequest, { alarm }));
 }
 
 /** Returns the entry of a request by `root`. While auth is on, the user `root` exists and has all permissions. */
 function buildRootEntry(place: EntryPlace, request: Buffer): LogRecord {
-  const header = messageOf(ofHeader, { user: Buffer.from('root'), authRevision: Number.MAX_SAFE_INTEGER });
-  return buildEntry(0, place, Buffer.concat([messageOf(ofRequest, { header }), request]));
+  const header = messageOf(RequestHeader, { username: Buffer.from('root'), authRevision: Number.MAX_SAFE_INTEGER });
+  return buildEntry(0, place, Buffer.concat([messageOf(InternalRaftRequest, { header }), request]));
 }
 
 function buildEntry(type: number, place: EntryPlace, data: Buffer): LogRecord {
-  return { kind: recordKinds.entry, data: messageOf(ofEntry, { type, ...place, data }) };
+  return { kind: recordKinds.entry, data: messageOf(Entry, { type, ...place, data }) };
 }
 
 /** Returns a member's attributes as JSON. etcd expects ids as 64-bit numbers, which JSON.stringify cannot write. */

@@ -1,13 +1,8 @@
 /** etcd's alarms, as its database and its log have them. From 3.0 on. Pure. */
+import { AlarmAction, AlarmMember, AlarmRequest, AlarmType } from '../protobuf/messages.ts';
 import { fieldsOf, idIn, messageOf, numberIn } from '../protobuf/wire.ts';
 
-/** etcdserverpb.AlarmType, by number. */
-const alarmTypes = ['NONE', 'NOSPACE', 'CORRUPT'];
-/** etcdserverpb.AlarmRequest.AlarmAction */
-const actions = { raise: 1, disarm: 2 } as const;
-/** Field numbers of etcdserverpb.AlarmMember and AlarmRequest. */
-const ofMember = { member: 1, type: 2 } as const;
-const ofRequest = { action: 1, member: 2, type: 3 } as const;
+const actions = { raise: AlarmAction.indexOf('ACTIVATE'), disarm: AlarmAction.indexOf('DEACTIVATE') };
 
 export interface StoredAlarm {
   /** 0: no particular member. */
@@ -19,11 +14,18 @@ export interface StoredAlarm {
 /** Returns the alarm that a key of the bucket `alarm` describes. */
 export function parseAlarmKey(key: Buffer): StoredAlarm {
   const fields = fieldsOf(key);
-  return { member: idIn(fields, ofMember.member), alarm: alarmTypes[numberIn(fields, ofMember.type)] ?? 'UNKNOWN' };
+  return {
+    member: idIn(fields, AlarmMember.memberId),
+    alarm: AlarmType[numberIn(fields, AlarmMember.alarm)] ?? 'UNKNOWN',
+  };
 }
 
 export function encodeAlarmRequest(action: keyof typeof actions, { member, alarm }: StoredAlarm): Buffer {
-  return messageOf(ofRequest, { action: actions[action], member, type: alarmTypes.indexOf(alarm) });
+  return messageOf(AlarmRequest, {
+    action: actions[action],
+    memberId: member,
+    alarm: (AlarmType as readonly string[]).indexOf(alarm),
+  });
 }
 
 /** Returns each name once, sorted. */

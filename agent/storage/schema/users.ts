@@ -5,10 +5,8 @@ import type { EtcdUsers } from '#model/users/userChanges.ts';
 import { withDefaults } from '../../clients/etcd/etcdAuth.ts';
 import { permission } from '../../clients/etcd/etcdMethods.ts';
 import { readBucketValues } from '../bbolt/database.ts';
+import { Role, User } from '../protobuf/messages.ts';
 import { decode, repeatedIn } from '../protobuf/wire.ts';
-
-/** Field numbers of authpb.Role. */
-const ofRole = { permissions: 2 } as const;
 
 /**
  * Returns what `readAllUsers` of the API returns, as of a revision of the auth store. No client may change users meanwhile.
@@ -22,7 +20,7 @@ export function readStoredUsers(database: string, revision: string): EtcdUsers |
   const permissionsOf = new Map(
     readBucketValues(database, 'authRoles').map(({ key, value }) => [
       String(key),
-      repeatedIn(value, ofRole.permissions).map((one) => withDefaults(decode(permission, one))),
+      repeatedIn(value, Role.keyPermission).map((one) => withDefaults(decode(permission, one))),
     ]),
   );
   const roles = [...permissionsOf.keys()];
@@ -30,15 +28,12 @@ export function readStoredUsers(database: string, revision: string): EtcdUsers |
   return { users: [...rolesOf.keys()], roles, rolesOf, permissionsOf };
 }
 
-/** Field numbers of authpb.User. */
-const ofUser = { roles: 3 } as const;
-
 /** Returns the roles of each user, by name. Throws like `readBucketValues`. */
 export function readUsers(database: string): ReadonlyMap<string, readonly string[]> {
   return new Map(
     readBucketValues(database, 'authUsers').map(({ key, value }) => [
       String(key),
-      repeatedIn(value, ofUser.roles).map(String),
+      repeatedIn(value, User.roles).map(String),
     ]),
   );
 }

@@ -1,17 +1,14 @@
 /** The file of a raft snapshot, `member/snap/TERM-INDEX.snap`, and its record in the write-ahead log. Pure. */
+
 import { crc32c } from '../crc32c.ts';
+import { ConfState, Snapshot, SnapshotMetadata, snappb, walpb } from '../protobuf/messages.ts';
 import { bytesIn, decode, fieldsOf, messageOf, numberIn, peekField } from '../protobuf/wire.ts';
 import type { Configuration } from '../rewrite/soleMember.ts';
-import { type EntryPlace, ofSnapshotRecord } from '../wal/records.ts';
+import type { EntryPlace } from '../wal/records.ts';
 
-/** Field numbers of snappb.snapshot, raftpb.Snapshot and raftpb.SnapshotMetadata. */
-const ofFile = { checksum: 1, data: 2 } as const;
-const ofSnapshot = { store: 1, metadata: 2 } as const;
-const ofMetadata = { confState: 1, index: 2, term: 3 } as const;
-/** raftpb.ConfState */
 const confStateFields = {
-  voters: { number: 1, kind: 'integer', repeated: true },
-  learners: { number: 2, kind: 'integer', repeated: true },
+  voters: { number: ConfState.voters, kind: 'integer', repeated: true },
+  learners: { number: ConfState.learners, kind: 'integer', repeated: true },
 } as const;
 
 export interface SnapshotContent extends EntryPlace {
@@ -23,7 +20,7 @@ export interface SnapshotContent extends EntryPlace {
 
 export function hasRightChecksum(file: Buffer): boolean {
   const fields = fieldsOf(file);
-  return crc32c(0, bytesIn(fields, ofFile.data)) === numberIn(fields, ofFile.checksum);
+  return crc32c(0, bytesIn(fields, snappb.Snapshot.data)) === numberIn(fields, snappb.Snapshot.crc);
 }
 
 export interface SnapshotHeader {
@@ -39,32 +36,32 @@ export interface SnapshotHeader {
  * @returns null if the file does not begin like a snapshot
  */
 export function parseSnapshotHeader(beginning: Buffer): SnapshotHeader | null {
-  const checksum = peekField(beginning, 0, ofFile.checksum, 'integer');
+  const checksum = peekField(beginning, 0, snappb.Snapshot.crc, 'integer');
   if (checksum === null) return null;
-  const data = peekField(beginning, checksum.end, ofFile.data, 'bytes');
+  const data = peekField(beginning, checksum.end, snappb.Snapshot.data, 'bytes');
   return data && { bytes: data.end, dataBytes: data.value, checksum: checksum.value };
 }
 
 /** Returns the content of a snapshot file. It does not verify the checksum. */
 export function parseSnapshotFile(file: Buffer): SnapshotContent {
-  const snapshot = fieldsOf(bytesIn(fieldsOf(file), ofFile.data));
-  const metadata = fieldsOf(bytesIn(snapshot, ofSnapshot.metadata));
+  const snapshot = fieldsOf(bytesIn(fieldsOf(file), snappb.Snapshot.data));
+  const metadata = fieldsOf(bytesIn(snapshot, Snapshot.metadata));
   return {
-    store: bytesIn(snapshot, ofSnapshot.store),
-    confState: bytesIn(metadata, ofMetadata.confState),
-    index: numberIn(metadata, ofMetadata.index),
-    term: numberIn(metadata, ofMetadata.term),
+    store: bytesIn(snapshot, Snapshot.data),
+    confState: bytesIn(metadata, SnapshotMetadata.confState),
+    index: numberIn(metadata, SnapshotMetadata.index),
+    term: numberIn(metadata, SnapshotMetadata.term),
   };
 }
 
 export function encodeSnapshotFile(content: SnapshotContent): Buffer {
-  const data = messageOf(ofSnapshot, { store: content.store, metadata: messageOf(ofMetadata, content) });
-  return messageOf(ofFile, { checksum: crc32c(0, data), data });
+  const data = messageOf(Snapshot, { data: content.store, metadata: messageOf(SnapshotMetadata, content) });
+  return messageOf(snappb.Snapshot, { crc: crc32c(0, data), data });
 }
 
 /** Returns the data of the snapshot's record in the log. */
 export function encodeSnapshotRecord(content: EntryPlace & Partial<SnapshotContent>): Buffer {
-  return messageOf(ofSnapshotRecord, content);
+  return messageOf(walpb.Snapshot, content);
 }
 
 export function parseConfiguration({ confState }: SnapshotContent): Configuration {

@@ -1,17 +1,13 @@
 /**
  * Checks what the checksums of etcd's write-ahead log do not cover: the length and the kind of a record, and whether
- * records are missing. `wal.ts` describes the format. Pure.
+ * records are missing. `records.ts` describes the format. Pure.
  */
+import { Entry, HardState, Metadata, walpb } from '../protobuf/messages.ts';
 import { fieldsOf, numberIn, peekField } from '../protobuf/wire.ts';
 import {
   type EntryPlace,
   type LogRecord,
   lengthBytes,
-  ofEntry,
-  ofHardState,
-  ofMetadata,
-  ofRecord,
-  ofSnapshotRecord,
   parseEntryPlace,
   parseHardState,
   parseRecordAt,
@@ -41,9 +37,9 @@ export function parseCheckedRecord(bytes: Buffer, at: number, checksum: number):
 
 /** Returns the length of the data that the beginning of a record declares; 0 if it declares none. */
 function parseDataLength(head: Buffer): number {
-  const kind = peekField(head, 0, ofRecord.kind, 'integer');
-  const checksum = kind && peekField(head, kind.end, ofRecord.checksum, 'integer');
-  const data = checksum && peekField(head, checksum.end, ofRecord.data, 'bytes');
+  const kind = peekField(head, 0, walpb.Record.type, 'integer');
+  const checksum = kind && peekField(head, kind.end, walpb.Record.crc, 'integer');
+  const data = checksum && peekField(head, checksum.end, walpb.Record.data, 'bytes');
   return data?.value ?? 0;
 }
 
@@ -54,16 +50,16 @@ function fitsItsKind({ kind, data }: LogRecord): boolean {
   switch (kind) {
     case recordKinds.entry: {
       // A hard state has the vote in place of the term: 0, or an id of 64 bits.
-      const term = numberIn(fields, ofEntry.term);
-      const hasTerm = Number.isSafeInteger(term) && (term > 0 || numberIn(fields, ofEntry.index) === 0);
-      return hasTerm && numberIn(fields, ofEntry.type) <= lastEntryType;
+      const term = numberIn(fields, Entry.term);
+      const hasTerm = Number.isSafeInteger(term) && (term > 0 || numberIn(fields, Entry.index) === 0);
+      return hasTerm && numberIn(fields, Entry.type) <= lastEntryType;
     }
     case recordKinds.hardState:
-      return fields.length <= ofHardState.commit + 1;
+      return fields.length <= HardState.commit + 1;
     case recordKinds.snapshot:
-      return typeof fields[ofSnapshotRecord.confState] !== 'number';
+      return typeof fields[walpb.Snapshot.confState] !== 'number';
     case recordKinds.metadata:
-      return fields.length <= ofMetadata.cluster + 1;
+      return fields.length <= Metadata.clusterId + 1;
     default:
       return false;
   }

@@ -1,49 +1,48 @@
 /** Tells the kinds of entries apart by their requests. Pure. */
+import { DeleteRangeRequest, Entry, InternalRaftRequest, Request } from '../protobuf/messages.ts';
 import { bytesIn, fieldsOf, numberIn, type RawFields } from '../protobuf/wire.ts';
-import { type LogRecord, ofEntry } from './records.ts';
+import type { LogRecord } from './records.ts';
 
-/** Field numbers of etcdserverpb.InternalRaftRequest (api/etcdserverpb/raft_internal.proto). */
-const ofRequest = { v2: 2, deleteRange: 5 } as const;
 /** Requests that only read: a range in 3.0, and what the leader's agent reads every minute. */
-const reads = Object.values({
-  range: 3,
-  alarm: 10,
-  authStatus: 1013,
-  userGet: 1102,
-  userList: 1106,
-  roleList: 1107,
-  roleGet: 1202,
-});
+const reads = [
+  InternalRaftRequest.range,
+  InternalRaftRequest.alarm,
+  InternalRaftRequest.authStatus,
+  InternalRaftRequest.authUserGet,
+  InternalRaftRequest.authUserList,
+  InternalRaftRequest.authRoleList,
+  InternalRaftRequest.authRoleGet,
+];
 /** Requests that change no data of clients. */
-const withoutEffect = Object.values({
-  compaction: 7,
-  leaseCheckpoint: 11,
-  authenticate: 1012,
-  clusterVersion: 1300,
-  memberAttributes: 1301,
-  downgradeInfo: 1302,
-});
-/** Field numbers of etcdserverpb.Request and DeleteRangeRequest. */
-const ofV2 = { method: 2, path: 3 } as const;
-const ofDeletion = { key: 1 } as const;
+const withoutEffect = [
+  InternalRaftRequest.compaction,
+  InternalRaftRequest.leaseCheckpoint,
+  InternalRaftRequest.authenticate,
+  InternalRaftRequest.clusterVersionSet,
+  InternalRaftRequest.clusterMemberAttrSet,
+  InternalRaftRequest.downgradeInfoSet,
+];
 
 /**
  * Returns whether an entry has an effect for clients, unlike the health checks of the agents and the elections of etcd.
  */
 export function isOfClients({ data }: LogRecord, healthKeys: readonly string[]): boolean {
   const entry = fieldsOf(data);
-  const content = bytesIn(entry, ofEntry.data);
+  const content = bytesIn(entry, Entry.data);
   if (content.length === 0) return false;
-  if (numberIn(entry, ofEntry.type) !== 0) return true;
+  if (numberIn(entry, Entry.type) !== 0) return true;
   try {
     const request = fieldsOf(content);
     const old = v2RequestIn(request);
     // With `SYNC`, the leader deletes expired keys of the v2 API twice a second.
-    if (old[ofV2.method] !== undefined)
-      return String(old[ofV2.method]) !== 'SYNC' && !isBelow(bytesIn(old, ofV2.path), healthKeys);
+    if (old[Request.method] !== undefined)
+      return String(old[Request.method]) !== 'SYNC' && !isBelow(bytesIn(old, Request.path), healthKeys);
     if (reads.some((field) => request[field] !== undefined)) return false;
-    if (request[ofRequest.deleteRange] === undefined) return true;
-    return !isBelow(bytesIn(fieldsOf(bytesIn(request, ofRequest.deleteRange)), ofDeletion.key), healthKeys);
+    if (request[InternalRaftRequest.deleteRange] === undefined) return true;
+    return !isBelow(
+      bytesIn(fieldsOf(bytesIn(request, InternalRaftRequest.deleteRange)), DeleteRangeRequest.key),
+      healthKeys,
+    );
   } catch {
     return true;
   }
@@ -55,13 +54,13 @@ export function isOfClients({ data }: LogRecord, healthKeys: readonly string[]):
  */
 export function changesData(record: LogRecord, healthKeys: readonly string[]): boolean {
   const entry = fieldsOf(record.data);
-  if (numberIn(entry, ofEntry.type) !== 0 || !isOfClients(record, healthKeys)) return false;
+  if (numberIn(entry, Entry.type) !== 0 || !isOfClients(record, healthKeys)) return false;
   try {
-    const request = fieldsOf(bytesIn(entry, ofEntry.data));
+    const request = fieldsOf(bytesIn(entry, Entry.data));
     const old = v2RequestIn(request);
     // etcd keeps its members and its version below /0.
-    if (old[ofV2.method] !== undefined)
-      return String(old[ofV2.method]) !== 'QGET' && !isBelow(bytesIn(old, ofV2.path), ['/0/']);
+    if (old[Request.method] !== undefined)
+      return String(old[Request.method]) !== 'QGET' && !isBelow(bytesIn(old, Request.path), ['/0/']);
     return !withoutEffect.some((field) => request[field] !== undefined);
   } catch {
     return true;
@@ -69,16 +68,21 @@ export function changesData(record: LogRecord, healthKeys: readonly string[]): b
 }
 
 /** Requests for keys of the v3 API. */
-const forKeys = Object.values({ range: 3, put: 4, deleteRange: 5, transaction: 6 });
+const forKeys = [
+  InternalRaftRequest.range,
+  InternalRaftRequest.put,
+  InternalRaftRequest.deleteRange,
+  InternalRaftRequest.txn,
+];
 
 /** Returns whether an entry only reads or changes keys of the v3 API. */
 export function isKeyRequest({ data }: LogRecord): boolean {
   const entry = fieldsOf(data);
-  if (numberIn(entry, ofEntry.type) !== 0) return false;
+  if (numberIn(entry, Entry.type) !== 0) return false;
   try {
-    const request = fieldsOf(bytesIn(entry, ofEntry.data));
+    const request = fieldsOf(bytesIn(entry, Entry.data));
     // A v2 request has this field with and without the wrapper, and its other fields mean something else.
-    return request[ofRequest.v2] === undefined && forKeys.some((field) => request[field] !== undefined);
+    return request[InternalRaftRequest.v2] === undefined && forKeys.some((field) => request[field] !== undefined);
   } catch {
     return false;
   }
@@ -86,8 +90,8 @@ export function isKeyRequest({ data }: LogRecord): boolean {
 
 /** Releases before 3.0 have a v2 request without the wrapper, and so has `SYNC`. */
 export function v2RequestIn(request: RawFields): RawFields {
-  const isBare = request[ofV2.method] instanceof Buffer && request[ofV2.path] instanceof Buffer;
-  return isBare ? request : fieldsOf(bytesIn(request, ofRequest.v2));
+  const isBare = request[Request.method] instanceof Buffer && request[Request.path] instanceof Buffer;
+  return isBare ? request : fieldsOf(bytesIn(request, InternalRaftRequest.v2));
 }
 
 const isBelow = (key: Buffer, prefixes: readonly string[]) =>

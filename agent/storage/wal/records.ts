@@ -11,17 +11,12 @@
  * A record has a kind, a checksum and data. The checksum is the CRC-32C of the data of all records before it and its
  * own. Each file begins with a record that carries the checksum over, the metadata, and the hard state.
  */
+
 import { crc32c } from '../crc32c.ts';
+import { Entry, HardState, Metadata, walpb } from '../protobuf/messages.ts';
 import { bytesIn, fieldsOf, idIn, numberIn } from '../protobuf/wire.ts';
 
 export const recordKinds = { metadata: 1, entry: 2, hardState: 3, checksum: 4, snapshot: 5 } as const;
-
-/** Field numbers of walpb.Record, raftpb.Entry, raftpb.HardState, walpb.Snapshot and etcdserverpb.Metadata. */
-export const ofRecord = { kind: 1, checksum: 2, data: 3 } as const;
-export const ofEntry = { type: 1, term: 2, index: 3, data: 4 } as const;
-export const ofHardState = { term: 1, vote: 2, commit: 3 } as const;
-export const ofSnapshotRecord = { index: 1, term: 2, confState: 3 } as const;
-export const ofMetadata = { member: 1, cluster: 2 } as const;
 
 export interface LogRecord {
   /** One of `recordKinds`. */
@@ -73,9 +68,9 @@ export function parseRecordAt(
   if (end > file.length) return { end };
   try {
     const fields = fieldsOf(file.subarray(begin, begin + size));
-    const kind = numberIn(fields, ofRecord.kind);
-    const sum = numberIn(fields, ofRecord.checksum);
-    const data = bytesIn(fields, ofRecord.data);
+    const kind = numberIn(fields, walpb.Record.type);
+    const sum = numberIn(fields, walpb.Record.crc);
+    const data = bytesIn(fields, walpb.Record.data);
     return kind === recordKinds.checksum || checksum === null || crc32c(checksum, data) === sum
       ? { kind, data, checksum: sum, end }
       : { end };
@@ -218,25 +213,25 @@ function isTorn(file: Buffer, begin: number, end: number): boolean {
 
 export function parseEntryPlace({ data }: LogRecord): EntryPlace {
   const fields = fieldsOf(data);
-  return { term: numberIn(fields, ofEntry.term), index: numberIn(fields, ofEntry.index) };
+  return { term: numberIn(fields, Entry.term), index: numberIn(fields, Entry.index) };
 }
 
 export function parseHardState({ data }: LogRecord): { readonly term: number; readonly commit: number } {
   const fields = fieldsOf(data);
-  return { term: numberIn(fields, ofHardState.term), commit: numberIn(fields, ofHardState.commit) };
+  return { term: numberIn(fields, HardState.term), commit: numberIn(fields, HardState.commit) };
 }
 
 export function parseSnapshotPlace({ data }: LogRecord): EntryPlace {
   const fields = fieldsOf(data);
-  return { term: numberIn(fields, ofSnapshotRecord.term), index: numberIn(fields, ofSnapshotRecord.index) };
+  return { term: numberIn(fields, walpb.Snapshot.term), index: numberIn(fields, walpb.Snapshot.index) };
 }
 
 /** Returns ids in lower-case hex without leading zeros. */
 export function parseMetadata({ data }: LogRecord): { readonly memberId: string; readonly clusterId: string } {
   const fields = fieldsOf(data);
   return {
-    memberId: idIn(fields, ofMetadata.member).toString(16),
-    clusterId: idIn(fields, ofMetadata.cluster).toString(16),
+    memberId: idIn(fields, Metadata.nodeId).toString(16),
+    clusterId: idIn(fields, Metadata.clusterId).toString(16),
   };
 }
 

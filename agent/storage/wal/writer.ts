@@ -1,7 +1,9 @@
-/** Writes a file of etcd's write-ahead log. `wal.ts` describes the format. */
+/** Writes a file of etcd's write-ahead log. `records.ts` describes the format. */
+
 import { crc32c } from '../crc32c.ts';
+import { HardState, Metadata, walpb } from '../protobuf/messages.ts';
 import { messageOf } from '../protobuf/wire.ts';
-import { type LogRecord, ofHardState, ofMetadata, ofRecord, recordKinds } from './records.ts';
+import { type LogRecord, recordKinds } from './records.ts';
 
 /**
  * Returns functions that encode the frames of a log's first file in order. Checksums start at 0.
@@ -22,11 +24,11 @@ export function createLogWriter(padded: boolean): {
 }
 
 export function buildMetadataRecord(member: bigint, cluster: bigint): LogRecord {
-  return { kind: recordKinds.metadata, data: messageOf(ofMetadata, { member, cluster }) };
+  return { kind: recordKinds.metadata, data: messageOf(Metadata, { nodeId: member, clusterId: cluster }) };
 }
 
 export function buildHardStateRecord(term: number, commit: number): LogRecord {
-  return { kind: recordKinds.hardState, data: messageOf(ofHardState, { term, vote: 0, commit }) };
+  return { kind: recordKinds.hardState, data: messageOf(HardState, { term, vote: 0, commit }) };
 }
 
 export function logName(sequence: number, index: number): string {
@@ -34,7 +36,7 @@ export function logName(sequence: number, index: number): string {
 }
 
 function encodeFrame(kind: number, checksum: number, data: Buffer | undefined, padded: boolean): Buffer {
-  const record = messageOf(ofRecord, { kind, checksum, data });
+  const record = messageOf(walpb.Record, { type: kind, crc: checksum, data });
   const padding = padded ? -record.length & 7 : 0;
   const length = Buffer.alloc(8);
   length.writeUInt32LE(record.length);

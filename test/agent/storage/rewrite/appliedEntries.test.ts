@@ -1,10 +1,12 @@
 /** Logs that leaders have rewritten, made from a seed. appliedEntries.slow.test.ts has real etcd. */
+
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
+import { Entry } from '#storage/protobuf/messages.ts';
 import { bytesIn, field, fieldsOf } from '#storage/protobuf/wire.ts';
 import { createRenumbering, selectOmitted } from '#storage/rewrite/appliedEntries.ts';
-import { ofEntry, parseEntryPlace } from '#storage/wal/records.ts';
+import { parseEntryPlace } from '#storage/wal/records.ts';
 import { findNewestSnapshot, surveyLog } from '#storage/wal/survey.ts';
 import { newFolder } from '../../../folders.ts';
 import { message } from '../../../protobuf.ts';
@@ -44,7 +46,7 @@ test('the new log has no gap, and each final entry but the applied requests for 
     const renumbered = written.flatMap(createRenumbering(log, omitted, { old: 0, new: omitted.size }));
 
     const needed = final.filter(({ kind }, at) => at >= appliedIndex || !['put', 'transaction'].includes(kind));
-    expect(renumbered.map((one) => [parseEntryPlace(one).index, bytesIn(fieldsOf(one.data), ofEntry.data)])).toEqual(
+    expect(renumbered.map((one) => [parseEntryPlace(one).index, bytesIn(fieldsOf(one.data), Entry.data)])).toEqual(
       needed.map(({ request }, at) => [final.length - needed.length + at + 1, request]),
     );
   });
