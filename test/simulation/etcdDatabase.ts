@@ -28,9 +28,10 @@ export function databaseIn(path: string, firstIndex = 0): SavedKeys {
 }
 
 /** A meta page that names the page of the root. */
-export function meta(root = 2, transaction = 0): Buffer {
+export function meta(root = 2, transaction = 0, version = 2): Buffer {
   const page = Buffer.alloc(80);
   page.writeUInt32LE(0xed0cdaed, 16);
+  page.writeUInt32LE(version, 20);
   page.writeUInt32LE(pageBytes, 24);
   page.writeUInt32LE(root, 32);
   page.writeUInt32LE(transaction, 64);

@@ -2,10 +2,12 @@
  * Reads buckets of etcd's v3 database from its file, which needs no user and no lock. The format is that of bbolt, the
  * same from etcd 3.0 to 3.7 (go.etcd.io/bbolt: internal/common/{meta,page,bucket}.go). All numbers are little-endian.
  */
+
 import { closeSync, fstatSync, fsyncSync, openSync, readSync, writeSync } from 'node:fs';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hashFileContent } from '../../host/checksums.ts';
+import { chooseNewestMeta, metaBytes, noFreelist, parseMeta } from './meta.ts';
 
 export const getDatabasePath = (dataDir: string) => join(dataDir, 'member', 'snap', 'db');
 
@@ -25,18 +27,10 @@ export interface BucketValue {
 /** Size of a page's header (id 8, flags 2, count 2, further pages 4), of each of its elements, and of a bucket's. */
 export const headBytes = 16;
 export const pageKinds = { branch: 1, leaf: 2 } as const;
-const magic = 0xed0cdaed;
-/**
- * A meta page has magic at 16, page size at 24, the root's page at 32, the page that lists the free ones at 48, the number
- * of pages at 56, the transaction at 64 and a checksum at 72.
- */
-const metaBytes = 80;
-/** In place of the list of free pages. bbolt then takes all pages for free that no bucket has (db.go: freepages). */
-const noPage = 2n ** 64n - 1n;
 
 /**
  * Returns the keys and values of a bucket; empty if it does not exist.
- * @throws Error if the file is no database, or is cut short
+ * @throws UnknownBboltVersion; Error if the file is no database, or is cut short
  */
 export function readBucketValues(database: string, bucket: string): readonly BucketValue[] {
   return [...iterateBucketValues(database, bucket)];
@@ -90,30 +84,27 @@ function openNewestCommit(file: number, database: string): Commit {
     return bytes;
   };
   const first = read(0, metaBytes);
-  if (first.readUInt32LE(16) !== magic) throw new Error(`${database} is no database of etcd`);
-  const pageBytes = first.readUInt32LE(24);
+  const firstMeta = parseMeta(first);
+  if (!firstMeta.hasMagic) throw new Error(`${database} is no database of etcd`);
+  const pageBytes = firstMeta.pageSize;
   const second = read(pageBytes, metaBytes);
-  const [meta] = [first, second]
-    .filter(isIntact)
-    .sort((one, other) => Number(other.readBigUInt64LE(64) - one.readBigUInt64LE(64)));
-  if (meta === undefined) throw new Error(`${database} is damaged`);
-  const otherMeta = meta === first ? second : first;
-  const otherMetaAt = meta === first ? pageBytes : 0;
-  const pages = Number(meta.readBigUInt64LE(56));
+  const meta = chooseNewestMeta(firstMeta, parseMeta(second), database);
+  const otherMeta = meta === firstMeta ? second : first;
+  const otherMetaAt = meta === firstMeta ? pageBytes : 0;
   const readValid = (at: number, length: number): Buffer => {
     const bytes = read(at, length);
     if (!read(otherMetaAt, metaBytes).equals(otherMeta)) throw new Outdated();
     return bytes;
   };
   return {
-    root: meta.readBigUInt64LE(32),
+    root: meta.root,
     pageBytes,
-    listsFreePages: meta.readBigUInt64LE(48) !== noPage,
+    listsFreePages: meta.freelist !== noFreelist,
     page(id) {
       const at = Number(id) * pageBytes;
       const bytes = readValid(at, pageBytes);
       const further = bytes.readUInt32LE(12);
-      if (further > pages) throw new Error(`the database is damaged at byte ${at}`);
+      if (further > meta.pgid) throw new Error(`the database is damaged at byte ${at}`);
       return { bytes: further === 0 ? bytes : readValid(at, (1 + further) * pageBytes), at };
     },
   };
@@ -187,8 +178,8 @@ function readLastLeaf(top: PlacedBytes, page: Commit['page']): readonly BucketVa
  * @returns null if that page is damaged
  */
 export function parseDeclaredBytes(head: Buffer): number | null {
-  if (head.length < metaBytes || !isIntact(head)) return null;
-  return head.readUInt32LE(24) * Number(head.readBigUInt64LE(56));
+  const meta = head.length < metaBytes ? null : parseMeta(head);
+  return meta?.isIntact ? meta.pageSize * meta.pgid : null;
 }
 
 /** As `parseDeclaredBytes`, for a file. */
@@ -201,12 +192,6 @@ export function readDeclaredBytes(database: string): number {
   } finally {
     closeSync(file);
   }
-}
-
-/** Returns whether a meta page has the right checksum, which is FNV-1a with 64 bits. */
-function isIntact(meta: Buffer): boolean {
-  const step = (sum: bigint, byte: number) => BigInt.asUintN(64, (sum ^ BigInt(byte)) * 0x100000001b3n);
-  return [...meta.subarray(16, 72)].reduce(step, 0xcbf29ce484222325n) === meta.readBigUInt64LE(72);
 }
 
 /**

@@ -8,6 +8,7 @@
  */
 
 import { getDatabasePath } from '../bbolt/database.ts';
+import { UnknownBboltVersion } from '../bbolt/meta.ts';
 import { readAppliedIndex } from '../schema/consistentIndex.ts';
 import { type LogRecord, parseEntryPlace } from '../wal/records.ts';
 import type { LogSurvey, RaftSnapshot } from '../wal/survey.ts';
@@ -17,7 +18,8 @@ import { raiseEntry } from './raiseIndex.ts';
 export function readAppliedIndexOrZero(dataDir: string): number {
   try {
     return readAppliedIndex(getDatabasePath(dataDir));
-  } catch {
+  } catch (error) {
+    if (error instanceof UnknownBboltVersion) throw error;
     // The v2 API has no database, and etcd itself judges one that cannot be read.
     return 0;
   }

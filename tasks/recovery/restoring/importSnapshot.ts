@@ -1,4 +1,5 @@
 /** Converts a file of `etcdctl snapshot save` to the data of a member, from which a new cluster starts. */
+
 import { execFile } from 'node:child_process';
 import { createWriteStream } from 'node:fs';
 import { rm, stat } from 'node:fs/promises';
@@ -11,6 +12,7 @@ import { peerUrl } from '#model/dns/addresses.ts';
 import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { parseMinor } from '#model/versions/versions.ts';
+import { UnknownBboltVersion } from '#storage/bbolt/meta.ts';
 import { archiveMember } from '#storage/dataArchive.ts';
 import { prepareNewCluster } from '#storage/rewrite/newCluster.ts';
 import { readLogState } from '#storage/wal/state.ts';
@@ -119,6 +121,7 @@ function readDatabase(file: string) {
     return { ...readDatabaseFacts(file), contents: readDatabaseContents(file) };
   } catch (error) {
     if (error instanceof UnusableFile || isShortage(error)) throw error;
+    if (error instanceof UnknownBboltVersion) throw new UnusableFile(error.message.replace(file, 'it'));
     throw new UnusableFile(`its database is damaged (${describeError(error)}). Use another copy`);
   }
 }
