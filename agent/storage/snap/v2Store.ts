@@ -41,9 +41,10 @@ export function topKeysInSnapshot(dataDir: string): readonly string[] {
 export function v2KeysInSnapshot(dataDir: string, most: number): readonly string[] {
   const newest = newestSnapshot(dataDir);
   if (newest === null) return [];
-  const { Root } = JSON.parse(parseSnapshotFile(readFileSync(newest)).store.toString()) as { Root: Node };
+  // The first snapshot of a restored log has an empty store (rewrite/raiseIndex.ts).
+  const { Root } = JSON.parse(parseSnapshotFile(readFileSync(newest)).store.toString()) as { Root?: Node };
   // Client keys are below /1, etcd's own below /0 (etcdserver: StoreKeysPrefix, StoreClusterPrefix).
-  return leaves(Root.Children?.['1'])
+  return leaves(Root?.Children?.['1'])
     .map((path) => path.replace(/^\/1/, ''))
     .filter((path) => !path.startsWith(v2Folder))
     .slice(0, most);

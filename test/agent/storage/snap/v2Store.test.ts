@@ -4,6 +4,7 @@ import { beforeAll, expect, test } from '@jest/globals';
 import { listV2Keys, v2KeysInSnapshot } from '#storage/snap/v2Store.ts';
 import { newFolder } from '../../../folders.ts';
 import { message } from '../../../protobuf.ts';
+import { writeSnapshot } from '../wal/logRecords.ts';
 
 const leaf = (path: string) => ({ Path: path, Children: null });
 const store = {
@@ -49,4 +50,10 @@ test('a snapshot that cannot be read is not taken for one without keys', async (
   mkdirSync(join(damaged, 'member/snap'), { recursive: true });
   writeFileSync(join(damaged, 'member/snap/0000000000000001-000000000000007d.snap'), 'cut short');
   await expect(listV2Keys({ v2Keys: async () => [] }, damaged)).rejects.toThrow();
+});
+
+test('the empty store that a restore writes has no keys', () => {
+  const restored = newFolder();
+  writeSnapshot(restored, 1, 5, '{}');
+  expect(v2KeysInSnapshot(restored, 1)).toEqual([]);
 });
