@@ -135,6 +135,8 @@ function isInstalling(name: string): boolean {
 
 /** Returns the installed versions. */
 export function installedVersions(folder: string): readonly string[] {
+  // An instance that waits to join has installed nothing.
+  if (!existsSync(folder)) return [];
   const { installed } = findInstalled(folder);
   return readdirSync(folder).filter((version) => isSupported(version) && installed(version) !== null);
 }

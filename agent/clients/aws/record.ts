@@ -170,6 +170,9 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
         names: { '#token': 'token', '#lease': 'leaseUntilMs' },
         values: { ':token': held.token, ':lease': held.leaseUntilMs ?? 0 },
       }),
+    /** Notes that AZRebalance runs again. Returns false if the lock has been taken since it was read as free. */
+    noteRebalancingResumed: ({ token }: LockRecord): Promise<boolean> =>
+      put('lock', { token }, { text: '#token = :token', names: { '#token': 'token' }, values: { ':token': token } }),
     readPause: (item: PauseItemName): Promise<PauseRecord | null> => get(item),
     /** Returns false if the item has changed since it was read. One that was written by hand has no token. */
     replacePause(item: PauseItemName, before: PauseRecord | null, after: PauseRecord): Promise<boolean> {

@@ -2,7 +2,7 @@
 
 import type { LockRecord } from '#model/record/record.ts';
 import { getReasonCode, type ReasonCode } from '#model/reports/reasons.ts';
-import { decideHousekeeping } from '#model/rules/housekeeping.ts';
+import { decideHousekeeping, type Finding } from '#model/rules/housekeeping.ts';
 import { getPauseReason, isLapsedDrill } from '#model/rules/lockRules.ts';
 import { sumWanted } from '#model/rules/regions.ts';
 import { mayBeDowngrading } from '#model/versions/hops.ts';
@@ -72,11 +72,13 @@ export function createHousekeeping(context: AgentContext): Housekeeping {
     const view = await readClusterView();
     if (view.state !== null) await workAlsoUnderLock(view.state);
     const pausedBy = getPauseReason('changeMembers', lock);
-    if (pausedBy !== null)
+    if (pausedBy !== null) {
+      if (view.state !== null && getPauseReason('removeDead', lock) === null) await removeDeadMember(view.state);
       return {
         ...paused(pausedBy, 'lockHeld'),
         ...(getPauseReason('dns', lock) === null ? { state: view.state } : { locked: view.state }),
       };
+    }
     if (view.state === null) return paused(view.reason, view.code);
     const aheadOfCluster = view.state.peers.find(
       (peer) => peer.healthy && mayBeDowngrading(peer.version, peer.clusterVersion),
@@ -85,12 +87,17 @@ export function createHousekeeping(context: AgentContext): Housekeeping {
       await endDowngrade(aheadOfCluster, context).catch((error: Error) =>
         log('downgrade not checked', { error: describeError(error) }, 'warn'),
       );
-    const { remove, findings } = decide(view.state);
+    const findings = await removeDeadMember(view.state);
+    return { round: { at: timestamp(), paused: null, findings }, state: view.state };
+  }
+
+  async function removeDeadMember(state: ClusterState): Promise<readonly Finding[]> {
+    const { remove, findings } = decide(state);
     if (remove !== null) {
       const taken = await turns.take(`remove ${remove.memberId}`, (turn) => removeInTurn(remove.memberId, turn));
       if (taken.busy !== null) log('removal postponed', { reason: taken.busy });
     }
-    return { round: { at: timestamp(), paused: null, findings }, state: view.state };
+    return findings;
   }
 
   function decide(state: ClusterState) {
@@ -106,7 +113,7 @@ export function createHousekeeping(context: AgentContext): Housekeeping {
   /** Checks the cluster and the lock again in the turn before it removes the member. */
   async function removeInTurn(memberId: string, turn: TurnInHand): Promise<{ changed: boolean; result: null }> {
     const view = await readClusterView('fresh');
-    const pausedBy = await readPauseReason('changeMembers', record);
+    const pausedBy = await readPauseReason('removeDead', record);
     if (view.state === null || pausedBy !== null) return { changed: false, result: null };
     const { state } = view;
     const { remove } = decide(state);

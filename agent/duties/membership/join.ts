@@ -8,7 +8,7 @@ import { isDormant } from '#model/record/dormant.ts';
 import type { LockRecord } from '#model/record/record.ts';
 import type { Start, TransportMode } from '#model/record/start.ts';
 import { getReasonCode, type ReasonCode } from '#model/reports/reasons.ts';
-import { decideJoin, type JoinDecision } from '#model/rules/joining.ts';
+import { decideJoin, findRequestedStart, type JoinDecision } from '#model/rules/joining.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { getPauseReason } from '#model/rules/lockRules.ts';
 import type { Need } from '#model/rules/regionReads.ts';
@@ -49,7 +49,7 @@ export async function join(
 ): Promise<MemberSpec | null> {
   const joiner = { ...context, mode, install };
   const { log, enter, clock } = joiner;
-  const hasOperationEnded = createOperationWatch();
+  const hasOperationEnded = createOperationWatch(joiner);
   const secondMember = createSecondMember(joiner);
   const logChange = logChanges(log);
   // Earlier answers may be from before the first member of a resumed cluster was launched.
@@ -69,14 +69,18 @@ type JoinStep =
   | { readonly spec: MemberSpec }
   | { readonly spec: null; readonly reason: string; readonly code: ReasonCode };
 
+function whyLockForbids({ identity }: Joiner, lock: LockRecord | null): string | null {
+  return identity.region === identity.homeRegion ? getPauseReason('joinAtHome', lock) : getPauseReason('join', lock);
+}
+
 /** Returns a function that reports whether an operation has ended since its first call. */
-function createOperationWatch(): (lock: LockRecord | null) => boolean {
+function createOperationWatch(joiner: Joiner): (lock: LockRecord | null) => boolean {
   let first: number | null = null;
   let underWay = false;
   return (lock) => {
     const token = lock?.token ?? 0;
     first ??= token;
-    const paused = getPauseReason('join', lock) !== null;
+    const paused = whyLockForbids(joiner, lock) !== null;
     underWay ||= paused;
     return !paused && (underWay || token !== first);
   };
@@ -96,7 +100,7 @@ async function takeNextStep(
   const [lock, dormant] = await Promise.all([record.readLock(), record.readDormant()]);
   // The cluster no longer has members, or its first member is not ready for others.
   if (hasOperationEnded(lock) || isDormant(dormant)) return 'outdated';
-  const paused = getPauseReason('join', lock);
+  const paused = whyLockForbids(joiner, lock);
   if (paused !== null) return wait(`${paused}: no instance joins until it is released`, 'lockHeld');
   const restartedBy = dormant?.claim?.instanceId ?? null;
   const first = await readClusterView(need);
@@ -110,7 +114,7 @@ async function takeNextStep(
   if (decision.action !== 'start' && blocksJoining(state.adoption)) return 'outdated';
   const obstacle = decision.action === 'add' ? await whyNotAdd(joiner, state) : null;
   if (obstacle !== null) return wait(obstacle);
-  const joinAs = lock?.holder === undefined ? undefined : lock.joinAs;
+  const joinAs = findRequestedStart(lock, state.members);
   const version = joinAs?.version ?? state.version;
   await install(version);
   if (decision.action === 'start')
@@ -197,7 +201,7 @@ async function changeInTurn(
   const view = await readClusterView(expected.action === 'add' ? 'capacity' : 'fresh');
   if (view.state === null) return { changed: false, result: view.reason };
   // An operation can have begun while the release was downloaded.
-  const paused = getPauseReason('join', await record.readLock());
+  const paused = whyLockForbids(joiner, await record.readLock());
   if (paused !== null) return { changed: false, result: paused };
   const { state } = view;
   if (blocksJoining(state.adoption)) return { changed: false, result: 'the adoption is being rolled back' };

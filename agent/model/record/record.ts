@@ -127,10 +127,21 @@ export interface LockRecord {
   readonly since?: number;
   /** How often the holder had been redriven when it got this token. Absent: never. */
   readonly redrives?: number;
+  /** How often the holder has planned again after a lost instance, since its last redrive. Absent: never. */
+  readonly replans?: number;
   /** ISO 8601 */
   readonly takenAt?: string;
-  /** Whether new instances may join while the lock is held. Set by operations that add instances. */
+  /** Whether new instances may join while the lock is held. */
   readonly allowsJoining?: boolean;
+  /**
+   * Whether the operation survives the replacement of a lost member. The agents then remove dead members, and instances
+   * of the home region join also without `allowsJoining`. Agents of earlier releases ignore the field, and wait.
+   */
+  readonly allowsRepairs?: boolean;
+  /** The instances with which the operation counts. One that leaves its group while it is listed here was lost. */
+  readonly instances?: readonly string[];
+  /** Regions in which an operation has suspended AZRebalance. A free lock keeps them until the process is resumed. */
+  readonly rebalancingSuspendedIn?: readonly string[];
   /** Whether members may restart for changed settings while the lock is held. Set by operations that wait for that. */
   readonly allowsRestarts?: boolean;
   /**
@@ -140,7 +151,7 @@ export interface LockRecord {
   readonly isDrill?: boolean;
   /** The member or instance that the operation has chosen last, for its halt and the status. Absent: none yet, or all are done. */
   readonly step?: OperationStep;
-  /** How members that join during the operation are started; absent: as the current ones. */
+  /** How a member that the operation adds to `instances` is started. Absent, and for a successor: as the current ones. */
   readonly joinAs?: Start;
   /**
    * Epoch milliseconds, renewed by the holder. An expired lease does not free the lock, except that of a drill: an operator
@@ -226,6 +237,8 @@ export interface RegionChangeRecord {
   readonly from: { readonly home: number; readonly second: number };
   readonly to: { readonly home: number; readonly second: number };
   readonly maxRoundTripMs: number;
+  /** Whether the round trips were accepted, and all members have the timing for them. */
+  readonly isMeasured?: boolean;
   /** ISO 8601 */
   readonly beganAt: string;
   /** ISO 8601; absent: in progress, or halted. */

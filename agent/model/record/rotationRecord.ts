@@ -1,6 +1,7 @@
 /**
  * The item of the cluster record that RotateInstances writes, and whether a rotation ended without restoring its group.
  */
+import { isOfHolder } from './lockHolder.ts';
 import type { LockRecord } from './record.ts';
 
 /**
@@ -25,6 +26,8 @@ export interface RotationRecord {
   readonly beganAt: string;
   /** Ids of the instances to replace. */
   readonly instances: readonly string[];
+  /** Regions in which one more instance may still be replaced, to balance the zones. Absent: none. */
+  readonly mayBalanceIn?: readonly string[];
   /** Original desired capacity of the group, which is restored at the end. */
   readonly desiredCapacity: number;
   /** Auto Scaling processes that the rotation suspended. */
@@ -51,6 +54,8 @@ export interface CurrentReplacement {
   /** Instances of the group before the new member was launched, which identify it. */
   readonly known: readonly string[];
   readonly newMember?: string;
+  /** Followers that may leave in place of `old`, if the new instance is in their zone. Absent once that is decided. */
+  readonly alternatives?: readonly string[];
   /** The old member is sick, and leaves before the new one joins. */
   readonly leavesFirst?: true;
   /** ISO 8601 */
@@ -73,7 +78,7 @@ export function whyRotationIsAbandoned(
   nowMs: number,
 ): { readonly reason: string } | null {
   if (rotation === null || rotation.restoredAt !== undefined || rotation.suspended.length === 0) return null;
-  if (lock?.holder === undefined || lock.token !== rotation.token)
+  if (lock?.holder === undefined || !isOfHolder(rotation, lock))
     return { reason: `the rotation of ${rotation.execution} no longer holds the lock` };
   const overdueMs = nowMs - (lock.leaseUntilMs ?? 0);
   return overdueMs > leaseToleranceMs

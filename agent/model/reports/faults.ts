@@ -72,6 +72,11 @@ const table = {
     disposition: 'halt',
     runbook: 'regions-too-far',
   },
+  InstanceLost: {
+    meaning: 'An instance was lost or replaced during the operation.',
+    disposition: 'halt',
+    runbook: 'instance-lost',
+  },
   NoNewMember: {
     meaning: 'No new member joined the cluster before the deadline.',
     disposition: 'halt',
@@ -154,7 +159,7 @@ const table = {
     runbook: 'members-disagree',
   },
   BootstrapMemberMissing: {
-    meaning: 'An instance that the bootstrap record names left the group before the cluster was created.',
+    meaning: 'So many of the first instances were lost that the others are no quorum.',
     disposition: 'halt',
     runbook: 'bootstrap-member-missing',
   },

@@ -68,6 +68,7 @@ export const headings = [
   'name-taken',
   'new-member-late',
   'no-leader',
+  'instance-lost',
   'no-new-member',
   'no-space',
   'old-names',

@@ -56,6 +56,14 @@ export function restartStateSeconds(times: MemberTimes): number {
   return withDrainMs(longestStepMs(times)) / 1000 + restartMarginSeconds;
 }
 
+/** How often one execution plans again after a lost instance. More losses have a cause that an operator must see. */
+export const mostReplans = 2;
+
+/** Returns how long an operation waits for the successor of a lost instance: the guarantee's ten minutes, and its join. */
+export function successorSeconds(times: MemberTimes): number {
+  return 600 + joinStateSeconds(times);
+}
+
 function longestStepMs(times: MemberTimes): number {
   return (times.memberHealthyTimeoutSeconds + dataSeconds(times)) * 1000;
 }

@@ -1,5 +1,6 @@
 /** Decides the next step of a new instance that joins a running cluster. Pure. */
 
+import type { LockRecord } from '../record/record.ts';
 import { getMinorFacts } from '../versions/minors.ts';
 import { whyDead } from './deadHosts.ts';
 import {
@@ -80,6 +81,16 @@ export function decideJoin(facts: JoinFacts): JoinDecision {
       `${self.region} has ${membersInRegion} members, but the desired capacity is ${wanted}: one has to leave first`,
     );
   return decideAddition(facts);
+}
+
+/**
+ * Returns how an operation wants a new member to start; undefined: with the lowest release that a member runs. That
+ * holds for the successor of a lost member, which must not advance an upgrade that an operator may have stopped.
+ */
+export function findRequestedStart(lock: LockRecord | null, members: readonly KnownMember[]): LockRecord['joinAs'] {
+  if (lock?.holder === undefined) return undefined;
+  const isMember = (instanceId: string): boolean => members.some(({ name }) => name === instanceId);
+  return (lock.instances ?? []).every(isMember) ? lock.joinAs : undefined;
 }
 
 /** Returns whether a member cannot leave before the new one has joined: the only one, or without learners one of two. */

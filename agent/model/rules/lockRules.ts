@@ -1,10 +1,12 @@
 /**
  * Decides which duties pause while an operation holds the lock. An operation plans with the members that it has read,
- * so duties that change or load them pause, unless the lock allows them (`allowsJoining`, `allowsRestarts`). Pure.
+ * so duties that change or load them pause, unless a field of the lock allows them. Pure.
  *
  * | duty | under the lock | reason | applied in agent/duties by |
  * | --- | --- | --- | --- |
  * | `join` | runs with `allowsJoining` | A new member changes the quorum. | membership/join.ts |
+ * | `joinAtHome` | as `join`, and with `allowsRepairs` | The instance that measures a second region waits, but a successor at home does not. | membership/join.ts |
+ * | `removeDead` | runs with `allowsRepairs` | The operation plans again. An instance that dies while it leaves has no successor to remove it. | membership/housekeeping.ts |
  * | `dns` | runs with `allowsJoining` | The leader's agent must update the records while instances are replaced. The clients' records always follow the members. | leaderWork.ts, membership/adoption.ts, membership/housekeeping.ts |
  * | `restart` | runs with `allowsRestarts` | The operation restarts members itself, one at a time. | settings/restartForSettings.ts |
  * | `serveRenewed` | as `restart`, and after the lease | A halted operation can hold the lock until the certificates that etcd has loaded expire. | settings/restartForSettings.ts |
@@ -35,6 +37,7 @@ export type PausingDuty = keyof typeof runsUnder;
 export type InterveningDuty = Extract<PausingDuty, `replace${string}` | 'takeAgentRelease'>;
 
 const allowsJoining = (lock: LockRecord) => lock.allowsJoining === true;
+const allowsRepairs = (lock: LockRecord) => lock.allowsRepairs === true;
 const allowsRestarts = (lock: LockRecord) => lock.allowsRestarts === true;
 const never = () => false;
 const isLeaseOver = ({ leaseUntilMs = 0 }: LockRecord, nowMs: number) => leaseUntilMs < nowMs;
@@ -42,6 +45,8 @@ const allowsUrgentRestarts = (lock: LockRecord, nowMs: number) => allowsRestarts
 
 const runsUnder = {
   join: allowsJoining,
+  joinAtHome: (lock: LockRecord) => allowsJoining(lock) || allowsRepairs(lock),
+  removeDead: allowsRepairs,
   dns: allowsJoining,
   restart: allowsRestarts,
   serveRenewed: allowsUrgentRestarts,
@@ -70,8 +75,8 @@ export function isLapsedDrill(lock: LockRecord, nowMs: number): boolean {
 }
 
 /** Returns the lock without a holder. The token stays, so that the next holder gets a greater one. */
-export function freed({ cluster, item, token }: LockRecord): LockRecord {
-  return { cluster, item, token };
+export function freed({ cluster, item, token, rebalancingSuspendedIn }: LockRecord): LockRecord {
+  return { cluster, item, token, ...(rebalancingSuspendedIn && { rebalancingSuspendedIn }) };
 }
 
 function isRunning(duty: PausingDuty, lock: LockRecord, nowMs: number): boolean {

@@ -79,7 +79,9 @@ async function joining(record: object): Promise<Partial<Description>> {
     reported = { phase, reason, code };
   };
   const clock = { sleep: () => Promise.reject(new Error('it waits')) };
-  await expect(join(contextWith({ record, enter, clock }), 'plain', async () => {})).rejects.toThrow('it waits');
+  await expect(join(contextWith({ record, enter, clock, identity: {} }), 'plain', async () => {})).rejects.toThrow(
+    'it waits',
+  );
   return reported;
 }
 
