@@ -36,7 +36,8 @@ export type Handler<Name extends TaskName> = (input: Tasks[Name]['input']) => Pr
 
 const { takeLock, releaseLock, storeRelease, explainFailure, awaitHealthyCluster, halt, takeLockAgain } = sharedTasks;
 const underLock = { takeLock, releaseLock, explainFailure };
-const resumable = { ...underLock, awaitHealthyCluster, halt, takeLockAgain };
+const { findLoss, checkStrength } = sharedTasks;
+const resumable = { ...underLock, awaitHealthyCluster, halt, takeLockAgain, findLoss, checkStrength };
 const { chooseMeasuringInstances, measureRoundTrips, recordTiming } = regionTasks;
 const { awaitNewMember, awaitNewMemberHealth, awaitMemberGone, restoreGroup } = replacementTasks;
 

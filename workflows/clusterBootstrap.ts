@@ -9,6 +9,7 @@
  *   Wait until every member is healthy [parts/awaitFirstHealth.ts] -> Confirm the membership
  *     -> Mark the cluster created -> Store the release if it is missing -> Cluster created
  *
+ *   a failure by a lost instance -> Continue without the lost members -> Wait until every member is healthy
  *   a failure -> Explain the failure -> Request invalid?
  *     yes -> Bootstrap refused
  *     no -> Bootstrap failed
@@ -87,6 +88,10 @@ export function clusterBootstrap(machine: MachineScope, props: ClusterBootstrapP
   state.awaitEveryMember.next(state.confirmMembership).next(state.markCreated).next(state.storeReleaseLater);
   state.storeReleaseLater.next(state.created);
 
+  state.awaitEveryMember.addCatch(state.dropLost, onLoss);
+  state.confirmMembership.addCatch(state.dropLost, onLoss);
+  state.dropLost.next(state.awaitEveryMember);
+
   // The agents also download releases themselves, and their network may be better.
   state.storeRelease.addCatch(state.findInstances, { errors: [...releaseNotReachable.errors], ...ignored });
   // The cluster is created, even if this state fails. The next upgrade stores its release too.
@@ -99,6 +104,7 @@ export function clusterBootstrap(machine: MachineScope, props: ClusterBootstrapP
       state.findInstances,
       state.writeRecord,
       state.awaitEveryMember,
+      state.dropLost,
       state.confirmMembership,
       state.markCreated,
     ],
@@ -117,12 +123,22 @@ const hasFailedAtRequest = Condition.and(
   Condition.stringEquals('$.explanation.error', invalidInput),
 );
 const ignored = { resultPath: JsonPath.DISCARD } as const;
+const onLoss = { errors: ['InstanceLost' satisfies FaultName], ...ignored };
 
 /** The record must contain the timing before the first member reads it. */
 function measureAndRecordTiming(machine: MachineScope, props: ClusterBootstrapProps, state: States): Chain {
   const measuring = measureRoundTrips(machine, props);
-  const record = step(machine, 'Record the timing', 'recordTiming', { execution, measured: '$.measured' }, '$.timing');
+  const record = step(
+    machine,
+    'Record the timing',
+    'recordTiming',
+    { execution, measured: '$.measured', found: '$.found.instances[*].instanceId' },
+    '$.timing',
+  );
   measuring.last.next(record);
+  // No record names the instances yet.
+  measuring.last.addCatch(state.waitForInstances, onLoss);
+  record.addCatch(state.waitForInstances, onLoss);
   catchFailures([...measuring.states, record], state.explainFailure);
   return Chain.custom(measuring.first, [record], record);
 }
@@ -207,11 +223,12 @@ function createStates(machine: MachineScope, props: ClusterBootstrapProps) {
       },
       resultPath: '$.healthy',
     }).itemProcessor(awaitFirstHealth(machine, memberHealthyTimeoutSeconds)),
+    dropLost: step(machine, 'Continue without the lost members', 'dropLostMembers', { record: '$.record' }, '$.record'),
     confirmMembership: step(
       machine,
       'Confirm the membership',
       'confirmMembership',
-      { members: '$.healthy' },
+      { members: '$.healthy', record: '$.record' },
       '$.membership',
     ),
     markCreated: step(

@@ -17,13 +17,16 @@
  *     no -> End the region change -> Release the lock -> Regions changed
  *
  *   a failure before the lock -> Explain the refusal ... Change refused [parts/underLock.ts]
- *   a failure under the lock -> Explain the failure ... Change halted with the lock held [parts/redrive.ts]
+ *   a failure under the lock -> Look for a lost instance [parts/continueAfterLoss.ts] -> Continue after a loss?
+ *     yes -> Check for full strength ... Begin the region change
+ *     no -> Explain the failure ... Change halted with the lock held [parts/redrive.ts]
  *   a failure because the regions are too far apart -> Remove the measuring instance -> End the refused change
  *     -> Explain the refusal after measuring -> Release the lock after the refusal -> Change refused after measuring
  *
  * The current regions of the members determine the next step. {"action": "resume"} continues a halted change,
  * {"action": "rollBack"} reverses it, and {"action": "abandon"} ends it.
  */
+
 import {
   Choice,
   Condition,
@@ -36,6 +39,7 @@ import {
 import type { LambdaInvoke } from 'aws-cdk-lib/aws-stepfunctions-tasks';
 import type { FaultName } from '#model/reports/faults.ts';
 import { dataSeconds, type MemberTimes } from '#model/rules/deadlines.ts';
+import { continueAfterLoss, longestLossesSeconds } from './parts/continueAfterLoss.ts';
 import { catchFailures, caught, explainFailure, failExplained } from './parts/failures.ts';
 import { longestMeasuringSeconds, measureRoundTrips } from './parts/measureRoundTrips.ts';
 import type { LockHolderPaths } from './parts/memberWaits.ts';
@@ -70,7 +74,7 @@ export function multiregionMigration(machine: MachineScope, times: MemberTimes):
   state.end.next(state.releaseLock).next(state.changed);
   state.endAbandoned.next(state.releaseAbandoned).next(state.abandoned);
 
-  // A failure before the lock changes nothing. One under the lock halts the change, and a redrive plans again.
+  // A failure before the lock changes nothing. One under the lock halts the change, unless an instance was lost.
   catchFailures([state.checkRequest, state.plan, state.takeLock], state.explainRefusal);
   const refuse = refuseAfterMeasuring(machine, holder, state.halt.explain);
   state.setTimingForTwo.addCatch(refuse, { errors: ['RegionsTooFar' satisfies FaultName], ...caught });
@@ -89,7 +93,14 @@ export function multiregionMigration(machine: MachineScope, times: MemberTimes):
       state.endAbandoned,
       state.releaseAbandoned,
     ],
-    state.halt.explain,
+    continueAfterLoss(machine, {
+      of: 'MultiregionMigration',
+      frame: state,
+      holder,
+      times,
+      work: state.begin,
+      giveUp: state.halt.explain,
+    }),
   );
   resumeAfterRedrive(machine, state.halt, state, state.begin);
 
@@ -190,7 +201,9 @@ const otherTasksSeconds = 3_600;
 /** Returns the timeout of the whole machine in seconds. It exceeds the sum of all waits. */
 export function longestRegionChangeSeconds(times: MemberTimes): number {
   const timing = 2 * (1 + lostCallback.maxAttempts) * timingSeconds(times);
-  return mostMoves * longestMoveSeconds(times) + timing + longestMeasuringSeconds(times) + otherTasksSeconds;
+  const preparation = timing + longestMeasuringSeconds(times);
+  const losses = longestLossesSeconds(times, preparation + longestMoveSeconds(times));
+  return preparation + mostMoves * longestMoveSeconds(times) + losses + otherTasksSeconds;
 }
 
 /**

@@ -17,11 +17,14 @@
  *     no -> End the upgrade -> Release the lock -> Cluster upgraded
  *
  *   a failure before the lock -> Explain the refusal ... Upgrade refused [parts/underLock.ts]
- *   a failure under the lock -> Explain the failure ... Upgrade halted with the lock held [parts/redrive.ts]
+ *   a failure under the lock -> Look for a lost instance [parts/continueAfterLoss.ts] -> Continue after a loss?
+ *     yes -> Check for full strength ... Begin the upgrade
+ *     no -> Explain the failure ... Upgrade halted with the lock held [parts/redrive.ts]
  *
  * The releases that the members run determine the next step. {"action": "resume"} continues a halted upgrade,
  * {"action": "rollBack"} reverses the current hop, and {"action": "abandon"} ends the upgrade.
  */
+
 import {
   Choice,
   Condition,
@@ -33,6 +36,7 @@ import {
 import type { StepFunctionsStartExecution } from 'aws-cdk-lib/aws-stepfunctions-tasks';
 import type { ClusterTimes } from '#model/rules/deadlines.ts';
 import { minors } from '#model/versions/versions.ts';
+import { continueAfterLoss, longestLossesSeconds } from './parts/continueAfterLoss.ts';
 import { catchFailures } from './parts/failures.ts';
 import { resumeAfterRedrive } from './parts/redrive.ts';
 import { asksForDryRun, createLockStates, haltResumably, leaseSeconds, releaseLock, token } from './parts/underLock.ts';
@@ -73,7 +77,7 @@ export function rollingUpgrade(machine: MachineScope, props: RollingUpgradeProps
   state.end.next(state.releaseLock).next(state.upgraded);
   state.endAbandoned.next(state.releaseAbandoned).next(state.abandoned);
 
-  // A failure before the lock changes nothing. One under the lock halts the upgrade, and a redrive plans again.
+  // A failure before the lock changes nothing. One under the lock halts the upgrade, unless an instance was lost.
   catchFailures([state.checkRequest, state.plan, state.takeLock], state.explainRefusal);
   catchFailures(
     [
@@ -87,13 +91,21 @@ export function rollingUpgrade(machine: MachineScope, props: RollingUpgradeProps
       state.endAbandoned,
       state.releaseAbandoned,
     ],
-    state.halt.explain,
+    continueAfterLoss(machine, {
+      of: 'RollingUpgrade',
+      frame: state,
+      holder,
+      times: props,
+      work: state.begin,
+      giveUp: state.halt.explain,
+    }),
   );
   resumeAfterRedrive(machine, state.halt, state, state.begin);
 
   return state.receiveRequest;
 }
 
+const holder = { execution, token, leaseSeconds } as const;
 const asksToAbandon = Condition.stringEquals('$.request.action', 'abandon');
 const asksForPause = Condition.booleanEquals('$.request.pauseBetweenHops', true);
 const hasNoHop = Condition.stringEquals('$.next.step', 'done');
@@ -101,7 +113,6 @@ const wasLastHop = Condition.numberLessThanEquals('$.next.remaining', 1);
 
 function createStates(machine: MachineScope, props: RollingUpgradeProps) {
   const { scope } = machine;
-  const holder = { execution, token, leaseSeconds } as const;
   const request = '$.request';
   const report = '$.report';
   return {
@@ -110,7 +121,10 @@ function createStates(machine: MachineScope, props: RollingUpgradeProps) {
     plan: step(machine, stateNames.planUpgrade, 'planUpgrade', { execution, request }, '$.plan'),
     begin: step(machine, 'Begin the upgrade', 'beginUpgrade', { ...holder, request, plan: '$.plan' }),
     // The plan cannot decide this: a task of a stopped execution can change the group until the lock is taken.
-    restoreGroup: step(machine, 'Restore the scaling group if needed', 'restoreGroup', holder),
+    restoreGroup: step(machine, 'Restore the scaling group if needed', 'restoreGroup', {
+      ...holder,
+      isBeginning: true,
+    }),
     upgradeOrAbandon: new Choice(scope, 'Upgrade or abandon?', otherwiseMeans('upgrade')),
 
     chooseHop: step(machine, 'Choose the next hop', 'chooseHop', { ...holder, request }, '$.next'),
@@ -148,6 +162,7 @@ function startHop(
       hop: JsonPath.objectAt('$.next.hop'),
       members: JsonPath.objectAt('$.next.members'),
       backups: JsonPath.objectAt('$.next.backups'),
+      unprepared: JsonPath.objectAt('$.next.unprepared'),
       v2Member: JsonPath.stringAt('$.next.v2Member'),
       strategy: JsonPath.stringAt('$.next.strategy'),
       // The first choice has no previous member.
@@ -164,7 +179,8 @@ const otherTasksSeconds = 3_600;
 
 /** Returns the timeout of the whole machine in seconds. It exceeds the sum of all hops. */
 export function longestUpgradeSeconds(times: ClusterTimes): number {
-  const seconds = mostHops * longestHopSeconds(times) + otherTasksSeconds;
+  const seconds =
+    mostHops * longestHopSeconds(times) + longestLossesSeconds(times, longestHopSeconds(times)) + otherTasksSeconds;
   // Step Functions ends an execution after one year.
   return Math.min(seconds, 360 * 86_400);
 }

@@ -8,24 +8,28 @@
  *       -> Restore the scaling group -> Release the lock -> Instances rotated
  *
  *   a failure before the lock -> Explain the refusal ... Rotation refused [parts/underLock.ts]
- *   a failure under the lock -> Restore the scaling group after the failure -> Check the cluster after the failure
- *     -> Explain the failure -> Cluster state clear?
- *       yes -> Release the lock after the failure -> Rotation failed
- *       no -> Execution redriven? -> Rotation failed with the lock held [parts/redrive.ts]
+ *   a failure under the lock -> Look for a lost instance [parts/continueAfterLoss.ts] -> Continue after a loss?
+ *     yes -> Check for full strength ... Replace the instances
+ *     no -> Restore the scaling group after the failure -> Check the cluster after the failure
+ *       -> Explain the failure -> Cluster state clear?
+ *         yes -> Release the lock after the failure -> Rotation failed
+ *         no -> Execution redriven? -> Rotation failed with the lock held [parts/redrive.ts]
  *   a failure to restore or to check -> Mark the cluster state as unclear -> Explain the failure
  *   a failure to release the lock -> Mark the lock as held -> Execution redriven?
  *
  * The machine is idempotent: the record contains the finished replacements and the changes to the group that must be
  * undone.
  */
+
 import { Choice, Condition, type IChainable, JsonPath, Parallel, Pass, Succeed } from 'aws-cdk-lib/aws-stepfunctions';
 import type { ClusterTimes } from '#model/rules/deadlines.ts';
 import { longestPauseSeconds } from '#model/versions/upgradeStep.ts';
+import { longestLossesSeconds } from './parts/continueAfterLoss.ts';
 import { explainHalt, failExplained, formatHaltCause } from './parts/failures.ts';
 import type { LockHolderPaths } from './parts/memberWaits.ts';
-import { haltUntilRedrive } from './parts/redrive.ts';
-import { longestReplacementSeconds, replaceInstances } from './parts/replaceInstances.ts';
-import { type LockedOperation, leaseSeconds, releaseLock, token, underLock } from './parts/underLock.ts';
+import { haltUntilRedrive, type ResumableHalt } from './parts/redrive.ts';
+import { countMostReplacements, longestReplacementSeconds, replaceInstances } from './parts/replaceInstances.ts';
+import { leaseSeconds, releaseLock, token, underLock } from './parts/underLock.ts';
 import { yes } from './states/choices.ts';
 import { execution, type MachineScope, step } from './states/step.ts';
 
@@ -37,7 +41,8 @@ const otherTasksSeconds = 1_800;
  * reports the reason.
  */
 export function longestRotationSeconds(props: ClusterTimes): number {
-  return props.members * (longestReplacementSeconds(props) + longestPauseSeconds) + otherTasksSeconds;
+  const eachSeconds = longestReplacementSeconds(props) + longestPauseSeconds;
+  return countMostReplacements(props) * eachSeconds + longestLossesSeconds(props, eachSeconds) + otherTasksSeconds;
 }
 
 /** Returns the definition of the state machine. */
@@ -56,13 +61,15 @@ export function rotateInstances(machine: MachineScope, props: ClusterTimes): ICh
 
   replace.next(restore).next(release).next(rotated);
 
+  const { afterFailure, halt } = handleFailure(machine, holder);
   return underLock(machine, {
     purpose: 'RotateInstances',
     leaseSeconds,
     allowsJoining: true,
     checks: [check, plan],
     work: replace,
-    ...handleFailure(machine, holder),
+    afterFailure,
+    resumption: { halt, holder, times: props },
   });
 }
 
@@ -70,7 +77,10 @@ export function rotateInstances(machine: MachineScope, props: ClusterTimes): ICh
  * Returns the states after a failure. They restore the group. The lock stays held only if an operator has to check
  * the cluster first, or if it cannot be released.
  */
-function handleFailure(machine: MachineScope, holder: LockHolderPaths): Pick<LockedOperation, 'afterFailure' | 'halt'> {
+function handleFailure(
+  machine: MachineScope,
+  holder: LockHolderPaths,
+): { afterFailure: IChainable; halt: ResumableHalt } {
   const { scope } = machine;
   const restore = step(machine, 'Restore the scaling group after the failure', 'restoreGroup', holder);
   const judge = step(machine, 'Check the cluster after the failure', 'judgeCluster', { execution }, '$.judgement');

@@ -2,7 +2,11 @@
  * UpgradeHop upgrades every member to the next release, one by one, under the lock that RollingUpgrade holds.
  *
  *   Started by an operation? [parts/request.ts]
- *     yes -> Store the release -> Install the release on every member -> Back up the cluster -> Prepare the data?
+ *     yes -> Store the release -> Install the release on every member -> Back up the cluster -> Successors to prepare?
+ *   Successors to prepare?
+ *     no -> Prepare the data?
+ *     yes -> Prepare the successors one by one
+ *       inside -> Restart the successor with a low snapshot count -> Take a raft snapshot on the successor
  *   Prepare the data?
  *     v2 keys must go -> Delete the keys of the v2 store
  *     v2 store must be empty -> Check that the v2 store of every member is empty
@@ -31,10 +35,13 @@
  *   a failure -> Restore the scaling group after the failure -> Stop instances from joining after the failure
  *     -> Explain the failure
  *
+ * The successor of a lost member can join at any time, with the lowest release that a member runs.
+ *
  * The hop from 2.3.7 to 3.0 is the exception. A new 3.0 member panics on the snapshot that a 2.3 leader sends it (etcd
  * issue 5664). So the new members join with 2.3.7, and are then upgraded one by one. The rule is `swapOnly` in
  * agent/model/versions/hops.ts, which also has the rules of the other hops.
  */
+
 import {
   type Chain,
   Choice,
@@ -62,7 +69,7 @@ import {
 } from './parts/eachMember.ts';
 import { catchFailures, caught, explainHalt, failNested } from './parts/failures.ts';
 import type { LockHolderPaths } from './parts/memberWaits.ts';
-import { longestReplacementSeconds, replaceInstancesInLoop } from './parts/replaceInstances.ts';
+import { countMostReplacements, longestReplacementSeconds, replaceInstancesInLoop } from './parts/replaceInstances.ts';
 import { requireCallersLock } from './parts/request.ts';
 import { otherwiseMeans, yes } from './states/choices.ts';
 import { longestBriefly, lostCallback, unreachableBriefly } from './states/retryPolicies.ts';
@@ -84,7 +91,7 @@ export function upgradeHop(machine: MachineScope, props: ClusterTimes, strategy:
   const explain = explainHalt(machine, holder.execution);
   const hop = { machine, props, holder, explain };
 
-  const prepared = installRelease(hop).next(backUp(hop)).next(prepareData(hop));
+  const prepared = installRelease(hop).next(backUp(hop)).next(prepareSuccessors(hop)).next(prepareData(hop));
   const ready = strategy === 'replace' ? prepared.next(replaceAllInstances(hop)) : prepared;
   const steps = ready.next(upgradeMembers(hop)).next(finishHop(hop));
 
@@ -118,6 +125,23 @@ function backUp(hop: HopScope): MapState {
   return forEach(hop, stateNames.backUpCluster, backUpOne, '$.backups', '$.backedUp');
 }
 
+/** A member that has replaced a lost one takes the raft snapshot that the others took before this hop. */
+function prepareSuccessors(hop: HopScope): Chain {
+  const { scope } = hop.machine;
+  const restart = command(hop, 'Restart the successor with a low snapshot count', 'upgradeMember');
+  const takeSnapshot = command(hop, 'Take a raft snapshot on the successor', 'takeRaftSnapshot');
+  const prepare = new MapState(scope, 'Prepare the successors one by one', {
+    itemsPath: '$.unprepared',
+    maxConcurrency: 1,
+    itemSelector: selectItem('$$.Map.Item.Value.hop', '$$.Map.Item.Value.member'),
+    resultPath: JsonPath.DISCARD,
+  });
+  prepare.itemProcessor(restart.next(takeSnapshot)).addCatch(hop.explain, caught);
+  return new Choice(scope, 'Successors to prepare?')
+    .when(Condition.isPresent('$.unprepared[0]'), prepare, yes)
+    .afterwards({ includeOtherwise: true });
+}
+
 /** Only the hops to 3.6 and downgrades need one of these steps. */
 function prepareData(hop: HopScope): Chain {
   const deleteKeys = command(hop, stateNames.deleteV2Keys, 'deleteV2Keys', { member: '$.v2Member' });
@@ -149,7 +173,10 @@ function replaceAllInstances({ machine, holder, props, explain }: HopScope): Cha
   }).branch(replaceInstancesInLoop(machine, holder, props));
   const restore = step(machine, stateNames.restoreGroup, 'restoreGroup', holder);
   const close = step(machine, stateNames.stopJoining, 'stopJoining', holder);
-  const restoreAfter = step(machine, stateNames.restoreGroupAfterFailure, 'restoreGroup', holder);
+  const restoreAfter = step(machine, stateNames.restoreGroupAfterFailure, 'restoreGroup', {
+    ...holder,
+    failure: caught.resultPath,
+  });
   const closeAfter = step(machine, stateNames.stopJoiningAfterFailure, 'stopJoining', holder);
 
   const steps = admit.next(joinsWithNewRelease).next(replace).next(restore).next(close);
@@ -244,15 +271,20 @@ function forEach(
   itemsPath: Path = '$.members',
   resultPath: string = JsonPath.DISCARD,
 ): MapState {
-  const itemSelector = {
-    execution: JsonPath.objectAt('$.execution'),
-    token: JsonPath.objectAt('$.token'),
-    hop: JsonPath.objectAt('$.hop'),
-    member: JsonPath.objectAt('$$.Map.Item.Value'),
-  };
+  const itemSelector = selectItem('$.hop', '$$.Map.Item.Value');
   return new MapState(machine.scope, state, { itemsPath, itemSelector, resultPath })
     .itemProcessor(inner)
     .addCatch(explain, caught);
+}
+
+/** Returns the input of a `command` inside a Map state. */
+function selectItem(hop: Path, member: Path): Record<string, unknown> {
+  return {
+    execution: JsonPath.objectAt('$.execution'),
+    token: JsonPath.objectAt('$.token'),
+    hop: JsonPath.objectAt(hop),
+    member: JsonPath.objectAt(member),
+  };
 }
 
 const otherTasksSeconds = 1_800;
@@ -260,7 +292,10 @@ const otherTasksSeconds = 1_800;
 /** Returns the longest duration of one hop in seconds. */
 export function longestHopSeconds(props: ClusterTimes): number {
   const wait = (1 + lostCallback.maxAttempts) * restartStateSeconds(props) + longestBriefly;
-  const replacements = props.members * longestReplacementSeconds(props);
+  const replacements = countMostReplacements(props) * longestReplacementSeconds(props);
   const pauses = props.members * (longestHealthSeconds + longestPauseSeconds);
-  return (props.members + 3) * wait + replacements + pauses + 2 * hopBackup.stateSeconds + otherTasksSeconds;
+  const preparations = 2 * props.members * wait;
+  return (
+    (props.members + 3) * wait + preparations + replacements + pauses + 2 * hopBackup.stateSeconds + otherTasksSeconds
+  );
 }

@@ -69,6 +69,7 @@ function stateOf(region: string, name: string, group: AutoScalingGroup): GroupSt
     minSize,
     maxSize,
     desiredCapacity,
+    zones: group.AvailabilityZones,
     suspendedProcesses: (group.SuspendedProcesses ?? []).map(({ ProcessName }) => ProcessName ?? ''),
     instances: (group.Instances ?? []).map((instance) => ({
       instanceId: instance.InstanceId ?? '',

@@ -187,6 +187,11 @@ export function replaceBootstrap({ clusterToken }: BootstrapRecord, after: Boots
   return put('bootstrap', after, { text, names: { '#token': 'clusterToken' }, values: { ':token': clusterToken } });
 }
 
+/** Writes the claim of a member that was lost before its first start. Returns false if it has one. */
+export function writeStartedOnce(instanceId: string, zone: string): Promise<boolean> {
+  return put(`started#${instanceId}`, { claim: 'never started', claimedAt: new Date().toISOString(), zone }, isAbsent);
+}
+
 /** Sets `createdAt` if it is not set. Returns whether it was written. */
 export function writeCreatedOnce(createdAt: string): Promise<boolean> {
   const update = new UpdateItemCommand({

@@ -1,4 +1,5 @@
 /** Tasks that check whether all members are healthy and in the same cluster. */
+
 import { isDormant } from '#model/record/dormant.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { describeShortfalls, noSpaceText } from '#model/rules/restoredCluster.ts';
@@ -7,50 +8,68 @@ import { readDormant } from '../aws/record.ts';
 import { sendToAgent, startCommand } from '../aws/runCommand.ts';
 import type { Handler } from '../operations.ts';
 import { commandId } from '../shared/decide/commandIds.ts';
+import { describeLost } from '../shared/decide/strength.ts';
+import { failIfLost, unlessLost } from '../shared/lostInstances.ts';
 import { judgeAgreement } from './decide/agreement.ts';
 import { deriveCommandState } from './decide/commandState.ts';
+import type { DescribeMemberInput } from './tasks.ts';
 
 /**
  * Sends the command to wait until etcd is healthy.
- * @throws Fault as startCommand
+ * @throws Fault as startCommand and unlessLost
  */
 export const awaitMemberHealth: Handler<'awaitMemberHealth'> = async (input) => {
-  const { execution, attempt, member, members, etcdVersion, taskToken } = input;
+  const { member, members, etcdVersion, taskToken } = input;
   const dormant = await readDormant();
   // Agents that record no alarms reject the field.
   const isRestored = isDormant(dormant) || dormant?.alarms !== undefined;
-  return startCommand(member.instanceId, {
+  const started = startCommand(member.instanceId, {
     command: 'awaitHealthy',
-    id: commandId(execution, 'awaitHealthy', member.name, attempt),
+    id: getWaitId(input),
     input: { members, etcdVersion, timeoutMs: memberHealthyTimeoutMs(), ...(isRestored && { isRestored }) },
     taskToken,
   });
+  return unlessLost(member.instanceId, started);
 };
+
+/** After a loss, the wait for the first members is followed by one that accepts any member list. */
+function getWaitId({ execution, attempt, member, members }: DescribeMemberInput): string {
+  return commandId(execution, 'awaitHealthy', members?.length === 0 ? `${member.name}-any` : member.name, attempt);
+}
 
 /**
  * Reads the status of a command from the agent's ledger after a lost callback.
  * @throws Fault as awaitMemberHealth
  */
-export const describeMember: Handler<'describeMember'> = async ({ execution, attempt, member }) => {
-  const asked = commandId(execution, 'awaitHealthy', member.name, attempt);
+export const describeMember: Handler<'describeMember'> = async (input) => {
+  const { attempt, member } = input;
+  const asked = getWaitId(input);
   // The id contains the time: for a repeated id, the agent would return the result of the first query.
   const id = `${asked}/describe/${Date.now()}`;
-  const reply = await sendToAgent(member.instanceId, { command: 'describe', id, input: { commandId: asked } });
+  const sent = sendToAgent(member.instanceId, { command: 'describe', id, input: { commandId: asked } });
+  const reply = await unlessLost(member.instanceId, sent);
   return deriveCommandState(reply.entry, member.name, attempt);
 };
 
 /**
  * Checks that all members report the same cluster, and adds what a start from stored data has not achieved.
- * @throws Fault `MembersDisagree`, with the differences
+ * @throws Fault `MembersDisagree`, with the differences; `InstanceLost`
  */
-export const confirmMembership: Handler<'confirmMembership'> = async ({ members }) => {
-  const agreement = judgeAgreement(members);
+export const confirmMembership: Handler<'confirmMembership'> = async ({ members, record }) => {
+  const lost = record?.lost ?? [];
+  if (record !== undefined) await failIfLost(members.map(({ member }) => member));
+  // In a cluster with stored data, members join one by one, and so do the successors.
+  const isOptional = (name: string): boolean => lost.includes(name) || (lost.length > 0 && record?.state === 'created');
+  const agreement = judgeAgreement(members, isOptional);
   if (agreement.verdict === 'disagreed') throw new Fault('MembersDisagree', agreement.reasons.join('; '));
   const { verdict: _, ...membership } = agreement;
   const dormant = await readDormant();
   const warnings = [
+    ...(lost.length > 0
+      ? [`${describeLost(lost)} during the bootstrap: the agents replace lost members within minutes`]
+      : []),
     ...(members.some(({ hasNoSpace }) => hasNoSpace) ? [noSpaceText] : []),
     ...(dormant === null ? [] : describeShortfalls(dormant)),
   ];
-  return { ...membership, ...(warnings.length > 0 && { warnings }) };
+  return { ...membership, ...(lost.length > 0 && { lost }), ...(warnings.length > 0 && { warnings }) };
 };

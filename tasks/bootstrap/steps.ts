@@ -27,6 +27,7 @@ import { isAbandoned } from './abandoned.ts';
 import { checkBootstrapInput } from './decide/bootstrapRequest.ts';
 import { searchRegions, toBootstrapMember } from './decide/members.ts';
 import { deriveRecordState, listMissingMembers } from './decide/recordState.ts';
+import { claimLostMembers, dropLostMembers } from './lostMembers.ts';
 import type { FoundInstance } from './tasks.ts';
 
 /**
@@ -43,7 +44,7 @@ export const checkRequest: Handler<'checkRequest'> = async ({ request, startTime
  * Returns the state of the bootstrap record. A record whose instances are all terminated counts as absent, if the
  * cluster was never created.
  * @throws Fault `PreflightFailed` if the instances wait for an adoption, or it is not complete
- * @throws Fault `BootstrapMemberMissing` if only some of its instances left the group before the cluster was created
+ * @throws Fault `BootstrapMemberMissing` as dropLostMembers
  */
 export const readClusterRecord: Handler<'readClusterRecord'> = async () => {
   const record = await readBootstrap();
@@ -60,15 +61,8 @@ export const readClusterRecord: Handler<'readClusterRecord'> = async () => {
   const state = deriveRecordState(record);
   if (record === null || state.state !== 'written') return state;
   const missing = listMissingMembers(record, stayingIds(await readGroups()));
-  if (missing.length > 0) {
-    if (await isAbandoned(record)) return deriveRecordState(null);
-    const others = record.members.map(({ instanceId }) => instanceId).filter((id) => !missing.includes(id));
-    throw new Fault(
-      'BootstrapMemberMissing',
-      `the bootstrap record of cluster ${record.cluster} contains ${missing.join(', ')}, which left the Auto Scaling group before the cluster was created. ${others.length === 0 ? 'EC2 has not terminated all of its instances yet: wait' : `Terminate ${others.join(', ')} as well, wait until EC2 has terminated all of them`}, then start ClusterBootstrap again`,
-    );
-  }
-  return state;
+  if (missing.length === 0) return state;
+  return (await isAbandoned(record)) ? deriveRecordState(null) : dropLostMembers({ record: state });
 };
 
 /**
@@ -176,6 +170,7 @@ export const writeBootstrapRecord: Handler<'writeBootstrapRecord'> = async ({
  */
 export const markCreated: Handler<'markCreated'> = async ({ execution, membership }) => {
   const at = new Date().toISOString();
+  await claimLostMembers(membership.lost ?? []);
   const marked = await writeCreatedOnce(at);
   const createdAt = (await readBootstrap())?.createdAt;
   if (createdAt === undefined) {

@@ -14,7 +14,9 @@ export interface BootstrapTasks {
   };
   awaitMemberHealth: { input: AwaitMemberHealthInput; output: { commandId: string } };
   describeMember: { input: DescribeMemberInput; output: CommandState };
-  confirmMembership: { input: { members: readonly HealthyMember[] }; output: Membership };
+  dropLostMembers: { input: { record: RecordState }; output: RecordState };
+  /** Executions of earlier releases send no `record`. */
+  confirmMembership: { input: { members: readonly HealthyMember[]; record?: RecordState }; output: Membership };
   markCreated: { input: { execution: string; membership: Membership }; output: { createdAt: string } };
 }
 
@@ -33,6 +35,8 @@ export interface RecordState {
   readonly names: readonly string[];
   /** Release that every member must run, as X.Y.Z. Null once the cluster was created, because upgrades change it. */
   readonly etcdVersion: string | null;
+  /** Instances that were lost during the bootstrap, and are not in `members`. Absent: none. */
+  readonly lost?: readonly string[];
 }
 
 export type RecordedMember = Pick<BootstrapRecord['members'][number], 'name' | 'instanceId'>;
@@ -66,6 +70,8 @@ export interface DescribeMemberInput {
   execution: string;
   attempt: number;
   member: RecordedMember;
+  /** As in the command. Absent in executions of earlier releases. */
+  members?: readonly string[];
 }
 
 export interface CommandState {
@@ -83,17 +89,22 @@ export interface Membership {
   readonly etcdVersion: string;
   readonly members: readonly string[];
   readonly leader: string | null;
-  /** What a cluster with stored data refuses, and what it has less of than was promised. Absent: nothing. */
+  /** As in `RecordState`. */
+  readonly lost?: readonly string[];
+  /** What the cluster refuses, and what it has less of than was promised. Absent: nothing. */
   readonly warnings?: readonly string[];
 }
+
+const findingLosses = ['describeGroup', 'describeInstances'] as const;
 
 export const bootstrapTasks: Permissions<BootstrapTasks> = {
   checkRequest: [],
   readClusterRecord: ['readRecord', 'describeGroup', 'describeInstances'],
   findInstances: ['describeGroup', 'describeInstances'],
   writeBootstrapRecord: ['readRecord', 'writeRecord', 'describeInstances'],
-  awaitMemberHealth: ['readRecord', 'sendCommand'],
-  describeMember: ['sendCommand'],
-  confirmMembership: ['readRecord'],
+  awaitMemberHealth: ['readRecord', 'sendCommand', ...findingLosses],
+  describeMember: ['sendCommand', ...findingLosses],
+  dropLostMembers: ['readRecord', ...findingLosses],
+  confirmMembership: ['readRecord', ...findingLosses],
   markCreated: ['readRecord', 'writeRecord', 'updateRecord', 'protectTable'],
 };

@@ -10,8 +10,8 @@ import { isOwnStep } from './decide/stops.ts';
 import { recordStop } from './stops.ts';
 
 /**
- * Abandons a halted operation of this or an earlier Maintenance. No operator is there to decide, and the agents replace
- * a lost member only while the lock is free. Members of different images and patch releases can run side by side.
+ * Abandons a halted operation of this or an earlier Maintenance. No operator is there to decide, and some repairs of the
+ * agents run only while the lock is free. Members of different images and patch releases can run side by side.
  * An upgrade that an operator has stopped keeps its lock, so that the operator can roll it back.
  */
 export const handler: Handler<'freeOwnLock'> = async ({ execution, run, progress }) => {

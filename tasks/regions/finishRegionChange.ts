@@ -1,6 +1,8 @@
 import type { RegionChangeRecord } from '#model/record/record.ts';
+import { readGroups } from '../aws/group.ts';
 import { audit } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
+import { warnOfZones } from '../shared/decide/zones.ts';
 import { renewLease } from '../shared/lease.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { listNextSteps } from './decide/regionChange.ts';
@@ -11,8 +13,9 @@ export const handler: Handler<'finishRegionChange'> = async (input) => {
   const { execution, token, steps } = input;
   await renewLease(input);
   const record = await readOwnRecord('regions', token);
+  const zones = warnOfZones(await readGroups());
   const ended = await endRegionChange(record, execution, 'ended');
-  return { ...ended, abandoned: false, done: steps, next: listNextSteps(record) };
+  return { ...ended, abandoned: false, done: steps, next: listNextSteps(record), ...zones };
 };
 
 /** Records the end. Idempotent. */

@@ -1,11 +1,13 @@
 /** The steps of MultiregionMigration that move one member. */
-import { createHash } from 'node:crypto';
+
 import { Fault } from '#model/reports/faults.ts';
-import { readGroup, readGroups, setDesiredCapacity, terminateInstance } from '../aws/group.ts';
+import { readGroup, setDesiredCapacity, terminateInstance } from '../aws/group.ts';
 import { audit } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
 import { stayingIds, stayingInstances } from '../shared/decide/group.ts';
+import { shortenLabel } from '../shared/labels.ts';
 import { renewLease } from '../shared/lease.ts';
+import { dismissInstance, readPlannedGroups } from '../shared/lostInstances.ts';
 import { readOwnRecord } from '../shared/operationRecord.ts';
 import { betweenStepsMs, describeMembers, retryTransientProblems } from '../shared/queryAgents.ts';
 import { countMembersAt } from './decide/regionLayout.ts';
@@ -14,14 +16,14 @@ import { lowerCapacity } from './lowerCapacity.ts';
 
 /**
  * Chooses the next move from the current state.
- * @throws Fault `MemberNotHealthy` if an unhealthy member prevents all moves
+ * @throws Fault `MemberNotHealthy` if an unhealthy member prevents all moves; or as readPlannedGroups
  */
 export const chooseMove: Handler<'chooseMove'> = async (input) => {
   const { execution, token } = input;
   await renewLease(input);
   const record = await readOwnRecord('regions', token);
   const { choice, groups } = await retryTransientProblems(async () => {
-    const groups = await readGroups();
+    const groups = await readPlannedGroups(input);
     const choice = decideMove({ record, groups, reports: await describeMembers(stayingIds(groups), execution) });
     return { answer: { choice, groups }, passing: choice.problems };
   }, betweenStepsMs);
@@ -37,11 +39,6 @@ export const chooseMove: Handler<'chooseMove'> = async (input) => {
   const number = numberMove({ record, groups }, choice.move);
   return { ...choice.move, number, label: `${choice.move.step}-${shortenLabel(choice.move.label)}` };
 };
-
-/** Shortens a label for the id of a command. */
-function shortenLabel(label: string): string {
-  return createHash('sha256').update(label).digest('hex').slice(0, 16);
-}
 
 /**
  * Raises the desired capacity to one more than the region's members. Idempotent.
@@ -71,9 +68,11 @@ export const removeMember: Handler<'removeMember'> = async (input) => {
   const { execution, token, move } = input;
   const { region, old: instance } = move;
   await renewLease(input);
+  await readPlannedGroups(input);
   const record = await readOwnRecord('regions', token);
   const group = await readGroup(region);
   if (!stayingInstances(group).some(({ instanceId }) => instanceId === instance)) return { instance };
+  await dismissInstance(input, instance);
   await terminateInstance(region, instance, group.desiredCapacity > countMembersAt(record.to, record.home, region));
   const at = new Date().toISOString();
   const what = `terminated instance ${instance} in ${region}`;

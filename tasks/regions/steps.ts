@@ -2,16 +2,17 @@
 
 import { Fault } from '#model/reports/faults.ts';
 import { environment, memberHealthyTimeoutMs } from '../aws/environment.ts';
-import { readGroup, readGroups, setDesiredCapacity } from '../aws/group.ts';
-import { audit, putTiming, readRegionChange, readTiming } from '../aws/record.ts';
+import { readGroup, setDesiredCapacity } from '../aws/group.ts';
+import { audit, putTiming, readLock, readRegionChange, readTiming } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
 import { stayingIds, stayingInstances } from '../shared/decide/group.ts';
 import { listedNames, type MemberReport } from '../shared/decide/memberReports.ts';
-import { renewLease, startUnderLock } from '../shared/lease.ts';
+import { amendLock, renewLease, startUnderLock } from '../shared/lease.ts';
+import { failIfLost, readPlannedGroups } from '../shared/lostInstances.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { describeMembers } from '../shared/queryAgents.ts';
 import { requireResumable } from '../shared/redrive.ts';
-import { buildBegunChange } from './decide/regionChange.ts';
+import { buildBegunChange, decideRepairs } from './decide/regionChange.ts';
 import { buildRedrivenRequest } from './decide/regionRequest.ts';
 import { judgeRoundTrips, restartsTimeoutMs, withoutShortening } from './decide/timing.ts';
 import { findUnjoinedInstances } from './decide/unjoined.ts';
@@ -24,9 +25,10 @@ export const beginRegionChange: Handler<'beginRegionChange'> = async (input) => 
   const { execution, token, plan } = input;
   await renewLease(input);
   const before = await readRegionChange();
-  if (before?.token === token) return { beganAt: before.beganAt };
   const now = new Date().toISOString();
-  const record = buildBegunChange(before, plan, { execution, token, now });
+  const record = before?.token === token ? before : buildBegunChange(before, plan, { execution, token, now });
+  await amendLock(input, (lock) => ({ instances: [], ...lock, ...decideRepairs(record, plan) }));
+  if (record === before) return { beganAt: record.beganAt };
   await writeOwnRecord(record);
   const what = `region change started: ${record.home} ${record.to.home}, ${record.second} ${record.to.second}`;
   await audit({ at: now, who: execution, what, why: plan.action, before, after: record }, `regions-${token}`);
@@ -36,6 +38,7 @@ export const beginRegionChange: Handler<'beginRegionChange'> = async (input) => 
 /** Launches the first instance of the second region. It does not join yet. Idempotent. */
 export const enableRegion: Handler<'enableRegion'> = async (input) => {
   await renewLease(input);
+  await readPlannedGroups(input);
   const { second } = await readOwnRecord('regions', input.token);
   const { desiredCapacity } = await readGroup(second);
   if (desiredCapacity > 0) return { desiredCapacity };
@@ -45,15 +48,19 @@ export const enableRegion: Handler<'enableRegion'> = async (input) => {
 
 /**
  * Sets etcd's heartbeat interval and election timeout, and allows members to restart for them under the lock.
- * @throws Fault `RegionsTooFar` if a round trip fails or is too long. Nothing has changed then
+ * @throws Fault `RegionsTooFar` if a round trip fails or is too long. Nothing has changed then. `InstanceLost`
  */
 export const changeTiming: Handler<'changeTiming'> = async (input) => {
   const { execution, token, measured, maxRoundTripMs } = input;
   const judged = judgeRoundTrips(measured, maxRoundTripMs);
-  if (judged.verdict === 'unfit') throw new Fault('RegionsTooFar', judged.problems.join('; '));
+  if (judged.verdict === 'unfit') {
+    // A lost instance answers no measurement, however near its region is.
+    await failIfLost([...new Set([...((await readLock())?.instances ?? []), ...measured.map(({ member }) => member)])]);
+    throw new Fault('RegionsTooFar', judged.problems.join('; '));
+  }
   await renewLease(input, (lock) => ({ ...lock, allowsRestarts: true }));
   const { roundTripMs } = judged;
-  const reports = await describeMembers(stayingIds(await readGroups()), execution);
+  const reports = await describeMembers(stayingIds(await readPlannedGroups(input)), execution);
   const timing = withoutShortening(judged.timing, await readTiming(), reports);
   const cluster = environment('CLUSTER');
   const writtenAt = new Date().toISOString();
@@ -85,9 +92,11 @@ export const awaitTiming: Handler<'awaitTiming'> = async (task) => {
   });
 };
 
-/** Allows instances to join. From now on, no member restarts for a changed setting. */
+/** Allows the instances of both regions to join. From now on, no member restarts for a changed setting. */
 export const allowJoining: Handler<'allowJoining'> = async (input) => {
   await renewLease(input, ({ allowsRestarts: _, ...lock }) => ({ ...lock, allowsJoining: true }));
+  const record = await readOwnRecord('regions', input.token);
+  if (record.to.second > 0) await writeOwnRecord({ ...record, isMeasured: true });
   return { open: true };
 };
 

@@ -8,8 +8,11 @@ export interface RegionTasks {
   /** Chooses one instance in each region, and the addresses that it measures. */
   chooseMeasuringInstances: { input: Record<never, never>; output: { instances: readonly MeasuringInstance[] } };
   measureRoundTrips: { input: MeasureTaskInput; output: { commandId: string } };
-  /** Used by ClusterBootstrap, before any member has started. */
-  recordTiming: { input: { execution: string; measured: readonly MeasuredRoundTrips[] }; output: Timing };
+  /** Used by ClusterBootstrap, before any member has started. `found` has the ids of its instances. */
+  recordTiming: {
+    input: { execution: string; measured: readonly MeasuredRoundTrips[]; found?: readonly string[] };
+    output: Timing;
+  };
   checkRegionChange: { input: { request: unknown }; output: CheckedRegionChange };
   checkRegionRedrive: { input: RedriveInput<CheckedRegionChange>; output: CheckedRegionChange };
   planRegionChange: { input: { execution: string; request: CheckedRegionChange }; output: RegionChangePlan };
@@ -120,12 +123,14 @@ export interface RegionChangeReport {
   readonly done: readonly string[];
   /** Steps that are left to the operator. */
   readonly next: readonly string[];
+  /** Absent if there are none. */
+  readonly warnings?: readonly string[];
 }
 
 export const regionTasks: Permissions<RegionTasks> = {
   chooseMeasuringInstances: ['describeGroup', 'describeInstances'],
-  measureRoundTrips: ['sendCommand'],
-  recordTiming: ['readRecord', 'writeRecord'],
+  measureRoundTrips: ['sendCommand', 'describeGroup', 'describeInstances'],
+  recordTiming: ['readRecord', 'writeRecord', 'describeGroup', 'describeInstances'],
   checkRegionChange: [],
   checkRegionRedrive: ['readRecord'],
   planRegionChange: [
@@ -139,13 +144,13 @@ export const regionTasks: Permissions<RegionTasks> = {
   ],
   beginRegionChange: lockAccess,
   enableRegion: [...lockAccess, 'describeGroup', 'setCapacity'],
-  changeTiming: [...lockAccess, 'describeGroup', 'sendCommand'],
+  changeTiming: [...lockAccess, 'describeInstances', 'describeGroup', 'sendCommand'],
   awaitTiming: commandAccess,
   allowJoining: lockAccess,
   chooseMove: [...lockAccess, 'describeGroup', 'sendCommand', 'setCapacity'],
   addMember: [...lockAccess, 'describeGroup', 'setCapacity'],
   removeMember: [...lockAccess, 'describeGroup', 'terminateInstances'],
   disableRegion: [...lockAccess, 'describeGroup', 'sendCommand', 'terminateInstances'],
-  finishRegionChange: lockAccess,
+  finishRegionChange: [...lockAccess, 'describeGroup'],
   abandonRegionChange: [...lockAccess, 'describeGroup', 'sendCommand', 'setCapacity', 'terminateInstances'],
 };

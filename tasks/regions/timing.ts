@@ -1,4 +1,5 @@
 /** Measures the round trips between the regions, and records etcd's timing for them. ClusterBootstrap uses it too. */
+
 import { Fault } from '#model/reports/faults.ts';
 import { environment } from '../aws/environment.ts';
 import { readGroups } from '../aws/group.ts';
@@ -8,6 +9,8 @@ import { startCommand } from '../aws/runCommand.ts';
 import type { Handler } from '../operations.ts';
 import { commandId, withRedrives } from '../shared/decide/commandIds.ts';
 import { type GroupState, stayingInstances } from '../shared/decide/group.ts';
+import { shortenLabel } from '../shared/labels.ts';
+import { failIfLost, unlessLost } from '../shared/lostInstances.ts';
 import { selectMeasuringInstances } from './decide/measuringInstances.ts';
 import { judgeRoundTrips } from './decide/timing.ts';
 
@@ -42,15 +45,21 @@ const tryTimeoutMs = 3_000;
 
 /**
  * Sends the command to measure the round trips to the instances of the other region.
- * @throws Fault as startCommand
+ * @throws Fault as startCommand and unlessLost
  */
-export const measureRoundTrips: Handler<'measureRoundTrips'> = async ({ execution, instance, taskToken, redrives }) =>
-  startCommand(instance.instanceId, {
+export const measureRoundTrips: Handler<'measureRoundTrips'> = async (input) => {
+  const { execution, instance, taskToken, redrives } = input;
+  const { instanceId, addresses } = instance;
+  // After a lost instance, the execution measures again, with the successor's address.
+  const label = `${instanceId}-${shortenLabel(addresses.join())}`;
+  const started = startCommand(instanceId, {
     command: 'measureRoundTrips',
-    id: withRedrives(commandId(execution, 'measureRoundTrips', instance.instanceId), redrives),
-    input: { addresses: instance.addresses, timeoutMs: tryTimeoutMs },
+    id: withRedrives(commandId(execution, 'measureRoundTrips', label), redrives),
+    input: { addresses, timeoutMs: tryTimeoutMs },
     taskToken,
   });
+  return unlessLost(instanceId, started);
+};
 
 /** A new cluster accepts any measured round trip: default timeouts on slow links would be worse. */
 const anyMs = 5_000;
@@ -58,15 +67,16 @@ const anyMs = 5_000;
 /**
  * Records heartbeat interval and election timeout of a new cluster. If the cluster has started already, it keeps the
  * recorded values: others would require restarts, and those need the operation lock.
- * @throws Fault `PreflightFailed` if the members cannot reach each other
+ * @throws Fault `PreflightFailed` if the members cannot reach each other; `InstanceLost`
  */
-export const recordTiming: Handler<'recordTiming'> = async ({ execution, measured }) => {
+export const recordTiming: Handler<'recordTiming'> = async ({ execution, measured, found = [] }) => {
   const cluster = environment('CLUSTER');
   const begun = (await readBootstrap()) === null ? null : await readTiming();
   if (begun !== null) {
     const { heartbeatIntervalMs, electionTimeoutMs, roundTripMs } = begun;
     return { heartbeatIntervalMs, electionTimeoutMs, roundTripMs, members: [] };
   }
+  await failIfLost(found);
   const judged = judgeRoundTrips(measured, anyMs);
   if (judged.verdict === 'unfit')
     throw new Fault('PreflightFailed', `cluster ${cluster} cannot be created: ${judged.problems.join('; ')}`);

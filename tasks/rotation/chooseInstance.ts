@@ -1,16 +1,24 @@
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
-import { readGroups, suspendProcesses } from '../aws/group.ts';
-import { readLock } from '../aws/record.ts';
+import { suspendProcesses } from '../aws/group.ts';
 import { withPauseAsEnd } from '../maintenance/stops.ts';
 import type { Handler } from '../operations.ts';
 import type { GroupState } from '../shared/decide/group.ts';
 import { healthProblems, type MemberReport } from '../shared/decide/memberReports.ts';
+import { whyMembersAreMissing } from '../shared/decide/strength.ts';
 import { noteStep, renewLease } from '../shared/lease.ts';
+import { readPlannedGroups } from '../shared/lostInstances.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { betweenStepsMs, describeMembers, retryTransientProblems } from '../shared/queryAgents.ts';
-import { findNextGroup, findRotatedGroup, listSettledInAllGroups, withGroup } from './decide/rotatedGroups.ts';
-import { listRemainingInstances } from './decide/rotationRecord.ts';
+import type { LockHolder } from '../shared/tasks.ts';
+import {
+  countUsualMembers,
+  findNextGroup,
+  findRotatedGroup,
+  listSettledInAllGroups,
+  withGroup,
+} from './decide/rotatedGroups.ts';
+import { listRemainingInstances, withReplacement } from './decide/rotationRecord.ts';
 import { decideRotationStep, isLate, type RotationStep, type RotationStepFacts } from './decide/rotationStep.ts';
 import { findSickInstance, withoutInstance } from './decide/sickInstance.ts';
 import { stuckNamesProblems } from './decide/stuckNames.ts';
@@ -18,21 +26,23 @@ import { restoreGroup } from './restoreGroup.ts';
 
 /**
  * Chooses the next instance from the current state and records it.
- * @throws Fault `MemberNotHealthy` if a member is not healthy, or the names do not follow the members
+ * @throws Fault `MemberNotHealthy` if a member is not healthy, or the names do not follow the members; `InstanceLost`
  */
 export const handler: Handler<'chooseInstance'> = async (input) => {
-  await renewLease(input);
+  const { purpose, allowsRepairs } = await renewLease(input);
   const stored = await readOwnRecord('rotation', input.token);
   const record = await withPauseAsEnd(stored, stored.instances);
   // An upgrade names instances too, but halts for a member that is not healthy.
-  const mayBeRemedy = record.instances.length === 1 && (await readLock())?.purpose === 'RotateInstances';
+  const mayBeRemedy = record.instances.length === 1 && purpose === 'RotateInstances';
   const listProblems = (groups: readonly GroupState[], reports: readonly MemberReport[]): readonly string[] => {
     const hasMore = groups.some((group) => listRemainingInstances(record, group).length > 0);
     return [...healthProblems(reports), ...(hasMore ? stuckNamesProblems(record, reports) : [])];
   };
   const { groups, reports } = await retryTransientProblems(async () => {
-    const groups = await readGroups();
+    const groups = await readPlannedGroups(input);
     const reports = await describeMembers(listSettledInAllGroups(record, groups), input.execution);
+    const missing = whyMembersAreMissing(groups, reports, countUsualMembers(record, groups));
+    if (missing !== null && allowsRepairs) throw new Fault('InstanceLost', missing);
     return { answer: { groups, reports }, passing: listProblems(groups, reports) };
   }, betweenStepsMs);
   // Only after the retries: a member that misses one check is not sick.
@@ -40,7 +50,7 @@ export const handler: Handler<'chooseInstance'> = async (input) => {
   const problems = listProblems(groups, withoutInstance(reports, sick));
   if (problems.length > 0)
     throw new Fault('MemberNotHealthy', `the rotation stopped before the next instance: ${problems.join('; ')}`);
-  const next = await chooseStepInAllGroups(groups, record, { reports, sick });
+  const next = await chooseStepInAllGroups(input, groups, record, { reports, sick });
   await writeOwnRecord(next.record);
   if (next.step === 'done') {
     await noteStep(input, null);
@@ -58,6 +68,7 @@ export const handler: Handler<'chooseInstance'> = async (input) => {
  * next one.
  */
 async function chooseStepInAllGroups(
+  holder: LockHolder,
   groups: readonly GroupState[],
   record: RotationRecord,
   members: Pick<RotationStepFacts, 'reports' | 'sick'>,
@@ -72,8 +83,8 @@ async function chooseStepInAllGroups(
     await suspendProcesses(group.region, missing);
     return next;
   }
-  await restoreGroup(next.record, group);
-  const moved = withGroup(next.record, other);
+  await restoreGroup(holder, next.record, group);
+  const moved = withGroup(withReplacement(next.record, now), other);
   await writeOwnRecord(moved);
-  return chooseStepInAllGroups(groups, moved, members);
+  return chooseStepInAllGroups(holder, groups, moved, members);
 }

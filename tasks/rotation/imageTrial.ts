@@ -1,18 +1,20 @@
 /**
- * The input `newImage`: one new member proves the newest image before any other launch uses it. The rotation has
- * suspended the replacement of unhealthy instances, so the group launches only the instance that it asks for.
+ * The input `newImage`: one new member proves the newest image before any other launch uses it. During that launch,
+ * the group replaces no unhealthy instance, whose successor would get the untried image too.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { maintenanceSettings } from '../aws/environment.ts';
-import { readGroup } from '../aws/group.ts';
+import { readGroup, resumeProcesses, suspendProcesses } from '../aws/group.ts';
 import { describeImages, readImage, readNewestImage, writeImage } from '../aws/images.ts';
 import { listInstances } from '../aws/instances.ts';
 import { audit, readRotation } from '../aws/record.ts';
 import { regions } from '../aws/regions.ts';
-import { stayingIds } from '../shared/decide/group.ts';
+import { type GroupState, stayingIds } from '../shared/decide/group.ts';
 import { renewLease } from '../shared/lease.ts';
+import { writeOwnRecord } from '../shared/operationRecord.ts';
 import type { LockHolder } from '../shared/tasks.ts';
 
 /** With both changes of the parameter, shorter than the Lambda function's timeout. */
@@ -29,9 +31,16 @@ async function findUntriedImage(region: string): Promise<string | null> {
  * cannot leave the image in the parameter.
  * @param wanted number of instances afterwards
  */
-export async function launchOnTrial(region: string, wanted: number, raise: () => Promise<void>): Promise<void> {
+export async function launchOnTrial(
+  record: RotationRecord,
+  group: GroupState,
+  wanted: number,
+  raise: () => Promise<void>,
+): Promise<void> {
+  const { region } = group;
   const image = await findUntriedImage(region);
   if (image === null) return raise();
+  const resumeReplacements = await suspendReplacements(record, group);
   try {
     await writeImage(region, 'launch', image);
     await raise();
@@ -39,7 +48,24 @@ export async function launchOnTrial(region: string, wanted: number, raise: () =>
     while (stayingIds([await readGroup(region)]).length < wanted && Date.now() < deadline) await sleep(1_000);
   } finally {
     await launchProven(region, true);
+    await resumeReplacements();
   }
+}
+
+/** Suspends ReplaceUnhealthy, unless an operator has. The record lists it meanwhile. Returns a function that undoes both. */
+async function suspendReplacements(
+  record: RotationRecord,
+  { region, suspendedProcesses }: GroupState,
+): Promise<() => Promise<void>> {
+  const replacing = 'ReplaceUnhealthy';
+  if (suspendedProcesses.includes(replacing) && !record.suspended.includes(replacing)) return async () => {};
+  const others = record.suspended.filter((process) => process !== replacing);
+  await writeOwnRecord({ ...record, suspended: [...others, replacing] });
+  await suspendProcesses(region, [replacing]);
+  return async () => {
+    await resumeProcesses(region, [replacing]);
+    await writeOwnRecord({ ...record, suspended: others });
+  };
 }
 
 /**

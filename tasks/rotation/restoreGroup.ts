@@ -1,60 +1,70 @@
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { environment } from '../aws/environment.ts';
 import { readGroup, readGroups, resumeProcesses, setDesiredCapacity, terminateInstance } from '../aws/group.ts';
-import { audit, readRotation } from '../aws/record.ts';
+import { audit, readLock, readRotation } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
 import type { GroupState } from '../shared/decide/group.ts';
+import { stayingIds } from '../shared/decide/group.ts';
+import { warnOfZones } from '../shared/decide/zones.ts';
 import { renewLease } from '../shared/lease.ts';
+import { dismissInstance } from '../shared/lostInstances.ts';
 import { writeOwnRecord } from '../shared/operationRecord.ts';
+import type { LockHolder } from '../shared/tasks.ts';
 import { findRotatedGroup } from './decide/rotatedGroups.ts';
-import { listRemainingInstances, planRestoration, type Restoration } from './decide/rotationRecord.ts';
+import { listRemainingInstances, planRestoration, type Restoration, withReplacement } from './decide/rotationRecord.ts';
 
 /** Restores the processes and the desired capacity of the group, also after a rotation that crashed. */
 export const handler: Handler<'restoreGroup'> = async (input) => {
-  const { execution, token } = input;
   await renewLease(input);
-  const record = await readRotation();
+  const stored = await readRotation();
   const at = new Date().toISOString();
   const cluster = environment('CLUSTER');
-  if (record === null) return { cluster, reason: '', beganAt: at, endedAt: at, replaced: [] };
-  const { cluster: _, reason, beganAt, replaced } = record;
-  if (record.restoredAt === undefined) {
-    const restoration = await restoreGroup(record, findRotatedGroup(record, await readGroups()));
-    await writeOwnRecord({ ...record, token, restoredAt: at });
-    const what = 'Auto Scaling group restored after a rotation';
-    await audit({ at, who: execution, what, why: reason, after: restoration }, `restored-${token}`);
-  }
-  return {
-    cluster,
-    reason,
-    beganAt,
-    endedAt: record.restoredAt ?? at,
-    replaced,
-    ...(record.until !== undefined && { remaining: await readRemaining(record) }),
-  };
+  if (stored === null) return { cluster, reason: '', beganAt: at, endedAt: at, replaced: [] };
+  const record = stored.restoredAt === undefined ? await restoreAndRecord(input, stored, at) : stored;
+  const { reason, beganAt, replaced, restoredAt: endedAt = at } = record;
+  const report = { cluster, reason, beganAt, endedAt, replaced };
+  // The abandonment of a later upgrade must not depend on the groups.
+  if (record.execution !== input.execution && record.until === undefined) return report;
+  const groups = await readGroups();
+  // An instance that has left its group for another reason needs no replacement.
+  const remaining = groups.flatMap((group) => listRemainingInstances(record, group));
+  return { ...report, ...(record.until !== undefined && { remaining }), ...warnOfZones(groups) };
 };
 
-/** An instance that has left its group for another reason needs no replacement. */
-async function readRemaining(record: RotationRecord): Promise<readonly string[]> {
-  return (await readGroups()).flatMap((group) => listRemainingInstances(record, group));
+async function restoreAndRecord(holder: LockHolder, record: RotationRecord, at: string): Promise<RotationRecord> {
+  const { execution, token } = holder;
+  const group = findRotatedGroup(record, await readGroups());
+  const restoration = await restoreGroup(holder, record, group);
+  // The rotation's own termination would have lowered the capacity.
+  const wasOldLost = restoration.desiredCapacity !== null && !stayingIds([group]).includes(record.current?.old ?? '');
+  const restored = { ...(wasOldLost ? withReplacement(record, at) : record), token, restoredAt: at };
+  await writeOwnRecord(restored);
+  const what = 'Auto Scaling group restored after a rotation';
+  await audit({ at, who: execution, what, why: record.reason, after: restoration }, `restored-${token}`);
+  return restored;
 }
 
 /**
  * Idempotent.
  * @param group the group that the rotation has changed
  */
-export async function restoreGroup(record: RotationRecord, group: GroupState): Promise<Restoration> {
+export async function restoreGroup(
+  holder: LockHolder,
+  record: RotationRecord,
+  group: GroupState,
+): Promise<Restoration> {
   const { region } = group;
-  const restoration = planRestoration(record, group);
+  const restoration = planRestoration(record, group, (await readLock())?.instances);
   await resumeProcesses(region, restoration.resume);
   if (restoration.terminate !== null) {
+    await dismissInstance(holder, restoration.terminate);
     try {
       await terminateInstance(region, restoration.terminate);
     } catch (error) {
       const current = await readGroup(region);
       if (current.instances.some(({ instanceId }) => instanceId === restoration.terminate)) throw error;
       // It has left the group since, and the group may replace it.
-      return restoreGroup(record, current);
+      return restoreGroup(holder, record, current);
     }
   }
   if (restoration.desiredCapacity !== null) await setDesiredCapacity(region, restoration.desiredCapacity);

@@ -4,6 +4,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { environment } from '../aws/environment.ts';
 import {
   readGroups,
+  resumeProcesses,
   setDesiredCapacity,
   suspendProcesses,
   terminateInstance as terminateInGroup,
@@ -12,17 +13,19 @@ import { audit, readRotation } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
 import { clampCapacity, stayingIds } from '../shared/decide/group.ts';
 import { renewLease } from '../shared/lease.ts';
+import { dismissInstance, readPlannedGroups } from '../shared/lostInstances.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { requireResumable } from '../shared/redrive.ts';
+import { withLeavingInstance } from './decide/balancing.ts';
 import { findRotatedGroup } from './decide/rotatedGroups.ts';
 import { buildFirstRecord } from './decide/rotationPlan.ts';
-import { withCurrent, withReplacement } from './decide/rotationRecord.ts';
+import { findUnrestoredRotation, withCurrent, withReplacement } from './decide/rotationRecord.ts';
 import { acceptImage, launchOnTrial } from './imageTrial.ts';
 
 /** Records the state of the group, so that it can be restored. Then suspends the processes that would interfere. */
 export const beginRotation: Handler<'beginRotation'> = async (input) => {
   const { execution, token, request, resumedFrom } = input;
-  await renewLease(input);
+  await renewLease(input, (lock) => ({ instances: [], ...lock, allowsRepairs: true }));
   const [before, groups] = await Promise.all([readRotation(), readGroups()]);
   const now = new Date().toISOString();
   const resumes = before !== null && before.beganAt === resumedFrom;
@@ -30,8 +33,15 @@ export const beginRotation: Handler<'beginRotation'> = async (input) => {
   // A repeated task finds its own record and keeps it.
   const record =
     before?.token === token && before.restoredAt === undefined ? before : buildFirstRecord(before, groups, begin);
+  const { region } = findRotatedGroup(record, groups);
+  // ReplaceUnhealthy, which an earlier release or an interrupted trial of an image has suspended.
+  const owed = findUnrestoredRotation(before)?.suspended ?? [];
+  await resumeProcesses(
+    region,
+    owed.filter((process) => !record.suspended.includes(process)),
+  );
   await writeOwnRecord(record);
-  await suspendProcesses(findRotatedGroup(record, groups).region, record.suspended);
+  await suspendProcesses(region, record.suspended);
   const what = `rotation started for ${record.instances.join(', ') || 'no instance'}`;
   const after = { desiredCapacity: record.desiredCapacity, suspended: record.suspended };
   await audit({ at: now, who: execution, what, why: request.reason, after }, `rotation-${token}`);
@@ -50,6 +60,7 @@ export const addInstance: Handler<'addInstance'> = async (input) => {
   const wanted = clampCapacity(group, record.desiredCapacity) + 1;
   if (record.current?.leavesFirst) {
     const { old } = record.current;
+    await dismissInstance(input, old);
     // An earlier execution may have raised the capacity already.
     if (stayingIds([group]).includes(old)) await terminateInGroup(group.region, old, group.desiredCapacity >= wanted);
     const what = `terminated instance ${old}, whose member is not healthy`;
@@ -64,26 +75,34 @@ export const addInstance: Handler<'addInstance'> = async (input) => {
   const raise = async () => {
     if (group.desiredCapacity < wanted) await setDesiredCapacity(group.region, wanted);
   };
-  await (record.newImage ? launchOnTrial(group.region, wanted, raise) : raise());
+  await (record.newImage ? launchOnTrial(record, group, wanted, raise) : raise());
   return { desiredCapacity: Math.max(group.desiredCapacity, wanted) };
 };
 
 /**
  * Terminates the old instance after the new one is healthy. A lifecycle hook keeps the instance until its agent has
  * removed the member, which requires the quorum. Idempotent.
- * @throws Fault `NoNewMember` if the new instance is terminating itself
+ * @throws Fault `NoNewMember` if the new instance is terminating itself; or as readPlannedGroups
  */
 export const terminateInstance: Handler<'terminateInstance'> = async (input) => {
-  const { execution, token, old, newMember } = input;
+  const { execution, token, newMember } = input;
   await renewLease(input);
-  const [record, groups] = await Promise.all([readOwnRecord('rotation', token), readGroups()]);
+  const groups = await readPlannedGroups(input);
+  const record = await readOwnRecord('rotation', token);
   const group = findRotatedGroup(record, groups);
+  // A repeated task finds its own choice.
+  const isCurrent = record.current?.old === input.old || record.current?.newMember === newMember;
+  const current = record.current && isCurrent ? withLeavingInstance(record.current, group, newMember) : null;
+  const { old } = current ?? input;
   const staying = stayingIds([group]);
   if (staying.includes(old) && !staying.includes(newMember))
     throw new Fault('NoNewMember', `${old} was not terminated, because its replacement ${newMember} is terminating`);
   if (record.newImage) await acceptImage(group.region, newMember, execution);
-  if (record.current?.old === old) await writeOwnRecord(withCurrent(record, { ...record.current, newMember }));
+  if (current !== null) await writeOwnRecord(withCurrent(record, current));
+  if (old !== input.old)
+    await renewLease(input, ({ step, ...lock }) => ({ ...lock, ...(step && { step: { ...step, instanceId: old } }) }));
   if (staying.includes(old)) {
+    await dismissInstance(input, old);
     await terminateInGroup(group.region, old);
     const at = new Date().toISOString();
     const what = `terminated instance ${old}, replaced by ${newMember}`;
@@ -107,5 +126,5 @@ export const recordReplacement: Handler<'recordReplacement'> = async (input) => 
  */
 export const checkRotationRedrive: Handler<'checkRotationRedrive'> = async (input) => {
   await requireResumable(input);
-  return { ...input.request, until: undefined };
+  return input.isAfterLoss ? input.request : { ...input.request, until: undefined };
 };

@@ -1,8 +1,9 @@
 /** The tasks of RotateInstances. */
+
 import type { Replacement } from '#model/record/rotationRecord.ts';
 import type { RecordedMember } from '../bootstrap/tasks.ts';
 import { commandAccess, lockAccess, type Permissions } from '../shared/permissions.ts';
-import type { AgentTask, LockHolder, RedriveInput } from '../shared/tasks.ts';
+import type { AgentTask, Caught, LockHolder, RedriveInput } from '../shared/tasks.ts';
 
 export interface RotationTasks {
   checkRotation: { input: { request: unknown }; output: CheckedRotation };
@@ -16,7 +17,8 @@ export interface RotationTasks {
   terminateInstance: { input: LockHolder & { old: string; newMember: string }; output: LeavingMember };
   awaitMemberGone: AgentTask<{ leaving: LeavingMember }>;
   recordReplacement: { input: LockHolder; output: { replaced: number; remaining: number } };
-  restoreGroup: { input: LockHolder; output: RotationReport };
+  /** An upgrade also sends its `failure`, or that it `isBeginning` (tasks/upgrade/membership.ts). */
+  restoreGroup: { input: LockHolder & { failure?: Caught; isBeginning?: boolean }; output: RotationReport };
   judgeCluster: { input: { execution: string }; output: { verdict: 'clear' | 'unclear'; reason: string } };
 }
 
@@ -41,6 +43,8 @@ export interface BeginRotationInput extends LockHolder {
 export interface RotationPlan {
   /** Expected order. The leader may change, so it is determined again before each replacement. */
   readonly order: readonly { readonly instanceId: string; readonly zone: string; readonly leads: boolean }[];
+  /** The most instances that are also replaced, to balance the zones. Absent in the plans of earlier releases. */
+  readonly extraReplacements?: number;
   /** Instances that the resumed rotation has replaced. */
   readonly alreadyReplaced: readonly string[];
   /** Start of the resumed rotation in ISO 8601. Null for a new rotation. */
@@ -80,13 +84,15 @@ export interface RotationReport {
   readonly replaced: readonly Replacement[];
   /** With `until`: the instances that were not replaced. */
   readonly remaining?: readonly string[];
+  /** Absent if there are none. */
+  readonly warnings?: readonly string[];
 }
 
 /** Tasks of the states that replace instances. RollingUpgrade uses them as well (workflows/parts/replaceInstances.ts). */
 export const replacementTasks: Permissions<
   Omit<RotationTasks, 'checkRotation' | 'checkRotationRedrive' | 'planRotation' | 'judgeCluster'>
 > = {
-  beginRotation: [...lockAccess, 'describeGroup', 'suspendProcesses'],
+  beginRotation: [...lockAccess, 'describeGroup', 'suspendProcesses', 'resumeProcesses'],
   // In two regions, it also restores the second region's group before it suspends the home region's.
   chooseInstance: [
     ...lockAccess,
@@ -109,7 +115,7 @@ export const replacementTasks: Permissions<
 export const rotationTasks: Permissions<RotationTasks> = {
   ...replacementTasks,
   // With `newImage`, which only RotateInstances has.
-  addInstance: [...replacementTasks.addInstance, 'readImages', 'changeImage'],
+  addInstance: [...replacementTasks.addInstance, 'suspendProcesses', 'resumeProcesses', 'readImages', 'changeImage'],
   terminateInstance: [...replacementTasks.terminateInstance, 'describeInstances', 'readImages', 'changeImage'],
   checkRotation: ['describeMaintenances'],
   checkRotationRedrive: ['readRecord'],

@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { LockRecord, OperationStep } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { holdsLock } from '#model/rules/lockRules.ts';
 import type { CommandEnvelope, CommandName } from '../../agent/protocol.ts';
 import { environment } from '../aws/environment.ts';
 import { readLock, replaceLock } from '../aws/record.ts';
@@ -30,6 +32,16 @@ export async function renewLease(
 }
 
 /**
+ * Writes a change of the lock, unless the lock has it already. It is for tasks that have just renewed the lease.
+ * @throws Fault as renewLease
+ */
+export async function amendLock(holder: LockHolder, change: (lock: LockRecord) => LockRecord): Promise<void> {
+  const lock = await readLock();
+  if (lock !== null && holdsLock(lock, holder.token) && isDeepStrictEqual(change(lock), lock)) return;
+  await renewLease(holder, change);
+}
+
+/**
  * Notes in the lock which member the operation changes next; null if all are done.
  * @throws Fault as renewLease
  */
@@ -46,7 +58,7 @@ export async function startUnderLock<Name extends CommandName>(
   instanceId: string,
   command: Pick<CommandEnvelope<Name>, 'command' | 'id' | 'input'>,
 ): Promise<{ commandId: string }> {
-  const { redrives } = await renewLease(task);
-  const id = withRedrives(command.id, redrives);
+  const { redrives, replans } = await renewLease(task);
+  const id = withRedrives(command.id, redrives, replans);
   return startCommand(instanceId, { ...command, id, taskToken: task.taskToken, fencingToken: task.token });
 }

@@ -7,23 +7,28 @@ import { withDrainMs } from '#model/rules/deadlines.ts';
 import { memberHealthyTimeoutMs } from '../aws/environment.ts';
 import type { Handler } from '../operations.ts';
 import { commandId } from './decide/commandIds.ts';
-import { startUnderLock } from './lease.ts';
+import { withInstances } from './decide/lock.ts';
+import { shortenLabel } from './labels.ts';
+import { amendLock, startUnderLock } from './lease.ts';
 
 /** Waits until a new member has joined. An existing member runs the command. */
 export const awaitNewMember: Handler<'awaitNewMember'> = async (task) =>
   startUnderLock(task, task.observer, {
     command: 'awaitNewMember',
-    id: commandId(task.execution, 'awaitNewMember', task.old),
+    // A rotation chooses an instance again if another one has left in its place.
+    id: commandId(task.execution, 'awaitNewMember', `${task.old}-${shortenLabel(task.known.join())}`),
     input: { knownMembers: task.known, timeoutMs: memberHealthyTimeoutMs() },
   });
 
 /** Waits until the new member is healthy. The new member runs the command itself. */
-export const awaitNewMemberHealth: Handler<'awaitNewMemberHealth'> = async (task) =>
-  startUnderLock(task, task.newMember.instanceId, {
+export const awaitNewMemberHealth: Handler<'awaitNewMemberHealth'> = async (task) => {
+  await amendLock(task, (lock) => withInstances(lock, [task.newMember.instanceId]));
+  return startUnderLock(task, task.newMember.instanceId, {
     command: 'awaitHealthy',
     id: commandId(task.execution, 'awaitHealthy', task.newMember.name),
     input: { members: [], etcdVersion: null, timeoutMs: memberHealthyTimeoutMs() },
   });
+};
 
 /** Waits until the old member has drained and left. Another member runs the command. */
 export const awaitMemberGone: Handler<'awaitMemberGone'> = async (task) =>

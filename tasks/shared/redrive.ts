@@ -35,9 +35,9 @@ async function refuseStaleStep(execution: string, input: unknown): Promise<void>
   );
 }
 
-/** @throws Fault `Redriven` for a step of Maintenance, and if the execution no longer holds the lock */
-export async function requireResumable({ execution, input }: RedriveInput<unknown>): Promise<void> {
-  if (isOwnStep(execution))
+/** @throws Fault `Redriven` for a redriven step of Maintenance, and if the execution no longer holds the lock */
+export async function requireResumable({ execution, input, isAfterLoss }: RedriveInput<unknown>): Promise<void> {
+  if (isOwnStep(execution) && !isAfterLoss)
     throw new Fault(
       'Redriven',
       describeNestedRedrive(execution, String(input[parentField]), 'start Maintenance again'),

@@ -1,13 +1,16 @@
 /** The tasks that the upgrade, the rotation and the region change share. */
+
 import { Fault } from '#model/reports/faults.ts';
 import { failState, finishState } from '../aws/executions.ts';
-import { readGroups } from '../aws/group.ts';
 import type { Handler } from '../operations.ts';
 import { judgeClusterHealth } from './decide/clusterHealth.ts';
 import { stayingIds } from './decide/group.ts';
 import { renewLease } from './lease.ts';
+import { readPlannedGroups } from './lostInstances.ts';
 import { betweenStepsMs, describeMembers, retryTransientProblems } from './queryAgents.ts';
 import { takeLock } from './underLock.ts';
+
+export { checkStrength, findLoss } from './afterLoss.ts';
 
 /** Gives a redriven holder a new token. It has its own name, because `takeLock` is refused after a redrive. */
 export const takeLockAgain: Handler<'takeLockAgain'> = (input) => takeLock(input);
@@ -20,12 +23,12 @@ const nouns: Readonly<Record<string, string>> = {
 
 /**
  * Waits until every voter is healthy, and returns them with their releases.
- * @throws Fault `MemberNotHealthy`, which the state retries
+ * @throws Fault `MemberNotHealthy`, which the state retries; or as readPlannedGroups
  */
 export const awaitHealthyCluster: Handler<'awaitHealthyCluster'> = async (input) => {
   const { purpose = '', allowsJoining = false } = await renewLease(input);
   const { members, problems } = await retryTransientProblems(async () => {
-    const groups = await readGroups();
+    const groups = await readPlannedGroups(input);
     const health = judgeClusterHealth(
       groups,
       await describeMembers(stayingIds(groups), input.execution),

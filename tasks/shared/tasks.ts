@@ -27,6 +27,25 @@ export interface SharedTasks {
     output: { resumes: boolean };
   };
   takeLockAgain: { input: TakeLockInput & { redrives: number }; output: { token: number } };
+  /** `waitSeconds`: how long the operation may wait for a successor. */
+  findLoss: {
+    input: { execution: string; token: number; failure: Caught; waitSeconds: number };
+    output: Loss | { continues: false };
+  };
+  checkStrength: { input: LockHolder & { loss: Loss }; output: { isFull: boolean; waitsFor: readonly string[] } };
+}
+
+/** A loss after which the operation continues. */
+export interface Loss {
+  /** For a person. */
+  readonly summary: string;
+  readonly continues: true;
+  /** Such as `i-0123 was lost`. */
+  readonly what: string;
+  /** ISO 8601. The operation halts if the cluster lacks its full strength then. */
+  readonly deadline: string;
+  /** As in the lock, including the plan that follows. */
+  readonly replans: number;
 }
 
 export interface HealthyMember {
@@ -43,6 +62,8 @@ export interface RedriveInput<Request> {
   /** Of the execution. */
   input: Readonly<Record<string, unknown>>;
   request: Request;
+  /** The execution has not ended, but continues after a lost instance. It keeps its time limit and its consents. */
+  isAfterLoss?: boolean;
 }
 
 /** An error as a state machine catches it. A failure can lack both values, which are then null. */
@@ -67,6 +88,8 @@ export interface TakeLockInput {
   isDrill?: boolean;
   /** Set by a redriven holder, which needs a new token. */
   redrives?: number;
+  /** Set by a holder that has planned again after a lost instance, which needs one too. */
+  replans?: number;
 }
 
 /** Part of the input of every task that works under the lock. */
@@ -105,8 +128,10 @@ export const sharedTasks: Permissions<SharedTasks> = {
   takeLock: [...lockAccess, 'describeDrills'],
   releaseLock: lockAccess,
   storeRelease: ['listReleases', 'storeReleases'],
-  explainFailure: ['readRecord'],
+  explainFailure: ['readRecord', 'describeGroup'],
   awaitHealthyCluster: [...lockAccess, 'describeGroup', 'sendCommand'],
   halt: ['finishStates'],
   takeLockAgain: lockAccess,
+  findLoss: [...lockAccess, 'describeGroup', 'describeInstances'],
+  checkStrength: [...lockAccess, 'describeGroup', 'sendCommand'],
 };

@@ -8,15 +8,17 @@ import { freed } from '#model/rules/lockRules.ts';
 import { fallBackTo } from '../../agent/host/errors.ts';
 import { environment } from '../aws/environment.ts';
 import { hasEnded } from '../aws/executions.ts';
+import { readGroups } from '../aws/group.ts';
 import { audit, readLock, replaceLock } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
 import { explain } from './decide/explanation.ts';
 import { summarizeHalt } from './decide/haltSummary.ts';
 import { buildLock } from './decide/lock.ts';
+import { listDeparted } from './decide/strength.ts';
 import { lockFactsOf } from './lockHolder.ts';
 
 const attempts = 3;
-const lockWithinMs = 5_000;
+const readWithinMs = 5_000;
 
 /**
  * Takes the operation lock for an execution, also from one that has ended (`mayTakeOver`): an operator resumes an
@@ -90,8 +92,13 @@ export const explainFailure: Handler<'explainFailure'> = async ({ failure, halti
   const explanation = explain(failure);
   if (halting === undefined) return explanation;
   // The table can be the reason for the halt, which must still be explained in time.
-  const lock = await Promise.race([readLock(), sleep(lockWithinMs, undefined, { ref: false })]).catch(
-    fallBackTo(undefined),
-  );
-  return { ...explanation, summary: summarizeHalt(halting, explanation, lock) };
+  const lock = await readInTime(readLock());
+  const groups = lock?.instances && (await readInTime(readGroups()));
+  const lost = groups ? listDeparted(lock?.instances ?? [], groups) : [];
+  return { ...explanation, summary: summarizeHalt(halting, explanation, lock, lost) };
 };
+
+/** Returns undefined if the read fails or is late. */
+function readInTime<Fact>(read: Promise<Fact>): Promise<Fact | undefined> {
+  return Promise.race([read, sleep(readWithinMs, undefined, { ref: false })]).catch(fallBackTo(undefined));
+}

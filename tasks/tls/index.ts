@@ -1,7 +1,10 @@
 /** The Lambda function of MigrateToTls, RotateCertificateAuthority and ReconfigureMembers. */
+
+import { readGroups } from '../aws/group.ts';
 import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
 import { withFormerNames } from '../shared/formerNames.ts';
 import { chooseNextMember } from '../shared/nextMember.ts';
+import { resumeAndReleaseLock, suspendRebalancing } from '../shared/rebalancing.ts';
 import * as underLock from '../shared/underLock.ts';
 import { warnOfClients } from '../shared/warnOfClients.ts';
 import { authorityInput } from './decide/authorityRequest.ts';
@@ -18,7 +21,11 @@ import { handler as planAuthorityRotation } from './planAuthorityRotation.ts';
 
 const tasks: HandlersOf<'tls'> = {
   ...underLock,
-  chooseMemberToReconfigure: async (input) => chooseNextMember(input, reconfigureTo(input.wanted)),
+  releaseLock: resumeAndReleaseLock,
+  async chooseMemberToReconfigure(input) {
+    await suspendRebalancing(input, await readGroups());
+    return chooseNextMember(input, reconfigureTo(input.wanted));
+  },
   reconfigureMember,
   checkTlsMigration: async ({ request }) => tlsMigrationInput.read(request),
   planTlsMigration: warnOfClients(planTlsMigration, ({ order }) => order.map(({ member }) => member)),

@@ -105,7 +105,8 @@ export interface AuthorityRotationPlan {
 }
 
 export const tlsTasks: Permissions<TlsTasks> = {
-  chooseMemberToReconfigure: [...lockAccess, 'describeGroup', 'sendCommand'],
+  // The release of the lock resumes what this task has suspended.
+  chooseMemberToReconfigure: [...lockAccess, 'describeGroup', 'sendCommand', 'suspendProcesses', 'resumeProcesses'],
   reconfigureMember: commandAccess,
   checkTlsMigration: [],
   planTlsMigration: ['readClientCertificates', 'readRecord', 'describeGroup', 'sendCommand', 'describeMigrations'],

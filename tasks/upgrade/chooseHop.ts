@@ -2,31 +2,40 @@ import { Fault } from '#model/reports/faults.ts';
 import { environment } from '../aws/environment.ts';
 import type { Handler } from '../operations.ts';
 import type { ClusterFacts, MemberSurvey } from '../shared/decide/clusterFacts.ts';
+import { toReports } from '../shared/decide/clusterFacts.ts';
+import { whyMembersAreMissing } from '../shared/decide/strength.ts';
 import { renewLease } from '../shared/lease.ts';
+import { readPlannedGroups } from '../shared/lostInstances.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { betweenStepsMs, retryTransientProblems } from '../shared/queryAgents.ts';
 import { readFacts } from '../shared/readFacts.ts';
-import { hopName, plainHop } from './decide/hop.ts';
+import { hopName, isByReplacement, plainHop } from './decide/hop.ts';
 import { summarizeHop, withSummary } from './decide/summaries.ts';
+import { listUnprepared } from './decide/unprepared.ts';
 import { v2Problems } from './decide/upgradeFacts.ts';
 import { chooseBackupMembers, findV2Member, planUpgrade } from './decide/upgradePlan.ts';
 import { withHop } from './decide/upgradeRecord.ts';
+import { restoreGroup, setRepairs } from './membership.ts';
 import { listObtainableReleases } from './obtainableReleases.ts';
-import type { NextHop } from './tasks.ts';
+import type { CheckedUpgrade, NextHop } from './tasks.ts';
 
+const afterLossInDowngrade =
+  '. If an instance was lost, abandon the downgrade, and start it again after a new member has joined';
 const none = plainHop('patch', '', '');
 
 /**
  * Chooses the next hop from the releases that the members run, and records it.
- * @throws Fault `UpgradeNotPossible` or `MemberNotHealthy`
+ * @throws Fault `UpgradeNotPossible`, `InstanceLost` or `MemberNotHealthy`
  */
 export const handler: Handler<'chooseHop'> = async (input) => {
   const { execution, token, request } = input;
-  await renewLease(input);
+  const lock = await renewLease(input);
   const record = await readOwnRecord('upgrade', token);
   const releases = await listObtainableReleases([record.to]);
   const facts = await retryTransientProblems(async () => {
+    await readPlannedGroups(input);
     const current = { ...(await readFacts(execution)), releases };
+    if (lock.allowsRepairs) requireAllMembers(current, request);
     return {
       answer: current,
       passing: [...listSilentMembers(current).map(({ problem }) => problem), ...v2Problems(current)],
@@ -36,7 +45,7 @@ export const handler: Handler<'chooseHop'> = async (input) => {
   if (silent.length > 0)
     throw new Fault(
       'MemberNotHealthy',
-      `the upgrade stopped before the next hop: ${silent.map(({ instanceId, problem }) => `${instanceId} does not report its etcd release (${problem})`).join('; ')}. If an instance was lost, abandon the upgrade, and start it again after a new member has joined`,
+      `the upgrade stopped before the next hop: ${silent.map(({ instanceId, problem }) => `${instanceId} does not report its etcd release (${problem})`).join('; ')}${lock.allowsRepairs ? '' : afterLossInDowngrade}`,
     );
   // If the v2 keys are unknown, the next release could make them inaccessible to clients.
   const unlisted = v2Problems(facts);
@@ -51,6 +60,8 @@ export const handler: Handler<'chooseHop'> = async (input) => {
   const members = order.map(({ member }) => member);
   const [hop] = hops;
   const { strategy } = record;
+  // The successor of the last old member can have completed the hop, which has kept its processes suspended.
+  if (lock.replans !== undefined && !(hop && isByReplacement(hop, strategy))) await restoreGroup(input);
   const done = record.done.length;
   const summarized = (next: Omit<NextHop, 'summary'>): NextHop => withSummary(next, summarizeHop(next, request));
   if (hop === undefined)
@@ -64,13 +75,35 @@ export const handler: Handler<'chooseHop'> = async (input) => {
       members,
       v2Member: '',
       backups: [],
+      unprepared: [],
     });
-  await writeOwnRecord(withHop(record, hop));
+  const upgrade = withHop(record, hop);
+  await writeOwnRecord(upgrade);
+  await setRepairs(input, upgrade);
+  const unprepared = listUnprepared({ ...facts, upgrade }, hop);
   const v2Member = findV2Member(facts);
   const backups = chooseBackupMembers(facts, hop);
   const name = hopName(hop, done + 1, done + hops.length);
-  return summarized({ step: 'hop', hop, name, strategy, done, remaining: hops.length, members, v2Member, backups });
+  return summarized({
+    step: 'hop',
+    hop,
+    name,
+    strategy,
+    done,
+    remaining: hops.length,
+    members,
+    v2Member,
+    backups,
+    unprepared,
+  });
 };
+
+/** A rollback waits for no instance that the group has not launched, since it may be urgent. */
+function requireAllMembers({ groups, surveys }: ClusterFacts, { action }: CheckedUpgrade): void {
+  const desired = groups.reduce((sum, { desiredCapacity }) => sum + desiredCapacity, 0);
+  const missing = whyMembersAreMissing(groups, toReports(surveys), action === 'rollBack' ? surveys.length : desired);
+  if (missing !== null) throw new Fault('InstanceLost', missing);
+}
 
 /** Returns the members that do not report their etcd release. */
 function listSilentMembers({ surveys }: ClusterFacts): readonly MemberSurvey[] {

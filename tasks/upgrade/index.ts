@@ -1,8 +1,10 @@
 /** The Lambda function of RollingUpgrade and UpgradeHop. */
+
 import type { Handler } from '../operations.ts';
 import { replacement } from '../rotation/replacement.ts';
 import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
 import { withFormerNames } from '../shared/formerNames.ts';
+import { resumeAndReleaseLock } from '../shared/rebalancing.ts';
 import * as resumable from '../shared/resumable.ts';
 import { handler as storeRelease } from '../shared/storeRelease.ts';
 import * as underLock from '../shared/underLock.ts';
@@ -11,7 +13,7 @@ import { handler as chooseHop } from './chooseHop.ts';
 import { summarizePlan, withSummary } from './decide/summaries.ts';
 import { upgradeInput } from './decide/upgradeRequest.ts';
 import * as memberCommands from './memberCommands.ts';
-import * as membership from './membership.ts';
+import { allowJoiningAs, restoreGroup, stopJoining } from './membership.ts';
 import { handler as planUpgrade } from './planUpgrade.ts';
 import { beginUpgrade, checkUpgradeRedrive, chooseMember, finishUpgrade, recordHop } from './steps.ts';
 
@@ -25,7 +27,10 @@ const tasks: HandlersOf<'upgrade'> = {
   ...underLock,
   ...resumable,
   ...memberCommands,
-  ...membership,
+  allowJoiningAs,
+  stopJoining,
+  restoreGroup,
+  releaseLock: resumeAndReleaseLock,
   checkUpgrade: async ({ request }) => upgradeInput.read(request),
   checkUpgradeRedrive,
   planUpgrade: withFormerNames(planWithSummary),

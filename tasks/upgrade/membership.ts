@@ -1,10 +1,35 @@
+/** Decides which instances join under the lock of an upgrade, and restores the group of a hop that replaces them. */
+
+import type { UpgradeRecord } from '#model/record/record.ts';
+import { isOlderMinor } from '#model/versions/versions.ts';
+import { readGroups } from '../aws/group.ts';
 import { readRotation } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
-import { renewLease } from '../shared/lease.ts';
-import { readOwnRecord } from '../shared/operationRecord.ts';
+import { findRotatedGroup } from '../rotation/decide/rotatedGroups.ts';
+import { findUnrestoredRotation } from '../rotation/decide/rotationRecord.ts';
+import { restoreGroup as restoreCapacity, handler as restoreWholeGroup } from '../rotation/restoreGroup.ts';
+import { readLoss } from '../shared/afterLoss.ts';
+import { amendLock, renewLease } from '../shared/lease.ts';
+import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
+import { resumeRebalancing, suspendRebalancing } from '../shared/rebalancing.ts';
+import type { LockHolder } from '../shared/tasks.ts';
 import { chooseJoinStart, planAdmission } from './decide/admission.ts';
 
-/** Allows instances to join while the lock is held, and sets the release with which they start. */
+/**
+ * Lets the agents replace lost members, unless the record has an unfinished downgrade. etcd admits no member then, and a
+ * joining agent would cancel it. Idempotent.
+ */
+export async function setRepairs(holder: LockHolder, { current }: UpgradeRecord): Promise<void> {
+  const isOpen = current === undefined || !isOlderMinor(current.to, current.from);
+  await amendLock(holder, ({ allowsJoining: _, allowsRepairs: __, ...closed }) => ({
+    instances: [],
+    ...closed,
+    ...(isOpen && { allowsJoining: true, allowsRepairs: true }),
+  }));
+  await (isOpen ? resumeRebalancing(holder) : suspendRebalancing(holder, await readGroups()));
+}
+
+/** Sets the release with which the instances start that the hop adds. */
 export const allowJoiningAs: Handler<'allowJoiningAs'> = async (input) => {
   const { execution, token, hop } = input;
   const as = chooseJoinStart(hop);
@@ -13,8 +38,26 @@ export const allowJoiningAs: Handler<'allowJoiningAs'> = async (input) => {
   return { execution, token, upgradesLater: as.version !== hop.to, ...planAdmission(hop, record, rotation) };
 };
 
-/** Prevents instances from joining until the lock is released. */
+/** From now on, only the successors of lost members join, with the lowest release that a member runs. */
 export const stopJoining: Handler<'stopJoining'> = async (input) => {
-  await renewLease(input, ({ allowsJoining: _, joinAs: __, ...closed }) => closed);
+  await renewLease(input, ({ joinAs: _, ...lock }) => lock);
   return { closed: true };
+};
+
+/**
+ * Restores the group. A hop that continues after a lost instance keeps its processes suspended: its zones may not be
+ * balanced yet, and a rebalancing would take a second member.
+ */
+export const restoreGroup: Handler<'restoreGroup'> = async (input) => {
+  const { token, failure, isBeginning } = input;
+  const lock = await renewLease(input);
+  const rotation = findUnrestoredRotation(await readRotation());
+  if (rotation === null) return restoreWholeGroup(input);
+  const continues =
+    failure === undefined ? isBeginning && lock.replans !== undefined : (await readLoss(lock, failure)) !== null;
+  if (!continues) return restoreWholeGroup(input);
+  await restoreCapacity(input, { ...rotation, suspended: [] }, findRotatedGroup(rotation, await readGroups()));
+  await writeOwnRecord({ ...rotation, token });
+  const { cluster, reason, beganAt, replaced } = rotation;
+  return { cluster, reason, beganAt, endedAt: new Date().toISOString(), replaced };
 };

@@ -1,11 +1,14 @@
 /** The small steps of RollingUpgrade and UpgradeHop, in their order. */
 
+import type { UpgradeRecord } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { environment } from '../aws/environment.ts';
+import { readGroups } from '../aws/group.ts';
 import { audit, readUpgrade } from '../aws/record.ts';
 import { withPauseAsEnd } from '../maintenance/stops.ts';
 import type { Handler } from '../operations.ts';
 import { isLate } from '../rotation/decide/rotationStep.ts';
+import { warnOfZones } from '../shared/decide/zones.ts';
 import { renewLease } from '../shared/lease.ts';
 import { chooseNextMember } from '../shared/nextMember.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
@@ -14,6 +17,7 @@ import { upgradeTo } from './decide/memberUpgrade.ts';
 import { summarizeResult, summarizeStep, withSummary } from './decide/summaries.ts';
 import { buildBegunUpgrade, withFinishedHop } from './decide/upgradeRecord.ts';
 import { buildRedrivenRequest } from './decide/upgradeRequest.ts';
+import { setRepairs } from './membership.ts';
 import type { UpgradeReport } from './tasks.ts';
 
 /** Records the target, so that another execution can resume the upgrade after a crash. Idempotent. */
@@ -21,12 +25,18 @@ export const beginUpgrade: Handler<'beginUpgrade'> = async (input) => {
   const { execution, token, request, plan } = input;
   await renewLease(input);
   const before = await readUpgrade();
-  if (before?.token === token) return { beganAt: before.beganAt };
+  // An abandonment releases the lock at once, and must work while a region does not answer.
+  const open = (record: UpgradeRecord) => request.action === 'abandon' || setRepairs(input, record);
+  if (before?.token === token) {
+    await open(before);
+    return { beganAt: before.beganAt };
+  }
   const now = new Date().toISOString();
   // The earlier execution took the lock, but failed before it recorded an upgrade.
   if (request.action === 'abandon' && (before === null || before.endedAt !== undefined)) return { beganAt: now };
   const record = buildBegunUpgrade(before, { cluster: environment('CLUSTER'), execution, token, now, request, plan });
   await writeOwnRecord(record);
+  await open(record);
   const what = `${request.action === 'upgrade' ? 'upgrade' : `${request.action} of the upgrade`} to ${plan.to} started`;
   const hops = plan.hops.map(({ kind, to }) => `${kind} ${to}`);
   await audit(
@@ -56,6 +66,7 @@ export const recordHop: Handler<'recordHop'> = async (input) => {
   if (before.current === undefined) return { done: before.done.length };
   const at = new Date().toISOString();
   const record = withFinishedHop(before, hop, reported, at);
+  await setRepairs(input, record);
   await writeOwnRecord(record);
   const what = `every member runs etcd ${hop.to}`;
   await audit(
@@ -81,7 +92,8 @@ export const finishUpgrade: Handler<'finishUpgrade'> = async (input) => {
     );
   }
   const { from, to, beganAt, done } = record;
-  return summarized({ cluster: environment('CLUSTER'), from, to, beganAt, endedAt, abandoned, hops: done });
+  const zones = record.strategy === 'replace' && !abandoned && warnOfZones(await readGroups());
+  return summarized({ cluster: environment('CLUSTER'), from, to, beganAt, endedAt, abandoned, hops: done, ...zones });
 };
 
 /** Report for an execution that took the lock, but failed before it recorded an upgrade. */

@@ -155,6 +155,8 @@ export interface NextHop {
   readonly v2Member: string;
   /** Member to back up before the first one is upgraded; empty if the hop can be rolled back. */
   readonly backups: readonly string[];
+  /** Members that have joined after the hop was prepared. Empty if there are none. */
+  readonly unprepared: readonly HopMember[];
 }
 
 /** Input of the states that replace instances. */
@@ -180,7 +182,11 @@ export interface UpgradeReport {
   /** Whether the upgrade was abandoned. */
   readonly abandoned: boolean;
   readonly hops: readonly { readonly to: string; readonly endedAt: string }[];
+  /** Absent if there are none. */
+  readonly warnings?: readonly string[];
 }
+
+const settingRepairs = [...lockAccess, 'describeGroup', 'suspendProcesses', 'resumeProcesses'] as const;
 
 export const upgradeTasks: Permissions<UpgradeTasks> = {
   checkUpgrade: ['describeMaintenances'],
@@ -193,8 +199,8 @@ export const upgradeTasks: Permissions<UpgradeTasks> = {
     'describeUpgrades',
     'listReleases',
   ],
-  beginUpgrade: lockAccess,
-  chooseHop: [...lockAccess, 'describeGroup', 'sendCommand', 'listReleases'],
+  beginUpgrade: settingRepairs,
+  chooseHop: [...settingRepairs, 'sendCommand', 'listReleases'],
   installRelease: commandAccess,
   allowJoiningAs: lockAccess,
   stopJoining: lockAccess,
@@ -206,6 +212,6 @@ export const upgradeTasks: Permissions<UpgradeTasks> = {
   prepareDowngrade: commandAccess,
   awaitClusterVersion: commandAccess,
   takeRaftSnapshot: commandAccess,
-  recordHop: lockAccess,
-  finishUpgrade: lockAccess,
+  recordHop: settingRepairs,
+  finishUpgrade: [...lockAccess, 'describeGroup'],
 };

@@ -5,7 +5,7 @@ import validate from 'asl-validator';
 import { isFaultName } from '#model/reports/faults.ts';
 import { parseSettings } from '../../infra/cdk/settings/settings.ts';
 import { type Operation, operations } from '../../tasks/operations.ts';
-import { withoutPosition } from '../../workflows/states/stateNames.ts';
+import { lossStates, withoutPosition } from '../../workflows/states/stateNames.ts';
 import {
   type Definition,
   definitionOf,
@@ -167,8 +167,14 @@ describe.each(locked)('%s', (machine) => {
       .filter(([name, { Catch }]) => Catch !== undefined && ![...before, lock, ...ofRedrive].includes(name))
       .filter(([name]) => !name.endsWith('after the failure'));
     expect(working.length).toBeGreaterThan(2);
-    for (const [name, { Catch }] of working)
-      expect([name, Catch?.at(-1)]).toMatchObject([name, { ErrorEquals: ['States.ALL'], Next: first }]);
+    const continuesAfterLoss = lossStates.find in States;
+    if (continuesAfterLoss) expect(nextOf(nextOf(lossStates.find))).toBe(first);
+    for (const [name, { Catch }] of working) {
+      const followsFailure =
+        Object.values<string>(lossStates).includes(name) || /refus|Remove the measuring/.test(name);
+      const Next = continuesAfterLoss && !followsFailure ? lossStates.find : first;
+      expect([name, Catch?.at(-1)]).toMatchObject([name, { ErrorEquals: ['States.ALL'], Next }]);
+    }
   });
 
   test('releases the lock at each end that does not report it as held', () => {

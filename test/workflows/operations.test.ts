@@ -47,6 +47,8 @@ describe('the order of the states', () => {
         'Store the release',
         'Install the release on every member',
         'Back up the cluster',
+        'Successors to prepare?',
+        'Prepare the successors one by one',
         'Prepare the data?',
         'Check that the v2 store of every member is empty',
         'Upgrade the members one by one',

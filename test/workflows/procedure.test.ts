@@ -57,6 +57,7 @@ test.each(['explainFailure', 'halt'])(
       return {
         dryRun: false,
         token: 1,
+        continues: false,
         error: 'Error',
         cause: 'down',
         summary: 'Halted.',

@@ -44,7 +44,7 @@ const mayWaitAgain = Condition.and(
 function createStates(machine: MachineScope, healthySeconds: number) {
   const { scope } = machine;
   const reachable = untilReachable(healthySeconds);
-  const command = { execution: '$.execution', attempt: '$.attempt', member: '$.member' } as const;
+  const command = { execution: '$.execution', attempt: '$.attempt', member: '$.member', members: '$.members' } as const;
   const readStatus = step(machine, 'Read the command status', 'describeMember', command, '$.command');
   readStatus.addRetry(reachable);
   return {
@@ -52,7 +52,7 @@ function createStates(machine: MachineScope, healthySeconds: number) {
       machine,
       'Wait until the member is healthy',
       'awaitMemberHealth',
-      { ...command, members: '$.members', etcdVersion: '$.etcdVersion' },
+      { ...command, etcdVersion: '$.etcdVersion' },
       { resultPath: '$.health', timeoutSeconds: healthySeconds + reportMarginSeconds, retries: [reachable] },
     ),
     report: new Pass(scope, 'Report the healthy member', { outputPath: '$.health' }),

@@ -18,7 +18,7 @@ import { awaitStep, execution, type MachineScope, type Payload, redrives, step }
 import { catchFailures, caught } from './failures.ts';
 
 /** The halt of each machine, and its tasks that check a redrive and plan again. */
-const resumableMachines = {
+export const resumableMachines = {
   RollingUpgrade: { halted: stateNames.upgradeHalted, check: 'checkUpgradeRedrive', plan: 'planUpgrade' },
   RotateInstances: {
     halted: 'Rotation failed with the lock held',
@@ -34,7 +34,7 @@ const resumableMachines = {
 type ResumableMachine = keyof typeof resumableMachines;
 
 /** Number of redrives that the execution has received. */
-const knownRedrives = '$.redrives';
+export const knownRedrives = '$.redrives';
 
 export interface HaltProps {
   readonly of: ResumableMachine;

@@ -56,6 +56,9 @@ import { awaitMemberGone, awaitNewMember, type LockHolderPaths, longestWaitsSeco
 export const longestReplacementSeconds = (props: MemberTimes): number =>
   longestWaitsSeconds(props, 3) + longestHealthSeconds;
 
+/** Each of two regions can need one more replacement, to balance its zones. */
+export const countMostReplacements = ({ members }: ClusterTimes): number => members + 2;
+
 const pauseSeconds = '$.request.pauseBetweenMembersSeconds';
 const hasMore = Condition.not(Condition.stringEquals('$.next.step', 'done'));
 const anotherQuestion = 'Another instance to replace?';

@@ -9,6 +9,7 @@
  *     yes -> Failed to take the lock
  *     no -> Upgrade refused [each operation has its own name]
  */
+
 import {
   Chain,
   Choice,
@@ -24,6 +25,7 @@ import type { FaultName } from '#model/reports/faults.ts';
 import { yes } from '../states/choices.ts';
 import { stateNames } from '../states/stateNames.ts';
 import { execution, type MachineScope, step } from '../states/step.ts';
+import { continueAfterLoss, type LossProps } from './continueAfterLoss.ts';
 import {
   catchFailures,
   explainFailure,
@@ -108,21 +110,24 @@ export interface LockedOperation extends Omit<LockProps, 'resumes'> {
   readonly work: State & IChainable;
   /** Runs after a failure of any state that `work` leads to. */
   readonly afterFailure: IChainable;
-  /** The halt to which that leads, if a redrive resumes the operation. */
-  readonly halt?: ResumableHalt;
+  /** If the operation continues after a loss or a redrive: its halt, and what the wait for a successor needs. */
+  readonly resumption?: { readonly halt: ResumableHalt } & Pick<LossProps, 'holder' | 'times'>;
 }
 
 /** Connects the frame with an operation's states, and returns the definition. rollingUpgrade.ts spells the same out. */
 export function underLock(machine: MachineScope, operation: LockedOperation): IChainable {
-  const { checks, work, afterFailure, halt } = operation;
-  const frame = createLockStates(machine, { ...operation, resumes: halt !== undefined });
+  const { checks, work, afterFailure, resumption } = operation;
+  const frame = createLockStates(machine, { ...operation, resumes: resumption !== undefined });
 
   checks.reduce((chain, state) => chain.next(state), Chain.start(frame.receiveRequest)).next(frame.isDryRun);
   frame.isDryRun.when(asksForDryRun, frame.nothingChanged, yes).otherwise(frame.takeLock.next(work));
 
   catchFailures([...checks, frame.takeLock], frame.explainRefusal);
-  catchFailures(State.findReachableStates(work).filter(canFail), afterFailure);
-  if (halt) resumeAfterRedrive(machine, halt, frame, work);
+  const afterLoss =
+    resumption &&
+    continueAfterLoss(machine, { ...resumption, of: resumption.halt.of, frame, work, giveUp: afterFailure });
+  catchFailures(State.findReachableStates(work).filter(canFail), afterLoss ?? afterFailure);
+  if (resumption) resumeAfterRedrive(machine, resumption.halt, frame, work);
   return frame.receiveRequest;
 }
 

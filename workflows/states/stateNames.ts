@@ -87,6 +87,20 @@ export const redriveStates = {
   takeLock: 'Take the lock again',
 } as const;
 
+/** The states with which an operation continues after it has lost an instance. */
+export const lossStates = {
+  find: 'Look for a lost instance',
+  question: 'Continue after a loss?',
+  check: 'Check for full strength',
+  isFull: 'Cluster at full strength?',
+  wait: 'Wait for the successor',
+  pause: 'Pause after the successor',
+  keepOptions: 'Keep the options',
+  plan: 'Plan again after the loss',
+  takeLock: 'Take the lock with the new plan',
+  clear: 'Continue the operation',
+} as const;
+
 /** Returns `Add an instance` for `Add an instance (2 of 3)`. */
 export const withoutPosition = (state: string): string => state.replace(/ \([^)]*\)(?=\??$)/, '');
 

@@ -22,14 +22,23 @@ export type Agreement =
 /**
  * Compares the cluster ids, versions and member lists of the reports. The lists must contain exactly the reporting
  * members.
+ * @param isOptional whether a list may have or lack this name
  */
-export function judgeAgreement(reports: readonly FormedMemberReport[]): Agreement {
+export function judgeAgreement(
+  reports: readonly FormedMemberReport[],
+  isOptional: (name: string) => boolean = () => false,
+): Agreement {
+  const joinRequired = (list: readonly string[]): string =>
+    list
+      .filter((name) => !isOptional(name))
+      .sort()
+      .join();
   const names = reports.map(({ member }) => member).sort();
   const reasons = [
     ...listDifferences('cluster id', reports, ({ clusterId }) => clusterId),
     ...listDifferences('etcd version', reports, ({ etcdVersion }) => etcdVersion),
     ...reports
-      .filter(({ members }) => [...members].sort().join() !== names.join())
+      .filter(({ members }) => joinRequired(members) !== joinRequired(names))
       .map(
         ({ member, members }) =>
           `the member list of ${member} is ${members.join(', ') || 'empty'}, but the members are ${names.join(', ')}`,

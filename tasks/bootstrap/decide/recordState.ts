@@ -23,7 +23,7 @@ export function deriveRecordState(
   return { state: 'written', members, names: members.map(({ name }) => name), etcdVersion: record.etcdVersion };
 }
 
-/** Returns members whose instance left the group before the cluster was created. They cannot be replaced. */
+/** Returns members whose instance left the group before the cluster was created. */
 export function listMissingMembers(record: BootstrapRecord | null, inGroup: readonly string[]): readonly string[] {
   if (record === null || record.createdAt !== undefined) return [];
   return record.members.map(({ instanceId }) => instanceId).filter((id) => !inGroup.includes(id));

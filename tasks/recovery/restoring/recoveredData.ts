@@ -9,7 +9,7 @@ import { fallBackTo } from '../../../agent/host/errors.ts';
 import { chooseRaisingRelease } from '../../../agent/restore/raiseRevisions.ts';
 import { environment } from '../../aws/environment.ts';
 import { copyFrom } from '../../aws/objects.ts';
-import { audit, readDormant, replaceDormant } from '../../aws/record.ts';
+import { audit, readBootstrap, readDormant, replaceBootstrap, replaceDormant } from '../../aws/record.ts';
 import { handler as storeRelease } from '../../shared/storeRelease.ts';
 import { mergeLog, readDescription, readStateRelease } from '../archive/archive.ts';
 import type { ChosenState } from '../choosing/chooseState.ts';
@@ -70,6 +70,10 @@ export async function storeRecovered(toStore: DataToStore): Promise<StoredData> 
       throw new Error('the item `dormant` was changed concurrently');
   }
   const at = new Date().toISOString();
+  // The bootstrap has lost its quorum after clients could write. New instances start only in a created cluster.
+  const bootstrap = await readBootstrap();
+  if (bootstrap !== null && bootstrap.createdAt === undefined)
+    await replaceBootstrap(bootstrap, { ...bootstrap, createdAt: at });
   const what = `the cluster continues from the data of ${data.member} until ${data.storedAt}`;
   await audit({ at, who, what, why, after: stored }, folder);
   return stored;

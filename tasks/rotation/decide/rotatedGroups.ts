@@ -34,6 +34,14 @@ export function listSettledInAllGroups(
   return groups.flatMap((group) => (group === rotated ? listSettledInstances(rotation, group) : stayingIds([group])));
 }
 
+/** Returns the number of members that the groups want without the rotation's surplus instance. */
+export function countUsualMembers(record: RotationRecord, groups: readonly GroupState[]): number {
+  const rotated = findRotatedGroup(record, groups);
+  const countIn = (group: GroupState): number =>
+    group === rotated ? Math.min(record.desiredCapacity, group.desiredCapacity) : group.desiredCapacity;
+  return groups.reduce((sum, group) => sum + countIn(group), 0);
+}
+
 /** Returns the next group with instances to replace, or null. The home region comes last, because it has the leader. */
 export function findNextGroup(record: RotationRecord, groups: readonly GroupState[]): GroupState | null {
   const [home, ...others] = groups;

@@ -1,8 +1,11 @@
 /** Plans a rotation, which is the output of a dry run. Pure. */
+
+import { isOfHolder } from '#model/record/lockHolder.ts';
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { clampCapacity, type GroupState } from '../../shared/decide/group.ts';
 import { findLeader } from '../../shared/decide/memberReports.ts';
 import type { CheckedRotation, RotationPlan } from '../tasks.ts';
+import { balancingStep, listRegionsToBalance } from './balancing.ts';
 import { findNextGroup, findRotatedGroup, listSettledInAllGroups, withGroup } from './rotatedGroups.ts';
 import type { PreflightFacts } from './rotationPreflight.ts';
 import {
@@ -19,8 +22,7 @@ import { findSickInstance } from './sickInstance.ts';
 type Facts = Pick<PreflightFacts, 'lock' | 'holderEnded' | 'groups' | 'rotation' | 'reports'>;
 
 function resumesEarlier({ lock, holderEnded, groups, rotation }: Facts, request: CheckedRotation): boolean {
-  // After a redrive, the lock can have a newer token than its holder's record.
-  const held = lock?.redrives !== undefined && rotation?.execution === lock.holder ? rotation : lock;
+  const held = lock !== null && rotation !== null && isOfHolder(rotation, lock) ? rotation : lock;
   // An instance that was lost is never recorded as replaced. If it kept its rotation unfinished, each later request for all
   // instances with that reason would resume it, and succeed without replacing any.
   const previous =
@@ -52,7 +54,9 @@ export function buildFirstRecord(
 ): RotationRecord {
   const settled = listSettledInAllGroups(rotation, groups);
   const owed = findUnrestoredRotation(rotation);
-  const record = buildBegunRotation(rotation, { group: findRotatedGroup(owed, groups), settled }, begin);
+  const begun = buildBegunRotation(rotation, { group: findRotatedGroup(owed, groups), settled }, begin);
+  const mayBalanceIn = begun.mayBalanceIn ?? listRegionsToBalance(begun.instances, groups, settled);
+  const record = { ...begun, ...(mayBalanceIn.length > 0 && { mayBalanceIn }) };
   const first = findNextGroup(record, groups);
   return owed !== null || first === null ? record : withGroup(record, first);
 }
@@ -68,6 +72,7 @@ export function buildRotationPlan(facts: Facts, request: CheckedRotation): Rotat
   const each = rotated.map((group) => ({ group, order: sortForRotation(record, group, leader) }));
   return {
     order: each.flatMap(({ group, order }) => order.map((instanceId) => describeInstance(instanceId, group, leader))),
+    extraReplacements: rotated.filter(({ region }) => record.mayBalanceIn?.includes(region)).length,
     alreadyReplaced: record.replaced.map(({ old }) => old),
     resumedFrom: resumes ? record.beganAt : null,
     steps: [
@@ -111,6 +116,7 @@ function describeSteps(
         ? `${id} (not healthy): terminate it first, wait until its member has left and its successor is healthy`
         : `${id}${id === leader ? ' (currently the leader)' : ''}: raise the desired capacity from ${wanted} to ${wanted + 1}, wait until the new member is healthy, terminate ${id}, wait until its member has left`,
     ),
+    ...(record.mayBalanceIn?.includes(group.region) ? [balancingStep] : []),
     `resume the suspended processes of ${place} and restore the desired capacity ${wanted}`,
   ];
 }

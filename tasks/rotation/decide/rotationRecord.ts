@@ -5,34 +5,33 @@ import type { CheckedRotation } from '../tasks.ts';
 
 /**
  * Auto Scaling processes that would terminate or replace instances during a rotation. Launch and Terminate stay active,
- * because the rotation needs them. HealthCheck only marks instances.
+ * because the rotation needs them. So do HealthCheck and ReplaceUnhealthy, which replace a lost instance.
  */
-export const interfering = [
-  'AZRebalance',
-  'ReplaceUnhealthy',
-  'AlarmNotification',
-  'ScheduledActions',
-  'InstanceRefresh',
-] as const;
+export const interfering = ['AZRebalance', 'AlarmNotification', 'ScheduledActions', 'InstanceRefresh'] as const;
 
 /** Returns the instances that are not terminating, without the new instance of the current replacement. */
 export function listSettledInstances(record: RotationRecord | null, group: GroupState): readonly string[] {
-  const ids = stayingIds([group]);
-  const known = listKnownBefore(record, group);
-  return known === null ? ids : ids.filter((id) => known.includes(id));
+  const surplus = findSurplusInstance(record, group);
+  return stayingIds([group]).filter((id) => id !== surplus);
 }
 
-/** Returns the new instance while the group has one more than usual, or null. */
-export function findSurplusInstance(record: RotationRecord | null, group: GroupState): string | null {
-  const known = listKnownBefore(record, group);
-  if (known === null) return null;
-  return stayingIds([group]).find((id) => !known.includes(id)) ?? null;
-}
-
-/** Returns the instances before the current replacement. Null if no new instance was requested. */
-function listKnownBefore(record: RotationRecord | null, group: GroupState): readonly string[] | null {
+/**
+ * Returns the new instance while the group has one more than usual, or null. The other new instances are the successors
+ * of lost ones.
+ * @param joined instances that are known to be members, and so are the better successors
+ */
+export function findSurplusInstance(
+  record: RotationRecord | null,
+  group: GroupState,
+  joined: readonly string[] = [],
+): string | null {
   if (record?.current === undefined || record.restoredAt !== undefined) return null;
-  return group.desiredCapacity > clampCapacity(group, record.desiredCapacity) ? record.current.known : null;
+  const usual = clampCapacity(group, record.desiredCapacity);
+  const staying = stayingIds([group]);
+  if (group.desiredCapacity <= usual || staying.length <= usual) return null;
+  const { known } = record.current;
+  const added = staying.filter((id) => !known.includes(id));
+  return added.find((id) => !joined.includes(id)) ?? added[0] ?? null;
 }
 
 /** Returns the instances that still have to be replaced. */
@@ -91,7 +90,8 @@ export function buildBegunRotation(
   const { cluster, execution, token, now, request } = begin;
   const owed = findUnrestoredRotation(previous);
   const earlier = begin.resumes ? previous : null;
-  const all = earlier?.instances ?? settled;
+  const instances = request.instances === 'all' ? (earlier?.instances ?? settled) : request.instances;
+  const mayBalanceIn = earlier?.mayBalanceIn;
   return {
     cluster,
     item: 'rotation',
@@ -102,7 +102,8 @@ export function buildBegunRotation(
     ...(request.newImage && { newImage: true }),
     region: group.region,
     beganAt: earlier?.beganAt ?? now,
-    instances: request.instances === 'all' ? all : request.instances,
+    instances,
+    ...(mayBalanceIn && { mayBalanceIn }),
     desiredCapacity: clampCapacity(group, owed?.desiredCapacity ?? group.desiredCapacity),
     suspended: listProcessesToSuspend(owed, group),
     replaced: earlier?.replaced ?? [],
@@ -152,10 +153,15 @@ export interface Restoration {
   readonly desiredCapacity: number | null;
 }
 
-export function planRestoration(record: RotationRecord, group: GroupState): Restoration {
+/** @param joined as for `findSurplusInstance` */
+export function planRestoration(
+  record: RotationRecord,
+  group: GroupState,
+  joined: readonly string[] = [],
+): Restoration {
   const resume = record.suspended.filter((process) => group.suspendedProcesses.includes(process));
   const wanted = clampCapacity(group, record.desiredCapacity);
   if (group.desiredCapacity === wanted) return { resume, terminate: null, desiredCapacity: null };
-  const surplus = group.desiredCapacity === wanted + 1 ? findSurplusInstance(record, group) : null;
+  const surplus = group.desiredCapacity === wanted + 1 ? findSurplusInstance(record, group, joined) : null;
   return { resume, terminate: surplus, desiredCapacity: wanted };
 }

@@ -1,7 +1,10 @@
 /** Chooses the next instance of a rotation. Pure. */
+
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
-import { type GroupState, stayingIds, stayingInstances } from '../../shared/decide/group.ts';
+import { type GroupState, stayingIds } from '../../shared/decide/group.ts';
 import { findLeader, listedNames, type MemberReport } from '../../shared/decide/memberReports.ts';
+import { countInZoneOf } from '../../shared/decide/zones.ts';
+import { withBalancing } from './balancing.ts';
 import {
   findSurplusInstance,
   listRemainingInstances,
@@ -33,27 +36,43 @@ export const isLate = ({ until }: Pick<RotationRecord, 'until'>, now: string): b
   until !== undefined && now >= until;
 
 /** Chooses the next step from the current state, and returns the record for it. */
-export function decideRotationStep({ record, group, reports, sick = null, now }: RotationStepFacts): RotationStep {
-  const { current } = record;
+export function decideRotationStep({
+  record: stored,
+  group,
+  reports,
+  sick = null,
+  now,
+}: RotationStepFacts): RotationStep {
+  const { current } = stored;
   const staying = stayingIds([group]);
-  if (current !== undefined && !staying.includes(current.old)) {
-    const { old } = current;
-    const observer = chooseObserver(old, current.newMember, reports);
-    if (listedNames(reports).includes(old)) return { step: 'leave', record, old, observer };
-    return decideRotationStep({ record: withReplacement(record, now), group, reports, sick, now });
-  }
-  const [old] = sortForRotation(record, group, findLeader(reports));
-  const newMember = findSurplusInstance(record, group);
-  if (old === undefined || (newMember === null && isLate(record, now))) return { step: 'done', record };
+  // It also exists after the old instance is gone, if that was lost. It then replaces the next one.
+  const newMember = findSurplusInstance(stored, group);
+  const isOldGone = current !== undefined && !staying.includes(current.old);
+  if (isOldGone && listedNames(reports).includes(current.old))
+    return {
+      step: 'leave',
+      record: stored,
+      old: current.old,
+      observer: chooseObserver(current.old, current.newMember, reports),
+    };
+  const leader = findLeader(reports);
+  const updated = isOldGone ? withReplacement(stored, now) : stored;
+  if (newMember === null && isLate(updated, now)) return { step: 'done', record: updated };
+  const record = withBalancing(updated, group, leader);
+  const [old, ...later] = sortForRotation(record, group, leader);
+  // The restoration finds the surplus instance by `current`.
+  if (old === undefined) return { step: 'done', record: newMember === null ? record : stored };
+  const alternatives = later.filter((id) => id !== leader);
   // A new instance that was abandoned is listed until it has left. It must not be mistaken for the next new member.
   const leaving = listedNames(reports).filter((name) => !staying.includes(name));
-  const known = [...listSettledInstances(record, group), ...leaving];
+  const known = [...listSettledInstances(stored, group), ...leaving];
   const beganAt = current?.old === old ? current.beganAt : now;
   const next = {
     old,
     known,
     beganAt,
     ...(newMember !== null && { newMember }),
+    ...(alternatives.length > 0 && { alternatives }),
     ...(old === sick && { leavesFirst: true as const }),
   };
   return { step: 'replace', record: withCurrent(record, next), old, observer: chooseObserver(old, undefined, reports) };
@@ -64,11 +83,9 @@ export function decideRotationStep({ record, group, reports, sick = null, now }:
  * once. Followers in the zone with the most instances are first, so that the new instances restore the balance.
  */
 export function sortForRotation(record: RotationRecord, group: GroupState, leader: string | null): readonly string[] {
-  const zoneOf = new Map(group.instances.map(({ instanceId, zone }) => [instanceId, zone]));
-  const countInSameZone = (id: string) => stayingInstances(group).filter(({ zone }) => zone === zoneOf.get(id)).length;
   const rank = (id: string) => (id === leader ? 1 : 0);
   return [...listRemainingInstances(record, group)].sort(
-    (a, b) => rank(a) - rank(b) || countInSameZone(b) - countInSameZone(a),
+    (a, b) => rank(a) - rank(b) || countInZoneOf(group, b) - countInZoneOf(group, a),
   );
 }
 

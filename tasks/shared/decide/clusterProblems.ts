@@ -1,7 +1,8 @@
 /** Problems that prevent operations on running members. Pure. */
+
 import { commonNames } from '#model/security/certificates.ts';
 import { type ClusterFacts, type MemberSurvey, toReports } from './clusterFacts.ts';
-import { instanceProblems, listStayingInAllGroups, stayingInstances } from './group.ts';
+import { capacityProblems, instanceProblems, listStayingInAllGroups } from './group.ts';
 import { lockProblems } from './lock.ts';
 import {
   dataProblems,
@@ -94,13 +95,7 @@ function groupProblems({ groups, surveys }: ClusterFacts, changed: string): stri
     surveys.flatMap(({ survey }) => survey?.description.member?.members.map(({ name }) => name) ?? []),
   );
   return [
-    ...groups.flatMap((group) => {
-      const there = stayingInstances(group).length;
-      if (there === group.desiredCapacity) return [];
-      return [
-        `${group.name} in ${group.region} has ${there} instances, but its desired capacity is ${group.desiredCapacity}`,
-      ];
-    }),
+    ...capacityProblems(groups),
     ...instanceProblems(listStayingInAllGroups(groups)),
     ...(listed.size === 2
       ? [`a cluster of two members cannot be ${changed} without downtime: add a third member first`]

@@ -1,4 +1,3 @@
-/** Ids of the commands that state machines send. An agent runs each id once. Pure. */
 import type { CommandName, WantedSecurity } from '../../../agent/protocol.ts';
 import type { Hop } from '../../upgrade/tasks.ts';
 
@@ -7,9 +6,9 @@ export function commandId(executionArn: string, command: CommandName, member: st
   return `${executionArn.split(':').at(-1)}/${command}/${member}/${attempt}`;
 }
 
-/** Returns an id that differs after each redrive, which keeps the name of the execution. */
-export function withRedrives(id: string, redrives = 0): string {
-  return redrives === 0 ? id : `${id}/redrive-${redrives}`;
+/** Returns an id that differs after each redrive and each new plan, which keep the name of the execution. */
+export function withRedrives(id: string, redrives = 0, replans = 0): string {
+  return `${id}${redrives === 0 ? '' : `/redrive-${redrives}`}${replans === 0 ? '' : `/replan-${replans}`}`;
 }
 
 /** Returns an id that differs for each target configuration of a member. */

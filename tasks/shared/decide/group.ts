@@ -14,6 +14,8 @@ export interface GroupState {
   readonly minSize: number;
   readonly maxSize: number;
   readonly desiredCapacity: number;
+  /** The zones in which it launches. Absent: unknown. */
+  readonly zones?: readonly string[] | undefined;
   readonly suspendedProcesses: readonly string[];
   readonly instances: readonly GroupInstance[];
 }
@@ -39,6 +41,17 @@ export function stayingIds(groups: readonly Pick<GroupState, 'instances'>[]): re
  */
 export function clampCapacity({ minSize, maxSize }: GroupState, capacity: number): number {
   return Math.min(Math.max(capacity, minSize), maxSize);
+}
+
+/** Returns the groups that do not have their desired number of instances. */
+export function capacityProblems(groups: readonly GroupState[]): readonly string[] {
+  return groups.flatMap((group) => {
+    const { name, region, desiredCapacity } = group;
+    const there = stayingInstances(group).length;
+    return there === desiredCapacity
+      ? []
+      : [`${name} in ${region} has ${there} instances, but its desired capacity is ${desiredCapacity}`];
+  });
 }
 
 /** Returns the instances that are not healthy and in service for their group. */

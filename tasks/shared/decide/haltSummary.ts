@@ -1,10 +1,12 @@
 /** The beginning of the cause of a halt: what happened, at which member, and what to do next. Pure. */
+
 import type { LockRecord, OperationStep } from '#model/record/record.ts';
 import { type FaultName, faults, isFaultName } from '#model/reports/faults.ts';
 import { isOwnStep } from '../../maintenance/decide/stops.ts';
 import type { Explanation } from '../tasks.ts';
 import { namesStop } from './explanation.ts';
 import { canResumeByRedrive, getMachineName } from './redrive.ts';
+import { describeLost } from './strength.ts';
 
 interface Finding {
   readonly what: string;
@@ -15,8 +17,14 @@ interface Finding {
 /**
  * @param execution ARN of the execution that halts
  * @param lock undefined if it could not be read
+ * @param lost the instances that the operation has lost
  */
-export function summarizeHalt(execution: string, failure: Explanation, lock: LockRecord | null | undefined): string {
+export function summarizeHalt(
+  execution: string,
+  failure: Explanation,
+  lock: LockRecord | null | undefined,
+  lost: readonly string[] = [],
+): string {
   if (lock !== undefined && lock?.holder !== execution)
     return 'Halted: this execution no longer holds the lock. Run status to see what the cluster needs.';
   const { what, remedy } = findWhatHappened(failure, lock?.step);
@@ -24,10 +32,13 @@ export function summarizeHalt(execution: string, failure: Explanation, lock: Loc
   if (isOwnStep(execution) && !namesStop(failure.cause))
     return `${halted} Maintenance has started this operation: it releases the lock, and tries again in its window.`;
   const machine = getMachineName(execution);
+  if (lock && lost.length > 0 && !replacesLostMembers(lock))
+    return `${halted} ${describeLost(lost)}, and no instance can join during this operation. ${adviseToAbandon(machine)}.`;
   const way = canResumeByRedrive(execution)
     ? `choose Redrive in the execution of ${machine}`
     : `start ${machine} again`;
-  return `${halted} ${remedy} ${way}. Until then, ${describeHeldLock(lock ?? {})}.`;
+  const first = lost.length === 0 ? remedy : `${describeLost(lost)}. ${awaitSuccessor}`;
+  return `${halted} ${first} ${way}. Until then, ${describeHeldLock(lock ?? {})}.`;
 }
 
 /** Returns ` at member 2 of 3 (i-0123)`, or nothing between the steps of members. */
@@ -35,17 +46,28 @@ export function describeStep(step: OperationStep | undefined): string {
   return step === undefined ? '' : ` at ${step.position} (${step.instanceId})`;
 }
 
+type Allowances = Pick<LockRecord, 'allowsJoining' | 'allowsRepairs'>;
+
+export const replacesLostMembers = (lock: Allowances): boolean => Boolean(lock.allowsJoining || lock.allowsRepairs);
+
+/** Returns the only way out of an operation that has lost a member, and lets no instance join. */
+export const adviseToAbandon = (machine: string): string =>
+  `Start ${machine} with {"action": "abandon"}, wait until the new member has joined, and begin again`;
+
 /** Returns what the lock of an execution that has ended pauses (agent/model/rules/lockRules.ts). */
-export function describeHeldLock({ allowsJoining }: Pick<LockRecord, 'allowsJoining'>): string {
-  const paused = allowsJoining ? 'the agents remove no dead member' : 'no lost member is replaced';
+export function describeHeldLock(lock: Allowances): string {
+  if (lock.allowsRepairs) return 'no other operation starts, but the agents replace a lost member';
+  const paused = lock.allowsJoining ? 'the agents remove no dead member' : 'no lost member is replaced';
   return `${paused}, and no other operation starts`;
 }
 
+const awaitSuccessor = 'Wait until status shows all members as healthy, then';
 const fixIt = 'Fix the cause, then';
 
 /** For the errors whose general meaning says too little. */
 const findings: Readonly<Partial<Record<FaultName | 'States.Timeout', Finding>>> = {
   'States.Timeout': { what: 'a step has not ended in time', remedy: fixIt },
+  InstanceLost: { what: 'the cluster lacks its full strength', remedy: awaitSuccessor },
   MemberNotHealthy: { what: 'not all members are healthy', remedy: 'Repair the member that the details name, then' },
   MemberNotUpgraded: { what: 'the member did not become healthy after its restart', remedy: fixIt },
   UnsafeToStop: { what: 'the member was not stopped, because that was not safe', remedy: fixIt },

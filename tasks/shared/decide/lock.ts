@@ -25,7 +25,7 @@ export function mayTakeOver(holder: string, execution: string): boolean {
 
 /**
  * Returns the lock for a new holder. The function is idempotent: the same holder keeps its token. An execution that
- * resumes the work of an ended one gets a new token, and so does the holder after each redrive.
+ * resumes the work of an ended one gets a new token, and so does the holder after each redrive and each new plan.
  * @throws Fault `LockHeld` if another execution holds the lock, even if its lease has expired: an operator must resume
  * or abandon that one
  */
@@ -40,14 +40,15 @@ export function buildLock(current: LockRecord | null, request: LockRequest): Loc
     isDrill,
     holderEnded,
     redrives = 0,
+    replans = 0,
   } = request;
   const refusal = whyLockIsRefused(current, request);
   if (refusal !== null) throw new Fault('LockHeld', refusal);
-  const heldRedrives = current?.redrives ?? 0;
-  // A task from before the last redrive can still be running.
-  if (current?.holder === execution && heldRedrives > redrives) return current;
-  const again = current?.holder === execution && heldRedrives === redrives;
-  const takenOver = holderEnded || redrives > 0 ? (current?.since ?? current?.token) : undefined;
+  const plansAhead = comparePlans(request, current ?? {});
+  // A task from before the last plan can still be running.
+  if (current?.holder === execution && plansAhead < 0) return current;
+  const again = current?.holder === execution && plansAhead === 0;
+  const takenOver = holderEnded || redrives + replans > 0 ? (current?.since ?? current?.token) : undefined;
   const since = again ? current.since : takenOver;
   return {
     cluster,
@@ -59,14 +60,24 @@ export function buildLock(current: LockRecord | null, request: LockRequest): Loc
     leaseUntilMs: nowMs + leaseSeconds * 1000,
     ...(since !== undefined && { since }),
     ...(redrives > 0 && { redrives }),
+    ...(replans > 0 && { replans }),
+    ...(current?.rebalancingSuspendedIn && { rebalancingSuspendedIn: current.rebalancingSuspendedIn }),
     ...(allowsJoining && { allowsJoining }),
     ...(isDrill && { isDrill }),
   };
 }
 
+type PlanCounts = Pick<LockRecord, 'redrives' | 'replans'>;
+
+/** Returns a positive number if the first is a later plan of the execution than the second, and 0 for the same plan. */
+function comparePlans(first: PlanCounts, second: PlanCounts): number {
+  return (first.redrives ?? 0) - (second.redrives ?? 0) || (first.replans ?? 0) - (second.replans ?? 0);
+}
+
 function whyLockIsRefused(current: LockRecord | null, request: LockRequest): string | null {
-  const { cluster, execution, nowMs, holderEnded, redrives = 0 } = request;
+  const { cluster, execution, nowMs, holderEnded, redrives = 0, replans = 0 } = request;
   if (current?.holder === execution) return null;
+  if (replans > 0) return `${execution} has lost the operation lock of cluster ${cluster}`;
   if (redrives > 0) return describeRefusedRedrive(current, execution);
   if (current?.holder === undefined || holderEnded) return null;
   const { holder, takenAt, purpose, leaseUntilMs = 0 } = current;
@@ -84,4 +95,10 @@ export function lockProblems({
 }): readonly string[] {
   if (lock?.holder === undefined || holderEnded) return [];
   return [`${lock.holder} has held the operation lock since ${lock.takenAt} (${lock.purpose})`];
+}
+
+/** Returns the lock of an operation that also counts with these instances. An operation without a list gets none. */
+export function withInstances(lock: LockRecord, instanceIds: readonly string[]): LockRecord {
+  if (lock.instances === undefined) return lock;
+  return { ...lock, instances: [...new Set([...lock.instances, ...instanceIds])] };
 }

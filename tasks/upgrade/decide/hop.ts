@@ -1,7 +1,9 @@
 /** What the plans of upgrades and downgrades have in common. Pure. */
-import { type Minor, toClusterVersion } from '#model/versions/versions.ts';
+
+import { getHopFacts } from '#model/versions/hops.ts';
+import { type Minor, parseMinor, toClusterVersion } from '#model/versions/versions.ts';
 import { toExecutionName } from '../../shared/decide/executionName.ts';
-import type { Hop } from '../tasks.ts';
+import type { CheckedUpgrade, Hop } from '../tasks.ts';
 
 /** Returns whether the hop changes the cluster version, up or down. */
 export function changesMinor({ kind }: Pick<Hop, 'kind'>): boolean {
@@ -59,3 +61,15 @@ export function hopName({ kind, from, to }: Hop, number: number, of: number): st
 
 /** Returns whether a hop cannot be rolled back: it changes the cluster version, or deletes v2 keys. */
 export const needsBackup = (hop: Hop): boolean => changesMinor(hop) || hop.deletesV2Keys;
+
+/** Returns whether a hop replaces the instances. */
+export const isByReplacement = ({ kind }: Hop, strategy: CheckedUpgrade['strategy']): boolean =>
+  strategy === 'replace' && (kind === 'minor' || kind === 'patch');
+
+/** Returns the way to the old release of a hop, once etcd has raised its cluster version. */
+export function describeWayBack(from: string, to: string): string {
+  const minor = parseMinor(to);
+  return minor !== null && getHopFacts(minor).downgrade !== undefined
+    ? `The way back is a downgrade to ${from}`
+    : 'The way back is a recovery from the backup before the hop, which loses the later writes';
+}

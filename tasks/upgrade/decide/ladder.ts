@@ -65,7 +65,7 @@ function planStops(facts: LadderFacts, from: string, to: string): Stop[] | strin
   for (let minor = parseMinor(from) as Minor; minor !== target; ) {
     const next = nextMinor(minor) as Minor;
     const begun = findHighestVersion(facts.versions.filter((version) => parseMinor(version) === next));
-    // If a halted upgrade has begun the hop, it has prepared it.
+    // If a halted upgrade has begun the hop, it has prepared it. unprepared.ts finds members that have joined since.
     const preparing = begun === null ? planPreparingStops(facts, from, at, next) : [];
     if (typeof preparing === 'string') return preparing;
     const stop = next === target ? to : (begun ?? chooseIntermediateRelease(facts, next));
@@ -124,7 +124,7 @@ function uploadAdvice(minor: Minor): string {
   return `upload the archive etcd-v${minor}.Z-linux-ARCH.tar.gz and its SHA-256 (the same name with .sha256) to releases/ in the cluster's bucket, or try again if GitHub is down`;
 }
 
-function needsSnapshotFirst({ snapshotsCover, bornAt }: LadderFacts, minor: Minor, next: Minor): boolean {
+export function needsSnapshotFirst({ snapshotsCover, bornAt }: LadderFacts, minor: Minor, next: Minor): boolean {
   const mayHaveOlderEntries = bornAt === null || parseMinor(bornAt) !== minor;
   return getHopFacts(next).raftSnapshot !== undefined && !snapshotsCover && mayHaveOlderEntries;
 }

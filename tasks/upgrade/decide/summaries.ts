@@ -54,8 +54,15 @@ export function summarizeStep(next: NextMember, { to }: Hop): string {
   ].join(' ');
 }
 
-export function summarizeResult({ cluster, from, to, abandoned, hops }: Omit<UpgradeReport, 'summary'>): string {
+export function summarizeResult({
+  cluster,
+  from,
+  to,
+  abandoned,
+  hops,
+  warnings = [],
+}: Omit<UpgradeReport, 'summary'>): string {
   if (abandoned) return `The upgrade of cluster ${cluster} is abandoned. Each member keeps the release that it has.`;
   const before = from === to || hops.length === 0 ? '' : ` Before, it ran ${from}.`;
-  return `Every member of cluster ${cluster} runs etcd ${to}.${before}`;
+  return `Every member of cluster ${cluster} runs etcd ${to}.${before}${warnings.map((warning) => ` Warning: ${warning}.`).join('')}`;
 }

@@ -1,8 +1,9 @@
 /** Estimates the duration of an upgrade, in seconds. None of these times was measured on AWS. Pure. */
+
 import { usualPropagationMs } from '#model/dns/propagation.ts';
 import type { CheckedUpgrade, Hop, HopEstimate, UpgradePlan } from '../tasks.ts';
 import { chooseJoinStart } from './admission.ts';
-import { needsBackup } from './hop.ts';
+import { isByReplacement, needsBackup } from './hop.ts';
 
 export interface DurationFacts extends Pick<CheckedUpgrade, 'strategy' | 'pauseBetweenMembersSeconds'> {
   readonly order: UpgradePlan['order'];
@@ -39,7 +40,7 @@ export function estimateHops(hops: readonly Hop[], facts: DurationFacts): readon
   return hops.map((hop, index) => {
     // A halted hop has members that are done.
     const members = order.filter(({ version }) => index > 0 || hop.kind === 'restart' || version !== hop.to);
-    const replaces = strategy === 'replace' && (hop.kind === 'minor' || hop.kind === 'patch');
+    const replaces = isByReplacement(hop, strategy);
     const restarts = !replaces || chooseJoinStart(hop).version !== hop.to;
     return {
       backupSeconds: needsBackup(hop) ? forData('backup') : 0,
@@ -48,7 +49,8 @@ export function estimateHops(hops: readonly Hop[], facts: DurationFacts): readon
         ...(restarts ? members.map(() => restart) : []),
       ],
       pauseSeconds: facts.pauseBetweenMembersSeconds,
-      otherSeconds,
+      // One more replacement may be needed to balance the zones.
+      otherSeconds: otherSeconds + (replaces && order.length > 1 ? replacement : 0),
     };
   });
 }

@@ -82,7 +82,8 @@ export function findTightestVolume({ surveys }: Pick<UpgradeFacts, 'surveys'>): 
 }
 
 function spaceProblems({ instanceId, survey }: MemberSurvey): string[] {
-  if (survey === null) return [];
+  // An instance that waits to join has no folder of releases, and its agent checks the space itself.
+  if (survey === null || survey.description.phase === 'joining') return [];
   const needed = spaceToRun(survey.dataBytes);
   const mib = (bytes: number) => `${Math.ceil(bytes / 1024 ** 2)} MiB`;
   return [

@@ -1,10 +1,21 @@
 /** Plans an upgrade: hops, order, releases, duration and steps. Pure. */
+
 import { describeUnfitFlags } from '#model/process/flags.ts';
+import { isOfHolder } from '#model/record/lockHolder.ts';
 import { whyNoWayBack } from '#model/versions/hops.ts';
 import { compareVersions, isOlderMinor, parseMinor } from '#model/versions/versions.ts';
+import { balancingStep } from '../../rotation/decide/balancing.ts';
 import { sortForRestart } from '../../shared/decide/clusterFacts.ts';
 import type { CheckedUpgrade, Hop, NextHop, UpgradePlan } from '../tasks.ts';
-import { changesMinor, type Ladder, type LadderFacts, needsBackup, plainHop } from './hop.ts';
+import {
+  changesMinor,
+  describeWayBack,
+  isByReplacement,
+  type Ladder,
+  type LadderFacts,
+  needsBackup,
+  plainHop,
+} from './hop.ts';
 import { planLadder } from './ladder.ts';
 import { estimateHops, sumSeconds } from './upgradeDuration.ts';
 import { buildLadderFacts, findTightestVolume, selectFittingReleases, type UpgradeFacts } from './upgradeFacts.ts';
@@ -57,7 +68,7 @@ export function planUpgrade(
       estimatedSeconds: sumSeconds(estimates),
       estimates,
       ...findTightestVolume(facts),
-      steps: hops.length === 0 ? [`every member already runs ${to}`] : describeSteps(hops, order, to),
+      steps: hops.length === 0 ? [`every member already runs ${to}`] : describeSteps(hops, order, to, strategy),
       resumedFrom: request.action === 'upgrade' || facts.upgrade === null ? null : facts.upgrade.beganAt,
       ...(wanted.warnings.length > 0 && { warnings: wanted.warnings }),
     },
@@ -118,8 +129,7 @@ function chooseWanted(facts: UpgradeFacts, { action, to, strategy }: CheckedUpgr
   const { upgrade, lock } = facts;
   // An upgrade that had finished but still holds the lock can be resumed, to release it.
   if (upgrade === null || lock?.holder === undefined) return noHaltedUpgrade(action);
-  const isOfHolder = lock.redrives === undefined ? upgrade.token === lock.token : upgrade.execution === lock.holder;
-  if (upgrade.endedAt !== undefined && !isOfHolder)
+  if (upgrade.endedAt !== undefined && !isOfHolder(upgrade, lock))
     return `${lock.holder} holds the lock but recorded no upgrade, so there is nothing to resume. Start an upgrade with {"to": "X.Y.Z"}, or release the lock with {"action": "abandon"}`;
   const goesBack = action === 'rollBack' || (action === 'resume' && upgrade.current?.back === true);
   const isIgnored = strategy === 'replace' && upgrade.strategy !== strategy;
@@ -141,7 +151,7 @@ function planRollback(
     return {
       verdict: 'refused',
       reasons: [
-        `the cluster version is already ${changed}, with which etcd ${from} cannot start: resume the upgrade to ${to} instead`,
+        `the cluster version is already ${changed}, with which etcd ${from} cannot start: resume the upgrade to ${to} instead. ${describeWayBack(from, to)}`,
       ],
     };
   const newer = surveys.filter(({ survey }) => survey?.description.etcd.version === to);
@@ -213,11 +223,19 @@ export function findV2Member({ surveys }: Pick<UpgradeFacts, 'surveys'>): string
   return surveys.find(({ survey }) => survey?.v2Keys != null)?.instanceId ?? '';
 }
 
-function describeSteps(hops: readonly Hop[], order: UpgradePlan['order'], to: string): string[] {
+function describeSteps(
+  hops: readonly Hop[],
+  order: UpgradePlan['order'],
+  to: string,
+  strategy: CheckedUpgrade['strategy'],
+): string[] {
   const names = order.map(({ member, leads }) => `${member}${leads ? ' (currently the leader)' : ''}`).join(', then ');
   return [
     'take the lock of the cluster',
-    ...hops.map((hop) => describeHop(hop, names)),
+    ...hops.flatMap((hop) => [
+      describeHop(hop, names),
+      ...(isByReplacement(hop, strategy) && order.length > 1 ? [balancingStep] : []),
+    ]),
     `release the lock: every member runs ${to}`,
   ];
 }

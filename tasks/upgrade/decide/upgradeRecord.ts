@@ -19,7 +19,13 @@ export interface UpgradeBeginning {
 export function buildBegunUpgrade(previous: UpgradeRecord | null, beginning: UpgradeBeginning): UpgradeRecord {
   const { cluster, execution, token, now, request, plan } = beginning;
   const before = previous && withoutUntil(previous);
-  const kept = { cluster, item: 'upgrade', execution, token } as const;
+  const kept = {
+    cluster,
+    item: 'upgrade',
+    execution,
+    token,
+    ...(request.until !== undefined && { until: request.until }),
+  } as const;
   if (before !== null && request.action === 'rollBack')
     return { ...before, ...kept, to: plan.to, ...(before.current && { current: { ...before.current, back: true } }) };
   if (before !== null && request.action !== 'upgrade') return { ...before, ...kept, ...resumeForward(before, plan) };
@@ -33,7 +39,6 @@ export function buildBegunUpgrade(previous: UpgradeRecord | null, beginning: Upg
     strategy: request.strategy,
     v2Keys: request.v2Keys,
     beganAt: now,
-    ...(request.until !== undefined && { until: request.until }),
     done: [],
     ...(versionChange !== undefined && { versionChange }),
     ...(downgradedTo !== undefined && { downgradedTo }),

@@ -44,10 +44,10 @@ export const upgradeInput = machineInput({
  * delete v2 keys counts only if the upgrade has recorded it.
  */
 export function buildRedrivenRequest(
-  { execution, request }: Omit<RedriveInput<CheckedUpgrade>, 'input'>,
+  { execution, request, isAfterLoss }: Omit<RedriveInput<CheckedUpgrade>, 'input'>,
   record: UpgradeRecord | null,
 ): CheckedUpgrade {
-  const again: CheckedUpgrade = { ...request, until: undefined, v2Keys: 'keep' };
+  const again: CheckedUpgrade = isAfterLoss ? request : { ...request, until: undefined, v2Keys: 'keep' };
   if (record?.execution !== execution || request.action === 'abandon') return again;
   if (request.action === 'rollBack' && record.current !== undefined) return again;
   // The record has the target and the strategy.

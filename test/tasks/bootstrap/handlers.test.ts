@@ -91,7 +91,7 @@ test('the search waits until the deadline for the group, and for the address of 
 });
 
 test.each([
-  [[two, three], `Terminate ${two}, ${three} as well`],
+  [[three], `Terminate ${three} as well`],
   [[], 'EC2 has not terminated all of its instances yet'],
 ])('with %j left in the group, the message is: %s', async (staying, text) => {
   instance(one, 'shutting-down');

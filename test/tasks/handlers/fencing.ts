@@ -13,6 +13,7 @@ const withoutLease = [
   'checkMaintenance',
   'freeOwnLock',
   'chooseMaintenance',
+  'findLoss',
 ];
 const underLock = Object.entries({ ...rotation, ...regions, ...upgrade, ...tls })
   .filter(([task, permissions]) => permissions.includes('writeRecord') && !withoutLease.includes(task))
@@ -24,6 +25,8 @@ const input = {
   newMember: { instanceId: 'i-1' },
   leaving: { observer: 'i-1' },
   move: {},
+  known: [],
+  loss: {},
   hop: { to: '3.6.17' },
   wanted: { issuer: '', trusted: [] },
   timing: { members: [] },

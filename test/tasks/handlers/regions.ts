@@ -108,7 +108,7 @@ export function regionTests(): void {
     const plan = { ...record, cluster: process.env.CLUSTER, action: 'add' };
     const beganAt = now();
     const started = await runTwice('beginRegionChange', { plan });
-    expect(started).toEqual({ output: { beganAt }, changes: ['write lock', ...ended('started')] });
+    expect(started).toEqual({ output: { beganAt }, changes: ['write lock', 'write lock', ...ended('started')] });
     const report = { beganAt, endedAt: now(), abandoned: false, done: ['step'], next: [expect.any(String)] };
     const finished = await runTwice('finishRegionChange', { steps: ['step'] });
     expect(finished).toMatchObject({ output: report, changes: ['write lock', ...ended('ended')] });

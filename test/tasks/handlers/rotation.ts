@@ -25,7 +25,7 @@ const rotating = (more: object = {}) => given({ rotation: { ...recordOf({ token:
 const current = { old: 'i-1', known: three, beganAt: 'then' };
 const four = [...three, 'i-4'];
 const request = { reason: 'new image', instances: 'all' };
-const others = ['ReplaceUnhealthy', 'AlarmNotification', 'ScheduledActions', 'InstanceRefresh'];
+const others = ['AlarmNotification', 'ScheduledActions', 'InstanceRefresh'];
 const restored = ['write rotation', 'audit: Auto Scaling group restored after a rotation'];
 
 export function rotationTests(): void {
@@ -147,6 +147,23 @@ export function rotationTests(): void {
     expect(groupIn().desired).toBe(3);
     expect((await runTwice('recordReplacement', {}, recorded)).output).toEqual({ replaced: 1, remaining: 2 });
     expect(await stored('rotation')).toMatchObject({ replaced: [{ old: 'i-1', newMember: 'i-4' }] });
+  });
+
+  test('a resumed rotation of an earlier release lets the group replace unhealthy instances again', async () => {
+    const suspended = ['AZRebalance', 'ReplaceUnhealthy'] as const;
+    setGroup(three, { suspended });
+    await rotating({ token: 2, suspended });
+    await run('beginRotation', { request, resumedFrom: null });
+    expect(groupIn().suspended).toEqual(['AZRebalance', ...others]);
+  });
+
+  test('the old instance stays if the new member is the successor of a lost one', async () => {
+    await given();
+    await run('beginRotation', { request, resumedFrom: null });
+    await run('chooseInstance');
+    setGroup(['i-1', 'i-2', 'i-4', 'i-5']);
+    await fails(run('terminateInstance', { old: 'i-1', newMember: 'i-4' }), 'InstanceLost', 'i-3');
+    expect(groupIn().desired).toBe(4);
   });
 
   test('the old instance stays if the new one is terminating', async () => {

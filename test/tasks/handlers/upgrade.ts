@@ -7,7 +7,7 @@ import type { NextMember } from '../../../tasks/shared/tasks.ts';
 import type { MemberStep } from '../../../tasks/upgrade/tasks.ts';
 import { setAgents, setGitHub } from './agents.ts';
 import { now, pass, skipTimers } from './clock.ts';
-import { changes, fails, given, run, runTwice, setGroup, stored, three } from './runTask.ts';
+import { changes, fails, given, groupIn, held, run, runTwice, setGroup, stored, three } from './runTask.ts';
 
 const [from, to] = ['3.5.35', '3.5.36'];
 const record = { token: 3, from, to, strategy: 'inPlace', v2Keys: 'keep', beganAt: 'then', done: [] };
@@ -22,7 +22,10 @@ export function upgradeTests(): void {
     const recorded = (what: string) => ['write lock', 'write upgrade', `audit: ${what}`];
     const beganAt = now();
     const started = await runTwice('beginUpgrade', { request, plan });
-    expect(started).toEqual({ output: { beganAt }, changes: recorded('upgrade to 3.5.36 started') });
+    expect(started).toEqual({
+      output: { beganAt },
+      changes: ['write lock', 'write upgrade', 'write lock', 'audit: upgrade to 3.5.36 started'],
+    });
     setAgents({ version: from });
     const next = { step: 'hop', hop, strategy: 'inPlace', done: 0, remaining: 1, members: three, backups: [] };
     expect(await run('chooseHop', { request })).toMatchObject(next);
@@ -34,6 +37,53 @@ export function upgradeTests(): void {
     const output = { from, to, beganAt, endedAt: now(), abandoned: false, hops };
     const finished = await runTwice('finishUpgrade', { abandoned: false });
     expect(finished).toMatchObject({ output, changes: recorded('upgrade to 3.5.36 ended') });
+  });
+
+  test.each<['AZRebalance'[]]>([[[]], [['AZRebalance']]])(
+    'a downgrade closes the lock and stops the rebalancing, and leaves the suspended processes %j',
+    async (suspended) => {
+      setGroup(three, { suspended });
+      await upgrading({ token: 2, current: { from: '3.6.17', to } });
+      await run('beginUpgrade', { request: { action: 'resume' }, plan });
+      expect(await stored('lock')).not.toHaveProperty('allowsJoining');
+      expect(groupIn().suspended).toEqual(['AZRebalance']);
+      await run('recordHop', { hop, reported: [] });
+      expect(await stored('lock')).toMatchObject({ allowsJoining: true });
+      expect(groupIn().suspended).toEqual(suspended);
+    },
+  );
+
+  test.each([
+    ['InstanceNotReachable', {}, true],
+    ['InstanceNotReachable', { instances: three }, false],
+    ['InstanceNotReachable', { replans: 2 }, false],
+    ['InstanceNotReachable', { allowsRepairs: false }, false],
+    ['InstanceNotReachable', { token: 4 }, false],
+    ['MemberNotUpgraded', {}, false],
+    ['TimeIsUp', {}, false],
+  ])('after %s and a lost instance, with %j in the lock, the upgrade continues: %s', async (error, more, continues) => {
+    await given({
+      lock: { holder: held.execution, token: 3, allowsRepairs: true, instances: ['i-0', 'i-2', 'i-3'], ...more },
+    });
+    expect(await run('findLoss', { failure: { Error: error }, waitSeconds: 60 })).toMatchObject({ continues });
+  });
+
+  test('the wait for a successor ends at its deadline, and names the loss', async () => {
+    await given();
+    setGroup(['i-1', 'i-2'], { desired: 3 });
+    const loss = { what: 'i-3 was lost', deadline: new Date(Date.now() + 60_000).toISOString() };
+    expect(await run('checkStrength', { loss })).toMatchObject({ isFull: false });
+    pass(61_000);
+    await fails(run('checkStrength', { loss }), 'InstanceLost', 'i-3 was lost');
+  });
+
+  test('an upgrade keeps its time limit and its pauses after a loss', async () => {
+    await upgrading({ token: 2, execution: held.execution });
+    const options = { until: '2030-01-01T00:00:00.000Z', pauseBetweenHops: true, pauseBetweenMembersSeconds: 60 };
+    const again = await run('checkUpgradeRedrive', { request: { ...request, ...options }, isAfterLoss: true });
+    expect(again).toMatchObject({ ...options, action: 'resume' });
+    await run('beginUpgrade', { request: again, plan });
+    expect(await stored('upgrade')).toMatchObject({ until: options.until });
   });
 
   test('a halted upgrade is abandoned', async () => {
@@ -160,13 +210,13 @@ export function upgradeTests(): void {
     expect(await stored('lock')).not.toHaveProperty('step');
   });
 
-  test('instances join with the release of the hop, until joining is stopped', async () => {
+  test('instances join with the release of the hop, and afterwards only as successors', async () => {
     await given({ upgrade: record, rotation: { reason: 'upgrade of then to etcd 3.5.36', beganAt: 'earlier' } });
     expect(await run('allowJoiningAs', { hop })).toMatchObject({ token: 3, plan: { resumedFrom: 'earlier' } });
     expect(await stored('lock')).toMatchObject({ allowsJoining: true, joinAs: { version: to } });
     expect(await run('stopJoining')).toEqual({ closed: true });
     const keys = Object.keys((await stored('lock')) ?? {});
-    expect(keys.sort()).toEqual(['cluster', 'holder', 'item', 'leaseUntilMs', 'token']);
+    expect(keys.sort()).toEqual(['allowsJoining', 'cluster', 'holder', 'item', 'leaseUntilMs', 'token']);
   });
 
   test('GitHub is asked for the 3.x releases that the bucket lacks, or has too old or without a checksum', async () => {

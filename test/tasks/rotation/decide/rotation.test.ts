@@ -134,13 +134,19 @@ describe('the next step', () => {
   test('replaces a follower, with a remaining member as observer', () => {
     const next = step(recordOf(), whole, names);
     expect(next).toMatchObject({ step: 'replace', old: 'i-2', observer: 'i-1' });
-    expect(next.record.current).toEqual({ old: 'i-2', known: names, beganAt: now });
+    expect(next.record.current).toEqual({ old: 'i-2', known: names, beganAt: now, alternatives: ['i-3'] });
   });
 
   test('continues with the new member that an earlier execution requested', () => {
     const next = step(recordOf({ current: { ...current, old: 'i-2' } }), grown, names, [...names, 'i-4']);
     expect(next).toMatchObject({ step: 'replace', old: 'i-2' });
-    expect(next.record.current).toEqual({ old: 'i-2', known: names, newMember: 'i-4', beganAt: 'then' });
+    expect(next.record.current).toEqual({
+      old: 'i-2',
+      known: names,
+      newMember: 'i-4',
+      beganAt: 'then',
+      alternatives: ['i-3'],
+    });
   });
 
   test('has another observer if the new member is gone', () => {

@@ -1,0 +1,51 @@
+/**
+ * A bootstrap that loses a minority of its instances continues with the others. The record keeps its members, and no
+ * successor forms a cluster: it joins once the cluster is marked as created.
+ */
+
+import { Fault } from '#model/reports/faults.ts';
+import { quorum } from '#model/rules/membership.ts';
+import { environment } from '../aws/environment.ts';
+import { readGroups } from '../aws/group.ts';
+import { read, readBootstrap, writeStartedOnce } from '../aws/record.ts';
+import type { Handler } from '../operations.ts';
+import { describeLost } from '../shared/decide/strength.ts';
+import { readLost } from '../shared/lostInstances.ts';
+import type { RecordState } from './tasks.ts';
+
+/**
+ * Returns the state of the record without its lost members.
+ * @throws Fault `BootstrapMemberMissing` if the others are no quorum
+ */
+export const dropLostMembers: Handler<'dropLostMembers'> = async ({ record }) => {
+  const awaited = record.members.map(({ instanceId }) => instanceId);
+  const lost = [...(record.lost ?? []), ...(await readLost(awaited, await readGroups()))];
+  const members = record.members.filter(({ instanceId }) => !lost.includes(instanceId));
+  const others = members.map(({ instanceId }) => instanceId);
+  const needed = quorum(others.length + lost.length);
+  if (others.length >= needed) return { ...record, members, names: [], lost };
+  // An agent writes its claim before it starts etcd.
+  const claims = await Promise.all([...others, ...lost].map((id) => read(`started#${id}`)));
+  const mayHaveServed = claims.filter((claim) => claim !== null).length >= needed;
+  const advice = adviseAfterLostQuorum(record, others, mayHaveServed);
+  throw new Fault(
+    'BootstrapMemberMissing',
+    `${describeLost(lost)}, so cluster ${environment('CLUSTER')} lacks a quorum of its first members. ${advice}`,
+  );
+};
+
+function adviseAfterLostQuorum({ state }: RecordState, others: readonly string[], mayHaveServed: boolean): string {
+  const again = 'then start ClusterBootstrap again';
+  if (state === 'created')
+    return `Terminate no instance. Follow the advice of status until all members are healthy, ${again}`;
+  if (others.length === 0) return `If EC2 has not terminated all of its instances yet, wait, ${again}`;
+  if (mayHaveServed) return `Clients may have written, so keep ${others.join(', ')}: start RecoverCluster, ${again}`;
+  return `No quorum has ever run, so there is no data. Terminate ${others.join(', ')} as well, wait until EC2 has terminated all of them, ${again}`;
+}
+
+/** A member without a claim counts as foreign once EC2 has forgotten its instance, and would never be removed. */
+export async function claimLostMembers(lost: readonly string[]): Promise<void> {
+  if (lost.length === 0) return;
+  const members = (await readBootstrap())?.members ?? [];
+  for (const { instanceId, zone } of members) if (lost.includes(instanceId)) await writeStartedOnce(instanceId, zone);
+}

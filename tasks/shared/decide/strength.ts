@@ -1,0 +1,80 @@
+/** Decides whether an operation has lost an instance, and whether the cluster has its full strength again. Pure. */
+
+import type { LockRecord } from '#model/record/record.ts';
+import type { FaultName } from '#model/reports/faults.ts';
+import { mostReplans } from '#model/rules/deadlines.ts';
+import type { Explanation } from '../tasks.ts';
+import { namesStop } from './explanation.ts';
+import { capacityProblems, type GroupState, instanceProblems, listStayingInAllGroups, stayingIds } from './group.ts';
+import { healthProblems, listProblems, listVoters, type MemberReport } from './memberReports.ts';
+
+/** Returns those of the instances that have left their groups, or are leaving them. */
+export function listDeparted(
+  instanceIds: readonly string[],
+  groups: readonly Pick<GroupState, 'instances'>[],
+): readonly string[] {
+  const staying = stayingIds(groups);
+  return instanceIds.filter((id) => !staying.includes(id));
+}
+
+export const describeLost = (instanceIds: readonly string[]): string =>
+  `${instanceIds.join(', ')} ${instanceIds.length === 1 ? 'was' : 'were'} lost`;
+
+/** Returns what has changed the instances beside the operation; null if nothing has. */
+export function whyPlanIsStale(lost: readonly string[], groups: readonly GroupState[]): string | null {
+  if (lost.length > 0) return describeLost(lost);
+  // A rebalancing launches its instance before it terminates one.
+  const crowded = groups.find((group) => stayingIds([group]).length > group.desiredCapacity);
+  return crowded === undefined ? null : `Auto Scaling is replacing an instance in ${crowded.region}`;
+}
+
+/**
+ * Returns how many members are missing, for a loss from before the operation has listed its instances. Null if none is,
+ * or if no member has returned the list.
+ */
+export function whyMembersAreMissing(
+  groups: readonly GroupState[],
+  reports: readonly MemberReport[],
+  wanted: number,
+): string | null {
+  const listed = listVoters(reports);
+  const voters = stayingIds(groups).filter((id) => listed.includes(id)).length;
+  return listed.length > 0 && voters < wanted ? `the cluster has ${voters} of ${wanted} members` : null;
+}
+
+/** What a step reports if its instance, or another one, disappears. A refusal, a stop or a time limit is not among them. */
+const symptoms: readonly string[] = [
+  'InstanceLost',
+  'InstanceNotReachable',
+  'CommandFailed',
+  'MemberNotHealthy',
+  'UnsafeToStop',
+  'NoNewMember',
+  'MemberNotGone',
+  'ClusterVersionNotReached',
+  'RaftSnapshotNotTaken',
+  'BackupFailed',
+  'States.Timeout',
+  'States.HeartbeatTimeout',
+] satisfies (FaultName | `States.${string}`)[];
+
+/** Returns whether the operation continues after this failure, if it has lost an instance. */
+export function mayContinueAfter({ error, cause }: Explanation, lock: LockRecord): boolean {
+  return (
+    lock.allowsRepairs === true && (lock.replans ?? 0) < mostReplans && symptoms.includes(error) && !namesStop(cause)
+  );
+}
+
+/**
+ * Returns what is missing until every instance is a healthy voter, and every member has an instance.
+ * @param groups those whose instances may join
+ * @param reports one for each of their instances that is not terminating
+ */
+export function strengthProblems(groups: readonly GroupState[], reports: readonly MemberReport[]): readonly string[] {
+  return [
+    ...capacityProblems(groups),
+    ...instanceProblems(listStayingInAllGroups(groups)),
+    ...healthProblems(reports),
+    ...listProblems(reports, []),
+  ];
+}
