@@ -10,6 +10,7 @@ import { quorum } from '#model/rules/membership.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { describeStep } from '../../../tasks/shared/decide/haltSummary.ts';
+import { describeLost } from '../../../tasks/shared/decide/strength.ts';
 import { awaitsAdoption, ofAdoption } from './adoption.ts';
 import { type Found, once, reportedBy, withRestoreTest } from './agentProblems.ts';
 import { ofAllLost, waitsToJoin } from './allLost.ts';
@@ -29,6 +30,7 @@ import { dnsProblems } from './dns.ts';
 import { type InstanceFacts, isUnread, type StatusFacts } from './facts.ts';
 import { describeWait, haltedUpgradeText, offerRedrive } from './haltedUpgrade.ts';
 import { findHostProblems, isOutsideGroup } from './hosts.ts';
+import { listAbsent } from './lostUnderLock.ts';
 import { describeMissingQuorum, hasSlowQuorum, ofDamagedMajority, ofSickMembers, slowCluster } from './sickMembers.ts';
 import { withUserTrust } from './userTrust.ts';
 
@@ -115,7 +117,11 @@ function ofRecord(facts: StatusFacts): Problem[] {
   if (bootstrap?.createdAt !== undefined || isUnread(facts, 'DynamoDB')) return [];
   const last = executions.find(({ machine }) => machine.endsWith('ClusterBootstrap'));
   const how = last === undefined ? '' : `; ClusterBootstrap ${last.name} is ${last.status}`;
-  return [{ text: `the cluster has not been created${how}`, heading: 'bootstrap-failed' }];
+  const first =
+    facts.group.instances.length === 0 ? [] : (bootstrap?.members ?? []).map(({ instanceId }) => instanceId);
+  const lost = listAbsent(first, facts.group);
+  const loss = lost.length === 0 ? '' : `; of its first instances, ${describeLost(lost)}`;
+  return [{ text: `the cluster has not been created${how}${loss}`, heading: 'bootstrap-failed' }];
 }
 
 function ofCluster(facts: StatusFacts): Problem[] {

@@ -10,6 +10,7 @@ import type { StatusFacts, Warning } from './facts.ts';
 import { warnOfHosts } from './hosts.ts';
 import { warnOfInterventions } from './interventions.ts';
 import { warnOfLargeLog } from './largeLog.ts';
+import { warnOfLoss } from './lostUnderLock.ts';
 import { warnOfSlowMembers } from './sickMembers.ts';
 import { warnOfSize } from './sizeWarnings.ts';
 import { warnOfLayout } from './survival.ts';
@@ -19,6 +20,7 @@ export function warningsOf(facts: StatusFacts): readonly Warning[] {
   return [
     ...warnOfLayout(facts),
     ...warnOfHosts(facts),
+    ...warnOfLoss(facts),
     ...warnOfInterventions(facts),
     ...warnOfCrashes(facts),
     ...warnOfLargeLog(facts),

@@ -1,5 +1,6 @@
 /** Selects the steps that are reported, with one line for each. Pure. */
-import { anyMemberUpgrade, stateNames } from '../../../workflows/states/stateNames.ts';
+import type { Loss } from '../../../tasks/shared/tasks.ts';
+import { anyMemberUpgrade, lossStates, stateNames } from '../../../workflows/states/stateNames.ts';
 import { bytesText } from '../shared/text.ts';
 import { planText } from './plan.ts';
 import { currentHop, currentMember, type Progress } from './progress.ts';
@@ -45,6 +46,8 @@ export const enteredNews: Readonly<Record<string, Text>> = {
   // There is no backup before a patch release.
   [stateNames.backUpCluster]: (_, { state, data }) =>
     (data.backups as readonly unknown[]).length > 0 ? `  ${state}` : null,
+  [lossStates.question]: (_, { data }) => (data.loss as Partial<Loss>).summary ?? null,
+  [lossStates.plan]: () => 'The cluster has its full strength: planning again',
   [stateNames.pauseBeforeMember]: paused,
   [stateNames.pauseBeforeInstance]: paused,
 };

@@ -1,7 +1,7 @@
 /** Derives the progress of an upgrade from the history of its execution and of the nested hops. Pure. */
 
 import type { NextMember } from '../../../tasks/shared/tasks.ts';
-import type { Hop, NextHop, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
+import type { Hop, NextHop, UpgradePlan, UpgradeReport } from '../../../tasks/upgrade/tasks.ts';
 import {
   anyMemberUpgrade,
   isBriefState,
@@ -26,6 +26,8 @@ export interface Progress {
   readonly doing: string | null;
   /** Final state of the machine, if it was reached. */
   readonly outcome: Outcome | null;
+  /** Of the result. Absent if there are none. */
+  readonly warnings?: readonly string[];
 }
 
 export type Outcome = 'upgraded' | 'unchanged' | 'paused' | 'abandoned' | 'halted' | 'refused';
@@ -103,6 +105,10 @@ export const entered: Readonly<Record<string, Advance>> = {
     ...progress,
     backup: { ...progress.backup, beganAtMs: atMs, runs: true },
   }),
+  [stateNames.clusterUpgraded]: (progress, { data }) => {
+    const { warnings } = (data.report ?? {}) as Partial<UpgradeReport>;
+    return { ...progress, ...(warnings && { warnings }) };
+  },
   [stateNames.addInstance]: (progress, { atMs, data }) =>
     withMember(progress, begunMember((data.next as { old: string }).old, false, atMs)),
 };
@@ -124,6 +130,9 @@ export const left: Readonly<Record<string, Advance>> = {
   }),
   [stateNames.awaitNewMember]: (progress, { data }) =>
     inMember(progress, { newMember: (data.newMember as { instanceId: string }).instanceId }),
+  // Another follower leaves in place of the chosen one if that keeps the zones balanced.
+  [stateNames.terminateOldInstance]: (progress, { data }) =>
+    inMember(progress, { member: (data.leaving as { old: string }).old }),
   [stateNames.recordReplacement]: (progress, { atMs }) => inMember(progress, { endedAtMs: atMs }),
 };
 

@@ -17,6 +17,8 @@ export interface Report {
   readonly hops: readonly HopReport[];
   /** Null if the upgrade succeeded. */
   readonly failure: Failure | null;
+  /** Absent if there are none. */
+  readonly warnings?: readonly string[];
 }
 
 export interface MemberReport {
@@ -78,6 +80,7 @@ export function reportOf(execution: string, progress: Progress, ended: Ended, to
       ),
     })),
     failure: succeeded ? null : failureOf(progress, ended, outcome === 'halted'),
+    ...(progress.warnings && { warnings: progress.warnings }),
   };
 }
 
@@ -89,8 +92,10 @@ function membersOf({ plan, hops }: Progress, outcome: Outcome): readonly MemberR
     const now = { name: member, runs: before, replaced: false };
     for (const hop of hops) {
       const steps = hop.members.filter((one) => one.member === now.name && one.endedAtMs !== null);
-      const newMember = steps.find((one) => one.newMember !== null)?.newMember;
-      if (newMember != null) Object.assign(now, { name: newMember, replaced: true });
+      // A new instance can be replaced again, to balance the zones.
+      for (const { member: old, newMember, endedAtMs } of hop.members)
+        if (old === now.name && newMember !== null && endedAtMs !== null)
+          Object.assign(now, { name: newMember, replaced: true });
       if (steps.length > 0 || hop.endedAtMs !== null) now.runs = hop.to;
     }
     const after = outcome === 'upgraded' ? (plan?.to ?? now.runs) : now.runs;

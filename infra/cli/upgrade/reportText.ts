@@ -17,12 +17,13 @@ export function reportText(report: Report, again: (...options: string[]) => stri
   ].join('\n');
 }
 
-export function changeLines({ outcome, members, hops }: Report): readonly string[] {
+export function changeLines({ outcome, members, hops, warnings = [] }: Report): readonly string[] {
   return [
     ...(members.length === 0 || outcome === 'unchanged' || outcome === 'refused'
       ? []
       : ['Members, before and after', ...table(members.map(memberRow))]),
     ...(hops.length === 0 ? [] : ['Hops', ...table(hops.flatMap(hopRows))]),
+    ...warnings.map((warning) => `Warning: ${warning}`),
   ];
 }
 

@@ -3,10 +3,11 @@
 import type { HistoryEvent } from '@aws-sdk/client-sfn';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { describeMissedKeys } from '../../../tasks/recovery/decide/keysSummary.ts';
+import { lossStates } from '../../../workflows/states/stateNames.ts';
 import { startedExecution } from '../../cli/executions/nested.ts';
 import { parseDefinition } from './definition.ts';
 import { describeDryRun } from './dryRunPlan.ts';
-import { withoutRedrive } from './foldRedrive.ts';
+import { withoutLoss, withoutRedrive } from './foldRedrive.ts';
 import { graphOf } from './graph.ts';
 import { eventView, progressOf, visitViews } from './progress.ts';
 import { purposeOf } from './purpose.ts';
@@ -112,10 +113,14 @@ export async function execution(source: PageSource, executionArn: string): Promi
     nested: events.slice(-1).map(startedExecution)[0] ?? null,
     endedIn: ['RUNNING', 'SUCCEEDED'].includes(summarized.status) ? null : findUnfinishedStep(events),
     redrives: countRedrives(events),
+    hasLostInstance: hasLostInstance(events),
     plan: summarized.isDryRun ? describePlan(source.cluster, described) : null,
     states: progressOf(parseDefinition(definition), events),
   };
 }
+
+const hasLostInstance = (events: readonly HistoryEvent[]): boolean =>
+  events.some(({ stateEnteredEventDetails: entered }) => entered?.name === lossStates.check);
 
 const countRedrives = (events: readonly HistoryEvent[]): number =>
   events.filter(({ type }) => type === 'ExecutionRedriven').length;
@@ -147,7 +152,8 @@ export async function visits(source: PageSource, executionArn: string, state: st
 
 export async function graphSvg(source: PageSource, executionArn: string): Promise<string> {
   const [text, events] = await Promise.all([definitionOf(source, executionArn), historyOf(source, executionArn)]);
-  const definition = parseDefinition(text);
+  const whole = parseDefinition(text);
+  const definition = hasLostInstance(events) ? whole : withoutLoss(whole);
   return svgOf(graphOf(countRedrives(events) > 0 ? definition : withoutRedrive(definition)));
 }
 

@@ -56,6 +56,16 @@ function archiveView(leader: Description | undefined, backups: readonly string[]
 function lockView(lock: LockRecord | null, status: string | null): NonNullable<UpkeepView['lock']> {
   const isLeftByDrill = lock?.isDrill === true && status !== null && status !== 'RUNNING';
   if (lock?.holder === undefined || isLeftByDrill) return { held: null };
-  const { holder, purpose = '', takenAt = null, allowsJoining, step } = lock;
-  return { held: { holder, purpose, takenAt, status, ...(allowsJoining && { allowsJoining }), ...(step && { step }) } };
+  const { holder, purpose = '', takenAt = null, allowsJoining, allowsRepairs, step } = lock;
+  return {
+    held: {
+      holder,
+      purpose,
+      takenAt,
+      status,
+      ...(allowsJoining && { allowsJoining }),
+      ...(allowsRepairs && { allowsRepairs }),
+      ...(step && { step }),
+    },
+  };
 }

@@ -98,6 +98,8 @@ export interface ExecutionView extends ExecutionSummary {
   readonly endedIn: string | null;
   /** How often it has been redriven. */
   readonly redrives: number;
+  /** Whether it has waited for a successor. Only then does its graph have those states. */
+  readonly hasLostInstance: boolean;
   /** The plan of a dry run that has succeeded, as its command prints it; otherwise null. */
   readonly plan: string | null;
   /** In the order of the definition. */
@@ -153,6 +155,7 @@ export interface UpkeepView {
       readonly status: string | null;
       /** As in the lock. */
       readonly allowsJoining?: boolean;
+      readonly allowsRepairs?: boolean;
       readonly step?: OperationStep;
     } | null;
   } | null;

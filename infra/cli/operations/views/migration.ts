@@ -1,7 +1,8 @@
 /** The plans and the outcomes of `migrate tls` and `migrate regions`. */
+
 import type { RegionChangePlan, RegionChangeReport, RegionMembers } from '../../../../tasks/regions/tasks.ts';
 import type { MigrationPlan, MigrationReport } from '../../../../tasks/tls/tasks.ts';
-import { listLines } from '../../shared/form.ts';
+import { listLines, paragraphs } from '../../shared/form.ts';
 import { countText } from '../../shared/text.ts';
 import { abandonedOutcome, abandonmentPlan, lostWithInstances, type View } from './view.ts';
 
@@ -69,7 +70,7 @@ export const regionsView: View<RegionChangePlan, RegionChangeReport> = {
     };
   },
   outcome: (report) => ({
-    details: listLines('Left for you to do', report.next),
+    details: paragraphs(listLines('Warnings', report.warnings ?? []), listLines('Left for you to do', report.next)),
     ...(report.abandoned
       ? abandonedOutcome('change of regions')
       : { result: `Moved: cluster ${report.cluster} has ${placesText(report.to, report)}.` }),

@@ -1,11 +1,13 @@
 /** The plan and the outcome of `rotate`. */
+
 import type { Replacement } from '#model/record/rotationRecord.ts';
 import type { RotationPlan, RotationReport } from '../../../../tasks/rotation/tasks.ts';
+import { labelledLines, paragraphs, sentence } from '../../shared/form.ts';
 import { countText, durationText, table } from '../../shared/text.ts';
 import { lostWithInstances, type View } from './view.ts';
 
 export const rotationView: View<RotationPlan, RotationReport> = {
-  plan: ({ order, alreadyReplaced }, { cluster }) => ({
+  plan: ({ order, alreadyReplaced, extraReplacements = 0 }, { cluster }) => ({
     title: `replace ${countText(order.length, 'instance')} of cluster ${cluster}`,
     steps: order.map(
       ({ instanceId, zone, leads }) =>
@@ -13,15 +15,20 @@ export const rotationView: View<RotationPlan, RotationReport> = {
     ),
     changes: [
       'Each of these instances is terminated after its successor has joined. The cluster keeps serving.',
+      ...(extraReplacements === 0
+        ? []
+        : [
+            `If the zones are not balanced then, up to ${countText(extraReplacements, 'new instance')} will be replaced too.`,
+          ]),
       ...(alreadyReplaced.length === 0 ? [] : [`The halted rotation has replaced ${alreadyReplaced.join(', ')}.`]),
     ],
     lost: [lostWithInstances],
     undo: ['Not possible: a terminated instance does not come back.'],
   }),
-  outcome: ({ cluster, replaced, remaining = [], beganAt, endedAt }) => {
+  outcome: ({ cluster, replaced, remaining = [], warnings = [], beganAt, endedAt }) => {
     const done = `${countText(replaced.length, 'instance')} of cluster ${cluster}`;
     return {
-      details: replacementLines(replaced),
+      details: paragraphs(replacementLines(replaced), labelledLines([['Warning', warnings.map(sentence)]])),
       result:
         remaining.length > 0
           ? `Not complete: replaced ${done}, and ${remaining.length} not yet.`

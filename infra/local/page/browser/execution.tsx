@@ -48,7 +48,8 @@ export function Execution({ arn, version, mayChange, held, state, select }: Prop
   const nestedPath = nested === null ? null : executionPath(nested);
   const inner = useLoaded(nestedPath, version, getJson<ExecutionView>).value;
   // The graph of an execution changes only with a redrive.
-  const graph = useLoaded(`${nestedPath ?? path}/graph`, view?.redrives ?? 0, getText);
+  const unfoldings = (view?.redrives ?? 0) + (view?.hasLostInstance ? 1 : 0);
+  const graph = useLoaded(`${nestedPath ?? path}/graph`, unfoldings, getText);
   const chosen = useRef(false);
   const outerState = view?.states.find(({ status }) => ['running', 'caught', 'aborted'].includes(status))?.name ?? null;
 

@@ -3,6 +3,7 @@ import { expect, test } from '@jest/globals';
 import type { LockRecord, UpgradeRecord } from '#model/record/record.ts';
 import type { ExecutionFacts, GroupFacts } from '../../../../infra/cli/status/facts.ts';
 import { haltedUpgradeText } from '../../../../infra/cli/status/haltedUpgrade.ts';
+import { warnOfLoss } from '../../../../infra/cli/status/lostUnderLock.ts';
 import { clusterLines } from '../../../../infra/cli/status/text.ts';
 import { partly } from '../../../partly.ts';
 import { healthy } from './healthy.ts';
@@ -40,6 +41,39 @@ test.each([
   });
   expect(text).toMatch(/member 2 of 3 \(i-2\).*no lost member is replaced/);
   expect(text.includes('Redrive')).toBe(offers);
+});
+
+const up = { from: hop.to, to: hop.from };
+const open = { allowsJoining: true, allowsRepairs: true };
+const groupAt = (clusterVersion: string) =>
+  partly<GroupFacts>({
+    instances: ['i-1', 'i-2'].map((instanceId) => ({ instanceId, agent: { member: { ...member, clusterVersion } } })),
+  });
+
+test.each([
+  [open, '3.5.0', /--roll-back.*the agents replace a lost member$/],
+  [open, '3.6.0', /continues, --abandon.*no longer possible.*downgrade to 3.5.36/],
+  [{}, '3.5.0', /i-3 was lost.*"resume"/],
+])(
+  'the status of a halted upgrade with a lost member, the lock %j and the cluster version %s',
+  (fields, version, text) => {
+    const lock = partly<LockRecord>({ purpose: 'RollingUpgrade', ...fields });
+    expect(
+      haltedUpgradeText(partly<UpgradeRecord>({ ...up, current: up }), {
+        lock,
+        group: groupAt(version),
+        executions: [],
+      }),
+    ).toMatch(text);
+  },
+);
+
+test.each([
+  ['RollingUpgrade', open, /i-3 was lost.*waits for full strength/],
+  ['MigrateToTls', {}, /i-3 was lost.*"abandon"/],
+])('the status says what a running %s does about a lost instance', (purpose, fields, text) => {
+  const lock = partly<LockRecord>({ purpose, instances: ['i-1', 'i-2', 'i-3'], ...fields });
+  expect(warnOfLoss({ ...healthy, lock, group: groupAt('3.5.0') })[0]?.text).toMatch(text);
 });
 
 const endedAt = '2026-01-01T01:05:00.000Z';

@@ -24,6 +24,7 @@ const execution = (status: string, states: StateProgress[], changes: Partial<Exe
   parent: null,
   endedIn: null,
   redrives: 0,
+  hasLostInstance: false,
   plan: null,
   status,
   startDate: '2026-01-01T00:00:00.000Z',

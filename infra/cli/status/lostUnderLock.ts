@@ -1,0 +1,60 @@
+/** Says what happens to a member that was lost while an operation holds the lock. Pure. */
+
+import { mostReplans } from '#model/rules/deadlines.ts';
+import { adviseToAbandon, replacesLostMembers } from '../../../tasks/shared/decide/haltSummary.ts';
+import { describeLost } from '../../../tasks/shared/decide/strength.ts';
+import type { GroupFacts, StatusFacts, Warning } from './facts.ts';
+
+type LossFacts = Pick<StatusFacts, 'lock' | 'group'>;
+
+/** Returns the instances that the operation or the members count on, and that their groups no longer keep. */
+export function listLost({ lock, group }: LossFacts): readonly string[] {
+  const agents = group.instances.flatMap(({ agent }) => agent ?? []);
+  const foreign = agents.flatMap(({ foreignMembers = [] }) => foreignMembers.map(({ name }) => name));
+  const listed = agents.flatMap(({ member }) => member?.members.map(({ name }) => name) ?? []);
+  const expected = new Set(lock?.instances ?? listed.filter((name) => name !== '' && !foreign.includes(name)));
+  return listAbsent([...expected], group);
+}
+
+/** Returns those of the instances that the group terminates, or no longer has. */
+export function listAbsent(instanceIds: readonly string[], { instances }: GroupFacts): readonly string[] {
+  const kept = instances.filter(({ lifecycleState }) => !/^Terminat/.test(lifecycleState));
+  return instanceIds.filter((id) => kept.every(({ instanceId }) => instanceId !== id));
+}
+
+/** Returns the way out of a halt whose lock keeps a successor waiting; null if there is none that waits. */
+export function adviseOnClosedLock(facts: LossFacts): string | null {
+  const { lock, group } = facts;
+  if (lock === null || replacesLostMembers(lock)) return null;
+  const lost = listLost(facts);
+  // The measuring instance of a region change waits too, without any loss.
+  const isWaiting =
+    lock.purpose === 'RollingUpgrade' && group.instances.some(({ agent }) => agent?.phase === 'joining');
+  if (lost.length === 0 && !isWaiting) return null;
+  return `${lost.length > 0 ? describeLost(lost) : 'An instance waits to join'}. ${adviseToAdmit(lock.purpose ?? '')}`;
+}
+
+/** These two have halted in an earlier release, or before they had opened the lock. */
+function adviseToAdmit(machine: string): string {
+  if (machine !== 'RollingUpgrade' && machine !== 'MultiregionMigration') return adviseToAbandon(machine);
+  return `Start ${machine} with {"action": "resume"}, which lets the successor join`;
+}
+
+/** Returns a warning while a running operation has lost an instance. */
+export function warnOfLoss(facts: StatusFacts): readonly Warning[] {
+  const { lock, holderEnded, group } = facts;
+  if (lock?.instances === undefined || holderEnded || group.instances.length === 0) return [];
+  const lost = listLost(facts);
+  if (lost.length === 0) return [];
+  const page = 'docs/runbook.md#instance-lost';
+  const what = `${describeLost(lost)} during ${lock.purpose}`;
+  if (!replacesLostMembers(lock))
+    return [
+      {
+        text: `${what}, in which no instance can join. Stop the execution. ${adviseToAbandon(lock.purpose ?? '')}`,
+        page,
+      },
+    ];
+  const continues = lock.allowsRepairs && (lock.replans ?? 0) < mostReplans;
+  return continues ? [{ text: `${what}, which waits for full strength and then plans again`, page }] : [];
+}
