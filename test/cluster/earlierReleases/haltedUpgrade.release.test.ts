@@ -1,13 +1,15 @@
 /** An execution keeps its definition after a deployment, and calls the new functions. */
+
 import { ListExecutionsCommand } from '@aws-sdk/client-sfn';
 import { expect, test } from '@jest/globals';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
-import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { createdCluster, prepareTestCluster, succeeds, type TestCluster } from '../support/cluster.ts';
 import { entered, redrive, startUpgrade, stop, upgrade } from '../support/executions.ts';
-import { assemblyOf, lastOfFormatFour, lastOfFormatThree } from '../support/olderSources.ts';
-import { expectUpgraded } from '../support/upgrade.ts';
+import { replace } from '../support/group.ts';
+import { beforeState, brokenTask } from '../support/lambdas.ts';
+import { assemblyOf, lastOfFormatFive, lastOfFormatFour, lastOfFormatThree } from '../support/olderSources.ts';
+import { expectUpgraded, findRunning } from '../support/upgrade.ts';
 
 const options = { members: 3, etcd: '3.5.31', tls: true };
 
@@ -19,14 +21,9 @@ async function createdBy(commit: string): Promise<TestCluster> {
 
 /** Returns the ARN of an upgrade that has halted at its first member. */
 async function haltUpgrade(cluster: TestCluster): Promise<string> {
-  const { lambda } = cluster.localAws.services;
-  const { invoke } = lambda;
-  const failure = { payload: { errorType: 'Broken', errorMessage: 'a test' }, functionError: 'Unhandled' } as const;
-  lambda.invoke = async (name, event) =>
-    (event as TaskEvent).task === 'upgradeMember' ? failure : invoke(name, event);
+  void beforeState(cluster.localAws, /^Upgrade (the )?member/, () => brokenTask);
   const halted = await startUpgrade(cluster, { to: '3.5.36' });
   expect(await cluster.ended(halted)).toMatchObject({ status: 'FAILED', error: 'Broken' });
-  lambda.invoke = invoke;
   return halted;
 }
 
@@ -36,6 +33,15 @@ test('an upgrade that the first release with Redrive has halted is redriven afte
   await deployCluster(cluster.localAws, await prepareTestCluster(options));
   await redrive(cluster, halted);
   await succeeds(cluster.ended(halted));
+  await expectUpgraded(cluster, '3.5.36', 3);
+});
+
+test('an upgrade whose closed lock keeps a successor waiting is resumed after a deployment', async () => {
+  const cluster = await createdBy(lastOfFormatFive);
+  await haltUpgrade(cluster);
+  await replace(cluster, await findRunning(cluster, options.etcd));
+  await deployCluster(cluster.localAws, await prepareTestCluster(options));
+  await succeeds(upgrade(cluster, { action: 'resume' }));
   await expectUpgraded(cluster, '3.5.36', 3);
 });
 

@@ -14,7 +14,7 @@ import { startClients, underRotation } from '../support/clients.ts';
 import { createdCluster, eventually, succeeds, type TestCluster } from '../support/cluster.ts';
 import { whyNoDiscovery } from '../support/etcdDiscovery.ts';
 import { rotate, runRotation } from '../support/executions.ts';
-import { describeGroup, groupOf, stayingMembers } from '../support/group.ts';
+import { describeGroup, groupOf, listUsedZones, stayingMembers } from '../support/group.ts';
 import { archiveIn, lockOf, rotationOf } from '../support/record.ts';
 import { sampleVoters } from '../support/sampling.ts';
 
@@ -82,10 +82,14 @@ describe('RotateInstances', () => {
     const report = JSON.parse(end.output ?? '{}') as {
       replaced: { old: string; newMember: string; successor: string }[];
     };
-    expect(report.replaced.map(({ old }) => old).sort()).toEqual(before.instances);
-    expect(report.replaced.map(({ newMember }) => newMember).sort()).toEqual(after.instances);
-    expect(report.replaced.map(({ successor }) => successor).sort()).toEqual(after.instances);
-    expect(report.replaced.at(-1)?.old).toBe(led);
+    // A fourth replacement balances the zones, if that is needed.
+    const [planned, extra] = [report.replaced.slice(0, 3), report.replaced[3]];
+    const lasting = report.replaced.filter(({ newMember }) => newMember !== extra?.old);
+    expect(planned.map(({ old }) => old).sort()).toEqual(before.instances);
+    expect(lasting.map(({ newMember }) => newMember).sort()).toEqual(after.instances);
+    expect(lasting.map(({ successor }) => successor).sort()).toEqual(after.instances);
+    expect(await listUsedZones(cluster)).toHaveLength(3);
+    expect(planned.at(-1)?.old).toBe(led);
     expect(await archiveIn(cluster)).toBe(archive);
 
     expect((await lockOf(cluster))?.holder).toBeUndefined();

@@ -11,7 +11,7 @@ import { type LastingFault, pause } from '../support/instanceFaults.ts';
 import { clearLock, lockOf, rotationOf } from '../support/record.ts';
 
 const etcd = latestPatch('3.5');
-const suspended = ['AZRebalance', 'AlarmNotification', 'InstanceRefresh', 'ReplaceUnhealthy', 'ScheduledActions'];
+const suspended = ['AZRebalance', 'AlarmNotification', 'InstanceRefresh', 'ScheduledActions'];
 let cluster: TestCluster;
 let booted: number;
 

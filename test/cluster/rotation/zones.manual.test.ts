@@ -1,12 +1,15 @@
 /** What Auto Scaling does by itself: it balances the zones, and replaces an instance at its scheduled event. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { startClients, underRotation } from '../support/clients.ts';
 import { createdCluster, succeeds, type TestCluster, within } from '../support/cluster.ts';
-import { runRotation } from '../support/executions.ts';
-import { describeGroup, gone, groupOf, settled } from '../support/group.ts';
+import { runRotation, upgrade } from '../support/executions.ts';
+import { describeGroup, electLeader, gone, groupOf, listUsedZones, settled } from '../support/group.ts';
+import { beforeState } from '../support/lambdas.ts';
 import { backedUp, foundLongAgo, maintain, publishImage, runningImages } from '../support/maintenance.ts';
+import { expectUpgraded } from '../support/upgrade.ts';
 
 const etcd = '3.5.31';
 let cluster: TestCluster;
@@ -34,12 +37,37 @@ async function instanceOfLastZone(): Promise<string> {
 test('after a rotation has left the quorum in one zone, the group balances the zones under load', async () => {
   cluster = await createdCluster({ members: 3, etcd });
   const clients = await startClients(cluster, { ...underRotation(etcd), everyMs: 200 });
-  await succeeds(runRotation(cluster, { reason: 'test', instances: [await instanceOfLastZone()] }));
+  const { output = '' } = await succeeds(
+    runRotation(cluster, { reason: 'test', instances: [await instanceOfLastZone()] }),
+  );
+  expect(JSON.parse(output).warnings).toEqual([expect.stringContaining('2 of 3 members are in eu-west-1a')]);
   await settled(cluster, 3);
   expect((await byZone()).size).toBe(2);
   cluster.localAws.services.autoscaling.rebalanceAfter(0);
   await expectBalance();
   await clients.wereServed();
+});
+
+test('a rotation whose leader is outside the first zone ends with one member in each zone', async () => {
+  cluster = await createdCluster({ members: 3, etcd });
+  await electLeader(cluster, ({ zone }) => !zone.endsWith('a'));
+  const { output = '' } = await succeeds(runRotation(cluster, { reason: 'test' }));
+  expect(await listUsedZones(cluster)).toHaveLength(3);
+  expect(JSON.parse(output).warnings).toBeUndefined();
+});
+
+test('a rotation warns if a zone lacks capacity, and an upgrade survives the rebalancing that follows', async () => {
+  cluster = await createdCluster({ members: 3, etcd });
+  const { autoscaling } = cluster.localAws.services;
+  autoscaling.changeHabits({ zonesWithoutCapacity: ['eu-west-1c'], drawRebalanceDelayMs: () => 0 });
+  const { replaced, warnings } = JSON.parse((await succeeds(runRotation(cluster, { reason: 'test' }))).output ?? '');
+  expect([replaced.length, warnings]).toEqual([4, [expect.stringContaining('0 in eu-west-1c')]]);
+  void beforeState(cluster.localAws, 'Upgrade member 2 of 3', () =>
+    autoscaling.changeHabits({ zonesWithoutCapacity: [] }),
+  );
+  await succeeds(upgrade(cluster, { to: latestPatch('3.5') }));
+  await expectUpgraded(cluster, latestPatch('3.5'), 3);
+  expect(await listUsedZones(cluster)).toHaveLength(3);
 });
 
 test('Maintenance does all its work although the group rebalances at once after each rotation', async () => {

@@ -1,4 +1,5 @@
 /** Changes the members' Auto Scaling group, and waits until the cluster has followed. */
+
 import {
   AutoScalingClient,
   type AutoScalingGroup,
@@ -8,7 +9,8 @@ import {
 } from '@aws-sdk/client-auto-scaling';
 import { EC2Client, RebootInstancesCommand } from '@aws-sdk/client-ec2';
 import type { Description } from '../../../agent/protocol.ts';
-import { sdkOptions, statusOf, type TestCluster, within } from './cluster.ts';
+import { eventually, sdkOptions, statusOf, type TestCluster, within } from './cluster.ts';
+import { hangEtcd } from './instanceFaults.ts';
 
 export type Member = Awaited<ReturnType<TestCluster['members']>>[number];
 
@@ -138,4 +140,22 @@ async function agreed(cluster: TestCluster, size: number, foreign: readonly stri
     if (listed?.join() !== wanted) throw new Error(`${instanceId} lists ${listed}, expected are ${wanted}`);
   }
   return members;
+}
+
+/** Returns the zones of the instances that are not terminating, each once. */
+export async function listUsedZones(cluster: TestCluster): Promise<readonly (string | undefined)[]> {
+  return [...new Set((await stayingMembers(cluster)).map(({ status }) => status?.zone))];
+}
+
+/** Freezes the leader until a member for which this holds is elected. That also works before etcd 3.3. */
+export async function electLeader(cluster: TestCluster, isWanted: (status: Description) => boolean): Promise<void> {
+  for (;;) {
+    const [{ status }, ...others] = await eventually('a leader', async () => leaderFirst(await settled(cluster, 3)));
+    if (status?.etcd.pid == null) continue;
+    if (isWanted(status)) return;
+    const frozen = hangEtcd(status.etcd.pid);
+    await eventually('another leader', async () =>
+      (await Promise.all(others.map(({ address }) => statusOf(address)))).some((one) => one?.member?.isLeader),
+    ).finally(() => frozen.end());
+  }
 }

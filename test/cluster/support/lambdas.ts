@@ -1,6 +1,8 @@
 /** Delays, holds or kills the Lambda functions of single tasks. */
+
 import type { HeldInvocations } from '../../../infra/local/aws/lambda/index.ts';
 import type { LocalAws } from '../../../infra/local/aws/localAws.ts';
+import type { TaskEvent } from '../../../tasks/shared/tasks.ts';
 import { within } from './cluster.ts';
 
 /** Kills the process that runs this task. Throws if the task does not run within 10 s. */
@@ -24,4 +26,30 @@ export function delayTask(localAws: LocalAws, task: string, delayMs: number, ser
 /** Matches the events of a task, as a condition of disturbances. */
 export function eventOf(task: string): RegExp {
   return new RegExp(`"task":"${task}"`);
+}
+
+/** The result of a task that fails with an error that no state retries. */
+export const brokenTask = {
+  payload: { errorType: 'Broken', errorMessage: 'a test' },
+  functionError: 'Unhandled',
+} as const;
+
+/** Runs `act` once, before the task of a state. If it returns `brokenTask`, the task fails. Resolves after `act`. */
+export function beforeState(
+  { services: { lambda } }: LocalAws,
+  state: string | RegExp,
+  act: (event: TaskEvent) => unknown,
+): Promise<void> {
+  const { invoke } = lambda;
+  const matches = ({ state: name }: TaskEvent) => (typeof state === 'string' ? name === state : state.test(name));
+  let isDue = true;
+  return new Promise((resolve) => {
+    lambda.invoke = async (name, event) => {
+      if (!isDue || !matches(event as TaskEvent)) return invoke(name, event);
+      isDue = false;
+      const result = await act(event as TaskEvent);
+      resolve();
+      return result === brokenTask ? brokenTask : invoke(name, event);
+    };
+  });
 }

@@ -1,7 +1,9 @@
 /** Reads and writes items of the cluster record. */
+
 import { GetItemCommand, PutItemCommand, paginateQuery, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
 import type { AuthorityItems, ItemName, Items } from '#model/record/items.ts';
+import { freed } from '#model/rules/lockRules.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { eventually, type TestCluster } from './cluster.ts';
 
@@ -83,8 +85,8 @@ export const archiveIn = (cluster: TestCluster) =>
 
 /** Clears the holder of the operation lock, as the runbook describes. */
 export async function clearLock(cluster: TestCluster): Promise<void> {
-  const { cluster: name, item, token } = (await lockOf(cluster)) ?? {};
-  await putItem(cluster, { cluster: name, item, token });
+  const lock = await lockOf(cluster);
+  if (lock) await putItem(cluster, freed(lock));
 }
 
 /**

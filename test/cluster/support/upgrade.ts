@@ -4,6 +4,7 @@ import { expect } from '@jest/globals';
 import type { TransportMode } from '#model/record/start.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import type { Description } from '../../../agent/protocol.ts';
+import { write } from '../../../infra/local/rehearse/kv.ts';
 import { createdCluster, type TestCluster, type TestClusterOptions, within } from './cluster.ts';
 import { stayingMembers } from './group.ts';
 import { lockOf } from './record.ts';
@@ -84,4 +85,24 @@ export async function threeHealthy(cluster: TestCluster, lost: string): Promise<
     const healthy = members.filter(({ status }) => status?.health.verdict === 'healthy');
     return healthy.length === 3 && healthy.every(({ status }) => status?.member?.members.length === 3);
   });
+}
+
+/** Writes more than the 10,000 entries per snapshot and the 5,000 kept for followers, so that a new member needs a snapshot. */
+export async function compactLog(address: string, etcd: string): Promise<void> {
+  let next = 0;
+  const writer = async () => {
+    while (next < 16_000) {
+      next++;
+      await write(address, etcd, `fill-${next % 100}`, String(next));
+    }
+  };
+  await Promise.all(Array.from({ length: 32 }, writer));
+}
+
+/** Returns the id of an instance that runs this release, a follower if there is one. */
+export async function findRunning(cluster: TestCluster, version: string): Promise<string> {
+  const members = (await stayingMembers(cluster)).filter(({ status }) => status?.etcd.version === version);
+  const [found] = [...members.filter(({ status }) => !status?.member?.isLeader), ...members];
+  if (found === undefined) throw new Error(`no member runs ${version}`);
+  return found.instanceId;
 }

@@ -2,14 +2,13 @@
 
 import { afterEach, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
-import { write } from '../../../infra/local/rehearse/kv.ts';
 import { releaseOfTwoThree } from '../../etcdVersions.ts';
 import { startClients, underUpgrade } from '../support/clients.ts';
 import { succeeds, type TestCluster } from '../support/cluster.ts';
 import { upgrade } from '../support/executions.ts';
 import { stayingMembers } from '../support/group.ts';
 import { sampleRunning } from '../support/sampling.ts';
-import { createdWith, expectUpgraded } from '../support/upgrade.ts';
+import { compactLog, createdWith, expectUpgraded } from '../support/upgrade.ts';
 
 let cluster: TestCluster;
 afterEach(() => cluster?.close());
@@ -24,8 +23,7 @@ const rows: readonly [size: number, from: string, to: string, strategy: 'inPlace
 test.each(rows)('an upgrade of %i members from %s to %s (%s) works under load', async (size, from, to, strategy) => {
   cluster = await createdWith(from, size);
   const before = await cluster.localAws.instances();
-  // More than the 10,000 entries per snapshot and the 5,000 kept for followers, so that etcd compacts the log.
-  if (from === releaseOfTwoThree) await fill(before[0]?.address ?? '', 16_000);
+  if (from === releaseOfTwoThree) await compactLog(before[0]?.address ?? '', from);
   const servers = sampleRunning(cluster);
   const clients = await startClients(cluster, underUpgrade(from));
   await succeeds(upgrade(cluster, { to, strategy }));
@@ -39,15 +37,3 @@ test.each(rows)('an upgrade of %i members from %s to %s (%s) works under load', 
   );
   expect(kept).toHaveLength(strategy === 'replace' ? 0 : size);
 });
-
-/** Writes concurrently through the v2 API. */
-async function fill(address: string, count: number): Promise<void> {
-  let next = 0;
-  const writer = async () => {
-    while (next < count) {
-      next++;
-      await write(address, releaseOfTwoThree, `fill-${next % 100}`, String(next));
-    }
-  };
-  await Promise.all(Array.from({ length: 32 }, writer));
-}

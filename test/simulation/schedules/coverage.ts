@@ -4,6 +4,9 @@ import { calledTasks, machineNames } from '../../workflows/definitions.ts';
 
 /** Only redriveStories.ts enters these. */
 const ofRedrives = /: (Check the redrive|Plan again|Take the lock again|Rotation failed with the lock held)$/;
+/** Only a lost instance leads to these, and not a fault of Lambda. */
+const ofLosses =
+  /: (Check for full strength|Keep the options|Plan again after the loss|Take the lock with the new plan|Continue without the lost members|.* the successor\b.*)$/;
 
 /**
  * Returns the states with a task at which no fault has occurred.
@@ -14,7 +17,7 @@ export function missedStates(counted: readonly string[]): readonly string[] {
   const common = (machine = '', state = '') => `${machine.replace(/ByReplacement$/, '')}: ${commonName(state)}`;
   const struck = new Set(counted.map((what) => common(...what.split(': '))));
   const states = machineNames.flatMap((machine) => calledTasks(machine).map(({ name }) => common(machine, name)));
-  return [...new Set(states)].filter((state) => !struck.has(state) && !ofRedrives.test(state));
+  return [...new Set(states)].filter((state) => !struck.has(state) && !ofRedrives.test(state) && !ofLosses.test(state));
 }
 
 /**

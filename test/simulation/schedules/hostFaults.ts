@@ -1,12 +1,15 @@
 /** Faults of agents, instances, disks, zones and regions. None destroys more data than the cluster can survive. */
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { AutoScalingClient, TerminateInstanceInAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
 import { createMemberNotes } from '../../../agent/duties/ground/memberNotes.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { readPidFile } from '../../../agent/host/processes.ts';
 import { signalProcesses } from '../../../infra/local/aws/ec2/processes.ts';
 import { allOfAws } from '../../../infra/local/links/places.ts';
+import { sdkOptions } from '../../cluster/support/cluster.ts';
 import { crash, pause, wipe } from '../../cluster/support/instanceFaults.ts';
 import { logFileIn } from '../etcdDisk.ts';
 import { makeSick } from '../sickness.ts';
@@ -208,6 +211,22 @@ export const hostFaults = {
     // The agent may never call that service again.
     void silenceNextCall(occasion, host, occasion.random.pick(['s3', 's3', 'dynamodb', 'route53', 'ec2']));
   }),
+  /** Through its group, so that its agent removes the member. */
+  instanceIsTerminated: onHost(async (host, occasion) => {
+    if (host.targetLifecycleState === 'Terminated' || !doom(occasion.scene, [host])) return;
+    strike(occasion);
+    const client = new AutoScalingClient(sdkOptions(occasion.scene.cluster.localAws, host.region.name));
+    const input = { InstanceId: host.instanceId, ShouldDecrementDesiredCapacity: false };
+    await client.send(new TerminateInstanceInAutoScalingGroupCommand(input)).finally(() => client.destroy());
+  }),
+
+  zoneLacksCapacity: onHost(async ({ region, zone }, occasion) => {
+    occasion.say(`${zone}, for ${forMinutes(occasion)} ms`);
+    region.services.autoscaling.changeHabits({ zonesWithoutCapacity: [zone] });
+    await sleep(forMinutes(occasion));
+    region.services.autoscaling.changeHabits({ zonesWithoutCapacity: [] });
+  }),
+
   allMembersAreSick: (occasion) => sicken(hostsOf(occasion.scene), occasion),
   etcdDeniesReads: ofEtcdReads('denied'),
   etcdReadsTimeOut: ofEtcdReads('late'),

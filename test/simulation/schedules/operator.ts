@@ -1,16 +1,18 @@
 /** An operator who completes an operation with nothing but the steps of the runbook. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { paginateListExecutions } from '@aws-sdk/client-sfn';
 import { hasReached } from '#model/record/adoption.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { clearLock, lockOf } from '../../cluster/support/record.ts';
+import { sleepUntilFullStrength } from './autoScaling.ts';
 import { adoptionOf, afterRollback, repairOldCluster } from './oldCluster.ts';
 import type { Scenario, Stage } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
 import { hostsOf, type Scene } from './scene.ts';
 import { converged, execute, failureOf } from './waits.ts';
 
-type Operation = Pick<Scenario, 'machine' | 'request' | 'actions' | 'reached' | 'deployedLater'>;
+type Operation = Pick<Scenario, 'machine' | 'request' | 'actions' | 'reached'>;
 
 /** Attempts without a new fault, after which the runbook counts as insufficient. */
 const attempts = 3;
@@ -47,6 +49,7 @@ export async function complete(stage: Stage, scenario: Operation, failed: string
   const repeated = new Set<string>();
   for (let [failure, left, faults] = [failed, attempts, 0]; ; left--) {
     await calm(scene);
+    await sleepUntilFullStrength(scene);
     if (faults !== scene.faults) [left, faults] = [attempts, scene.faults];
     const seen = await situationOf(scene, scenario, failure);
     if (seen.holder === undefined && seen.exists) {
@@ -65,7 +68,7 @@ function getKindOfFailure(failure: string | null): string {
   return failure?.replaceAll(/i-[0-9a-f]+/g, 'INSTANCE') ?? '';
 }
 
-/** Returns whether the data of a member is lost, for which the runbook says to abandon the operation. */
+/** Returns whether the data of a member is lost. Where no instance can join, the runbook says to abandon the operation. */
 function hasLostMember({ serving, doomed }: Scene): boolean {
   return serving?.world.etcd.members().some(({ id }) => doomed.has(id)) ?? false;
 }
@@ -102,8 +105,7 @@ async function tryAgain(
 ): Promise<string | null> {
   const { scene } = stage;
   const { machine, request } = scenario;
-  if (!seen.exists && /bootstrap-member-missing|disk that no longer exists/.test(seen.failure ?? ''))
-    await startOver(stage, scenario);
+  if (!seen.exists) await terminateWithoutDisk(scene, seen.failure ?? '');
   if (seen.adoption !== undefined) await repairOldCluster(scene);
   await sleep((attempts - left) * 15_000);
   if (seen.holder === undefined) return execute(scene, machine, afterRollback(seen.adoption) ?? request);
@@ -114,14 +116,13 @@ async function tryAgain(
   return (await unhalt(scene, halted, resumes)) ?? 'it had halted';
 }
 
-/** docs/runbook.md#bootstrap-member-missing. No client uses a cluster before it is created. */
-async function startOver({ scene, client }: Stage, { deployedLater }: Operation): Promise<void> {
-  scene.watch.say('OPERATOR', 'terminates all instances');
-  Object.assign(scene, { mayRestart: true, struckAtMs: Date.now() });
-  await Promise.all(hostsOf(scene).map(({ region, instanceId }) => region.services.ec2.lose(instanceId)));
-  await sleep(10_000);
-  // The writes before a later deployment are in the archive.
-  if (deployedLater === undefined) client.mayLose(Number.POSITIVE_INFINITY);
+/** docs/runbook.md#bootstrap-failed */
+async function terminateWithoutDisk(scene: Scene, failure: string): Promise<void> {
+  const [, instanceId] = /(i-[0-9a-f]+) was started before, on a disk that no longer exists/.exec(failure) ?? [];
+  const host = hostsOf(scene).find((one) => one.instanceId === instanceId);
+  if (host === undefined) return;
+  scene.watch.say('OPERATOR', `terminates ${host.instanceId}`);
+  await host.region.services.ec2.lose(host.instanceId);
 }
 
 /**

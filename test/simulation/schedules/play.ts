@@ -1,4 +1,5 @@
 /** Plays one schedule. This file and what it imports run in a simulated process. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { slowTimes } from '../../../infra/local/aws/slowTimes.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
@@ -9,11 +10,12 @@ import {
   succeeds,
   type TestClusterOptions,
 } from '../../cluster/support/cluster.ts';
-import { auditTrail, itemOf, itemsOf, lockOf } from '../../cluster/support/record.ts';
+import { auditTrail, itemOf, itemsOf, lockOf, rotationOf } from '../../cluster/support/record.ts';
 import { seeded, steadySeed } from '../random.ts';
 import { remediesEnd } from '../sickness.ts';
 import type { Simulation } from '../simulatedMachine.ts';
 import { holdAlarmInvariants } from './alarmInvariants.ts';
+import { drawHabits } from './autoScaling.ts';
 import { startClient } from './client.ts';
 import { checkEnd, narrateMachines } from './ending.ts';
 import { type FaultName, tolerated } from './faults.ts';
@@ -35,6 +37,7 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   scene.checks.add(oneCluster(scene)).add(quorumKept(scene)).add(remediesEnd(scene)).add(clientsCanWrite(scene));
   scene.checks.add(votersKept(scene));
   clocksIgnored(scene);
+  drawHabits(scene, schedule.seed);
   const client = startClient(scene);
   holdPromises(scene, client);
   holdAlarmInvariants(scene, client, scenario, schedule.steps.length);
@@ -63,7 +66,10 @@ export async function play(simulation: Simulation, schedule: Schedule): Promise<
   const isGentle = schedule.steps.every(({ fault }) => tolerated.includes(fault) || fault === 'operatorStops');
   const extra = starts - (scenario.starts ?? starts);
   const saved = isResumed(schedule) ? (scenario.savesOnResume ?? 0) : 0;
-  if (isGentle && (extra < -saved || extra > (await discardedByResumption(scene, schedule))))
+  if (
+    isGentle &&
+    (extra < -saved || extra > (await discardedByResumption(scene, schedule)) + (await countBalancing(scene, first)))
+  )
     throw new Error(`members have started etcd ${starts} times, not ${scenario.starts} times`);
   await checkEnd(scene, client, before);
   if (scenario.cluster.etcd.startsWith('3.')) await until(() => sleep(5_000).then(client.lostInArchive));
@@ -90,13 +96,14 @@ async function operate(
   { scenario, steps, isSlow }: Schedule,
   injection: Injection,
 ): Promise<string | null> {
-  const { machine, detours = [], request, actions, hasDryRun, failsWithAgent } = scenarios[scenario];
+  const { machine, detours = [], request, actions, hasDryRun, failsWithAgent, survivesLoss } = scenarios[scenario];
   const kinds = new Set(steps.map(({ fault }) => fault));
   const tolerates = (fault: FaultName) => tolerated.includes(fault) && !(failsWithAgent && fault === 'agentCrashes');
   const isTolerated = kinds.size === steps.length && [...kinds].every(tolerates);
   function expected(failure: string | null): string | null {
     const { failsAt } = injection.detour;
-    if (isTolerated && failsAt === undefined && failure !== null)
+    const mustSucceed = isTolerated || survivesLoss;
+    if (mustSucceed && failsAt === undefined && failure !== null)
       throw new Error(`the execution had to succeed: ${failure}`);
     if (isTolerated && failsAt !== undefined && !failure?.includes('docs/runbook.md#'))
       throw new Error(`the execution had to fail at "${failsAt}" and name a section of the runbook: ${failure}`);
@@ -121,6 +128,11 @@ function startsOf({ serving }: Scene): number {
 
 function isResumed({ steps }: Schedule): boolean {
   return steps.some(({ fault }) => fault === 'operatorStops');
+}
+
+/** Returns 1 if a rotation has replaced a new instance again, to balance the zones. */
+async function countBalancing({ cluster }: Scene, first: readonly string[]): Promise<number> {
+  return (await rotationOf(cluster))?.instances.some((id) => !first.includes(id)) ? 1 : 0;
 }
 
 /** Counts the new instances that a resumption has terminated. */

@@ -31,6 +31,8 @@ export interface Scenario {
   readonly hasRace?: boolean;
   /** Whether the crash of an agent may fail the execution: for a drill, it is a second failure. */
   readonly failsWithAgent?: boolean;
+  /** Whether its first execution must succeed. Its schedules lose one instance, and have no other fault. */
+  readonly survivesLoss?: boolean;
   /** Values of `action` that the machine accepts. */
   readonly actions?: readonly string[];
   /** Approximate number of task calls without faults. */

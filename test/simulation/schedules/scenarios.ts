@@ -281,6 +281,20 @@ const redrives = {
 } satisfies Record<string, Scenario>;
 export const redriveNames = Object.keys(redrives) as readonly ScenarioName[];
 
+const withLoss = (scenario: Scenario): Scenario => ({ ...shorten(scenario), survivesLoss: true });
+
+/** The main jobs, which continue by themselves after they have lost an instance. */
+const losses = {
+  'loss/bootstrap': withLoss(bootstrap),
+  'loss/inPlace': withLoss(upgrade(latestPatch('3.5'), { to: latestPatch('3.6') }, 30)),
+  'loss/ladder': withLoss(operations['RollingUpgrade/inPlace']),
+  'loss/replace': withLoss(operations['RollingUpgrade/replace']),
+  'loss/replace2.3': withLoss(hopByReplacement),
+  'loss/rotation': withLoss(rotation),
+  'loss/spread': withLoss(operations['MultiregionMigration/spread']),
+  'loss/leave': withLoss(operations['MultiregionMigration/leave']),
+} satisfies Record<string, Scenario>;
+
 const minimal = { ...cluster, settings: { ...settings, cloudWatch: 'minimal' } };
 const reduced = { ...cluster, settings: { ...settings, cloudWatch: 'reduced' } };
 
@@ -306,12 +320,13 @@ export const alarmNames = Object.keys(alarms) as readonly ScenarioName[];
 
 /** A scenario with a transcript. */
 export type RecordedName = keyof typeof operations | keyof typeof safety | keyof typeof quick;
-export type ScenarioName = RecordedName | keyof typeof redrives | keyof typeof alarms | 'year';
+export type ScenarioName = RecordedName | keyof typeof redrives | keyof typeof losses | keyof typeof alarms | 'year';
 export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   ...operations,
   ...safety,
   ...quick,
   ...redrives,
+  ...losses,
   ...alarms,
   year: { ...restoreTest, cluster: patched, story: year, deployedLater: redeployed },
 };

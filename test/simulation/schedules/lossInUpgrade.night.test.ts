@@ -1,0 +1,3 @@
+import { testLosses } from './losses.ts';
+
+testLosses('loss/inPlace', 'loss/ladder', 'loss/replace', 'loss/replace2.3');
