@@ -18,7 +18,7 @@
  *
  *   a failure before the lock -> Explain the refusal ... Upgrade refused [parts/underLock.ts]
  *   a failure under the lock -> Look for a lost instance [parts/continueAfterLoss.ts] -> Continue after a loss?
- *     yes -> Check for full strength ... Begin the upgrade
+ *     yes -> Pause as after a member ... Begin the upgrade
  *     no -> Explain the failure ... Upgrade halted with the lock held [parts/redrive.ts]
  *
  * The releases that the members run determine the next step. {"action": "resume"} continues a halted upgrade,

@@ -7,7 +7,7 @@ import type { Handler } from '../operations.ts';
 import { stayingIds, stayingInstances } from '../shared/decide/group.ts';
 import { shortenLabel } from '../shared/labels.ts';
 import { renewLease } from '../shared/lease.ts';
-import { dismissInstance, readPlannedGroups } from '../shared/lostInstances.ts';
+import { dismissMember, readPlannedGroups } from '../shared/lostInstances.ts';
 import { readOwnRecord } from '../shared/operationRecord.ts';
 import { betweenStepsMs, describeMembers, retryTransientProblems } from '../shared/queryAgents.ts';
 import { countMembersAt } from './decide/regionLayout.ts';
@@ -72,7 +72,7 @@ export const removeMember: Handler<'removeMember'> = async (input) => {
   const record = await readOwnRecord('regions', token);
   const group = await readGroup(region);
   if (!stayingInstances(group).some(({ instanceId }) => instanceId === instance)) return { instance };
-  await dismissInstance(input, instance);
+  await dismissMember(input, instance);
   await terminateInstance(region, instance, group.desiredCapacity > countMembersAt(record.to, record.home, region));
   const at = new Date().toISOString();
   const what = `terminated instance ${instance} in ${region}`;

@@ -1,8 +1,9 @@
 /** The steps of MultiregionMigration before and after the members move, in their order. */
 
+import type { RegionChangeRecord } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { environment, memberHealthyTimeoutMs } from '../aws/environment.ts';
-import { readGroup, setDesiredCapacity } from '../aws/group.ts';
+import { readGroup, readGroups, setDesiredCapacity } from '../aws/group.ts';
 import { audit, putTiming, readLock, readRegionChange, readTiming } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
 import { stayingIds, stayingInstances } from '../shared/decide/group.ts';
@@ -12,10 +13,12 @@ import { failIfLost, readPlannedGroups } from '../shared/lostInstances.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { describeMembers } from '../shared/queryAgents.ts';
 import { requireResumable } from '../shared/redrive.ts';
-import { buildBegunChange, decideRepairs } from './decide/regionChange.ts';
+import type { LockHolder } from '../shared/tasks.ts';
+import { buildBegunChange } from './decide/regionChange.ts';
 import { buildRedrivenRequest } from './decide/regionRequest.ts';
 import { judgeRoundTrips, restartsTimeoutMs, withoutShortening } from './decide/timing.ts';
 import { findUnjoinedInstances } from './decide/unjoined.ts';
+import type { RegionChangePlan } from './tasks.ts';
 import { readMembership, terminateUnjoined } from './terminateUnjoined.ts';
 
 /**
@@ -27,13 +30,33 @@ export const beginRegionChange: Handler<'beginRegionChange'> = async (input) => 
   const before = await readRegionChange();
   const now = new Date().toISOString();
   const record = before?.token === token ? before : buildBegunChange(before, plan, { execution, token, now });
-  await amendLock(input, (lock) => ({ instances: [], ...lock, ...decideRepairs(record, plan) }));
+  // An abandonment terminates instances that have not joined, so none may join meanwhile.
+  if (plan.action !== 'abandon') await allowRepairs(input, record, plan);
   if (record === before) return { beganAt: record.beganAt };
   await writeOwnRecord(record);
   const what = `region change started: ${record.home} ${record.to.home}, ${record.second} ${record.to.second}`;
   await audit({ at: now, who: execution, what, why: plan.action, before, after: record }, `regions-${token}`);
   return { beganAt: record.beganAt };
 };
+
+/** The first instance of the second region waits until the round trips are judged. All other instances may join. */
+async function allowRepairs(holder: LockHolder, record: RegionChangeRecord, plan: RegionChangePlan): Promise<void> {
+  // The plan of a resumed change also counts an instance that has not joined.
+  const allowsJoining =
+    record.from.second > 0 || (plan.from.second > 0 && (await hasMemberIn(record.second, holder.execution)));
+  await amendLock(holder, (lock) => ({
+    instances: [],
+    ...lock,
+    allowsRepairs: true,
+    ...(allowsJoining && { allowsJoining }),
+  }));
+}
+
+async function hasMemberIn(region: string, execution: string): Promise<boolean> {
+  const groups = await readGroups();
+  const listed = listedNames(await describeMembers(stayingIds(groups), execution));
+  return stayingIds(groups.filter((group) => group.region === region)).some((id) => listed.includes(id));
+}
 
 /** Launches the first instance of the second region. It does not join yet. Idempotent. */
 export const enableRegion: Handler<'enableRegion'> = async (input) => {
@@ -95,8 +118,6 @@ export const awaitTiming: Handler<'awaitTiming'> = async (task) => {
 /** Allows the instances of both regions to join. From now on, no member restarts for a changed setting. */
 export const allowJoining: Handler<'allowJoining'> = async (input) => {
   await renewLease(input, ({ allowsRestarts: _, ...lock }) => ({ ...lock, allowsJoining: true }));
-  const record = await readOwnRecord('regions', input.token);
-  if (record.to.second > 0) await writeOwnRecord({ ...record, isMeasured: true });
   return { open: true };
 };
 

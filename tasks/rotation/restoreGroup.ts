@@ -44,6 +44,15 @@ async function restoreAndRecord(holder: LockHolder, record: RotationRecord, at: 
   return restored;
 }
 
+/** Restores only the capacity: the processes stay suspended. Idempotent. */
+export async function removeSurplus(
+  holder: LockHolder,
+  record: RotationRecord,
+  groups: readonly GroupState[],
+): Promise<void> {
+  await restoreGroup(holder, { ...record, suspended: [] }, findRotatedGroup(record, groups));
+}
+
 /**
  * Idempotent.
  * @param group the group that the rotation has changed

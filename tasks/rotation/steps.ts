@@ -13,7 +13,7 @@ import { audit, readRotation } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
 import { clampCapacity, stayingIds } from '../shared/decide/group.ts';
 import { renewLease } from '../shared/lease.ts';
-import { dismissInstance, readPlannedGroups } from '../shared/lostInstances.ts';
+import { dismissInstance, dismissMember, readPlannedGroups } from '../shared/lostInstances.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { requireResumable } from '../shared/redrive.ts';
 import { withLeavingInstance } from './decide/balancing.ts';
@@ -21,11 +21,12 @@ import { findRotatedGroup } from './decide/rotatedGroups.ts';
 import { buildFirstRecord } from './decide/rotationPlan.ts';
 import { findUnrestoredRotation, withCurrent, withReplacement } from './decide/rotationRecord.ts';
 import { acceptImage, launchOnTrial } from './imageTrial.ts';
+import { removeSurplus } from './restoreGroup.ts';
 
 /** Records the state of the group, so that it can be restored. Then suspends the processes that would interfere. */
 export const beginRotation: Handler<'beginRotation'> = async (input) => {
   const { execution, token, request, resumedFrom } = input;
-  await renewLease(input, (lock) => ({ instances: [], ...lock, allowsRepairs: true }));
+  const { replans } = await renewLease(input, (lock) => ({ instances: [], ...lock, allowsRepairs: true }));
   const [before, groups] = await Promise.all([readRotation(), readGroups()]);
   const now = new Date().toISOString();
   const resumes = before !== null && before.beganAt === resumedFrom;
@@ -42,6 +43,8 @@ export const beginRotation: Handler<'beginRotation'> = async (input) => {
   );
   await writeOwnRecord(record);
   await suspendProcesses(region, record.suspended);
+  // The surplus instance can be the successor of a lost one, with the old image. So the trial is repeated.
+  if (record.newImage && replans !== undefined) await removeSurplus(input, record, groups);
   const what = `rotation started for ${record.instances.join(', ') || 'no instance'}`;
   const after = { desiredCapacity: record.desiredCapacity, suspended: record.suspended };
   await audit({ at: now, who: execution, what, why: request.reason, after }, `rotation-${token}`);
@@ -102,7 +105,7 @@ export const terminateInstance: Handler<'terminateInstance'> = async (input) => 
   if (old !== input.old)
     await renewLease(input, ({ step, ...lock }) => ({ ...lock, ...(step && { step: { ...step, instanceId: old } }) }));
   if (staying.includes(old)) {
-    await dismissInstance(input, old);
+    await dismissMember(input, old);
     await terminateInGroup(group.region, old);
     const at = new Date().toISOString();
     const what = `terminated instance ${old}, replaced by ${newMember}`;

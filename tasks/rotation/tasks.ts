@@ -106,7 +106,7 @@ export const replacementTasks: Permissions<
   addInstance: [...lockAccess, 'describeGroup', 'setCapacity', 'terminateInstances'],
   awaitNewMember: commandAccess,
   awaitNewMemberHealth: commandAccess,
-  terminateInstance: [...lockAccess, 'describeGroup', 'terminateInstances'],
+  terminateInstance: [...lockAccess, 'describeGroup', 'describeInstances', 'terminateInstances'],
   awaitMemberGone: commandAccess,
   recordReplacement: lockAccess,
   restoreGroup: [...lockAccess, 'describeGroup', 'setCapacity', 'terminateInstances', 'resumeProcesses'],
@@ -115,8 +115,9 @@ export const replacementTasks: Permissions<
 export const rotationTasks: Permissions<RotationTasks> = {
   ...replacementTasks,
   // With `newImage`, which only RotateInstances has.
+  beginRotation: [...replacementTasks.beginRotation, 'setCapacity', 'terminateInstances'],
   addInstance: [...replacementTasks.addInstance, 'suspendProcesses', 'resumeProcesses', 'readImages', 'changeImage'],
-  terminateInstance: [...replacementTasks.terminateInstance, 'describeInstances', 'readImages', 'changeImage'],
+  terminateInstance: [...replacementTasks.terminateInstance, 'readImages', 'changeImage'],
   checkRotation: ['describeMaintenances'],
   checkRotationRedrive: ['readRecord'],
   planRotation: ['readClientCertificates', 'readRecord', 'describeGroup', 'sendCommand', 'describeRotations'],

@@ -24,14 +24,16 @@ export async function readLoss(lock: LockRecord, failure: Caught): Promise<strin
 }
 
 /** Decides whether the operation continues after a failure. It leaves the lease of one that halts as it is. */
-export const findLoss: Handler<'findLoss'> = async ({ execution, token, failure, waitSeconds }) => {
+export const findLoss: Handler<'findLoss'> = async (input) => {
+  const { execution, token, failure, waitSeconds, pauseSeconds = 0 } = input;
   const lock = await readLock();
   const what = lock !== null && holdsLock(lock, token) ? await readLoss(lock, failure) : null;
   if (what === null) return { continues: false };
+  await renewLease(input);
   const summary = `The operation waits until the cluster has its full strength, and then plans again, because ${what}.`;
   const at = new Date().toISOString();
   await audit({ at, who: execution, what: 'operation waits for full strength', why: what }, `loss-${token}`);
-  const deadline = new Date(Date.now() + waitSeconds * 1_000).toISOString();
+  const deadline = new Date(Date.now() + (pauseSeconds + waitSeconds) * 1_000).toISOString();
   return { summary, continues: true, what, deadline, replans: (lock?.replans ?? 0) + 1 };
 };
 
@@ -41,11 +43,12 @@ export const findLoss: Handler<'findLoss'> = async ({ execution, token, failure,
  */
 export const checkStrength: Handler<'checkStrength'> = async (input) => {
   const { what, deadline } = input.loss;
-  const { allowsJoining } = await renewLease(input);
+  const { allowsJoining, purpose } = await renewLease(input);
   const all = await readGroups();
   // The only instance of a second region that is not measured yet may not join.
   const groups = allowsJoining ? all : all.slice(0, 1);
-  const waitsFor = strengthProblems(groups, await describeMembers(stayingIds(groups), input.execution));
+  const reports = await describeMembers(stayingIds(groups), input.execution);
+  const waitsFor = strengthProblems(groups, reports, purpose === 'RollingUpgrade');
   if (waitsFor.length > 0 && Date.now() > Date.parse(deadline))
     throw new Fault(
       'InstanceLost',

@@ -4,6 +4,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { fallBackTo } from '../../agent/host/errors.ts';
 import { readGroups } from '../aws/group.ts';
 import { listInstances } from '../aws/instances.ts';
+import { readLock } from '../aws/record.ts';
 import { type GroupState, stayingIds, stayingInstances } from './decide/group.ts';
 import { withInstances } from './decide/lock.ts';
 import { describeLost, listDeparted, whyPlanIsStale } from './decide/strength.ts';
@@ -34,6 +35,16 @@ export async function dismissInstance(holder: LockHolder, instanceId: string): P
     ...lock,
     ...(instances && { instances: instances.filter((id) => id !== instanceId) }),
   }));
+}
+
+/**
+ * As dismissInstance, for a healthy member. It stays if EC2 has lost another one, which its group may not know yet.
+ * @throws Fault `InstanceLost`
+ */
+export async function dismissMember(holder: LockHolder, instanceId: string): Promise<void> {
+  const lock = await readLock();
+  if (lock?.allowsRepairs) await failIfLost((lock.instances ?? []).filter((id) => id !== instanceId));
+  await dismissInstance(holder, instanceId);
 }
 
 /** A group notices these states of EC2 only at its next health check. */

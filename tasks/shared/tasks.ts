@@ -29,7 +29,7 @@ export interface SharedTasks {
   takeLockAgain: { input: TakeLockInput & { redrives: number }; output: { token: number } };
   /** `waitSeconds`: how long the operation may wait for a successor. */
   findLoss: {
-    input: { execution: string; token: number; failure: Caught; waitSeconds: number };
+    input: LockHolder & { failure: Caught; waitSeconds: number };
     output: Loss | { continues: false };
   };
   checkStrength: { input: LockHolder & { loss: Loss }; output: { isFull: boolean; waitsFor: readonly string[] } };

@@ -5,9 +5,8 @@ import { isOlderMinor } from '#model/versions/versions.ts';
 import { readGroups } from '../aws/group.ts';
 import { readRotation } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
-import { findRotatedGroup } from '../rotation/decide/rotatedGroups.ts';
 import { findUnrestoredRotation } from '../rotation/decide/rotationRecord.ts';
-import { restoreGroup as restoreCapacity, handler as restoreWholeGroup } from '../rotation/restoreGroup.ts';
+import { removeSurplus, handler as restoreWholeGroup } from '../rotation/restoreGroup.ts';
 import { readLoss } from '../shared/afterLoss.ts';
 import { amendLock, renewLease } from '../shared/lease.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
@@ -56,8 +55,11 @@ export const restoreGroup: Handler<'restoreGroup'> = async (input) => {
   const continues =
     failure === undefined ? isBeginning && lock.replans !== undefined : (await readLoss(lock, failure)) !== null;
   if (!continues) return restoreWholeGroup(input);
-  await restoreCapacity(input, { ...rotation, suspended: [] }, findRotatedGroup(rotation, await readGroups()));
-  await writeOwnRecord({ ...rotation, token });
+  // The surplus member stays until the lost one has its successor.
+  if (isBeginning) {
+    await removeSurplus(input, rotation, await readGroups());
+    await writeOwnRecord({ ...rotation, token });
+  }
   const { cluster, reason, beganAt, replaced } = rotation;
   return { cluster, reason, beganAt, endedAt: new Date().toISOString(), replaced };
 };

@@ -4,9 +4,9 @@
  *
  *   Look for a lost instance -> Continue after a loss?
  *     no -> Explain the failure
- *     yes -> Check for full strength -> Cluster at full strength?
+ *     yes -> Pause as after a member -> Check for full strength -> Cluster at full strength?
  *       no -> Wait for the successor -> Check for full strength
- *       yes -> Pause after the successor -> Keep the options -> Plan again after the loss
+ *       yes -> Keep the options -> Plan again after the loss
  *         -> Take the lock with the new plan -> Continue the operation [with the first state under the lock]
  */
 
@@ -43,12 +43,13 @@ export function continueAfterLoss(machine: MachineScope, props: LossProps): ICha
   const state = createStates(machine, props);
 
   state.find.next(state.continues);
-  state.continues.when(Condition.booleanEquals('$.loss.continues', true), state.check, yes).otherwise(giveUp);
+  state.continues
+    .when(Condition.booleanEquals('$.loss.continues', true), state.pause?.next(state.check) ?? state.check, yes)
+    .otherwise(giveUp);
   state.check.next(state.isFull);
   state.isFull
-    .when(Condition.booleanEquals('$.strength.isFull', true), state.pause ?? state.keepOptions, yes)
+    .when(Condition.booleanEquals('$.strength.isFull', true), state.keepOptions, yes)
     .otherwise(state.wait.next(state.check));
-  state.pause?.next(state.keepOptions);
   state.keepOptions.next(state.plan).next(state.takeLock).next(state.clear).next(work);
 
   // The halt reports the first failure.
@@ -65,8 +66,8 @@ function createStates(machine: MachineScope, { of, frame, holder, times }: LossP
   // The failure can have skipped the pause after a member. A region change has none.
   const pauseSeconds = of === 'MultiregionMigration' ? 0 : '$.request.pauseBetweenMembersSeconds';
   const failed = {
-    execution,
-    token: holder.token,
+    ...holder,
+    pauseSeconds,
     failure: caught.resultPath,
     waitSeconds: successorSeconds(times),
   } as const;
@@ -79,7 +80,7 @@ function createStates(machine: MachineScope, { of, frame, holder, times }: LossP
   return {
     find: step(machine, lossStates.find, 'findLoss', failed, loss),
     continues: new Choice(scope, lossStates.question),
-    check: step(machine, lossStates.check, 'checkStrength', { ...holder, pauseSeconds, loss }, '$.strength'),
+    check: step(machine, lossStates.check, 'checkStrength', { ...holder, loss }, '$.strength'),
     isFull: new Choice(scope, lossStates.isFull),
     wait: new Wait(scope, lossStates.wait, { time: WaitTime.duration(Duration.seconds(checkEverySeconds)) }),
     pause: pauseSeconds === 0 ? null : new Wait(scope, lossStates.pause, { time: WaitTime.secondsPath(pauseSeconds) }),

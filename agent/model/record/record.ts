@@ -237,8 +237,6 @@ export interface RegionChangeRecord {
   readonly from: { readonly home: number; readonly second: number };
   readonly to: { readonly home: number; readonly second: number };
   readonly maxRoundTripMs: number;
-  /** Whether the round trips were accepted, and all members have the timing for them. */
-  readonly isMeasured?: boolean;
   /** ISO 8601 */
   readonly beganAt: string;
   /** ISO 8601; absent: in progress, or halted. */

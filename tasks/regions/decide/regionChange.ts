@@ -1,6 +1,6 @@
 /** Plans a region change from the current members and the request. Pure. */
 
-import type { LockRecord, RegionChangeRecord } from '#model/record/record.ts';
+import type { RegionChangeRecord } from '#model/record/record.ts';
 import { type GroupState, stayingInstances } from '../../shared/decide/group.ts';
 import type { CheckedRegionChange, RegionChangePlan, RegionMembers } from '../tasks.ts';
 import {
@@ -154,21 +154,8 @@ export function buildBegunChange(
     from,
     maxRoundTripMs,
     to: plan.action === 'abandon' && resumes ? before.to : to,
-    ...(resumes && before.isMeasured && plan.action !== 'add' && { isMeasured: true }),
     beganAt: resumes ? before.beganAt : now,
   };
-}
-
-/**
- * Returns the fields of the lock with which a change begins. The first instance of the second region waits until the
- * round trips are judged. An abandonment terminates instances that have not joined, so none may join meanwhile.
- */
-export function decideRepairs(
-  { from, isMeasured }: RegionChangeRecord,
-  { action }: Pick<RegionChangePlan, 'action'>,
-): Pick<LockRecord, 'allowsJoining' | 'allowsRepairs'> {
-  if (action === 'abandon') return {};
-  return { allowsRepairs: true, ...((from.second > 0 || isMeasured) && { allowsJoining: true }) };
 }
 
 /** Returns the steps after which the deployed settings match the cluster. */

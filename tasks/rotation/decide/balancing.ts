@@ -5,7 +5,7 @@
 
 import type { CurrentReplacement, RotationRecord } from '#model/record/rotationRecord.ts';
 import { type GroupState, stayingIds } from '../../shared/decide/group.ts';
-import { countInZoneOf, isUnbalanced } from '../../shared/decide/zones.ts';
+import { isUnbalanced, sortByFullestZone } from '../../shared/decide/zones.ts';
 import { listRemainingInstances } from './rotationRecord.ts';
 
 export const balancingStep = 'if the zones are not balanced then, replace one more instance of the fullest zone';
@@ -49,8 +49,4 @@ export function withLeavingInstance(
   const candidates = staying.includes(current.old) ? alternatives.filter((id) => staying.includes(id)) : [];
   const [old = current.old] = sortByFullestZone([current.old, ...candidates], group);
   return { ...current, old, newMember };
-}
-
-function sortByFullestZone(instanceIds: readonly string[], group: GroupState): readonly string[] {
-  return instanceIds.toSorted((a, b) => countInZoneOf(group, b) - countInZoneOf(group, a));
 }

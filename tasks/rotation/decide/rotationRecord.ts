@@ -1,6 +1,8 @@
 /** The record of RotateInstances, and the state of the group that follows from it. Pure. */
+
 import type { CurrentReplacement, RotationRecord } from '#model/record/rotationRecord.ts';
 import { clampCapacity, type GroupState, stayingIds } from '../../shared/decide/group.ts';
+import { sortByFullestZone } from '../../shared/decide/zones.ts';
 import type { CheckedRotation } from '../tasks.ts';
 
 /**
@@ -30,7 +32,10 @@ export function findSurplusInstance(
   const staying = stayingIds([group]);
   if (group.desiredCapacity <= usual || staying.length <= usual) return null;
   const { known } = record.current;
-  const added = staying.filter((id) => !known.includes(id));
+  const added = sortByFullestZone(
+    staying.filter((id) => !known.includes(id)),
+    group,
+  );
   return added.find((id) => !joined.includes(id)) ?? added[0] ?? null;
 }
 
@@ -91,7 +96,9 @@ export function buildBegunRotation(
   const owed = findUnrestoredRotation(previous);
   const earlier = begin.resumes ? previous : null;
   const instances = request.instances === 'all' ? (earlier?.instances ?? settled) : request.instances;
-  const mayBalanceIn = earlier?.mayBalanceIn;
+  // A new execution that names instances may spare some that the earlier one did not.
+  const mayBalanceIn =
+    request.instances === 'all' || earlier?.execution === execution ? earlier?.mayBalanceIn : undefined;
   return {
     cluster,
     item: 'rotation',

@@ -6,7 +6,7 @@ import { isOwnStep } from '../../maintenance/decide/stops.ts';
 import type { Explanation } from '../tasks.ts';
 import { namesStop } from './explanation.ts';
 import { canResumeByRedrive, getMachineName } from './redrive.ts';
-import { describeLost } from './strength.ts';
+import { describeLost, isSymptomOfLoss } from './strength.ts';
 
 interface Finding {
   readonly what: string;
@@ -37,7 +37,8 @@ export function summarizeHalt(
   const way = canResumeByRedrive(execution)
     ? `choose Redrive in the execution of ${machine}`
     : `start ${machine} again`;
-  const first = lost.length === 0 ? remedy : `${describeLost(lost)}. ${awaitSuccessor}`;
+  const first =
+    lost.length === 0 ? remedy : `${describeLost(lost)}. ${isSymptomOfLoss(failure) ? awaitSuccessor : remedy}`;
   return `${halted} ${first} ${way}. Until then, ${describeHeldLock(lock ?? {})}.`;
 }
 

@@ -58,23 +58,31 @@ const symptoms: readonly string[] = [
   'States.HeartbeatTimeout',
 ] satisfies (FaultName | `States.${string}`)[];
 
+export const isSymptomOfLoss = ({ error, cause }: Explanation): boolean =>
+  symptoms.includes(error) && !namesStop(cause);
+
 /** Returns whether the operation continues after this failure, if it has lost an instance. */
-export function mayContinueAfter({ error, cause }: Explanation, lock: LockRecord): boolean {
-  return (
-    lock.allowsRepairs === true && (lock.replans ?? 0) < mostReplans && symptoms.includes(error) && !namesStop(cause)
-  );
+export function mayContinueAfter(failure: Explanation, lock: LockRecord): boolean {
+  return lock.allowsRepairs === true && (lock.replans ?? 0) < mostReplans && isSymptomOfLoss(failure);
 }
 
 /**
  * Returns what is missing until every instance is a healthy voter, and every member has an instance.
  * @param groups those whose instances may join
  * @param reports one for each of their instances that is not terminating
+ * @param repairsOne whether the operation can continue with one voter whose etcd is not healthy, as a rollback must
  */
-export function strengthProblems(groups: readonly GroupState[], reports: readonly MemberReport[]): readonly string[] {
+export function strengthProblems(
+  groups: readonly GroupState[],
+  reports: readonly MemberReport[],
+  repairsOne: boolean,
+): readonly string[] {
+  const [sick, ...others] = reports.filter((report) => healthProblems([report]).length > 0);
+  const isRepairable = repairsOne && others.length === 0 && sick?.description?.phase === 'running';
   return [
     ...capacityProblems(groups),
     ...instanceProblems(listStayingInAllGroups(groups)),
-    ...healthProblems(reports),
+    ...(isRepairable ? [] : healthProblems(reports)),
     ...listProblems(reports, []),
   ];
 }

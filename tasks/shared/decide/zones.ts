@@ -12,6 +12,10 @@ export function countInZoneOf(group: GroupState, instanceId: string): number {
   return countInZone(group, group.instances.find((instance) => instance.instanceId === instanceId)?.zone);
 }
 
+export function sortByFullestZone(instanceIds: readonly string[], group: GroupState): readonly string[] {
+  return instanceIds.toSorted((a, b) => countInZoneOf(group, b) - countInZoneOf(group, a));
+}
+
 /** Returns whether a zone has two instances more than another one, so that Auto Scaling would move one. */
 export function isUnbalanced(group: GroupState): boolean {
   const counts = (group.zones ?? []).map((zone) => countInZone(group, zone));

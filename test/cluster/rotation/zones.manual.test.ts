@@ -70,6 +70,18 @@ test('a rotation warns if a zone lacks capacity, and an upgrade survives the reb
   expect(await listUsedZones(cluster)).toHaveLength(3);
 });
 
+test('a rotation tries an image again if the instance of its trial is lost', async () => {
+  cluster = await createdCluster({ members: 3, etcd, settings: { maintenanceWindow: 'sun 03:00-05:00' } });
+  await backedUp(cluster);
+  const image = publishImage(cluster.localAws);
+  void beforeState(cluster.localAws, 'Terminate the old instance', ({ input }) =>
+    cluster.localAws.services.ec2.lose((input as { newMember: string }).newMember),
+  );
+  await succeeds(runRotation(cluster, { reason: 'test', newImage: true }));
+  await settled(cluster, 3);
+  expect(runningImages(cluster)).toEqual(Array(3).fill(image));
+});
+
 test('Maintenance does all its work although the group rebalances at once after each rotation', async () => {
   const settings = { maintenanceWindow: 'sun 03:00-05:00', patchEtcd: true };
   cluster = await createdCluster({ members: 3, etcd, settings });

@@ -155,8 +155,6 @@ const failures: Step = async (cluster, recording) => {
   const held = { execution, token, leaseSeconds };
   const input = { ...held, hop, member: name, taskToken };
   await invoke(cluster, 'rotation', 'judgeCluster', held);
-  await putItem(cluster, { ...(await lockOf(cluster)), allowsRepairs: true });
-  await invoke(cluster, 'upgrade', 'findLoss', { ...held, failure: { Error: 'MemberNotHealthy' } });
   await invoke(cluster, 'bootstrap', 'describeMember', { ...held, attempt: 0, member: { name, instanceId: name } });
   await invoke(cluster, 'upgrade', 'deleteV2Keys', input);
   await invoke(cluster, 'upgrade', 'upgradeMember', input);

@@ -1,7 +1,7 @@
 /** One instance is lost at each kind of state of the main jobs. The execution must succeed without an operator. */
 
 import { tmpdir } from 'node:os';
-import { expect, test } from '@jest/globals';
+import { test } from '@jest/globals';
 import { expectLabelled } from '../../jest/expectations.ts';
 import { createWorker } from '../worker.ts';
 import type { FaultName } from './faults.ts';
@@ -70,10 +70,14 @@ export function testLosses(...names: readonly (keyof typeof statesByScenario)[])
       return [scenario, fault, at, index + 1] as const;
     }),
   );
-  test.each(cases)('%s succeeds with %s at "%s"', async (scenario, fault, at, seed) => {
-    const schedule = { scenario, seed, steps: [{ fault, at }] };
-    const { violations, counts } = await run(schedule);
-    expectLabelled(violations, replayOf(schedule)).toEqual([]);
-    expectLabelled([...counts.keys()], replayOf(schedule)).toContainEqual(expect.stringContaining(`${at}: ${fault}`));
+  test.each(cases)('%s succeeds with %s at "%s"', async (scenario, fault, at, firstSeed) => {
+    // A fault spares an instance that the quorum needs, as while another one leaves. The next seed chooses again.
+    for (let seed = firstSeed; seed < firstSeed + 4; seed++) {
+      const schedule = { scenario, seed, steps: [{ fault, at }] };
+      const { violations, counts } = await run(schedule);
+      expectLabelled(violations, replayOf(schedule)).toEqual([]);
+      if ([...counts.keys()].some((what) => what.endsWith(`${at}: ${fault}`))) return;
+    }
+    throw new Error('no instance was lost at that state');
   });
 }

@@ -22,12 +22,12 @@ import { type FaultName, tolerated } from './faults.ts';
 import { awaitFixedStart, deployAtFixedTimes } from './fixedTimes.ts';
 import { type Injection, injectFaults } from './injectFaults.ts';
 import { clientsCanWrite, clocksIgnored, oneCluster, quorumKept, votersKept } from './invariants.ts';
-import { complete } from './operator.ts';
+import { calm, complete } from './operator.ts';
 import { holdPromises } from './promises.ts';
 import { scenarios } from './scenarios.ts';
 import { createScene, hostsOf, type Scene } from './scene.ts';
 import { fitToSchedule, type Schedule } from './schedule.ts';
-import { execute, failureOf, until } from './waits.ts';
+import { converged, execute, failureOf, until } from './waits.ts';
 
 /** @throws Error if the operation cannot be completed, or the cluster does not converge afterwards */
 export async function play(simulation: Simulation, schedule: Schedule): Promise<void> {
@@ -110,6 +110,8 @@ async function operate(
     return failure;
   }
   if (machine === 'ClusterBootstrap') expected(await failureOf(scene, scene.cluster.outputs.FirstExecutionArn ?? ''));
+  // A second bootstrap only confirms a cluster whose members do not change.
+  if (survivesLoss && machine === 'ClusterBootstrap') await calm(scene).then(() => converged(scene));
   // Its plan is in the transcript.
   const dryRuns = steps.length === 0 && hasDryRun ? [{ input: { ...request, dryRun: true } }] : [];
   // With slow times, each would take minutes, and their launches together would raise the alarm for a missing member.

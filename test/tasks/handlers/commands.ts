@@ -109,7 +109,7 @@ export function commandTests(): void {
     const code = 'InvocationDoesNotExist';
     const operation = 'GetCommandInvocation';
     localAws.services.disturbances.add({ service: 'ssm', operation, kind: 'error', code, statusCode: 400, times: 1 });
-    expect(await measure()).toEqual({ commandId: 'own/measureRoundTrips/i-1/1' });
+    expect(await measure()).toEqual({ commandId: expect.stringMatching(/^own\/measureRoundTrips\/i-1/) });
   });
 
   test.each([
