@@ -203,8 +203,12 @@ test('a dead zone with two of five members is replaced', async () => {
   const fullest =
     [...Map.groupBy(hostsOf(scene), ({ zone }) => zone).values()].find(({ length }) => length === 2) ?? [];
   const ids = fullest.map(({ instanceId }) => instanceId);
+  const { autoscaling } = cluster.localAws.services;
+  autoscaling.changeHabits({ zonesWithoutCapacity: fullest.map(({ zone }) => zone) });
   await freeze(ids);
   expect([await expectFullStrength(5), listStates(ids)]).toEqual([[], ['running', 'running']]);
+  expect(warnOfLayout(await readStatusHere(cluster))).toMatchObject([{ text: expect.stringContaining('3 of 5') }]);
+  autoscaling.changeHabits({ zonesWithoutCapacity: [] });
 });
 
 test('dead host that stays in shutting-down: all members', async () => {
