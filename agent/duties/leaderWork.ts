@@ -50,7 +50,7 @@ export function createLeaderWork(context: AgentContext): LeaderWork {
     const exceptions = drained ? { leaving: identity.instanceId } : {};
     if (state !== null) {
       const done = await reconcileDns(dns, state, exceptions);
-      results.dns = done && { verdict: done.verdict, reason: done.reason };
+      results.dns = done && { verdict: done.verdict, reason: done.reason, targets: done.targets };
     } else if (locked) await reconcileDns(dns, locked, { ...exceptions, paused: true });
   }
 

@@ -1,5 +1,6 @@
 /** What an agent reports about its member, and how its commands ended. */
 
+import type { NameTarget } from '#model/dns/nameTargets.ts';
 import type { RecentCrashes } from '#model/process/crashes.ts';
 import type { LogSize } from '#model/process/logLoad.ts';
 import type { ScopedPause } from '#model/record/pause.ts';
@@ -92,7 +93,12 @@ export interface Description extends PhaseReport {
   /** Members that this cluster did not start, as reported by the leader's agent; empty for every other member. */
   readonly foreignMembers: readonly { readonly id: string; readonly name: string; readonly healthy: boolean }[];
   /** State of the cluster's DNS records, as reported by the leader's agent; null for every other member. */
-  readonly dns: { readonly verdict: 'inSync' | 'changed' | 'unknown' | 'notOurs'; readonly reason: string } | null;
+  readonly dns: {
+    readonly verdict: 'inSync' | 'changed' | 'unknown' | 'notOurs';
+    readonly reason: string;
+    /** Of the clients' names, when the zone was last read. Null: unknown. Absent with agents of earlier releases. */
+    readonly targets?: readonly NameTarget[] | null | undefined;
+  } | null;
   /** Time of the last backup of the cluster, ISO 8601; null: none, or unknown. */
   readonly lastBackupAt: string | null;
   /**

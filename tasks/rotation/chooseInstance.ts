@@ -34,20 +34,20 @@ export const handler: Handler<'chooseInstance'> = async (input) => {
   const record = await withPauseAsEnd(stored, stored.instances);
   // An upgrade names instances too, but halts for a member that is not healthy.
   const mayBeRemedy = record.instances.length === 1 && purpose === 'RotateInstances';
-  const listProblems = (groups: readonly GroupState[], reports: readonly MemberReport[]): readonly string[] => {
-    const hasMore = groups.some((group) => listRemainingInstances(record, group).length > 0);
-    return [...healthProblems(reports), ...(hasMore ? stuckNamesProblems(record, reports) : [])];
-  };
+  const listProblems = (reports: readonly MemberReport[]): readonly string[] => [
+    ...healthProblems(reports),
+    ...stuckNamesProblems(record, reports),
+  ];
   const { groups, reports } = await retryTransientProblems(async () => {
     const groups = await readPlannedGroups(input);
     const reports = await describeMembers(listSettledInAllGroups(record, groups), input.execution);
     const missing = whyMembersAreMissing(groups, reports, countUsualMembers(record, groups));
     if (missing !== null && allowsRepairs) throw new Fault('InstanceLost', missing);
-    return { answer: { groups, reports }, passing: listProblems(groups, reports) };
+    return { answer: { groups, reports }, passing: listProblems(reports) };
   }, betweenStepsMs);
   // Only after the retries: a member that misses one check is not sick.
   const sick = mayBeRemedy ? findSickInstance(record, reports) : null;
-  const problems = listProblems(groups, withoutInstance(reports, sick));
+  const problems = listProblems(withoutInstance(reports, sick));
   if (problems.length > 0)
     throw new Fault('MemberNotHealthy', `the rotation stopped before the next instance: ${problems.join('; ')}`);
   const next = await chooseStepInAllGroups(input, groups, record, { reports, sick });

@@ -8,6 +8,7 @@ import type { HashAnswer, HashRequest } from '#model/data/hashRequests.ts';
 import type { RecordedData } from '#model/data/memberData.ts';
 import type { RevisionsRecord } from '#model/data/revisions.ts';
 import type { ComparisonRecord } from '#model/data/sharedComparison.ts';
+import type { NamesRecord } from '#model/dns/nameTargets.ts';
 import type { ArchiveRecord } from '#model/formats/archive.ts';
 import type { FlagState, FlagsRecord } from '#model/process/flagTrial.ts';
 import type { AgentReleaseRecord } from '#model/record/agentRelease.ts';
@@ -154,6 +155,10 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
     readRevisions: () => get('revisions'),
     async writeRevisions(revisions: Fields<RevisionsRecord>): Promise<void> {
       await put('revisions', revisions);
+    },
+    readNames: () => get('names'),
+    async writeNames(names: Fields<NamesRecord>): Promise<void> {
+      await put('names', names);
     },
     readDuties: () => get('duties'),
     async noteDuties(): Promise<void> {

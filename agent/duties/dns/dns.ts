@@ -13,6 +13,7 @@ import {
   type RecordSet,
   whyUnusable,
 } from '#model/dns/dnsRecords.ts';
+import { hasStrandedName, listNameValues } from '#model/dns/nameTargets.ts';
 import { AwsCallError } from '../../clients/aws/awsErrors.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
 import { describeError } from '../../host/errors.ts';
@@ -20,6 +21,7 @@ import { logChanges } from '../../host/log.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 import type { Dns, DnsState, ReconcileFacts, WrittenSets } from '../ground/services/dns.ts';
 import { requireCurrentView } from './currentView.ts';
+import { readNameTargets } from './nameTargets.ts';
 import { createReadPace } from './readPace.ts';
 import { createServedNames, hasAllNames } from './servedNames.ts';
 
@@ -85,12 +87,14 @@ export function createDns({ identity: { cluster }, aws, record, log, clock }: Ag
     const taken = sets.some((one) => isMadeByCluster(one, domain) && hasSeveralValuesByLatency(one));
     const alike = clock.monotonicMs() < alikeUntilMs && !taken;
     const regions = alike ? facts.regions.slice(0, 1) : facts.regions;
-    const decision = decideDnsChanges(
-      { ...facts, cluster, members, regions, ...(isDenied && { skipped: [domain] }) },
-      sets,
-    );
-    if (decision.verdict === 'change') return submitBatches(facts, decision, again);
-    if (decision.verdict === 'notOurs' && decision.batches.length > 0) return submitBatches(facts, decision, again);
+    const known = { ...facts, cluster, members, regions, ...(isDenied && { skipped: [domain] }) };
+    const decision = decideDnsChanges(known, sets);
+    const values = listNameValues(known, sets, decision.verdict !== 'notOurs');
+    // After the changes, which must not wait for the record.
+    const withTargets = async (state: DnsState): Promise<DnsState> =>
+      'targets' in state ? state : { ...state, targets: await readNameTargets(values, { record, log }) };
+    if (decision.verdict === 'change' || (decision.verdict === 'notOurs' && decision.batches.length > 0))
+      return withTargets(await submitBatches(facts, decision, again));
     // The records are in sync as far as possible: some members may have none.
     const remarks = [
       ...(alike ? [answeredAlike] : []),
@@ -100,7 +104,7 @@ export function createDns({ identity: { cluster }, aws, record, log, clock }: Ag
     ];
     const { verdict, desired, actual } = decision;
     const remark = 'reason' in decision ? decision.reason : remarks.join('; ');
-    return { verdict, reason: remark, desired, actual, changeIds: [] };
+    return withTargets({ verdict, reason: remark, desired, actual, changeIds: [] });
   }
 
   async function submitBatches(
@@ -191,7 +195,8 @@ export function createDns({ identity: { cluster }, aws, record, log, clock }: Ag
   return {
     async reconcile(facts) {
       const state = await reconcile(facts);
-      if (state.verdict !== 'inSync') pace.noteTrouble();
+      // An operation may wait for the repair of a name.
+      if (state.verdict !== 'inSync' || state.targets === null || hasStrandedName(state.targets)) pace.noteTrouble();
       const news = state.verdict === 'changed' ? null : `${state.verdict} ${state.reason}`;
       logChange(news, `dns ${state.verdict}`, { reason: state.reason }, state.verdict === 'inSync' ? 'info' : 'warn');
       return state;

@@ -5,6 +5,7 @@ import { canonicalName } from '#model/dns/dnsNames.ts';
 import { formatSetTitle } from '#model/dns/dnsRecords.ts';
 import { buildOldSets, buildRollbackSets, listForeignValues, selectOldSets } from '#model/dns/oldNames.ts';
 import { hasReached } from '#model/record/adoption.ts';
+import type { Problem } from '#model/reports/problems.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
 import { describeError } from '../../host/errors.ts';
 import type { AgentBasics } from '../ground/basics.ts';
@@ -51,13 +52,16 @@ export function withOldNames(dns: Dns, { identity, aws, record, log, reports, cl
     return { desired, actual, changeIds: [changeId] };
   }
 
-  async function reconcileAndFindProblem(facts: ReconcileFacts): Promise<string | null> {
+  async function reconcileAndFindProblem(facts: ReconcileFacts): Promise<Omit<Problem, 'heading'> | null> {
     try {
       await reconcileOldNames(facts);
-      return overwritten !== null && clock.monotonicMs() - overwritten.atMs < reportedMs ? overwritten.text : null;
+      return overwritten !== null && clock.monotonicMs() - overwritten.atMs < reportedMs
+        ? { text: overwritten.text }
+        : null;
     } catch (error) {
       checked = null;
-      return `the names below ${facts.oldNames?.domain} are not up to date: ${describeError(error)}`;
+      const text = `the names below ${facts.oldNames?.domain} are not up to date: ${describeError(error)}`;
+      return { text, code: 'namesNotUpdated' };
     }
   }
 
@@ -72,7 +76,7 @@ export function withOldNames(dns: Dns, { identity, aws, record, log, reports, cl
         return dns.reconcile(facts);
       checked = { facts: text, atMs: clock.monotonicMs() };
       const [state, problem] = await Promise.all([dns.reconcile(facts), reconcileAndFindProblem(facts)]);
-      reports.set('old names', problem === null ? [] : [{ text: problem, heading: 'old-names' }], 6 * lookAgainMs);
+      reports.set('old names', problem === null ? [] : [{ ...problem, heading: 'old-names' }], 6 * lookAgainMs);
       return state;
     },
   };

@@ -35,7 +35,7 @@ export function withTargets(dns: Dns, { identity: { address }, aws, log, reports
   function report(error: Error): void {
     const message = describeError(error);
     const text = `the targets of the load balancer are not up to date: ${message}`;
-    reports.set('targets', [{ text, heading: 'load-balancer' }], 2 * lookAgainMs);
+    reports.set('targets', [{ text, heading: 'load-balancer', code: 'namesNotUpdated' }], 2 * lookAgainMs);
   }
 
   return {

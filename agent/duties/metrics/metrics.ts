@@ -6,6 +6,7 @@
 import { freemem, totalmem } from 'node:os';
 import { countRecentGaps } from '#model/data/archiveGaps.ts';
 import { clientPort } from '#model/dns/addresses.ts';
+import { hasStrandedName } from '#model/dns/nameTargets.ts';
 import { countForAlarm } from '#model/process/crashes.ts';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import { getLogGroupName } from '#model/reports/logLines.ts';
@@ -161,7 +162,7 @@ export function createMetrics(context: AgentContext): Metrics {
       versions: state?.peers.map((peer) => peer.version) ?? [],
       findings: housekeeping?.paused === null ? housekeeping.findings : null,
       alarms: version === undefined ? null : await allAlarms(identity.address, version),
-      dns: dns?.verdict ?? null,
+      dns: hasStrandedName(dns?.targets) ? 'notOurs' : (dns?.verdict ?? null),
       differing: data == null ? null : data.odd.length + data.split.length,
       archiveBehindMs,
       archiveGaps,

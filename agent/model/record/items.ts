@@ -9,6 +9,7 @@ import type { HashAnswer, HashRequest } from '../data/hashRequests.ts';
 import type { DataRecord, DataReplacement } from '../data/memberData.ts';
 import type { RevisionsRecord } from '../data/revisions.ts';
 import type { ComparisonRecord } from '../data/sharedComparison.ts';
+import type { NamesRecord } from '../dns/nameTargets.ts';
 import type { ArchiveRecord } from '../formats/archive.ts';
 import type { FlagsRecord } from '../process/flagTrial.ts';
 import type { MovesRecord } from '../rules/interventions.ts';
@@ -90,6 +91,8 @@ export interface Items {
   moves: MovesRecord;
   /** The operator's pause of all agents. Written by the commands `pause` and `resume`, or by hand, and then completed by an agent. */
   pause: PauseRecord;
+  /** The instances behind the DNS names that the agents may not change. Written by agents. */
+  names: NamesRecord;
   /** Recent revisions with their times, for compaction. Written by the leader's agent. */
   revisions: RevisionsRecord;
   /** The flags of etcd that are proven, on trial or refused. Written by agents. */

@@ -111,7 +111,7 @@ export const clusterMetrics = {
   DifferingMembers: 'Count',
   /** Number of different releases of etcd, less one. */
   VersionSkew: 'Count',
-  /** 1 if a name of the cluster has a record that the cluster did not create. */
+  /** 1 if a name of the cluster has a record that the cluster did not create. For an endpoint, only if it points to a former member. */
   DnsNotOurs: 'Count',
   /** 1 if the DNS records could not be read or changed. */
   DnsUnknown: 'Count',

@@ -21,6 +21,8 @@ export type ReasonCode =
   | 'recordUnreachable'
   /** An instance is starting a dormant cluster. */
   | 'resuming'
+  /** The names of an adopted cluster, or the targets of the load balancer, could not be updated. */
+  | 'namesNotUpdated'
   /** No program depends on this reason. */
   | 'other';
 

@@ -4,12 +4,13 @@ import { decideDnsChanges } from '#model/dns/dnsChanges.ts';
 import { canonicalName } from '#model/dns/dnsNames.ts';
 import { clusterDomain, type DnsFacts, type DnsMember, type RecordSet } from '#model/dns/dnsRecords.ts';
 import { findLastingNames } from '#model/dns/lastingRecords.ts';
+import { describeStaleTargets } from '#model/dns/nameTargets.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
 import { listTooSlowForNames } from '#model/rules/shedding.ts';
 import { securePort } from '#model/security/transport.ts';
 import type { Description } from '../../../agent/protocol.ts';
-import type { DnsStatus, EndpointStatus, InstanceFacts } from './facts.ts';
+import type { DnsStatus, EndpointStatus, InstanceFacts, StatusFacts, Warning } from './facts.ts';
 
 export type ZoneFacts = Pick<DnsFacts, 'cluster' | 'zoneName' | 'ttlSeconds' | 'regions'> & {
   /** Whether the cluster has the setting `legacyNames`. */
@@ -115,6 +116,13 @@ export function dnsProblems({ verdict, reason, taken = [] }: DnsStatus, isOperat
   if (verdict === 'inSync' || (verdict === 'differs' && isOperating)) return names;
   const headings = { differs: 'dns-differs', notOurs: 'dns-not-ours', unknown: 'dns-unknown' } as const;
   return [{ text: `DNS: ${reason}`, heading: headings[verdict] }, ...names];
+}
+
+/** A name that the operator has reserved is no problem of the cluster, wherever it points. */
+export function warnOfStrandedNames({ group }: StatusFacts): readonly Warning[] {
+  const targets = group.instances.flatMap(({ agent }) => agent?.dns?.targets ?? []);
+  const stranded = targets.filter(({ isStranded }) => isStranded);
+  return describeStaleTargets(stranded).map((text) => ({ text, page: 'docs/runbook.md#dns-not-ours' }));
 }
 
 /** Returns one line for each record to remove (`-`) or to add (`+`). */

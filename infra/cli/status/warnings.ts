@@ -6,6 +6,7 @@ import { warnOfGaps } from './archiveGaps.ts';
 import { authWarnings } from './authWarnings.ts';
 import { warnOfCrashes } from './crashWarnings.ts';
 import { warnOfOversize } from './databases.ts';
+import { warnOfStrandedNames } from './dns.ts';
 import type { StatusFacts, Warning } from './facts.ts';
 import { warnOfHosts } from './hosts.ts';
 import { warnOfInterventions } from './interventions.ts';
@@ -21,6 +22,7 @@ export function warningsOf(facts: StatusFacts): readonly Warning[] {
     ...warnOfLayout(facts),
     ...warnOfHosts(facts),
     ...warnOfLoss(facts),
+    ...warnOfStrandedNames(facts),
     ...warnOfInterventions(facts),
     ...warnOfCrashes(facts),
     ...warnOfLargeLog(facts),

@@ -12,6 +12,7 @@ import {
   listVoters,
   type MemberReport,
 } from '../../shared/decide/memberReports.ts';
+import { listStaleNameProblems } from '../../shared/decide/staleNames.ts';
 import type { NextMove, RegionMembers } from '../tasks.ts';
 import { chooseNextMove, countMembersAt, listMoves } from './regionLayout.ts';
 
@@ -43,7 +44,12 @@ export function chooseMove(facts: MoveFacts): MoveChoice {
   );
   if (problems.length > 0) return { verdict: 'halted', problems };
   const leaving = reports.filter(({ instanceId }) => instanceId === move.old && voters.includes(instanceId));
-  return { verdict: 'chosen', move, problems: move.step === 'remove' ? healthProblems(leaving) : [] };
+  const ofLeaving = move.step === 'remove' ? healthProblems(leaving) : [];
+  // Other moves take no working endpoint away from the clients.
+  const removesServingMember = move.step === 'remove' && leaving.length > 0 && ofLeaving.length === 0;
+  const ofNames = removesServingMember || move.step === 'done' ? listStaleNameProblems(reports) : [];
+  if (ofNames.length > 0) return { verdict: 'halted', problems: ofNames };
+  return { verdict: 'chosen', move, problems: ofLeaving };
 }
 
 /** Returns the position of a move among the additions or the removals of the change, from 1. A rollback has only 1. */

@@ -1,19 +1,16 @@
 /** Stops a rotation whose new members get no names: it would end with all names at terminated instances. Pure. */
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import type { MemberReport } from '../../shared/decide/memberReports.ts';
+import { listStaleNameProblems, listStrandedNames } from '../../shared/decide/staleNames.ts';
 
-/**
- * Returns why the names do not follow the members. The first instance is always replaced, since clients have two other
- * endpoints, and a new instance may be the cure. A replacement in progress is completed.
- */
+/** Returns why the names do not follow the members. A replacement in progress is completed. */
 export function stuckNamesProblems(
-  { replaced, current }: Pick<RotationRecord, 'replaced' | 'current'>,
+  { instances, replaced, current }: Pick<RotationRecord, 'instances' | 'replaced' | 'current'>,
   reports: readonly MemberReport[],
 ): readonly string[] {
-  if (replaced.length === 0 || current !== undefined) return [];
-  return reports.flatMap(({ description }) =>
-    description?.dns?.verdict === 'unknown'
-      ? [`the DNS records do not follow the members (docs/runbook.md#dns-unknown): ${description.dns.reason}`]
-      : [],
-  );
+  if (current !== undefined) return [];
+  if (replaced.length > 0) return listStaleNameProblems(reports);
+  // The first new instance may be the cure, but not for a name that an earlier rotation has left behind. A single
+  // instance may be sick or about to be retired, so its replacement always begins.
+  return instances.length > 1 ? listStrandedNames(reports) : [];
 }

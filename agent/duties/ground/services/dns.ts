@@ -1,6 +1,7 @@
 /** The part of `AgentContext` that the folder dns provides to all duties. */
 
 import type { DnsFacts, RecordSet } from '#model/dns/dnsRecords.ts';
+import type { NameTarget } from '#model/dns/nameTargets.ts';
 import type { AdoptionRecord, LegacyNames } from '#model/record/adoption.ts';
 
 export type ReconcileFacts = Omit<DnsFacts, 'cluster'> & {
@@ -33,6 +34,8 @@ export interface DnsState extends WrittenSets {
   readonly verdict: 'inSync' | 'changed' | 'unknown' | 'notOurs';
   /** One sentence; empty if the records are in sync and there is no remark. */
   readonly reason: string;
+  /** Of the clients' names, before the change. Absent or null: unknown. */
+  readonly targets?: readonly NameTarget[] | null;
   /** The cluster has no names yet, on purpose (afterAuth.ts). */
   readonly isUnpublished?: boolean;
 }

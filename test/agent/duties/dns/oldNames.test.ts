@@ -68,7 +68,9 @@ function names(sets: Sets) {
   return { dns, world, audit, route53, reported };
 }
 
-const report = (...texts: unknown[]) => [['old names', texts.map((text) => ({ text, heading: 'old-names' })), 60_000]];
+const report = (...problems: object[]) => [
+  ['old names', problems.map((one) => ({ ...one, heading: 'old-names' })), 60_000],
+];
 
 test('the old names are switched to the new members in one batch, which is audited', async () => {
   const { world, audit, route53, reported } = names(ofOld);
@@ -110,7 +112,8 @@ test.each([
 
 test('a failure is reported, and does not affect the own names', async () => {
   const { world, route53, reported } = names(ofOld);
-  const stale = (why: string) => report(`the names below v1.example.org are not up to date: ${why}`);
+  const stale = (why: string) =>
+    report({ text: `the names below v1.example.org are not up to date: ${why}`, code: 'namesNotUpdated' });
   expect(await reported(facts('serving', { healthy: false }))).toEqual(stale('no member serves clients'));
   route53.mockRejectedValueOnce(new Error('throttled'));
   expect(await reported(facts('serving'))).toEqual(stale('throttled'));
@@ -134,10 +137,10 @@ test('after the adoption, an idle cluster reads the zone less than twice a minut
 test('from the removal on, a change by something else is corrected and reported for an hour', async () => {
   const { world, audit, reported } = names({ ...ofNew, ...ofOld });
   const text = expect.stringContaining('something else had changed the names below v1.example.org to 10.9.0.1, and');
-  expect(await reported(facts('removing'))).toEqual(report(text));
+  expect(await reported(facts('removing'))).toEqual(report({ text }));
   expect([world.changes, audit.mock.calls]).toMatchObject([['UPSERT etcd-server'], [[{ why: text }]]]);
   world.sets = ofNew;
-  expect(await reported(facts('removing'), 3_599_999)).toEqual(report(text));
+  expect(await reported(facts('removing'), 3_599_999)).toEqual(report({ text }));
   expect(await reported(facts('adopted'), 1)).toEqual(report());
 });
 

@@ -93,7 +93,12 @@ test('if the API fails, DNS is still updated, the agent reports it, and a restar
   localAws.services.elb.groups.delete(arn);
   expect(await reconcileDns(dns, state)).toEqual({ verdict: 'inSync' });
   expect(problems).toEqual([
-    { heading: 'load-balancer', text: expect.stringContaining('TargetGroupNotFound'), forMs: 20_000 },
+    {
+      heading: 'load-balancer',
+      code: 'namesNotUpdated',
+      text: expect.stringContaining('TargetGroupNotFound'),
+      forMs: 20_000,
+    },
   ]);
   await drain();
   expect(waitedMs).toBe(300_000);

@@ -225,6 +225,7 @@ test.each<[string, object, object, Fields]>([
     { readLock: async () => ({ holder: 'upgrade-1' }) },
     { RestoreUntestedFor: 60, LockHeld: 1 },
   ],
+  ['a name at a former member', { dns: { verdict: 'inSync', targets: [{ isStranded: true }] } }, {}, { DnsNotOurs: 1 }],
   ['a failed restore test', {}, { readRestoreTest: async () => ({ failure: {} }) }, { RestoreTestFailed: 1 }],
   ['no failed restore test', {}, {}, { RestoreTestFailed: 0 }],
   ['nothing about an unknown restore test', {}, { readRestoreTest: fails }, { RestoreTestFailed: undefined }],

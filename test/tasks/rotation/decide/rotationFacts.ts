@@ -60,6 +60,8 @@ export function reportOf(name: string, members: readonly string[], seen: Seen = 
     phase: 'running',
     reason: 'etcd is kept running',
     etcd: { version },
+    problems: [],
+    dns: leader === name ? { verdict: 'inSync' } : null,
     data: { odd: seen.odd ?? [], split: [] },
     health: seen.unwell === undefined ? { verdict: 'healthy' } : { verdict: 'converging', reasons: [seen.unwell] },
     member: {
