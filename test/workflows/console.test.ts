@@ -17,7 +17,7 @@ function run(machine: MachineName, input: unknown, failing = '', error = new Err
   const lambda = ({ task, input }: TaskEvent): unknown => {
     if (task === failing) throw error;
     if (task === 'halt') return states.call('SendTaskFailure', input as object);
-    if (task !== 'explainFailure') return { dryRun: false, token: 1, continues: false };
+    if (task !== 'explainFailure') return { dryRun: false, token: 1, continues: false, pauseBetweenMembersSeconds: 0 };
     return { ...explain((input as { failure: Caught }).failure), summary: 'Halted.' };
   };
   const states = openStates(

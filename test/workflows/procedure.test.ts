@@ -58,6 +58,7 @@ test.each(['explainFailure', 'halt'])(
         dryRun: false,
         token: 1,
         continues: false,
+        pauseBetweenMembersSeconds: 0,
         error: 'Error',
         cause: 'down',
         summary: 'Halted.',
