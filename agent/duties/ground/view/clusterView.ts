@@ -203,7 +203,12 @@ export function createClusterView(
       first.list.members.map(async (member): Promise<KnownMember> => {
         const isOld = member.name !== '' && adoption?.old.members.some(({ name }) => name === member.name);
         const instanceId = isOld ? null : findInstanceId(member, newMember, known);
-        const { zone, region, instance, foreign } = await findInstance(member.id, instanceId, reading);
+        const { zone, region, instance, foreign } = await findInstance(
+          member.id,
+          instanceId,
+          reading,
+          member.isLearner,
+        );
         const noted = foreign ? {} : await readAgentNote(instanceId);
         const { id, name, peerUrls, isLearner } = member;
         const isSilent = !answers.some(({ address }) => answersAt(member, address));

@@ -16,7 +16,11 @@ export type FindInstance = (
   memberId: string,
   instanceId: string | null,
   reading: Pick<Reading, 'regions' | 'atMs' | 'isFresh'>,
+  isLearner?: boolean,
 ) => Promise<Pick<KnownMember, 'zone' | 'region' | 'instance' | 'foreign'>>;
+
+/** A voter that EC2 wrongly does not know is kept because it answers. A learner answers no query, so it gets this time. */
+const unknownLearnerMs = 30_000;
 
 /** An answer is evidence once, with the time of its request: reading it again confirms nothing. */
 export function createMemberInstances({ identity, record, instancesIn }: AgentBasics): FindInstance {
@@ -25,7 +29,7 @@ export function createMemberInstances({ identity, record, instancesIn }: AgentBa
   const confirmations = createConfirmations(() => evidenceAtMs);
   const goneMembers = new Set<string>();
 
-  return async (memberId, instanceId, { regions, atMs, isFresh }) => {
+  return async (memberId, instanceId, { regions, atMs, isFresh }, isLearner = false) => {
     const { zone, region, live, gone, foreign } = await findPlace(instanceId, regions, isFresh ? instancesIn : null);
     if (isFresh) {
       // An instance that shuts down never runs again, so that answer is the first of the two.
@@ -33,7 +37,8 @@ export function createMemberInstances({ identity, record, instancesIn }: AgentBa
         instances.some((one) => one.instanceId === instanceId && hasEnded(one)),
       );
       evidenceAtMs = atMs;
-      if (confirmations.confirmed(memberId, gone || ends, confirmedAfterMs) && gone) goneMembers.add(memberId);
+      const forMs = isLearner && !ends ? unknownLearnerMs : confirmedAfterMs;
+      if (confirmations.confirmed(memberId, gone || ends, forMs) && gone) goneMembers.add(memberId);
       else goneMembers.delete(memberId);
     }
     return { zone, region, foreign, instance: live ? 'live' : goneMembers.has(memberId) ? 'gone' : 'unknown' };
