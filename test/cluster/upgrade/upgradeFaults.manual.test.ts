@@ -129,20 +129,15 @@ describe('RollingUpgrade', () => {
     expect((await lockOf(cluster))?.holder).toBeUndefined();
   });
 
-  test('halts after the loss of an instance, which is replaced once the upgrade is abandoned', async () => {
+  test('continues after the loss of an instance in a pause, and upgrades its successor', async () => {
     const [before, to] = [await cluster.members(), await otherRelease(cluster)];
     const execution = await startUpgrade(cluster, { to, pauseBetweenMembersSeconds: 10 });
     await entered(cluster, execution, 'Pause before the next member');
     const members = await cluster.members();
     const [lost] = members.filter(({ status }) => status?.etcd.version !== to && !status?.member?.isLeader);
     await cutPower(cluster.localAws, lost?.instanceId ?? '');
-    const end = await cluster.ended(execution);
-    expect(end).toMatchObject({ status: 'FAILED', error: 'MemberNotHealthy' });
-    expect(end.cause).toContain('the upgrade stopped before the next');
-    expect(await lockOf(cluster)).toMatchObject({ holder: execution });
-    await succeeds(upgrade(cluster, { action: 'abandon' }));
+    await succeeds(cluster.ended(execution));
     await threeHealthy(cluster, lost?.instanceId ?? '');
-    await succeeds(upgrade(cluster, { to }));
     const after = await cluster.members();
     expect(after.map(({ status }) => status?.etcd.version)).toEqual([to, to, to]);
     expect(after.filter(({ instanceId }) => before.some((one) => one.instanceId === instanceId))).toHaveLength(2);

@@ -72,7 +72,7 @@ export function testLosses(...names: readonly (keyof typeof statesByScenario)[])
   );
   test.each(cases)('%s succeeds with %s at "%s"', async (scenario, fault, at, firstSeed) => {
     // A fault spares an instance that the quorum needs, as while another one leaves. The next seed chooses again.
-    for (let seed = firstSeed; seed < firstSeed + 4; seed++) {
+    for (let seed = firstSeed; seed < firstSeed + 10; seed++) {
       const schedule = { scenario, seed, steps: [{ fault, at }] };
       const { violations, counts } = await run(schedule);
       expectLabelled(violations, replayOf(schedule)).toEqual([]);
