@@ -29,8 +29,13 @@ describe('a task that changes a group', () => {
     }
   });
 
-  test('belongs to a rotation, an upgrade or a recovery', () => {
-    expect(operationsThatMay(/^autoscaling:(?!Describe)/)).toEqual(['upgrade', 'rotation', 'recovery']);
+  test('belongs to a rotation, an upgrade or a recovery. A change of TLS only suspends and resumes processes', () => {
+    expect(operationsThatMay(/^autoscaling:(?!Describe|(Suspend|Resume)Processes)/)).toEqual([
+      'upgrade',
+      'rotation',
+      'recovery',
+    ]);
+    expect(operationsThatMay(/^autoscaling:(?!Describe)/)).toEqual(['upgrade', 'rotation', 'tls', 'recovery']);
   });
 });
 
