@@ -8,6 +8,7 @@ import { getDatabasePath, readBucketValues } from '#storage/bbolt/database.ts';
 import { dataSize, newestSnapshotIndex } from '#storage/dataDir.ts';
 import { listV2Keys } from '#storage/snap/v2Store.ts';
 import { createEtcdClient, readEtcdVersion } from '../clients/etcd/etcdClient.ts';
+import { ownArch } from '../clients/officialReleases.ts';
 import { createCopies } from '../host/copies.ts';
 import { describeError, fallBackTo } from '../host/errors.ts';
 import { freeBytes } from '../host/files.ts';
@@ -37,7 +38,7 @@ export async function survey(context: CommandContext): Promise<Survey> {
     // The agent deletes these copies if etcd needs the space.
     freeBytes: (freeBytes(layout.dataVolume) ?? 0) + createCopies(layout).reclaimable(),
     releasesFreeBytes: freeBytes(layout.releases) ?? 0,
-    arch: process.arch === 'arm64' ? 'arm64' : 'amd64',
+    arch: ownArch,
     releases: installedVersions(layout.releases),
     clockMs: Date.now(),
   };

@@ -18,6 +18,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { compareVersions } from '#model/versions/versions.ts';
+import { ownArch } from '../../../agent/clients/officialReleases.ts';
 import { revisionOf } from './build.ts';
 import { cacheFolder, locked, type Program } from './cache.ts';
 import { runProgram } from './program.ts';
@@ -36,8 +37,7 @@ export interface ReleaseArchive {
  */
 export async function releaseArchive(version: string, options: ResolveOptions = {}): Promise<ReleaseArchive> {
   const programs = await programsOf(version, options);
-  const arch = process.arch === 'arm64' ? 'arm64' : 'amd64';
-  const name = `etcd-v${version}-linux-${arch}`;
+  const name = `etcd-v${version}-linux-${ownArch}`;
   // The file name lists the content, so that an archive without etcdutl is not reused once etcdutl is available.
   const content = [name, ...Object.keys(programs).slice(1)].join('+');
   const path = join(cacheFolder(), `${content}${revisionOf(version)}.tar.gz`);

@@ -1,6 +1,7 @@
 /** Publishes the objects that stacks need in buckets: the file assets of the assembly and the etcd release. */
 import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
+import { ownArch } from '../../../../agent/clients/officialReleases.ts';
 import { bucketKeys } from '../../../../agent/protocol.ts';
 import type { FileAsset } from '../cloudformation/assembly.ts';
 import type { ObjectStore } from '../s3/store.ts';
@@ -33,7 +34,7 @@ export async function publishRelease(
   path: string,
   sha256: string,
 ): Promise<void> {
-  const key = bucketKeys.etcdRelease(version, process.arch === 'arm64' ? 'arm64' : 'amd64');
+  const key = bucketKeys.etcdRelease(version, ownArch);
   const sum = objects.get(bucket, `${key}.sha256`);
   const whole = sum !== null && objects.get(bucket, key) !== null;
   if (whole && (await text(objects.read(sum))) === sha256) return;

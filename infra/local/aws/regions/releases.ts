@@ -3,6 +3,8 @@
  * They are listed at once, and built or downloaded when an instance first requests them. Releases that are only
  * available on the internet are not offered: instances download them from the etcd project.
  */
+
+import { ownArch } from '../../../../agent/clients/officialReleases.ts';
 import { bucketKeys } from '../../../../agent/protocol.ts';
 import { releaseArchive } from '../../etcd/archive.ts';
 import { obtainableVersions } from '../../etcd/obtainable.ts';
@@ -16,7 +18,6 @@ export function offerReleases({ log }: Pick<LocalContext, 'log'>, objects: Objec
 }
 
 function releaseOffer(objects: ObjectStore, bucket: string, log: (line: string) => void): Offer {
-  const arch = process.arch === 'arm64' ? 'arm64' : 'amd64';
   const making = new Map<string, Promise<void>>();
 
   async function make(version: string): Promise<void> {
@@ -33,12 +34,12 @@ function releaseOffer(objects: ObjectStore, bucket: string, log: (line: string) 
   return {
     keys: () =>
       obtainableVersions().flatMap((version) => {
-        const key = bucketKeys.etcdRelease(version, arch);
+        const key = bucketKeys.etcdRelease(version, ownArch);
         return [key, `${key}.sha256`];
       }),
     /** Creates an archive and its checksum together, so that they always match. */
     produce(key) {
-      const version = obtainableVersions().find((one) => key.startsWith(bucketKeys.etcdRelease(one, arch))) ?? '';
+      const version = obtainableVersions().find((one) => key.startsWith(bucketKeys.etcdRelease(one, ownArch))) ?? '';
       const known = making.get(version);
       if (known !== undefined) return known;
       const made = make(version).finally(() => making.delete(version));
