@@ -4,8 +4,8 @@
  */
 import { GetServiceQuotaCommand, ServiceQuotasClient } from '@aws-sdk/client-service-quotas';
 import type { QuotaCode } from '../deploy/decide/deploymentPreflight.ts';
+import { perRegion } from './clients.ts';
 import { onceGranted } from './granted.ts';
-import { perRegion } from './regions.ts';
 
 /** An organization's policy may deny access permanently. */
 const grantedWithinMs = 15_000;

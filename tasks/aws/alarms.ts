@@ -6,15 +6,16 @@ import {
   type MetricAlarm,
   paginateDescribeAlarms,
 } from '@aws-sdk/client-cloudwatch';
+import { inOwnRegion } from './clients.ts';
 import { listed } from './pages.ts';
 
-const client = new CloudWatchClient({});
+const client = inOwnRegion(() => new CloudWatchClient({}));
 const timeoutMs = 20_000;
 
 export function describeNamedAlarms(names: readonly string[]): Promise<readonly (MetricAlarm | CompositeAlarm)[]> {
   // Without `AlarmTypes`, it returns only metric alarms (API reference: DescribeAlarms).
   const pages = paginateDescribeAlarms(
-    { client },
+    { client: client() },
     { AlarmNames: [...names], AlarmTypes: ['MetricAlarm', 'CompositeAlarm'] },
     { abortSignal: AbortSignal.timeout(timeoutMs) },
   );

@@ -23,10 +23,11 @@ import {
   isCertificate,
   queryCertifiedClients,
 } from '#model/security/clientCertificates.ts';
+import { inOwnRegion } from './clients.ts';
 import { environment } from './environment.ts';
 import { unlessConditionFails } from './record.ts';
 
-const client = new DynamoDBClient({});
+const client = inOwnRegion(() => new DynamoDBClient({}));
 const partition = () => authorityPartition(environment('CLUSTER'));
 
 export const readAuthority = () => get('certificates');
@@ -101,14 +102,14 @@ export function readCertifiedClients(): Promise<readonly CertifiedClient[]> {
 async function queryClientItems(prefix: ClientItemPrefix, from?: string): Promise<readonly ClientItem[]> {
   const query = clientItemsQuery(environment('TABLE'), environment('CLUSTER'), prefix, from);
   const found: ClientItem[] = [];
-  for await (const { Items = [] } of paginateQuery({ client }, query))
+  for await (const { Items = [] } of paginateQuery({ client: client() }, query))
     found.push(...Items.map((item) => unmarshall(item) as ClientItem));
   return found;
 }
 
 async function get<Name extends keyof AuthorityItems>(item: Name): Promise<AuthorityItems[Name] | null> {
   const Key = marshall({ cluster: partition(), item });
-  const { Item } = await client.send(
+  const { Item } = await client().send(
     new GetItemCommand({ TableName: environment('TABLE'), Key, ConsistentRead: true }),
   );
   return Item === undefined ? null : (unmarshall(Item) as AuthorityItems[Name]);
@@ -121,5 +122,7 @@ function put<Name extends keyof AuthorityItems>(
   condition: Partial<PutItemInput> = {},
 ): Promise<boolean> {
   const Item = marshall({ ...fields, cluster: partition(), item }, { removeUndefinedValues: true });
-  return unlessConditionFails(client.send(new PutItemCommand({ ...condition, TableName: environment('TABLE'), Item })));
+  return unlessConditionFails(
+    client().send(new PutItemCommand({ ...condition, TableName: environment('TABLE'), Item })),
+  );
 }

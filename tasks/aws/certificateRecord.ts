@@ -2,10 +2,11 @@
 import { DynamoDBClient, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { marshall } from '@aws-sdk/util-dynamodb';
 import type { ItemName } from '#model/record/items.ts';
+import { inOwnRegion } from './clients.ts';
 import { environment } from './environment.ts';
 import { unlessConditionFails } from './record.ts';
 
-const client = new DynamoDBClient({});
+const client = inOwnRegion(() => new DynamoDBClient({}));
 
 /**
  * Counts a certificate request of an instance. Returns false if the instance has reached the maximum for this hour.
@@ -21,7 +22,7 @@ export async function countRequest(instanceId: string, hour: string, most: numbe
     ExpressionAttributeNames: names,
     ExpressionAttributeValues: marshall({ ':one': 1, ':hour': hour, ':most': most }),
   });
-  if (await unlessConditionFails(client.send(another))) return true;
+  if (await unlessConditionFails(client().send(another))) return true;
   const first = new UpdateItemCommand({
     ...key,
     UpdateExpression: 'SET #hour = :hour, #requests = :one',
@@ -29,7 +30,7 @@ export async function countRequest(instanceId: string, hour: string, most: numbe
     ExpressionAttributeNames: names,
     ExpressionAttributeValues: marshall({ ':one': 1, ':hour': hour }),
   });
-  return unlessConditionFails(client.send(first));
+  return unlessConditionFails(client().send(first));
 }
 
 export interface Refusal {
@@ -46,7 +47,7 @@ export interface Refusal {
  * @param hour ISO 8601
  */
 export async function countRefusal({ code, why, who, at }: Refusal, hour: string): Promise<void> {
-  await client.send(
+  await client().send(
     new UpdateItemCommand({
       ...keyOf(`audit#${hour}#certificate-refused-${code}`),
       UpdateExpression: 'SET #at = :hour, #who = :who, #what = :what, #why = :why, #lastAt = :at ADD #refusals :one',

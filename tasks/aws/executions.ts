@@ -8,14 +8,15 @@ import {
   StartExecutionCommand,
   StopExecutionCommand,
 } from '@aws-sdk/client-sfn';
+import { inOwnRegion } from './clients.ts';
 import { onceGranted } from './granted.ts';
 import { listed } from './pages.ts';
 
-const client = new SFNClient({});
+const client = inOwnRegion(() => new SFNClient({}));
 
 /** Starts an execution. Returns the ARN of the existing execution if there is one with this name and input. */
 export async function startExecution(stateMachineArn: string, name: string, input: unknown): Promise<string> {
-  const { executionArn } = await client.send(
+  const { executionArn } = await client().send(
     new StartExecutionCommand({ stateMachineArn, name, input: JSON.stringify(input) }),
   );
   return executionArn ?? '';
@@ -24,7 +25,7 @@ export async function startExecution(stateMachineArn: string, name: string, inpu
 /** Returns the ARNs of the running executions of a state machine, which may no longer exist. */
 async function listRunning(stateMachineArn: string): Promise<readonly string[]> {
   try {
-    const pages = paginateListExecutions({ client }, { stateMachineArn, statusFilter: 'RUNNING' });
+    const pages = paginateListExecutions({ client: client() }, { stateMachineArn, statusFilter: 'RUNNING' });
     return await listed(pages, (page) => page.executions?.map(({ executionArn = '' }) => executionArn));
   } catch (error) {
     if ((error as Error).name === 'StateMachineDoesNotExist') return [];
@@ -34,7 +35,7 @@ async function listRunning(stateMachineArn: string): Promise<readonly string[]> 
 
 export async function stopExecutions(stateMachineArn: string, cause: string): Promise<void> {
   for (const executionArn of await listRunning(stateMachineArn))
-    await client.send(new StopExecutionCommand({ executionArn, cause }));
+    await client().send(new StopExecutionCommand({ executionArn, cause }));
 }
 
 /** For the custom resources, whose role may list executions but not describe them. */
@@ -57,7 +58,7 @@ export interface ExecutionEnd {
  */
 export async function readEnd(executionArn: string): Promise<ExecutionEnd | null> {
   try {
-    const { status, stopDate, cause } = await client.send(new DescribeExecutionCommand({ executionArn }));
+    const { status, stopDate, cause } = await client().send(new DescribeExecutionCommand({ executionArn }));
     return status === 'RUNNING' || status === 'PENDING_REDRIVE' ? null : { status, at: stopDate?.toISOString(), cause };
   } catch (error) {
     if ((error as Error).name === 'ExecutionDoesNotExist') return {};
@@ -77,7 +78,7 @@ const grantedWithinMs = 20_000;
  */
 export async function readRedrives(executionArn: string): Promise<number> {
   try {
-    const describe = () => client.send(new DescribeExecutionCommand({ executionArn }));
+    const describe = () => client().send(new DescribeExecutionCommand({ executionArn }));
     const { status, redriveCount = 0 } = await onceGranted(describe, grantedWithinMs);
     return status === 'RUNNING' ? redriveCount : redriveCount + 1;
   } catch (error) {
@@ -88,10 +89,10 @@ export async function readRedrives(executionArn: string): Promise<number> {
 
 /** Finishes a state that waits for its task token. */
 export async function finishState(taskToken: string): Promise<void> {
-  await client.send(new SendTaskSuccessCommand({ taskToken, output: '{}' }));
+  await client().send(new SendTaskSuccessCommand({ taskToken, output: '{}' }));
 }
 
 /** Fails a state that waits for its task token. */
 export async function failState(taskToken: string, error: string, cause: string): Promise<void> {
-  await client.send(new SendTaskFailureCommand({ taskToken, error, cause }));
+  await client().send(new SendTaskFailureCommand({ taskToken, error, cause }));
 }

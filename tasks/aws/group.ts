@@ -14,9 +14,10 @@ import {
 import type { DescribedGroup } from '../certificates/decide/certificateInstance.ts';
 import type { Sizes } from '../deploy/decide/groupSizes.ts';
 import type { GroupState } from '../shared/decide/group.ts';
+import { perRegion } from './clients.ts';
 import { environment } from './environment.ts';
 import { listed } from './pages.ts';
-import { perRegion, regions } from './regions.ts';
+import { regions } from './regions.ts';
 
 const client = perRegion((region) => new AutoScalingClient({ region }));
 

@@ -1,10 +1,11 @@
 /** Machine images, and the parameters that name them. */
 import { EC2Client, paginateDescribeImages } from '@aws-sdk/client-ec2';
 import { type ImageRole, imageParameter } from '../shared/imageParameters.ts';
+import { perRegion } from './clients.ts';
 import { environment, maintenanceSettings } from './environment.ts';
 import { listed } from './pages.ts';
 import { getParameter, putParameter } from './parameters.ts';
-import { perRegion, regions } from './regions.ts';
+import { regions } from './regions.ts';
 
 const client = perRegion((region) => new EC2Client({ region }));
 

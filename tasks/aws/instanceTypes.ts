@@ -15,8 +15,8 @@ import {
 import { clusterTag } from '../../agent/protocol.ts';
 import type { NetworkUse, OfferedType, Running } from '../deploy/decide/deploymentPreflight.ts';
 import type { Placed } from '../deploy/decide/placementChange.ts';
+import { perRegion } from './clients.ts';
 import { listed } from './pages.ts';
-import { perRegion } from './regions.ts';
 
 const client = perRegion((region) => new EC2Client({ region }));
 

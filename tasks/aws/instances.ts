@@ -10,9 +10,10 @@ import {
 import { clusterTag } from '../../agent/protocol.ts';
 import type { DescribedInstance } from '../certificates/decide/certificateInstance.ts';
 import type { ClusterInstance } from '../shared/decide/group.ts';
+import { perRegion } from './clients.ts';
 import { environment } from './environment.ts';
 import { listed } from './pages.ts';
-import { perRegion, regions } from './regions.ts';
+import { regions } from './regions.ts';
 
 const client = perRegion((region) => new EC2Client({ region }));
 

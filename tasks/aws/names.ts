@@ -2,19 +2,22 @@
 import { DescribeTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { GetRoleCommand, IAMClient } from '@aws-sdk/client-iam';
 import { GetBucketLocationCommand, S3Client } from '@aws-sdk/client-s3';
+import { inOwnRegion } from './clients.ts';
 
-const [dynamodb, iam, s3] = [new DynamoDBClient({}), new IAMClient({}), new S3Client({})];
+const dynamodb = inOwnRegion(() => new DynamoDBClient({}));
+const iam = inOwnRegion(() => new IAMClient({}));
+const s3 = inOwnRegion(() => new S3Client({}));
 
 export function hasTable(TableName: string): Promise<boolean> {
-  return isThere(dynamodb.send(new DescribeTableCommand({ TableName })), 'ResourceNotFoundException');
+  return isThere(dynamodb().send(new DescribeTableCommand({ TableName })), 'ResourceNotFoundException');
 }
 
 export function hasRole(RoleName: string): Promise<boolean> {
-  return isThere(iam.send(new GetRoleCommand({ RoleName })), 'NoSuchEntityException');
+  return isThere(iam().send(new GetRoleCommand({ RoleName })), 'NoSuchEntityException');
 }
 
 export function hasBucket(Bucket: string): Promise<boolean> {
-  return isThere(s3.send(new GetBucketLocationCommand({ Bucket })), 'NoSuchBucket');
+  return isThere(s3().send(new GetBucketLocationCommand({ Bucket })), 'NoSuchBucket');
 }
 
 async function isThere(asked: Promise<unknown>, absent: string): Promise<boolean> {

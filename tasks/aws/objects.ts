@@ -20,14 +20,14 @@ import {
 } from '@aws-sdk/client-s3';
 import { fallBackTo } from '../../agent/host/errors.ts';
 import { inParallel } from '../shared/parallel.ts';
+import { createAccountCache, inOwnRegion, perRegion } from './clients.ts';
 import { environment } from './environment.ts';
-import { perRegion } from './regions.ts';
 
 /** For this function's region, which has the cluster's bucket. */
-const client = new S3Client({});
+const client = inOwnRegion(() => new S3Client({}));
 const clientIn = perRegion((region) => new S3Client({ region }));
 /** By name, for the buckets that S3 has redirected. */
-const clientsOfBuckets = new Map<string, S3Client>();
+const clientsOfBuckets = createAccountCache<S3Client>();
 
 /**
  * Reads from a bucket in any region. The SDK's `followRegionRedirects` overwrites the region of its client, and
@@ -35,7 +35,7 @@ const clientsOfBuckets = new Map<string, S3Client>();
  */
 async function readInRegionOf<Output>(bucket: string, read: (s3: S3Client) => Promise<Output>): Promise<Output> {
   try {
-    return await read(clientsOfBuckets.get(bucket) ?? client);
+    return await read(clientsOfBuckets.get(bucket) ?? client());
   } catch (error) {
     const region = findRedirectRegion(error as S3ServiceException);
     if (region === undefined) throw error;
@@ -51,7 +51,7 @@ function findRedirectRegion({ name, $response }: S3ServiceException): string | u
 }
 
 export async function copyObject(fromBucket: string, fromKey: string, Bucket: string, Key: string): Promise<void> {
-  await client.send(new CopyObjectCommand({ CopySource: copySource(fromBucket, fromKey), Bucket, Key }));
+  await client().send(new CopyObjectCommand({ CopySource: copySource(fromBucket, fromKey), Bucket, Key }));
 }
 
 /**
@@ -73,18 +73,18 @@ export async function copyFrom(
 ): Promise<void> {
   const Bucket = environment('BUCKET');
   if (bytes <= partBytes) return copyObject(bucket, from, Bucket, Key);
-  const { UploadId } = await client.send(new CreateMultipartUploadCommand({ Bucket, Key }));
+  const { UploadId } = await client().send(new CreateMultipartUploadCommand({ Bucket, Key }));
   async function copyPart(PartNumber: number): Promise<CompletedPart> {
     const start = (PartNumber - 1) * partBytes;
     const CopySourceRange = `bytes=${start}-${Math.min(start + partBytes, bytes) - 1}`;
     const part = { Bucket, Key, UploadId, PartNumber, CopySource: copySource(bucket, from), CopySourceRange };
-    const { CopyPartResult } = await client.send(new UploadPartCopyCommand(part));
+    const { CopyPartResult } = await client().send(new UploadPartCopyCommand(part));
     return { PartNumber, ETag: CopyPartResult?.ETag };
   }
   const numbers = Array.from({ length: Math.ceil(bytes / partBytes) }, (_, at) => at + 1);
   const Parts: CompletedPart[] = [];
   for await (const part of inParallel(numbers, copiedParts.atOnce, copyPart)) Parts.push(part);
-  await client.send(new CompleteMultipartUploadCommand({ Bucket, Key, UploadId, MultipartUpload: { Parts } }));
+  await client().send(new CompleteMultipartUploadCommand({ Bucket, Key, UploadId, MultipartUpload: { Parts } }));
 }
 
 function copySource(bucket: string, key: string): string {
@@ -98,14 +98,14 @@ function copySource(bucket: string, key: string): string {
 export async function emptyBucket(Bucket: string, prefixes: readonly string[]): Promise<boolean> {
   const found = await versionsIn(Bucket);
   if (!found.every(({ Key = '' }) => prefixes.some((prefix) => Key.startsWith(prefix)))) return false;
-  for (const { Key, VersionId } of found) await client.send(new DeleteObjectCommand({ Bucket, Key, VersionId }));
+  for (const { Key, VersionId } of found) await client().send(new DeleteObjectCommand({ Bucket, Key, VersionId }));
   return true;
 }
 
 async function versionsIn(Bucket: string): Promise<readonly (ObjectVersion | DeleteMarkerEntry)[]> {
   const found: (ObjectVersion | DeleteMarkerEntry)[] = [];
   for (let markers = {}; ; ) {
-    const page = await client.send(new ListObjectVersionsCommand({ Bucket, ...markers }));
+    const page = await client().send(new ListObjectVersionsCommand({ Bucket, ...markers }));
     found.push(...(page.Versions ?? []), ...(page.DeleteMarkers ?? []));
     if (!page.IsTruncated) return found;
     markers = { KeyMarker: page.NextKeyMarker, VersionIdMarker: page.NextVersionIdMarker };
@@ -113,7 +113,7 @@ async function versionsIn(Bucket: string): Promise<readonly (ObjectVersion | Del
 }
 
 export async function deleteBucket(Bucket: string): Promise<void> {
-  await client.send(new DeleteBucketCommand({ Bucket }));
+  await client().send(new DeleteBucketCommand({ Bucket }));
 }
 
 /**
@@ -121,7 +121,7 @@ export async function deleteBucket(Bucket: string): Promise<void> {
  * @param ContentLength size in bytes; required for a stream
  */
 export async function putObject(Key: string, Body: Buffer | string | Readable, ContentLength?: number): Promise<void> {
-  await client.send(new PutObjectCommand({ Bucket: environment('BUCKET'), Key, Body, ContentLength }));
+  await client().send(new PutObjectCommand({ Bucket: environment('BUCKET'), Key, Body, ContentLength }));
 }
 
 /**
@@ -157,7 +157,7 @@ const deletedAtOnce = 64;
 /** Deletes objects of the cluster's bucket. Their versions stay until the bucket's lifecycle removes them. */
 export async function deleteObjects(keys: readonly string[]): Promise<void> {
   const Bucket = environment('BUCKET');
-  const remove = (Key: string) => client.send(new DeleteObjectCommand({ Bucket, Key }));
+  const remove = (Key: string) => client().send(new DeleteObjectCommand({ Bucket, Key }));
   for await (const _ of inParallel(keys, deletedAtOnce, remove));
 }
 

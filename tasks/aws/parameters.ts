@@ -1,6 +1,6 @@
 /** SSM parameters: images, and the values that the stacks of two regions exchange. */
 import { DeleteParameterCommand, GetParameterCommand, PutParameterCommand, SSMClient } from '@aws-sdk/client-ssm';
-import { perRegion } from './regions.ts';
+import { perRegion } from './clients.ts';
 
 const client = perRegion((region) => new SSMClient({ region }));
 

@@ -18,10 +18,11 @@ import { namePauseItem, type ScopedPause, toPauseRecord } from '#model/record/pa
 import type { PresenceRecord } from '#model/record/presence.ts';
 import type { BootstrapRecord, DeletionRecord, LockRecord, TimingRecord } from '#model/record/record.ts';
 import type { CopyRecord } from '#model/record/recoveryRecord.ts';
+import { perRegion } from './clients.ts';
 import { environment } from './environment.ts';
 import { readItem } from './items.ts';
 import { listed } from './pages.ts';
-import { homeRegion, perRegion } from './regions.ts';
+import { homeRegion } from './regions.ts';
 
 const clientIn = perRegion((region) => new DynamoDBClient({ region }));
 const client = () => clientIn(homeRegion());

@@ -11,8 +11,9 @@ import type { RecordChange } from '#model/dns/dnsBatches.ts';
 import { canonicalName, isWithin } from '#model/dns/dnsNames.ts';
 import type { RecordSet } from '#model/dns/dnsRecords.ts';
 import { parseRouting } from '#model/dns/dnsRouting.ts';
+import { inOwnRegion } from './clients.ts';
 
-const client = new Route53Client({});
+const client = inOwnRegion(() => new Route53Client({}));
 
 /**
  * Returns the record sets of a domain and its subdomains, or null if the zone does not exist.
@@ -22,7 +23,9 @@ export async function recordSetsBelow(HostedZoneId: string, domain: string): Pro
   const found: RecordSet[] = [];
   let from: Partial<ListResourceRecordSetsCommandInput> = { StartRecordName: domain };
   for (;;) {
-    const page = await client.send(new ListResourceRecordSetsCommand({ HostedZoneId, ...from })).catch(unlessNoZone);
+    const page = await client()
+      .send(new ListResourceRecordSetsCommand({ HostedZoneId, ...from }))
+      .catch(unlessNoZone);
     if (page === null) return null;
     const sets = (page.ResourceRecordSets ?? []).map(fromSdk);
     found.push(...sets.filter(({ name }) => isWithin(name, domain)));
@@ -47,8 +50,8 @@ export async function changeRecordSets(
   const Changes = changes.map(({ action, recordSet }) => ({ Action: action, ResourceRecordSet: toSdk(recordSet) }));
   try {
     const command = new ChangeResourceRecordSetsCommand({ HostedZoneId, ChangeBatch: { Changes } });
-    const { ChangeInfo } = await client.send(command);
-    const wait = { client, maxWaitTime: waitSeconds, minDelay: 1, maxDelay: 5 };
+    const { ChangeInfo } = await client().send(command);
+    const wait = { client: client(), maxWaitTime: waitSeconds, minDelay: 1, maxDelay: 5 };
     await waitUntilResourceRecordSetsChanged(wait, { Id: ChangeInfo?.Id }).catch(unlessLate);
     return true;
   } catch (error) {

@@ -1,4 +1,4 @@
-/** The regions of the cluster, and one SDK client for each region. */
+/** The regions of the cluster. */
 import { environment } from './environment.ts';
 
 /**
@@ -15,14 +15,4 @@ export function regions(): readonly [home: string, ...others: string[]] {
  */
 export function homeRegion(): string {
   return regions()[0];
-}
-
-/** Returns a function that creates one client for each region and reuses it. */
-export function perRegion<Client>(make: (region: string) => Client): (region: string) => Client {
-  const clients = new Map<string, Client>();
-  return (region) => {
-    const known = clients.get(region) ?? make(region);
-    clients.set(region, known);
-    return known;
-  };
 }

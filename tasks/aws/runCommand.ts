@@ -10,14 +10,15 @@ import {
 import { Fault } from '#model/reports/faults.ts';
 import { describeError } from '../../agent/host/errors.ts';
 import { type CommandEnvelope, type CommandName, type CommandReply, encodeCommand } from '../../agent/protocol.ts';
+import { createAccountCache, perRegion } from './clients.ts';
 import { environment } from './environment.ts';
 import { readGroup } from './group.ts';
 import { isThrottled, repeatWhile } from './passingErrors.ts';
-import { perRegion, regions } from './regions.ts';
+import { regions } from './regions.ts';
 
 const client = perRegion((region) => new SSMClient({ region }));
 /** Region by instance id. An instance never changes its region. */
-const places = new Map<string, string>();
+const places = createAccountCache<string>();
 /**
  * The agent replies immediately, so this is the time for the delivery by Run Command. Shorter than the Lambda
  * function's timeout.

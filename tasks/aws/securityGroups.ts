@@ -6,10 +6,10 @@ import {
   paginateDescribeSecurityGroups,
 } from '@aws-sdk/client-ec2';
 import type { MemberSecurityGroups, SecurityRule } from '../regions/decide/securityRules.ts';
+import { perRegion } from './clients.ts';
 import type { Placement } from './group.ts';
 import { listInstances } from './instances.ts';
 import { listed } from './pages.ts';
-import { perRegion } from './regions.ts';
 
 const client = perRegion((region) => new EC2Client({ region }));
 

@@ -4,21 +4,22 @@ import {
   DescribeStacksCommand,
   UpdateTerminationProtectionCommand,
 } from '@aws-sdk/client-cloudformation';
+import { inOwnRegion } from './clients.ts';
 
-const client = new CloudFormationClient({});
+const client = inOwnRegion(() => new CloudFormationClient({}));
 
 /**
  * Returns the status of a stack, such as `CREATE_IN_PROGRESS`.
  * @param StackName or id
  */
 export async function stackStatus(StackName: string): Promise<string> {
-  const { Stacks } = await client.send(new DescribeStacksCommand({ StackName }));
+  const { Stacks } = await client().send(new DescribeStacksCommand({ StackName }));
   return Stacks?.[0]?.StackStatus ?? '';
 }
 
 /** Returns whether CloudFormation rolls back the current operation of a stack if it fails. */
 export async function rollsBack(StackName: string): Promise<boolean> {
-  const { Stacks } = await client.send(new DescribeStacksCommand({ StackName }));
+  const { Stacks } = await client().send(new DescribeStacksCommand({ StackName }));
   return Stacks?.[0]?.DisableRollback !== true;
 }
 
@@ -39,5 +40,5 @@ export function isBeingDeleted(status: string): boolean {
  */
 export async function unprotectFailedCreation(StackName: string): Promise<void> {
   if ((await stackStatus(StackName)) !== 'ROLLBACK_IN_PROGRESS') return;
-  await client.send(new UpdateTerminationProtectionCommand({ StackName, EnableTerminationProtection: false }));
+  await client().send(new UpdateTerminationProtectionCommand({ StackName, EnableTerminationProtection: false }));
 }

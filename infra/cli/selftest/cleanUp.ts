@@ -20,9 +20,9 @@ import {
 import { DeleteTableCommand, DynamoDBClient, UpdateTableCommand } from '@aws-sdk/client-dynamodb';
 import { KMSClient, ScheduleKeyDeletionCommand } from '@aws-sdk/client-kms';
 import { terminationHook } from '../../../agent/protocol.ts';
+import { perRegion } from '../../../tasks/aws/clients.ts';
 import { deleteBucket, emptyBucket } from '../../../tasks/aws/objects.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
-import { perRegion } from '../../../tasks/aws/regions.ts';
 import { stackNames } from '../../cdk/names.ts';
 import { refusal } from '../shared/options.ts';
 import { patient } from './account.ts';

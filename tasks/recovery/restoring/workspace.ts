@@ -28,7 +28,7 @@ export interface Workspace {
 }
 
 /** Releases are kept between calls, because Lambda may run the next one in the same environment. */
-const releaseFolder = join(tmpdir(), 'etcd-releases');
+const releaseFolderName = 'etcd-releases';
 const folderPrefix = 'restored-';
 /** Time limit for etcd's start and its use. It leaves time for the download before the function times out. */
 export const runMs = 600_000;
@@ -46,7 +46,7 @@ export async function withWorkspace<Result>(use: (workspace: Workspace) => Promi
   for (const name of await readdir(tmpdir()))
     if (name.startsWith(folderPrefix)) await rm(join(tmpdir(), name), { recursive: true, force: true });
   const releases = createReleases(
-    releaseFolder,
+    join(tmpdir(), releaseFolderName),
     environment('BUCKET'),
     (key) => openObject(key),
     () => {},
