@@ -1,7 +1,7 @@
+import { recordClient } from '../../tasks/aws/authorityRecord.ts';
+
 /** Records an expired certificate of the client `kube`, as the first release did, and a valid one of `shop`. */
 export async function recordExpiredClient(): Promise<void> {
-  // Imported here because its client is created when it is loaded.
-  const { recordClient } = await import('../../tasks/aws/authorityRecord.ts');
   for (const [name, year] of Object.entries({ kube: 2020, shop: 2999 }))
     await recordClient({ name, serial: name, signedBy: '', trusts: [], notAfter: `${year}-01-01T00:00:00.000Z` });
 }

@@ -32,7 +32,7 @@ const clusterTag = { 'etcd-appliance:cluster': 'etcd' };
 const agents = new Map<string, object>();
 const table = (name: string) => documents<object>(localAws.context.database, name);
 
-/** Registers the hooks of a test file. Import the tasks in a later `beforeAll`. */
+/** Registers the hooks of a test file. */
 export function useLocalCluster(environment: Readonly<Record<string, string>> = {}): void {
   let aws: TasksAws;
   beforeAll(async () => {

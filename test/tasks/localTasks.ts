@@ -1,12 +1,13 @@
-/** Runs tasks against the local AWS. Clients are created when a task is loaded: import it after `openTasksAws`. */
+/** Runs tasks against the local AWS. */
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { marshall } from '@aws-sdk/util-dynamodb';
-import { jest } from '@jest/globals';
 import { type LocalAws, type LocalRegion, openLocalAws } from '../../infra/local/aws/localAws.ts';
+import { clearAccountCaches } from '../../tasks/aws/clients.ts';
+import { handler } from '../../tasks/deploy/index.ts';
 import type { CustomResourceEvent } from '../../tasks/deploy/respond.ts';
 import { savedEnvironment } from '../environment.ts';
 import { newFolder } from '../folders.ts';
@@ -29,7 +30,7 @@ export async function openTasksAws(environment: Readonly<Record<string, string>>
     AWS_SECRET_ACCESS_KEY: localAws.credentials.secretAccessKey,
     ...environment,
   });
-  jest.resetModules();
+  clearAccountCaches();
   const { TABLE } = environment;
   if (TABLE !== undefined)
     await localAws.deploy(assemblyOf(folder, [{ name: 'record', resources: { Table: recordTable(TABLE) } }]));
@@ -85,8 +86,7 @@ export type SendEvent = (
   event: Pick<CustomResourceEvent, 'RequestType' | 'ResourceProperties'> & Partial<CustomResourceEvent>,
 ) => Promise<Answer | undefined>;
 
-export async function openCustomResource(ResourceType: string): Promise<SendEvent> {
-  const { handler } = await import('../../tasks/deploy/index.ts');
+export function openCustomResource(ResourceType: string): SendEvent {
   return async (event) => {
     let answer: Answer | undefined;
     const server = createServer(async (request, response) => {

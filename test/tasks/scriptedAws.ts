@@ -2,6 +2,7 @@
 import { __Client } from '@aws-sdk/client-dynamodb';
 import { marshall } from '@aws-sdk/util-dynamodb';
 import { afterEach, beforeEach, jest } from '@jest/globals';
+import { clearAccountCaches } from '../../tasks/aws/clients.ts';
 import type { CustomResourceEvent } from '../../tasks/deploy/respond.ts';
 import { stubVariable, unstubVariables } from '../environment.ts';
 import { onTestFinished, recognizeOwnWork } from '../jest/lifecycle.ts';
@@ -77,6 +78,7 @@ export function useScriptedAws(): void {
     const names = { CLUSTER: 'etcd', TABLE: 'records', GROUP: 'members', BUCKET: 'bucket', DOCUMENT: 'agent' };
     const account = { AWS_REGION: home, REGIONS: home, AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
     for (const [name, value] of Object.entries({ ...names, ...account })) stubVariable(name, value);
+    clearAccountCaches();
     jest.spyOn(__Client.prototype, 'send').mockImplementation(send);
   });
   afterEach(() => {

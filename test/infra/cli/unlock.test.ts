@@ -1,6 +1,9 @@
 /** `etcd-appliance unlock` and its question, against the record in the local AWS. */
 import { PassThrough } from 'node:stream';
 import { beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
+import { unlock as runUnlock } from '../../../infra/cli/unlock/unlock.ts';
+import { renewLease } from '../../../tasks/shared/lease.ts';
+import { takeLock } from '../../../tasks/shared/underLock.ts';
 import {
   deny,
   describedExecution,
@@ -14,18 +17,11 @@ import {
 } from '../../tasks/localCluster.ts';
 
 useLocalCluster();
-const load = async () => ({
-  ...(await import('../../../infra/cli/unlock/unlock.ts')),
-  ...(await import('../../../tasks/shared/lease.ts')),
-  ...(await import('../../../tasks/shared/underLock.ts')),
-});
-let product: Awaited<ReturnType<typeof load>>;
 let running: string[];
 let said: string;
 const nested = lock.holder.replace('RecoverCluster', 'UpgradeHop');
 
-beforeAll(async () => {
-  product = await load();
+beforeAll(() => {
   const output = JSON.stringify({ ExecutionArn: nested });
   const taskSubmittedEventDetails = { resourceType: 'states', resource: 'startExecution.sync:2', output };
   Object.assign(localAws.services.states.operations, {
@@ -46,7 +42,7 @@ beforeEach(async () => {
 });
 
 const unlock = (options: object = {}) =>
-  product.unlock({ of: { data: 'night' }, reason: null, yes: true, dryRun: false, ...options }, {});
+  runUnlock({ of: { data: 'night' }, reason: null, yes: true, dryRun: false, ...options }, {});
 
 function after(change: () => unknown) {
   change();
@@ -79,9 +75,9 @@ test('the lock is released with its token, and the audit trail says who and why'
 test('the former holder is fenced, and the next one gets a greater token', async () => {
   await unlock();
   const held = { execution: lock.holder, token: 5, leaseSeconds: 60 };
-  await expect(product.renewLease(held)).rejects.toMatchObject(fault('LockHeld', 'stale'));
+  await expect(renewLease(held)).rejects.toMatchObject(fault('LockHeld', 'stale'));
   const next = { execution: nested, purpose: 'RollingUpgrade', leaseSeconds: 60, allowsJoining: false };
-  expect(await product.takeLock(next)).toEqual({ token: 6 });
+  expect(await takeLock(next)).toEqual({ token: 6 });
 });
 
 test('a lock that an operator wrote by hand is released', async () => {

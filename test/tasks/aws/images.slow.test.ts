@@ -1,6 +1,7 @@
 import { fail } from 'node:assert';
 import { afterEach, expect, test } from '@jest/globals';
 import { imagesOf } from '../../../infra/local/aws/ec2/images.ts';
+import { readImage, writeImage } from '../../../tasks/aws/images.ts';
 import { openTasksAws, type TasksAws } from '../localTasks.ts';
 
 let aws: TasksAws;
@@ -8,7 +9,6 @@ afterEach(() => aws.close());
 
 test('a write of the image that Parameter Store has dropped is repeated', async () => {
   aws = await openTasksAws({ CLUSTER: 'etcd', REGIONS: 'eu-west-1' });
-  const { readImage, writeImage } = await import('../../../tasks/aws/images.ts');
   const ImageId = 'ami-11111111';
   const { context, services } = aws.localAws;
   // The validation finds the image only after the first write.

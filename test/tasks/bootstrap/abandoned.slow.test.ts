@@ -3,20 +3,16 @@
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { documents } from '../../../infra/local/aws/wire/documents.ts';
-import type { Handler } from '../../../tasks/operations.ts';
+import { readBootstrap } from '../../../tasks/aws/record.ts';
+import { readClusterRecord as read, writeBootstrapRecord as write } from '../../../tasks/bootstrap/steps.ts';
 import { createGroup, openTasksAws, putItem, type TasksAws } from '../localTasks.ts';
 import { withPauses } from '../pauses.ts';
 
 let aws: TasksAws;
-let read: Handler<'readClusterRecord'>;
-let write: Handler<'writeBootstrapRecord'>;
-let readBootstrap: typeof import('../../../tasks/aws/record.ts').readBootstrap;
 beforeAll(async () => {
   const record = { CLUSTER: 'etcd', TABLE: 'etcd-etcd', GROUP: 'etcd-etcd', REGIONS: 'eu-west-1' };
   aws = await openTasksAws({ ...record, TLS: 'false' });
   createGroup(aws.localAws, 0);
-  ({ readClusterRecord: read, writeBootstrapRecord: write } = await import('../../../tasks/bootstrap/steps.ts'));
-  ({ readBootstrap } = await import('../../../tasks/aws/record.ts'));
 });
 afterAll(() => aws.close());
 

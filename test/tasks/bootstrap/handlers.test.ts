@@ -1,6 +1,9 @@
 /** The tasks of ClusterBootstrap that read and write the record, against the local AWS. */
-import { beforeAll, expect, jest, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { documents } from '../../../infra/local/aws/wire/documents.ts';
+import { handler } from '../../../tasks/bootstrap/index.ts';
+import { confirmMembership } from '../../../tasks/bootstrap/memberHealth.ts';
+import { findInstances, markCreated, readClusterRecord, writeBootstrapRecord } from '../../../tasks/bootstrap/steps.ts';
 import {
   at,
   deny,
@@ -27,27 +30,15 @@ useLocalCluster({
   INSTANCES_IN_SERVICE_TIMEOUT_SECONDS: '600',
   MEMBER_HEALTHY_TIMEOUT_SECONDS: '900',
 });
-const load = async () => ({
-  dispatch: (await import('../../../tasks/bootstrap/index.ts')).handler,
-  find: (await import('../../../tasks/bootstrap/steps.ts')).findInstances,
-  read: (await import('../../../tasks/bootstrap/steps.ts')).readClusterRecord,
-  write: (await import('../../../tasks/bootstrap/steps.ts')).writeBootstrapRecord,
-  mark: (await import('../../../tasks/bootstrap/steps.ts')).markCreated,
-  confirm: (await import('../../../tasks/bootstrap/memberHealth.ts')).confirmMembership,
-});
-let tasks: Awaited<ReturnType<typeof load>>;
-beforeAll(async () => {
-  tasks = await load();
-});
 
 const found = [{ instanceId: one, zone: 'a', address: '10.0.0.1' }];
 const write = (execution: string, isRestored = false) =>
-  tasks.write({ execution, found, isRestored, etcdVersion: '3.5.36' });
+  writeBootstrapRecord({ execution, found, isRestored, etcdVersion: '3.5.36' });
 const membership = { clusterId: 'c', etcdVersion: '3.5.36', members: [one], leader: one };
-const mark = (execution: string) => tasks.mark({ execution, membership });
+const mark = (execution: string) => markCreated({ execution, membership });
 const run = (task: string, input: object) => {
   jest.spyOn(process.stdout, 'write').mockReturnValue(true);
-  return tasks.dispatch({ task, input: { execution, ...input }, state: 'State', redrives: 0, execution });
+  return handler({ task, input: { execution, ...input }, state: 'State', redrives: 0, execution });
 };
 
 test('the deadline for the instances counts from the start of an execution for this cluster', async () => {
@@ -58,9 +49,9 @@ test('the deadline for the instances counts from the start of an execution for t
 
 test('the setting adopt prevents the creation of an empty cluster, but not the start of an existing one', async () => {
   await record({ settings: { adopt: {} } });
-  await expect(tasks.read({})).rejects.toMatchObject(fault('PreflightFailed', 'start AdoptCluster'));
+  await expect(readClusterRecord({})).rejects.toMatchObject(fault('PreflightFailed', 'start AdoptCluster'));
   await record({ bootstrap: { createdAt: at(0), members: [] } });
-  expect(await tasks.read({})).toMatchObject({ state: 'created' });
+  expect(await readClusterRecord({})).toMatchObject({ state: 'created' });
 });
 
 test('the command that waits for a member is sent to its instance, and is looked up with the same id', async () => {
@@ -80,14 +71,14 @@ test('the search waits until the deadline for the group, and for the address of 
   const waiting = { verdict: 'waiting', instances: [] };
   instance(one);
   inGroup(one);
-  expect(await tasks.find({ deadline: at(3_601) })).toMatchObject(waiting);
-  await expect(tasks.find({ deadline: now })).rejects.toMatchObject(fault('InstancesNotInService', '1 of 2'));
+  expect(await findInstances({ deadline: at(3_601) })).toMatchObject(waiting);
+  await expect(findInstances({ deadline: now })).rejects.toMatchObject(fault('InstancesNotInService', '1 of 2'));
   inGroup(two);
-  expect(await tasks.find({ deadline: at(3_601) })).toMatchObject(waiting);
+  expect(await findInstances({ deadline: at(3_601) })).toMatchObject(waiting);
   instance(two);
-  expect(await tasks.find({ deadline: now })).toMatchObject({ verdict: 'ready', instances: [...found, {}] });
+  expect(await findInstances({ deadline: now })).toMatchObject({ verdict: 'ready', instances: [...found, {}] });
   deny('autoscaling');
-  expect(await tasks.find({ deadline: at(3_601) })).toEqual({ ...waiting, reason: 'denied' });
+  expect(await findInstances({ deadline: at(3_601) })).toEqual({ ...waiting, reason: 'denied' });
 });
 
 test.each([
@@ -97,15 +88,15 @@ test.each([
   instance(one, 'shutting-down');
   inGroup(...staying);
   await record({ bootstrap: { members: [one, two, three].map((instanceId) => ({ instanceId })) } });
-  await expect(tasks.read({})).rejects.toMatchObject(fault('BootstrapMemberMissing', text));
+  await expect(readClusterRecord({})).rejects.toMatchObject(fault('BootstrapMemberMissing', text));
 });
 
 test('the first execution writes the record and one audit entry, and later ones use that record', async () => {
   instance(one);
   inGroup(one);
-  expect(await tasks.read({})).toMatchObject({ state: 'absent' });
+  expect(await readClusterRecord({})).toMatchObject({ state: 'absent' });
   for (const execution of ['first', 'first', 'second']) await write(execution);
-  expect(await tasks.read({})).toMatchObject({ state: 'written', names: [one] });
+  expect(await readClusterRecord({})).toMatchObject({ state: 'written', names: [one] });
   expect(await item('bootstrap')).toMatchObject({
     writtenBy: 'first',
     members: [{ peerUrl: 'https://10.0.0.1:2380' }],
@@ -126,9 +117,12 @@ test('a missing record, or one without members, is a conflict', async () => {
 test('an adopted cluster counts as created, once its old members have left', async () => {
   const bootstrap = { createdAt: at(0), members: [], adopted: true };
   await record({ bootstrap, adoption: { phase: 'rolledBack' } });
-  await expect(tasks.read({})).rejects.toMatchObject(fault('PreflightFailed', 'was rolled back'));
+  await expect(readClusterRecord({})).rejects.toMatchObject(fault('PreflightFailed', 'was rolled back'));
   await record({ adoption: { phase: 'adopted' } });
-  expect([await tasks.read({}), await write('first')]).toMatchObject([{ state: 'created' }, { state: 'created' }]);
+  expect([await readClusterRecord({}), await write('first')]).toMatchObject([
+    { state: 'created' },
+    { state: 'created' },
+  ]);
 });
 
 test('the table is protected against deletion only after the cluster was created', async () => {
@@ -173,9 +167,9 @@ test('members are confirmed only if they report the same cluster', async () => {
     waitedMs: 0,
     members: [one, two],
   });
-  const confirmed = tasks.confirm({ members: [report(one), report(two)] });
+  const confirmed = confirmMembership({ members: [report(one), report(two)] });
   await expect(confirmed).rejects.toMatchObject(fault('MembersDisagree', 'different cluster ids'));
-  expect(await tasks.confirm({ members: [{ ...report(one), members: [one] }] })).toMatchObject({ clusterId: one });
+  expect(await confirmMembership({ members: [{ ...report(one), members: [one] }] })).toMatchObject({ clusterId: one });
 });
 
 test('a clone accepts NOSPACE, and its output says what is refused and what fell short', async () => {

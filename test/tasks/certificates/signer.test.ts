@@ -2,7 +2,12 @@
 import { hash, X509Certificate } from 'node:crypto';
 import { beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
 import { type CertificateAnswer, signedKeys } from '#model/security/certificates.ts';
+import { publicKeyOf, signWith } from '../../../tasks/aws/keys.ts';
+import { openAuthority } from '../../../tasks/certificates/authority.ts';
+import { makeCertificate } from '../../../tasks/certificates/certificate.ts';
 import { authorityContents } from '../../../tasks/certificates/decide/certificateContents.ts';
+import { certifyClient, certifyInstance, signCertificates } from '../../../tasks/certificates/index.ts';
+import { authorityState, moveAuthority } from '../../../tasks/certificates/moveAuthority.ts';
 import type { ClientCertificateAnswer } from '../../../tasks/certificates/signClient.ts';
 import { awsAs, keysFor } from '../../cluster/support/certificateSigner.ts';
 import { stubVariable } from '../../environment.ts';
@@ -26,17 +31,8 @@ import {
 
 const role = 'arn:aws:sts::123456789012:assumed-role/members';
 useLocalCluster({ INSTANCE_ROLES: role, DOMAIN: 'etcd.internal', CERTIFICATE_DAYS: '30' });
-const load = async () => ({
-  ...(await import('../../../tasks/certificates/authority.ts')),
-  ...(await import('../../../tasks/certificates/moveAuthority.ts')),
-  ...(await import('../../../tasks/certificates/certificate.ts')),
-  ...(await import('../../../tasks/certificates/index.ts')),
-  ...(await import('../../../tasks/aws/keys.ts')),
-});
-let signer: Awaited<ReturnType<typeof load>>;
 let arns: readonly [string, string];
-beforeAll(async () => {
-  signer = await load();
+beforeAll(() => {
   arns = [localAws.services.kms.keys.create().arn, localAws.services.kms.keys.create().arn];
 });
 beforeEach(() => {
@@ -49,13 +45,13 @@ function deploy(generation: number, ...keys: readonly string[]): void {
   stubVariable('CERTIFICATE_KEYS', keys.join());
 }
 const { keys } = keysFor('server', 'peer');
-const open = (days = 30) => signer.openAuthority({ cluster: 'etcd', keys: [{ generation: 1, arn: arns[0] }], days });
+const open = (days = 30) => openAuthority({ cluster: 'etcd', keys: [{ generation: 1, arn: arns[0] }], days });
 const signClient = (more: object = {}) =>
-  signer.signCertificates({
+  signCertificates({
     clientCertificate: { name: 'app', key: keys.peer ?? '', days: 30, askedBy: 'operator', ...more },
   });
 const move = (step: 'trust' | 'sign' | 'trustOnly', when: 'whenTrusted' | 'now' = 'whenTrusted') =>
-  signer.moveAuthority({ ...held, step, generation: 2, when });
+  moveAuthority({ ...held, step, generation: 2, when });
 const inDays = (days: number) => at(3_600 + days * 86_400);
 const putAuthorities = (certificates: readonly object[], revision = 1) =>
   record({ certificates: { cluster: 'etcd/authority', revision, certificates } });
@@ -63,7 +59,7 @@ const putAuthorities = (certificates: readonly object[], revision = 1) =>
 type Asked = { readonly caller?: string; readonly sent?: object; readonly signed?: object };
 async function certify({ caller = `${role}/${one}`, sent = keys, signed = sent }: Asked = {}) {
   const identity = await awsAs(localAws, caller).proveIdentity(hash('sha256', signedKeys(signed)));
-  return signer.certifyInstance({ keys: sent, identity });
+  return certifyInstance({ keys: sent, identity });
 }
 
 test('an instance of the group gets certificates for its address, 60 times an hour', async () => {
@@ -123,9 +119,9 @@ test('a service gets a certificate for the alias that it invokes, whatever its p
   const unqualified = 'arn:aws:lambda:eu-west-1:123456789012:function:signer';
   const invokedFunctionArn = `${unqualified}:shop`;
   const event = { key: keys.peer, name: 'root', days: 365 };
-  await expect(signer.certifyClient(event, { invokedFunctionArn: unqualified })).rejects.toThrow('ends with a name');
-  await expect(signer.certifyClient(null, { invokedFunctionArn })).rejects.toThrow('the request is invalid: key is');
-  const { certificate, notAfter } = await signer.certifyClient(event, { invokedFunctionArn });
+  await expect(certifyClient(event, { invokedFunctionArn: unqualified })).rejects.toThrow('ends with a name');
+  await expect(certifyClient(null, { invokedFunctionArn })).rejects.toThrow('the request is invalid: key is');
+  const { certificate, notAfter } = await certifyClient(event, { invokedFunctionArn });
   expect([new X509Certificate(certificate).subject, notAfter]).toEqual(['CN=shop', inDays(30)]);
   expect(await items('audit#')).toMatchObject([{ who: invokedFunctionArn, why: 'requested by a service' }]);
 });
@@ -140,7 +136,7 @@ test('the state of the authorities lists the clients for which each step of a ro
     return { withoutNewAuthority: clients, withOldCertificate: clients };
   });
   expect(
-    await signer.signCertificates({ task: 'readAuthorities', input: {}, state: 'State', redrives: 0, execution }),
+    await signCertificates({ task: 'readAuthorities', input: {}, state: 'State', redrives: 0, execution }),
   ).toEqual({
     authorities: [{ generation: 1, fingerprint, madeAt: now, notAfter: inDays(3_650) }],
     deployed: [1, 2],
@@ -183,18 +179,18 @@ test('a certificate in the record is not trusted unless its key in KMS has signe
   const forged = Buffer.from(new X509Certificate(own.certificate).raw);
   forged.writeUInt8(forged.readUInt8(forged.length - 1) ^ 1, forged.length - 1);
   const leaf = { ...authorityContents('etcd', 1, Date.now()), ca: false };
-  const sign = (message: Uint8Array) => signer.signWith(arns[0], message);
-  const { pem: noAuthority } = await signer.makeCertificate(leaf, await signer.publicKeyOf(arns[0]), null, sign);
+  const sign = (message: Uint8Array) => signWith(arns[0], message);
+  const { pem: noAuthority } = await makeCertificate(leaf, await publicKeyOf(arns[0]), null, sign);
   const invalid = ['no PEM', new X509Certificate(forged).toString(), noAuthority].map((certificate) => ({
     ...own,
     certificate,
   }));
   await putAuthorities([...invalid, { ...own, keyArn: arns[1], generation: 2 }, own]);
   deploy(2, ...arns);
-  expect((await signer.authorityState()).authorities).toMatchObject([{ generation: 1 }]);
+  expect((await authorityState()).authorities).toMatchObject([{ generation: 1 }]);
   expect(jest.mocked(console.log).mock.calls).toEqual([[expect.stringContaining('"leftOut":4')]]);
   deploy(2, arns[1]);
-  await expect(signer.authorityState()).rejects.toThrow('generation 1, but this deployment does not have its key');
+  await expect(authorityState()).rejects.toThrow('generation 1, but this deployment does not have its key');
 });
 
 test('a step of a rotation needs the lock, and cannot be skipped', async () => {

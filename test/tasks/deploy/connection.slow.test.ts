@@ -1,15 +1,14 @@
 /** Connects and disconnects two regions with the tasks' SDK clients, against the local EC2 and Route 53. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import type { Pair } from '../../../tasks/deploy/connection.ts';
+import * as tasks from '../../../tasks/deploy/connection.ts';
 import { skipTimers } from '../handlers/clock.ts';
 import { openTasksAws, type TasksAws } from '../localTasks.ts';
 
 let aws: TasksAws;
-let tasks: typeof import('../../../tasks/deploy/connection.ts');
 beforeAll(async () => {
   aws = await openTasksAws();
   await aws.localAws.region('eu-central-1');
-  tasks = await import('../../../tasks/deploy/connection.ts');
 });
 afterAll(() => aws.close());
 beforeEach(() => skipTimers(2_000));

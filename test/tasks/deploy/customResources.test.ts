@@ -6,8 +6,7 @@ import { openCustomResource, type SendEvent } from '../localTasks.ts';
 
 useLocalCluster();
 
-const send = async (type: string, event: Parameters<SendEvent>[0]) =>
-  (await openCustomResource(`Custom::${type}`))(event);
+const send = async (type: string, event: Parameters<SendEvent>[0]) => openCustomResource(`Custom::${type}`)(event);
 const authority = (keyArn: string) => ({
   certificates: { cluster: 'etcd/authority', certificates: [{ generation: 1, keyArn }] },
 });

@@ -4,23 +4,15 @@ import { saveStack, stackOf } from '../../../infra/local/aws/cloudformation/stac
 import { documents } from '../../../infra/local/aws/wire/documents.ts';
 import type { CustomResourceEvent } from '../../../tasks/deploy/respond.ts';
 import { skipTimers } from '../handlers/clock.ts';
-import {
-  createGroup,
-  openCustomResource,
-  openTasksAws,
-  putItem,
-  type SendEvent,
-  type TasksAws,
-} from '../localTasks.ts';
+import { createGroup, openCustomResource, openTasksAws, putItem, type TasksAws } from '../localTasks.ts';
 
 const [west, central] = ['eu-west-1', 'eu-central-1'] as const;
 let aws: TasksAws;
-let sendEvent: SendEvent;
+const sendEvent = openCustomResource('Custom::Preflight');
 
 beforeAll(async () => {
   aws = await openTasksAws({ CLUSTER: 'etcd', TABLE: 'etcd-etcd', GROUP: 'etcd-etcd', REGIONS: west });
   await aws.localAws.region(central);
-  sendEvent = await openCustomResource('Custom::Preflight');
 });
 afterAll(() => aws.close());
 afterEach(() => {

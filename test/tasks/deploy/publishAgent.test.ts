@@ -7,19 +7,19 @@ import { DescribeTableCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { marshall } from '@aws-sdk/util-dynamodb';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { type StackStatus, saveStack } from '../../../infra/local/aws/cloudformation/stacks.ts';
-import { openCustomResource, openTasksAws, putItem, type SendEvent, type TasksAws } from '../localTasks.ts';
+import type { TasksAws } from '../localTasks.ts';
 
 const stored = jest.fn();
 jest.unstable_mockModule('../../../tasks/shared/storeRelease.ts', () => ({ handler: stored }));
+const { openCustomResource, openTasksAws, putItem } = await import('../localTasks.ts');
 
 const Bucket = 'bucket-of-etcd';
 let aws: TasksAws;
-let sendEvent: SendEvent;
+const sendEvent = openCustomResource('Custom::AgentRelease');
 /** ARN of a key of the certificate authority. */
 let AuthorityKeys: string;
 beforeEach(async () => {
   aws = await openTasksAws({ CLUSTER: 'etcd', TABLE: 'etcd-etcd', REGIONS: 'eu-west-1' });
-  sendEvent = await openCustomResource('Custom::AgentRelease');
   AuthorityKeys = aws.localAws.services.kms.keys.create().arn;
   const authority = { cluster: 'etcd/authority', item: 'certificates', certificates: [{ keyArn: AuthorityKeys }] };
   await aws.localAws.services.dynamodbClient.send(

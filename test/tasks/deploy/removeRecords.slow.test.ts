@@ -7,14 +7,13 @@ import { changedRecordSets } from '../../../infra/local/aws/route53/changes.ts';
 import type { CustomResourceEvent } from '../../../tasks/deploy/respond.ts';
 import { changesOf } from '../../agent/model/dns/dnsZone.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
-import { openCustomResource, openTasksAws, type SendEvent, type TasksAws } from '../localTasks.ts';
+import { openCustomResource, openTasksAws, type TasksAws } from '../localTasks.ts';
 
 let aws: TasksAws;
-let sendEvent: SendEvent;
+const sendEvent = openCustomResource('Custom::ClusterRecords');
 
 beforeAll(async () => {
   aws = await openTasksAws();
-  sendEvent = await openCustomResource('Custom::ClusterRecords');
 });
 afterAll(() => aws.close());
 

@@ -4,13 +4,12 @@ import { CreateStateMachineCommand, paginateListExecutions, SFNClient } from '@a
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { listed } from '../../../tasks/aws/pages.ts';
 import type { CustomResourceEvent } from '../../../tasks/deploy/respond.ts';
-import { openCustomResource, openTasksAws, putItem, type SendEvent, type TasksAws } from '../localTasks.ts';
+import { openCustomResource, openTasksAws, putItem, type TasksAws } from '../localTasks.ts';
 
 let aws: TasksAws;
-let sendEvent: SendEvent;
+const sendEvent = openCustomResource('Custom::FirstBootstrap');
 beforeAll(async () => {
   aws = await openTasksAws({ CLUSTER: 'etcd', TABLE: 'etcd-etcd', REGIONS: 'eu-west-1' });
-  sendEvent = await openCustomResource('Custom::FirstBootstrap');
 });
 afterAll(() => aws.close());
 

@@ -7,14 +7,13 @@ import {
 } from '@aws-sdk/client-sfn';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { type StackStatus, saveStack } from '../../../infra/local/aws/cloudformation/stacks.ts';
-import { openCustomResource, openTasksAws, putItem, type SendEvent, type TasksAws } from '../localTasks.ts';
+import { openCustomResource, openTasksAws, putItem, type TasksAws } from '../localTasks.ts';
 
 let aws: TasksAws;
-let sendEvent: SendEvent;
+const sendEvent = openCustomResource('Custom::RunningOperations');
 let client: SFNClient;
 beforeAll(async () => {
   aws = await openTasksAws({ CLUSTER: 'etcd', TABLE: 'etcd-etcd', REGIONS: 'eu-west-1' });
-  sendEvent = await openCustomResource('Custom::RunningOperations');
   client = new SFNClient({});
 });
 afterAll(() => aws.close());

@@ -2,27 +2,31 @@
 import { expect, jest, test } from '@jest/globals';
 import type { BootstrapRecord } from '#model/record/record.ts';
 import { documents } from '../../../infra/local/aws/wire/documents.ts';
+import { readAuthority, replaceAuthority } from '../../../tasks/aws/authorityRecord.ts';
+import { countRequest } from '../../../tasks/aws/certificateRecord.ts';
+import { stopExecutions } from '../../../tasks/aws/executions.ts';
+import { onceGranted } from '../../../tasks/aws/granted.ts';
+import { readGroups } from '../../../tasks/aws/group.ts';
+import { vpcsOfZone } from '../../../tasks/aws/hostedZones.ts';
+import { clusterInstances, findInstance, terminateInstances } from '../../../tasks/aws/instances.ts';
+import { deleteKey, publicKeyOf } from '../../../tasks/aws/keys.ts';
+import { emptyBucket, listKeys, putObject } from '../../../tasks/aws/objects.ts';
+import { deleteParameter } from '../../../tasks/aws/parameters.ts';
+import {
+  endBackup,
+  isDeleted,
+  isNeverCreated,
+  readDormant,
+  replaceBootstrap,
+  replaceDormant,
+  writeBootstrapOnce,
+  writeCreatedOnce,
+} from '../../../tasks/aws/record.ts';
+import { readSecurity } from '../../../tasks/aws/securityGroups.ts';
 import { takeViolations } from '../../strictAws.ts';
 import { localAws } from '../localCluster.ts';
 import { skipTimers } from './clock.ts';
 import { changes, fails, given, home, refuse, run, second, setGroup, stored } from './runTask.ts';
-
-/** Imports the modules after the local AWS has opened. */
-const calls = async () => ({
-  ...(await import('../../../tasks/aws/authorityRecord.ts')),
-  ...(await import('../../../tasks/aws/certificateRecord.ts')),
-  ...(await import('../../../tasks/aws/executions.ts')),
-  ...(await import('../../../tasks/aws/granted.ts')),
-  ...(await import('../../../tasks/aws/group.ts')),
-  ...(await import('../../../tasks/aws/hostedZones.ts')),
-  ...(await import('../../../tasks/aws/instances.ts')),
-  ...(await import('../../../tasks/aws/keys.ts')),
-  ...(await import('../../../tasks/aws/objects.ts')),
-  ...(await import('../../../tasks/aws/parameters.ts')),
-  ...(await import('../../../tasks/aws/record.ts')),
-  ...(await import('../../../tasks/aws/securityGroups.ts')),
-});
-type Call = (aws: Awaited<ReturnType<typeof calls>>) => Promise<unknown>;
 
 async function putInstance(region: string, instanceId: string, state: string, cluster = process.env.CLUSTER) {
   const instance = { instanceId, state, instanceType: 'm7g.medium', launchedAt: new Date().toISOString() };
@@ -32,18 +36,18 @@ async function putInstance(region: string, instanceId: string, state: string, cl
 }
 
 export function awsTests(): void {
-  test.each<[string, string, string, Call, unknown]>([
-    ['ec2', 'DescribeInstances', 'InvalidInstanceID.NotFound', (aws) => aws.findInstance('i-1'), null],
-    ['route53', 'GetHostedZone', 'NoSuchHostedZone', (aws) => aws.vpcsOfZone('Z1'), null],
-    ['states', 'ListExecutions', 'StateMachineDoesNotExist', (aws) => aws.stopExecutions('arn', ''), undefined],
-    ['ssm', 'DeleteParameter', 'ParameterNotFound', (aws) => aws.deleteParameter(home, 'name'), undefined],
-    ['kms', 'ScheduleKeyDeletion', 'KMSInvalidStateException', (aws) => aws.deleteKey('key'), undefined],
+  test.each<[string, string, string, () => Promise<unknown>, unknown]>([
+    ['ec2', 'DescribeInstances', 'InvalidInstanceID.NotFound', () => findInstance('i-1'), null],
+    ['route53', 'GetHostedZone', 'NoSuchHostedZone', () => vpcsOfZone('Z1'), null],
+    ['states', 'ListExecutions', 'StateMachineDoesNotExist', () => stopExecutions('arn', ''), undefined],
+    ['ssm', 'DeleteParameter', 'ParameterNotFound', () => deleteParameter(home, 'name'), undefined],
+    ['kms', 'ScheduleKeyDeletion', 'KMSInvalidStateException', () => deleteKey('key'), undefined],
   ])('of the errors of %s %s, only %s is an answer', async (service, operation, code, call, answer) => {
     const refusal = refuse(service, operation);
-    await fails(call(await calls()), 'Refused');
+    await fails(call(), 'Refused');
     refusal.remove();
     refuse(service, operation, code);
-    expect(await call(await calls())).toBe(answer);
+    expect(await call()).toBe(answer);
   });
 
   test.each([
@@ -54,13 +58,12 @@ export function awsTests(): void {
   ])('the response %j is not taken for an empty group', async (AutoScalingGroups, message) => {
     const { operations } = localAws.services.autoscaling;
     jest.spyOn(operations, 'DescribeAutoScalingGroups').mockReturnValue({ AutoScalingGroups });
-    await fails((await calls()).readGroups(), 'Error', message);
+    await fails(readGroups(), 'Error', message);
     // These responses are incomplete on purpose.
     takeViolations();
   });
 
   test('the instances of the cluster include known ones that the list omits, but no terminated ones', async () => {
-    const { clusterInstances, findInstance } = await calls();
     setGroup([], { region: second });
     const [listed, terminated, omitted, unknown] = ['i-00000001', 'i-00000002', 'i-00000003', 'i-00000004'] as const;
     await putInstance(home, listed, 'stopped');
@@ -83,7 +86,7 @@ export function awsTests(): void {
     const { operations } = (await localAws.region(second)).services.ec2;
     const terminate = jest.spyOn(operations, 'TerminateInstances').mockReturnValue({});
     refuse('ec2', 'TerminateInstances', 'Refused', home);
-    await (await calls()).terminateInstances([{ instanceId: 'i-8', region: second, state: 'running' }]);
+    await terminateInstances([{ instanceId: 'i-8', region: second, state: 'running' }]);
     expect(terminate.mock.calls).toEqual([[{ InstanceIds: ['i-8'] }, expect.anything()]]);
   });
 
@@ -110,14 +113,13 @@ export function awsTests(): void {
     answer('DescribeSecurityGroups', { SecurityGroups: [{ GroupId: 'sg-1', IpPermissions }] });
     const inbound = [{ protocol: '-1', fromPort: 0, toPort: 65_535, block: '10.0.0.0/8' }];
     const open = { id: 'sg-1', inbound, outbound: [] };
-    expect(await (await calls()).readSecurity(home, ['i-1'], { id: 'lt-1', version: '1' })).toEqual([
+    expect(await readSecurity(home, ['i-1'], { id: 'lt-1', version: '1' })).toEqual([
       { region: home, groups: [{ id: 'sg-gone', inbound: [], outbound: [] }, open] },
       { region: home, groups: [open] },
     ]);
   });
 
   test('the bootstrap record is replaced only until the cluster is created; an unreadable one is created', async () => {
-    const { writeBootstrapOnce, replaceBootstrap, writeCreatedOnce, isNeverCreated } = await calls();
     const of = (clusterToken: string) =>
       ({ cluster: process.env.CLUSTER, item: 'bootstrap', clusterToken }) as BootstrapRecord;
     expect(await writeCreatedOnce('early')).toBe(false);
@@ -132,7 +134,6 @@ export function awsTests(): void {
   });
 
   test('the dormant data and the authority are replaced only if they have not changed', async () => {
-    const { replaceDormant, readDormant, replaceAuthority, readAuthority } = await calls();
     const data = {} as Parameters<typeof replaceDormant>[1];
     for (const version of [1, 2]) {
       const [dormant, authority] = [await readDormant(), await readAuthority()];
@@ -153,11 +154,10 @@ export function awsTests(): void {
     [{ deletion: { dormantToken: 0, returnedAt: 'then' } }, false],
   ])('with %j, the cluster is deleted: %s', async (items, deleted) => {
     await given(items);
-    expect(await (await calls()).isDeleted()).toBe(deleted);
+    expect(await isDeleted()).toBe(deleted);
   });
 
   test('ending a backup fences its member once', async () => {
-    const { endBackup } = await calls();
     await endBackup();
     await given({ backup: { token: 1, busyUntilMs: 1 } });
     await endBackup();
@@ -166,14 +166,12 @@ export function awsTests(): void {
   });
 
   test('an instance can request a limited number of certificates in each hour', async () => {
-    const { countRequest } = await calls();
     const allowed: boolean[] = [];
     for (const hour of ['10', '10', '10', '11']) allowed.push(await countRequest('i-1', hour, 2));
     expect(allowed).toEqual([true, true, false, true]);
   });
 
   test('a public key is cached, but an error is not', async () => {
-    const { publicKeyOf } = await calls();
     const asked = jest.spyOn(localAws.services.kms.operations, 'GetPublicKey').mockReturnValueOnce({});
     await fails(publicKeyOf('key'), 'Error', 'lacks the public key');
     asked.mockReturnValueOnce({ PublicKey: Uint8Array.of(7) });
@@ -181,7 +179,6 @@ export function awsTests(): void {
   });
 
   test('a bucket is emptied only if all its keys have one of the prefixes', async () => {
-    const { putObject, emptyBucket, listKeys } = await calls();
     await Promise.all(['agent/1', 'backups/1'].map((key) => putObject(key, 'content')));
     expect([await emptyBucket('etcd-test', ['agent/']), await listKeys('')]).toEqual([false, ['agent/1', 'backups/1']]);
     expect(await emptyBucket('etcd-test', ['agent/', 'backups/', 'releases/'])).toBe(true);
@@ -194,7 +191,6 @@ export function awsTests(): void {
     ['ScalingActivityInProgressFault', 4],
     ['Throttling', 1],
   ])('within 4 s, a call that fails with %s is made %d times', async (name, times) => {
-    const { onceGranted } = await calls();
     skipTimers(2_000);
     const work = jest.fn().mockRejectedValue({ name });
     await expect(onceGranted(work, 4_000)).rejects.toEqual({ name });

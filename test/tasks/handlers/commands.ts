@@ -2,6 +2,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { drainAllowanceMs } from '#model/dns/propagation.ts';
 import type { TaskName } from '../../../tasks/operations.ts';
+import { describeRunning, readSettledFacts, surveyMembers } from '../../../tasks/shared/queryAgents.ts';
 import { stubVariable, unstubVariables } from '../../environment.ts';
 import { localAws } from '../localCluster.ts';
 import { commands } from './agents.ts';
@@ -26,7 +27,6 @@ const measure = (instanceId = 'i-1') =>
   run('measureRoundTrips', { instance: { instanceId, addresses: ['10.1.0.1'] }, taskToken: 'task' });
 const invocations = () => jest.spyOn(localAws.services.ssm.operations, 'GetCommandInvocation');
 const replied = (reply: object) => ({ Status: 'Success', StandardOutputContent: `noise\n${JSON.stringify(reply)}\n` });
-const queryAgents = () => import('../../../tasks/shared/queryAgents.ts');
 
 export function commandTests(): void {
   test.each<[TaskName, string, string, object]>([
@@ -124,14 +124,14 @@ export function commandTests(): void {
       { instanceId: 'i-1', region: home, state: 'running' },
       { instanceId: 'i-2', region: home, state: 'stopped' },
     ];
-    const reports = await (await queryAgents()).describeRunning(instances, held.execution);
+    const reports = await describeRunning(instances, held.execution);
     expect(reports).toEqual([{ instanceId: 'i-1', description: null, problem }]);
   });
 
   test('each query has a new id, because an agent returns the recorded result for a known one', async () => {
     const sent = jest.spyOn(localAws.services.ssm.operations, 'SendCommand');
     for (const _ of [1, 2]) {
-      await (await queryAgents()).surveyMembers(['i-1'], held.execution);
+      await surveyMembers(['i-1'], held.execution);
       pass(1);
     }
     expect(new Set(sent.mock.calls.map(([{ Parameters }]) => Parameters.payload[0])).size).toBe(2);
@@ -144,7 +144,7 @@ export function commandTests(): void {
     ['a transient problem after more than 20 s', [], ['election'], 20_001, 1],
   ])('facts are read again only for transient problems, for 20 s: %s', async (_, lasting, passing, ms, reads) => {
     const read = jest.fn(async () => pass(ms));
-    await (await queryAgents()).readSettledFacts(read, () => ({ lasting, passing }));
+    await readSettledFacts(read, () => ({ lasting, passing }));
     expect(read).toHaveBeenCalledTimes(reads);
   });
 }

@@ -1,7 +1,9 @@
 /** The tasks of a region change. */
 
 import { expect, jest, test } from '@jest/globals';
+import { findInstances } from '../../../tasks/bootstrap/steps.ts';
 import type { MoveStep } from '../../../tasks/regions/tasks.ts';
+import { terminateUnjoined } from '../../../tasks/regions/terminateUnjoined.ts';
 import { stubVariable, unstubVariables } from '../../environment.ts';
 import { localAws } from '../localCluster.ts';
 import { changeRecord } from '../regions/decide/regionFacts.ts';
@@ -81,7 +83,6 @@ export function regionTests(): void {
   });
 
   test('a new cluster in two regions waits until each region has its number of instances with addresses', async () => {
-    const { findInstances } = await import('../../../tasks/bootstrap/steps.ts');
     const find = () => {
       stubVariable('REGION_MEMBERS', '2,1');
       return findInstances({ deadline: '2999-01-01T00:00:00Z' }).finally(unstubVariables);
@@ -284,7 +285,6 @@ export function regionTests(): void {
   });
 
   test('facts that are too old change no group', async () => {
-    const { terminateUnjoined } = await import('../../../tasks/regions/terminateUnjoined.ts');
     setGroup(['i-8'], { region: second, desired: 2 });
     const late = () => true;
     const [terminate, lower] = [[{ region: second, instanceId: 'i-8' }], [{ region: second, capacity: 1 }]];

@@ -4,8 +4,13 @@ import type { GroupMember, ScalingProcess } from '../../../infra/local/aws/autos
 import type { LocalRegion } from '../../../infra/local/aws/localAws.ts';
 import { type Documents, documents } from '../../../infra/local/aws/wire/documents.ts';
 import type { Checks } from '../../../infra/local/aws/wire/service.ts';
+import { handler as adoptionHandler } from '../../../tasks/adoption/index.ts';
 import { operations, type TaskName, type Tasks } from '../../../tasks/operations.ts';
+import { handler as regionsHandler } from '../../../tasks/regions/index.ts';
+import { handler as rotationHandler } from '../../../tasks/rotation/index.ts';
 import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
+import { handler as tlsHandler } from '../../../tasks/tls/index.ts';
+import { handler as upgradeHandler } from '../../../tasks/upgrade/index.ts';
 import { type GitHub, useGitHub } from '../../releases/gitHub.ts';
 import { describedExecution, items, localAws, record, useLocalCluster } from '../localCluster.ts';
 import { createGroup } from '../localTasks.ts';
@@ -22,7 +27,13 @@ export const changes: string[] = [];
 /** What the functions have logged. */
 export const logged: string[] = [];
 
-const functions = new Map<keyof typeof operations, (event: TaskEvent) => Promise<unknown>>();
+const functions = [
+  ['rotation', rotationHandler],
+  ['regions', regionsHandler],
+  ['upgrade', upgradeHandler],
+  ['adoption', adoptionHandler],
+  ['tls', tlsHandler],
+] as const;
 const regions = new Map<string, LocalRegion>();
 const races: { readonly operation: string; left: number; readonly work: () => unknown }[] = [];
 const regionOf = (name: string) => regions.get(name) as LocalRegion;
@@ -38,11 +49,6 @@ export function useObservedCluster(): void {
     allowShortIds();
     localAws.services.s3.store.createBucket('etcd-test');
     for (const name of [home, second]) prepare(await localAws.region(name));
-    functions.set('rotation', (await import('../../../tasks/rotation/index.ts')).handler);
-    functions.set('regions', (await import('../../../tasks/regions/index.ts')).handler);
-    functions.set('upgrade', (await import('../../../tasks/upgrade/index.ts')).handler);
-    functions.set('adoption', (await import('../../../tasks/adoption/index.ts')).handler);
-    functions.set('tls', (await import('../../../tasks/tls/index.ts')).handler);
   });
   beforeEach(skipPausesOfTasks);
   beforeEach(() => {
@@ -167,12 +173,10 @@ export function run<Name extends TaskName>(
   { operation, ...caller }: Partial<TaskEvent> & { operation?: keyof typeof operations } = {},
 ): Promise<Tasks[Name]['output']> {
   const [, handler] =
-    [...functions].find(([name]) => (operation ? name === operation : task in operations[name])) ??
-    [...functions][0] ??
-    [];
+    functions.find(([name]) => (operation ? name === operation : task in operations[name])) ?? functions[0];
   changes.length = 0;
   const event = { task, input: { ...held, ...input }, state: 'State', redrives: 0, execution: held.execution };
-  return handler?.({ ...event, ...caller }) as Promise<Tasks[Name]['output']>;
+  return handler({ ...event, ...caller }) as Promise<Tasks[Name]['output']>;
 }
 
 /** Runs a task, and again a second later: it must return the same, and only renew the lease. */

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { expect, jest, test } from '@jest/globals';
 import { beginPause, toPauseRecord } from '#model/record/pause.ts';
 import type { NextMember } from '../../../tasks/shared/tasks.ts';
+import { handler } from '../../../tasks/upgrade/index.ts';
 import type { MemberStep } from '../../../tasks/upgrade/tasks.ts';
 import { localAws } from '../localCluster.ts';
 import { recordOf } from '../rotation/decide/rotationFacts.ts';
@@ -148,7 +149,6 @@ export function upgradeTests(): void {
     });
     setGroup(three, { suspended: ['AZRebalance', 'InstanceRefresh'] });
     // `run` would choose the rotation's tasks with these names.
-    const { handler } = await import('../../../tasks/upgrade/index.ts');
     const event = { input: held, state: 'any', execution: held.execution, redrives: 0 };
     await handler({ ...event, task: 'restoreGroup' });
     expect(groupIn().suspended).toEqual(['AZRebalance']);

@@ -5,6 +5,7 @@ import { buffer } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { archiveMember } from '#storage/dataArchive.ts';
+import { handler } from '../../../tasks/recovery/index.ts';
 import { testInAll } from '../../inAll.ts';
 import { at, execution, fault, member, one } from '../localCluster.ts';
 import { backup, bucket, put, storedData, useLocalArchive } from './localArchive.ts';
@@ -15,7 +16,6 @@ const version = latestPatch('3.5');
 const refusal = fault('PreflightFailed', 'marked the data as corrupt');
 
 async function plan(input: object) {
-  const { handler } = await import('../../../tasks/recovery/index.ts');
   const call = (task: string, given: object) => handler({ task, input: given, state: task, redrives: 0, execution });
   const request = await call('checkRecovery', { request: { confirm: 'etcd', ...input } });
   return call('planRecovery', { execution, request });

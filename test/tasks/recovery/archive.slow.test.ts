@@ -1,10 +1,15 @@
 /** Times and revisions of the archive that can be restored, with objects in the S3 of the local AWS. */
 import fs from 'node:fs';
 import { gzipSync } from 'node:zlib';
-import { beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
+import { beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { recordKinds } from '#storage/wal/records.ts';
+import { getObject } from '../../../tasks/aws/objects.ts';
+import * as archive from '../../../tasks/recovery/archive/archive.ts';
 import type { ChosenState } from '../../../tasks/recovery/choosing/chooseState.ts';
+import * as points from '../../../tasks/recovery/choosing/chooseState.ts';
+import * as keys from '../../../tasks/recovery/keys/keys.ts';
+import * as leftOut from '../../../tasks/recovery/planning/leftOut.ts';
 import { deadlines, replace } from '../../agent/host/builtins.ts';
 import { message } from '../../protobuf.ts';
 import { at, deny, execution, fault, localAws, ms, record } from '../localCluster.ts';
@@ -13,18 +18,6 @@ import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import { backup, bucket, exists, part, put, remove, shortArchive, useLocalArchive } from './localArchive.ts';
 
 useLocalArchive();
-let archive: typeof import('../../../tasks/recovery/archive/archive.ts');
-let points: typeof import('../../../tasks/recovery/choosing/chooseState.ts');
-let leftOut: typeof import('../../../tasks/recovery/planning/leftOut.ts');
-let keys: typeof import('../../../tasks/recovery/keys/keys.ts');
-let getObject: typeof import('../../../tasks/aws/objects.ts').getObject;
-beforeAll(async () => {
-  ({ getObject } = await import('../../../tasks/aws/objects.ts'));
-  archive = await import('../../../tasks/recovery/archive/archive.ts');
-  points = await import('../../../tasks/recovery/choosing/chooseState.ts');
-  leftOut = await import('../../../tasks/recovery/planning/leftOut.ts');
-  keys = await import('../../../tasks/recovery/keys/keys.ts');
-});
 
 const stateAt = (to: string | null) => points.findState(to, { bucket }) as Promise<ChosenState>;
 const findIntact = (isOptional = false) => points.findState(null, { verifies: 'fully', isOptional });

@@ -1,4 +1,6 @@
-import { beforeAll, expect, jest, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
+import * as tasks from '../../../tasks/recovery/testing/checkCopy.ts';
+import { handler as testRestore } from '../../../tasks/recovery/testing/testRestore.ts';
 import { stubVariable } from '../../environment.ts';
 import { at, deny, fault, item, localAws, ms } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
@@ -7,10 +9,6 @@ import { backup, bucket, part, put, useLocalArchive } from './localArchive.ts';
 const copy = 'copy-other';
 const copyRegion = 'eu-west-3';
 useLocalArchive({ COPY_BUCKET: copy, COPY_REGION: copyRegion });
-let tasks: typeof import('../../../tasks/recovery/testing/checkCopy.ts');
-beforeAll(async () => {
-  tasks = await import('../../../tasks/recovery/testing/checkCopy.ts');
-});
 
 const wait = (minutes: number) => jest.setSystemTime(Date.now() + minutes * 60_000);
 
@@ -78,7 +76,6 @@ test('a copy that cannot be listed does not pass', async () => {
 });
 
 test('a failure requests no backup, and outlasts a test of the archive while the cluster has that copy', async () => {
-  const { handler: testRestore } = await import('../../../tasks/recovery/testing/testRestore.ts');
   await tasks.recordFailedCopy({ failure: { Error: 'Sandbox.Timedout', Cause: 'Task timed out' } });
   expect(await item('backup-request')).toBeUndefined();
   await restorableArchive();

@@ -5,6 +5,8 @@ import { formatBackupDataKey } from '#model/formats/archive.ts';
 import { formatDoubtKey } from '#model/formats/doubts.ts';
 import { isReplaced, loadAttempts } from '#model/rules/recovery.ts';
 import { backupsJson } from '../../../infra/cli/backups/text.ts';
+import { findState } from '../../../tasks/recovery/choosing/chooseState.ts';
+import { handler } from '../../../tasks/recovery/index.ts';
 import { stubVariable } from '../../environment.ts';
 import { at, deny, execution, fault, held, item, lock, ms, one, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
@@ -28,7 +30,6 @@ import { packMember } from './packedMember.ts';
 useLocalArchive({ RESTORE_FROM: '{}', MEMBER_HEALTHY_TIMEOUT_SECONDS: '60', RESTORE_DAYS: '1', BACKUP_DAYS: '1' });
 
 async function run(task: string, input: object = held) {
-  const { handler } = await import('../../../tasks/recovery/index.ts');
   return handler({ task, input, state: task, redrives: 0, execution });
 }
 const plan = async (request = {}) =>
@@ -213,7 +214,6 @@ test.each([
 test('a doubtful backup is used only if no other one has the state, and both cases warn', async () => {
   const sound = await shortArchive();
   const { key } = await doubtfulBackup(20, 11);
-  const { findState } = await import('../../../tasks/recovery/choosing/chooseState.ts');
   const points = [null, at(15), { revision: 25 }];
   for (const to of points)
     expect(await findState(to)).toMatchObject({ backup: { key: sound.key }, warnings: naming(key) });

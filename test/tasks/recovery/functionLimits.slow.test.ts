@@ -1,5 +1,6 @@
 /** A function with too little memory says what to raise, and never keeps a cluster from starting. */
 import { afterEach, expect, test } from '@jest/globals';
+import { handler } from '../../../tasks/recovery/index.ts';
 import { stubVariable } from '../../environment.ts';
 import { at, execution, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
@@ -11,7 +12,6 @@ afterEach(() => void setMemory(3_008));
 const shortage = /about \d+ MiB of memory, and the function has 128 MiB: raise recoveryMemoryMiB/;
 
 async function run(task: string, input: object) {
-  const { handler } = await import('../../../tasks/recovery/index.ts');
   return handler({ task, input, state: task, redrives: 0, execution });
 }
 async function plan(request: object) {

@@ -1,7 +1,10 @@
 /** How often a recovery reads a backup, and what it does with a state that the function cannot test. */
 import { truncateSync } from 'node:fs';
 import { expect, jest, test } from '@jest/globals';
+import { handler } from '../../../tasks/recovery/index.ts';
+import { beginInvocation } from '../../../tasks/recovery/restoring/functionTime.ts';
 import { stubVariable } from '../../environment.ts';
+import { onTestFinished } from '../../jest/lifecycle.ts';
 import { at, execution, fault, held, item, localAws, lock, member, one, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import { archived, backup, bucket, put, useLocalArchive } from './localArchive.ts';
@@ -9,7 +12,6 @@ import { archived, backup, bucket, put, useLocalArchive } from './localArchive.t
 useLocalArchive({ RECOVERY_LIMITS: JSON.stringify({ quotaMiB: 8_192, dataVolumeGiB: 50, recoveryStorageMiB: 512 }) });
 
 async function run(task: string, input: object = held, invocation = {}) {
-  const { handler } = await import('../../../tasks/recovery/index.ts');
   return handler({ task, input, state: task, redrives: 0, execution }, invocation);
 }
 const plan = async (request = {}) =>
@@ -91,6 +93,7 @@ test('a download that cannot end in time stops early, and its backup does not co
   await restorableArchive(large);
   let nowMs = 0;
   jest.spyOn(performance, 'now').mockImplementation(() => (nowMs += 60_000));
+  onTestFinished(() => beginInvocation());
   const reading = run('readKeys', readKey, { getRemainingTimeInMillis: () => 800_000 });
   await expect(reading).rejects.toThrow(/^the function would time out/);
 });

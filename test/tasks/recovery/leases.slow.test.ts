@@ -10,7 +10,10 @@ import { archiveMember } from '#storage/dataArchive.ts';
 import { callGateway } from '../../../agent/clients/etcd/etcdCall.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
 import { resolveEtcd } from '../../../infra/local/etcd/resolve.ts';
+import { handler as restoreClone } from '../../../tasks/recovery/clones/restoreClone.ts';
+import { handler as store } from '../../../tasks/recovery/cluster/storeRecoveredData.ts';
 import { recoveryInput } from '../../../tasks/recovery/decide/recoveryRequest.ts';
+import { handler as planRecovery } from '../../../tasks/recovery/planning/planRecovery.ts';
 import { startEtcd } from '../../agent/etcdServer.ts';
 import { stubVariable } from '../../environment.ts';
 import { expectLabelled } from '../../jest/expectations.ts';
@@ -31,15 +34,9 @@ import {
 
 const temporary = useLocalArchive();
 const version = latestPatch('3.5');
-let planRecovery: typeof import('../../../tasks/recovery/planning/planRecovery.ts').handler;
-let store: typeof import('../../../tasks/recovery/cluster/storeRecoveredData.ts').handler;
-let restoreClone: typeof import('../../../tasks/recovery/clones/restoreClone.ts').handler;
 /** The data of a real member with leases of 100 seconds, 20 minutes and a day. */
 let content: Buffer;
 beforeAll(async () => {
-  ({ handler: planRecovery } = await import('../../../tasks/recovery/planning/planRecovery.ts'));
-  ({ handler: store } = await import('../../../tasks/recovery/cluster/storeRecoveredData.ts'));
-  ({ handler: restoreClone } = await import('../../../tasks/recovery/clones/restoreClone.ts'));
   const binary = join(temporary, 'etcd-releases', version, 'etcd');
   rmSync(binary);
   symlinkSync(await resolveEtcd(version), binary);

@@ -1,15 +1,11 @@
 /** RecoverCluster does not take a failed or rejected read for a cluster that is down. */
-import { beforeAll, beforeEach, expect, test } from '@jest/globals';
+import { beforeEach, expect, test } from '@jest/globals';
+import { beginRecovery } from '../../../tasks/recovery/cluster/members.ts';
+import { handler } from '../../../tasks/recovery/planning/planRecovery.ts';
 import { deny, execution, fault, lock, member, now, one, record, three, two } from '../localCluster.ts';
 import { part, shortArchive, useLocalArchive } from './localArchive.ts';
 
 useLocalArchive();
-let handler: typeof import('../../../tasks/recovery/planning/planRecovery.ts').handler;
-let beginRecovery: typeof import('../../../tasks/recovery/cluster/members.ts').beginRecovery;
-beforeAll(async () => {
-  ({ handler } = await import('../../../tasks/recovery/planning/planRecovery.ts'));
-  ({ beginRecovery } = await import('../../../tasks/recovery/cluster/members.ts'));
-});
 const all = [one, two, three];
 beforeEach(async () => {
   await shortArchive();

@@ -1,6 +1,10 @@
 /** The tasks that record, stop and terminate the members of the old cluster. */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { beforeAll, expect, jest, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
+import { handler as checkRecovered } from '../../../tasks/recovery/cluster/checkRecovered.ts';
+import * as find from '../../../tasks/recovery/cluster/findInstances.ts';
+import * as tasks from '../../../tasks/recovery/cluster/members.ts';
+import * as keys from '../../../tasks/recovery/keys/keys.ts';
 import type { RecoveryReport } from '../../../tasks/recovery/tasks.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { partly } from '../../partly.ts';
@@ -37,16 +41,6 @@ import {
 } from './localArchive.ts';
 
 useLocalArchive();
-let tasks: typeof import('../../../tasks/recovery/cluster/members.ts');
-let checkRecovered: typeof import('../../../tasks/recovery/cluster/checkRecovered.ts').handler;
-let keys: typeof import('../../../tasks/recovery/keys/keys.ts');
-let find: typeof import('../../../tasks/recovery/cluster/findInstances.ts');
-beforeAll(async () => {
-  find = await import('../../../tasks/recovery/cluster/findInstances.ts');
-  tasks = await import('../../../tasks/recovery/cluster/members.ts');
-  ({ handler: checkRecovered } = await import('../../../tasks/recovery/cluster/checkRecovered.ts'));
-  keys = await import('../../../tasks/recovery/keys/keys.ts');
-});
 
 const plan = { ...request, cluster: 'etcd', members: [], archived: null, folder: null, steps: [] };
 const begin = (more: object = {}) => tasks.beginRecovery({ ...held, plan: { ...plan, ...more } });

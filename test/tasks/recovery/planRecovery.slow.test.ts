@@ -1,8 +1,11 @@
 import { hash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import timers from 'node:timers/promises';
-import { beforeAll, beforeEach, expect, test } from '@jest/globals';
+import { beforeEach, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
+import { openObject } from '../../../tasks/aws/objects.ts';
+import { handler as run } from '../../../tasks/recovery/index.ts';
+import { handler } from '../../../tasks/recovery/planning/planRecovery.ts';
 import { replace } from '../../agent/host/builtins.ts';
 import { stubVariable } from '../../environment.ts';
 import { expiredClientWarning, recordExpiredClient } from '../expiredClient.ts';
@@ -26,11 +29,7 @@ import {
 } from './localArchive.ts';
 
 useLocalArchive();
-let handler: typeof import('../../../tasks/recovery/planning/planRecovery.ts').handler;
 let objects: Awaited<ReturnType<typeof shortArchive>>;
-beforeAll(async () => {
-  ({ handler } = await import('../../../tasks/recovery/planning/planRecovery.ts'));
-});
 beforeEach(async () => {
   objects = await shortArchive();
 });
@@ -81,7 +80,6 @@ test('without members, the plan restores the whole archive and estimates the los
 
 test('the plan warns of expired client certificates', async () => {
   await Promise.all([record({ archive: archived }), recordExpiredClient()]);
-  const { handler: run } = await import('../../../tasks/recovery/index.ts');
   const request = { action: 'recover', to: null, confirm: null, stopped: [], dryRun: true };
   expect(
     await run({ task: 'planRecovery', input: { execution, request }, state: 'Plan', redrives: 0, execution }),
@@ -266,7 +264,6 @@ const ended = { ...halted, members: [one, two, three], chosenAt: at(16), endedAt
 
 /** Returns a function that describes the copy of a member. */
 async function restorableCopies(names: readonly string[]) {
-  const { openObject } = await import('../../../tasks/aws/objects.ts');
   const content = await buffer(await openObject((await restorableArchive()).data));
   const sha256 = hash('sha256', content);
   const copy = (name: string) => copyOf(name, 30, { sha256 });

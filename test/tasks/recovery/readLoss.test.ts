@@ -1,6 +1,7 @@
 /** A recovery learns from the agents' notes of writes that never reached the archive. */
 import { beforeAll, expect, test } from '@jest/globals';
 import type { LossSources } from '../../../tasks/recovery/choosing/readLoss.ts';
+import { readLoss } from '../../../tasks/recovery/choosing/readLoss.ts';
 import { partly } from '../../partly.ts';
 import { localAws, record, useLocalCluster } from '../localCluster.ts';
 
@@ -23,7 +24,6 @@ test.each<[string, 'archive' | number, Partial<LossSources>, object | null]>([
   ['may be lost if the notes cannot be read', 'archive', { sourceRecord: missingTable }, possiblyLost],
   ['may be lost in a clone that knows only the bucket', 'archive', { bucket: 'etcd-test' }, possiblyLost],
 ])('an overdue write %s', async (_, chosen, more, expected) => {
-  const { readLoss } = await import('../../../tasks/recovery/choosing/readLoss.ts');
   await record({ 'presence#i-1': { at: at(90), overdueWrite: { clusterId: 'c', term: 2, index: 50, atMs: 90_000 } } });
   const sources = partly<LossSources>({ archived: { state, flaw: null, problem: null }, record: archive, ...more });
   const { loss } = await readLoss(chosen === 'archive' ? chosen : { lastTerm: 2, lastIndex: chosen }, sources);

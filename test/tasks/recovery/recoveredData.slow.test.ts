@@ -1,6 +1,9 @@
 /** The data with which a cluster starts after a recovery, or with the setting `restoreFrom`. */
-import { beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
+import { handler as restoreClone } from '../../../tasks/recovery/clones/restoreClone.ts';
+import { handler as store } from '../../../tasks/recovery/cluster/storeRecoveredData.ts';
+import { storeRecovered } from '../../../tasks/recovery/restoring/recoveredData.ts';
 import { stubVariable } from '../../environment.ts';
 import { at, deny, fault, held, item, lock, now, one, record, two } from '../localCluster.ts';
 import {
@@ -22,14 +25,6 @@ import {
 } from './localArchive.ts';
 
 useLocalArchive();
-let store: typeof import('../../../tasks/recovery/cluster/storeRecoveredData.ts').handler;
-let restoreClone: typeof import('../../../tasks/recovery/clones/restoreClone.ts').handler;
-let storeRecovered: typeof import('../../../tasks/recovery/restoring/recoveredData.ts').storeRecovered;
-beforeAll(async () => {
-  ({ handler: store } = await import('../../../tasks/recovery/cluster/storeRecoveredData.ts'));
-  ({ handler: restoreClone } = await import('../../../tasks/recovery/clones/restoreClone.ts'));
-  ({ storeRecovered } = await import('../../../tasks/recovery/restoring/recoveredData.ts'));
-});
 
 type Objects = Awaited<ReturnType<typeof shortArchive>>;
 const key = `${folder}data.tar.gz`;

@@ -1,19 +1,15 @@
 /** A failed restore test and an operator's request make a backup due, which the next test restores. */
 
-import { beforeAll, expect, jest, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { type BackupRecord, isBackupDue } from '#model/data/backups.ts';
+import * as tasks from '../../../tasks/recovery/testing/requestBackup.ts';
+import { handler as testRestore } from '../../../tasks/recovery/testing/testRestore.ts';
 import { partly } from '../../partly.ts';
 import { at, fault, item, ms, now, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import { archived, backup, storedData, useLocalArchive } from './localArchive.ts';
 
 useLocalArchive();
-let tasks: typeof import('../../../tasks/recovery/testing/requestBackup.ts');
-let testRestore: typeof import('../../../tasks/recovery/testing/testRestore.ts').handler;
-beforeAll(async () => {
-  tasks = await import('../../../tasks/recovery/testing/requestBackup.ts');
-  ({ handler: testRestore } = await import('../../../tasks/recovery/testing/testRestore.ts'));
-});
 
 /** Returns whether a healthy follower replaces a backup of an hour ago. */
 async function isDue(): Promise<boolean> {

@@ -4,6 +4,8 @@ import { describe, expect, test } from '@jest/globals';
 import { peerUrl } from '#model/dns/addresses.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
+import { importSnapshot } from '../../../tasks/recovery/restoring/importSnapshot.ts';
+import { convertCopyToStoredData } from '../../../tasks/recovery/restoring/recoveredData.ts';
 import { memberName } from '../../agent/etcdServer.ts';
 import { eventually } from '../../cluster/support/cluster.ts';
 import { ladder } from '../../etcdVersions.ts';
@@ -40,8 +42,6 @@ async function fileOf(version: string, alarms: Readonly<Record<string, string>>,
 }
 
 async function restored(file: Buffer, version: string, acceptCorrupt = false) {
-  const { importSnapshot } = await import('../../../tasks/recovery/restoring/importSnapshot.ts');
-  const { convertCopyToStoredData } = await import('../../../tasks/recovery/restoring/recoveredData.ts');
   await linkRelease(releases, version);
   const url = `s3://${bucket}/${await put('snapshots/etcd.db', file)}`;
   const { data, contents } = await importSnapshot(url, { version, isSecure: true, acceptCorrupt }, 'data/file.tar.gz');

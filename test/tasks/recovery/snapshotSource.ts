@@ -16,6 +16,7 @@ import { chooseRaisingRelease } from '../../../agent/restore/raiseRevisions.ts';
 import type { RestoreMember } from '../../../agent/restore/restoreProcess.ts';
 import { openStored, restoreStored } from '../../../agent/restore/storedData.ts';
 import { resolveEtcd, resolveEtcdctl, resolveEtcdutl } from '../../../infra/local/etcd/resolve.ts';
+import { openObject } from '../../../tasks/aws/objects.ts';
 import { contextWith } from '../../agent/duties/context.ts';
 import { memberName, startEtcd } from '../../agent/etcdServer.ts';
 import { eventually } from '../../cluster/support/cluster.ts';
@@ -87,7 +88,6 @@ export async function snapshotOf({ etcdctl }: RunningEtcd, ...options: string[])
 
 /** Restores data from the bucket as the agent of a recovery does, and starts etcd with it. */
 export async function startedWith(stored: StoredData) {
-  const { openObject } = await import('../../../tasks/aws/objects.ts');
   const [folder, layout] = [newFolder(), layoutBelow(newFolder())];
   await linkRelease(layout.releases, stored.etcdVersion);
   const restore: RestoreMember = async (data, member) => {

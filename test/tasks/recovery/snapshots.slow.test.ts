@@ -14,6 +14,9 @@ import { exchange } from '../../../agent/clients/http.ts';
 import { hashFileContent } from '../../../agent/host/checksums.ts';
 import { restoreStored } from '../../../agent/restore/storedData.ts';
 import { resolveEtcd, resolveEtcdctl, resolveEtcdutl } from '../../../infra/local/etcd/resolve.ts';
+import { openObject } from '../../../tasks/aws/objects.ts';
+import { handler } from '../../../tasks/recovery/index.ts';
+import { importSnapshot } from '../../../tasks/recovery/restoring/importSnapshot.ts';
 import { startEtcd } from '../../agent/etcdServer.ts';
 import { eventually } from '../../cluster/support/cluster.ts';
 import { newest } from '../../etcdVersions.ts';
@@ -71,7 +74,6 @@ async function saved(version: string, hasAuth = false): Promise<Buffer> {
 describe('a snapshot file', () => {
   const url = `s3://${bucket}/snapshots/etcd.db`;
   async function imported(content: Buffer, version = usual, isSecure = true, acceptDatabaseFile = false) {
-    const { importSnapshot } = await import('../../../tasks/recovery/restoring/importSnapshot.ts');
     await put('snapshots/etcd.db', content);
     return importSnapshot(url, { version, isSecure, acceptDatabaseFile }, 'data/imported.tar.gz');
   }
@@ -79,7 +81,6 @@ describe('a snapshot file', () => {
   /** Starts a member with the imported data, as an agent does. */
   async function start({ data: { key, sha256, etcdVersion } }: Awaited<ReturnType<typeof imported>>) {
     const version = etcdVersion ?? '';
-    const { openObject } = await import('../../../tasks/aws/objects.ts');
     const folder = newFolder();
     const member = { version, dataDir: join(folder, 'data'), clusterId: 'c1', peerUrl: peerUrl(address) };
     await restoreStored({ data: await openObject(key), sha256 }, member);
@@ -145,7 +146,6 @@ describe('a snapshot file', () => {
         name: 'PreflightFailed',
         message: expect.stringMatching(cause),
       });
-    const { importSnapshot } = await import('../../../tasks/recovery/restoring/importSnapshot.ts');
     const missing = importSnapshot(`${url}.old`, { version: usual, isSecure: true }, null);
     await expect(missing).rejects.toThrow(/etcd.db.old cannot be restored: it does not exist/);
   });
@@ -159,12 +159,10 @@ describe('an export', () => {
     await pipeline(archiveMember(etcd.dataDir), createWriteStream(file));
     const { data } = await backup(1, 1, { etcdVersion, v2Api, sha256: await hashFileContent(file) });
     await put(data, readFileSync(file));
-    const { handler } = await import('../../../tasks/recovery/index.ts');
     const call = (task: string, input: object) =>
       handler({ task, input, state: task, redrives: 0, execution: 'arn:one' });
     const request = await call('checkKeys', { request: { snapshot: true } });
     const { object } = (await call('readKeys', { execution: 'arn:one', request })) as { object: string };
-    const { openObject } = await import('../../../tasks/aws/objects.ts');
     return buffer(await openObject(object));
   }
 

@@ -2,6 +2,7 @@
 
 import { hash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
@@ -9,6 +10,9 @@ import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { mebibyte } from '#model/data/volumeSpace.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { archiveMember } from '#storage/dataArchive.ts';
+import { handler } from '../../../tasks/recovery/index.ts';
+import { receiveSnapshot } from '../../../tasks/recovery/restoring/snapshotFile.ts';
+import { withWorkspace } from '../../../tasks/recovery/restoring/workspace.ts';
 import { stubVariable } from '../../environment.ts';
 import { newFolder } from '../../folders.ts';
 import { databaseOf } from '../../simulation/etcdDatabase.ts';
@@ -25,7 +29,6 @@ beforeEach(() => void limit());
 afterEach(() => void stubVariable('RESTORE_FROM', ''));
 
 async function run(task: string, input: object) {
-  const { handler } = await import('../../../tasks/recovery/index.ts');
   return handler({ task, input, state: task, redrives: 0, execution });
 }
 async function plan(request: object) {
@@ -81,7 +84,6 @@ describe('a snapshot file', () => {
   });
 
   test('that is no database is refused without reading its end', async () => {
-    const { receiveSnapshot } = await import('../../../tasks/recovery/restoring/snapshotFile.ts');
     const packed = gzipSync(Buffer.alloc(mebibyte));
     let sent = 0;
     // A gzip file can have any number of members.
@@ -168,7 +170,5 @@ describe('an archived state', () => {
 });
 
 test('a function that runs out of storage names the setting, and does not blame the data', async () => {
-  const { withWorkspace } = await import('../../../tasks/recovery/restoring/workspace.ts');
-  const { writeFile } = await import('node:fs/promises');
   await expect(withWorkspace(() => writeFile('/dev/full', 'x'))).rejects.toMatchObject(refusal(/recoveryStorageMiB/));
 });

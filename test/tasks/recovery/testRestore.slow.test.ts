@@ -1,8 +1,10 @@
 /** TestRestore: what it reports, and what it deletes afterwards. */
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, expect, jest, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
+import { handler as removeExpired } from '../../../tasks/recovery/archive/removeExpired.ts';
+import { handler as testRestore } from '../../../tasks/recovery/testing/testRestore.ts';
 import { deadlines } from '../../agent/host/builtins.ts';
 import { stubVariable } from '../../environment.ts';
 import { at, deny, fault, item, localAws, lock, ms, now, record } from '../localCluster.ts';
@@ -22,12 +24,6 @@ import {
 } from './localArchive.ts';
 
 const temporary = useLocalArchive({ RESTORE_DAYS: '2', BACKUP_DAYS: '5' });
-let testRestore: typeof import('../../../tasks/recovery/testing/testRestore.ts').handler;
-let removeExpired: typeof import('../../../tasks/recovery/archive/removeExpired.ts').handler;
-beforeAll(async () => {
-  ({ handler: testRestore } = await import('../../../tasks/recovery/testing/testRestore.ts'));
-  ({ handler: removeExpired } = await import('../../../tasks/recovery/archive/removeExpired.ts'));
-});
 
 /** The test has passed all checks of the archive. */
 const restores = `with the log until ${at(20)} failed`;

@@ -2,6 +2,7 @@
 
 import { expect, jest, test } from '@jest/globals';
 import { describeCloneAge, describeShortfalls } from '#model/rules/restoredCluster.ts';
+import { handler } from '../../../tasks/recovery/index.ts';
 import { stubVariable } from '../../environment.ts';
 import { at, execution, item, ms, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
@@ -11,7 +12,6 @@ const source = { bucket: 'other', sourceRecord: { table: 'etcd-etcd', cluster: '
 useLocalArchive({ RESTORE_FROM: JSON.stringify(source) });
 
 async function cloneAndReport(): Promise<readonly string[]> {
-  const { handler } = await import('../../../tasks/recovery/index.ts');
   await handler({ task: 'restoreClone', input: { execution }, state: 'Restore', redrives: 0, execution });
   return describeShortfalls((await item('dormant')) as never);
 }

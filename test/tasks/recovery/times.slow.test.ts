@@ -1,22 +1,18 @@
 /** Which times of an archive are restored, refused and listed. The parts are as 1.0 wrote them. */
 
-import { beforeAll, beforeEach, expect, test } from '@jest/globals';
+import { beforeEach, expect, test } from '@jest/globals';
 import { formatBackupDataKey } from '#model/formats/archive.ts';
 import { field } from '#storage/protobuf/wire.ts';
 import { recordKinds } from '#storage/wal/records.ts';
 import { findRestorablePeriods } from '../../../infra/cli/backups/periods.ts';
+import { getObject } from '../../../tasks/aws/objects.ts';
+import * as points from '../../../tasks/recovery/choosing/chooseState.ts';
 import { message } from '../../protobuf.ts';
 import { at, localAws, ms, record } from '../localCluster.ts';
 import { withPauses } from '../pauses.ts';
 import * as local from './localArchive.ts';
 
 local.useLocalArchive();
-let points: typeof import('../../../tasks/recovery/choosing/chooseState.ts');
-let getObject: typeof import('../../../tasks/aws/objects.ts').getObject;
-beforeAll(async () => {
-  points = await import('../../../tasks/recovery/choosing/chooseState.ts');
-  ({ getObject } = await import('../../../tasks/aws/objects.ts'));
-});
 const place = { clusterToken: 'etcd', archive: local.archive, atMs: ms(0), member: 'i-1' };
 beforeEach(async () => {
   await local.backup(8, 1);

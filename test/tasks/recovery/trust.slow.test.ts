@@ -1,5 +1,9 @@
 /** Every way to restore refuses the same states: those that may lack requested writes. */
 import { beforeEach, describe, expect, test } from '@jest/globals';
+import { handler as restoreClone } from '../../../tasks/recovery/clones/restoreClone.ts';
+import { readKeys as readKeysTask } from '../../../tasks/recovery/keys/keys.ts';
+import { handler as planRecovery } from '../../../tasks/recovery/planning/planRecovery.ts';
+import { handler as testRestoreTask } from '../../../tasks/recovery/testing/testRestore.ts';
 import { stubVariable } from '../../environment.ts';
 import { at, deny, execution, instance, member, now, one, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
@@ -13,18 +17,19 @@ beforeEach(async () => {
 
 type To = string | null;
 async function readKeys(to: To, put = true) {
-  const { readKeys } = await import('../../../tasks/recovery/keys/keys.ts');
-  return readKeys({ execution, request: { prefix: 'a', to, put } });
+  return readKeysTask({ execution, request: { prefix: 'a', to, put } });
 }
 async function recover(to: To) {
-  const { handler } = await import('../../../tasks/recovery/planning/planRecovery.ts');
-  return handler({ execution, request: { action: 'recover', to, confirm: to && 'etcd', stopped: [], dryRun: false } });
+  return planRecovery({
+    execution,
+    request: { action: 'recover', to, confirm: to && 'etcd', stopped: [], dryRun: false },
+  });
 }
 async function clone(to: To) {
   stubVariable('RESTORE_FROM', JSON.stringify({ to: to ?? undefined }));
-  return (await import('../../../tasks/recovery/clones/restoreClone.ts')).handler({ execution });
+  return restoreClone({ execution });
 }
-const testRestore = async () => (await import('../../../tasks/recovery/testing/testRestore.ts')).handler({});
+const testRestore = async () => testRestoreTask({});
 
 // The archive has the log until entry 30 at second 20.
 const further = { ...archived, last: { index: 40 }, at: at(50) };

@@ -1,11 +1,10 @@
 /** An image becomes that of all launches only after a member has run it. */
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { imagesOf } from '../../../infra/local/aws/ec2/images.ts';
+import { readImage } from '../../../tasks/aws/images.ts';
+import { acceptImage } from '../../../tasks/rotation/imageTrial.ts';
 import { imageParameter, imageRoles } from '../../../tasks/shared/imageParameters.ts';
 import { openTasksAws, type TasksAws } from '../localTasks.ts';
-
-const listInstances = jest.fn();
-jest.unstable_mockModule('../../../tasks/aws/instances.ts', () => ({ listInstances }));
 
 const [region, old, newest] = ['eu-west-1', 'ami-11111111', 'ami-22222222'];
 let aws: TasksAws;
@@ -25,9 +24,8 @@ test.each([
   ['the old image', [{ ImageId: old }], 'NoNewMember', old],
   ['an unknown image', [], 'NoNewMember', old],
 ])('a new member with %s', async (_, instances, outcome, image) => {
-  listInstances.mockResolvedValue(instances);
-  const { acceptImage } = await import('../../../tasks/rotation/imageTrial.ts');
-  const { readImage } = await import('../../../tasks/aws/images.ts');
+  const Reservations = [{ Instances: instances }];
+  jest.spyOn(aws.localAws.services.ec2.operations, 'DescribeInstances').mockReturnValue({ Reservations });
   const ended = await acceptImage(region, 'i-new', 'test').then(
     () => 'accepted',
     (error: Error) => error.name,

@@ -4,28 +4,20 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/g
 import fc from 'fast-check';
 import type { LockRecord } from '#model/record/record.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
-import type { Tasks } from '../../../tasks/operations.ts';
+import { readLock } from '../../../tasks/aws/record.ts';
 import { buildLock } from '../../../tasks/shared/decide/lock.ts';
+import { renewLease } from '../../../tasks/shared/lease.ts';
+import { releaseLock, takeLock } from '../../../tasks/shared/underLock.ts';
 import { forAll } from '../../forAll.ts';
 import { openTasksAws, type TasksAws } from '../localTasks.ts';
 
-type Task<Name extends keyof Tasks> = (input: Tasks[Name]['input']) => Promise<Tasks[Name]['output']>;
-
 let aws: TasksAws;
 let database: DynamoDBClient;
-let takeLock: Task<'takeLock'>;
-let renewLease: typeof import('../../../tasks/shared/lease.ts').renewLease;
-let readLock: typeof import('../../../tasks/aws/record.ts').readLock;
-let releaseLock: Task<'releaseLock'>;
 let cluster = 0;
 
 beforeAll(async () => {
   aws = await openTasksAws({ TABLE: 'records', REGIONS: 'eu-west-1' });
   database = new DynamoDBClient({});
-  // Clients are created with the environment at the time of the import, as in Lambda.
-  ({ takeLock, releaseLock } = await import('../../../tasks/shared/underLock.ts'));
-  ({ renewLease } = await import('../../../tasks/shared/lease.ts'));
-  ({ readLock } = await import('../../../tasks/aws/record.ts'));
 });
 afterAll(async () => {
   database.destroy();

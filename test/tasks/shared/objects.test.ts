@@ -3,15 +3,14 @@ import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { S3 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import * as objects from '../../../tasks/aws/objects.ts';
 import { openTasksAws, type TasksAws } from '../localTasks.ts';
 
 const mebibyte = 1024 ** 2;
 let aws: TasksAws;
-let objects: typeof import('../../../tasks/aws/objects.ts');
 beforeAll(async () => {
   aws = await openTasksAws({ BUCKET: 'etcd-test' });
   aws.localAws.services.s3.store.createBucket('etcd-test');
-  objects = await import('../../../tasks/aws/objects.ts');
 });
 afterAll(() => aws.close());
 

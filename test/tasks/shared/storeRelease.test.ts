@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { text } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from '@jest/globals';
 import { ownArch } from '../../../agent/clients/officialReleases.ts';
+import * as task from '../../../tasks/shared/storeRelease.ts';
 import { stubVariable, unstubVariables } from '../../environment.ts';
 import { nameArchive, useGitHub } from '../../releases/gitHub.ts';
 import { openTasksAws, type TasksAws } from '../localTasks.ts';
@@ -12,11 +13,9 @@ const bucket = 'releases-of-etcd';
 const keyOf = (arch: string, of = version) => `releases/${nameArchive(of, arch)}`;
 const gitHub = useGitHub();
 let aws: TasksAws;
-let task: typeof import('../../../tasks/shared/storeRelease.ts');
 
 beforeAll(async () => {
   aws = await openTasksAws({ BUCKET: bucket });
-  task = await import('../../../tasks/shared/storeRelease.ts');
 });
 afterAll(() => aws.close());
 

@@ -5,6 +5,7 @@ import { latestPatch } from '#model/versions/minors.ts';
 import type { Survey } from '../../../agent/protocol.ts';
 import type { UpgradeFacts } from '../../../tasks/upgrade/decide/upgradeFacts.ts';
 import { planUpgrade } from '../../../tasks/upgrade/decide/upgradePlan.ts';
+import { addObtainableReleases } from '../../../tasks/upgrade/obtainableReleases.ts';
 import type { CheckedUpgrade } from '../../../tasks/upgrade/tasks.ts';
 import { partly } from '../../partly.ts';
 import { nameArchive, storageHost, useGitHub } from '../../releases/gitHub.ts';
@@ -32,7 +33,6 @@ async function upload(version: string, arch = 'amd64', suffixes = ['', '.sha256'
 
 /** Returns the source of each release with the plan's warnings, or the refusal. */
 async function plan(version: string, input: Partial<CheckedUpgrade>, survey: Partial<Survey> = {}, records = {}) {
-  const { addObtainableReleases } = await import('../../../tasks/upgrade/obtainableReleases.ts');
   const surveys = ['i-1', 'i-2', 'i-3'].map((id) => surveyOf(id, { version }, { releases: [version], ...survey }));
   const cluster = partly<UpgradeFacts>({ surveys, groups: [], upgrade: null, bootstrap: null, lock: null, ...records });
   const request = partly<CheckedUpgrade>({ action: 'upgrade', strategy: 'inPlace', v2Keys: 'keep', ...input });

@@ -4,7 +4,11 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { type InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import { beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
+import { certify, dismiss as dismissClient } from '../../../../infra/cli/clientCertificate/actions.ts';
 import { parseClientCertificateOptions } from '../../../../infra/cli/clientCertificate/options.ts';
+import { readCertifiedClients } from '../../../../tasks/aws/authorityRecord.ts';
+import { certifyClient, signCertificates } from '../../../../tasks/certificates/index.ts';
+import { moveAuthority } from '../../../../tasks/certificates/moveAuthority.ts';
 import { replace } from '../../../agent/host/builtins.ts';
 import { stubVariable } from '../../../environment.ts';
 import { newFolder } from '../../../folders.ts';
@@ -14,20 +18,12 @@ import { at, deny, fault, held, items, localAws, lock, record, useLocalCluster }
 import { runCommand } from '../terminal.ts';
 
 useLocalCluster({ CERTIFICATE_DAYS: '7' });
-const load = async () => ({
-  ...(await import('../../../../infra/cli/clientCertificate/actions.ts')),
-  ...(await import('../../../../tasks/certificates/index.ts')),
-  ...(await import('../../../../tasks/certificates/moveAuthority.ts')),
-  ...(await import('../../../../tasks/aws/authorityRecord.ts')),
-});
-let product: Awaited<ReturnType<typeof load>>;
 let keys: readonly string[];
 let data: string;
 let out: string;
 const alias = 'arn:aws:lambda:eu-west-1:123456789012:function:etcd-etcd-client-certifier:app';
 
-beforeAll(async () => {
-  product = await load();
+beforeAll(() => {
   keys = [1, 2].map(() => localAws.services.kms.keys.create().arn);
 });
 beforeEach(() => {
@@ -40,8 +36,8 @@ beforeEach(() => {
     const { input } = command as unknown as InvokeCommand;
     const event = JSON.parse(String(input.Payload));
     const answer = await (input.FunctionName === alias
-      ? product.certifyClient(event, { invokedFunctionArn: alias })
-      : product.signCertificates(event));
+      ? certifyClient(event, { invokedFunctionArn: alias })
+      : signCertificates(event));
     return { Payload: Buffer.from(JSON.stringify(answer)) };
   });
 });
@@ -56,15 +52,15 @@ function stackWith(outputs: object, more: object = {}): void {
   fs.writeFileSync(join(data, 'endpoints.json'), content);
 }
 
-const run = (...args: string[]) => product.certify(parseClientCertificateOptions([...args, '--out', out]), 'app');
+const run = (...args: string[]) => certify(parseClientCertificateOptions([...args, '--out', out]), 'app');
 const issue = (...args: string[]) => run('--data', data, '--name', 'app', ...args);
-const dismiss = (name: string) => product.dismiss({ data }, name);
+const dismiss = (name: string) => dismissClient({ data }, name);
 const path = (name: string) => join(out, name);
 const read = (name: string) => fs.readFileSync(path(name), 'utf8');
 const certificate = () => new X509Certificate(read('app.crt'));
 const authorities = () => read('ca.crt').split(/(?<=END CERTIFICATE-----\n)/);
 const inDays = (days: number) => at(3_600 + days * 86_400);
-const clients = () => product.readCertifiedClients();
+const clients = () => readCertifiedClients();
 
 function expectUsableFiles(): void {
   expect(certificate().checkPrivateKey(createPrivateKey(read('app.key')))).toBe(true);
@@ -76,7 +72,7 @@ async function rotate(...steps: readonly ('trust' | 'sign' | 'trustOnly')[]): Pr
   stubVariable('CERTIFICATE_GENERATION', '2');
   stubVariable('CERTIFICATE_KEYS', keys.join());
   await record({ lock });
-  for (const step of steps) await product.moveAuthority({ ...held, step, generation: 2, when: 'now' });
+  for (const step of steps) await moveAuthority({ ...held, step, generation: 2, when: 'now' });
 }
 
 test('a renewal keeps the key, the lifetime and the modes, and a reader of the old file sees all of it', async () => {
@@ -206,7 +202,7 @@ test('a signer of an earlier release, which ignores --gateway, is reported', asy
   jest.mocked(LambdaClient.prototype.send).mockImplementation(async (command) => {
     const { input } = command as unknown as InvokeCommand;
     const { key } = JSON.parse(String(input.Payload));
-    return { Payload: JSON.stringify(await product.certifyClient({ key }, { invokedFunctionArn: alias })) };
+    return { Payload: JSON.stringify(await certifyClient({ key }, { invokedFunctionArn: alias })) };
   });
   await expect(run('--certifier', alias, '--gateway')).rejects.toThrow('deploy the stack');
   expect(fs.readdirSync(out)).toEqual([]);

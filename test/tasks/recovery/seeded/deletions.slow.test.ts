@@ -12,6 +12,8 @@ import { archiveMember } from '#storage/dataArchive.ts';
 import { field } from '#storage/protobuf/wire.ts';
 import { parseEntryPlace } from '#storage/wal/records.ts';
 import { exchange } from '../../../../agent/clients/http.ts';
+import { getObject } from '../../../../tasks/aws/objects.ts';
+import { handler } from '../../../../tasks/recovery/index.ts';
 import type { RestoredKeys } from '../../../../tasks/recovery/tasks.ts';
 import { stubVariable } from '../../../environment.ts';
 import { newFolder } from '../../../folders.ts';
@@ -103,8 +105,6 @@ function pickRequest(random: Random, second: number, revision: number): Request 
 }
 
 async function readDeleted(request: object) {
-  const { handler } = await import('../../../../tasks/recovery/index.ts');
-  const { getObject } = await import('../../../../tasks/aws/objects.ts');
   const run = (task: string, input: object) => handler({ task, input, state: task, redrives: 0, execution });
   const result = (await run('readKeys', { execution, request: await run('checkKeys', { request }) })) as RestoredKeys;
   const file = String(await getObject(result.object)).replaceAll(/"lease":(\d+)/g, '"lease":"$1"');

@@ -4,6 +4,8 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { expect, jest, test } from '@jest/globals';
+import { getObject } from '../../../../tasks/aws/objects.ts';
+import { readKeys } from '../../../../tasks/recovery/keys/keys.ts';
 import { currentReleases } from '../../../etcdVersions.ts';
 import { fakeOnly } from '../../../jest/time.ts';
 import { chooseSeeds, listSeeds } from '../../../seeds.ts';
@@ -13,7 +15,6 @@ import { useLocalArchive } from '../localArchive.ts';
 import { type Moment, playLateHistory } from './lateHistory.ts';
 import { type Recovered, recoverBeside } from './survivorRecovery.ts';
 import { installRelease, storeObjects } from './survivorTrials.ts';
-import { loadTasks } from './ways.ts';
 
 const temporary = useLocalArchive();
 const guaranteeMs = 5_000;
@@ -54,7 +55,6 @@ type UndoPeriod = Readonly<Record<'deletedSince' | 'deletedUntil', string>>;
 
 /** As `judgeRecovery`. After a refusal, it tries one of the times that are named for each end. */
 async function judgeUndo(moment: Moment, period: UndoPeriod, random: Random, mayRefuse = true): Promise<string> {
-  const { readKeys, getObject } = await loadTasks();
   const result = await readKeys({ execution, request: { prefix: '/app/', to: null, put: true, ...period } }).catch(
     (error: Error) => error,
   );

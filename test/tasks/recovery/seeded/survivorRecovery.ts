@@ -9,6 +9,10 @@ import { readLogState } from '#storage/wal/state.ts';
 import { logName } from '#storage/wal/writer.ts';
 import { storeMemberData } from '../../../../agent/commands/storeMemberData.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
+import { handler as check } from '../../../../tasks/recovery/cluster/checkRecovered.ts';
+import { beginRecovery } from '../../../../tasks/recovery/cluster/members.ts';
+import { handler as choose } from '../../../../tasks/recovery/cluster/storeRecoveredData.ts';
+import { handler as plan } from '../../../../tasks/recovery/planning/planRecovery.ts';
 import type { RecoveryPlan, RecoveryReport } from '../../../../tasks/recovery/tasks.ts';
 import { contextWith } from '../../../agent/commands/fakeMember.ts';
 import { newFolder } from '../../../folders.ts';
@@ -16,7 +20,7 @@ import { execution, held, instance, item, lock, member, record } from '../../loc
 import { put } from '../localArchive.ts';
 import { valuePrefix } from './clients.ts';
 import type { KeptMember } from './survivorHistory.ts';
-import { loadTasks, type Restored, startNewMember } from './ways.ts';
+import { type Restored, startNewMember } from './ways.ts';
 
 function changeFile(path: string, change: (content: Buffer) => void): void {
   const content = readFileSync(path);
@@ -88,7 +92,6 @@ async function storeAndTerminate({ name, dataDir }: Survivor, version: string): 
 
 /** @throws the failure of a task that a confirmation does not override */
 export async function recoverBeside(given: readonly Survivor[], version: string): Promise<Recovered> {
-  const { plan, beginRecovery, choose, check } = await loadTasks();
   const running: Survivor[] = [];
   for (const survivor of given) running.push(await addSurvivor(survivor, version));
   const differing = given.filter(({ condition }) => condition === 'found to differ');

@@ -15,6 +15,13 @@ import { getMethod } from '../../../../agent/clients/etcd/etcdMethods.ts';
 import { runAlone } from '../../../../agent/restore/runAlone.ts';
 import { openStored, restoreStored } from '../../../../agent/restore/storedData.ts';
 import { resolveEtcd } from '../../../../infra/local/etcd/resolve.ts';
+import { getObject, openObject } from '../../../../tasks/aws/objects.ts';
+import { handler as clone } from '../../../../tasks/recovery/clones/restoreClone.ts';
+import { handler as check } from '../../../../tasks/recovery/cluster/checkRecovered.ts';
+import { beginRecovery } from '../../../../tasks/recovery/cluster/members.ts';
+import { handler as choose } from '../../../../tasks/recovery/cluster/storeRecoveredData.ts';
+import { readKeys } from '../../../../tasks/recovery/keys/keys.ts';
+import { handler as plan } from '../../../../tasks/recovery/planning/planRecovery.ts';
 import { stubVariable } from '../../../environment.ts';
 import { execution, held, item, lock, record } from '../../localCluster.ts';
 import { type Contents, describeKeys } from './clients.ts';
@@ -22,17 +29,6 @@ import { type Contents, describeKeys } from './clients.ts';
 export interface Restored extends Contents {
   readonly warnings: readonly string[];
 }
-
-/** Tasks create their clients when they are loaded, which must follow the start of the local AWS. */
-export const loadTasks = async () => ({
-  ...(await import('../../../../tasks/aws/objects.ts')),
-  ...(await import('../../../../tasks/recovery/keys/keys.ts')),
-  ...(await import('../../../../tasks/recovery/cluster/members.ts')),
-  plan: (await import('../../../../tasks/recovery/planning/planRecovery.ts')).handler,
-  choose: (await import('../../../../tasks/recovery/cluster/storeRecoveredData.ts')).handler,
-  check: (await import('../../../../tasks/recovery/cluster/checkRecovered.ts')).handler,
-  clone: (await import('../../../../tasks/recovery/clones/restoreClone.ts')).handler,
-});
 
 /** The bucket `key` has each change under its revision of 17 bytes, and a deletion has one byte more. */
 function readDatabase(file: string): Contents {
@@ -48,7 +44,6 @@ function readDatabase(file: string): Contents {
 
 /** Loads the chosen data as a new member does. If etcd rejects it, records that as agents do, and returns null. */
 export async function startNewMember(): Promise<Restored | null> {
-  const { openObject } = await loadTasks();
   const dormant = (await item('dormant')) as DormantRecord;
   const version = dormant.data.etcdVersion;
   const member = { name: 'new', version, dataDir: join(tmpdir(), 'new-member') };
@@ -75,13 +70,11 @@ async function startWithChoice(chooseAgain: () => Promise<unknown>): Promise<Res
 
 export const ways = {
   async keys(to) {
-    const { readKeys, getObject } = await loadTasks();
     const { object, warnings = [] } = await readKeys({ execution, request: { prefix: '', to, put: false } });
     return { keys: describeKeys(JSON.parse(String(await getObject(object))).kvs), warnings };
   },
 
   async snapshot(to) {
-    const { readKeys, getObject } = await loadTasks();
     const { object, warnings = [] } = await readKeys({ execution, request: { snapshot: true, to, put: false } });
     const file = join(tmpdir(), 'snapshot.db');
     writeFileSync(file, await getObject(object));
@@ -89,7 +82,6 @@ export const ways = {
   },
 
   async recovery(to) {
-    const { plan, beginRecovery, choose, check } = await loadTasks();
     const request = { action: 'recover', to, confirm: to && 'etcd', stopped: [], dryRun: false } as const;
     const planned = await plan({ execution, request });
     await record({ lock });
@@ -100,7 +92,6 @@ export const ways = {
 
   /** It takes no revision. */
   async clone(to) {
-    const { clone } = await loadTasks();
     stubVariable('RESTORE_FROM', JSON.stringify(to === null ? {} : { to }));
     await clone({ execution });
     return startWithChoice(() => clone({ execution }));

@@ -2,10 +2,12 @@
 
 import { DynamoDB, paginateQuery } from '@aws-sdk/client-dynamodb';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
-import { afterAll, beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
+import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
 import { type AgentSettings, agentSettings } from '#model/record/clusterSettings.ts';
 import type { BootstrapRecord, LockRecord } from '#model/record/record.ts';
 import { type ClusterRecord, createRecord } from '../../../../../agent/clients/aws/record.ts';
+import { clearAccountCaches } from '../../../../../tasks/aws/clients.ts';
+import * as tasks from '../../../../../tasks/aws/record.ts';
 import { savedEnvironment } from '../../../../environment.ts';
 import { createTable } from '../tables.ts';
 import { agentOf, describeTargets } from './target.ts';
@@ -15,7 +17,6 @@ let clusters = 0;
 
 describeTargets('the cluster record', (target) => {
   let database: DynamoDB;
-  let tasks: typeof import('../../../../../tasks/aws/record.ts');
   let agent: ClusterRecord;
   let cluster: string;
   const restoreEnvironment = savedEnvironment();
@@ -31,9 +32,7 @@ describeTargets('the cluster record', (target) => {
       AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
       TABLE: TableName,
     });
-    // As in Lambda: the client reads its environment when the module is loaded, so it is loaded once per target.
-    jest.resetModules();
-    tasks = await import('../../../../../tasks/aws/record.ts');
+    clearAccountCaches();
   });
   afterAll(restoreEnvironment);
 
