@@ -44,7 +44,9 @@ export async function launchOnTrial(
   const { region } = group;
   const image = await findUntriedImage(region);
   if (image === null) return raise();
-  const resumeReplacements = await suspendReplacements(record, group);
+  const onTrial = { ...record, ...(record.current && { current: { ...record.current, trialImage: image } }) };
+  await writeOwnRecord(onTrial);
+  const resumeReplacements = await suspendReplacements(onTrial, group);
   try {
     await writeImage(region, 'launch', image);
     await raise();
@@ -73,23 +75,27 @@ async function suspendReplacements(
 }
 
 /**
- * Gives all later launches the image of a new member that is healthy. Idempotent.
- * @throws Fault `NoNewMember` if the member has another image than the newest
+ * Gives all later launches the image of a new member that is healthy. That need not be the newest one: AWS or a
+ * deployment may have named another since the launch, which the next member tries. Idempotent.
+ * @param trialImage as in `CurrentReplacement`
+ * @throws Fault `NoNewMember` if the member was meant to try an image, and has not
  */
-export async function acceptImage(region: string, member: string, who: string): Promise<void> {
-  const image = await findUntriedImage(region);
-  if (image !== null) {
-    const [instance] = await listInstances(region, { InstanceIds: [member] });
-    if (instance?.ImageId !== image)
-      throw new Fault(
-        'NoNewMember',
-        `${member} has the image ${instance?.ImageId}, because the Auto Scaling group did not launch ${image} in time: read the group's activity history`,
-      );
+export async function acceptImage(region: string, member: string, who: string, trialImage?: string): Promise<void> {
+  const proven = hasWindow() ? await readImage(region, 'proven') : null;
+  if (proven === null) return;
+  const [instance] = await listInstances(region, { InstanceIds: [member] });
+  const image = instance?.ImageId ?? proven;
+  if (image === proven && trialImage !== undefined && trialImage !== proven)
+    throw new Fault(
+      'NoNewMember',
+      `${member} has the image ${instance?.ImageId}, because the Auto Scaling group did not launch ${trialImage} in time: read the group's activity history`,
+    );
+  if (image !== proven) {
     await writeImage(region, 'proven', image);
     const what = `image ${image} accepted for all launches in ${region}`;
     await audit({ at: new Date().toISOString(), who, what, why: `${member} is a healthy member with it` }, image);
   }
-  if (hasWindow()) await launchProven(region);
+  await launchProven(region);
 }
 
 /** Returns a handler that first takes back the image of a trial whose task has crashed. */

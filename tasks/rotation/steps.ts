@@ -100,7 +100,7 @@ export const terminateInstance: Handler<'terminateInstance'> = async (input) => 
   const staying = stayingIds([group]);
   if (staying.includes(old) && !staying.includes(newMember))
     throw new Fault('NoNewMember', `${old} was not terminated, because its replacement ${newMember} is terminating`);
-  if (record.newImage) await acceptImage(group.region, newMember, execution);
+  if (record.newImage) await acceptImage(group.region, newMember, execution, record.current?.trialImage);
   if (current !== null) await writeOwnRecord(withCurrent(record, current));
   if (old !== input.old)
     await renewLease(input, ({ step, ...lock }) => ({ ...lock, ...(step && { step: { ...step, instanceId: old } }) }));

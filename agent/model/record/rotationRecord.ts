@@ -60,6 +60,8 @@ export interface CurrentReplacement {
   readonly alternatives?: readonly string[];
   /** The old member is sick, and leaves before the new one joins. */
   readonly leavesFirst?: true;
+  /** Id of the unproven image that the new member is meant to have. */
+  readonly trialImage?: string;
   /** ISO 8601 */
   readonly beganAt: string;
 }

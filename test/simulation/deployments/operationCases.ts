@@ -8,7 +8,7 @@ import {
 } from '../../cluster/support/cluster.ts';
 import { entered, rotate, rotateAuthority } from '../../cluster/support/executions.ts';
 import { copyWithBrokenResource } from '../../cluster/support/failingDeployment.ts';
-import { publishImage } from '../../cluster/support/maintenance.ts';
+import { publishImage, runningImages } from '../../cluster/support/maintenance.ts';
 import { firstRelease } from './plan.ts';
 
 const options: TestClusterOptions = { members: 3, etcd: firstRelease, tls: true };
@@ -38,5 +38,19 @@ test("a window's rotation outlasts the removal of the window, and refuses a new 
   const { assembly } = await prepareTestCluster({ ...options, members: [3, 0] });
   await expect(cluster.localAws.deploy(assembly)).rejects.toThrow(/Preflight.*RotateInstances.*region/);
   await succeeds(cluster.ended(execution));
+  await cluster.close();
+});
+
+test('a rotation continues with the image that a deployment names during its trial', async () => {
+  const settings = { maintenanceWindow: 'sun 03:00-05:00' };
+  const cluster = await createdCluster({ ...options, settings });
+  const [first, second] = [publishImage(cluster.localAws), publishImage(cluster.localAws, { kernel: '6.12' })];
+  const image = '/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-6.12-x86_64';
+  const { assembly } = await prepareTestCluster({ ...options, settings: { ...settings, image } });
+  const execution = await rotate(cluster, { reason: 'new image', newImage: true });
+  await entered(cluster, execution, 'Wait until a new member has joined');
+  await cluster.localAws.deploy(assembly);
+  await succeeds(cluster.ended(execution));
+  expect(runningImages(cluster).toSorted()).toEqual([first, second, second].toSorted());
   await cluster.close();
 });

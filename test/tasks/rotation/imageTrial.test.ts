@@ -6,13 +6,13 @@ import { acceptImage } from '../../../tasks/rotation/imageTrial.ts';
 import { imageParameter, imageRoles } from '../../../tasks/shared/imageParameters.ts';
 import { openTasksAws, type TasksAws } from '../localTasks.ts';
 
-const [region, old, newest] = ['eu-west-1', 'ami-11111111', 'ami-22222222'];
+const [region, old, superseded, newest] = ['eu-west-1', 'ami-11111111', 'ami-22222222', 'ami-33333333'];
 let aws: TasksAws;
 beforeEach(async () => {
   const MAINTENANCE = JSON.stringify({ window: 'sun 03:00-05:00', imageSources: ['/newest'] });
   aws = await openTasksAws({ CLUSTER: 'etcd', TABLE: 'etcd-etcd', REGIONS: region, MAINTENANCE });
   const { context, services } = aws.localAws;
-  for (const ImageId of [old, newest])
+  for (const ImageId of [old, superseded, newest])
     imagesOf(context).put(ImageId, { ImageId, Architecture: 'x86_64', CreationDate: '2026-01-01T00:00:00Z' });
   services.ssm.parameters.put('/newest', 'String', newest, true);
   for (const role of imageRoles) services.ssm.parameters.put(imageParameter('etcd', role), 'String', old, true);
@@ -20,13 +20,15 @@ beforeEach(async () => {
 afterEach(() => aws.close());
 
 test.each([
-  ['the newest image', [{ ImageId: newest }], 'accepted', newest],
-  ['the old image', [{ ImageId: old }], 'NoNewMember', old],
-  ['an unknown image', [], 'NoNewMember', old],
-])('a new member with %s', async (_, instances, outcome, image) => {
+  ['the newest image', [{ ImageId: newest }], newest, 'accepted', newest],
+  ['the image that was the newest at its launch', [{ ImageId: superseded }], superseded, 'accepted', superseded],
+  ['the old image, which was the newest at its launch', [{ ImageId: old }], undefined, 'accepted', old],
+  ['the old image', [{ ImageId: old }], newest, 'NoNewMember', old],
+  ['an unknown image', [], newest, 'NoNewMember', old],
+])('a new member with %s', async (_, instances, trialImage, outcome, image) => {
   const Reservations = [{ Instances: instances }];
   jest.spyOn(aws.localAws.services.ec2.operations, 'DescribeInstances').mockReturnValue({ Reservations });
-  const ended = await acceptImage(region, 'i-new', 'test').then(
+  const ended = await acceptImage(region, 'i-new', 'test', trialImage).then(
     () => 'accepted',
     (error: Error) => error.name,
   );
