@@ -115,9 +115,13 @@ function findLoadBalancer({ wanted, settings: { loadBalancer } }: AddressFacts):
 }
 
 /** Only a migration to TLS gives clients this port. */
-function findBesidePort({ old, wanted, transport }: AddressFacts): Ending | null {
+function findBesidePort({ old, wanted, transport, adoption }: AddressFacts): Ending | null {
   if (transport === null || transport.settled === 'plain' || !wanted.ClientPorts) return null;
-  if (!isListed(besidePort, old.ClientPorts) || isListed(besidePort, wanted.ClientPorts)) return null;
+  // An adoption writes the item too, for a cluster that had TLS all along.
+  if (adoption !== null && adoption.beganAt === transport.beganAt) return null;
+  // The template of an earlier release shows only one of the reasons for which it has opened the port.
+  const wasOpen = old.ClientPorts === undefined ? old.Adoption !== undefined : isListed(besidePort, old.ClientPorts);
+  if (!wasOpen || isListed(besidePort, wanted.ClientPorts)) return null;
   return {
     address: `port-${besidePort}`,
     harm: `close port ${besidePort}, which clients may use since the migration to TLS`,

@@ -23,6 +23,11 @@ function judge(running: Running, change: AddressProperties): readonly string[] {
 const migrateTo = (settled: TransportRecord['settled']): Running => ({ transport: { settled } as TransportRecord });
 const balanced = { settings: { loadBalancer: { dnsName: 'lb.example', targetGroupArn: 'arn' } } };
 const twoPorts = { old: { ClientPorts: '2379,2381' } };
+const adoptWithTlsSince = (beganAt: string): Running => ({
+  ...twoPorts,
+  adoption: { phase: 'adopted', beganAt: 'the adoption' } as AdoptionRecord,
+  transport: { settled: 'tls', beganAt } as TransportRecord,
+});
 const users = { patroni: { gateway: true } };
 const legacyNames = { domain: 'old.example', hostedZoneId: 'ZOLD' };
 const adopted = { settings: { legacyNames }, adoption: { phase: 'adopted', hasSwitched: true } as AdoptionRecord };
@@ -37,6 +42,8 @@ test.each<[string, Running, AddressProperties]>([
   ['http after the migration', { ...migrateTo('tls'), old: { Tls: 'true' } }, { Tls: 'false' }],
   ['no load balancer', balanced, { LoadBalancer: 'false' }],
   ['closing the port of the migration', { ...migrateTo('tls'), ...twoPorts }, { ClientPorts: '2379' }],
+  ['closing it in an adopted cluster', adoptWithTlsSince('a migration'), { ClientPorts: '2379' }],
+  ['closing it after an earlier release', { ...migrateTo('tls'), old: { Adoption: '{}' } }, { ClientPorts: '2379' }],
   ['moving the gateway', { ...migrateTo('tls'), settings: { users } }, { SeparateHttpPort: 'true' }],
   [
     'moving it back',
@@ -76,6 +83,7 @@ test.each<[string, Running, AddressProperties]>([
   ['an outdated tls after an earlier release', migrateTo('tls'), { Tls: 'false', ClientPorts: '2379' }],
   ['a template that is silent about the load balancer', balanced, {}],
   ['closing a port that never served', twoPorts, { ClientPorts: '2379' }],
+  ['closing that of a cluster that was adopted with TLS', adoptWithTlsSince('the adoption'), { ClientPorts: '2379' }],
   ['moving a gateway without users', migrateTo('tls'), { SeparateHttpPort: 'true' }],
   ['separateHttpPort without TLS', { settings: { users } }, { SeparateHttpPort: 'true' }],
   ['the same old names', adopted, { Adoption: JSON.stringify({ legacyNames }) }],
