@@ -19,7 +19,7 @@ import type { CustomResourceEvent } from './respond.ts';
 type Properties = CustomResourceEvent['ResourceProperties'];
 
 /** Returns null while the lock is free. */
-async function readOperation(): Promise<Operation | null> {
+export async function readOperation(): Promise<Operation | null> {
   const lock = await find('lock');
   if (lock?.holder === undefined || isLapsedDrill(lock, Date.now())) return null;
   const { holder, purpose = 'an operation' } = lock;

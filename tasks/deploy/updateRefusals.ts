@@ -9,11 +9,12 @@ import { rollsBack } from '../aws/stacks.ts';
 import { listAddressRefusals } from './decide/addressChange.ts';
 import { adoptionChangeRefusal } from './decide/adoptionDeployment.ts';
 import { rollbackRefusal } from './decide/groupSizes.ts';
+import { whyAdoptIsNeeded } from './decide/operationConflicts.ts';
 import { placementOf, placementRefusal } from './decide/placementChange.ts';
 import { droppedRegions, regionsRefusal } from './decide/regionsDeployment.ts';
 import { whyStageDiffers } from './decide/stageChange.ts';
 import { loweredVolumeRefusal } from './decide/volumeChange.ts';
-import { listOperationConflicts } from './operationConflicts.ts';
+import { listOperationConflicts, readOperation } from './operationConflicts.ts';
 import type { CustomResourceEvent } from './respond.ts';
 
 type Properties = CustomResourceEvent['ResourceProperties'];
@@ -80,7 +81,8 @@ async function whyAdoptionIsDisturbed({
 }: CustomResourceEvent): Promise<string | null> {
   const [before, after] = [OldResourceProperties, ResourceProperties].map((one) => JSON.parse(one?.Adoption ?? '{}'));
   const refusal = adoptionChangeRefusal(before, after);
-  return refusal !== null && isUnderWay(await readAdoption()) ? refusal : null;
+  if (refusal === null || isUnderWay(await readAdoption())) return refusal;
+  return after.adopt === undefined ? whyAdoptIsNeeded(await readOperation()) : null;
 }
 
 async function whyVolumeIsTooSmall({

@@ -52,6 +52,11 @@ export function whyRegionsConflict(operation: Operation, isRunning: boolean): st
   return conflicts ? describeConflict(operation, 'adds or removes a region') : null;
 }
 
+/** AdoptCluster exists only with the setting `adopt`. It also holds the lock before the first phase, and after the last. */
+export function whyAdoptIsNeeded(operation: Operation | null): string | null {
+  return operation?.purpose === 'AdoptCluster' ? describeConflict(operation, 'removes adopt') : null;
+}
+
 function describeConflict({ purpose }: Operation, change: string): string {
   return `${purpose} holds the operation lock, and the deployment ${change}. Deploy without that change, or after the operation has ended. If it has halted, etcd-appliance status shows how to end it`;
 }
