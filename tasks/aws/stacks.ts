@@ -2,9 +2,11 @@
 import {
   CloudFormationClient,
   DescribeStacksCommand,
+  paginateListStackResources,
   UpdateTerminationProtectionCommand,
 } from '@aws-sdk/client-cloudformation';
 import { inOwnRegion } from './clients.ts';
+import { listed } from './pages.ts';
 
 const client = inOwnRegion(() => new CloudFormationClient({}));
 
@@ -21,6 +23,17 @@ export async function stackStatus(StackName: string): Promise<string> {
 export async function rollsBack(StackName: string): Promise<boolean> {
   const { Stacks } = await client().send(new DescribeStacksCommand({ StackName }));
   return Stacks?.[0]?.DisableRollback !== true;
+}
+
+/** Returns an output of the stack's last completed deployment; undefined if CloudFormation reports none. */
+export async function readOutput(StackName: string, key: string): Promise<string | undefined> {
+  const { Stacks } = await client().send(new DescribeStacksCommand({ StackName }));
+  return Stacks?.[0]?.Outputs?.find(({ OutputKey }) => OutputKey === key)?.OutputValue;
+}
+
+export function listLogicalIds(StackName: string): Promise<readonly string[]> {
+  const pages = paginateListStackResources({ client: client() }, { StackName });
+  return listed(pages, (page) => page.StackResourceSummaries?.flatMap((one) => one.LogicalResourceId ?? []));
 }
 
 /** Returns whether an update is being rolled back, or still can be. */

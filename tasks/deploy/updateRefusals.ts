@@ -5,14 +5,14 @@ import { environment } from '../aws/environment.ts';
 import { findGroup } from '../aws/group.ts';
 import { placedInstances } from '../aws/instanceTypes.ts';
 import { findSettings, readAdoption, readBackup, readBootstrap, readSettings, readTransport } from '../aws/record.ts';
-import { rollsBack } from '../aws/stacks.ts';
+import { listLogicalIds, readOutput, rollsBack } from '../aws/stacks.ts';
 import { listAddressRefusals } from './decide/addressChange.ts';
 import { adoptionChangeRefusal } from './decide/adoptionDeployment.ts';
 import { rollbackRefusal } from './decide/groupSizes.ts';
 import { whyAdoptIsNeeded } from './decide/operationConflicts.ts';
 import { placementOf, placementRefusal } from './decide/placementChange.ts';
 import { droppedRegions, regionsRefusal } from './decide/regionsDeployment.ts';
-import { whyStageDiffers } from './decide/stageChange.ts';
+import { whyRuleIsRenamed, whyStageDiffers } from './decide/stageChange.ts';
 import { loweredVolumeRefusal } from './decide/volumeChange.ts';
 import { listOperationConflicts, readOperation } from './operationConflicts.ts';
 import type { CustomResourceEvent } from './respond.ts';
@@ -22,14 +22,14 @@ type Properties = CustomResourceEvent['ResourceProperties'];
 export type Refusals = readonly (string | null)[];
 
 export async function refusalsOfUpdate(region: string, event: CustomResourceEvent): Promise<Refusals> {
-  const ofStage = await readStageRefusal(event.OldResourceProperties ?? {}, event.ResourceProperties);
+  const ofStage = await readStageRefusal(event);
   // The other refusals would advise a second stage on how to change a cluster that is not its own.
   if (ofStage !== null) return [ofStage];
   return [
     await whyRegionIsNeeded(event.ResourceProperties),
     ...(await refusalsOfPlacement(region, event.OldResourceProperties ?? {}, event.ResourceProperties)),
     await whyAdoptionIsDisturbed(event),
-    ...(await readAddressRefusals(event.OldResourceProperties ?? {}, event.ResourceProperties)),
+    ...(await readAddressRefusals(event)),
     await whyVolumeIsTooSmall(event),
     await whyRollbackIsUnsafe(region, event),
     ...(await listOperationConflicts(region, event)),
@@ -61,18 +61,25 @@ async function refusalsOfPlacement(region: string, old: Properties, wanted: Prop
   ];
 }
 
-async function readStageRefusal(old: Properties, { Stages, Regions }: Properties): Promise<string | null> {
+async function readStageRefusal(event: CustomResourceEvent): Promise<string | null> {
+  const { Stages, Regions, PeerRule } = event.ResourceProperties;
   // Without a change, the second region's deployment must not depend on the table in the home region.
-  if (Stages === undefined || (!Regions && Stages === old.Stages)) return null;
-  return whyStageDiffers((await findSettings())?.stages, JSON.parse(Stages));
+  if (Stages === undefined || (!Regions && Stages === event.OldResourceProperties?.Stages)) return null;
+  const recorded = (await findSettings())?.stages;
+  if (recorded !== undefined) return whyStageDiffers(recorded, JSON.parse(Stages));
+  return PeerRule ? whyRuleIsRenamed(await listLogicalIds(event.StackId), PeerRule, JSON.parse(Stages)) : null;
 }
 
 /** Only the home region judges the addresses. A cluster that is switched off has them too. */
-async function readAddressRefusals(old: Properties, wanted: Properties): Promise<Refusals> {
+async function readAddressRefusals(event: CustomResourceEvent): Promise<Refusals> {
+  const { OldResourceProperties: old = {}, ResourceProperties: wanted, StackId } = event;
   const settings = wanted.Regions && wanted.HostedZoneName ? await readSettings() : null;
   if (settings === null) return [];
   const [bootstrap, transport, adoption] = await Promise.all([readBootstrap(), readTransport(), readAdoption()]);
-  return listAddressRefusals({ old, wanted, settings, bootstrap, transport, adoption });
+  // Before 1.3, only this output shows the setting `tls`.
+  const endpoints = old.Tls === undefined ? await readOutput(StackId, 'ClientEndpoints') : undefined;
+  const published = { ...old, ...(endpoints && { Tls: String(endpoints.startsWith('https:')) }) };
+  return listAddressRefusals({ old: published, wanted, settings, bootstrap, transport, adoption });
 }
 
 async function whyAdoptionIsDisturbed({

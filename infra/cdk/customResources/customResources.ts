@@ -86,8 +86,9 @@ export function createCustomResources(
 /**
  * Returns the permission to disable the protection of a stack whose creation failed, so that the next deployment can
  * delete it.
+ * @param more other actions on the stack, for which the role has no room in a statement of their own
  */
-export function unprotecting(scope: Stack): Grant {
-  const actions = ['cloudformation:DescribeStacks', 'cloudformation:UpdateTerminationProtection'];
+export function unprotecting(scope: Stack, ...more: string[]): Grant {
+  const actions = ['cloudformation:DescribeStacks', 'cloudformation:UpdateTerminationProtection', ...more];
   return allowing({ actions, resources: [scope.stackId] });
 }

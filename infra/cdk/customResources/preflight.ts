@@ -2,8 +2,9 @@
  * Checks a deployment before CloudFormation changes any other resource, and chooses the instance type and the zones.
  */
 import { type ArnComponents, CfnResource, type Stack } from 'aws-cdk-lib';
-import type { ISubnet } from 'aws-cdk-lib/aws-ec2';
+import { CfnSecurityGroupIngress, type ISubnet } from 'aws-cdk-lib/aws-ec2';
 import type { IConstruct } from 'constructs';
+import { peerPort } from '#model/dns/addresses.ts';
 import type { AddressProperties } from '../../../tasks/deploy/decide/addressChange.ts';
 import { bucketName, memberRoleName, tableName } from '../names.ts';
 import { allowing, type Grant, joined, onAnything, type Resources } from '../operations/grants.ts';
@@ -34,10 +35,10 @@ export interface Preflight {
   /** Names of the availability zones of a new VPC. */
   readonly zones: readonly string[];
   /**
-   * Uses subnets of an existing VPC. All their zones must offer the instance type, and no member may run elsewhere in
-   * the VPC.
+   * Checks that the rule between the members keeps its logical id. In an existing VPC, the zones of all subnets must
+   * offer the instance type, and no member may run elsewhere.
    */
-  useSubnets(subnets: readonly ISubnet[]): void;
+  useNetwork(network: { readonly subnets: readonly ISubnet[]; readonly securityGroup: IConstruct }): void;
   /**
    * Makes the home region's preflight check the second region too.
    * @param other preflight of that region
@@ -116,7 +117,7 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
       ...(isHome ? [allowing({ actions: ['lambda:UpdateFunctionConfiguration'], resources: [functionArn] })] : []),
       ofNames(scope, names),
       ...(isHome && settings.regions !== undefined ? [readingOther(scope, cluster, settings.regions[1])] : []),
-      unprotecting(scope),
+      unprotecting(scope, 'cloudformation:ListStackResources'),
     ),
   });
   const set = (name: string, value: string) => {
@@ -128,7 +129,11 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
     instanceType: resource.getAtt('InstanceType').toString(),
     membersBefore: resource.getAtt('MembersBefore').toString(),
     zones: Array.from({ length: place.zones }, (_, index) => resource.getAtt(`Zone${index + 1}`).toString()),
-    useSubnets(subnets) {
+    useNetwork({ subnets, securityGroup }) {
+      for (const rule of securityGroup.node.children)
+        if (rule instanceof CfnSecurityGroupIngress && rule.toPort === peerPort && rule.sourceSecurityGroupId)
+          resource.addPropertyOverride('PeerRule', rule.logicalId);
+      if (place.vpcId === undefined) return;
       const zones = new Set(subnets.map(({ availabilityZone }) => availabilityZone));
       set('Zones', [...zones].join());
       set('SubnetIds', subnets.map(({ subnetId }) => subnetId).join());

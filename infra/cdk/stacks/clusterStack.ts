@@ -67,7 +67,7 @@ export class ClusterStack extends RegionStack {
 
     const network = createNetwork(this, settings, home, props.given);
     this.network = network;
-    if (home.vpcId !== undefined) this.preflight.useSubnets(network.subnets);
+    this.preflight.useNetwork(network);
     const hostedZone = createHostedZone(this, network.vpc, settings);
     const table = createRecordTable(this, settings);
     const bucket = createBucket(this, settings);

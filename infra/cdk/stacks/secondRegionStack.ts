@@ -31,7 +31,7 @@ export class SecondRegionStack extends RegionStack {
     super(scope, id, second, { ...props, description });
 
     this.network = createNetwork(this, settings, second);
-    if (second.vpcId !== undefined) this.preflight.useSubnets(this.network.subnets);
+    this.preflight.useNetwork(this.network);
     const resources = this.atHome;
     const { sha256 } = bundles.agent;
     const registration = registerVpc(this, this.customResources, {

@@ -1,20 +1,39 @@
 /** Refuses a deployment from another stage of the CDK app than the one that has deployed the stack. Pure. */
 
 const page = 'docs/settings.md#stages';
+const harm = 'would rename the rules that connect the members, and CloudFormation could revoke them';
 
 /**
  * Returns the reason with the ways out, or null.
- * @param before `stages` of the cluster's settings. Undefined: unknown
+ * @param before `stages` of the cluster's settings
  * @param after those of the deployment
  */
-export function whyStageDiffers(before: readonly string[] | undefined, after: readonly string[]): string | null {
-  if (before === undefined) return null;
+export function whyStageDiffers(before: readonly string[], after: readonly string[]): string | null {
   const [owner = '', deployer = ''] = [before.at(-1), after.at(-1)];
   if (after[0] === before[0] && after.includes(owner)) return null;
-  const harm = 'would rename the rules that connect the members, and CloudFormation could revoke them';
   if (owner === deployer)
     return `this deployment ${harm}: set the construct's formerStages to ${JSON.stringify(before.slice(0, -1))} (${page})`;
-  return `${describeStage(owner)} has deployed this cluster, but this deployment is from ${describeStage(deployer)}. For a second cluster, set cluster to another name. A move of the construct ${harm}: to keep them, set its formerStages to ${JSON.stringify(before)} (${page})`;
+  return describeClash(describeStage(owner), deployer, JSON.stringify(before));
+}
+
+/**
+ * Does the same for a stack of 1.2 or earlier, whose stage shows only in the logical ids of its rules.
+ * @param logicalIds of the stack's resources
+ * @param peerRule logical id of the rule between the members in the deployment's template
+ */
+export function whyRuleIsRenamed(
+  logicalIds: readonly string[],
+  peerRule: string,
+  stages: readonly string[],
+): string | null {
+  const rule = logicalIds.find((id) => /^MemberSecurityGroupfrom\w*MemberSecurityGroup/.test(id));
+  if (rule === undefined || logicalIds.includes(peerRule)) return null;
+  const owner = `the stage whose path follows "from" in the logical id ${rule}`;
+  return describeClash(owner, stages.at(-1) ?? '', 'a list with that path, or to [""] if there is none');
+}
+
+function describeClash(owner: string, deployer: string, formerStages: string): string {
+  return `${owner} has deployed this cluster, but this deployment is from ${describeStage(deployer)}. For a second cluster, set cluster to another name. A move of the construct ${harm}: to keep them, set its formerStages to ${formerStages} (${page})`;
 }
 
 function describeStage(path: string): string {

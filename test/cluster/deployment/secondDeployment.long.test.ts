@@ -70,6 +70,11 @@ describe.each([
     await expectRefusal(() => deploy({ hostedZone: { name, id, retain: true } }), '"retain": true');
   });
 
+  test('refuses another stage and another scheme in its first update', async () => {
+    await expectRefusal(() => deploy({}, 'Staging'), 'formerStages');
+    await expectRefusal(() => deploy({ tls: false }), 'only https');
+  });
+
   test('without a rollback, refuses a repetition too, and accepts the return', async () => {
     await deploy({});
     for (const _attempt of [1, 2]) await expect(deploy({ tls: false }, '', true)).rejects.toThrow('only https');

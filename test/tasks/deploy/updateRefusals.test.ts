@@ -1,7 +1,7 @@
 /** Refusals for which the preflight has to read more than the two templates. */
 import { expect, test } from '@jest/globals';
 import { refusalsOfUpdate } from '../../../tasks/deploy/updateRefusals.ts';
-import { answer, eventOf, home, recordWith, useScriptedAws } from '../scriptedAws.ts';
+import { answer, awsError, eventOf, home, recordWith, useScriptedAws } from '../scriptedAws.ts';
 
 useScriptedAws();
 
@@ -25,3 +25,32 @@ test.each([
   answer(recordWith({ ...items, lock: { holder: 'execution', purpose: 'RollingUpgrade' } }));
   expect(await readRefusals(adopt('old'), {})).toBe('');
 });
+
+test('a stack that has not recorded its stage refuses other rules between its members', async () => {
+  const nameRule = (stage: string) => `MemberSecurityGroupfrom${stage}etcdetcdMemberSecurityGroup23792380`;
+  const deployFrom = (stage: string) => readRefusals({}, { Stages: `["${stage}"]`, PeerRule: nameRule(stage) });
+  const lastPage = { StackResourceSummaries: [{ LogicalResourceId: nameRule('Production') }] };
+  answer({ ListStackResources: [{ NextToken: 'next' }, lastPage] });
+  expect(await deployFrom('Staging')).toMatch(/Production.*Staging.*formerStages/);
+  expect(await deployFrom('Production')).toBe('');
+
+  answer({ ListStackResources: awsError('InternalFailure') });
+  await expect(deployFrom('Staging')).rejects.toThrow('refused by AWS');
+});
+
+test.each([
+  ['https://endpoint', /only https/],
+  ['http://endpoint', /^$/],
+  [undefined, /^$/],
+])(
+  'over an earlier release with the output %s, tls: false is refused only as a change',
+  async (OutputValue, refusal) => {
+    const old = { Regions: home, HostedZoneName: 'etcd.internal' };
+    const settings = { hostedZone: { id: 'Z1', name: 'etcd.internal' } };
+    answer({
+      ...recordWith({ settings, bootstrap: { members: [{ peerUrl: 'https://member' }] } }),
+      DescribeStacks: { Stacks: [{ Outputs: [{ OutputKey: 'ClientEndpoints', OutputValue }] }] },
+    });
+    expect(await readRefusals(old, { ...old, Tls: 'false' })).toMatch(refusal);
+  },
+);

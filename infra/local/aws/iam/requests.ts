@@ -35,7 +35,7 @@ const stackArn = ({ StackName = '*' }: StackInput, facts: Facts) =>
 const actions: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   autoscaling: autoscalingActions,
   cloudformation: {
-    ...onResource('cloudformation', stackArn, 'UpdateTerminationProtection'),
+    ...onResource('cloudformation', stackArn, 'ListStackResources', 'UpdateTerminationProtection'),
     // Without a name, it also needs the permission to list (API reference: DescribeStacks).
     DescribeStacks: (input: StackInput, facts) => [
       on('cloudformation:DescribeStacks', stackArn(input, facts)),

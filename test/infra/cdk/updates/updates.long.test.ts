@@ -203,4 +203,11 @@ describe.each([
       [],
     );
   });
+
+  test('refuses another stage, unless that keeps the rules', async () => {
+    const from = synthesizeRelease(commit, {}, 'Production');
+    const moveWith = async (props: object) => judge(from, synthesize(props, 'Live'), await create(from));
+    expect((await moveWith({})).refusal).toContain('formerStages');
+    expect(await moveWith({ formerStages: ['Production'] })).toMatchObject({ replaced: [], refusal: null });
+  });
 });

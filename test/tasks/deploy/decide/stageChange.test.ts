@@ -15,7 +15,3 @@ test.each([
   expect(advised).toBeDefined();
   expect(whyStageDiffers(before, [...JSON.parse(advised ?? ''), after.at(-1)])).toBeNull();
 });
-
-test('a cluster of an earlier release passes, because its stage is unknown', () => {
-  expect(whyStageDiffers(undefined, ['Production'])).toBeNull();
-});
