@@ -5,9 +5,9 @@ import { createServer as http2Server } from 'node:http2';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import { type TlsOptions, createServer as tlsServer } from 'node:tls';
+import { deadlines } from '../fakes/builtins.ts';
+import { requestOf, responseOf } from '../fakes/grpcAsJson.ts';
 import { onTestFinished } from '../jest/lifecycle.ts';
-import { requestOf, responseOf } from './clients/etcd/grpcAsJson.ts';
-import { deadlines } from './host/builtins.ts';
 
 /** Returns the body of the response, or throws etcd's error, whose `cause` can be a status. @param path without the gateway's prefix */
 type Answer = (path: string, body: Record<string, unknown>, call: Call) => object | string;

@@ -11,12 +11,12 @@ import {
 } from '../../../agent/commands/adoption.ts';
 import { type AdoptionContext, requireAdoption } from '../../../agent/commands/adoptionContext.ts';
 import { inOrder } from '../../../infra/local/aws/route53/zones.ts';
+import { resultAfter, useTimersWithSleep } from '../../fakes/time.ts';
 import { partly } from '../../partly.ts';
 import { slowRoute53 } from '../duties/dns/slowRoute53.ts';
 import { interventionsWith } from '../duties/interventionsWith.ts';
 import { noView } from '../duties/trace.ts';
 import { knownMember } from '../model/members.ts';
-import { resultAfter, useTimersWithSleep } from '../timersWithSleep.ts';
 import { failing } from './fakeMember.ts';
 
 beforeEach(useTimersWithSleep);

@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { awaitClusterVersion, takeRaftSnapshot } from '../../../agent/commands/clusterVersion.ts';
+import { useTimersWithSleep } from '../../fakes/time.ts';
 import { type Answers, fakeEtcd } from '../etcdStub.ts';
-import { useTimersWithSleep } from '../timersWithSleep.ts';
 import { contextWith, putSnapshot, versionOf } from './fakeMember.ts';
 import { inFakeTime, startMs } from './fakeTime.ts';
 

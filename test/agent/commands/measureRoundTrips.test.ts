@@ -4,8 +4,8 @@ import net from 'node:net';
 import tls from 'node:tls';
 import { expect, jest, test } from '@jest/globals';
 import { measureRoundTrips } from '../../../agent/commands/measureRoundTrips.ts';
-import { replace } from '../host/builtins.ts';
-import { useTimersWithSleep } from '../timersWithSleep.ts';
+import { replace } from '../../fakes/builtins.ts';
+import { useTimersWithSleep } from '../../fakes/time.ts';
 
 /** Returns the milliseconds until a port responds, which takes two round trips; null if there is no route. */
 type Network = (address: string, port: number) => number | null;

@@ -1,8 +1,8 @@
 import { fail } from 'node:assert';
 import { expect, test } from '@jest/globals';
 import { observeOldMembers } from '../../../agent/commands/observeOldMembers.ts';
+import { deadlines } from '../../fakes/builtins.ts';
 import { startEtcdStub } from '../etcdStub.ts';
-import { deadlines } from '../host/builtins.ts';
 import { knownMember } from '../model/members.ts';
 import { contextWith } from './fakeMember.ts';
 import { inFakeTime } from './fakeTime.ts';

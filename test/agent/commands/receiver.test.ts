@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { createCommands } from '../../../agent/commands/index.ts';
 import { encodeCommand } from '../../../agent/protocol.ts';
+import { replace } from '../../fakes/builtins.ts';
 import { newFolder } from '../../folders.ts';
 import { partly } from '../../partly.ts';
-import { replace } from '../host/builtins.ts';
 import { healthyMember } from '../model/members.ts';
 import { contextWith } from './fakeMember.ts';
 

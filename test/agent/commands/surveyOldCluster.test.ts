@@ -3,12 +3,12 @@ import dns from 'node:dns';
 import { beforeEach, expect, jest, test } from '@jest/globals';
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import { surveyOldCluster } from '../../../agent/commands/surveyOldCluster.ts';
+import { deadlines, replace } from '../../fakes/builtins.ts';
+import { useTimersWithSleep } from '../../fakes/time.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { createTestAuthority } from '../../tasks/certificates/testAuthority.ts';
 import { listing } from '../clients/aws/listings.ts';
 import { startEtcdStub } from '../etcdStub.ts';
-import { deadlines, replace } from '../host/builtins.ts';
-import { useTimersWithSleep } from '../timersWithSleep.ts';
 import { contextWith, failing } from './fakeMember.ts';
 
 beforeEach(useTimersWithSleep);

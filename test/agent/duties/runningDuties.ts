@@ -9,12 +9,12 @@ import type { ReconcileFacts } from '../../../agent/duties/ground/services/dns.t
 import { startDuties } from '../../../agent/duties/table.ts';
 import { sendProgrammingErrorsTo } from '../../../agent/host/errors.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
+import { answerRequests } from '../../fakes/builtins.ts';
+import { useTimersWithSleep } from '../../fakes/time.ts';
 import { newFolder } from '../../folders.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import type { Partly } from '../../partly.ts';
-import { answerRequests } from '../host/builtins.ts';
 import { healthyMember, knownMember } from '../model/members.ts';
-import { useTimersWithSleep } from '../timersWithSleep.ts';
 import { awsAnswering, contextWith } from './context.ts';
 import { forgetfulAgreements } from './forgetfulAgreements.ts';
 import { volumeWithSpace } from './volumeWithSpace.ts';

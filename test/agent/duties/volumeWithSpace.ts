@@ -1,5 +1,5 @@
 import fs from 'node:fs';
-import { replace } from '../host/builtins.ts';
+import { replace } from '../../fakes/builtins.ts';
 
 /** Makes every volume report this many free MiB until the test ends. */
 export function volumeWithSpace(mebibytes: () => number): void {

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from '@jest/globals';
 import { createCopies } from '../../../agent/host/copies.ts';
 import { type Layout, layoutBelow } from '../../../agent/host/layout.ts';
+import { replace } from '../../fakes/builtins.ts';
 import { newFolder } from '../../folders.ts';
-import { replace } from './builtins.ts';
 
 let layout: Layout;
 

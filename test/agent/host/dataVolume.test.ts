@@ -4,9 +4,9 @@ import fs from 'node:fs';
 import { expect, jest, test } from '@jest/globals';
 import { createDataVolume, requireVolumeFor } from '../../../agent/host/dataVolume.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
+import { replace } from '../../fakes/builtins.ts';
 import { newFolder } from '../../folders.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
-import { replace } from './builtins.ts';
 import { fstabLine, mountedVolume } from './mountedVolume.ts';
 
 const failure = (code: string) => Object.assign(new Error(code), { code });

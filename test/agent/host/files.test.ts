@@ -15,8 +15,8 @@ import {
   writeDurably,
 } from '../../../agent/host/files.ts';
 import { openLog } from '../../../agent/host/log.ts';
+import { replace } from '../../fakes/builtins.ts';
 import { newFolder } from '../../folders.ts';
-import { replace } from './builtins.ts';
 
 test('a file is replaced as a whole or not at all, and only its owner can read it', () => {
   const path = join(newFolder(), 'state/of/member.json');

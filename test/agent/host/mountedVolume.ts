@@ -3,8 +3,8 @@ import fs from 'node:fs';
 import { createDataVolume } from '../../../agent/host/dataVolume.ts';
 import { writeDurably } from '../../../agent/host/files.ts';
 import { type Layout, layoutBelow } from '../../../agent/host/layout.ts';
+import { replace } from '../../fakes/builtins.ts';
 import { newFolder } from '../../folders.ts';
-import { replace } from './builtins.ts';
 
 export const fstabLine = 'UUID=1 /var/lib/etcd xfs defaults,noatime,nofail 0 2\n';
 

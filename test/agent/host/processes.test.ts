@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { describe, expect, jest, test } from '@jest/globals';
 import { endProcess, readArguments, readPidFile, readStartTime } from '../../../agent/host/processes.ts';
 import { eventually } from '../../cluster/support/cluster.ts';
+import { replace } from '../../fakes/builtins.ts';
+import { resultAfter, useTimersWithSleep } from '../../fakes/time.ts';
 import { newFolder } from '../../folders.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
-import { resultAfter, useTimersWithSleep } from '../timersWithSleep.ts';
-import { replace } from './builtins.ts';
 
 test('the arguments of a process include empty ones', async () => {
   // The child process waits for its standard input.

@@ -14,10 +14,10 @@ import { createReleases, installedVersions, removeReleasesBut } from '../../../a
 import { bucketKeys } from '../../../agent/protocol.ts';
 import type { Instance } from '../../../infra/local/aws/ec2/instance.ts';
 import { metadataPort, startMetadata } from '../../../infra/local/aws/ec2/metadata.ts';
+import { replace } from '../../fakes/builtins.ts';
 import { newFolder } from '../../folders.ts';
 import { ownAddress } from '../../loopback.ts';
 import { partly } from '../../partly.ts';
-import { replace } from './builtins.ts';
 
 const address = ownAddress(4);
 const arch = process.arch === 'arm64' ? 'arm64' : 'amd64';

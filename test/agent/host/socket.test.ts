@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { listenOnSocket, sendToAgent } from '../../../agent/host/socket.ts';
+import { finished, replace } from '../../fakes/builtins.ts';
+import { resultAfter, useTimersWithSleep } from '../../fakes/time.ts';
 import { newFolder } from '../../folders.ts';
-import { resultAfter, useTimersWithSleep } from '../timersWithSleep.ts';
-import { finished, replace } from './builtins.ts';
 
 const before = process.cwd();
 let folder: string;

@@ -8,9 +8,9 @@ import {
   passRevisions,
   raiseRevisions,
 } from '../../../agent/restore/raiseRevisions.ts';
+import { answerRequests } from '../../fakes/builtins.ts';
 import { newFolder } from '../../folders.ts';
 import { databaseOf } from '../../simulation/etcdDatabase.ts';
-import { answerRequests } from '../host/builtins.ts';
 import { writeIn, writeSnapshot } from '../storage/wal/logRecords.ts';
 
 test('data from 3.2 on is raised by etcdutl 3.5.36, and later data by its own release', () => {

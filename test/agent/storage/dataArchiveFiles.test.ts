@@ -7,9 +7,9 @@ import { buffer } from 'node:stream/consumers';
 import { beforeEach, expect, test } from '@jest/globals';
 import { archiveMember, packTar, unpackMember } from '#storage/dataArchive.ts';
 import { hashFileContent, hashStream, saveVerified } from '../../../agent/host/checksums.ts';
+import { replace } from '../../fakes/builtins.ts';
 import { newFolder } from '../../folders.ts';
 import { waitFor } from '../../jest/time.ts';
-import { replace } from '../host/builtins.ts';
 import { logName, snapName, writeIn } from './wal/logRecords.ts';
 
 let dataDir: string;

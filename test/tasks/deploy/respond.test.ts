@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import { expect, test } from '@jest/globals';
 import { slowTimes } from '../../../infra/local/aws/slowTimes.ts';
 import { respondWith } from '../../../tasks/deploy/respond.ts';
-import { replace } from '../../agent/host/builtins.ts';
+import { replace } from '../../fakes/builtins.ts';
 import { awsError, eventOf, pauses, useScriptedAws } from '../scriptedAws.ts';
 
 useScriptedAws();

@@ -1,7 +1,7 @@
 /** The tasks of an adoption. */
 import { expect, jest, test } from '@jest/globals';
+import { commands, setAgents } from '../../fakes/agents.ts';
 import { localAws } from '../localCluster.ts';
-import { commands, setAgents } from './agents.ts';
 import { now } from './clock.ts';
 import { changes, fails, given, groupIn, held, refuse, run, runTwice, setGroup, stored } from './runTask.ts';
 

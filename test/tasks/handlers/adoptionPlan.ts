@@ -2,10 +2,10 @@
 import { beforeEach, expect, jest, test } from '@jest/globals';
 import type { OldClusterSurvey } from '../../../agent/protocol.ts';
 import { buildAdoptionPlan } from '../../../tasks/adoption/decide/adoptionPlan.ts';
+import { type Agent, setAgents } from '../../fakes/agents.ts';
 import { factsWith, group } from '../adoption/facts.ts';
 import { expiredClientWarning, recordExpiredClient } from '../expiredClient.ts';
 import { localAws } from '../localCluster.ts';
-import { type Agent, setAgents } from './agents.ts';
 import { changes, executionThat, fails, given, run, setGroup } from './runTask.ts';
 
 const { adopt, legacyNames, surveys } = factsWith();

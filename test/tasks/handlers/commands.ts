@@ -4,8 +4,8 @@ import { drainAllowanceMs } from '#model/dns/propagation.ts';
 import type { TaskName } from '../../../tasks/operations.ts';
 import { describeRunning, readSettledFacts, surveyMembers } from '../../../tasks/shared/queryAgents.ts';
 import { stubVariable, unstubVariables } from '../../environment.ts';
+import { commands } from '../../fakes/agents.ts';
 import { localAws } from '../localCluster.ts';
-import { commands } from './agents.ts';
 import { pass, skipTimers } from './clock.ts';
 import { changes, fails, given, held, home, refuse, run, second, setGroup } from './runTask.ts';
 

@@ -1,7 +1,7 @@
 /** Only the holder of the lock changes anything. */
 import { expect, test } from '@jest/globals';
 import { operations, type TaskName } from '../../../tasks/operations.ts';
-import { commands } from './agents.ts';
+import { commands } from '../../fakes/agents.ts';
 import { before, changes, executionThat, fails, given, held, logged, refuse, run, stored } from './runTask.ts';
 
 const { rotation, regions, upgrade, tls } = operations;

@@ -3,9 +3,9 @@ import { beforeEach, expect, test } from '@jest/globals';
 import { beginPause, toPauseRecord } from '#model/record/pause.ts';
 import { planText } from '../../../infra/cli/upgrade/plan.ts';
 import type { TaskName } from '../../../tasks/operations.ts';
+import { type Agent, setAgents } from '../../fakes/agents.ts';
 import { expiredClientWarning, recordExpiredClient } from '../expiredClient.ts';
 import { changeRecord } from '../regions/decide/regionFacts.ts';
-import { type Agent, setAgents } from './agents.ts';
 import { changes, executionThat, fails, given, home, refuse, run, second, setGroup } from './runTask.ts';
 
 const bootstrap = { createdAt: 'then', etcdVersion: '3.5.36' };

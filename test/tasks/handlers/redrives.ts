@@ -1,7 +1,7 @@
 /** The wait for health, and what a redrive changes in the tasks. The simulation redrives whole executions. */
 import { expect, test } from '@jest/globals';
 import { plainHop } from '../../../tasks/upgrade/decide/hop.ts';
-import { commands } from './agents.ts';
+import { commands } from '../../fakes/agents.ts';
 import { changes, executionThat, fails, given, held, refuse, run, setGroup, three } from './runTask.ts';
 
 const step = executionThat(`maintenance-${'0'.repeat(36)}`).replace('Operation', 'RotateInstances');

@@ -5,9 +5,9 @@ import { findInstances } from '../../../tasks/bootstrap/steps.ts';
 import type { MoveStep } from '../../../tasks/regions/tasks.ts';
 import { terminateUnjoined } from '../../../tasks/regions/terminateUnjoined.ts';
 import { stubVariable, unstubVariables } from '../../environment.ts';
+import { setAgents } from '../../fakes/agents.ts';
 import { localAws } from '../localCluster.ts';
 import { changeRecord } from '../regions/decide/regionFacts.ts';
-import { setAgents } from './agents.ts';
 import { now, pass } from './clock.ts';
 import {
   before,

@@ -2,8 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { beginPause, toPauseRecord } from '#model/record/pause.ts';
+import { setAgents } from '../../fakes/agents.ts';
 import { recordOf } from '../rotation/decide/rotationFacts.ts';
-import { setAgents } from './agents.ts';
 import { now, pass } from './clock.ts';
 import {
   before,

@@ -11,10 +11,10 @@ import { handler as rotationHandler } from '../../../tasks/rotation/index.ts';
 import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
 import { handler as tlsHandler } from '../../../tasks/tls/index.ts';
 import { handler as upgradeHandler } from '../../../tasks/upgrade/index.ts';
+import { commands, runCommand, setAgents } from '../../fakes/agents.ts';
 import { type GitHub, useGitHub } from '../../releases/gitHub.ts';
 import { describedExecution, items, localAws, record, useLocalCluster } from '../localCluster.ts';
 import { createGroup } from '../localTasks.ts';
-import { commands, runCommand, setAgents } from './agents.ts';
 import { pass, skipPausesOfTasks } from './clock.ts';
 
 export const [home, second] = ['eu-west-1', 'eu-north-1'];

@@ -1,7 +1,7 @@
 /** The tasks of a migration to TLS. */
 import { expect, test } from '@jest/globals';
 import type { TransportMode } from '#model/record/start.ts';
-import { setAgents } from './agents.ts';
+import { setAgents } from '../../fakes/agents.ts';
 import { now } from './clock.ts';
 import { changes, fails, given, run, runTwice, setGroup, stored } from './runTask.ts';
 

@@ -6,9 +6,9 @@ import { beginPause, toPauseRecord } from '#model/record/pause.ts';
 import type { NextMember } from '../../../tasks/shared/tasks.ts';
 import { handler } from '../../../tasks/upgrade/index.ts';
 import type { MemberStep } from '../../../tasks/upgrade/tasks.ts';
+import { type Agent, setAgents } from '../../fakes/agents.ts';
 import { localAws } from '../localCluster.ts';
 import { recordOf } from '../rotation/decide/rotationFacts.ts';
-import { type Agent, setAgents } from './agents.ts';
 import { now, pass } from './clock.ts';
 import { changes, fails, gitHub, given, groupIn, held, run, runTwice, setGroup, stored, three } from './runTask.ts';
 

@@ -8,8 +8,8 @@ import http2 from 'node:http2';
 import { join } from 'node:path';
 import { latestPatch } from '#model/versions/minors.ts';
 import { readLogState } from '#storage/wal/state.ts';
-import { connectingTo } from '../../agent/clients/etcd/grpcAsJson.ts';
-import { answerRequests, replace } from '../../agent/host/builtins.ts';
+import { answerRequests, replace } from '../../fakes/builtins.ts';
+import { connectingTo } from '../../fakes/grpcAsJson.ts';
 import { backup, part, put } from './localArchive.ts';
 import { packMember, write, writes } from './packedMember.ts';
 

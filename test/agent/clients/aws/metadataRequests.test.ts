@@ -2,10 +2,10 @@
 
 import { expect, jest, test } from '@jest/globals';
 import { awaitIdentity, createMetadata } from '../../../../agent/clients/aws/metadata.ts';
+import type { Answer } from '../../../fakes/builtins.ts';
+import { onWire } from '../../../fakes/http.ts';
+import { resultAfter, useTimersWithSleep } from '../../../fakes/time.ts';
 import { partly } from '../../../partly.ts';
-import type { Answer } from '../../host/builtins.ts';
-import { resultAfter, useTimersWithSleep } from '../../timersWithSleep.ts';
-import { onWire } from './wire.ts';
 
 /** Each token is the index of its request. Reads get these responses in order. */
 function answering(...answers: Answer[]) {

@@ -5,7 +5,7 @@ import { describe, expect, jest, test } from '@jest/globals';
 import type { Aws } from '../../../../agent/clients/aws/aws.ts';
 import { AwsCallError, NoAnswer } from '../../../../agent/clients/aws/awsErrors.ts';
 import { awaitFirstAnswer, createRepeatBudget } from '../../../../agent/clients/aws/overlappingAttempts.ts';
-import { resultAfter, useTimersWithSleep } from '../../timersWithSleep.ts';
+import { resultAfter, useTimersWithSleep } from '../../../fakes/time.ts';
 import { mockAws, type Reply, xml } from './mockAws.ts';
 
 const stored: Reply = [200, '', { etag: 'e' }];

@@ -2,10 +2,10 @@
 import { expect, jest, test } from '@jest/globals';
 import { connectToRunningEtcd, findFirstAnswering } from '../../../../agent/clients/etcd/currentClient.ts';
 import { createEtcdClient, type EtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
+import { deadlines } from '../../../fakes/builtins.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
 import { fakeOnly } from '../../../jest/time.ts';
-import { deadlines } from '../../host/builtins.ts';
-import { address, base64, httpReplies, type Reply } from './wire.ts';
+import { address, base64, httpReplies, type Reply } from './replies.ts';
 
 const now = '2026-01-02T03:04:05.000Z';
 const post = (path: string, body = {}) => `GRPC ${path} ${JSON.stringify(body)}`;

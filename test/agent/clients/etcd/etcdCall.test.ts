@@ -6,9 +6,9 @@ import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { readHash } from '../../../../agent/clients/etcd/etcdHash.ts';
 import { presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
 import { addAgentUser, authenticate, deleteAgentUser } from '../../../../agent/clients/etcd/etcdUsers.ts';
+import { deadlines } from '../../../fakes/builtins.ts';
 import { message } from '../../../protobuf.ts';
-import { deadlines } from '../../host/builtins.ts';
-import { address, frame, grpcReplies, httpReplies, identity, type Reply } from './wire.ts';
+import { address, frame, grpcReplies, httpReplies, identity, type Reply } from './replies.ts';
 
 const target = { address, version: '3.5.36' };
 const call = { ...target, path: '/kv/range', body: {}, timeoutMs: 60_000 };

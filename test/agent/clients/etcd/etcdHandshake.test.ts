@@ -2,9 +2,9 @@ import { EventEmitter } from 'node:events';
 import tls from 'node:tls';
 import { expect, jest, test } from '@jest/globals';
 import { presentToEtcd, shakeHands } from '../../../../agent/clients/etcd/etcdHttp.ts';
+import { replace } from '../../../fakes/builtins.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
-import { replace } from '../../host/builtins.ts';
-import { address, identity } from './wire.ts';
+import { address, identity } from './replies.ts';
 
 test.each([
   ['secureConnect', 'h2', { serial: '0A', names: ['a.example'], offersHttp2: true }],

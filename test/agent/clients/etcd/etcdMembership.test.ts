@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { createEtcdMembership } from '../../../../agent/clients/etcd/etcdMembership.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
-import { address, httpReplies, type Reply } from './wire.ts';
+import { address, httpReplies, type Reply } from './replies.ts';
 
 const [id, decimal, url] = ['fffffffffffffffe', '18446744073709551614', 'http://new:2380'];
 const at = (version: string) => createEtcdMembership({ address, version, timeoutMs: 5_000 });

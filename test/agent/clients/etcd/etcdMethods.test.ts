@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { callEtcd } from '../../../../agent/clients/etcd/etcdCall.ts';
 import { getMethod } from '../../../../agent/clients/etcd/etcdMethods.ts';
 import { message } from '../../../protobuf.ts';
-import { address, frame, grpcReplies } from './wire.ts';
+import { address, frame, grpcReplies } from './replies.ts';
 
 /** The values of the fields 1, 2, and so on. null: omitted. */
 type Fields = (number | string | null | Fields)[];

@@ -3,7 +3,7 @@ import { text } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
 import { countOpenSnapshots, openSnapshot } from '../../../../agent/clients/etcd/etcdSnapshot.ts';
 import { message } from '../../../protobuf.ts';
-import { address, frame, grpcReplies, streamed } from './wire.ts';
+import { address, frame, grpcReplies, streamed } from './replies.ts';
 
 const hash = createHash('sha256').update('database').digest();
 const chunk = (blob: string | Buffer, left: number | null = null) => frame(message([null, left, Buffer.from(blob)]));

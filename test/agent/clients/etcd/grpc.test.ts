@@ -4,9 +4,9 @@ import type { AddressInfo } from 'node:net';
 import { type Duplex, Readable } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
 import { type GrpcRequest, grpcMessage, grpcMessages } from '../../../../agent/clients/etcd/grpc.ts';
+import { deadlines } from '../../../fakes/builtins.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
-import { deadlines } from '../../host/builtins.ts';
-import { frame, type GrpcReply, grpcReplies, identity, streamed } from './wire.ts';
+import { frame, type GrpcReply, grpcReplies, identity, streamed } from './replies.ts';
 
 const [url, ok] = ['https://10.0.0.1:2379', Buffer.from('ok')];
 const request = { url, tls: identity, method: '/a.B/C', message: ok, timeoutMs: 700, newConnection: false };

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { expect, test } from '@jest/globals';
 import { type KeyRange, keysOf, putKey } from '../../../../agent/clients/etcd/etcdKeys.ts';
 import { deleteV2KeyWith, readV2Key, readV2State, writeV2Key } from '../../../../agent/clients/etcd/etcdLockKeys.ts';
-import { address, base64, httpReplies, type Reply } from './wire.ts';
+import { address, base64, httpReplies, type Reply } from './replies.ts';
 
 const place = { address, version: '3.5.36' };
 const pagesOf = (range: KeyRange) => Readable.from(keysOf(place, range)).toArray();

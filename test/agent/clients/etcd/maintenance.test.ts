@@ -3,8 +3,8 @@ import { describe, expect, test } from '@jest/globals';
 import { cancelDowngrade, enableDowngrade } from '../../../../agent/clients/etcd/etcdDowngrade.ts';
 import { etcdQuotaBytes, etcdUptimeSeconds } from '../../../../agent/clients/etcd/etcdMetrics.ts';
 import { readProgress } from '../../../../agent/clients/etcd/etcdProgress.ts';
-import { deadlines } from '../../host/builtins.ts';
-import { address, httpReplies, type Reply } from './wire.ts';
+import { deadlines } from '../../../fakes/builtins.ts';
+import { address, httpReplies, type Reply } from './replies.ts';
 
 const status = 'GRPC /maintenance/status {}';
 const down: Reply = [503, { message: 'no leader' }];

@@ -19,11 +19,11 @@ import { createDisk } from '../../../../agent/duties/ground/disk.ts';
 import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { explainExit, NotLoaded } from '../../../../agent/restore/loadFailures.ts';
+import { answerRequests, replace } from '../../../fakes/builtins.ts';
 import { newFolder } from '../../../folders.ts';
 import { fakeOnly } from '../../../jest/time.ts';
 import { partly } from '../../../partly.ts';
 import { databaseOf } from '../../../simulation/etcdDatabase.ts';
-import { answerRequests, replace } from '../../host/builtins.ts';
 import { writeIn } from '../../storage/wal/logRecords.ts';
 import { contextWith } from '../context.ts';
 

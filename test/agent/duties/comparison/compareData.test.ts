@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { compareData, withDataComparison } from '../../../../agent/duties/comparison/compareData.ts';
+import { deadlines } from '../../../fakes/builtins.ts';
 import { fakeOnly } from '../../../jest/time.ts';
 import { partly } from '../../../partly.ts';
 import { startEtcdStub } from '../../etcdStub.ts';
-import { deadlines } from '../../host/builtins.ts';
 import { knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';
 import { forgetfulAgreements } from '../forgetfulAgreements.ts';

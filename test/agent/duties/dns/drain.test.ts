@@ -3,8 +3,8 @@ import { beforeEach, expect, jest, test } from '@jest/globals';
 import { withWaitForAuth } from '../../../../agent/duties/dns/afterAuth.ts';
 import { reconcileDns } from '../../../../agent/duties/dns/clusterDns.ts';
 import { createDraining } from '../../../../agent/duties/dns/drain.ts';
+import { resultAfter, useTimersWithSleep } from '../../../fakes/time.ts';
 import { partly } from '../../../partly.ts';
-import { resultAfter, useTimersWithSleep } from '../../timersWithSleep.ts';
 import { nameOf, slowRoute53 } from './slowRoute53.ts';
 
 beforeEach(useTimersWithSleep);

@@ -3,8 +3,8 @@ import { expect, test } from '@jest/globals';
 import { createCrashLog } from '../../../../agent/duties/ground/crashLog.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { markersOnRoot } from '../../../../agent/host/markers.ts';
+import { resultAfter } from '../../../fakes/time.ts';
 import { newFolder } from '../../../folders.ts';
-import { resultAfter } from '../../timersWithSleep.ts';
 import { contextWith } from '../context.ts';
 import { old, supervised } from './supervised.ts';
 

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import { reportingWait } from '../../../../agent/duties/ground/runner.ts';
 import { deferred } from '../../../../agent/host/deferred.ts';
-import { useTimersWithSleep } from '../../timersWithSleep.ts';
+import { useTimersWithSleep } from '../../../fakes/time.ts';
 import { contextWith } from '../context.ts';
 import { old, pass, supervised } from './supervised.ts';
 

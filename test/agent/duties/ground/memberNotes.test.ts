@@ -3,8 +3,8 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, jest, test } from '@jest/globals';
 import { createMemberNotes } from '../../../../agent/duties/ground/memberNotes.ts';
+import { replace } from '../../../fakes/builtins.ts';
 import { newFolder } from '../../../folders.ts';
-import { replace } from '../../host/builtins.ts';
 import { createTrace } from '../trace.ts';
 
 const progress = { memberId: 'a', clusterId: 'c', term: 3, commit: 7 };

@@ -3,8 +3,8 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import type { EtcdCommand } from '../../../../agent/host/etcdProcess.ts';
+import { resultAfter } from '../../../fakes/time.ts';
 import { newFolder } from '../../../folders.ts';
-import { resultAfter } from '../../timersWithSleep.ts';
 import { old, pass, running, supervised } from './supervised.ts';
 
 const fresh = { ...old, binary: 'new' };

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { StopPurpose } from '#model/rules/stopping.ts';
+import { resultAfter, useTimersWithSleep } from '../../../fakes/time.ts';
 import { knownMember } from '../../model/members.ts';
-import { resultAfter, useTimersWithSleep } from '../../timersWithSleep.ts';
 import { interventionsWith } from '../interventionsWith.ts';
 import { old, pass, supervised } from './supervised.ts';
 

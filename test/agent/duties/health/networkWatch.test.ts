@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { createNetworkWatch } from '../../../../agent/duties/health/networkWatch.ts';
+import { answerRequests } from '../../../fakes/builtins.ts';
 import { partly } from '../../../partly.ts';
-import { answerRequests } from '../../host/builtins.ts';
 import { knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';
 

@@ -6,12 +6,12 @@ import { createMetrics, keepPublishing, type Metrics } from '../../../../agent/d
 import { formatEndpoint } from '../../../../agent/host/connections.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import type { Description } from '../../../../agent/protocol.ts';
+import { answerRequests, replace } from '../../../fakes/builtins.ts';
+import { useTimersWithSleep } from '../../../fakes/time.ts';
 import { newFolder } from '../../../folders.ts';
 import { quietAgent } from '../../description.ts';
 import { startEtcdStub } from '../../etcdStub.ts';
-import { answerRequests, replace } from '../../host/builtins.ts';
 import { knownMember } from '../../model/members.ts';
-import { useTimersWithSleep } from '../../timersWithSleep.ts';
 import { awsAnswering, contextWith } from '../context.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -9,12 +9,12 @@ import { createReleaseTaking, startTrial } from '../../../../agent/duties/releas
 import { runChild } from '../../../../agent/host/childProcess.ts';
 import { VolumeFault } from '../../../../agent/host/dataVolume.ts';
 import { listFolder } from '../../../../agent/host/files.ts';
+import { replace } from '../../../fakes/builtins.ts';
 import { newFolder } from '../../../folders.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
 import { waitFor } from '../../../jest/time.ts';
 import type { Partly } from '../../../partly.ts';
 import { partly } from '../../../partly.ts';
-import { replace } from '../../host/builtins.ts';
 import { contextWith } from '../context.ts';
 
 afterEach(() => void jest.useRealTimers());

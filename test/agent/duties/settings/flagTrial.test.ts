@@ -12,9 +12,9 @@ import { createTuning } from '../../../../agent/duties/settings/tuning.ts';
 import type { EtcdCommand, EtcdExitReport, EtcdProcess } from '../../../../agent/host/etcdProcess.ts';
 import { writeDurably } from '../../../../agent/host/files.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
+import { replace } from '../../../fakes/builtins.ts';
 import { newFolder } from '../../../folders.ts';
 import { partly } from '../../../partly.ts';
-import { replace } from '../../host/builtins.ts';
 import { contextWith } from '../context.ts';
 
 const [good, other, bad] = ['max-txn-ops=500', 'max-txn-ops=600', 'max-concurrent-streams=99999999999'];

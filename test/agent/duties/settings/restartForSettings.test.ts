@@ -10,10 +10,10 @@ import type { ClusterView } from '../../../../agent/duties/ground/view/clusterVi
 import { restartForSettings } from '../../../../agent/duties/settings/restartForSettings.ts';
 import { decideRestartStep } from '../../../../agent/duties/stopping/restartForDuty.ts';
 import type { EtcdCommand } from '../../../../agent/host/etcdProcess.ts';
+import { resultAfter, useTimersWithSleep } from '../../../fakes/time.ts';
 import type { Partly } from '../../../partly.ts';
 import { partly } from '../../../partly.ts';
 import { knownMember } from '../../model/members.ts';
-import { resultAfter, useTimersWithSleep } from '../../timersWithSleep.ts';
 import { contextWith } from '../context.ts';
 import { freeTurns } from '../freeTurns.ts';
 

@@ -3,10 +3,10 @@ import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import type { ClusterState } from '../../../../agent/duties/ground/view/clusterView.ts';
 import { createDatabaseSpace } from '../../../../agent/duties/space/databaseSpace.ts';
+import { deadlines } from '../../../fakes/builtins.ts';
 import { fakeOnly } from '../../../jest/time.ts';
 import { partly } from '../../../partly.ts';
 import { startEtcdStub } from '../../etcdStub.ts';
-import { deadlines } from '../../host/builtins.ts';
 import { knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';
 

@@ -4,10 +4,10 @@ import { expect, jest, test } from '@jest/globals';
 import type { MemberDatabase } from '#model/data/fragmentation.ts';
 import type { ClusterState } from '../../../../agent/duties/ground/view/clusterView.ts';
 import { createDefragmentation } from '../../../../agent/duties/space/defragment.ts';
+import { useTimersWithSleep } from '../../../fakes/time.ts';
 import { partly } from '../../../partly.ts';
 import { startEtcdStub } from '../../etcdStub.ts';
 import { knownMember } from '../../model/members.ts';
-import { useTimersWithSleep } from '../../timersWithSleep.ts';
 import { contextWith } from '../context.ts';
 import { createTrace, inOrder } from '../trace.ts';
 

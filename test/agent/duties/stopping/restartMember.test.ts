@@ -9,8 +9,8 @@ import {
   restartMember,
 } from '../../../../agent/duties/stopping/restartMember.ts';
 import { systemClock } from '../../../../agent/host/clock.ts';
+import { resultAfter, useTimersWithSleep } from '../../../fakes/time.ts';
 import { partly } from '../../../partly.ts';
-import { resultAfter, useTimersWithSleep } from '../../timersWithSleep.ts';
 import { freeTurns } from '../freeTurns.ts';
 import { interventionsWith } from '../interventionsWith.ts';
 

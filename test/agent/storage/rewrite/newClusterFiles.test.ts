@@ -3,8 +3,8 @@ import fs, { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from '@jest/globals';
 import { type NewCluster, prepareNewCluster } from '#storage/rewrite/newCluster.ts';
+import { replace } from '../../../fakes/builtins.ts';
 import { newFolder } from '../../../folders.ts';
-import { replace } from '../../host/builtins.ts';
 import { logFile } from '../../logFile.ts';
 import { entry, hardState, logName, metadata, snapshot, writeIn, writeSnapshot } from '../wal/logRecords.ts';
 

@@ -9,8 +9,8 @@ import { parseClientCertificateOptions } from '../../../../infra/cli/clientCerti
 import { readCertifiedClients } from '../../../../tasks/aws/authorityRecord.ts';
 import { certifyClient, signCertificates } from '../../../../tasks/certificates/index.ts';
 import { moveAuthority } from '../../../../tasks/certificates/moveAuthority.ts';
-import { replace } from '../../../agent/host/builtins.ts';
 import { stubVariable } from '../../../environment.ts';
+import { replace } from '../../../fakes/builtins.ts';
 import { newFolder } from '../../../folders.ts';
 import { testIf } from '../../../jest/lifecycle.ts';
 import { createTestAuthority } from '../../../tasks/certificates/testAuthority.ts';

@@ -9,7 +9,7 @@ import { decodeParts, parsePartKey } from '#model/formats/archive.ts';
 import { changesData, isOfClients } from '#storage/wal/entries.ts';
 import { healthKeys } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { resolveEtcd } from '../../../../infra/local/etcd/resolve.ts';
-import { replace } from '../../../agent/host/builtins.ts';
+import { replace } from '../../../fakes/builtins.ts';
 import { fakeOnly } from '../../../jest/time.ts';
 import { type Random, seeded } from '../../../simulation/random.ts';
 import { clearRecord, instance, ms, one, record, two } from '../../localCluster.ts';

@@ -6,10 +6,10 @@ import tls from 'node:tls';
 import { expect, test } from '@jest/globals';
 import { presentToEtcd } from '../../../../../agent/clients/etcd/etcdHttp.ts';
 import { judge, observe } from '../../../../../agent/duties/ground/view/observe.ts';
+import { answerRequests, replace } from '../../../../fakes/builtins.ts';
 import { onTestFinished } from '../../../../jest/lifecycle.ts';
 import { partly } from '../../../../partly.ts';
 import { startEtcdStub } from '../../../etcdStub.ts';
-import { answerRequests, replace } from '../../../host/builtins.ts';
 
 /** @param answers by the end of the path; others are rejected @returns its address */
 function gateway(answers: Record<string, unknown>): Promise<string> {

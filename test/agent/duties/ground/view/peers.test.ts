@@ -5,9 +5,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, test } from '@jest/globals';
 import { choosePeerForChanges, type Peer, queryPeers } from '../../../../../agent/duties/ground/view/peers.ts';
+import { deadlines } from '../../../../fakes/builtins.ts';
 import { onTestFinished } from '../../../../jest/lifecycle.ts';
 import { partly } from '../../../../partly.ts';
-import { deadlines } from '../../../host/builtins.ts';
 import { knownMember } from '../../../model/members.ts';
 
 /** @param more responses by path; null: status 500 @param unshared gets the paths that use a new connection */

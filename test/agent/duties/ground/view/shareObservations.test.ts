@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, jest, test } from '@jest/globals';
 import type { Observation } from '../../../../../agent/duties/ground/view/observe.ts';
 import { shareObservations } from '../../../../../agent/duties/ground/view/shareObservations.ts';
 import { systemClock } from '../../../../../agent/host/clock.ts';
-import { resultAfter, useTimersWithSleep } from '../../../timersWithSleep.ts';
+import { resultAfter, useTimersWithSleep } from '../../../../fakes/time.ts';
 
 beforeEach(useTimersWithSleep);
 

@@ -1,7 +1,7 @@
 import timers from 'node:timers/promises';
 import { jest } from '@jest/globals';
 import { onTestFinished } from '../jest/lifecycle.ts';
-import { replace } from './host/builtins.ts';
+import { replace } from './builtins.ts';
 
 /** Uses fake timers until the test ends, also for `setTimeout` of `node:timers/promises`. The time starts at 0. */
 export function useTimersWithSleep(): void {

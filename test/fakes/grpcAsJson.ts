@@ -2,9 +2,9 @@
 import { EventEmitter } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { decode, encode } from '#storage/protobuf/wire.ts';
-import { getMethod, methodPaths } from '../../../../agent/clients/etcd/etcdMethods.ts';
-import { framed } from '../../../../agent/clients/etcd/grpc.ts';
-import { knownFields } from '../../../protobuf.ts';
+import { getMethod, methodPaths } from '../../agent/clients/etcd/etcdMethods.ts';
+import { framed } from '../../agent/clients/etcd/grpc.ts';
+import { knownFields } from '../protobuf.ts';
 
 /** @returns the path without the gateway's prefix, and the request */
 export function requestOf(method: string | undefined, frame: Buffer): [path: string, body: Record<string, unknown>] {

@@ -7,9 +7,9 @@ import { addAbortSignal, Duplex, Readable } from 'node:stream';
 import tls from 'node:tls';
 import { jest } from '@jest/globals';
 import { presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
+import { replace } from '../../../fakes/builtins.ts';
+import { connectingTo } from '../../../fakes/grpcAsJson.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
-import { replace } from '../../host/builtins.ts';
-import { connectingTo } from './grpcAsJson.ts';
 
 export const address = '10.0.0.1';
 export const identity = { certificate: 'CERTIFICATE', key: 'KEY', authorities: 'CA' };

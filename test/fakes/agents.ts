@@ -1,9 +1,9 @@
 /** Simulates the agents behind Run Command. */
 
-import type { CommandEnvelope, MeasuredValues, OldClusterSurvey, Survey } from '../../../agent/protocol.ts';
-import { AwsError } from '../../../infra/local/aws/wire/service.ts';
-import type { Seen } from '../rotation/decide/rotationFacts.ts';
-import { surveyOf } from '../shared/decide/surveys.ts';
+import type { CommandEnvelope, MeasuredValues, OldClusterSurvey, Survey } from '../../agent/protocol.ts';
+import { AwsError } from '../../infra/local/aws/wire/service.ts';
+import type { Seen } from '../tasks/rotation/decide/rotationFacts.ts';
+import { surveyOf } from '../tasks/shared/decide/surveys.ts';
 
 export interface Agent extends Seen, Partial<Survey> {
   /** Whether the instance is not registered with Systems Manager. */

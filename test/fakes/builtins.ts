@@ -6,8 +6,8 @@ import https from 'node:https';
 import { syncBuiltinESMExports } from 'node:module';
 import { Readable } from 'node:stream';
 import { jest } from '@jest/globals';
-import { onTestFinished } from '../../jest/lifecycle.ts';
-import { connectingTo } from '../clients/etcd/grpcAsJson.ts';
+import { onTestFinished } from '../jest/lifecycle.ts';
+import { connectingTo } from './grpcAsJson.ts';
 
 export function replace<Module extends object>(module: Module, name: keyof Module, fake: unknown): void {
   const real = module[name];
