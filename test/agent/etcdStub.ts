@@ -5,8 +5,8 @@ import { createServer as http2Server } from 'node:http2';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import { type TlsOptions, createServer as tlsServer } from 'node:tls';
-import { deadlines } from '../fakes/builtins.ts';
 import { requestOf, responseOf } from '../fakes/grpcAsJson.ts';
+import { deadlines } from '../fakes/time.ts';
 import { onTestFinished } from '../jest/lifecycle.ts';
 
 /** Returns the body of the response, or throws etcd's error, whose `cause` can be a status. @param path without the gateway's prefix */

@@ -5,30 +5,20 @@ import http2 from 'node:http2';
 import https from 'node:https';
 import { syncBuiltinESMExports } from 'node:module';
 import { Readable } from 'node:stream';
-import { jest } from '@jest/globals';
 import { onTestFinished } from '../jest/lifecycle.ts';
 import { connectingTo } from './grpcAsJson.ts';
 
-export function replace<Module extends object>(module: Module, name: keyof Module, fake: unknown): void {
+/** @returns a function that restores it earlier */
+export function replace<Module extends object>(module: Module, name: keyof Module, fake: unknown): () => void {
   const real = module[name];
   const use = (value: unknown) => {
     Object.assign(module, { [name]: value });
     syncBuiltinESMExports();
   };
   use(fake);
-  onTestFinished(() => use(real));
-}
-
-/** Until the test ends, calls time out only by `expire`. The lists have the timeouts that are requested from now on. */
-export function deadlines() {
-  const controller = new AbortController();
-  const signal = (timeoutMs: number) => Object.assign(AbortSignal.any([controller.signal]), { timeoutMs });
-  const timeout = jest.spyOn(AbortSignal, 'timeout').mockImplementation(signal);
-  onTestFinished(() => timeout.mockRestore());
-  const earlier = timeout.mock.calls.length;
-  const allMs = () => timeout.mock.calls.slice(earlier).flat();
-  const [requestedMs, longestMs] = [() => [...new Set(allMs())], () => Math.max(...allMs())];
-  return { allMs, requestedMs, longestMs, expire: () => controller.abort() };
+  const restore = () => use(real);
+  onTestFinished(restore);
+  return restore;
 }
 
 export type Answer = readonly [status: number, body?: string | Buffer, headers?: object] | Error;
@@ -59,13 +49,4 @@ export function answerRequests(answer: (url: string) => Answer): string[] {
   });
   replace(http2, 'connect', connect);
   return requests;
-}
-
-/** Advances the fake timers until the work ends, also if it waits for real input in between. */
-export async function finished<Result>(work: Promise<Result>): Promise<Result> {
-  let isDone = false;
-  const done = () => (isDone = true);
-  work.then(done, done);
-  while (!isDone) await jest.advanceTimersToNextTimerAsync();
-  return work;
 }

@@ -3,8 +3,8 @@ import { EventEmitter } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
 import { Readable } from 'node:stream';
-import { type Answer, deadlines, replace } from './builtins.ts';
-import { useTimersWithSleep } from './time.ts';
+import { type Answer, replace } from './builtins.ts';
+import { deadlines, useTimersWithSleep } from './time.ts';
 
 export interface Sent {
   /** `METHOD URL` */

@@ -1,31 +1,5 @@
-/** Fake timers for single clocks, and waiting in real time. */
-import { jest } from '@jest/globals';
+/** Waits in real time. */
 import { poll } from './poll.ts';
-
-const clocks = [
-  'Date',
-  'Temporal',
-  'hrtime',
-  'nextTick',
-  'performance',
-  'queueMicrotask',
-  'setImmediate',
-  'clearImmediate',
-  'setInterval',
-  'clearInterval',
-  'setTimeout',
-  'clearTimeout',
-] as const;
-type Clock = (typeof clocks)[number];
-
-/** As `jest.useFakeTimers`, but all other clocks and timers stay real. */
-export function fakeOnly(faked: readonly Clock[], now: number | Date = Date.now()): void {
-  jest.useFakeTimers({ now, doNotFake: clocks.filter((name) => !faked.includes(name)) });
-}
-
-export function areTimersFake(): boolean {
-  return 'clock' in setTimeout;
-}
 
 interface Patience {
   /** In milliseconds, as is the interval. */

@@ -13,7 +13,7 @@ import { AwsError } from '../../infra/local/aws/wire/service.ts';
 import { listed } from '../../tasks/aws/pages.ts';
 import { quietAgent } from '../agent/description.ts';
 import { unstubVariables } from '../environment.ts';
-import { fakeOnly } from '../jest/time.ts';
+import { fakeOnly } from '../fakes/time.ts';
 import { createGroup, openTasksAws, type TasksAws } from './localTasks.ts';
 
 export const ms = (seconds: number) => Date.parse('2026-12-17T10:00:00Z') + seconds * 1_000;

@@ -5,9 +5,7 @@ import { afterEach, beforeEach, jest } from '@jest/globals';
 import { clearAccountCaches } from '../../tasks/aws/clients.ts';
 import type { CustomResourceEvent } from '../../tasks/deploy/respond.ts';
 import { stubVariable, unstubVariables } from '../environment.ts';
-import { onTestFinished, recognizeOwnWork } from '../jest/lifecycle.ts';
-import { fakeOnly } from '../jest/time.ts';
-import { skipPauses } from './pauses.ts';
+import { fakeOnly, pass, skipPauses, skipTimers } from '../fakes/time.ts';
 
 /** By operation: an output, an error, a function that returns one, or a list of them whose last entry repeats. */
 export type Script = Readonly<Record<string, object>>;
@@ -67,13 +65,14 @@ async function send(this: { config: { region(): Promise<string> } }, command: { 
 
 function pause(ms: number): void {
   pauses.push(ms);
-  jest.setSystemTime(Date.now() + ms);
+  pass(ms);
 }
 
 export function useScriptedAws(): void {
   beforeEach(() => {
     fakeOnly(['Date'], Date.parse(startedAt));
-    onTestFinished(skipPauses({ applies: recognizeOwnWork(), during: pause, alsoGlobal: true }));
+    skipPauses(pause);
+    skipTimers('all', pause);
     [script, requests.length, pauses.length] = [{}, 0, 0];
     const names = { CLUSTER: 'etcd', TABLE: 'records', GROUP: 'members', BUCKET: 'bucket', DOCUMENT: 'agent' };
     const account = { AWS_REGION: home, REGIONS: home, AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };

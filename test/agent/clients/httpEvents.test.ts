@@ -3,7 +3,8 @@ import { EventEmitter } from 'node:events';
 import https from 'node:https';
 import { expect, test } from '@jest/globals';
 import { type HttpRequest, open } from '../../../agent/clients/http.ts';
-import { deadlines, replace } from '../../fakes/builtins.ts';
+import { replace } from '../../fakes/builtins.ts';
+import { deadlines } from '../../fakes/time.ts';
 
 /** Starts a request whose events and deadline the test controls. */
 async function started(more: Partial<HttpRequest> = {}, reusedSocket = false) {

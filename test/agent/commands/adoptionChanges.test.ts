@@ -1,9 +1,9 @@
 /** The steps of AdoptCluster that change the old cluster. */
 import { expect, test } from '@jest/globals';
 import { holdOldCluster, releaseOldCluster, removeAdoptionMember } from '../../../agent/commands/adoption.ts';
+import { elapsedMs, inFakeTime } from '../../fakes/time.ts';
 import { mixedCluster } from '../duties/membership/mixedCluster.ts';
 import { busyTurns, noView } from '../duties/trace.ts';
-import { elapsedMs, inFakeTime } from './fakeTime.ts';
 import { fault } from './upgradeWorld.ts';
 
 const step = { round: 2, timeoutMs: 2_000 };

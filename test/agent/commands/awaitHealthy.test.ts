@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
 import type { AgentPhase } from '#model/reports/phase.ts';
 import { type AwaitHealthyContext, awaitHealthy } from '../../../agent/commands/awaitHealthy.ts';
+import { inFakeTime, startMs } from '../../fakes/time.ts';
 import { partly } from '../../partly.ts';
 import { healthyMember } from '../model/members.ts';
-import { inFakeTime, startMs } from './fakeTime.ts';
 
 const own = { id: 'a', clusterId: 'c', isLeader: true };
 

@@ -1,9 +1,9 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import { awaitMemberGone, awaitNewMember } from '../../../agent/commands/awaitMembership.ts';
 import type { Observation } from '../../../agent/duties/ground/view/observe.ts';
+import { inFakeTime, startMs } from '../../fakes/time.ts';
 import { partly } from '../../partly.ts';
 import { healthyMember } from '../model/members.ts';
-import { inFakeTime, startMs } from './fakeTime.ts';
 
 interface View {
   readonly lists: readonly { readonly name: string; readonly isLearner?: boolean }[] | null;

@@ -2,9 +2,9 @@
 
 import { expect, test } from '@jest/globals';
 import { type AwaitTimingContext, awaitTiming } from '../../../agent/commands/awaitTiming.ts';
+import { elapsedMs, inFakeTime, startMs } from '../../fakes/time.ts';
 import { partly } from '../../partly.ts';
 import { healthyMember } from '../model/members.ts';
-import { elapsedMs, inFakeTime, startMs } from './fakeTime.ts';
 
 const timing = { heartbeatIntervalMs: 150, electionTimeoutMs: 1_500 };
 

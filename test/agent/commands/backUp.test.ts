@@ -2,13 +2,13 @@ import { expect, jest, test } from '@jest/globals';
 import type { DataVerdict } from '#model/data/memberData.ts';
 import { awaitClusterState, backUp, storeStopped, uploadReplaced } from '../../../agent/commands/backUp.ts';
 import { systemClock } from '../../../agent/host/clock.ts';
+import { elapsedMs, inFakeTime } from '../../fakes/time.ts';
 import { mockFunctionsOf } from '../../jest/mocks.ts';
 import { type Partly, partly } from '../../partly.ts';
 import { forgetfulAgreements } from '../duties/forgetfulAgreements.ts';
 import { fakeEtcd } from '../etcdStub.ts';
 import { knownMember } from '../model/members.ts';
 import { contextWith, failing, type Parts, versionOf } from './fakeMember.ts';
-import { elapsedMs, inFakeTime } from './fakeTime.ts';
 import { fault } from './upgradeWorld.ts';
 
 await mockFunctionsOf(import.meta.resolve('../../../agent/duties/comparison/compareData.ts'));

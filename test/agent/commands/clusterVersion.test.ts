@@ -1,9 +1,8 @@
 import { expect, jest, test } from '@jest/globals';
 import { awaitClusterVersion, takeRaftSnapshot } from '../../../agent/commands/clusterVersion.ts';
-import { useTimersWithSleep } from '../../fakes/time.ts';
+import { inFakeTime, startMs, useTimersWithSleep } from '../../fakes/time.ts';
 import { type Answers, fakeEtcd } from '../etcdStub.ts';
 import { contextWith, putSnapshot, versionOf } from './fakeMember.ts';
-import { inFakeTime, startMs } from './fakeTime.ts';
 
 const serving = {
   'GRPC /kv/put': {},

@@ -2,11 +2,11 @@ import { expect, test } from '@jest/globals';
 import { awaitClusterVersion, prepareDowngrade } from '../../../agent/commands/clusterVersion.ts';
 import type { Peer } from '../../../agent/duties/ground/view/peers.ts';
 import { endDowngrade } from '../../../agent/duties/membership/endDowngrade.ts';
+import { inFakeTime } from '../../fakes/time.ts';
 import { partly } from '../../partly.ts';
 import { contextWith as dutyContextWith } from '../duties/context.ts';
 import { fakeEtcd } from '../etcdStub.ts';
 import { contextWith, failing } from './fakeMember.ts';
-import { inFakeTime } from './fakeTime.ts';
 import { fault } from './upgradeWorld.ts';
 
 const down = { clusterVersion: '3.5.0', timeoutMs: 5_000 };

@@ -1,10 +1,10 @@
 import { expect, jest, test } from '@jest/globals';
 import type { CommandContext } from '../../../agent/commands/commandContext.ts';
 import { afterLastCheck } from '../../../agent/commands/drill/lastCheck.ts';
+import { inFakeTime } from '../../fakes/time.ts';
 import { partly } from '../../partly.ts';
 import { interventionsWith } from '../duties/interventionsWith.ts';
 import { knownMember } from '../model/members.ts';
-import { inFakeTime } from './fakeTime.ts';
 
 const nowMs = 10_000_000;
 const lock = { holder: 'drill', token: 7, isDrill: true, leaseUntilMs: nowMs + 30_000 };

@@ -7,11 +7,11 @@ import type { CommandContext } from '../../../agent/commands/commandContext.ts';
 import { createReports } from '../../../agent/duties/ground/reports.ts';
 import { systemClock } from '../../../agent/host/clock.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
+import { startMs } from '../../fakes/time.ts';
 import { newFolder } from '../../folders.ts';
 import { type Partly, partly } from '../../partly.ts';
 import { message } from '../../protobuf.ts';
 import { interventionsWith } from '../duties/interventionsWith.ts';
-import { startMs } from './fakeTime.ts';
 
 export const versionOf = (etcdserver: string, etcdcluster = '3.5.0') => ({
   'GET /version': { etcdserver, etcdcluster },

@@ -3,8 +3,8 @@ import { mkdirSync, readdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { openLedger } from '../../../agent/commands/ledger.ts';
+import { fakeOnly } from '../../fakes/time.ts';
 import { newFolder } from '../../folders.ts';
-import { fakeOnly } from '../../jest/time.ts';
 import { partly } from '../../partly.ts';
 
 afterEach(() => void jest.useRealTimers());

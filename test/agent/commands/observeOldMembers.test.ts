@@ -1,11 +1,10 @@
 import { fail } from 'node:assert';
 import { expect, test } from '@jest/globals';
 import { observeOldMembers } from '../../../agent/commands/observeOldMembers.ts';
-import { deadlines } from '../../fakes/builtins.ts';
+import { deadlines, inFakeTime } from '../../fakes/time.ts';
 import { startEtcdStub } from '../etcdStub.ts';
 import { knownMember } from '../model/members.ts';
 import { contextWith } from './fakeMember.ts';
-import { inFakeTime } from './fakeTime.ts';
 
 /** Totals since the start of etcd; null: it returns an error. */
 type Counts = { readonly puts?: number; readonly reads?: number; readonly watches?: number } | null;

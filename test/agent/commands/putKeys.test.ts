@@ -1,9 +1,9 @@
 import { Readable } from 'node:stream';
 import { expect, jest, test } from '@jest/globals';
 import { putKeys } from '../../../agent/commands/putKeys.ts';
+import { startMs } from '../../fakes/time.ts';
 import { fakeEtcd } from '../etcdStub.ts';
 import { contextWith, type Parts, versionOf } from './fakeMember.ts';
-import { startMs } from './fakeTime.ts';
 
 const keys = Array.from({ length: 17 }, (_, index) => ({ key: btoa(`k${index}`), value: btoa(`v${index}`) }));
 const lines = [...keys, { key: 'leased', lease: '5' }].map((key) => JSON.stringify(key));

@@ -2,9 +2,9 @@ import { expect, test } from '@jest/globals';
 import type { MemberSpec } from '#model/process/arguments.ts';
 import type { TransportMode } from '#model/record/start.ts';
 import { reconfigureMember } from '../../../agent/commands/reconfigureMember.ts';
+import { elapsedMs, inFakeTime } from '../../fakes/time.ts';
 import { partly } from '../../partly.ts';
 import { failing } from './fakeMember.ts';
-import { elapsedMs, inFakeTime } from './fakeTime.ts';
 import { fault, older, running, specOf } from './upgradeWorld.ts';
 
 const files = { server: {}, peer: {} };

@@ -5,12 +5,11 @@ import { prepareDowngrade } from '../../../agent/commands/clusterVersion.ts';
 import { createCommands } from '../../../agent/commands/index.ts';
 import { openLedger } from '../../../agent/commands/ledger.ts';
 import { encodeCommand } from '../../../agent/protocol.ts';
-import { useTimersWithSleep } from '../../fakes/time.ts';
+import { inFakeTime, useTimersWithSleep } from '../../fakes/time.ts';
 import { newFolder } from '../../folders.ts';
 import { partly } from '../../partly.ts';
 import { fakeEtcd } from '../etcdStub.ts';
 import { contextWith, versionOf } from './fakeMember.ts';
-import { inFakeTime } from './fakeTime.ts';
 import { newer, older, running } from './upgradeWorld.ts';
 
 afterEach(() => void jest.useRealTimers());

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { survey } from '../../../agent/commands/survey.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
-import { deadlines } from '../../fakes/builtins.ts';
+import { deadlines } from '../../fakes/time.ts';
 import { newFolder } from '../../folders.ts';
 import { type Answers, fakeEtcd } from '../etcdStub.ts';
 import { contextWith, put, putSnapshot, versionOf } from './fakeMember.ts';

@@ -2,12 +2,12 @@ import { expect, jest, test } from '@jest/globals';
 import type { MemberSpec } from '#model/process/arguments.ts';
 import { swapEtcd } from '../../../agent/commands/swapEtcd.ts';
 import type { ClusterView } from '../../../agent/duties/ground/view/clusterView.ts';
+import { elapsedMs, inFakeTime } from '../../fakes/time.ts';
 import type { Partly } from '../../partly.ts';
 import { partly } from '../../partly.ts';
 import { membershipOf } from '../duties/trace.ts';
 import { knownMember } from '../model/members.ts';
 import { contextWith } from './fakeMember.ts';
-import { elapsedMs, inFakeTime } from './fakeTime.ts';
 import { newer, older, specOf } from './upgradeWorld.ts';
 
 type View = Partly<ClusterView>;

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { expect, jest, test } from '@jest/globals';
 import { drainAllowanceMs } from '#model/dns/propagation.ts';
 import type { DrainLimits } from '../../../agent/duties/dns/drain.ts';
+import { elapsedMs, startMs } from '../../fakes/time.ts';
 import { freeTurns } from '../duties/freeTurns.ts';
 import { failing, put } from './fakeMember.ts';
-import { elapsedMs, startMs } from './fakeTime.ts';
 import { fault, newer, older, running, type World } from './upgradeWorld.ts';
 
 test('a step drains the member, swaps the release, undrains it, and records the change', async () => {

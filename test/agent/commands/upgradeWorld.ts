@@ -7,12 +7,12 @@ import type { StepInput } from '../../../agent/commands/stepActions.ts';
 import { upgradeMember } from '../../../agent/commands/upgradeMember.ts';
 import { createDisk } from '../../../agent/duties/ground/disk.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
+import { inFakeTime } from '../../fakes/time.ts';
 import { newFolder } from '../../folders.ts';
 import { partly } from '../../partly.ts';
 import { freeTurns } from '../duties/freeTurns.ts';
 import { healthyMember, knownMember } from '../model/members.ts';
 import { contextWith } from './fakeMember.ts';
-import { inFakeTime } from './fakeTime.ts';
 
 export const [older, newer] = ['3.4.45', '3.5.36'];
 

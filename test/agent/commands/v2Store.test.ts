@@ -2,9 +2,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { checkV2Store, deleteV2Keys } from '../../../agent/commands/v2Store.ts';
+import { inFakeTime } from '../../fakes/time.ts';
 import { type Answers, fakeEtcd } from '../etcdStub.ts';
 import { contextWith, put, putSnapshot, versionOf } from './fakeMember.ts';
-import { inFakeTime } from './fakeTime.ts';
 import { fault } from './upgradeWorld.ts';
 
 const numbered = (count: number) => Array.from({ length: count }, (_, index) => `/k${index + 1}`);

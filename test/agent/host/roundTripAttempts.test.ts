@@ -4,8 +4,8 @@ import net from 'node:net';
 import tls from 'node:tls';
 import { expect, jest, test } from '@jest/globals';
 import { roundTripMs } from '../../../agent/host/roundTrip.ts';
-import { finished, replace } from '../../fakes/builtins.ts';
-import { useTimersWithSleep } from '../../fakes/time.ts';
+import { replace } from '../../fakes/builtins.ts';
+import { finished, useTimersWithSleep } from '../../fakes/time.ts';
 
 /** @param attempts for each one `MILLISECONDS EVENT...`; events in upper case are error codes */
 async function measure(attempts: readonly string[]) {

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { listenOnSocket, sendToAgent } from '../../../agent/host/socket.ts';
-import { finished, replace } from '../../fakes/builtins.ts';
-import { resultAfter, useTimersWithSleep } from '../../fakes/time.ts';
+import { replace } from '../../fakes/builtins.ts';
+import { finished, resultAfter, useTimersWithSleep } from '../../fakes/time.ts';
 import { newFolder } from '../../folders.ts';
 
 const before = process.cwd();

@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { expect, jest, test } from '@jest/globals';
 import { endProcess, readArguments, readPidFile, readStartTime } from '../../../agent/host/processes.ts';
 import { supervisedChild } from '../../../agent/host/supervisedChild.ts';
+import { fakeOnly } from '../../fakes/time.ts';
 import { newFolder } from '../../folders.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
-import { fakeOnly, waitUntil } from '../../jest/time.ts';
+import { waitUntil } from '../../jest/time.ts';
 import { openFilesIn } from './openFiles.ts';
 
 function setUp() {

@@ -4,8 +4,8 @@ import { EventEmitter } from 'node:events';
 import { expect, jest, test } from '@jest/globals';
 import { NotLoaded } from '../../../agent/restore/loadFailures.ts';
 import { runAlone } from '../../../agent/restore/runAlone.ts';
-import { type Answer, answerRequests, finished, replace } from '../../fakes/builtins.ts';
-import { useTimersWithSleep } from '../../fakes/time.ts';
+import { type Answer, answerRequests, replace } from '../../fakes/builtins.ts';
+import { finished, useTimersWithSleep } from '../../fakes/time.ts';
 
 /** @param answers to the first reads; later reads are refused */
 function setUp(...answers: Answer[]) {

@@ -5,8 +5,8 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { documents } from '../../../infra/local/aws/wire/documents.ts';
 import { readBootstrap } from '../../../tasks/aws/record.ts';
 import { readClusterRecord as read, writeBootstrapRecord as write } from '../../../tasks/bootstrap/steps.ts';
+import { withPauses } from '../../fakes/time.ts';
 import { createGroup, openTasksAws, putItem, type TasksAws } from '../localTasks.ts';
-import { withPauses } from '../pauses.ts';
 
 let aws: TasksAws;
 beforeAll(async () => {

@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import type { Pair } from '../../../tasks/deploy/connection.ts';
 import * as tasks from '../../../tasks/deploy/connection.ts';
-import { skipTimers } from '../handlers/clock.ts';
+import { fakeOnly, skipTimers } from '../../fakes/time.ts';
 import { openTasksAws, type TasksAws } from '../localTasks.ts';
 
 let aws: TasksAws;
@@ -11,11 +11,11 @@ beforeAll(async () => {
   await aws.localAws.region('eu-central-1');
 });
 afterAll(() => aws.close());
-beforeEach(() => skipTimers(2_000));
-afterEach(() => {
-  jest.restoreAllMocks();
-  jest.useRealTimers();
+beforeEach(() => {
+  fakeOnly(['Date']);
+  skipTimers(2_000);
 });
+afterEach(() => void jest.useRealTimers());
 
 describe('disconnecting', () => {
   /** Creates a zone that is associated with a deleted VPC. */

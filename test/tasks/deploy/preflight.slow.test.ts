@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@j
 import { saveStack, stackOf } from '../../../infra/local/aws/cloudformation/stacks.ts';
 import { documents } from '../../../infra/local/aws/wire/documents.ts';
 import type { CustomResourceEvent } from '../../../tasks/deploy/respond.ts';
-import { skipTimers } from '../handlers/clock.ts';
+import { fakeOnly, skipTimers } from '../../fakes/time.ts';
 import { createGroup, openCustomResource, openTasksAws, putItem, type TasksAws } from '../localTasks.ts';
 
 const [west, central] = ['eu-west-1', 'eu-central-1'] as const;
@@ -203,6 +203,7 @@ test("a VPC with another hosted zone of the cluster's name is refused, in each r
 });
 
 test('the plan of the account is read again while the new policy is not in effect', async () => {
+  fakeOnly(['Date']);
   skipTimers(2_000);
   const denied = jest.spyOn(globalThis, 'fetch');
   denied.mockResolvedValueOnce(Response.json({ __type: 'AccessDeniedException' }, { status: 400 }));

@@ -1,8 +1,8 @@
 /** The tasks of an adoption. */
 import { expect, jest, test } from '@jest/globals';
 import { commands, setAgents } from '../../fakes/agents.ts';
+import { now } from '../../fakes/time.ts';
 import { localAws } from '../localCluster.ts';
-import { now } from './clock.ts';
 import { changes, fails, given, groupIn, held, refuse, run, runTwice, setGroup, stored } from './runTask.ts';
 
 const group = { name: 'etcd-etcd', suspends: ['Launch'] };

@@ -23,9 +23,9 @@ import {
   writeCreatedOnce,
 } from '../../../tasks/aws/record.ts';
 import { readSecurity } from '../../../tasks/aws/securityGroups.ts';
+import { skipTimers } from '../../fakes/time.ts';
 import { takeViolations } from '../../strictAws.ts';
 import { localAws } from '../localCluster.ts';
-import { skipTimers } from './clock.ts';
 import { changes, fails, given, home, refuse, run, second, setGroup, stored } from './runTask.ts';
 
 async function putInstance(region: string, instanceId: string, state: string, cluster = process.env.CLUSTER) {

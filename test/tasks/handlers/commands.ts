@@ -5,8 +5,8 @@ import type { TaskName } from '../../../tasks/operations.ts';
 import { describeRunning, readSettledFacts, surveyMembers } from '../../../tasks/shared/queryAgents.ts';
 import { stubVariable, unstubVariables } from '../../environment.ts';
 import { commands } from '../../fakes/agents.ts';
+import { pass, skipTimers } from '../../fakes/time.ts';
 import { localAws } from '../localCluster.ts';
-import { pass, skipTimers } from './clock.ts';
 import { changes, fails, given, held, home, refuse, run, second, setGroup } from './runTask.ts';
 
 const hop = { kind: 'minor', from: '3.5.36', to: '3.6.17', snapshotCount: 5, v2Api: true, clusterVersion: '3.6.0' };

@@ -6,9 +6,9 @@ import type { MoveStep } from '../../../tasks/regions/tasks.ts';
 import { terminateUnjoined } from '../../../tasks/regions/terminateUnjoined.ts';
 import { stubVariable, unstubVariables } from '../../environment.ts';
 import { setAgents } from '../../fakes/agents.ts';
+import { now, pass } from '../../fakes/time.ts';
 import { localAws } from '../localCluster.ts';
 import { changeRecord } from '../regions/decide/regionFacts.ts';
-import { now, pass } from './clock.ts';
 import {
   before,
   changes,

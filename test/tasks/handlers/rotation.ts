@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { beginPause, toPauseRecord } from '#model/record/pause.ts';
 import { setAgents } from '../../fakes/agents.ts';
+import { now, pass } from '../../fakes/time.ts';
 import { recordOf } from '../rotation/decide/rotationFacts.ts';
-import { now, pass } from './clock.ts';
 import {
   before,
   changes,

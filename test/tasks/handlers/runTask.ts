@@ -12,10 +12,10 @@ import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
 import { handler as tlsHandler } from '../../../tasks/tls/index.ts';
 import { handler as upgradeHandler } from '../../../tasks/upgrade/index.ts';
 import { commands, runCommand, setAgents } from '../../fakes/agents.ts';
+import { pass, skipPauses } from '../../fakes/time.ts';
 import { type GitHub, useGitHub } from '../../releases/gitHub.ts';
 import { describedExecution, items, localAws, record, useLocalCluster } from '../localCluster.ts';
 import { createGroup } from '../localTasks.ts';
-import { pass, skipPausesOfTasks } from './clock.ts';
 
 export const [home, second] = ['eu-west-1', 'eu-north-1'];
 export const three = ['i-1', 'i-2', 'i-3'];
@@ -50,8 +50,9 @@ export function useObservedCluster(): void {
     localAws.services.s3.store.createBucket('etcd-test');
     for (const name of [home, second]) prepare(await localAws.region(name));
   });
-  beforeEach(skipPausesOfTasks);
   beforeEach(() => {
+    // Every pause takes this long, so that a task gives up after a few queries of the agents.
+    skipPauses(() => pass(21_000));
     process.env.REGIONS = home;
     for (const list of [changes, commands, logged, races]) list.length = 0;
     setGroup(three);

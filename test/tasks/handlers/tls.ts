@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import type { TransportMode } from '#model/record/start.ts';
 import { setAgents } from '../../fakes/agents.ts';
-import { now } from './clock.ts';
+import { now } from '../../fakes/time.ts';
 import { changes, fails, given, run, runTwice, setGroup, stored } from './runTask.ts';
 
 const record = { token: 3, settled: 'plain', moving: 'tls', beganAt: 'then' };

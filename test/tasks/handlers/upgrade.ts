@@ -7,9 +7,9 @@ import type { NextMember } from '../../../tasks/shared/tasks.ts';
 import { handler } from '../../../tasks/upgrade/index.ts';
 import type { MemberStep } from '../../../tasks/upgrade/tasks.ts';
 import { type Agent, setAgents } from '../../fakes/agents.ts';
+import { now, pass } from '../../fakes/time.ts';
 import { localAws } from '../localCluster.ts';
 import { recordOf } from '../rotation/decide/rotationFacts.ts';
-import { now, pass } from './clock.ts';
 import { changes, fails, gitHub, given, groupIn, held, run, runTwice, setGroup, stored, three } from './runTask.ts';
 
 const [from, to] = ['3.5.35', '3.5.36'];

@@ -10,10 +10,10 @@ import type { ChosenState } from '../../../tasks/recovery/choosing/chooseState.t
 import * as points from '../../../tasks/recovery/choosing/chooseState.ts';
 import * as keys from '../../../tasks/recovery/keys/keys.ts';
 import * as leftOut from '../../../tasks/recovery/planning/leftOut.ts';
-import { deadlines, replace } from '../../fakes/builtins.ts';
+import { replace } from '../../fakes/builtins.ts';
+import { deadlines, withPauses } from '../../fakes/time.ts';
 import { message } from '../../protobuf.ts';
 import { at, deny, execution, fault, localAws, ms, record } from '../localCluster.ts';
-import { withPauses } from '../pauses.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import { backup, bucket, exists, part, put, remove, shortArchive, useLocalArchive } from './localArchive.ts';
 

@@ -6,6 +6,7 @@ import * as find from '../../../tasks/recovery/cluster/findInstances.ts';
 import * as tasks from '../../../tasks/recovery/cluster/members.ts';
 import * as keys from '../../../tasks/recovery/keys/keys.ts';
 import type { RecoveryReport } from '../../../tasks/recovery/tasks.ts';
+import { withPauses } from '../../fakes/time.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { partly } from '../../partly.ts';
 import {
@@ -26,7 +27,6 @@ import {
   three,
   two,
 } from '../localCluster.ts';
-import { withPauses } from '../pauses.ts';
 import {
   backup,
   copyOf,

@@ -1,13 +1,12 @@
 import { hash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
-import timers from 'node:timers/promises';
 import { beforeEach, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { openObject } from '../../../tasks/aws/objects.ts';
 import { handler as run } from '../../../tasks/recovery/index.ts';
 import { handler } from '../../../tasks/recovery/planning/planRecovery.ts';
 import { stubVariable } from '../../environment.ts';
-import { replace } from '../../fakes/builtins.ts';
+import { skipPauses } from '../../fakes/time.ts';
 import { expiredClientWarning, recordExpiredClient } from '../expiredClient.ts';
 import { at, deny, execution, fault, instance, lock, member, now, one, record, three, two } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
@@ -165,7 +164,7 @@ test.each([
   'with a gap in the archive until entry 40, a member whose log ends at %s needs a confirmation: %s',
   async (lastIndex, needs) => {
     member(one);
-    replace(timers, 'setTimeout', async () => {});
+    skipPauses(() => {});
     const note = { [`log#${one}`]: { lastTerm: 2, lastIndex, voters: [one], readAt: at(3_600) } };
     await record({
       archive: { ...archived, last: { index: 40, term: 2 }, writes: 400 },

@@ -6,7 +6,7 @@ import { latestPatch } from '#model/versions/minors.ts';
 import { handler as removeExpired } from '../../../tasks/recovery/archive/removeExpired.ts';
 import { handler as testRestore } from '../../../tasks/recovery/testing/testRestore.ts';
 import { stubVariable } from '../../environment.ts';
-import { deadlines } from '../../fakes/builtins.ts';
+import { deadlines } from '../../fakes/time.ts';
 import { at, deny, fault, item, localAws, lock, ms, now, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import {

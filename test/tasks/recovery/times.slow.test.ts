@@ -7,9 +7,9 @@ import { recordKinds } from '#storage/wal/records.ts';
 import { findRestorablePeriods } from '../../../infra/cli/backups/periods.ts';
 import { getObject } from '../../../tasks/aws/objects.ts';
 import * as points from '../../../tasks/recovery/choosing/chooseState.ts';
+import { withPauses } from '../../fakes/time.ts';
 import { message } from '../../protobuf.ts';
 import { at, localAws, ms, record } from '../localCluster.ts';
-import { withPauses } from '../pauses.ts';
 import * as local from './localArchive.ts';
 
 local.useLocalArchive();

@@ -2,8 +2,8 @@ import { expect, jest, test } from '@jest/globals';
 import { AwsCallError } from '../../../../agent/clients/aws/awsErrors.ts';
 import { createTaskTokens } from '../../../../agent/clients/aws/taskToken.ts';
 import type { CommandOutcome } from '../../../../agent/protocol.ts';
+import { inFakeTime, startMs } from '../../../fakes/time.ts';
 import { partly } from '../../../partly.ts';
-import { inFakeTime, startMs } from '../../commands/fakeTime.ts';
 import { awsWith } from './awsWith.ts';
 
 /** The first `times` calls fail with the error. */

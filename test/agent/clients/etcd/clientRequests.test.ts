@@ -2,9 +2,8 @@
 import { expect, jest, test } from '@jest/globals';
 import { connectToRunningEtcd, findFirstAnswering } from '../../../../agent/clients/etcd/currentClient.ts';
 import { createEtcdClient, type EtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
-import { deadlines } from '../../../fakes/builtins.ts';
+import { deadlines, fakeOnly } from '../../../fakes/time.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
-import { fakeOnly } from '../../../jest/time.ts';
 import { address, base64, httpReplies, type Reply } from './replies.ts';
 
 const now = '2026-01-02T03:04:05.000Z';

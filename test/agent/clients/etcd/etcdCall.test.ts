@@ -6,7 +6,7 @@ import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { readHash } from '../../../../agent/clients/etcd/etcdHash.ts';
 import { presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
 import { addAgentUser, authenticate, deleteAgentUser } from '../../../../agent/clients/etcd/etcdUsers.ts';
-import { deadlines } from '../../../fakes/builtins.ts';
+import { deadlines } from '../../../fakes/time.ts';
 import { message } from '../../../protobuf.ts';
 import { address, frame, grpcReplies, httpReplies, identity, type Reply } from './replies.ts';
 

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { type Duplex, Readable } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
 import { type GrpcRequest, grpcMessage, grpcMessages } from '../../../../agent/clients/etcd/grpc.ts';
-import { deadlines } from '../../../fakes/builtins.ts';
+import { deadlines } from '../../../fakes/time.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
 import { frame, type GrpcReply, grpcReplies, identity, streamed } from './replies.ts';
 

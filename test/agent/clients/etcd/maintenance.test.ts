@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import { cancelDowngrade, enableDowngrade } from '../../../../agent/clients/etcd/etcdDowngrade.ts';
 import { etcdQuotaBytes, etcdUptimeSeconds } from '../../../../agent/clients/etcd/etcdMetrics.ts';
 import { readProgress } from '../../../../agent/clients/etcd/etcdProgress.ts';
-import { deadlines } from '../../../fakes/builtins.ts';
+import { deadlines } from '../../../fakes/time.ts';
 import { address, httpReplies, type Reply } from './replies.ts';
 
 const status = 'GRPC /maintenance/status {}';

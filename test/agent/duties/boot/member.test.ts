@@ -1,7 +1,7 @@
 import { fail } from 'node:assert';
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { keepMember } from '../../../../agent/duties/boot/member.ts';
-import { fakeOnly } from '../../../jest/time.ts';
+import { fakeOnly } from '../../../fakes/time.ts';
 import { contextWith } from '../context.ts';
 import { type Instance, instance } from './bootedInstance.ts';
 

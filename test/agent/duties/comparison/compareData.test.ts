@@ -1,7 +1,6 @@
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { compareData, withDataComparison } from '../../../../agent/duties/comparison/compareData.ts';
-import { deadlines } from '../../../fakes/builtins.ts';
-import { fakeOnly } from '../../../jest/time.ts';
+import { deadlines, fakeOnly } from '../../../fakes/time.ts';
 import { partly } from '../../../partly.ts';
 import { startEtcdStub } from '../../etcdStub.ts';
 import { knownMember } from '../../model/members.ts';

@@ -4,8 +4,7 @@ import { jest } from '@jest/globals';
 import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { createSupervisor, type Supervised } from '../../../../agent/duties/ground/supervise.ts';
 import type { EtcdCommand, EtcdExitReport } from '../../../../agent/host/etcdProcess.ts';
-import { useTimersWithSleep } from '../../../fakes/time.ts';
-import { areTimersFake } from '../../../jest/time.ts';
+import { areTimersFake, useTimersWithSleep } from '../../../fakes/time.ts';
 import type { Partly } from '../../../partly.ts';
 import { contextWith } from '../context.ts';
 

@@ -6,7 +6,7 @@ import type { AdoptionRecord } from '#model/record/adoption.ts';
 import type { AdoptionContext } from '../../../../agent/commands/adoptionContext.ts';
 import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import type { ClusterState } from '../../../../agent/duties/ground/view/clusterView.ts';
-import { deadlines } from '../../../fakes/builtins.ts';
+import { deadlines } from '../../../fakes/time.ts';
 import { partly } from '../../../partly.ts';
 import { startEtcdStub } from '../../etcdStub.ts';
 import { knownMember } from '../../model/members.ts';

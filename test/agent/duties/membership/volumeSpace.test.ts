@@ -9,8 +9,8 @@ import {
   readLargestDatabaseBytes as largestDatabase,
 } from '../../../../agent/duties/membership/volumeSpace.ts';
 import type { Copies } from '../../../../agent/host/copies.ts';
+import { fakeOnly } from '../../../fakes/time.ts';
 import { newFolder } from '../../../folders.ts';
-import { fakeOnly } from '../../../jest/time.ts';
 import { partly } from '../../../partly.ts';
 import { healthyMember, knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';

@@ -4,7 +4,7 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import { createHashAnswering } from '../../../../agent/duties/comparison/fileHash/answerRequests.ts';
 import type { HashFile } from '../../../../agent/duties/comparison/fileHash/hashProcess.ts';
 import { createHashAside } from '../../../../agent/duties/stopping/hashAside.ts';
-import { fakeOnly } from '../../../jest/time.ts';
+import { fakeOnly } from '../../../fakes/time.ts';
 import { startEtcdStub } from '../../etcdStub.ts';
 import { knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';

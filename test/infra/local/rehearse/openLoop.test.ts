@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { type OpenLoopOptions, startOpenLoop } from '../../../../infra/local/rehearse/openLoop.ts';
-import { fakeOnly } from '../../../jest/time.ts';
+import { fakeOnly } from '../../../fakes/time.ts';
 
 let nowMs = 0;
 beforeEach(() => {

@@ -7,7 +7,7 @@ import { expect, jest, test } from '@jest/globals';
 import { getObject } from '../../../../tasks/aws/objects.ts';
 import { readKeys } from '../../../../tasks/recovery/keys/keys.ts';
 import { currentReleases } from '../../../etcdVersions.ts';
-import { fakeOnly } from '../../../jest/time.ts';
+import { fakeOnly } from '../../../fakes/time.ts';
 import { chooseSeeds, listSeeds } from '../../../seeds.ts';
 import { type Random, seeded } from '../../../simulation/random.ts';
 import { clearRecord, execution, instance, ms, one, record } from '../../localCluster.ts';

@@ -6,7 +6,7 @@ import { expect, jest, test } from '@jest/globals';
 import type { RestorePoint } from '#model/record/recoveryRecord.ts';
 import { resolveEtcd } from '../../../../infra/local/etcd/resolve.ts';
 import { stubVariable } from '../../../environment.ts';
-import { fakeOnly } from '../../../jest/time.ts';
+import { fakeOnly } from '../../../fakes/time.ts';
 import { type Random, seeded } from '../../../simulation/random.ts';
 import { clearRecord, ms, record } from '../../localCluster.ts';
 import { offerRelease, put, remove, useLocalArchive } from '../localArchive.ts';

@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, test } from '@jest/globals';
 import { choosePeerForChanges, type Peer, queryPeers } from '../../../../../agent/duties/ground/view/peers.ts';
-import { deadlines } from '../../../../fakes/builtins.ts';
+import { deadlines } from '../../../../fakes/time.ts';
 import { onTestFinished } from '../../../../jest/lifecycle.ts';
 import { partly } from '../../../../partly.ts';
 import { knownMember } from '../../../model/members.ts';

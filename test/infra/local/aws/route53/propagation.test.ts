@@ -2,8 +2,8 @@
 import { promises } from 'node:dns';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
 import { type LocalAws, openLocalAws } from '../../../../../infra/local/aws/localAws.ts';
+import { fakeOnly } from '../../../../fakes/time.ts';
 import { newFolder } from '../../../../folders.ts';
-import { fakeOnly } from '../../../../jest/time.ts';
 
 let localAws: LocalAws;
 let zone: { id: string; name: string };
