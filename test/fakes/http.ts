@@ -1,47 +1,58 @@
-/** Records the requests of a client as they would be sent, and answers them without a connection. */
+/** The fake of HTTP, HTTPS and etcd's gRPC calls. It answers without a connection, until the test ends. */
 import { EventEmitter } from 'node:events';
 import http from 'node:http';
+import http2 from 'node:http2';
 import https from 'node:https';
 import { Readable } from 'node:stream';
-import { type Answer, replace } from './builtins.ts';
-import { deadlines, useTimersWithSleep } from './time.ts';
+import { replace } from './builtins.ts';
+import { connectingTo } from './grpcAsJson.ts';
 
+/** A gRPC call has the method `GRPC`, with its URL and body in etcd's JSON gateway. */
 export interface Sent {
-  /** `METHOD URL` */
-  readonly line: string;
-  /** Names are in lower case. */
-  readonly headers: Readonly<Record<string, string>>;
+  readonly url: string;
   readonly body: string;
-  readonly timeoutMs: number;
-  readonly atMs: number;
+  readonly options: {
+    readonly method: string;
+    readonly headers: Readonly<Record<string, string>>;
+    readonly agent?: { readonly keepAlive?: boolean };
+    /** `deadlines` adds the timeout. */
+    readonly signal?: { readonly timeoutMs?: number };
+  };
 }
 
-interface Options {
-  readonly method: string;
-  readonly headers: object;
-  readonly signal: { readonly timeoutMs: number };
-}
+/** A list as the body is sent in these chunks. */
+export type Answer = readonly [status: number, body?: string | Buffer | string[], headers?: object] | Error | 'timeout';
 
-/** Also uses fake timers, which start at 0. @returns the requests so far */
-export function onWire(answer: (request: Sent, index: number) => Answer): Sent[] {
-  const sent: Sent[] = [];
-  function request(url: string, { method, headers: given, signal: { timeoutMs } }: Options) {
+export function fakeHttp(answer: (request: Sent) => Answer): void {
+  function request(url: string, options: Sent['options']) {
     const outgoing = new EventEmitter();
-    const headers = Object.fromEntries(Object.entries(given).map(([name, text]) => [name.toLowerCase(), `${text}`]));
-    function end(content: string | Buffer = '') {
-      const one = { line: `${method} ${url}`, headers, body: String(content), timeoutMs, atMs: Date.now() };
-      const reply = answer(one, sent.push(one) - 1);
-      if (reply instanceof Error) return outgoing.emit('error', reply);
-      const [statusCode, body = '', more = {}] = reply;
-      const response = Object.assign(Readable.from([Buffer.from(body)]), { statusCode, headers: more });
-      return outgoing.emit('response', response);
+    const destroy = (error: Error) => outgoing.emit('error', error);
+    function end(sent: string | Buffer = '') {
+      const given = answer({ url, options, body: String(sent) });
+      if (given === 'timeout') return outgoing.emit('timeout');
+      if (given instanceof Error) return destroy(given);
+      const [statusCode, body = '', headers = {}] = given;
+      const chunks = [body].flat().map((chunk) => Buffer.from(chunk));
+      return outgoing.emit('response', Object.assign(Readable.from(chunks), { statusCode, headers }));
     }
-    queueMicrotask(() => outgoing.emit('continue'));
-    return Object.assign(outgoing, { end, writableEnded: true });
+    return Object.assign(outgoing, { end, destroy });
   }
-  useTimersWithSleep();
-  deadlines();
-  replace(http, 'request', request);
-  replace(https, 'request', request);
-  return sent;
+  for (const module of [http, https]) replace(module, 'request', request);
+  const connect = connectingTo((origin, path, sent) => {
+    const options = { method: 'GRPC', headers: {} };
+    const given = answer({ url: `${origin}/v3${path}`, options, body: JSON.stringify(sent) });
+    if (given === 'timeout') return new Error('timeout');
+    return given instanceof Error ? given : [given[0], [given[1]].flat().join('')];
+  });
+  replace(http2, 'connect', connect);
+}
+
+/** @returns the requests so far, as `METHOD URL BODY` */
+export function answerRequests(answer: (url: string, request: Sent) => Answer): string[] {
+  const requests: string[] = [];
+  fakeHttp((request) => {
+    requests.push(`${request.options.method} ${request.url} ${request.body}`.trim());
+    return answer(request.url, request);
+  });
+  return requests;
 }

@@ -9,7 +9,7 @@ import type { ReconcileFacts } from '../../../agent/duties/ground/services/dns.t
 import { startDuties } from '../../../agent/duties/table.ts';
 import { sendProgrammingErrorsTo } from '../../../agent/host/errors.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
-import { answerRequests } from '../../fakes/builtins.ts';
+import { answerRequests } from '../../fakes/http.ts';
 import { useTimersWithSleep } from '../../fakes/time.ts';
 import { newFolder } from '../../folders.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';

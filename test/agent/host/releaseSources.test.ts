@@ -9,7 +9,7 @@ import { expect, jest, test } from '@jest/globals';
 import { packTar } from '#storage/dataArchive.ts';
 import type { Download } from '../../../agent/host/bucket.ts';
 import { createReleases } from '../../../agent/host/releases.ts';
-import { type Answer, answerRequests } from '../../fakes/builtins.ts';
+import { type Answer, answerRequests } from '../../fakes/http.ts';
 import { newFolder } from '../../folders.ts';
 
 const name = `etcd-v3.5.999-linux-${process.arch === 'arm64' ? 'arm64' : 'amd64'}.tar.gz`;

@@ -8,7 +8,7 @@ import {
   passRevisions,
   raiseRevisions,
 } from '../../../agent/restore/raiseRevisions.ts';
-import { answerRequests } from '../../fakes/builtins.ts';
+import { answerRequests } from '../../fakes/http.ts';
 import { newFolder } from '../../folders.ts';
 import { databaseOf } from '../../simulation/etcdDatabase.ts';
 import { writeIn, writeSnapshot } from '../storage/wal/logRecords.ts';

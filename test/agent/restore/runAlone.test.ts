@@ -4,7 +4,8 @@ import { EventEmitter } from 'node:events';
 import { expect, jest, test } from '@jest/globals';
 import { NotLoaded } from '../../../agent/restore/loadFailures.ts';
 import { runAlone } from '../../../agent/restore/runAlone.ts';
-import { type Answer, answerRequests, replace } from '../../fakes/builtins.ts';
+import { replace } from '../../fakes/builtins.ts';
+import { type Answer, answerRequests } from '../../fakes/http.ts';
 import { finished, useTimersWithSleep } from '../../fakes/time.ts';
 
 /** @param answers to the first reads; later reads are refused */

@@ -1,11 +1,7 @@
-/** The responses to CloudFormation. */
-import { EventEmitter } from 'node:events';
-import https from 'node:https';
-import { Readable } from 'node:stream';
 import { expect, test } from '@jest/globals';
 import { slowTimes } from '../../../infra/local/aws/slowTimes.ts';
 import { respondWith } from '../../../tasks/deploy/respond.ts';
-import { replace } from '../../fakes/builtins.ts';
+import { fakeHttp, type Sent } from '../../fakes/http.ts';
 import { awsError, eventOf, pauses, useScriptedAws } from '../scriptedAws.ts';
 
 useScriptedAws();
@@ -15,17 +11,12 @@ useScriptedAws();
  * @param ends their statuses or events; the last one repeats
  */
 function cloudFormation(...ends: readonly (number | 'timeout' | 'error')[]) {
-  const received: { url: string; options: object; body: string }[] = [];
-  const request = (url: string, options: object) => {
-    const sent = new EventEmitter();
-    const end = (body: string) => {
-      const statusCode = ends[received.push({ url, options, body }) - 1] ?? ends.at(-1) ?? 200;
-      if (typeof statusCode === 'string') setImmediate(() => sent.emit(statusCode, new Error('reset')));
-      else setImmediate(() => sent.emit('response', Object.assign(Readable.from('ok'), { statusCode })));
-    };
-    return Object.assign(sent, { end, destroy: (error: Error) => sent.emit('error', error) });
-  };
-  replace(https, 'request', request);
+  const received: Sent[] = [];
+  fakeHttp((request) => {
+    const end = ends[received.push(request) - 1] ?? ends.at(-1) ?? 200;
+    if (end === 'error') return new Error('reset');
+    return end === 'timeout' ? end : [end];
+  });
   return received;
 }
 

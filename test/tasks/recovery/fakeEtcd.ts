@@ -4,12 +4,11 @@ import { hash } from 'node:crypto';
 import { EventEmitter } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import http from 'node:http';
-import http2 from 'node:http2';
 import { join } from 'node:path';
 import { latestPatch } from '#model/versions/minors.ts';
 import { readLogState } from '#storage/wal/state.ts';
-import { answerRequests, replace } from '../../fakes/builtins.ts';
-import { connectingTo } from '../../fakes/grpcAsJson.ts';
+import { replace } from '../../fakes/builtins.ts';
+import { answerRequests } from '../../fakes/http.ts';
 import { backup, part, put } from './localArchive.ts';
 import { packMember, write, writes } from './packedMember.ts';
 
@@ -65,21 +64,18 @@ export function fakeEtcd({
   });
   const real = http.request;
   const header = () => ({ revision: String(starts.at(-1)?.revision) });
-  const requests = answerRequests((url) =>
-    isKilled || (refusesWrites && url.endsWith('/kv/put'))
-      ? [500, 'internal error']
-      : [200, JSON.stringify({ header: header(), kvs })],
-  );
+  const requests = answerRequests((url, { body, options }) => {
+    // The hash is 1,000 more than the requested revision.
+    if (url.endsWith('/maintenance/hashkv'))
+      return [
+        200,
+        JSON.stringify({ hash: 1_000 + Number(JSON.parse(body).revision), compact_revision: compactRevision }),
+      ];
+    const fails = options.method !== 'GRPC' && (isKilled || (refusesWrites && url.endsWith('/kv/put')));
+    return fails ? [500, 'internal error'] : [200, JSON.stringify({ header: header(), kvs })];
+  });
   const fake = http.request;
   // The AWS SDK passes no URL.
   replace(http, 'request', (...call: Parameters<typeof real>) => (typeof call[0] === 'string' ? fake : real)(...call));
-  // The hash is 1,000 more than the requested revision.
-  const connect = connectingTo((origin, path, body) => {
-    const hashed = { hash: 1_000 + Number(body.revision), compact_revision: compactRevision };
-    if (path === '/maintenance/hashkv') return [200, JSON.stringify(hashed)];
-    requests.push(`GRPC ${origin}/v3${path} ${JSON.stringify(body)}`);
-    return [200, JSON.stringify({ header: header(), kvs })];
-  });
-  replace(http2, 'connect', connect);
   return { starts, requests };
 }

@@ -2,14 +2,19 @@
 
 import { expect, jest, test } from '@jest/globals';
 import { awaitIdentity, createMetadata } from '../../../../agent/clients/aws/metadata.ts';
-import type { Answer } from '../../../fakes/builtins.ts';
-import { onWire } from '../../../fakes/http.ts';
-import { resultAfter, useTimersWithSleep } from '../../../fakes/time.ts';
+import { type Answer, fakeHttp } from '../../../fakes/http.ts';
+import { deadlines, resultAfter, useTimersWithSleep } from '../../../fakes/time.ts';
 import { partly } from '../../../partly.ts';
 
 /** Each token is the index of its request. Reads get these responses in order. */
 function answering(...answers: Answer[]) {
-  const sent = onWire(({ line }, index) => (line.startsWith('PUT') ? [200, `t${index}`] : (answers.shift() ?? [200])));
+  useTimersWithSleep();
+  deadlines();
+  const sent: { line: string; headers: Record<string, string>; timeoutMs: number | undefined }[] = [];
+  fakeHttp(({ url, options: { method, headers, signal } }) => {
+    sent.push({ line: `${method} ${url}`, headers, timeoutMs: signal?.timeoutMs });
+    return method === 'PUT' ? [200, `t${sent.length - 1}`] : (answers.shift() ?? [200]);
+  });
   const tokens = () => sent.flatMap(({ headers }) => headers['x-aws-ec2-metadata-token'] ?? []);
   return { sent, tokens, metadata: createMetadata('http://imds', 'unused') };
 }

@@ -1,14 +1,12 @@
 /** Answers HTTP and gRPC calls to etcd in order, without a connection, and records them until the test ends. */
 import { EventEmitter } from 'node:events';
-import http from 'node:http';
 import http2 from 'node:http2';
-import https from 'node:https';
-import { addAbortSignal, Duplex, Readable } from 'node:stream';
+import { addAbortSignal, Duplex } from 'node:stream';
 import tls from 'node:tls';
 import { jest } from '@jest/globals';
 import { presentToEtcd } from '../../../../agent/clients/etcd/etcdHttp.ts';
 import { replace } from '../../../fakes/builtins.ts';
-import { connectingTo } from '../../../fakes/grpcAsJson.ts';
+import { fakeHttp } from '../../../fakes/http.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
 
 export const address = '10.0.0.1';
@@ -22,34 +20,18 @@ const types: Record<string, string> = { 'application/json': 'json', 'application
 
 /** Requests are recorded as `METHOD PATH TYPE BODY`, followed by `new` on a connection of their own, or as `GRPC PATH BODY`. */
 export function httpReplies(...replies: Reply[]) {
-  const [requests, responses] = [[] as string[], [] as Readable[]];
-  function request(url: string, how: { method: string; headers: Record<string, string>; agent: object }) {
-    const outgoing = new EventEmitter();
-    function end(sent?: string) {
-      const isNew = 'keepAlive' in how.agent && !how.agent.keepAlive;
-      const type = types[how.headers['content-type'] ?? ''];
-      const path = url.replace(`http://${address}:2379`, '');
-      requests.push([how.method, path, type, sent, isNew && 'new'].filter(Boolean).join(' '));
-      const reply = replies.shift() ?? new Error('unexpected request');
-      if (reply instanceof Error) return outgoing.emit('error', reply);
-      const [statusCode, body = '', headers = {}] = Array.isArray(reply) ? reply : [200, reply];
-      const chunks = [body].flat().map((one) => Buffer.from(typeof one === 'string' ? one : JSON.stringify(one)));
-      responses.push(Object.assign(Readable.from(chunks), { statusCode, headers }));
-      return outgoing.emit('response', responses.at(-1));
-    }
-    return Object.assign(outgoing, { end });
-  }
-  for (const module of [http, https]) replace(module, 'request', request);
-  const connect = connectingTo((_, path, sent) => {
-    requests.push(`GRPC ${path} ${JSON.stringify(sent)}`);
-    const reply = replies.shift() ?? new Error('unexpected call');
+  const requests: string[] = [];
+  fakeHttp(({ url, body: sent, options: { method, headers, agent } }) => {
+    const path = url.replace(method === 'GRPC' ? /^.*?\/v3/ : `http://${address}:2379`, '');
+    const type = types[headers['content-type'] ?? ''];
+    requests.push([method, path, type, sent, agent?.keepAlive === false && 'new'].filter(Boolean).join(' '));
+    const reply = replies.shift() ?? new Error('unexpected request');
     if (reply instanceof Error) return reply;
-    const [status, body = ''] = Array.isArray(reply) ? reply : [200, reply];
-    return [status, typeof body === 'string' ? body : JSON.stringify(body)];
+    const [status, body = '', more = {}] = Array.isArray(reply) ? reply : [200, reply];
+    return [status, [body].flat().map((one) => (typeof one === 'string' ? one : JSON.stringify(one))), more];
   });
-  replace(http2, 'connect', connect);
   onTestFinished(() => presentToEtcd(null));
-  return { requests, responses };
+  return { requests };
 }
 
 /** A message, a rejection without a body, or a function that writes the response. */

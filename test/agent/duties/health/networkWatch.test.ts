@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { createNetworkWatch } from '../../../../agent/duties/health/networkWatch.ts';
-import { answerRequests } from '../../../fakes/builtins.ts';
+import { answerRequests } from '../../../fakes/http.ts';
 import { partly } from '../../../partly.ts';
 import { knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';

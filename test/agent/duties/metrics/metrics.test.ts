@@ -6,7 +6,8 @@ import { createMetrics, keepPublishing, type Metrics } from '../../../../agent/d
 import { formatEndpoint } from '../../../../agent/host/connections.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import type { Description } from '../../../../agent/protocol.ts';
-import { answerRequests, replace } from '../../../fakes/builtins.ts';
+import { replace } from '../../../fakes/builtins.ts';
+import { answerRequests } from '../../../fakes/http.ts';
 import { useTimersWithSleep } from '../../../fakes/time.ts';
 import { newFolder } from '../../../folders.ts';
 import { quietAgent } from '../../description.ts';
